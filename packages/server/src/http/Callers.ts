@@ -14,6 +14,9 @@ const hostOf = (authority: string): string | undefined => {
   return host?.startsWith("[") === true ? URL.parse(`http://${host}`)?.hostname : host
 }
 
+const originOf = ({ socket }: IncomingMessage, authority: string): string =>
+  `${"encrypted" in socket ? "https" : "http"}://${authority.toLowerCase()}`
+
 const maxRemembered = 256
 
 /** Checks each request. Callers use few host names, so the results for them are cached. */
@@ -54,7 +57,7 @@ export class Callers {
       return new Forbidden({ message: "the Host header must be a loopback name or this node's own address" })
     }
     const origin = headers.origin
-    if (origin !== undefined && (named === undefined || origin.toLowerCase() !== `http://${named.toLowerCase()}`)) {
+    if (origin !== undefined && (named === undefined || origin.toLowerCase() !== originOf(request, named))) {
       return new Forbidden({ message: "requests from another origin are refused" })
     }
     if (headers["sec-fetch-site"] === "cross-site") {

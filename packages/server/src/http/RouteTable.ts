@@ -58,6 +58,7 @@ export interface Resource {
 
 const routeOf = (row: AnyRow, endpoint?: HttpApiEndpoint.Top): Route => ({
   operation: row.operation,
+  rights: row.rights,
   isLocal: row.local === true,
   isProbe: row.probe === true,
   hasPreconditions: row.preconditions === true,

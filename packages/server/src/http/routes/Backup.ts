@@ -32,4 +32,4 @@ const serve: Serve = ({ operation }, serving, request, response, _path, query) =
   })
 }
 
-export const backup: Rows<"backup"> = { snapshot: { operation: "snapshot", serve } }
+export const backup: Rows<"backup"> = { snapshot: { operation: "snapshot", rights: "admin", serve } }

@@ -85,6 +85,7 @@ const memberAnswer = ({ view }: Serving, change: Effect.Effect<Member, DistKvErr
 export const cluster: Rows<"cluster"> = {
   cluster: {
     operation: "cluster",
+    rights: "read",
     local: true,
     call: ({ encryption, kv, view }) =>
       Effect.map(
@@ -94,28 +95,34 @@ export const cluster: Rows<"cluster"> = {
   },
   addMember: {
     operation: "cluster",
+    rights: "admin",
     call: (serving, { payload, query }) => memberAnswer(serving, serving.kv.members.add(payload, query))
   },
   removeMember: {
     operation: "cluster",
+    rights: "admin",
     call: ({ kv, view }, { params: { id }, query }) =>
       Effect.map(kv.members.remove(id, query), () => jsonAnswer(JSON.stringify({ id }), view.headers()))
   },
   updateAddress: {
     operation: "cluster",
+    rights: "admin",
     call: (serving, { params, payload, query }) =>
       memberAnswer(serving, serving.kv.members.updateAddress(params.id, payload.address, query))
   },
   promoteMember: {
     operation: "cluster",
+    rights: "admin",
     call: (serving, { params, query }) => memberAnswer(serving, serving.kv.members.promote(params.id, query))
   },
   demoteMember: {
     operation: "cluster",
+    rights: "admin",
     call: (serving, { params, query }) => memberAnswer(serving, serving.kv.members.demote(params.id, query))
   },
   transfer: {
     operation: "cluster",
+    rights: "admin",
     call: ({ kv, view }, { payload, query }) =>
       Effect.map(
         kv.transferLeadership(payload.to, query),
@@ -124,6 +131,7 @@ export const cluster: Rows<"cluster"> = {
   },
   compact: {
     operation: "compact",
+    rights: "admin",
     call: ({ kv, view }, { payload, query }) =>
       Effect.map(
         kv.compact(payload.revision, query),

@@ -9,6 +9,7 @@ const page = (contentType: string, make: () => string): RawRow => {
   let answer: Answer | undefined
   return {
     operation: null,
+    rights: "read",
     local: true,
     serve: (_route, { draining, replies }, _request, response) => {
       answer ??= {

@@ -58,9 +58,16 @@ const serve = (method: "GET" | "HEAD" | "PUT" | "DELETE"): Serve =>
 }
 
 export const entries: Rows<"entries"> = {
-  get: { operation: "get", preconditions: true, serve: serve("GET") },
-  head: { operation: "get", preconditions: true, serve: serve("HEAD") },
-  set: { operation: "set", preconditions: true, idempotent: true, maxBodyBytes: "value", serve: serve("PUT") },
+  get: { operation: "get", rights: "read", preconditions: true, serve: serve("GET") },
+  head: { operation: "get", rights: "read", preconditions: true, serve: serve("HEAD") },
+  set: {
+    operation: "set",
+    rights: "write",
+    preconditions: true,
+    idempotent: true,
+    maxBodyBytes: "value",
+    serve: serve("PUT")
+  },
   setMany,
-  delete: { operation: "delete", preconditions: true, idempotent: true, serve: serve("DELETE") }
+  delete: { operation: "delete", rights: "write", preconditions: true, idempotent: true, serve: serve("DELETE") }
 }

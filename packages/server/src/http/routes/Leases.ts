@@ -12,16 +12,19 @@ const keepAliveBytes = 128 * 1024
 export const leases: Rows<"leases"> = {
   grantLease: {
     operation: "lease",
+    rights: "write",
     call: ({ kv, view }, { payload, query }) =>
       Effect.map(kv.leases.grant(payload, query), (lease) => jsonAnswer(leaseText(lease), view.headers()))
   },
   keepLeaseAlive: {
     operation: "keepAlive",
+    rights: "write",
     call: ({ kv, view }, { params: { id }, query }) =>
       Effect.map(kv.leases.keepAlive(Number(id), query), ({ ttl }) => jsonAnswer(`{"ttl":${ttl}}`, view.headers()))
   },
   keepLeasesAlive: {
     operation: "keepAlive",
+    rights: "write",
     maxBodyBytes: keepAliveBytes,
     call: ({ kv, view }, { payload: { ids }, query }) => {
       const renewed = (id: number) =>
@@ -37,6 +40,7 @@ export const leases: Rows<"leases"> = {
   },
   getLease: {
     operation: "lease",
+    rights: "read",
     call: ({ kv, view }, { params, query }) =>
       Effect.map(kv.leases.get(Number(params.id), query), ({ id, keys, remainingMs, ttl }) =>
         jsonAnswer(
@@ -46,6 +50,7 @@ export const leases: Rows<"leases"> = {
   },
   listLeases: {
     operation: "lease",
+    rights: "read",
     large: true,
     call: ({ kv, view }, { query }) =>
       Effect.map(
@@ -55,6 +60,7 @@ export const leases: Rows<"leases"> = {
   },
   revokeLease: {
     operation: "lease",
+    rights: "write",
     call: ({ kv, view }, { params: { id }, query }) =>
       Effect.map(
         kv.leases.revoke(Number(id), query),

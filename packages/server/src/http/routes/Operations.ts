@@ -20,12 +20,14 @@ const probeAnswer = ({ ok, text }: Health.Probe): Answer => {
 export const operations: Rows<"operations"> = {
   livez: {
     operation: null,
+    rights: "public",
     local: true,
     probe: true,
     call: (serving) => Effect.sync(() => probeAnswer(Health.live(serving)))
   },
   readyz: {
     operation: null,
+    rights: "public",
     local: true,
     probe: true,
     call: (serving, { query: { verbose } }) =>
@@ -33,6 +35,7 @@ export const operations: Rows<"operations"> = {
   },
   metrics: {
     operation: "other",
+    rights: "read",
     local: true,
     call: Effect.fnUntraced(function*({ kv, metrics, sample, view }, { request }) {
       const node = yield* kv.metrics

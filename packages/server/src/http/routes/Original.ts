@@ -112,16 +112,17 @@ const onObject: Serve = (route, serving, request, response, _path, query, expect
 }
 
 export const original = {
-  getOriginal: { operation: "get", serve: onKey(get) },
+  getOriginal: { operation: "get", rights: "read", serve: onKey(get) },
   // Escapes can make JSON text several times as long as the text that it stands for.
   setOriginal: {
     operation: "set_many",
+    rights: "write",
     idempotent: true,
     maxBodyBytes: 4 * 1024 * 1024,
     anyContentType: true,
     serve: onObject
   },
-  deleteOriginal: { operation: "delete", idempotent: true, serve: onKey(remove) }
+  deleteOriginal: { operation: "delete", rights: "write", idempotent: true, serve: onKey(remove) }
 } satisfies Rows<"original">
 
 const misplaced: Serve = (route, serving, request, response) =>

@@ -48,9 +48,16 @@ const deleteRange = ({ kv, view }: Serving, options: DeleteRangeOptions): Effect
 }
 
 export const ranges: Rows<"ranges"> = {
-  list: { operation: "list", large: true, lines: listAll, call: (serving, { query }) => list(serving, query) },
+  list: {
+    operation: "list",
+    rights: "read",
+    large: true,
+    lines: listAll,
+    call: (serving, { query }) => list(serving, query)
+  },
   deleteRange: {
     operation: "delete_range",
+    rights: "write",
     idempotent: true,
     call: (serving, { headers, query: { all, ...range } }) =>
       Effect.flatMap(

@@ -3,7 +3,7 @@
  * `DistKvApi`; `RouteTable.ts` puts both together.
  */
 import type { DistKvApi } from "@distkv/client/api"
-import type { ServiceError } from "@distkv/core"
+import type { AccessRole, ServiceError } from "@distkv/core"
 import type { Effect } from "effect"
 import type { HttpApi, HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 import type { IncomingMessage, ServerResponse } from "node:http"
@@ -17,6 +17,8 @@ export const defaultBodyBytes = 64 * 1024
 export interface Policy {
   /** The operation in the metrics; null for calls that are not counted. */
   readonly operation: string | null
+  /** The least role that may call, or `public` if no credentials are needed. `Serving.kv` checks keys and leases. */
+  readonly rights: AccessRole | "public"
   /** This node answers alone, so the call works while others wait for a leader. */
   readonly local?: true
   /** A health check: answered even if the server is closing or busy. */
@@ -34,6 +36,7 @@ export interface Policy {
 /** A route as the dispatcher uses it: its row, and what follows from its definition. */
 export interface Route {
   readonly operation: string | null
+  readonly rights: Policy["rights"]
   readonly isLocal: boolean
   readonly isProbe: boolean
   readonly hasPreconditions: boolean

@@ -36,4 +36,10 @@ const serve: Serve = (route, serving, request, response, _path, query, expectsCo
 }
 
 /** The body has room for the largest command, with its values in base64. */
-export const setMany: RawRow = { operation: "set_many", idempotent: true, maxBodyBytes: 4 * 1024 * 1024, serve }
+export const setMany: RawRow = {
+  operation: "set_many",
+  rights: "write",
+  idempotent: true,
+  maxBodyBytes: 4 * 1024 * 1024,
+  serve
+}

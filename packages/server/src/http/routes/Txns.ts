@@ -31,5 +31,5 @@ const serve: Serve = (route, serving, request, response, _path, query, expectsCo
 
 export const txns: Rows<"txns"> = {
   // The body has room for the largest command, with its values in base64.
-  txn: { operation: "txn", idempotent: true, maxBodyBytes: 4 * 1024 * 1024, serve }
+  txn: { operation: "txn", rights: "read", idempotent: true, maxBodyBytes: 4 * 1024 * 1024, serve }
 }

@@ -202,6 +202,6 @@ const watchMany: Serve = (route, serving, request, response, _path, _query, expe
 }
 
 export const watches: Rows<"watches"> = {
-  watch: { operation: "watch", serve: watch },
-  watchMany: { operation: "watch", maxBodyBytes: 2 * 1024 * 1024, serve: watchMany }
+  watch: { operation: "watch", rights: "read", serve: watch },
+  watchMany: { operation: "watch", rights: "read", maxBodyBytes: 2 * 1024 * 1024, serve: watchMany }
 }

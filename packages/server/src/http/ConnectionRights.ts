@@ -1,0 +1,15 @@
+/** Rights that come with a connection, such as an SSH channel of an authorized key. */
+import type { Rights } from "@distkv/core"
+import type { Duplex } from "node:stream"
+
+export interface ConnectionRights extends Rights {
+  /** Names the credential on all nodes, like a key's fingerprint. It owns leases and sessions. At most 64 characters. */
+  readonly id: string
+}
+
+const granted = new WeakMap<Duplex, ConnectionRights>()
+
+/** Call it before the HTTP server gets the connection. To take the rights away, destroy the connection. */
+export const grantRights = (connection: Duplex, rights: ConnectionRights): void => void granted.set(connection, rights)
+
+export const rightsOfConnection = (connection: Duplex): ConnectionRights | undefined => granted.get(connection)

@@ -139,6 +139,9 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../core
+      '@distkv/effect':
+        specifier: workspace:*
+        version: link:../effect
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
@@ -152,6 +155,30 @@ importers:
       rolldown:
         specifier: 1.3.2
         version: 1.3.2
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/effect:
+    devDependencies:
+      '@distkv/client':
+        specifier: workspace:*
+        version: link:../client
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../core
+      '@distkv/server':
+        specifier: workspace:*
+        version: link:../server
+      '@distkv/transport-ssh':
+        specifier: workspace:*
+        version: link:../transport-ssh
+      '@effect/vitest':
+        specifier: 4.2.1
+        version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
+      effect:
+        specifier: 4.2.1
+        version: 4.2.1
       vitest:
         specifier: 5.1.1
         version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))

@@ -21,6 +21,7 @@ export const root = join(dirname(fileURLToPath(import.meta.url)), "..")
  * @property {Record<string, boolean>} [allowScripts]
  * @property {Record<string, string>} [dependencies]
  * @property {Record<string, string>} [devDependencies]
+ * @property {Record<string, string>} [peerDependencies]
  */
 
 /** @param {string} directory @returns {Manifest} */
@@ -39,6 +40,14 @@ const versionOf = (name) => {
   return found.manifest.version
 }
 
+/** @param {Record<string, string>} dependencies */
+const withVersions = (dependencies) =>
+  Object.fromEntries(
+    Object.entries(dependencies).map((
+      [name, range]
+    ) => [name, range.startsWith("workspace:") ? versionOf(name) : range])
+  )
+
 /**
  * The manifest as users get it.
  * @param {Manifest} manifest
@@ -46,14 +55,9 @@ const versionOf = (name) => {
  */
 export const publishedManifest = (
   { allowScripts: _, devDependencies: _dev, publishConfig, scripts: _run, ...manifest }
-) => {
-  const dependencies = Object.entries(manifest.dependencies ?? {}).map(([name, version]) => [
-    name,
-    version.startsWith("workspace:") ? versionOf(name) : version
-  ])
-  return {
-    ...manifest,
-    exports: publishConfig?.exports ?? manifest.exports ?? {},
-    ...(dependencies.length > 0 && { dependencies: Object.fromEntries(dependencies) })
-  }
-}
+) => ({
+  ...manifest,
+  exports: publishConfig?.exports ?? manifest.exports ?? {},
+  ...(manifest.dependencies && { dependencies: withVersions(manifest.dependencies) }),
+  ...(manifest.peerDependencies && { peerDependencies: withVersions(manifest.peerDependencies) })
+})

@@ -55,6 +55,7 @@ export const arrows = {
   "transport-ssh": ["@distkv/core", "@distkv/files"],
   "storage-lmdb": ["@distkv/core", "@distkv/files"],
   client: ["@distkv/core"],
+  effect: ["@distkv/core"],
   server: [
     "@distkv/core",
     "@distkv/files",
@@ -71,6 +72,7 @@ export const arrows = {
   distkv: [
     "@distkv/core",
     "@distkv/core/testing",
+    "@distkv/effect",
     "@distkv/transport-ssh",
     "@distkv/storage-lmdb",
     "@distkv/server",
@@ -88,6 +90,7 @@ export const typesOnly = { "core/store": ["core/ports"] }
 export const doorsForTests = ["@distkv/core/testing"]
 export const doors = [
   "@distkv/core",
+  "@distkv/effect",
   "@distkv/files",
   "@distkv/transport-ssh",
   "@distkv/transport-ssh/settings",

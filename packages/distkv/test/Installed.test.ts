@@ -68,9 +68,10 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
 }
 
 /** Checks the types of all entry points, and answers with what two runs of the README's example print. */
-const visits = (directory: string): string => {
+const visits = (directory: string, without?: string): string => {
   fs.writeFileSync(path.join(directory, "main.ts"), readmeExample())
   const entries = fs.readdirSync(path.join(root, "packages/distkv/src")).map((file) => path.basename(file, ".ts"))
+    .filter((entry) => entry !== without)
   const imports = entries.map((entry) => `export * as ${entry} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
   fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
   run(directory, process.execPath, ["entries.ts"])
@@ -124,7 +125,8 @@ describe("an installed distkv", () => {
     // Else npm would take the latest of the third, which wants a later `effect`.
     const shared = platform.replace("platform-node", "platform-node-shared")
     const packages = [...tarballs(/^distkv-\d/), oldest("effect"), platform, shared, "@types/node@24"]
-    assert.strictEqual(visits(install("oldest", packages)), "visit 1, visit 2")
+    // `distkv/effect` implements unstable interfaces, and needs the version that has them.
+    assert.strictEqual(visits(install("oldest", packages), "effect"), "visit 1, visit 2")
   })
 
   it("works beside the packages that it is made of, which know its service and errors as theirs", () => {

@@ -65,6 +65,7 @@ export const arrows = {
     "@distkv/storage-lmdb/settings",
     "@distkv/client",
     "@distkv/client/api",
+    "@distkv/client/connections",
     "@distkv/client/contract",
     "@distkv/client/store-copy"
   ],
@@ -98,6 +99,7 @@ export const doors = [
   "@distkv/storage-lmdb/settings",
   "@distkv/client",
   "@distkv/client/api",
+  "@distkv/client/connections",
   "@distkv/client/contract",
   "@distkv/client/store-copy",
   "@distkv/server",

@@ -36,6 +36,7 @@ import {
 } from "@distkv/core"
 import { Context, Effect, Layer, Schema } from "effect"
 import { clusterCalls } from "./ClusterCalls.ts"
+import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { idempotencyHeaders } from "./contract/Idempotency.ts"
 import {
   type ClusterJson,
@@ -53,18 +54,13 @@ import {
   toOutcome,
   type TransferredJson
 } from "./contract/Wire.ts"
-import { type Endpoints, fromUrls, type Unreachable } from "./Endpoints.ts"
+import { type Endpoints, fromOptions, type Unreachable } from "./Endpoints.ts"
 import { leaseCalls, type LeaseClient } from "./LeaseCalls.ts"
 import { decodeBody, kindOf, type Query, unreadable, withQuery } from "./Replies.ts"
 import { txnOver } from "./TxnCalls.ts"
 
 /** The errors of calls over HTTP: the node's own error, or `Unreachable` if no node could be reached. */
 export type ClientError = DistKvError | Unreachable
-
-export interface ClientOptions {
-  /** URLs of nodes, like `http://127.0.0.1:11000`. If one cannot be reached, the next one is tried. */
-  readonly endpoints: ReadonlyArray<string>
-}
 
 // The key names the package that exported this class first. A copy of that version then finds the same service.
 export class DistKvClient extends Context.Service<DistKvClient, {
@@ -123,7 +119,7 @@ export class DistKvClient extends Context.Service<DistKvClient, {
 }>()("@distkv/server/DistKvClient") {
   /** A client of these endpoints. Fails if one of them is not a URL or `HOST:PORT`. */
   static readonly make = (options: ClientOptions): Effect.Effect<typeof DistKvClient.Service, InvalidRequest> =>
-    Effect.map(Effect.fromResult(fromUrls(options.endpoints)), overHttp)
+    Effect.map(Effect.suspend(() => Effect.fromResult(fromOptions(options))), overHttp)
 
   static readonly layer = (options: ClientOptions): Layer.Layer<DistKvClient, InvalidRequest> =>
     Layer.effect(DistKvClient, DistKvClient.make(options))

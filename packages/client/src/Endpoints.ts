@@ -4,8 +4,10 @@
  * The next endpoint is asked only if the call certainly took no effect at the previous one. A write whose reply was
  * lost is sent again only if it has an idempotency key.
  */
-import { DeadlineExceeded, InvalidRequest, OutcomeUnknown, parseEndpoint, type ServiceError } from "@distkv/core"
+import { DeadlineExceeded, Forbidden, InvalidRequest, OutcomeUnknown, type ServiceError } from "@distkv/core"
 import { Clock, Duration, Effect, Result, Schema } from "effect"
+import type { ClientOptions } from "./connections/ClientOptions.ts"
+import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { errorOf } from "./contract/Problem.ts"
 import { maxTimeoutMs } from "./contract/Timeout.ts"
 import { type Call, exchange, type NoReply, type Reply } from "./exchange.ts"
@@ -22,6 +24,8 @@ export class Unreachable extends Schema.TaggedError<Unreachable>()("Unreachable"
 export type Kind = "read" | "write" | "keyed"
 
 export interface Endpoints {
+  /** For calls whose reply is a stream. */
+  readonly all: ReadonlyArray<Endpoint>
   /** Returns the reply of the first endpoint that served the call. */
   readonly ask: (
     kind: Kind,
@@ -48,7 +52,9 @@ const failureOf = (kind: Kind, endpoint: string, reply: Reply): ServiceError | U
 }
 
 const lostOf = (kind: Kind, lost: NoReply): ServiceError | Unreachable =>
-  kind !== "read" && lost.sent
+  lost.isRefused
+    ? new Forbidden({ message: lost.detail })
+    : kind !== "read" && lost.sent
     ? new OutcomeUnknown({ message: lost.detail })
     : new Unreachable({ message: lost.detail })
 
@@ -79,10 +85,11 @@ const parseTimeout = (input: Duration.Input | undefined): Result.Result<number, 
 
 const monotonicMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
 
-const make = (endpoints: ReadonlyArray<string>): Endpoints => {
+const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
   // The endpoint that answered last is asked first, so that a dead one costs one attempt and not one per call.
   let preferred = 0
   return {
+    all: endpoints,
     ask: Effect.fnUntraced(function*(kind, timeout, call) {
       const timeoutMs = yield* Effect.fromResult(parseTimeout(timeout))
       const deadline = (yield* monotonicMs) + timeoutMs
@@ -93,18 +100,23 @@ const make = (endpoints: ReadonlyArray<string>): Endpoints => {
       })
       for (let i = 0; i < endpoints.length; i++) {
         const at = (first + i) % endpoints.length
-        const endpoint = endpoints[at] ?? ""
+        const endpoint = endpoints[at]!
         const leftMs = Math.floor(deadline - (yield* monotonicMs))
         if (leftMs < 1) break
-        const attempt = yield* Effect.result(exchange(endpoint, call(leftMs), Duration.millis(leftMs + graceMs)))
+        const connectMs = Math.ceil(leftMs / (endpoints.length - i))
+        const attempt = yield* Effect.result(
+          exchange(endpoint, call(leftMs), Duration.millis(leftMs + graceMs), connectMs)
+        )
         if (Result.isSuccess(attempt) && isOk(attempt.success.status)) {
           preferred = at
           return attempt.success
         }
         failure = Result.isSuccess(attempt)
-          ? failureOf(kind, endpoint, attempt.success)
+          ? failureOf(kind, endpoint.url, attempt.success)
           : lostOf(kind, attempt.failure)
         if (failure._tag === "OutcomeUnknown") unknown = failure
+        // Each node has its own list of SSH keys.
+        if (Result.isFailure(attempt) && attempt.failure.isRefused) continue
         if (!mayGoOn(kind, failure)) break
         if (failure._tag !== "Overloaded" || i + 1 === endpoints.length) continue
         // The next endpoint forwards to the same leader, so an immediate retry would only add to the overload.
@@ -122,19 +134,6 @@ const make = (endpoints: ReadonlyArray<string>): Endpoints => {
   }
 }
 
-/** Checks the endpoints. There must be at least one, and each must be `HOST:PORT` or a URL without a path. */
-export const fromUrls = (urls: ReadonlyArray<string>): Result.Result<Endpoints, InvalidRequest> => {
-  if (urls.length === 0) return Result.fail(new InvalidRequest({ message: "at least one endpoint is needed" }))
-  const endpoints: Array<string> = []
-  for (const url of urls) {
-    const endpoint = parseEndpoint(url)
-    if (endpoint === undefined) {
-      const message = `an endpoint must be a URL or HOST:PORT, such as http://127.0.0.1:11000, not ${
-        JSON.stringify(url)
-      }`
-      return Result.fail(new InvalidRequest({ message }))
-    }
-    endpoints.push(endpoint)
-  }
-  return Result.succeed(make(endpoints))
-}
+/** Checks the options of a client. */
+export const fromOptions = (options: ClientOptions): Result.Result<Endpoints, InvalidRequest> =>
+  Result.map(endpointsOf(options), make)

@@ -18,7 +18,7 @@ export const proxyOf = (
   env: Environment = process.env,
   options: ReadonlyArray<string> = process.execArgv
 ): string | null => {
-  if (!isInUse(env, options)) return null
+  if (!isInUse(env, options) || endpoint.startsWith("ssh:")) return null
   const url = new URL(endpoint)
   const plain = env["http_proxy"] ?? env["HTTP_PROXY"]
   const proxy = url.protocol === "https:" ? env["https_proxy"] ?? env["HTTPS_PROXY"] ?? plain : plain

@@ -23,10 +23,11 @@ import {
   type WriteOptions
 } from "@distkv/core"
 import { Clock, Deferred, Duration, Effect, Layer, Schema, type Scope, Stream } from "effect"
+import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { idempotencyHeaders } from "./contract/Idempotency.ts"
 import { type MemberChangedJson, RevisionJson, SetManyJson } from "./contract/Wire.ts"
-import { type ClientError, type ClientOptions, type DistKvClient, overHttp } from "./DistKvClient.ts"
-import { type Endpoints, fromUrls, Unreachable } from "./Endpoints.ts"
+import { type ClientError, type DistKvClient, overHttp } from "./DistKvClient.ts"
+import { type Endpoints, fromOptions, Unreachable } from "./Endpoints.ts"
 import {
   asClusterError,
   asGetError,
@@ -176,11 +177,11 @@ const metrics = (endpoints: Endpoints): Service["metrics"] =>
     Effect.mapError(asShutdown)
   )
 
-const snapshot = (urls: ReadonlyArray<string>): Service["snapshot"] => (options) => {
+const snapshot = (endpoints: Endpoints["all"]): Service["snapshot"] => (options) => {
   const timeout = deadlineOf("call", options)
   if (timeout instanceof InvalidRequest) return Stream.fail(timeout)
   return Stream.unwrap(Effect.map(
-    askForCopy(urls, Duration.millis(Math.ceil(timeout)), probing),
+    askForCopy(endpoints, Duration.millis(Math.ceil(timeout)), probing),
     ({ body, untilDead }) =>
       Stream.fromAsyncIterable(
         body,
@@ -198,10 +199,11 @@ const joinsElsewhere = new InvalidRequest({
 const make = Effect.fnUntraced(function*(
   options: ClientOptions
 ): Effect.fn.Return<Service, InvalidRequest, Scope.Scope> {
-  const endpoints = yield* Effect.fromResult(fromUrls(options.endpoints))
+  const endpoints = yield* Effect.fromResult(fromOptions(options))
   const closed = yield* Deferred.make<void>()
   yield* Effect.addFinalizer(() => Deferred.succeed(closed, undefined))
   const open: Endpoints = {
+    all: endpoints.all,
     ask: (...call) =>
       Effect.suspend(() => Deferred.isDoneUnsafe(closed) ? Effect.fail(new Shutdown()) : endpoints.ask(...call))
   }
@@ -220,13 +222,12 @@ const make = Effect.fnUntraced(function*(
         () => Effect.mapError(client.txn(txn, options), orLeaseNotFound(orCompacted(asWriteError)))
       )) as Service["txn"],
     setMany: setMany(open),
-    entries: (range) =>
-      Deferred.isDoneUnsafe(closed) ? Stream.fail(new Shutdown()) : entriesOver(options.endpoints)(range),
+    entries: (range) => Deferred.isDoneUnsafe(closed) ? Stream.fail(new Shutdown()) : entriesOver(endpoints.all)(range),
     watch: (range, watched) =>
       Deferred.isDoneUnsafe(closed)
         ? Stream.fail(new Shutdown())
         : Stream.interruptWhen(
-          watchOver(options.endpoints)(range, watched),
+          watchOver(endpoints.all)(range, watched),
           Effect.andThen(Deferred.await(closed), Effect.fail(new Shutdown()))
         ),
     compact: (revision, options) =>
@@ -243,7 +244,7 @@ const make = Effect.fnUntraced(function*(
     members: { ...memberCalls(client), list: Effect.map(status, ({ members }) => members) },
     transferLeadership: (to, options) =>
       checked([deadlineOf("call", options)], () => Effect.mapError(client.transfer(to, options), asClusterError)),
-    snapshot: snapshot(options.endpoints),
+    snapshot: snapshot(endpoints.all),
     stopped: Deferred.await(closed)
   }
 })

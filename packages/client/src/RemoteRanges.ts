@@ -1,14 +1,8 @@
 /** Reads of whole ranges over HTTP: a stream of lines, which goes on at another node if the connection is lost. */
-import {
-  type DistKv,
-  type EntriesOptions,
-  type Entry,
-  InvalidRequest,
-  parseEndpoint,
-  Requests,
-  type ServiceError
-} from "@distkv/core"
+import { type DistKv, type EntriesOptions, type Entry, InvalidRequest, Requests, type ServiceError } from "@distkv/core"
 import { Duration, Effect, Schema, Stream } from "effect"
+import type { ClientOptions } from "./connections/ClientOptions.ts"
+import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { EntryJson, ListedJson, RevisionText, toEntry } from "./contract/Wire.ts"
 import { Unreachable } from "./Endpoints.ts"
 import { asReadError, orCompacted } from "./RemoteErrors.ts"
@@ -30,7 +24,7 @@ const decodeRevision = Schema.decodeUnknownEffect(RevisionText)
 /** The part of the range that is left. `atRevision` is set once the first node has answered. */
 interface Rest {
   readonly options: EntriesOptions
-  readonly endpoints: ReadonlyArray<string>
+  readonly endpoints: ReadonlyArray<Endpoint>
   /** Attempts in a row that brought no entry. */
   readonly failures: number
 }
@@ -99,8 +93,8 @@ const read = ({ endpoints, failures, options }: Rest): Stream.Stream<Entry, Serv
 }
 
 /** All entries of a range, with the errors of calls over HTTP. */
-export const readRange = (
-  endpoints: ReadonlyArray<string>,
+export const readRangeAt = (
+  endpoints: ReadonlyArray<Endpoint>,
   options: EntriesOptions
 ): Stream.Stream<Entry, ServiceError | Unreachable> => {
   const checks = [
@@ -111,13 +105,16 @@ export const readRange = (
   ]
   const refusal = checks.find((check) => check instanceof InvalidRequest)
   if (refusal !== undefined) return Stream.fail(refusal)
-  const urls = endpoints.map(parseEndpoint)
-  const known = urls.filter((url) => url !== undefined)
-  return known.length < urls.length || known.length === 0
-    ? Stream.fail(new InvalidRequest({ message: "an endpoint must be a URL or HOST:PORT" }))
-    : Stream.suspend(() => read({ options, endpoints: known, failures: 0 }))
+  return Stream.suspend(() => read({ options, endpoints, failures: 0 }))
 }
 
+/** All entries of a range, from the nodes with these URLs or options. */
+export const readRange = (
+  nodes: ReadonlyArray<string> | ClientOptions,
+  options: EntriesOptions
+): Stream.Stream<Entry, ServiceError | Unreachable> =>
+  Stream.unwrap(Effect.map(Effect.fromResult(endpointsOf(nodes)), (endpoints) => readRangeAt(endpoints, options)))
+
 /** `DistKv.entries` over these endpoints. */
-export const entriesOver = (endpoints: ReadonlyArray<string>): DistKv["Service"]["entries"] => (options = {}) =>
-  Stream.mapError(readRange(endpoints, options), orCompacted(asReadError))
+export const entriesOver = (endpoints: ReadonlyArray<Endpoint>): DistKv["Service"]["entries"] => (options = {}) =>
+  Stream.mapError(readRangeAt(endpoints, options), orCompacted(asReadError))

@@ -7,7 +7,6 @@ import {
   type DistKv,
   type Entry,
   InvalidRequest,
-  parseEndpoint,
   Requests,
   type Revision,
   type ServiceError,
@@ -16,10 +15,12 @@ import {
   type WatchRange
 } from "@distkv/core"
 import { Duration, Effect, Schema, Stream } from "effect"
+import type { ClientOptions } from "./connections/ClientOptions.ts"
+import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { toWatchMessage, WatchMessageJson } from "./contract/WatchWire.ts"
 import { Unreachable } from "./Endpoints.ts"
 import { asReadError, orCompacted } from "./RemoteErrors.ts"
-import { probing, readRange } from "./RemoteRanges.ts"
+import { probing, readRangeAt } from "./RemoteRanges.ts"
 import { withQuery } from "./Replies.ts"
 import { askForStream, reasonOf } from "./StoreCopy.ts"
 
@@ -47,7 +48,7 @@ const isPassing = ({ _tag }: Failure): boolean =>
 class Resumed {
   private readonly range: WatchRange
   private readonly options: WatchOptions
-  private endpoints: ReadonlyArray<string>
+  private endpoints: ReadonlyArray<Endpoint>
   /** The revision at which the changes go on; null until that is known. */
   private since: number | null
   private hasStarted = false
@@ -58,7 +59,7 @@ class Resumed {
   /** The time without a message, as the progress of the node tells it. */
   private quietMs = 0
 
-  constructor(endpoints: ReadonlyArray<string>, range: WatchRange, options: WatchOptions) {
+  constructor(endpoints: ReadonlyArray<Endpoint>, range: WatchRange, options: WatchOptions) {
     this.endpoints = endpoints
     this.range = range
     this.options = options
@@ -93,7 +94,7 @@ class Resumed {
     const lines = Effect.gen({ self: this }, function*() {
       const { endpoints } = this
       const reply = yield* askForStream(endpoints, target, { accept: "application/x-ndjson" }, probing)
-      const at = endpoints.indexOf(reply.endpoint) + 1
+      const at = endpoints.findIndex(({ url }) => url === reply.endpoint) + 1
       this.endpoints = [...endpoints.slice(at), ...endpoints.slice(0, at)]
       const messages = Stream.fromAsyncIterable(reply.body, (cause) => lost(reply.endpoint, reasonOf(cause))).pipe(
         Stream.timeoutOrElse({
@@ -147,7 +148,7 @@ class Resumed {
     const { after, revision } = this.present!
     const { all: _, key, ...range } = this.range
     const rest = key === undefined
-      ? readRange(this.endpoints, { ...range, after, atRevision: revision })
+      ? readRangeAt(this.endpoints, { ...range, after, atRevision: revision })
       : Stream.empty
     const pages = Stream.mapArray(rest, (entries: readonly [Entry, ...Array<Entry>]): readonly [WatchMessage] => {
       this.present = { revision, after: entries.at(-1)!.key }
@@ -163,23 +164,27 @@ class Resumed {
 }
 
 /** The changes of a range, with the errors of calls over HTTP. */
-export const watchRange = (
-  endpoints: ReadonlyArray<string>,
+const watchRangeAt = (
+  endpoints: ReadonlyArray<Endpoint>,
   range: WatchRange,
   options: WatchOptions = {}
 ): Stream.Stream<WatchMessage, ServiceError | Unreachable> => {
   const refusal = Requests.watchOf(range, options)
   if (refusal instanceof InvalidRequest) return Stream.fail(refusal)
-  const urls = endpoints.map(parseEndpoint)
-  const known = urls.filter((url) => url !== undefined)
-  return known.length < urls.length || known.length === 0
-    ? Stream.fail(new InvalidRequest({ message: "an endpoint must be a URL or HOST:PORT" }))
-    : Stream.suspend(() => {
-      const watch = new Resumed(known, range, options)
-      return Stream.forever(Stream.suspend(() => watch.next()))
-    })
+  return Stream.suspend(() => {
+    const watch = new Resumed(endpoints, range, options)
+    return Stream.forever(Stream.suspend(() => watch.next()))
+  })
 }
 
+/** The changes of a range, from the nodes with these URLs or options. */
+export const watchRange = (
+  nodes: ReadonlyArray<string> | ClientOptions,
+  range: WatchRange,
+  options: WatchOptions = {}
+): Stream.Stream<WatchMessage, ServiceError | Unreachable> =>
+  Stream.unwrap(Effect.map(Effect.fromResult(endpointsOf(nodes)), (all) => watchRangeAt(all, range, options)))
+
 /** `DistKv.watch` over these endpoints. */
-export const watchOver = (endpoints: ReadonlyArray<string>): DistKv["Service"]["watch"] => (range, options) =>
-  Stream.mapError(watchRange(endpoints, range, options), orCompacted(asReadError))
+export const watchOver = (endpoints: ReadonlyArray<Endpoint>): DistKv["Service"]["watch"] => (range, options) =>
+  Stream.mapError(watchRangeAt(endpoints, range, options), orCompacted(asReadError))

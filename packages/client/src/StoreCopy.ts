@@ -1,9 +1,10 @@
 /** Requests a copy of the store or of a range, and waits for it as long as the node is alive. */
-import type { ServiceError } from "@distkv/core"
+import { Forbidden, type ServiceError } from "@distkv/core"
 import { Clock, Duration, Effect, type Scope } from "effect"
-import * as http from "node:http"
-import * as https from "node:https"
+import type * as http from "node:http"
 import { text } from "node:stream/consumers"
+import { type Endpoint, requestTo } from "./connections/Endpoint.ts"
+import { tlsFailureOf } from "./connections/TlsFailures.ts"
 import { errorOf } from "./contract/Problem.ts"
 import { Unreachable } from "./Endpoints.ts"
 
@@ -32,35 +33,34 @@ export const reasonOf = (cause: unknown): string => {
   const inner = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause
   // If connecting to several addresses fails, only the errors inside have messages.
   if (inner instanceof AggregateError && inner.errors.length > 0) return reasonOf(inner.errors[0])
-  return inner instanceof Error ? inner.message : String(inner)
+  return inner instanceof Error ? tlsFailureOf(inner) ?? inner.message : String(inner)
 }
 
-const unreachable = (endpoint: string) => (cause: unknown) =>
-  new Unreachable({ message: `${endpoint} cannot be reached: ${reasonOf(cause)}` })
+const unreachable = (endpoint: Endpoint) => (cause: unknown) =>
+  new Unreachable({ message: `${endpoint.url} cannot be reached: ${reasonOf(cause)}` })
 
 /** Begins a request. Unlike `fetch`, it has no time limit of its own for the head or the body. */
-const begin = (url: string, signal: AbortSignal, headers = {}): Promise<http.IncomingMessage> =>
+const begin = (endpoint: Endpoint, path: string, signal: AbortSignal, headers = {}): Promise<http.IncomingMessage> =>
   new Promise((resolve, reject) => {
-    const { get } = url.startsWith("https:") ? https : http
-    const request = get(url, { signal, headers }, resolve)
+    const request = requestTo(endpoint, { path, signal, headers }, resolve).end()
     request.on("socket", (socket) => socket.setKeepAlive(true, keepAliveMs))
     request.on("error", reject)
   })
 
-const probe = (endpoint: string, { patience }: Probing): Effect.Effect<void, Unreachable> =>
+const probe = (endpoint: Endpoint, { patience }: Probing): Effect.Effect<void, Unreachable> =>
   Effect.tryPromise({
-    try: async (signal) => void (await text(await begin(`${endpoint}/livez`, signal))),
+    try: async (signal) => void (await text(await begin(endpoint, "/livez", signal))),
     catch: unreachable(endpoint)
   }).pipe(Effect.timeoutOrElse({
     duration: patience,
-    orElse: () => Effect.fail(new Unreachable({ message: `${endpoint} does not respond` }))
+    orElse: () => Effect.fail(new Unreachable({ message: `${endpoint.url} does not respond` }))
   }))
 
 /**
  * Fails when the node has died. The node first copies its store to a file, which can take minutes, so a slow reply does
  * not mean that it is dead. If its first health check fails, it is given up at once and the next endpoint is tried.
  */
-const untilDead = (endpoint: string, probing: Probing): Effect.Effect<never, Unreachable> =>
+const untilDead = (endpoint: Endpoint, probing: Probing): Effect.Effect<never, Unreachable> =>
   Effect.gen(function*() {
     const silence = BigInt(Math.ceil(Duration.toMillis(probing.silence))) * 1_000_000n
     let heard: bigint | null = null
@@ -75,7 +75,7 @@ const untilDead = (endpoint: string, probing: Probing): Effect.Effect<never, Unr
 
 /** Requests a copy of the store from the first endpoint. If that fails, the next one is tried. */
 export const askForCopy = (
-  endpoints: ReadonlyArray<string>,
+  endpoints: ReadonlyArray<Endpoint>,
   timeout: Duration.Duration | undefined,
   probing: Probing
 ): Effect.Effect<StoreCopy, ServiceError | Unreachable, Scope.Scope> =>
@@ -88,7 +88,7 @@ export const askForCopy = (
 
 /** The same for any call whose reply is a stream. */
 export const askForStream = Effect.fnUntraced(function*(
-  endpoints: ReadonlyArray<string>,
+  endpoints: ReadonlyArray<Endpoint>,
   target: string,
   headers: http.OutgoingHttpHeaders,
   probing: Probing
@@ -99,20 +99,23 @@ export const askForStream = Effect.fnUntraced(function*(
   for (const endpoint of endpoints) {
     const asked = Effect.tryPromise({
       try: async (signal) => {
-        const response = await begin(endpoint + target, AbortSignal.any([signal, abort.signal]), headers)
+        const response = await begin(endpoint, target, AbortSignal.any([signal, abort.signal]), headers)
         return response.statusCode === 200 ? response : { status: response.statusCode, text: await text(response) }
       },
-      catch: unreachable(endpoint)
+      catch: (cause) =>
+        cause instanceof Forbidden
+          ? new Forbidden({ message: `${endpoint.url}: ${cause.message}` })
+          : unreachable(endpoint)(cause)
     })
     const dead = untilDead(endpoint, probing)
     const reply = yield* Effect.result(Effect.raceFirst(asked, dead))
     if (reply._tag === "Failure") failure = reply.failure
     else if (!("text" in reply.success)) {
-      return { endpoint, headers: reply.success.headers, body: reply.success, untilDead: dead }
+      return { endpoint: endpoint.url, headers: reply.success.headers, body: reply.success, untilDead: dead }
     } else {
       failure = errorOf(reply.success.text) ??
         new Unreachable({
-          message: `${endpoint} replied with status ${reply.success.status}, but not as a distkv node does`
+          message: `${endpoint.url} replied with status ${reply.success.status}, but not as a distkv node does`
         })
     }
   }

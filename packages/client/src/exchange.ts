@@ -1,5 +1,10 @@
 /** One HTTP request to one endpoint. If it fails, the error says whether the request may have been sent. */
-import { Cause, Duration, Effect } from "effect"
+import { Forbidden } from "@distkv/core"
+import { Duration, Effect } from "effect"
+import type { IncomingMessage } from "node:http"
+import { buffer } from "node:stream/consumers"
+import { type Endpoint, requestTo } from "./connections/Endpoint.ts"
+import { tlsFailureOf } from "./connections/TlsFailures.ts"
 import { proxyOf } from "./Proxy.ts"
 
 /** A request to one endpoint. `target` begins with a slash and is sent unchanged. */
@@ -21,7 +26,10 @@ export class NoReply {
   readonly _tag = "NoReply"
   readonly sent: boolean
   readonly detail: string
-  constructor(sent: boolean, detail: string) {
+  /** True if the node refused the SSH key. */
+  readonly isRefused: boolean
+  constructor(sent: boolean, detail: string, isRefused = false) {
+    this.isRefused = isRefused
     this.sent = sent
     this.detail = detail
   }
@@ -43,6 +51,7 @@ const beforeConnection = (thrown: unknown): boolean => {
   if (error.syscall === "connect" || error.syscall === "getaddrinfo" || error.code === "UND_ERR_CONNECT_TIMEOUT") {
     return true
   }
+  if (tlsFailureOf(thrown) !== undefined) return true
   // `fetch` refuses some ports, and a proxy may refuse to connect to the endpoint.
   if (error.message === "bad port" || String(error.message).endsWith("HTTP Tunneling")) return true
   if (error.errors !== undefined && error.errors.length > 0) return error.errors.every(beforeConnection)
@@ -55,7 +64,7 @@ const reasonOf = (thrown: unknown): string => {
   if (error.cause !== undefined) return reasonOf(error.cause)
   // Error codes of the system are clearer than its messages. The codes of `fetch` are not.
   const isSystemCode = typeof error.code === "string" && !error.code.startsWith("UND_ERR_ABORTED")
-  return String(isSystemCode ? error.code : error.message ?? thrown)
+  return tlsFailureOf(thrown) ?? String(isSystemCode ? error.code : error.message ?? thrown)
 }
 
 const describe = (endpoint: string, thrown: unknown): string => {
@@ -63,24 +72,67 @@ const describe = (endpoint: string, thrown: unknown): string => {
   return `${endpoint}${proxy === null ? "" : `, through the proxy ${proxy}`}: ${reasonOf(thrown)}`
 }
 
-/** Sends the request and reads the whole reply, or fails with `NoReply` after `timeout` at the latest. */
-export const exchange = (endpoint: string, call: Call, timeout: Duration.Duration): Effect.Effect<Reply, NoReply> =>
-  Effect.tryPromise({
-    try: async (signal): Promise<Reply> => {
-      const response = await fetch(endpoint + call.target, {
-        method: call.method,
-        redirect: "error",
-        signal,
-        ...(call.headers === undefined ? {} : { headers: call.headers }),
-        ...(call.body === undefined ? {} : { body: call.body })
+const byFetch = async ({ headers, url }: Endpoint, call: Call, signal: AbortSignal): Promise<Reply> => {
+  const response = await fetch(url + call.target, {
+    method: call.method,
+    redirect: "error",
+    signal,
+    headers: { ...headers, ...call.headers },
+    ...(call.body === undefined ? {} : { body: call.body })
+  })
+  return { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) }
+}
+
+/** `fetch` cannot use a pool with its own authorities, or tunnels. `onConnected` is called before anything is sent. */
+const byAgent = async (
+  endpoint: Endpoint,
+  call: Call,
+  signal: AbortSignal,
+  onConnected: () => void
+): Promise<Reply> => {
+  const reply = await new Promise<IncomingMessage>((resolve, reject) => {
+    requestTo(endpoint, { method: call.method, path: call.target, headers: call.headers, signal }, resolve)
+      .on("socket", (socket) => {
+        if (socket.connecting) socket.once("secureConnect", onConnected)
+        else onConnected()
       })
-      return { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) }
-    },
-    catch: (thrown) => new NoReply(!beforeConnection(thrown), describe(endpoint, thrown))
-  }).pipe(
-    Effect.timeout(timeout),
-    Effect.catchIf(
-      Cause.isTimeoutError,
-      () => Effect.fail(new NoReply(true, describe(endpoint, `no reply within ${Duration.toMillis(timeout)} ms`)))
+      .on("error", reject)
+      .end(call.body)
+  })
+  const headers = new Headers(Object.entries(reply.headers).map(([name, value]) => [name, String(value)]))
+  return { status: reply.statusCode ?? 0, headers, body: new Uint8Array(await buffer(reply)) }
+}
+
+/**
+ * Sends the request and reads the whole reply, or fails with `NoReply` after `timeout` at the latest. An endpoint with
+ * its own pool is given up after `connectMs` without a connection, which leaves time for other endpoints.
+ */
+export const exchange = (
+  endpoint: Endpoint,
+  call: Call,
+  timeout: Duration.Duration,
+  connectMs: number
+): Effect.Effect<Reply, NoReply> =>
+  Effect.suspend(() => {
+    let mayBeSent = endpoint.agent === undefined
+    const lost = (cause: unknown) =>
+      new NoReply(mayBeSent && !beforeConnection(cause), describe(endpoint.url, cause), cause instanceof Forbidden)
+    const reply = endpoint.agent === undefined
+      ? Effect.tryPromise({ try: (signal) => byFetch(endpoint, call, signal), catch: lost })
+      : Effect.raceFirst(
+        Effect.tryPromise({ try: (signal) => byAgent(endpoint, call, signal, () => (mayBeSent = true)), catch: lost }),
+        Effect.flatMap(
+          Effect.sleep(connectMs),
+          () => mayBeSent ? Effect.never : Effect.fail(lost(`no connection within ${connectMs} ms`))
+        )
+      )
+    return Effect.timeoutOrElse(reply, {
+      duration: timeout,
+      orElse: () => Effect.fail(lost(`no reply within ${Duration.toMillis(timeout)} ms`))
+    }).pipe(
+      // Only now is the request aborted. The connection may have come up since a timer fired.
+      Effect.mapError((failure) =>
+        endpoint.agent !== undefined && mayBeSent ? new NoReply(true, failure.detail) : failure
+      )
     )
-  )
+  })

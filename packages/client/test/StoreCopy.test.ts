@@ -4,6 +4,7 @@ import { Duration, Effect } from "effect"
 import * as http from "node:http"
 import type * as net from "node:net"
 import { text } from "node:stream/consumers"
+import { endpointsOf } from "../src/connections/Endpoint.ts"
 import { askForCopy } from "../src/StoreCopy.ts"
 
 /** Starts a server in place of a node, and returns its URL. */
@@ -33,7 +34,11 @@ describe("a copy of the store", () => {
         if (asked === 5) copy?.write("first ")
         if (asked === 10) copy?.end("second")
       })
-      const { body, endpoint, untilDead } = yield* askForCopy([node], undefined, patient)
+      const { body, endpoint, untilDead } = yield* askForCopy(
+        yield* Effect.fromResult(endpointsOf([node])),
+        undefined,
+        patient
+      )
       assert.strictEqual(endpoint, node)
       const read = Effect.promise(() => text(body))
       assert.strictEqual(yield* Effect.raceFirst(read, untilDead), "first second")
@@ -47,7 +52,7 @@ describe("a copy of the store", () => {
         if (request.url === "/livez" && ++asked <= 3) response.end("ok")
       })
       const probing = { every: Duration.millis(10), patience: Duration.millis(100), silence: Duration.millis(300) }
-      const failure = yield* Effect.flip(askForCopy([node], undefined, probing))
+      const failure = yield* Effect.flip(askForCopy(yield* Effect.fromResult(endpointsOf([node])), undefined, probing))
       assert.strictEqual(failure._tag, "Unreachable")
       assert.match(failure.message, /does not respond/u)
     })))
@@ -56,9 +61,15 @@ describe("a copy of the store", () => {
     Effect.scoped(Effect.gen(function*() {
       const refusing = yield* listening((_, response) => response.writeHead(404).end("nothing here"))
       const node = yield* listening((_, response) => response.end("copy"))
-      const { endpoint } = yield* askForCopy([refusing, node], undefined, patient)
+      const { endpoint } = yield* askForCopy(
+        yield* Effect.fromResult(endpointsOf([refusing, node])),
+        undefined,
+        patient
+      )
       assert.strictEqual(endpoint, node)
-      const failure = yield* Effect.flip(askForCopy([refusing], undefined, patient))
+      const failure = yield* Effect.flip(
+        askForCopy(yield* Effect.fromResult(endpointsOf([refusing])), undefined, patient)
+      )
       assert.match(failure.message, /status 404, but not as a distkv node/u)
     })))
 })

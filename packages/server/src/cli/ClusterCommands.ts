@@ -6,12 +6,12 @@ import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"
 import { connect } from "./Connection.ts"
 import { type CommandFailed, failed } from "./ExitStatus.ts"
-import { endpoints, Json, timeout, toggle, valued } from "./Flags.ts"
+import { type EndpointFlags, endpoints, Json, timeout, toggle, valued } from "./Flags.ts"
 import { printJson, printLine, styled } from "./Output.ts"
 import { memberTable, statusLines } from "./StatusView.ts"
 
 const askCluster = (flags: {
-  readonly endpoints: ReadonlyArray<string>
+  readonly endpoints: EndpointFlags
   readonly timeout: Duration.Duration | undefined
 }) => Effect.flatMap(connect(flags.endpoints), (store) => store.cluster({ timeout: flags.timeout }))
 

@@ -5,9 +5,10 @@
  * All values are read by the notations of `SettingText`. So a flag, its variable and the `Config` of an application
  * that embeds a node mean the same.
  */
-import { defaultDataDir, environmentName, parseEndpoint, type Setting, SettingText } from "@distkv/core"
+import { parseNodeUrl } from "@distkv/client/contract"
+import { defaultDataDir, environmentName, type Setting, SettingText } from "@distkv/core"
 import { Config, Duration, Effect, Option, String } from "effect"
-import { CliError, type Completions, Flag, GlobalFlag } from "effect/cli"
+import { CliError, type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
 
 /** The completions for the values of flags, by the flags' names. */
 export const offers = new Map<string, Completions.FlagType>()
@@ -104,15 +105,26 @@ export const dataDir: Flag.Flag<string> = valued(
 
 const endpoint: SettingText.Notation<string> = {
   ...SettingText.httpAddress,
-  parse: (given) => parseEndpoint(given.trim())
+  parse: (given) => parseNodeUrl(given.trim())
 }
 
-/** The nodes to contact. If one cannot be reached, the next one is tried. */
-export const endpoints: Flag.Flag<ReadonlyArray<string>> = repeated(
-  "endpoint",
-  endpoint,
-  "The HTTP address of a node (default: http://127.0.0.1:11000)"
-).pipe(Flag.withDefault(["http://127.0.0.1:11000"]))
+/** The nodes to contact, and how. If one cannot be reached, the next one is tried. */
+export const endpoints = {
+  urls: repeated("endpoint", endpoint, "The HTTP address of a node (default: http://127.0.0.1:11000)").pipe(
+    Flag.withDefault<ReadonlyArray<string>>(["http://127.0.0.1:11000"])
+  ),
+  caFile: orUndefined(
+    valued(
+      "ca-file",
+      SettingText.file,
+      "For https://, trust the certificates in this file (default: public authorities)"
+    )
+  )
+}
+
+export type EndpointFlags = Partial<Command.Command.Config.Infer<typeof endpoints>> & {
+  readonly urls: ReadonlyArray<string>
+}
 
 /** `--timeout` with its own help, for commands in which it does not limit whole calls. */
 export const timeoutWith = (description: string): Flag.Flag<Duration.Duration | undefined> =>

@@ -3,6 +3,7 @@ import { watchText } from "@distkv/client/contract"
 import type { Entry, WatchMessage } from "@distkv/core"
 import { Effect, Stream } from "effect"
 import { Argument, Command } from "effect/cli"
+import { clientOptions } from "./Connection.ts"
 import { misused } from "./ExitStatus.ts"
 import { count, endpoints, Json, toggle } from "./Flags.ts"
 import { inertText, printLine } from "./Output.ts"
@@ -42,8 +43,9 @@ export const watchCommand = Command.make("watch", {
       return yield* misused("--initial and --since-revision cannot be used together")
     }
     const { watchRange } = yield* Effect.promise(() => import("@distkv/client"))
+    const nodes = yield* clientOptions(endpoints)
     const json = yield* Json
-    yield* Stream.runForEach(watchRange(endpoints, { prefix }, { initial, sinceRevision }), (message) => {
+    yield* Stream.runForEach(watchRange(nodes, { prefix }, { initial, sinceRevision }), (message) => {
       const lines = json ? [watchText(message, null)] : linesOf(message)
       return lines.length === 0 ? Effect.void : printLine(lines.join("\n"))
     })

@@ -2,7 +2,8 @@
 import type { ClientError, DistKvClient } from "@distkv/client"
 import type { EntriesOptions, Entry, ServiceError } from "@distkv/core"
 import { Effect, Option, Stream } from "effect"
-import { connect } from "./Connection.ts"
+import { clientOptions, connect } from "./Connection.ts"
+import type { EndpointFlags } from "./Flags.ts"
 
 /** The number of entries per request. */
 const pageEntries = 1000
@@ -12,7 +13,7 @@ type Entries = Stream.Stream<Entry, ClientError | ServiceError>
 
 /** The first entries of a range, or all of them, at one revision. */
 export const listed = Effect.fnUntraced(function*(
-  endpoints: ReadonlyArray<string>,
+  endpoints: EndpointFlags,
   range: EntriesOptions,
   limit: number | undefined
 ) {
@@ -20,7 +21,7 @@ export const listed = Effect.fnUntraced(function*(
   if (limit !== undefined) return inPages(store, range, limit)
   const { readRange } = yield* Effect.promise(() => import("@distkv/client"))
   let hasBegun = false
-  return readRange(endpoints, range).pipe(
+  return readRange(yield* clientOptions(endpoints), range).pipe(
     Stream.map((entry) => {
       hasBegun = true
       return entry

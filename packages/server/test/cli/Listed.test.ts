@@ -44,7 +44,7 @@ const refuse = (response: http.ServerResponse, status: number, code: string) =>
 
 const keysOf = (url: string, limit?: number) =>
   Effect.flatMap(
-    listed([url], {}, limit),
+    listed({ urls: [url] }, {}, limit),
     (entries) => Effect.map(Stream.runCollect(entries), (all) => all.map(({ key }): string => key))
   )
 
@@ -88,7 +88,7 @@ describe("a list of any size", () => {
         response.end(`${JSON.stringify(entryOf("k0000"))}\n`)
       })
       const seen: Array<string> = []
-      const entries = yield* listed([url], {}, undefined)
+      const entries = yield* listed({ urls: [url] }, {}, undefined)
       const failure = yield* Effect.flip(Stream.runForEach(entries, ({ key }) => Effect.sync(() => seen.push(key))))
       assert.deepStrictEqual([failure._tag, seen], ["InvalidRequest", ["k0000"]])
     })))

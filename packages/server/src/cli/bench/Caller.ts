@@ -1,7 +1,8 @@
 /** One client's connection to one node. It waits for each reply before the next call. */
+import { type Endpoint, requestTo } from "@distkv/client/connections"
 import { errorOf } from "@distkv/client/contract"
 import { Effect } from "effect"
-import { Agent, type IncomingMessage, request } from "node:http"
+import type { Agent, IncomingMessage } from "node:http"
 
 /** The number of bytes of an error reply that are read to find its code. */
 const maxProblemBytes = 65_536
@@ -13,12 +14,14 @@ const codeOf = (status: number, body: Buffer): string => errorOf(body.toString()
 const graceMs = 1000
 
 export class Caller {
-  private readonly agent = new Agent({ keepAlive: true, maxSockets: 1 })
-  private readonly origin: URL
+  private readonly agent: Agent
+  private readonly endpoint: Endpoint
   private readonly timeoutMs: number
 
-  constructor(endpoint: string, timeoutMs: number) {
-    this.origin = new URL(endpoint)
+  constructor(endpoint: Endpoint, timeoutMs: number) {
+    this.endpoint = endpoint
+    this.agent = endpoint.newAgent()
+    this.agent.maxSockets = 1
     this.timeoutMs = timeoutMs
   }
 
@@ -26,10 +29,9 @@ export class Caller {
   call(method: "GET" | "PUT", path: string, body: Uint8Array | undefined): Effect.Effect<string | undefined> {
     return Effect.callback((resume) => {
       const settle = (code: string | undefined) => resume(Effect.succeed(code))
-      const asked = request(
+      const asked = requestTo(
+        this.endpoint,
         {
-          host: this.origin.hostname.replaceAll(/^\[|\]$/g, ""),
-          port: this.origin.port === "" ? 80 : this.origin.port,
           method,
           path: `${path}${path.includes("?") ? "&" : "?"}timeout=${this.timeoutMs}ms`,
           agent: this.agent,

@@ -1,9 +1,12 @@
 /** Loads a running cluster with closed-loop clients, and measures throughput and latency. */
 import { type ClientError, DistKvClient } from "@distkv/client"
+import { endpointsOf } from "@distkv/client/connections"
 import type { EncryptionJson } from "@distkv/client/contract"
 import { Clock, Duration, Effect, Fiber, Ref, Schedule, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
+import { clientOptions, connect } from "../Connection.ts"
 import { failed } from "../ExitStatus.ts"
+import type { EndpointFlags } from "../Flags.ts"
 import { noteLine, printJson, printLine, styled, table } from "../Output.ts"
 import { insisting, stopSignals } from "../Signals.ts"
 import { Caller } from "./Caller.ts"
@@ -11,7 +14,7 @@ import { progressLine } from "./progressLine.ts"
 import { Tally, type TallyJson } from "./Tally.ts"
 
 export interface BenchFlags {
-  readonly endpoints: ReadonlyArray<string>
+  readonly endpoints: EndpointFlags
   readonly clients: number
   readonly duration: Duration.Duration
   readonly warmUp: Duration.Duration
@@ -136,12 +139,16 @@ type Encryption = Readonly<Record<string, EncryptionJson | null>>
 
 /** Asks each node under load. Nodes that do not answer are left out: the results already show their failures. */
 const encryptionAt = Effect.fnUntraced(function*(flags: BenchFlags): Effect.fn.Return<Encryption> {
-  const asked = yield* Effect.forEach(flags.endpoints, (endpoint) =>
-    DistKvClient.make({ endpoints: [endpoint] }).pipe(
-      Effect.andThen((node) => node.cluster({ timeout: flags.timeout })),
-      Effect.map(({ encryption = null, nodeId }) => [[nodeId, encryption] as const]),
-      Effect.orElseSucceed(() => [])
-    ), { concurrency: 16 })
+  const asked = yield* Effect.forEach(
+    flags.endpoints.urls,
+    (endpoint) =>
+      connect({ ...flags.endpoints, urls: [endpoint] }).pipe(
+        Effect.andThen((node) => node.cluster({ timeout: flags.timeout })),
+        Effect.map(({ encryption = null, nodeId }) => [[nodeId, encryption] as const]),
+        Effect.orElseSucceed(() => [])
+      ),
+    { concurrency: 16 }
+  )
   return Object.fromEntries(asked.flat())
 })
 
@@ -156,7 +163,7 @@ const encryptionLine = (encryption: Encryption): string => {
 
 const report = Effect.fnUntraced(function*(flags: BenchFlags, counts: Counts, seconds: number) {
   const encryption = yield* encryptionAt(flags)
-  const { clients, consistency, endpoints, json, keys, readRatio, valueSize } = flags
+  const { clients, consistency, endpoints: { urls: endpoints }, json, keys, readRatio, valueSize } = flags
   const writes = counts.writes.json(seconds)
   const reads = counts.reads.json(seconds)
   if (json) {
@@ -187,7 +194,9 @@ const cleanUp = (store: typeof DistKvClient.Service, prefix: string) =>
 export const bench = Effect.fnUntraced(function*(flags: BenchFlags) {
   const clock = yield* Clock.Clock
   const nowMs = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-  const store = yield* DistKvClient.make({ endpoints: flags.endpoints })
+  const options = yield* clientOptions(flags.endpoints)
+  const endpoints = yield* Effect.fromResult(endpointsOf(options))
+  const store = yield* DistKvClient.make(options)
   const prefix = `distkv-bench/${randomBytes(6).toString("hex")}/`
   const timeoutMs = flags.timeout === undefined ? defaultTimeoutMs : Duration.toMillis(flags.timeout)
   // This comes first, so that it stays in force until the keys are deleted.
@@ -199,7 +208,7 @@ export const bench = Effect.fnUntraced(function*(flags: BenchFlags) {
     Effect.sync(() =>
       Array.from(
         { length: flags.clients },
-        (_, i) => new Caller(flags.endpoints[i % flags.endpoints.length] ?? "", timeoutMs)
+        (_, i) => new Caller(endpoints[i % endpoints.length]!, timeoutMs)
       )
     ),
     (all) => Effect.sync(() => all.forEach((caller) => caller.close()))

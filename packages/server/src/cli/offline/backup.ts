@@ -1,14 +1,17 @@
 /** Writes a snapshot from a node to a file. After a failure, the file is unchanged. */
+import { endpointsOf } from "@distkv/client/connections"
 import { askForCopy, reasonOf } from "@distkv/client/store-copy"
 import { MalformedSnapshot, SnapshotReader } from "@distkv/core"
 import { openPending, type PendingFile } from "@distkv/files"
 import { Duration, Effect } from "effect"
+import { clientOptions } from "../Connection.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
+import type { EndpointFlags } from "../Flags.ts"
 import { noteLine, outliveReaders, printLine } from "../Output.ts"
 import { openStandardOutput } from "./StandardOutput.ts"
 
 interface Flags {
-  readonly endpoints: ReadonlyArray<string>
+  readonly endpoints: EndpointFlags
   readonly timeout: Duration.Duration | undefined
   readonly file: string
   readonly json: boolean
@@ -49,7 +52,8 @@ const wordsFor = (cause: unknown): string => {
 
 export const backup = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
-    const { endpoints, json, timeout } = flags
+    const { json, timeout } = flags
+    const endpoints = yield* Effect.fromResult(endpointsOf(yield* clientOptions(flags.endpoints)))
     const isOutput = flags.file === "-"
     if (isOutput && process.stdout.isTTY) {
       return yield* misused(

@@ -14,13 +14,14 @@ const contracts = [
   "core/DistKvWatch",
   "core/DistKv",
   "core/DistKvLeases",
+  "core/DistKvRecipes",
   "core/DirectCalls",
   "core/ClusterStatus",
   "core/RangeCopy",
   "core/Setting",
   "core/DistKvSettings"
 ]
-const machinery = [...contracts, "core/store", "core/raft/rules", "core/raft", "core/node"]
+const machinery = [...contracts, "core/store", "core/raft/rules", "core/raft", "core/recipes", "core/node"]
 const core = [...machinery, "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
 
 /**
@@ -33,8 +34,17 @@ export const arrows = {
   "core/formats": vocabulary,
   "core/ports": [...vocabulary, "core/formats"],
   "core/Txn": [...vocabulary, "core/DistKv"],
-  "core/DistKv": [...vocabulary, "core/DistKvStatus", "core/DistKvWatch", "core/DistKvLeases", "core/Txn"],
+  "core/DistKv": [
+    ...vocabulary,
+    "core/DistKvStatus",
+    "core/DistKvWatch",
+    "core/DistKvLeases",
+    "core/DistKvRecipes",
+    "core/Txn"
+  ],
   "core/DistKvLeases": [...vocabulary, "core/DistKv"],
+  "core/DistKvRecipes": [...vocabulary, "core/Txn"],
+  "core/recipes": contracts,
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv"],
@@ -47,7 +57,7 @@ export const arrows = {
   "core/store": values,
   "core/raft/rules": vocabulary,
   "core/raft": [...contracts, "core/store", "core/raft/rules"],
-  "core/node": [...contracts, "core/store", "core/raft/rules", "core/raft"],
+  "core/node": [...contracts, "core/recipes", "core/store", "core/raft/rules", "core/raft"],
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": core,
   "core/testing": core,

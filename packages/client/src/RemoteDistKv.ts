@@ -20,6 +20,7 @@ import {
   Shutdown,
   type Txn,
   txnCommand,
+  withRecipes,
   type WriteOptions
 } from "@distkv/core"
 import { Clock, Deferred, Duration, Effect, Layer, Schema, type Scope, Stream } from "effect"
@@ -211,7 +212,7 @@ const make = Effect.fnUntraced(function*(
   const status = Effect.flatMap(Effect.mapError(client.cluster(), asShutdown), toStatus)
   const calls = entryCalls(client)
   const leases = remoteLeases(client.leases, yield* Clock.Clock)
-  return {
+  return withRecipes({
     ...calls,
     modify: modifyOver(calls, anyBytes),
     leases,
@@ -246,7 +247,7 @@ const make = Effect.fnUntraced(function*(
       checked([deadlineOf("call", options)], () => Effect.mapError(client.transfer(to, options), asClusterError)),
     snapshot: snapshot(endpoints.all),
     stopped: Deferred.await(closed)
-  }
+  })
 })
 
 /**

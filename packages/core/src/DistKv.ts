@@ -18,6 +18,7 @@ import type {
   WriteError
 } from "./DistKvError.ts"
 import type { HoldLease, Leases } from "./DistKvLeases.ts"
+import type { Recipes } from "./DistKvRecipes.ts"
 import type { MemberStatus, NodeMetrics, Status } from "./DistKvStatus.ts"
 import type { WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 import type { Entry } from "./domain/Entry.ts"
@@ -27,6 +28,7 @@ import type { Revision, Term } from "./domain/Position.ts"
 import type { Guards, Ops, Txn, TxnResult } from "./Txn.ts"
 
 export type * from "./DistKvLeases.ts"
+export type * from "./DistKvRecipes.ts"
 export type * from "./DistKvStatus.ts"
 export type * from "./DistKvWatch.ts"
 
@@ -335,6 +337,13 @@ export class DistKv extends Context.Service<DistKv, {
   ) => Effect.Effect<{ readonly compactRevision: Revision }, WriteError | Compacted>
   readonly leases: Leases
   readonly lease: HoldLease
+  readonly lock: Recipes["lock"]
+  readonly tryLock: Recipes["tryLock"]
+  readonly withLock: Recipes["withLock"]
+  readonly election: Recipes["election"]
+  readonly whileLeader: Recipes["whileLeader"]
+  readonly live: Recipes["live"]
+  readonly liveMap: Recipes["liveMap"]
   readonly status: Effect.Effect<Status, Shutdown>
   readonly metrics: Effect.Effect<NodeMetrics, Shutdown>
   /** Adds this node, which must not belong to a cluster yet, to the cluster of the node at `address`. */

@@ -195,6 +195,26 @@ export class LeaseExists extends Schema.TaggedError<LeaseExists>()("LeaseExists"
   }
 }
 
+/** The lease behind a lock, a leadership or a place in their queue may have ended. */
+export class LockLost
+  extends Schema.TaggedError<LockLost>()("LockLost", detail, { httpApiStatus: httpStatus.LockLost })
+{
+  [respondable](): Effect.Effect<HttpServerResponse> {
+    return answerOf(this)
+  }
+  readonly applied: Applied = null
+}
+
+/** A lock or a leadership was not granted within the `wait` limit. */
+export class LockTimeout
+  extends Schema.TaggedError<LockTimeout>()("LockTimeout", detail, { httpApiStatus: httpStatus.LockTimeout })
+{
+  [respondable](): Effect.Effect<HttpServerResponse> {
+    return answerOf(this)
+  }
+  readonly applied: Applied = null
+}
+
 /**
  * This node's storage failed, is damaged, or belongs to another node. The node stops serving.
  *
@@ -317,7 +337,7 @@ export const DistKvError = Schema.Union([
 export type DistKvError = typeof DistKvError.Type
 
 /** Any error of the service, including those of calls and options that came later. */
-export type ServiceError = DistKvError | Compacted | LeaseNotFound | LeaseExists
+export type ServiceError = DistKvError | Compacted | LeaseNotFound | LeaseExists | LockLost | LockTimeout
 
 /** The errors of reads, apart from `KeyNotFound`. */
 export type ReadError = InvalidRequest | NoLeader | DeadlineExceeded | Overloaded | StorageFailed | Shutdown

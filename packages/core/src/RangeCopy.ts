@@ -28,12 +28,11 @@ export const copyRange = (
       entries: service.entries({ ...options, atRevision: revision })
     }))
 
-/** Adds `entries` to a service that can copy ranges. */
-export const withCopies = (service: Omit<DistKv["Service"], "entries">, copy: Copying): DistKv["Service"] => {
-  const all = { ...service, entries: entriesOf(copy) }
-  known.set(all, copy)
-  return all
+/** Registers how a service copies ranges. */
+export const withCopies = (service: DistKv["Service"], copy: Copying): DistKv["Service"] => {
+  known.set(service, copy)
+  return service
 }
 
-const entriesOf = (copy: Copying): DistKv["Service"]["entries"] => (options) =>
+export const entriesOf = (copy: Copying): DistKv["Service"]["entries"] => (options) =>
   Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries))

@@ -12,6 +12,8 @@ import {
   KeyNotFound,
   LeaseExists,
   LeaseNotFound,
+  LockLost,
+  LockTimeout,
   MembershipRejected,
   NoLeader,
   NotFound,
@@ -215,6 +217,10 @@ export const errorOf = (text: string): ServiceError | undefined => {
       const fields = decodeFields(OverloadedJson, problem)
       return fields && new Overloaded({ message, retryAfterMs: fields.retryAfterMs })
     }
+    case "LockLost":
+      return new LockLost({ message })
+    case "LockTimeout":
+      return new LockTimeout({ message })
     case "NoLeader":
       return new NoLeader({ message })
     case "DeadlineExceeded":

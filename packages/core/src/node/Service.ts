@@ -5,7 +5,8 @@ import { type DirectCalls, withDirectCalls } from "../DirectCalls.ts"
 import type { DistKv } from "../DistKv.ts"
 import { InvalidRequest, type Shutdown } from "../DistKvError.ts"
 import type { ClusterReport } from "../domain/MemberReport.ts"
-import { withCopies } from "../RangeCopy.ts"
+import { entriesOf, withCopies } from "../RangeCopy.ts"
+import { withRecipes } from "../recipes/Recipes.ts"
 import * as Administration from "./Administration.ts"
 import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
@@ -77,8 +78,9 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const leases = leasesOf(node, calls)
   const copy = copiesOf(node, calls)
   const watchReads = { copy, getMany: entryCalls.getMany }
-  const service = withCopies({
+  const service = withRecipes({
     ...entryCalls,
+    entries: entriesOf(copy),
     watch: watchOver(node, watchReads, false),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
@@ -97,7 +99,8 @@ export const make = (node: RaftNode): DistKv["Service"] => {
       return backup(node, timeout, calls.applied(timeout))
     },
     stopped: node.stopped
-  }, copy)
+  })
+  withCopies(service, copy)
   const reports = new LeaderReports(node)
   withClusterStatus(service, Effect.flatMap(reports.latest, (report) => alive(() => status(report))))
   return withDirectCalls(service, directCallsOf(node, calls, valueBytes, watchOver(node, watchReads, true)))

@@ -25,7 +25,8 @@ import {
   type Revision,
   SessionExpired,
   type Status,
-  type Term
+  type Term,
+  withRecipes
 } from "@distkv/core"
 import { Effect, Layer, Stream } from "effect"
 
@@ -181,7 +182,7 @@ const known = (id: string): Effect.Effect<Member, NotFound> =>
 
 /** The service for `store`. */
 export const fakeService = (store: FakeStore): Service =>
-  DistKv.of({
+  withRecipes({
     get: (key, options) =>
       Effect.suspend(() => {
         const entry = store.entries.get(key)

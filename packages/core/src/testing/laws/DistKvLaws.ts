@@ -4,8 +4,11 @@
  */
 import { Effect, Fiber, Schema, Stream } from "effect"
 import { SnapshotReader } from "../../formats/SnapshotReader.ts"
+import { distKvElectionLaws } from "./DistKvElectionLaws.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { distKvLeaseLaws } from "./DistKvLeaseLaws.ts"
+import { distKvLiveLaws } from "./DistKvLiveLaws.ts"
+import { distKvLockLaws } from "./DistKvLockLaws.ts"
 import { distKvModifyLaws } from "./DistKvModifyLaws.ts"
 import { distKvPastLaws } from "./DistKvPastLaws.ts"
 import { refusalLaws } from "./DistKvRefusals.ts"
@@ -221,6 +224,9 @@ export const distKvLaws: ReadonlyArray<DistKvLaw> = [
   ...clusterLaws,
   ...distKvModifyLaws,
   ...distKvLeaseLaws,
+  ...distKvLockLaws,
+  ...distKvElectionLaws,
+  ...distKvLiveLaws,
   ...distKvPastLaws,
   ...distKvTxnLaws,
   ...distKvTxnLeaseLaws,

@@ -6,7 +6,7 @@ import { expectEqual } from "./StoreLaw.ts"
 
 type Store = DistKv["Service"]
 
-const tagOf = <A, E extends { readonly _tag: string }>(call: Effect.Effect<A, E>) =>
+export const tagOf = <A, E extends { readonly _tag: string }, R>(call: Effect.Effect<A, E, R>) =>
   Effect.map(Effect.result(call), (result) => result._tag === "Success" ? "done" : result.failure._tag)
 
 /** Waits until the key is gone. */

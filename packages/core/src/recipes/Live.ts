@@ -1,0 +1,92 @@
+/** `live` and `liveMap`. */
+import { Deferred, Effect, Option, type Result, Schema, type Scope, Stream } from "effect"
+import type { WatchRange } from "../DistKv.ts"
+import type { ReadError } from "../DistKvError.ts"
+import type { LiveMapState, LiveOptions, LiveValueState, Recipes } from "../DistKvRecipes.ts"
+import type { Entry } from "../domain/Entry.ts"
+import { checkOptions, millisWithin, refuse } from "./Arguments.ts"
+import { follow, type Update } from "./Follow.ts"
+import { inOwnScope } from "./Hold.ts"
+import { LiveCopy } from "./LiveCopy.ts"
+import { now, sleepUntil, type Store } from "./Store.ts"
+
+const utf8 = new TextDecoder("utf-8", { fatal: true })
+
+const decoderOf = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format: "json" | "text") => {
+  const decode = Schema.decodeUnknownEffect(
+    format === "json" ? Schema.fromJsonString(Schema.toCodecJson(schema)) : schema
+  )
+  return ({ value }: Entry): Effect.Effect<Result.Result<A, string>, never, R> =>
+    Effect.try({ try: () => utf8.decode(value), catch: () => "the value is not valid UTF-8" }).pipe(
+      Effect.flatMap((text) => Effect.mapError(decode(text), ({ message }) => message)),
+      // A transformation that throws on one value must not end the watch.
+      Effect.catchDefect((defect) => Effect.fail(String(defect))),
+      Effect.result
+    )
+}
+
+/** Returns once the copy has the present entries. */
+const open = Effect.fnUntraced(function*<A, R>(
+  kv: Store,
+  range: WatchRange,
+  schema: Schema.Codec<A, unknown, R, unknown>,
+  options: LiveOptions = {}
+): Effect.fn.Return<LiveCopy<A>, ReadError, R | Scope.Scope> {
+  yield* checkOptions(options, ["format", "staleAfter"])
+  const { format = "json", staleAfter = 3000 } = options
+  if (!Schema.isSchema(schema)) return yield* refuse("the second argument must be a Schema, such as Schema.String")
+  if (format !== "json" && format !== "text") return yield* refuse('format must be "json" or "text"')
+  const silence = yield* millisWithin(staleAfter, 100, 3_600_000, "staleAfter must be from 100 milliseconds to 1 hour")
+  const progress = Math.floor(silence / 3)
+  const decode = decoderOf(schema, format)
+  const copy = new LiveCopy<A>()
+  const ready = yield* Deferred.make<void, ReadError>()
+  let heardAt = yield* now
+
+  const take = Effect.fnUntraced(function*(update: Update) {
+    const decoded = yield* Effect.forEach(update.entries, decode)
+    heardAt = yield* now
+    copy.apply(update, decoded)
+    yield* Deferred.succeed(ready, undefined)
+  })
+  // A node reports progress only while it is in contact with a leader.
+  const noticeSilence = sleepUntil(() => heardAt + silence).pipe(
+    Effect.map(() => copy.loseLeader()),
+    Effect.andThen(Effect.sleep(progress)),
+    Effect.forever
+  )
+  const run = Effect.raceFirst(Stream.runForEach(follow(kv, range, progress), take), noticeSilence)
+  return yield* inOwnScope(Effect.fnUntraced(function*(scope) {
+    const fiber = yield* Effect.forkIn(run, scope)
+    fiber.addObserver((exit) => {
+      if (exit._tag === "Failure") copy.end(exit.cause)
+      Deferred.doneUnsafe(ready, exit)
+    })
+    return yield* Effect.as(Deferred.await(ready), copy)
+  }))
+})
+
+/** A decoded value may itself be undefined. */
+const lookUp = <A>(map: ReadonlyMap<string, A>, key: string): Option.Option<A> =>
+  map.has(key) ? Option.some(map.get(key) as A) : Option.none()
+
+const stateOf = <A>(key: string, { invalid, values, ...status }: LiveMapState<A>): LiveValueState<A> => ({
+  ...status,
+  value: lookUp(values, key),
+  invalid: lookUp(invalid, key)
+})
+
+export const liveOver = (kv: Store): Pick<Recipes, "live" | "liveMap"> => ({
+  live: (key, schema, options) =>
+    Effect.map(open(kv, { key }, schema, options), (copy) => ({
+      get: Effect.sync(() => lookUp(copy.values, key)),
+      state: Effect.sync(() => stateOf(key, copy.state())),
+      changes: Stream.map(copy.changes(), (state) => stateOf(key, state))
+    })),
+  liveMap: (prefix, schema, options) =>
+    Effect.map(open(kv, { prefix }, schema, options), (copy) => ({
+      get: (key) => Effect.sync(() => lookUp(copy.values, key)),
+      state: Effect.sync(() => copy.state()),
+      changes: copy.changes()
+    }))
+})

@@ -1,0 +1,67 @@
+/**
+ * The lease of one contender. Unlike `DistKv.lease`, it tells when it was last renewed, since a holder must stop well
+ * before the end; and it retries the revocation, since other callers wait for that.
+ */
+import { Effect, Result, type Scope } from "effect"
+import type { Lease } from "../DistKv.ts"
+import type { LeaseNotFound, ReadError } from "../DistKvError.ts"
+import type { LockError } from "../DistKvRecipes.ts"
+import { maxCallMs } from "../domain/PeerMessage.ts"
+import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
+
+/** A holder stops after two thirds of the ttl, so this rate lets it outlast an outage of half the ttl. */
+const renewalsPerTtl = 6
+
+/** A release tries for as long as the lease has left, within these bounds. */
+const leastReleaseMs = 500
+const mostReleaseMs = 5000
+
+export interface LockLease extends Lease {
+  /** When the last acknowledged grant or keep-alive was sent. The lease lasts at least `ttl` from then. */
+  renewedAt: number
+}
+
+/** Grants a lease, and revokes it when the scope closes. A grant whose reply is lost has no keys, and expires. */
+export const grantLease = (
+  kv: Store,
+  ttl: number,
+  deadline: number
+): Effect.Effect<LockLease, LockError, Scope.Scope> => {
+  const attempt = (timeout: number): Effect.Effect<LockLease, LockError> =>
+    Effect.zipWith(now, kv.leases.grant({ ttl }, { timeout }), (renewedAt, lease) => ({ ...lease, renewedAt })).pipe(
+      Effect.catchTags({ LeaseExists: () => attempt(timeout), CompareFailed: Effect.die })
+    )
+  return Effect.acquireRelease(retryUntil(kv, deadline, attempt), (lease) => revoke(kv, lease), { interruptible: true })
+}
+
+const revoke = (kv: Store, { id, renewedAt, ttl }: LockLease): Effect.Effect<void> =>
+  now.pipe(
+    Effect.map((at) => Math.max(at + leastReleaseMs, Math.min(at + mostReleaseMs, renewedAt + ttl))),
+    Effect.flatMap((deadline) => retryUntil(kv, deadline, (timeout) => kv.leases.revoke(id, { timeout }))),
+    Effect.asVoid,
+    Effect.catch((error) =>
+      error._tag === "LeaseNotFound"
+        ? Effect.void
+        : Effect.logWarning(`could not revoke lease ${id}, so its lock stays until it expires: ${error.message}`)
+    )
+  )
+
+/** Renews the lease once, however many attempts that takes. */
+export const renew = Effect.fnUntraced(function*(
+  kv: Store,
+  lease: LockLease
+): Effect.fn.Return<void, ReadError | LeaseNotFound> {
+  const timeout = Math.min(maxCallMs, Math.ceil(lease.ttl / 4))
+  while (true) {
+    const sentAt = yield* now
+    const result = yield* Effect.result(kv.leases.keepAlive(lease.id, { timeout }))
+    if (Result.isSuccess(result)) {
+      lease.renewedAt = Math.max(lease.renewedAt, sentAt)
+      return
+    }
+    yield* pauseAfter(kv, result.failure)
+  }
+})
+
+export const keepRenewing = (kv: Store, lease: LockLease): Effect.Effect<never, ReadError | LeaseNotFound> =>
+  Effect.forever(Effect.andThen(sleepUntil(() => lease.renewedAt + lease.ttl / renewalsPerTtl), renew(kv, lease)))

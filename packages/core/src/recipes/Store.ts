@@ -1,0 +1,60 @@
+/** The calls that recipes are built on, and how recipes retry them. */
+import { Clock, Effect, Result } from "effect"
+import type { DistKv } from "../DistKv.ts"
+import type { ServiceError } from "../DistKvError.ts"
+import { maxTimerMs } from "../domain/Milliseconds.ts"
+
+export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
+
+/** Milliseconds on the monotonic clock. */
+export const now: Effect.Effect<number> = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
+
+/** Sleeps until a deadline, which may be postponed meanwhile. */
+export const sleepUntil = (deadline: () => number): Effect.Effect<void> =>
+  Effect.flatMap(now, (at) => {
+    const left = deadline() - at
+    if (left <= 0) return Effect.void
+    return Effect.flatMap(Effect.sleep(Math.min(Math.ceil(left), maxTimerMs)), () => sleepUntil(deadline))
+  })
+
+/** For a remote client, `Shutdown` and `StorageFailed` concern one node. `stopped` tells whether they are final. */
+const transient: ReadonlySet<ServiceError["_tag"]> = new Set([
+  "NoLeader",
+  "DeadlineExceeded",
+  "Overloaded",
+  "OutcomeUnknown",
+  "SessionExpired",
+  "Compacted",
+  "Shutdown",
+  "StorageFailed"
+])
+
+const pauseMs = 100
+
+const pauseOf = (error: ServiceError): number =>
+  error._tag === "Overloaded" ? Math.max(pauseMs, error.retryAfterMs) : pauseMs
+
+/** Pauses before another attempt. Fails with the error if no attempt can succeed. */
+export const pauseAfter = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
+  transient.has(error._tag)
+    ? Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(pauseOf(error)))
+    : Effect.fail(error)
+
+/** Repeats an idempotent call until the deadline. Each attempt gets the time that is left. */
+export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>(
+  kv: Store,
+  deadline: number,
+  call: (timeout: number) => Effect.Effect<A, E>
+): Effect.fn.Return<A, E> {
+  let unknown: E | null = null
+  while (true) {
+    const result = yield* Effect.result(call(Math.max(1, Math.floor(deadline - (yield* now)))))
+    if (Result.isSuccess(result)) return result.success
+    const error = result.failure
+    if (error.applied === "unknown") unknown = error
+    // An earlier attempt may have taken effect, even if the last one did not.
+    const reported = transient.has(error._tag) ? unknown ?? error : error
+    if ((yield* now) + pauseOf(error) >= deadline) return yield* Effect.fail(reported)
+    yield* Effect.mapError(pauseAfter(kv, error), () => reported)
+  }
+})

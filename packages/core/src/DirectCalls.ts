@@ -1,13 +1,25 @@
 /**
- * Calls for servers. The three most frequent ones have a callback instead of an Effect, so that they need no fiber.
+ * Calls for servers. The most frequent ones have a callback instead of an Effect, so that they need no fiber.
  *
  * Only a node's own service has them. A service that wraps it does not, so that no call bypasses the wrapper.
  */
-import type { Exit } from "effect"
-import type { DeleteOptions, DeleteResult, DistKv, ReadEntry, ReadOptions, SetOptions, SetResult } from "./DistKv.ts"
-import type { KeyNotFound, ReadError, WriteError } from "./DistKvError.ts"
+import type { Effect, Exit } from "effect"
+import type {
+  CallOptions,
+  DeleteOptions,
+  DeleteResult,
+  DistKv,
+  ReadEntry,
+  ReadOptions,
+  SetOptions,
+  SetResult,
+  WriteOptions
+} from "./DistKv.ts"
+import type { Compacted, KeyNotFound, LeaseNotFound, ReadError, WriteError } from "./DistKvError.ts"
 import type { ClusterId, NodeId } from "./domain/Identity.ts"
+import type { LeaseId } from "./domain/Lease.ts"
 import type { Revision, Term } from "./domain/Position.ts"
+import type { Txn, TxnResult } from "./Txn.ts"
 
 /** Called once, immediately or later, while the node processes messages. It must not throw. */
 export type Done<A, E> = (exit: Exit.Exit<A, E>) => void
@@ -31,6 +43,17 @@ export interface DirectCalls {
     done: Done<SetResult, WriteError>
   ) => void
   readonly delete: (key: string, options: DeleteOptions | undefined, done: Done<DeleteResult, WriteError>) => void
+  /** `resume` is called once, with the result as an `Exit`, or with the rest of the work if that needs a fiber. */
+  readonly txn: (
+    txn: Txn,
+    options: WriteOptions | undefined,
+    resume: (rest: Effect.Effect<TxnResult, WriteError | Compacted | LeaseNotFound>) => void
+  ) => void
+  /** Keeps up to 4,096 leases alive. Returns the time to live of each, or null if it has ended. */
+  readonly keepAlive: (
+    ids: ReadonlyArray<LeaseId>,
+    options?: CallOptions
+  ) => Effect.Effect<ReadonlyArray<number | null>, ReadError>
   /**
    * `DistKv.watch` for clients that can go on at another node: it fails with `NoLeader` once this node has had no
    * leader for three election timeouts.

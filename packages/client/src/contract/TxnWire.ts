@@ -13,8 +13,9 @@ import {
   type TxnResponse,
   type TxnResult
 } from "@distkv/core"
-import { Effect, Schema } from "effect"
+import { Result, Schema } from "effect"
 import { LeaseInput, TtlInput } from "./LeaseWire.ts"
+import { parsePlainTxn } from "./PlainTxn.ts"
 import { EntryJson, entryText, RevisionText, toEntry } from "./Wire.ts"
 
 const ComparisonText = Schema.Literals(["=", "!=", "<", ">"] satisfies ReadonlyArray<Comparison>)
@@ -77,16 +78,18 @@ export const TxnJson = Schema.Struct({
   else: Schema.optionalKey(Schema.Array(OpJson))
 })
 
-const decode = Schema.decodeUnknownEffect(Schema.fromJsonString(TxnJson), { onExcessProperty: "error" })
+const decode = Schema.decodeUnknownResult(Schema.fromJsonString(TxnJson), { onExcessProperty: "error" })
 
 /** Decodes a transaction. An error names the first flaw and its place. */
-export const parseTxn = (text: string): Effect.Effect<Txn, InvalidRequest> =>
-  Effect.mapError(decode(text), ({ message }) => {
+export const parseTxn = (text: string): Result.Result<Txn, InvalidRequest> => {
+  const plain = parsePlainTxn(text)
+  return plain !== null ? Result.succeed(plain) : Result.mapError(decode(text), ({ message }) => {
     const [, flaw = "", place] = /^(.*)(?:\n *at (.*))?/.exec(message) ?? []
     return new InvalidRequest({
       message: `not a transaction: ${flaw.trim()}${place === undefined ? "" : ` at ${place.trim()}`}`
     })
   })
+}
 
 const previous = { previous: Schema.optionalKey(Schema.NullOr(EntryJson)) }
 

@@ -1,9 +1,10 @@
 /** The calls for leases. */
 import { Effect, Exit } from "effect"
+import type { DirectCalls } from "../DirectCalls.ts"
 import type { CallOptions, DistKv } from "../DistKv.ts"
 import { InvalidRequest, LeaseExists, LeaseNotFound } from "../DistKvError.ts"
 import type { Command } from "../domain/Command.ts"
-import type { LeaseId } from "../domain/Lease.ts"
+import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
 import { ask } from "./Administration.ts"
 import { answered, refusedOutcome } from "./Answers.ts"
 import type { Calls } from "./Calls.ts"
@@ -21,7 +22,7 @@ type Leases = DistKv["Service"]["leases"]
 const leastTimeouts = 1.5
 
 /** Questions to the leader, which alone knows how long leases last. Each keeps its lease alive if it `renews`. */
-const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
+export const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
   new LeaseQuestions({
     now: node.state.parts.clock,
     patience: node.state.parts.electionTimeout,
@@ -36,9 +37,16 @@ const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
       )
   })
 
-export const leasesOf = (node: RaftNode, calls: Calls): Leases => {
+export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCalls["keepAlive"] => (ids, options) =>
+  ids.length > maxLeasesAtOnce
+    ? Effect.fail(new InvalidRequest({ message: `one call keeps at most ${maxLeasesAtOnce} leases alive` }))
+    : Effect.flatMap(
+      whenAllKnow(node, "leases", timeoutOf(writeOptions.call, options)),
+      (left) => renewals.askAll(ids, left)
+    )
+
+export const leasesOf = (node: RaftNode, calls: Calls, renewals: LeaseQuestions): Leases => {
   const { machine, parts } = node.state
-  const renewals = questionsOf(node, true)
   const questions = questionsOf(node, false)
   const knowing = (options: CallOptions | undefined) =>
     whenAllKnow(node, "leases", timeoutOf(writeOptions.call, options))

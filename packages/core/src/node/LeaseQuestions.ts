@@ -9,11 +9,14 @@ import { Deferred, Effect, Result } from "effect"
 import { DeadlineExceeded, LeaseNotFound, type ReadError } from "../DistKvError.ts"
 import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
 
+/** The time that each lease has left in milliseconds; null if there is none. */
+type Times = ReadonlyArray<number | null>
+
 interface Question {
-  readonly lease: LeaseId
+  readonly leases: ReadonlyArray<LeaseId>
   /** Milliseconds, monotonic. */
   readonly deadline: number
-  readonly answer: Deferred.Deferred<number, ReadError | LeaseNotFound>
+  readonly answer: Deferred.Deferred<Times, ReadError>
 }
 
 export interface LeaseQuestionsParts {
@@ -21,11 +24,7 @@ export interface LeaseQuestionsParts {
   readonly now: () => number
   /** An attempt may take this long, in milliseconds. */
   readonly patience: number
-  /** The time that each lease has left in milliseconds; null if there is none. */
-  readonly ask: (
-    leases: ReadonlyArray<LeaseId>,
-    timeoutMs: number
-  ) => Effect.Effect<ReadonlyArray<number | null>, ReadError>
+  readonly ask: (leases: ReadonlyArray<LeaseId>, timeoutMs: number) => Effect.Effect<Times, ReadError>
 }
 
 /** The pause before a question is repeated, in milliseconds. */
@@ -42,9 +41,18 @@ export class LeaseQuestions {
 
   /** The time that the lease has left, in milliseconds. */
   ask(lease: LeaseId, timeout: number): Effect.Effect<number, ReadError | LeaseNotFound> {
+    return Effect.flatMap(
+      this.askAll([lease], timeout),
+      ([time = null]) => time === null ? Effect.fail(new LeaseNotFound({ lease })) : Effect.succeed(time)
+    )
+  }
+
+  /** The same for at most `maxLeasesAtOnce` leases. */
+  askAll(leases: ReadonlyArray<LeaseId>, timeout: number): Effect.Effect<Times, ReadError> {
     return Effect.suspend(() => {
-      const answer = Deferred.makeUnsafe<number, ReadError | LeaseNotFound>()
-      this.waiting.push({ lease, deadline: this.parts.now() + timeout, answer })
+      if (leases.length === 0) return Effect.succeed([])
+      const answer = Deferred.makeUnsafe<Times, ReadError>()
+      this.waiting.push({ leases, deadline: this.parts.now() + timeout, answer })
       if (this.isAtWork) return Deferred.await(answer)
       this.isAtWork = true
       // It serves other callers too, so it does not end with this one.
@@ -55,10 +63,10 @@ export class LeaseQuestions {
   private work(): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
       while (this.waiting.length > 0) {
-        const asked = this.waiting.splice(0, maxLeasesAtOnce)
+        const asked = this.take()
         const { now, patience } = this.parts
         const left = asked.reduce((least, { deadline }) => Math.min(least, deadline - now()), patience)
-        const answered = yield* Effect.result(this.parts.ask(asked.map(({ lease }) => lease), Math.max(1, left)))
+        const answered = yield* Effect.result(this.parts.ask(asked.flatMap(({ leases }) => leases), Math.max(1, left)))
         if (Result.isSuccess(answered)) settle(asked, answered.success)
         else {
           this.repeat(asked, answered.failure)
@@ -67,6 +75,13 @@ export class LeaseQuestions {
       }
       this.isAtWork = false
     })
+  }
+
+  /** Takes as many questions as fit into one message. */
+  private take(): ReadonlyArray<Question> {
+    let count = 0
+    const over = this.waiting.findIndex(({ leases }) => (count += leases.length) > maxLeasesAtOnce)
+    return this.waiting.splice(0, over < 0 ? this.waiting.length : Math.max(1, over))
   }
 
   /** Keeps the questions that may still be answered, and fails the others. */
@@ -79,11 +94,12 @@ export class LeaseQuestions {
   }
 }
 
-const settle = (asked: ReadonlyArray<Question>, times: ReadonlyArray<number | null>): void => {
-  asked.forEach(({ answer, lease }, place) => {
-    const time = times[place] ?? null
-    Deferred.doneUnsafe(answer, time === null ? Effect.fail(new LeaseNotFound({ lease })) : Effect.succeed(time))
-  })
+const settle = (asked: ReadonlyArray<Question>, times: Times): void => {
+  let from = 0
+  for (const { answer, leases } of asked) {
+    Deferred.doneUnsafe(answer, Effect.succeed(times.slice(from, from + leases.length)))
+    from += leases.length
+  }
 }
 
 /** The error if the leader has not answered in time. */

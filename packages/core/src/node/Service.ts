@@ -13,14 +13,14 @@ import { Calls } from "./Calls.ts"
 import { keyOf } from "./Checks.ts"
 import { leaseOver } from "./HeldLease.ts"
 import { LeaderReports } from "./LeaderReports.ts"
-import { leasesOf } from "./LeaseCalls.ts"
+import { keepAllAlive, leasesOf, questionsOf } from "./LeaseCalls.ts"
 import { modifyOver } from "./Modify.ts"
 import { memberStatuses, metricsOf, statusOf } from "./NodeStatus.ts"
 import type { RaftNode } from "./RaftNode.ts"
 import { copiesOf, lookUp, readsOf } from "./Reads.ts"
 import { deadlineOf, demandOf } from "./Requests.ts"
 import { placeOf } from "./SessionCalls.ts"
-import { txnOf } from "./Txns.ts"
+import { directTxnOf, txnOver } from "./Txns.ts"
 import { watchOver } from "./Watching.ts"
 import { deleteCommand, deleteResultOf, setCommand, setResultOf, writesOf } from "./Writes.ts"
 
@@ -32,8 +32,13 @@ const whileOpen = (node: RaftNode) => <A>(look: () => A): Effect.Effect<A, Shutd
   })
 
 /** The same for servers with thousands of calls a second. `get` returns the value itself, not a copy. */
-const directCallsOf = (node: RaftNode, calls: Calls, valueBytes: number, watch: DirectCalls["watch"]): DirectCalls => ({
-  watch,
+const directCallsOf = (
+  node: RaftNode,
+  calls: Calls,
+  valueBytes: number,
+  others: Pick<DirectCalls, "keepAlive" | "txn" | "watch">
+): DirectCalls => ({
+  ...others,
   get: (key, options, done) => {
     const checked = keyOf(key)
     if (checked instanceof InvalidRequest) return done(Exit.fail(checked))
@@ -75,7 +80,9 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const status = (report?: ClusterReport | null) =>
     statusOf(state, node.address, node.refusal() !== null, node.isClosing(), report)
   const entryCalls = { ...readsOf(node, calls), ...writesOf(node, calls, valueBytes) }
-  const leases = leasesOf(node, calls)
+  const renewals = questionsOf(node, true)
+  const leases = leasesOf(node, calls, renewals)
+  const txn = directTxnOf(node, calls, valueBytes)
   const copy = copiesOf(node, calls)
   const watchReads = { copy, getMany: entryCalls.getMany }
   const service = withRecipes({
@@ -85,7 +92,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
     modify: modifyOver(entryCalls, valueBytes),
     leases,
     lease: leaseOver(leases),
-    txn: txnOf(node, calls, valueBytes),
+    txn: txnOver(txn),
     status: alive(() => status()),
     metrics: alive(() => metricsOf(state, node.committer, node.checkpointer, node.snapshots.counters, calls.counters)),
     join: (address, options) => Administration.join(node, address, options),
@@ -103,5 +110,6 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   withCopies(service, copy)
   const reports = new LeaderReports(node)
   withClusterStatus(service, Effect.flatMap(reports.latest, (report) => alive(() => status(report))))
-  return withDirectCalls(service, directCallsOf(node, calls, valueBytes, watchOver(node, watchReads, true)))
+  const others = { txn, keepAlive: keepAllAlive(node, renewals), watch: watchOver(node, watchReads, true) }
+  return withDirectCalls(service, directCallsOf(node, calls, valueBytes, others))
 }

@@ -6,6 +6,7 @@
  * txn that is repeated in a session gets the first answer.
  */
 import { Effect, Exit } from "effect"
+import type { DirectCalls } from "../DirectCalls.ts"
 import type { DistKv, WriteOptions } from "../DistKv.ts"
 import {
   Compacted,
@@ -23,6 +24,7 @@ import { maxLeaseKeys } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import { isAttachingSet, isRead, maxTxnBytes, type TxnOperation, type TxnResponse } from "../domain/Txn.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import { missingFeature } from "../store/Commands.ts"
 import { type Executed, type FinishedTxn, TxnRun } from "../store/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import { answered, futureRevision, owned, refusedOutcome } from "./Answers.ts"
@@ -137,6 +139,8 @@ type TxnDone = Extract<Outcome, { readonly _tag: "TxnDone" }> & {
   readonly responses?: ReadonlyArray<TxnResponse> | null
 }
 
+type Resume = Parameters<DirectCalls["txn"]>[2]
+
 class TxnCall {
   private readonly node: RaftNode
   private readonly calls: Calls
@@ -157,8 +161,19 @@ class TxnCall {
     return Math.max(1, this.deadline - this.node.state.parts.clock())
   }
 
+  /** Begins the call. Most txns that write need no preparation, and so no fiber. */
+  begin(resume: Resume): void {
+    const { command, node: { state: { membership } } } = this
+    const { otherwise, whenHeld } = command
+    if (whenHeld.every(isRead) && otherwise.every(isRead)) return resume(this.read())
+    if (missingFeature(command, membership) === null && !whenHeld.some(readsPast) && !otherwise.some(readsPast)) {
+      return this.write(resume)
+    }
+    resume(Effect.andThen(this.prepare(), Effect.callback<TxnResult, WriteError | Refused>((next) => this.write(next))))
+  }
+
   /** Executes a txn that only reads. */
-  read(): Effect.Effect<TxnResult, ReadError | Refused> {
+  private read(): Effect.Effect<TxnResult, ReadError | Refused> {
     const { calls, command, node } = this
     return Effect.flatMap(
       Effect.suspend(() => calls.read(linearizable, this.left, txnLook(node.state, command))),
@@ -169,16 +184,24 @@ class TxnCall {
     )
   }
 
-  write(): Effect.Effect<TxnResult, WriteError | Refused> {
+  private prepare(): Effect.Effect<void, ReadError> {
     return Effect.gen({ self: this }, function*() {
-      const { calls, command, node, place } = this
+      const { command, node } = this
       yield* whenAllKnow(node, "txn", this.left)
       if ([...command.whenHeld, ...command.otherwise].some(isAttachingSet)) {
         yield* whenAllKnow(node, "leases", this.left)
       }
       yield* this.checkPast(command.whenHeld)
       yield* this.checkPast(command.otherwise)
-      const done = yield* calls.write<TxnDone, Refused>(command, this.left, (outcome, record) => {
+    })
+  }
+
+  private write(resume: Resume): void {
+    const { calls, command, node: { state }, place } = this
+    calls.beginWrite<TxnDone, Refused>(
+      command,
+      this.left,
+      (outcome, record) => {
         switch (outcome._tag) {
           case "TxnDone":
             return Exit.succeed(outcome)
@@ -190,9 +213,18 @@ class TxnCall {
           default:
             return refusedOutcome(outcome, record)
         }
-      }, place)
-      return resultOf(node.state, done.succeeded, done.revision, done.responses ?? (yield* this.again(done)))
-    })
+      },
+      place,
+      (exit) => {
+        if (Exit.isFailure(exit)) return resume(Exit.failCause(exit.cause))
+        const { responses, revision, succeeded } = exit.value
+        resume(
+          responses
+            ? Exit.succeed(resultOf(state, succeeded, revision, responses))
+            : Effect.map(this.again(exit.value), (found) => resultOf(state, succeeded, revision, found))
+        )
+      }
+    )
   }
 
   /**
@@ -242,19 +274,20 @@ class TxnCall {
   }
 }
 
-export const txnOf = (node: RaftNode, calls: Calls, valueBytes: number): DistKv["Service"]["txn"] => {
-  const txn = (given: Txn, options?: WriteOptions): Effect.Effect<TxnResult, WriteError | Refused> => {
+export const directTxnOf =
+  (node: RaftNode, calls: Calls, valueBytes: number): DirectCalls["txn"] => (given, options, resume) => {
     const command = txnCommand(given, valueBytes)
-    if (command instanceof InvalidRequest) return Effect.fail(command)
+    if (command instanceof InvalidRequest) return resume(Exit.fail(command))
     const timeout = timeoutOf(writeOptions.write, options)
-    if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
+    if (timeout instanceof InvalidRequest) return resume(Exit.fail(timeout))
     const place = placeOf(options)
-    if (place instanceof InvalidRequest) return Effect.fail(place)
-    return Effect.suspend(() => {
-      const call = new TxnCall(node, calls, command, place, timeout)
-      return [...command.whenHeld, ...command.otherwise].every(isRead) ? call.read() : call.write()
-    })
+    if (place instanceof InvalidRequest) return resume(Exit.fail(place))
+    new TxnCall(node, calls, command, place, timeout).begin(resume)
   }
-  // The responses are those of the operations, which the types follow.
-  return txn as DistKv["Service"]["txn"]
-}
+
+/** The responses are those of the operations, which the types follow. */
+export const txnOver = (direct: DirectCalls["txn"]): DistKv["Service"]["txn"] =>
+  ((given: Txn, options?: WriteOptions) =>
+    Effect.callback<TxnResult, WriteError | Refused>((resume) => direct(given, options, resume))) as DistKv["Service"][
+      "txn"
+    ]

@@ -2,7 +2,7 @@
  * The part of a command's work that is done before it is applied, over as many turns as that takes. No command is
  * applied in between.
  */
-import type { CommandOf } from "../domain/Command.ts"
+import type { Command, CommandOf } from "../domain/Command.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { LeaseTables } from "./Attachment.ts"
 import type { KeyValueView, StoreCounters } from "./KeyValue.ts"
@@ -12,6 +12,8 @@ import { type FinishedTxn, TxnRun } from "./TxnRun.ts"
 export interface Prepared {
   /** The command's place in the log. */
   readonly index: LogIndex
+  /** The command, if it was kept so that it is decoded only once. */
+  readonly command?: Command
   readonly isDone: boolean
   /** Continues until the machine's `work` has reached `most`, or all is done. */
   goOn(most: number): void
@@ -21,6 +23,7 @@ export interface Prepared {
 
 export class PreparedTxn implements Prepared {
   readonly index: LogIndex
+  readonly command: Command
   private readonly run: TxnRun
   private finished: FinishedTxn | null = null
 
@@ -32,6 +35,7 @@ export class PreparedTxn implements Prepared {
   ) {
     const { compactRevision: readableFrom, revision } = counters
     this.index = index
+    this.command = txn
     this.run = new TxnRun(source, txn, { at: revision, revision, readableFrom, tables: source })
   }
 

@@ -186,7 +186,7 @@ export class StateMachine implements KeyValueView, ClusterState {
       throw new Error(`entry ${entry.index} was to be applied after ${this.appliedIndex}`)
     }
     this.overlay.work += commandWork
-    const command = decodeCommand(entry.record)
+    const command = (this.prepared?.index === entry.index ? this.prepared.command : null) ?? decodeCommand(entry.record)
     const session = sessionOf(entry.record)
     const outcome = session === 0 ? this.execute(command, entry.index) : this.executeOnce(session, command, entry)
     this.prepared = null

@@ -55,7 +55,7 @@ export const txnCommand = Command.make("txn", {
   Effect.gen(function*() {
     const text = new TextDecoder().decode(yield* readTxn(flags.file))
     const txn = yield* Effect.mapError(
-      parseTxn(text),
+      Effect.fromResult(parseTxn(text)),
       ({ message }) => misused(`${flags.file === "-" ? "standard input" : flags.file} is ${message}`)
     )
     const store = yield* connect(flags.endpoints)

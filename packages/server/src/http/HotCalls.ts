@@ -1,6 +1,7 @@
 /** The calls of the hot routes. An embedded node serves them without a fiber; any other `DistKv` needs one per call. */
 import {
   type AtRevision,
+  type CallOptions,
   type Compacted,
   type DeleteOptions,
   type DeleteResult,
@@ -8,6 +9,7 @@ import {
   type DistKv,
   type Done,
   type KeyNotFound,
+  type LeaseId,
   type LeaseNotFound,
   type LeaseOption,
   type ReadEntry,
@@ -16,9 +18,12 @@ import {
   Requests,
   type SetOptions,
   type SetResult,
-  type WriteError
+  type Txn,
+  type TxnResult,
+  type WriteError,
+  type WriteOptions
 } from "@distkv/core"
-import { Effect, type Exit } from "effect"
+import { Effect, Exit } from "effect"
 import type { Serving } from "./Serving.ts"
 
 /** Cancels a call; null if it was already submitted and can no longer be cancelled. */
@@ -37,6 +42,16 @@ export interface HotCalls {
     done: Done<SetResult, WriteError | LeaseNotFound>
   ) => Cancel
   readonly delete: (key: string, options: DeleteOptions, done: Done<DeleteResult, WriteError>) => Cancel
+  readonly txn: (
+    txn: Txn,
+    options: WriteOptions,
+    done: Done<TxnResult, WriteError | Compacted | LeaseNotFound>
+  ) => Cancel
+  /** The time to live of each lease, which begins anew; null for those that have ended. */
+  readonly keepAlive: (
+    ids: ReadonlyArray<LeaseId>,
+    options: CallOptions
+  ) => Effect.Effect<ReadonlyArray<number | null>, ReadError>
 }
 
 /** The hot calls of a service. `run` forks the calls of a service without direct ones. */
@@ -46,7 +61,14 @@ export const hotCalls = (kv: typeof DistKv.Service, run: Serving["run"]): HotCal
     return {
       get: (key, options, done) => inFiber(run, () => kv.get(key, options), done),
       set: (key, value, options, done) => inFiber(run, () => kv.set(key, value, options), done),
-      delete: (key, options, done) => inFiber(run, () => kv.delete(key, options), done)
+      delete: (key, options, done) => inFiber(run, () => kv.delete(key, options), done),
+      txn: (txn, options, done) => inFiber(run, () => kv.txn(txn, options), done),
+      keepAlive: (ids, options) =>
+        Effect.forEach(ids, (id) =>
+          kv.leases.keepAlive(id, options).pipe(
+            Effect.map(({ ttl }) => ttl),
+            Effect.catchTag("LeaseNotFound", () => Effect.succeed(null))
+          ), { concurrency: "unbounded" })
     }
   }
   return {
@@ -65,7 +87,16 @@ export const hotCalls = (kv: typeof DistKv.Service, run: Serving["run"]): HotCal
       if (options.previous === true) return inFiber(run, () => kv.delete(key, options), done)
       direct.delete(key, options, done)
       return null
-    }
+    },
+    txn: (txn, options, done) => {
+      let cancel: Cancel = null
+      direct.txn(txn, options, (rest) => {
+        if (Exit.isExit(rest)) done(rest as Parameters<typeof done>[0])
+        else cancel = inFiber(run, () => rest, done)
+      })
+      return cancel
+    },
+    keepAlive: direct.keepAlive
   }
 }
 

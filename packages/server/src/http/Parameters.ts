@@ -51,10 +51,11 @@ export const booleanOf = (query: Query, name: string): Parsed<boolean | undefine
 }
 
 const writeNames: ReadonlySet<string> = new Set(["timeout"])
+const noOptions: Parsed<WriteOptions> = Result.succeed({})
 
 /** The options of a write whose only parameter is `timeout`. */
 export const writeOptionsOf = (query: Query, { headers }: IncomingMessage): Parsed<WriteOptions> =>
-  Result.gen(function*() {
+  query.size === 0 && headers[idempotencyHeader] === undefined ? noOptions : Result.gen(function*() {
     yield* checkNames(query, writeNames)
     const timeout = yield* timeoutOf(query)
     const idempotencyKey = yield* parseIdempotencyKey(headers[idempotencyHeader])

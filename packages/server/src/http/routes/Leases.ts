@@ -26,17 +26,11 @@ export const leases: Rows<"leases"> = {
     operation: "keepAlive",
     rights: "write",
     maxBodyBytes: keepAliveBytes,
-    call: ({ kv, view }, { payload: { ids }, query }) => {
-      const renewed = (id: number) =>
-        kv.leases.keepAlive(id, query).pipe(
-          Effect.map(({ ttl }): number | null => ttl),
-          Effect.catchTag("LeaseNotFound", () => Effect.succeed(null))
-        )
-      return Effect.map(Effect.forEach(ids, renewed, { concurrency: "unbounded" }), (ttls) => {
+    call: ({ hot, view }, { payload: { ids }, query }) =>
+      Effect.map(hot.keepAlive(ids, query), (ttls) => {
         const texts = ids.map((id, place) => `{"id":"${id}","ttl":${ttls[place]}}`)
         return jsonAnswer(`{"leases":[${texts.join()}]}`, view.headers())
       })
-    }
   },
   getLease: {
     operation: "lease",

@@ -1,7 +1,7 @@
 /** `/v1/txn`: transactions. It reads the request itself, because compare-and-set loops call it often. */
 import { parseTxn, txnResultText } from "@distkv/client/contract"
-import { InvalidRequest } from "@distkv/core"
-import { Effect, Result } from "effect"
+import { InvalidRequest, type TxnResult } from "@distkv/core"
+import { Result } from "effect"
 import { jsonAnswer } from "../Answer.ts"
 import { Exchange } from "../Exchange.ts"
 import { writeOptionsOf } from "../Parameters.ts"
@@ -10,7 +10,7 @@ import type { Rows, Serve } from "./Route.ts"
 const strict = new TextDecoder("utf-8", { fatal: true })
 
 const textOf = (body: Uint8Array) =>
-  Effect.try({
+  Result.try({
     try: () => strict.decode(body),
     catch: () => new InvalidRequest({ message: "the body must be JSON in UTF-8" })
   })
@@ -19,14 +19,14 @@ const serve: Serve = (route, serving, request, response, _path, query, expectsCo
   const exchange = new Exchange(serving, request, response, route)
   const options = writeOptionsOf(query, request)
   if (Result.isFailure(options)) return exchange.fail(options.failure)
-  exchange.withBody(expectsContinue, (body) =>
-    exchange.run(() =>
-      Effect.gen(function*() {
-        const txn = yield* parseTxn(yield* textOf(body))
-        const result = yield* serving.kv.txn(txn, options.success)
-        return jsonAnswer(txnResultText(result), serving.view.headers(result.revision))
-      })
-    ))
+  exchange.withBody(expectsContinue, (body) => {
+    const txn = Result.flatMap(textOf(body), parseTxn)
+    if (Result.isFailure(txn)) return exchange.fail(txn.failure)
+    exchange.begin<TxnResult>(
+      (done) => serving.hot.txn(txn.success, options.success, done),
+      (result) => jsonAnswer(txnResultText(result), serving.view.headers(result.revision))
+    )
+  })
 }
 
 export const txns: Rows<"txns"> = {

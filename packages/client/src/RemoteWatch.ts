@@ -28,8 +28,9 @@ type Failure = ServiceError | Unreachable
 type Messages = Stream.Stream<WatchMessage, Failure>
 
 /** A node that is alive sends progress this often. */
-const progressMs = 5000
-const silence = Duration.millis(3 * progressMs)
+const progressMs = 2000
+/** A node that sends nothing for this long is left for the next one. */
+const silence = Duration.seconds(5)
 /** The pause after all endpoints have failed, and the longest one. */
 const firstPauseMs = 50
 const pauseMost = 2000

@@ -33,7 +33,7 @@ import { MemberDialer } from "./MemberDialer.ts"
 import type { ConnectionEvents, PeerConnection } from "./PeerConnection.ts"
 import { PendingCalls } from "./PendingCalls.ts"
 import type { Log, SshCounters } from "./SshLog.ts"
-import type { SshSettings } from "./SshSettings.ts"
+import { type SshSettings, tickMsOf } from "./SshSettings.ts"
 import { maxFrameBytes } from "./SshWire.ts"
 import type { TrustedKeys } from "./TrustedKeys.ts"
 
@@ -76,7 +76,6 @@ export class Links {
   private readonly calls = new PendingCalls()
   private readonly refusals = new Map<string, string>()
   private tickedAt = performance.now()
-  private pinging = false
   private closing = false
 
   constructor(
@@ -234,24 +233,24 @@ export class Links {
     connection.close("its key is no longer trusted")
   }
 
-  /** Called twice per heartbeat. Sends pings, closes silent and expired connections, and renews session keys. */
+  /** Called every `tickMsOf`. Sends pings, closes silent and expired connections, and renews session keys. */
   tick(): void {
     const now = performance.now()
-    const { electionTimeoutMs, heartbeatMs, loginGraceMs, rekeyAfterMs, rekeyBytes } = this.settings
+    const { electionTimeoutMs, loginGraceMs, rekeyAfterMs, rekeyBytes } = this.settings
+    const tickMs = tickMsOf(this.settings)
     // While this process is stalled, its peers' messages wait in the sockets. So a late tick counts hardly more than
     // one in time, and silence means that a peer missed several heartbeats while this process could receive them.
-    const elapsed = Math.min(now - this.tickedAt, heartbeatMs * 0.75)
+    const elapsed = Math.min(now - this.tickedAt, tickMs * 1.5)
     this.tickedAt = now
-    this.pinging = !this.pinging
     for (const connection of [...this.connections]) {
       const age = now - connection.startedAt
       if (!connection.established && age > loginGraceMs) connection.destroy("it did not identify itself in time")
       else if (connection.purpose === "call" && age > callConnectionMs) connection.close("the call took too long")
       else if (connection.purpose === "link" && connection.established) {
-        if (connection.quietFor(elapsed) > electionTimeoutMs - heartbeatMs / 2) {
+        if (connection.quietFor(elapsed) > electionTimeoutMs - tickMs) {
           this.counters.silentPeers++
           connection.destroy("it sent nothing for an election timeout")
-        } else if (this.pinging) connection.ping()
+        } else connection.pingIfIdle()
       }
       connection.rekeyIfDue(rekeyAfterMs, rekeyBytes)
     }

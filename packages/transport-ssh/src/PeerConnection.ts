@@ -67,6 +67,7 @@ export class PeerConnection {
   private readonly events: ConnectionEvents
   private readonly lanes: Readonly<Record<LaneName, Lane>>
   private quietMs = 0
+  private sentBytes = 0
   private heardBytes = 0
   private rekeyedAt = performance.now()
   private rekeyedBytes = 0
@@ -135,9 +136,12 @@ export class PeerConnection {
     this.flush()
   }
 
-  /** Sends a ping, unless queued data will reach the peer anyway. */
-  ping(): void {
-    if (this.lanes.raft.buffered > 0) return
+  /** Called with every tick. Sends a ping if nothing was sent since the last one, and nothing is queued. */
+  pingIfIdle(): void {
+    const { bytesWritten } = this.end.socket
+    const isIdle = bytesWritten === this.sentBytes
+    this.sentBytes = bytesWritten
+    if (!isIdle || this.lanes.raft.buffered > 0) return
     this.lanes.raft.push(frameKind.ping, new Uint8Array(0))
     this.flush()
   }

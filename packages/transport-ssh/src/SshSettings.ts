@@ -165,3 +165,7 @@ export const withTiming = (
       `differ from the node's (${electionTimeoutMs} and ${heartbeatMs} ms): omit them from the transport's options`
   return { settings, difference }
 }
+
+/** How often connections are checked, in milliseconds. An idle link gets a ping with every second check. */
+export const tickMsOf = (timing: { readonly electionTimeoutMs: number; readonly heartbeatMs: number }): number =>
+  Math.max(timing.heartbeatMs / 2, timing.electionTimeoutMs / 10)

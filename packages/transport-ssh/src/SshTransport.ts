@@ -37,6 +37,7 @@ import {
   resolveSettings,
   type SshSettings,
   type SshTransportOptions,
+  tickMsOf,
   withTiming
 } from "./SshSettings.ts"
 import { TrustedKeys } from "./TrustedKeys.ts"
@@ -204,7 +205,7 @@ const openTransport = Effect.fnUntraced(function*(
   parts.open.add(entry)
   log("info", `listening for peers on port ${port}, SSH in ${encryption === "native" ? "native code" : encryption}`)
   yield* Effect.forkScoped(
-    Effect.forever(Effect.andThen(Effect.sleep(settings.heartbeatMs / 2), Effect.sync(() => links.tick())))
+    Effect.forever(Effect.andThen(Effect.sleep(tickMsOf(settings)), Effect.sync(() => links.tick())))
   )
   const wanted: HostPort = settings.advertise ?? { host: settings.host, port }
   return {

@@ -16,12 +16,15 @@ const makeLink = Effect.gen(function*() {
   links.setMembership(TransportStation.membershipOf(member))
   let bytesRead = 0
   const socket = Object.defineProperty(new Socket(), "bytesRead", { get: () => bytesRead })
+  let bytesWritten = 0
+  Object.defineProperty(socket, "bytesWritten", { get: () => bytesWritten })
   const connection = connectionOf(member, links, socket)
   links.adopt(connection)
   yield* Effect.addFinalizer(() => Effect.sync(() => links.close()))
   return {
     connection,
     counters,
+    send: () => void bytesWritten++,
     receive: () => void bytesRead++,
     /** Ticks this many times, with this many milliseconds before each tick. */
     tick: (times: number, ms: number) => {
@@ -43,6 +46,19 @@ describe("a silent link", () => {
       assert.isFalse(connection.closed)
       tick(1, 50)
       assert.deepStrictEqual([connection.closed, counters.silentPeers], [true, 1])
+    }))
+
+  it.live("gets a ping only if nothing else was sent on it", () =>
+    Effect.gen(function*() {
+      const { connection, send, tick } = yield* makeLink
+      const flush = vi.spyOn(connection, "flush")
+      for (let i = 0; i < 4; i++) {
+        send()
+        tick(1, 50)
+      }
+      assert.lengthOf(flush.mock.calls, 0)
+      tick(1, 50)
+      assert.lengthOf(flush.mock.calls, 1)
     }))
 
   it.live("stays open if this process was stalled and could not receive anything", () =>

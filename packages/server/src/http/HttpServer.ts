@@ -121,8 +121,8 @@ const countDropped = (serving: Serving, listener: typeof HttpListener.Service) =
     (onDrop) => Effect.sync(() => listener.server.off("drop", onDrop))
   )
 
-/** The interval for sampling the event loop's delay, in milliseconds. Each sample includes it. */
-const loopResolutionMs = 20
+/** Milliseconds between samples of the event loop's delay. Each sample includes it, and wakes the process. */
+const loopResolutionMs = 100
 
 const processSample = (
   budget: BodyBudget,

@@ -85,11 +85,13 @@ class Resumed {
   /** The messages until this connection ends. */
   private fromNode(): Messages {
     const { options, range, since } = this
-    const interval = Math.min(progressMs, this.progressMs)
+    // The caller's interval is a multiple of this one.
+    const parts = Math.ceil(this.progressMs / progressMs)
+    const interval = Number.isFinite(parts) ? Math.ceil(this.progressMs / parts) : progressMs
     const target = withQuery("/v1/watch", {
       ...range,
       previous: options.previous,
-      progress: `${Math.ceil(interval)}ms`,
+      progress: `${interval}ms`,
       ...(since === null ? { initial: options.initial } : { sinceRevision: since })
     })
     const lines = Effect.gen({ self: this }, function*() {

@@ -43,9 +43,9 @@ describe("a watch over several nodes", () => {
       const watched = first(4, [one, two, three], {}, (message) => message === "Changes 6" && sending?.destroy())
       assert.deepStrictEqual(yield* watched, ["Started 4", "Changes 6", "Changes 7", "Changes 8"])
       assert.deepStrictEqual(seen, [
-        "/v1/watch?prefix=a&progress=5000ms",
-        "/v1/watch?prefix=a&progress=5000ms&sinceRevision=7",
-        "/v1/watch?prefix=a&progress=5000ms&sinceRevision=8"
+        "/v1/watch?prefix=a&progress=2000ms",
+        "/v1/watch?prefix=a&progress=2000ms&sinceRevision=7",
+        "/v1/watch?prefix=a&progress=2000ms&sinceRevision=8"
       ])
     })))
 
@@ -67,9 +67,9 @@ describe("a watch over several nodes", () => {
       const watched = yield* first(4, [one, two], { initial: true })
       assert.deepStrictEqual(watched, ["Present 4", "Present 4", "Started 4", "Changes 5"])
       assert.deepStrictEqual(seen, [
-        "/v1/watch?prefix=a&progress=5000ms&initial=true",
+        "/v1/watch?prefix=a&progress=2000ms&initial=true",
         "/v1/kv?prefix=a&after=a1&atRevision=4",
-        "/v1/watch?prefix=a&progress=5000ms&sinceRevision=5"
+        "/v1/watch?prefix=a&progress=2000ms&sinceRevision=5"
       ])
     })))
 

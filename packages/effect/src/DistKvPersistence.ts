@@ -1,0 +1,108 @@
+/** Effect's `Persistence`, which `PersistedCache` and `RequestResolver.persisted` use: caches that all processes share. */
+import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp } from "@distkv/core"
+import { Array as Arr, Clock, Duration, Effect, Layer, Result, Schema } from "effect"
+import { Persistence } from "effect/persistence"
+import { deletePrefix } from "./internal/DeletePrefix.ts"
+import { expiringCodec } from "./internal/Expiring.ts"
+import { type PrefixOption, segment } from "./internal/Keys.ts"
+
+type Item = readonly [key: string, value: object, ttl: Duration.Duration | undefined]
+
+const codec = expiringCodec(Schema.ObjectKeyword)
+
+/** The limit of a command, less room for the encoding of its operations. */
+const maxBatchBytes = 2 * 1024 * 1024 - 16 * 1024
+
+/** Splits sets into as few txns as the limits allow. */
+const batchesOf = (sets: ReadonlyArray<SetOp>): ReadonlyArray<ReadonlyArray<SetOp>> => {
+  let batch: Array<SetOp> = []
+  const batches = [batch]
+  let bytes = 0
+  for (const op of sets) {
+    const size = Buffer.byteLength(op.set.key) + Buffer.byteLength(op.set.value)
+    if (batch.length === maxTxnOperations || (batch.length > 0 && bytes + size > maxBatchBytes)) {
+      batch = []
+      batches.push(batch)
+      bytes = 0
+    }
+    batch.push(op)
+    bytes += size
+  }
+  return batches
+}
+
+/** Reads `size` keys at a time, or fewer if their values are too large for one response. */
+const readAll = (
+  kv: DistKv["Service"],
+  keys: ReadonlyArray<string>,
+  size: number
+): Effect.Effect<Array<Entry | null>, ServiceError> =>
+  Effect.forEach(Arr.chunksOf(keys, size), (chunk) =>
+    kv.txn({ then: chunk.map((key) => Op.get(key)) }).pipe(
+      Effect.map(({ responses }) => responses),
+      Effect.catchTag("InvalidRequest", (error) =>
+        error.tooLarge === true && chunk.length > 1
+          ? readAll(kv, chunk, Math.ceil(chunk.length / 2))
+          : Effect.fail(error))
+    ), { concurrency: 8 }).pipe(Effect.map((chunks) => chunks.flat()))
+
+const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): Persistence.BackingPersistenceStore => {
+  const keyOf = (key: string) => prefix + segment(key)
+  const failsTo = (action: string, key: string) =>
+    Effect.mapError((cause: ServiceError | Schema.SchemaError) =>
+      new Persistence.PersistenceError({ message: `cannot ${action} ${JSON.stringify(key)}: ${cause.message}`, cause })
+    )
+  const objectOf = (entry: Entry | null) =>
+    Result.map(codec.decode(entry, clock.currentTimeMillisUnsafe()), (stored) => stored?.value)
+  const encode = ([key, value, ttl]: Item) =>
+    Effect.suspend(() => {
+      const now = clock.currentTimeMillisUnsafe()
+      const encoded = codec.encode({ expires: now + Duration.toMillis(ttl ?? Duration.infinity), value }, now)
+      return Effect.map(Effect.fromResult(encoded), ({ ttl, value }) => Op.set(keyOf(key), value, { ttl }))
+    })
+  return {
+    get: (key) =>
+      kv.get(keyOf(key)).pipe(
+        Effect.catchTag("KeyNotFound", () => Effect.succeed(null)),
+        Effect.flatMap((entry) => Effect.fromResult(objectOf(entry))),
+        failsTo("read", keyOf(key))
+      ),
+    // As in Effect's stores, an unreadable entry is a miss here, so that it does not fail the other keys.
+    getMany: (keys) =>
+      readAll(kv, keys.map(keyOf), maxTxnOperations).pipe(
+        Effect.map((entries) => Arr.map(keys, (_, index) => Result.getOrUndefined(objectOf(entries[index] ?? null)))),
+        failsTo("read from", prefix)
+      ),
+    set: (key, value, ttl) =>
+      encode([key, value, ttl]).pipe(
+        Effect.flatMap(({ set }) => kv.set(set.key, set.value, { ttl: set.ttl })),
+        Effect.asVoid,
+        failsTo("write", keyOf(key))
+      ),
+    setMany: (items) => {
+      const lastOfEachKey = [...new Map(items.map((item) => [item[0], item])).values()]
+      return Effect.forEach(lastOfEachKey, encode).pipe(
+        Effect.flatMap((sets) => Effect.forEach(batchesOf(sets), (then) => kv.txn({ then }), { discard: true })),
+        failsTo("write to", prefix)
+      )
+    },
+    remove: (key) => kv.delete(keyOf(key)).pipe(Effect.asVoid, failsTo("remove", keyOf(key))),
+    clear: deletePrefix(kv, prefix).pipe(failsTo("clear", prefix))
+  }
+}
+
+/** Provides `BackingPersistence`. Default prefix: `persistence/`. */
+export const layerBacking = (options?: PrefixOption): Layer.Layer<Persistence.BackingPersistence, never, DistKv> =>
+  Layer.effect(
+    Persistence.BackingPersistence,
+    Effect.map(DistKv, (kv) => ({
+      make: (storeId) => {
+        const prefix = `${options?.prefix ?? "persistence/"}${segment(storeId)}/`
+        return Effect.map(Clock.Clock, (clock) => makeStore(kv, clock, prefix))
+      }
+    }))
+  )
+
+/** Provides `Persistence`. Default prefix: `persistence/`. */
+export const layer = (options?: PrefixOption): Layer.Layer<Persistence.Persistence, never, DistKv> =>
+  Layer.provide(Layer.fresh(Persistence.layer), layerBacking(options))

@@ -1,6 +1,6 @@
 /**
  * Exit statuses: 0 success · 1 failed, without effect · 2 usage · 3 key not found · 4 compare failed · 5 no leader ·
- * 6 outcome unknown · 7 not authorised.
+ * 6 outcome unknown · 7 not authorised · 8 lock lost · 126 and 127 as in a shell, if a command cannot be run.
  */
 import { Cause, Exit, Schema } from "effect"
 import { CliError } from "effect/cli"
@@ -13,14 +13,17 @@ export const ExitStatus = {
   compareFailed: 4,
   noLeader: 5,
   outcomeUnknown: 6,
-  notAuthorised: 7
+  notAuthorised: 7,
+  lockLost: 8,
+  commandNotExecutable: 126,
+  commandNotFound: 127
 } as const
 export type ExitStatus = typeof ExitStatus[keyof typeof ExitStatus]
 
 /** The failure of a command, other than an error of the service. `status` is the exit status. */
 export class CommandFailed extends Schema.TaggedError<CommandFailed>()("CommandFailed", {
   message: Schema.String,
-  status: Schema.Literals([1, 2])
+  status: Schema.Literals([1, 2, 126, 127])
 }) {}
 
 /** A command that works in steps failed after some of them. The finished steps remain in effect. */
@@ -46,6 +49,7 @@ const byTag: Readonly<Record<string, ExitStatus>> = {
   NoLeader: ExitStatus.noLeader,
   OutcomeUnknown: ExitStatus.outcomeUnknown,
   Forbidden: ExitStatus.notAuthorised,
+  LockLost: ExitStatus.lockLost,
   InvalidRequest: ExitStatus.usage
 }
 

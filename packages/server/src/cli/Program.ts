@@ -11,6 +11,7 @@ import { failureJson, failureLine, usageJson, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
 import { initCommand, keysCommand } from "./KeyCommands.ts"
 import { leaseCommand } from "./LeaseCommands.ts"
+import { electCommand, lockCommand } from "./LockCommands.ts"
 import { demoCommand, startCommand } from "./NodeCommands.ts"
 import { backupCommand, recoverCommand, restoreCommand, verifyCommand } from "./OfflineCommands.ts"
 import { endWithReaders } from "./Output.ts"
@@ -34,6 +35,8 @@ export const command = Command.make("distkv").pipe(
     watchCommand,
     compactCommand,
     leaseCommand,
+    lockCommand,
+    electCommand,
     keysCommand,
     memberCommand,
     transferCommand,

@@ -11,7 +11,7 @@ import { constants } from "node:os"
 export const stopSignals = ["SIGINT", "SIGTERM"] as const
 type StopSignal = typeof stopSignals[number]
 
-const oneKeystrokeMs = 500
+export const oneKeystrokeMs = 500
 
 /**
  * Runs `program` until it ends. A stop signal interrupts it, so that its scope closes in order. So does the end of a
@@ -30,7 +30,7 @@ export const unlessStopped = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.
     (signal) => signal === undefined ? Effect.void : Effect.sync(() => process.exit(statusAfter(signal)))
   )
 
-const statusAfter = (signal: StopSignal): number => 128 + constants.signals[signal]
+export const statusAfter = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
 
 /** Handles signals: calls `first` for the first one, and ends the process at a later one. */
 export const insisting = (first: (signal: StopSignal) => void) => {

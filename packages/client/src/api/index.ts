@@ -7,6 +7,7 @@ import { Backup } from "./Backup.ts"
 import { Cluster } from "./Cluster.ts"
 import { Entries } from "./Entries.ts"
 import { Leases } from "./Leases.ts"
+import { Elections, Locks } from "./Locks.ts"
 import { Operations } from "./Operations.ts"
 import { Original } from "./Original.ts"
 import { Ranges } from "./Ranges.ts"
@@ -21,6 +22,8 @@ export const DistKvApi = HttpApi.make("distkv")
   .add(Watches)
   .add(Sessions)
   .add(Leases)
+  .add(Locks)
+  .add(Elections)
   .add(Cluster)
   .add(Operations)
   .add(Entries)

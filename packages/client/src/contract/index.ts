@@ -1,6 +1,7 @@
 /** `@distkv/client/contract`: how calls, results and failures are written over HTTP, for both sides. */
 export * from "./Idempotency.ts"
 export * from "./LeaseWire.ts"
+export * from "./LockWire.ts"
 export * from "./NodeUrl.ts"
 export * from "./Problem.ts"
 export * from "./Timeout.ts"

@@ -83,7 +83,7 @@ export class Queues {
     if (holds(view, own)) return Effect.void
     const expired = Effect.flatMap(
       sleepUntil(() => deadline),
-      () => new LockTimeout({ message: `${claim.title} was still held by another caller when the wait ended` })
+      () => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` })
     )
     return Effect.raceFirst(expired, this.advance(claim, own, view))
   }

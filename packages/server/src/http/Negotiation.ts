@@ -52,17 +52,20 @@ const rangeOf = (text: string): Range => {
 }
 
 /**
- * True if the caller prefers a stream of lines. It must be named explicitly. With equal weights, JSON wins if it is
+ * True if the caller prefers this type of stream. It must be named explicitly. With equal weights, JSON wins if it is
  * named too: generated clients name every type of the OpenAPI document.
  */
-export const wantsLines = (accept: string | undefined): boolean => {
-  if (accept === undefined || !accept.toLowerCase().includes("ndjson")) return false
+const wantsStream = (type: string) => (accept: string | undefined): boolean => {
+  if (accept === undefined || !accept.toLowerCase().includes(type)) return false
   const ranges = split(accept, ",").map(rangeOf)
-  const lines = weightOf(ranges, "application/x-ndjson")
+  const stream = weightOf(ranges, type)
   const json = weightOf(ranges, "application/json")
-  return lines.closeness > 2 &&
-    (lines.weight > json.weight || (lines.weight > 0 && lines.weight === json.weight && json.closeness <= 2))
+  return stream.closeness > 2 &&
+    (stream.weight > json.weight || (stream.weight > 0 && stream.weight === json.weight && json.closeness <= 2))
 }
+
+export const wantsLines = wantsStream("application/x-ndjson")
+export const wantsEvents = wantsStream("text/event-stream")
 
 const parse = (accept: string): boolean => {
   const ranges = split(accept, ",").map(rangeOf)

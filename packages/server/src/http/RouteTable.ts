@@ -9,8 +9,10 @@ import { parseQuery, type RequestTarget } from "./RequestTarget.ts"
 import { backup } from "./routes/Backup.ts"
 import { cluster } from "./routes/Cluster.ts"
 import { docs } from "./routes/Docs.ts"
+import { elections } from "./routes/Elections.ts"
 import { entries } from "./routes/Entries.ts"
 import { leases } from "./routes/Leases.ts"
+import { locks } from "./routes/Locks.ts"
 import { operations } from "./routes/Operations.ts"
 import { original, trailingSlash } from "./routes/Original.ts"
 import { ranges } from "./routes/Ranges.ts"
@@ -33,6 +35,8 @@ const rows: { readonly [Name in GroupName]: Rows<Name> } = {
   watches,
   sessions,
   leases,
+  locks,
+  elections,
   cluster,
   operations,
   entries,

@@ -22,7 +22,7 @@ import { maxBodyOf, type Rows, type Serve } from "./Route.ts"
 
 /** The limits for the watches of one stream, and of all. Each takes a few kilobytes. */
 const watchesOfStream = 10_000
-const watchesMost = 100_000
+export const watchesMost = 100_000
 
 interface Asked {
   /** Null if the stream has only one watch. */

@@ -1,0 +1,46 @@
+/** The JSON shapes of locks and elections. Leases and tokens are decimal strings, and values are base64. */
+import { SettingText } from "@distkv/core"
+import { Duration, Schema, SchemaTransformation } from "effect"
+import { LeaseInput } from "./LeaseWire.ts"
+import { maxTimeoutMs } from "./Timeout.ts"
+import { LeaseText, RevisionText } from "./Wire.ts"
+
+const waitText = SettingText.durationBetween(Duration.zero, Duration.millis(maxTimeoutMs))
+const WaitMs = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxTimeoutMs }))
+
+const WaitText = Schema.String.check(
+  Schema.makeFilter((text: string) => waitText.parse(text) !== undefined || `wait must be ${waitText.expected}`)
+).pipe(
+  Schema.decodeTo(
+    WaitMs,
+    SchemaTransformation.transform<number, string>({
+      decode: (text) => Math.ceil(Duration.toMillis(waitText.parse(text) ?? Duration.zero)),
+      encode: (ms) => `${ms}ms`
+    })
+  )
+)
+
+const waiting = { lease: LeaseInput, wait: Schema.optionalKey(Schema.Union([WaitText, WaitMs])) }
+
+export const AcquireJson = Schema.Struct({
+  ...waiting,
+  permits: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)))
+})
+
+export const CampaignJson = Schema.Struct({ ...waiting, value: Schema.Uint8ArrayFromBase64 })
+
+const contender = { key: Schema.String, lease: LeaseText, token: RevisionText }
+
+export const ContenderJson = Schema.Struct(contender)
+
+export const LockQueueJson = Schema.Struct({
+  revision: RevisionText,
+  holders: Schema.Array(ContenderJson),
+  waiters: Schema.Array(ContenderJson)
+})
+
+export const ElectionJson = Schema.Struct({
+  leader: Schema.NullOr(Schema.Struct({ ...contender, value: Schema.Uint8ArrayFromBase64 }))
+})
+
+export const LeftQueueJson = Schema.Struct({ revision: RevisionText, deleted: Schema.Boolean })

@@ -1,0 +1,85 @@
+/**
+ * Locks and elections for callers that keep their own lease alive, as over HTTP. A place in a queue outlasts the call:
+ * it ends with its lease, or when the caller leaves.
+ */
+import { Effect } from "effect"
+import type { LeaseNotFound, LockTimeout, ReadError } from "../DistKvError.ts"
+import type { Contender, Election, LockError, LockOptions } from "../DistKvRecipes.ts"
+import { compareBytes } from "../domain/Bytes.ts"
+import type { LeaseId } from "../domain/Lease.ts"
+import type { Revision } from "../domain/Position.ts"
+import { Guard, Op } from "../Txn.ts"
+import { type QueueKind, queueNamed, refuse, termsOf } from "./Arguments.ts"
+import { holderCount, keyFor, permitsOf, permitsText } from "./Contenders.ts"
+import { electionOver } from "./Elections.ts"
+import { type Claim, type Place, Queues } from "./Queues.ts"
+import { now, type Store } from "./Store.ts"
+
+type Granted = Effect.Effect<Contender, LockError | LockTimeout | LeaseNotFound>
+
+export interface LockQueue {
+  readonly revision: Revision
+  readonly holders: ReadonlyArray<Contender>
+  readonly waiters: ReadonlyArray<Contender>
+}
+
+export interface LeasedQueues {
+  readonly lock: (name: string, lease: LeaseId, options: Omit<LockOptions, "ttl">) => Granted
+  /** A candidate that asks again with another value keeps its place, and gets that value. */
+  readonly campaign: (
+    name: string,
+    lease: LeaseId,
+    value: Uint8Array,
+    options: Pick<LockOptions, "wait" | "timeout">
+  ) => Granted
+  readonly leave: (
+    kind: QueueKind,
+    name: string,
+    lease: LeaseId,
+    timeout?: number
+  ) => Effect.Effect<{ readonly revision: Revision; readonly deleted: boolean }, LockError>
+  readonly queueOf: (name: string, timeout?: number) => Effect.Effect<LockQueue, ReadError>
+  readonly election: (name: string, timeout?: number) => Pick<Election, "leader" | "observe">
+}
+
+export const leasedQueues = (kv: Store): LeasedQueues => {
+  const queues = new Queues(kv)
+  const turn = (claim: Claim, place: Place, deadline: number): Granted =>
+    Effect.as(Effect.raceFirst(queues.turn(claim, place, deadline), queues.removal(claim, place.own)), place.own)
+  return {
+    lock: Effect.fnUntraced(function*(name, lease, options) {
+      const { permits, timeout, wait } = yield* termsOf(options)
+      const claim = { ...yield* queueNamed("lock", name), permits, value: permitsText(permits) }
+      const startedAt = yield* now
+      const place = yield* queues.enter(claim, lease, startedAt + timeout)
+      const queuedWith = permitsOf(place.own)
+      if (queuedWith !== permits) {
+        return yield* refuse(`this lease is queued with permits ${queuedWith}: ask with the same, or release it first`)
+      }
+      return yield* turn(claim, place, startedAt + wait)
+    }),
+    campaign: Effect.fnUntraced(function*(name, lease, value, options) {
+      const { timeout, wait } = yield* termsOf(options)
+      const claim = { ...yield* queueNamed("election", name), permits: 1, value }
+      const startedAt = yield* now
+      const place = yield* queues.enter(claim, lease, startedAt + timeout)
+      if (compareBytes(place.own.value, value) !== 0) {
+        yield* queues.update(claim, place.own, value, Math.max(1, startedAt + timeout - (yield* now)))
+      }
+      return yield* turn(claim, place, startedAt + wait)
+    }),
+    leave: Effect.fnUntraced(function*(kind, name, lease, timeout) {
+      const key = keyFor((yield* queueNamed(kind, name)).prefix, lease)
+      const deletion = kv.txn({ if: [Guard.lease(key, "=", lease)], then: [Op.delete(key)] }, { timeout })
+      // Only sets and reads of the past fail with these.
+      const done = yield* Effect.catchTag(deletion, ["CompareFailed", "Compacted", "LeaseNotFound"], Effect.die)
+      return { revision: done.revision, deleted: done.succeeded }
+    }),
+    queueOf: Effect.fnUntraced(function*(name, timeout) {
+      const { queue, revision } = yield* queues.read((yield* queueNamed("lock", name)).prefix, false, timeout)
+      const count = holderCount(queue)
+      return { revision, holders: queue.slice(0, count), waiters: queue.slice(count) }
+    }),
+    election: (name, timeout) => electionOver(queues)(name, { timeout })
+  }
+}

@@ -1,0 +1,32 @@
+/** `/v1/locks`: locks and semaphores on the caller's lease. */
+import { LockQueueJson } from "@distkv/client/contract"
+import { Effect, Schema } from "effect"
+import { jsonAnswer } from "../Answer.ts"
+import { defaultWaitMs, leave, queuesOf, whenGranted } from "./Queueing.ts"
+import type { Rows } from "./Route.ts"
+
+const queueText = Schema.encodeSync(Schema.fromJsonString(LockQueueJson))
+
+export const locks: Rows<"locks"> = {
+  acquireLock: {
+    rights: "write",
+    operation: "lock_wait",
+    call: (serving, { params: { name }, payload: { lease, permits, wait = defaultWaitMs }, query }) =>
+      whenGranted(serving, queuesOf(serving).lock(name, lease, { ...query, permits, wait }))
+  },
+  getLock: {
+    rights: "read",
+    operation: "lock",
+    large: true,
+    call: (serving, { params: { name }, query: { timeout } }) =>
+      Effect.map(
+        queuesOf(serving).queueOf(name, timeout),
+        (queue) => jsonAnswer(queueText(queue), serving.view.headers(queue.revision))
+      )
+  },
+  releaseLock: {
+    rights: "write",
+    operation: "lock",
+    call: (serving, { params: { name }, query }) => leave(serving, "lock", name, query)
+  }
+}

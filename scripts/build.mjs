@@ -9,6 +9,7 @@ import { execFileSync } from "node:child_process"
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { dirname, join, relative, sep } from "node:path"
 import { readArguments } from "./arguments.mjs"
+import { pageModule } from "./dashboard.mjs"
 import { manifestIn, packages, root } from "./published.mjs"
 
 readArguments("npm run build", {})
@@ -82,4 +83,5 @@ try {
 } catch {
   process.exit(1) // the command has said why
 }
+writeFileSync(join(root, "packages", "server", "dist", "http", "DashboardPage.js"), await pageModule())
 assemble()

@@ -10,6 +10,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync, w
 import { dirname, join, resolve } from "node:path"
 import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
+import { pageModule } from "./dashboard.mjs"
 
 const server = join(dirname(fileURLToPath(import.meta.url)), "..", "packages", "server")
 const dist = resolve(process.argv[2] ?? join(server, "dist"))
@@ -39,6 +40,7 @@ const { output } = await build({
   input: { program: join(server, "src", "main.ts") },
   platform: "node",
   external: ["lmdb", "ssh2"],
+  plugins: [{ name: "dashboard", load: { filter: { id: /[\\/]DashboardPage\.ts$/ }, handler: pageModule } }],
   logLevel: "warn",
   output: {
     dir: building,

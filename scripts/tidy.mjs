@@ -24,7 +24,7 @@ const files = () =>
     )
     .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }))
 
-const isCode = (/** @type {File} */ { path }) => /\.(ts|mts|mjs)$/.test(path)
+const isCode = (/** @type {File} */ { path }) => /\.(tsx?|mts|mjs|css)$/.test(path)
 
 const unfinished = /\b(TODO|FIXME|XXX|HACK)\b/
 const loosened = /@ts-(ignore|nocheck)|(oxlint|eslint)-disable/

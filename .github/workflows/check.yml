@@ -18,4 +18,4 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
-      - run: bash .ci/run
+      - run: bash .ci/run # installs Chromium if the runner has none

@@ -59,7 +59,7 @@ const arrowsRule = {
         return
       }
       if (!specifier.startsWith(".")) return
-      if (!/\.(ts|mjs|json)$/.test(specifier)) return report("a relative import names the file with its ending")
+      if (!/\.(tsx?|mjs|json)$/.test(specifier)) return report("a relative import names the file with its ending")
       const there = placeOf(root, target(context.filename, specifier))
       if (there.package !== here.package && there.package !== null) {
         return report(`another package comes in by its door, @distkv/${there.package}`)

@@ -61,9 +61,10 @@ const isFresh = (bundle) => {
   if (!existsSync(bundle)) return false
   const root = join(packageDir, "..", "..")
   const inputs = readdirSync(join(root, "packages")).map((name) => join(root, "packages", name, "src"))
+  inputs.push(join(packageDir, "dashboard"))
   const built = statSync(bundle).mtimeMs
   return inputs.every((dir) => !existsSync(dir) || latestChange(dir) < built) &&
-    ["pnpm-lock.yaml", "scripts/bundle.mjs"].every((file) =>
+    ["pnpm-lock.yaml", "scripts/bundle.mjs", "scripts/dashboard.mjs"].every((file) =>
       !existsSync(join(root, file)) || statSync(join(root, file)).mtimeMs < built
     )
 }

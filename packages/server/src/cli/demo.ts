@@ -116,6 +116,8 @@ const sayReady = Effect.fnUntraced(function*(flags: DemoFlags, nodes: ReadonlyAr
       `${styled("bold", node.nodeId)}  http ${styled("cyan", node.http)}  raft ${node.raft}  pid ${node.pid}`
     )
   }
+  // The first node is the one that the commands below kill.
+  yield* printLine(`\nDashboard: ${styled("cyan", `${nodes.at(-1)!.http}/`)}`)
   yield* printLine("\nThe cluster is ready. In another terminal, try:\n")
   for (const line of thingsToTry(nodes)) yield* printLine(`  ${line}`)
   yield* printLine(`\nAny node accepts any request. Logs are in ${flags.dir}/*.log.`)

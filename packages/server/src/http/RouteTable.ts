@@ -8,6 +8,7 @@ import { HttpApi, type HttpApiEndpoint } from "effect/http-api"
 import { parseQuery, type RequestTarget } from "./RequestTarget.ts"
 import { backup } from "./routes/Backup.ts"
 import { cluster } from "./routes/Cluster.ts"
+import { dashboard } from "./routes/Dashboard.ts"
 import { docs } from "./routes/Docs.ts"
 import { elections } from "./routes/Elections.ts"
 import { entries } from "./routes/Entries.ts"
@@ -88,7 +89,7 @@ const table = (() => {
     onEndpoint: ({ endpoint, group }) =>
       add(endpoint.method, endpoint.path, routeOf(rowOf(group.identifier, endpoint.identifier), endpoint))
   })
-  for (const [line, row] of Object.entries({ ...docs, ...trailingSlash })) {
+  for (const [line, row] of Object.entries({ ...dashboard, ...docs, ...trailingSlash })) {
     const [method = "", path = ""] = line.split(" ")
     add(method, path, routeOf(row))
   }

@@ -1,0 +1,50 @@
+/** Shows the sign-in form, or the header and the current view. */
+import type { FunctionComponent, VNode } from "preact"
+import { useEffect } from "preact/hooks"
+import { challenge } from "./api/Http.ts"
+import { Alerts } from "./cluster/Alerts.tsx"
+import { ClusterView } from "./cluster/ClusterView.tsx"
+import { Header } from "./Header.tsx"
+import { KeysView } from "./keys/KeysView.tsx"
+import { LocksView } from "./locks/LocksView.tsx"
+import { SignIn } from "./SignIn.tsx"
+import { startMonitor } from "./state/Monitor.ts"
+import { type Place, place, type View } from "./state/Place.ts"
+import { usePolled } from "./state/Polling.ts"
+import { identify, rights } from "./state/Session.ts"
+import { useStore } from "./state/Store.ts"
+import { Progress } from "./ui/Notices.tsx"
+import { WatchView } from "./watch/WatchView.tsx"
+
+const Shell = (): VNode => {
+  const here = useStore(place)
+  useEffect(startMonitor, [])
+  const Current = components[here.view]
+  return (
+    <>
+      <Header view={here.view} />
+      <main tabIndex={-1}>
+        <Alerts urgentOnly={here.view !== "cluster"} />
+        <Current place={here} />
+      </main>
+    </>
+  )
+}
+
+const components: Readonly<Record<View, FunctionComponent<{ readonly place: Place }>>> = {
+  cluster: ClusterView,
+  keys: KeysView,
+  watch: WatchView,
+  locks: LocksView
+}
+
+const Connecting = (): VNode => (
+  <main>
+    <Progress of={usePolled(identify, null, [])} />
+  </main>
+)
+
+export const App = (): VNode => {
+  const [caller, refusal] = [useStore(rights), useStore(challenge)]
+  return refusal !== null ? <SignIn refusal={refusal} /> : caller === null ? <Connecting /> : <Shell />
+}

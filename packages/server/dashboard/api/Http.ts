@@ -1,0 +1,75 @@
+/** Requests to the node that served the page. Paths are relative, so that a proxy can serve it below a path. */
+import type { Problem } from "../model/Wire.ts"
+import { Store } from "../state/Store.ts"
+
+/** The node answered with a failure. */
+export class Refused extends Error {
+  readonly problem: Problem
+
+  constructor(problem: Problem) {
+    super(problem.detail)
+    this.problem = problem
+  }
+}
+
+/** The node did not answer, or a proxy answered in its place. */
+export class NoAnswer extends Error {}
+
+export const hasCode = (error: unknown, code: string): error is Refused =>
+  error instanceof Refused && error.problem.code === code
+
+/** For `catch`: turns one kind of failure into null. */
+export const nullIf = (code: string) => (error: unknown): null => {
+  if (hasCode(error, code)) return null
+  throw error
+}
+
+export const token: Store<string | null> = new Store<string | null>(null)
+
+/** The last answer that asked for a valid token. */
+export const challenge: Store<Refused | null> = new Store<Refused | null>(null)
+
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>
+
+export interface Options extends Pick<RequestInit, "method" | "body"> {
+  readonly headers?: Readonly<Record<string, string>>
+  readonly signal?: AbortSignal
+}
+
+export const noAnswer = (cause: unknown): never => {
+  throw new NoAnswer("the node does not answer", { cause })
+}
+
+/** Sends a request without a time limit. Parameters that are undefined or empty are left out. */
+export const send = async (path: string, query: Query, options: Options): Promise<Response> => {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== "")
+  const search = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
+  const sent = token.value
+  const response = await fetch(search === "" ? path : `${path}?${search}`, {
+    ...options,
+    cache: "no-store",
+    headers: {
+      accept: "application/json",
+      ...(sent !== null && { authorization: `Bearer ${sent}` }),
+      ...options.headers
+    }
+  }).catch(noAnswer)
+  if (response.ok) return response
+  if (response.headers.get("content-type") !== "application/problem+json") {
+    throw new NoAnswer(`a proxy answered with status ${response.status}`)
+  }
+  const refused = new Refused(await response.json().catch(noAnswer))
+  if (response.status === 401 && sent === token.value) challenge.set(refused)
+  throw refused
+}
+
+/** A node answers within 5 seconds. The rest is for large values on slow links. */
+const limitMs = 30_000
+
+export const call = async <A>(path: string, query: Query = {}, options: Options = {}): Promise<A> => {
+  const signal = AbortSignal.any([
+    AbortSignal.timeout(limitMs),
+    ...options.signal === undefined ? [] : [options.signal]
+  ])
+  return (await send(path, query, { ...options, signal })).json().catch(noAnswer)
+}

@@ -1,0 +1,46 @@
+/** What is wrong and what to do about it, above every view. */
+import type { VNode } from "preact"
+import { clock } from "../model/Format.ts"
+import type { Cluster } from "../model/Wire.ts"
+import { status } from "../state/Monitor.ts"
+import { Failure, Notice } from "../ui/Notices.tsx"
+import { dashboardOf } from "./Members.tsx"
+import { useVerdict } from "./Verdict.ts"
+
+const Gone = ({ cluster, since }: { readonly cluster: Cluster | undefined; readonly since: number }): VNode => {
+  const others = cluster?.members.map((member) => {
+    const href = dashboardOf(member)
+    return member.id !== cluster.nodeId && href !== undefined && <a key={member.id} href={href}>Open {member.id}</a>
+  })
+  return (
+    <Notice tone="bad">
+      <strong>{cluster?.nodeId ?? "The node"}, which serves this page, does not answer</strong>
+      <p>
+        What you see is from before{" "}
+        {clock(since)}. Check the node and your connection; this page keeps trying. The other nodes may be fine.
+      </p>
+      <p class="row">{others}</p>
+    </Notice>
+  )
+}
+
+export const Alerts = ({ urgentOnly }: { readonly urgentOnly: boolean }): VNode => {
+  const { findings } = useVerdict()
+  const { cluster, error, goneSince } = status.value
+  return (
+    <section class="alerts" aria-label="Problems">
+      {goneSince !== undefined && <Gone cluster={cluster} since={goneSince} />}
+      <Failure error={error} />
+      {findings.filter(({ tone }) => !urgentOnly || tone === "bad").map(({ remedy, title, tone }) => (
+        <Notice key={title} tone={tone}>
+          <strong>{title}</strong>
+          <p>
+            {remedy.split("`").map((part, i) =>
+              i % 2 === 0 ? part : <code key={i}>{part}</code>
+            )}
+          </p>
+        </Notice>
+      ))}
+    </section>
+  )
+}

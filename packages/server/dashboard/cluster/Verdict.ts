@@ -1,0 +1,23 @@
+/** The state of the cluster in a word, and the findings behind it. */
+import { type Finding, findingsOf } from "../model/Findings.ts"
+import type { Tone } from "../model/Health.ts"
+import { status, traffic } from "../state/Monitor.ts"
+import { useStore } from "../state/Store.ts"
+
+export interface Verdict {
+  readonly tone: Tone
+  readonly word: string
+  readonly findings: ReadonlyArray<Finding>
+}
+
+export const useVerdict = (): Verdict => {
+  const { cluster, error, goneSince } = useStore(status)
+  const { samples } = useStore(traffic)
+  if (goneSince !== undefined) return { tone: "bad", word: "Disconnected", findings: [] }
+  if (error !== undefined) return { tone: "plain", word: "Unknown", findings: [] }
+  if (cluster === undefined) return { tone: "plain", word: "Connecting", findings: [] }
+  const findings = findingsOf(cluster, samples)
+  const tone = findings[0]?.tone ?? "plain"
+  if (tone === "plain") return { tone: "good", word: "Healthy", findings }
+  return { tone, word: tone === "warn" ? "Degraded" : cluster.leader === null ? "No leader" : "Failing", findings }
+}

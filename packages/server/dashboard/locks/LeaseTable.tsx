@@ -1,0 +1,62 @@
+/** The leases, with the time they have left and their keys. */
+import type { VNode } from "preact"
+import { useState } from "preact/hooks"
+import { call, nullIf } from "../api/Http.ts"
+import { duration, plural, visible } from "../model/Format.ts"
+import type { Lease, Leases } from "../model/Wire.ts"
+import { linkToKey } from "../state/Place.ts"
+import { usePolled } from "../state/Polling.ts"
+import { rights } from "../state/Session.ts"
+import { Filter, Pager } from "../ui/Controls.tsx"
+import { Card, Table } from "../ui/Layout.tsx"
+import { Progress } from "../ui/Notices.tsx"
+import { Few } from "./Few.tsx"
+
+const pageLeases = 20
+
+/** Asks for one lease at a time, to leave the browser's other connections free. */
+const load = async (filter: string, page: number, signal: AbortSignal) => {
+  const all = (await call<Leases>("v1/leases", {}, { signal })).leases.filter(({ id }) => id.startsWith(filter))
+  const leases: Array<Lease> = []
+  for (const { id } of all.slice(page * pageLeases, (page + 1) * pageLeases)) {
+    const lease = await call<Lease>(`v1/leases/${id}`, {}, { signal }).catch(nullIf("LeaseNotFound"))
+    if (lease !== null) leases.push(lease)
+  }
+  return { leases, total: all.length }
+}
+
+export const LeaseTable = (): VNode => {
+  const [{ filter, page }, set] = useState({ filter: "", page: 0 })
+  const loaded = usePolled((signal) => load(filter, page, signal), 1500, [filter, page])
+  const { leases, total = 0 } = loaded.value ?? {}
+  const aside = (
+    <>
+      {total > 0 && plural(total, "lease")}
+      <Filter label="Id starts with" onChange={(text) => set({ filter: text.trim(), page: 0 })} />
+    </>
+  )
+  return (
+    <Card title="Leases" aside={aside}>
+      <Progress of={loaded} />
+      {leases !== undefined && (
+        <Table
+          columns={["Lease", "Time left", "Keys"]}
+          empty="No leases found."
+          rows={leases.map(({ id, keys, remainingMs, ttl }) => ({
+            id,
+            cells: [
+              <span class="mono">{id}</span>,
+              <>
+                <progress max={ttl} value={remainingMs} aria-hidden="true" />
+                {duration(remainingMs)} <span class="muted">of {duration(ttl)}</span>
+              </>,
+              <Few of={keys} show={(key) => <a class="mono" href={linkToKey(key)}>{visible(key)}</a>} />
+            ]
+          }))}
+        />
+      )}
+      <Pager page={page} hasNext={(page + 1) * pageLeases < total} onTurn={(page) => set({ filter, page })} />
+      {rights.value?.role !== "admin" && <p class="hint">Only an admin sees the leases of other tokens.</p>}
+    </Card>
+  )
+}

@@ -1,0 +1,67 @@
+/** Who holds each lock or leads each election, and who is next. */
+import type { VNode } from "preact"
+import { useState } from "preact/hooks"
+import { list } from "../api/Entries.ts"
+import { visible } from "../model/Format.ts"
+import { type Queue, queuesOf } from "../model/Queues.ts"
+import { preview } from "../model/Value.ts"
+import type { Entry } from "../model/Wire.ts"
+import { linkTo, linkToKey } from "../state/Place.ts"
+import { usePolled } from "../state/Polling.ts"
+import { allowedBelow, mayList } from "../state/Session.ts"
+import { Filter } from "../ui/Controls.tsx"
+import { Card, Table } from "../ui/Layout.tsx"
+import { Progress } from "../ui/Notices.tsx"
+import { Few } from "./Few.tsx"
+
+const shownQueues = 50
+
+const load = async (below: string, signal: AbortSignal) => {
+  const queues: Array<Queue> = []
+  let isCut = false
+  for (const prefix of allowedBelow(below)) {
+    const page = await list({ prefix, limit: 5000 }, signal)
+    // A prefix that ends within a lease id finds only a part of its queue.
+    queues.push(...queuesOf(page).filter((queue) => queue.prefix.startsWith(prefix)))
+    isCut ||= page.more
+  }
+  return { queues: queues.slice(0, shownQueues), isCut: isCut || queues.length > shownQueues }
+}
+
+export const QueueTable = ({ kind }: { readonly kind: "lock" | "election" }): VNode => {
+  const [filter, setFilter] = useState("")
+  const loaded = usePolled((signal) => load(`${kind}/${filter}`, signal), 1000, [filter])
+  const contender = ({ key, lease, value }: Entry) => (
+    <a class="mono" href={linkToKey(key)}>{kind === "election" && value !== "" ? preview(value) : `lease ${lease}`}</a>
+  )
+  return (
+    <Card
+      title={kind === "lock" ? "Locks" : "Elections"}
+      aside={<Filter label="Name starts with" onChange={setFilter} />}
+    >
+      <Progress of={loaded} />
+      {loaded.value !== undefined && (
+        <Table
+          columns={["Name", kind === "lock" ? "Held by" : "Leader", "Fencing token", "Waiting"]}
+          empty={`No ${kind}s found${mayList(`${kind}/`) ? "" : " within your prefixes"}.`}
+          rows={loaded.value.queues.map(({ holders, name, prefix, waiting }) => ({
+            id: name,
+            cells: [
+              <a href={linkTo("keys", { prefix })}>
+                <b>{visible(name)}</b>
+              </a>,
+              <Few of={holders} show={contender} />,
+              <Few of={holders} show={(holder) => holder.createRevision} />,
+              <Few of={waiting} show={contender} />
+            ]
+          }))}
+        />
+      )}
+      {loaded.value?.isCut === true && (
+        <p class="hint">
+          There are too many to show all. Type the beginning of a name.
+        </p>
+      )}
+    </Card>
+  )
+}

@@ -1,0 +1,151 @@
+/** Finds what is wrong with a cluster, and says what to do. Text in backticks is shown as code. */
+import { duration, plural, size } from "./Format.ts"
+import { healthOf } from "./Health.ts"
+import type { Cluster, Counters, Member } from "./Wire.ts"
+
+export interface Finding {
+  readonly tone: "bad" | "warn" | "plain"
+  readonly title: string
+  readonly remedy: string
+}
+
+const finding = (tone: Finding["tone"]) => (title: string, remedy: string): Finding => ({ tone, title, remedy })
+const bad = finding("bad")
+const warn = finding("warn")
+const advice = finding("plain")
+
+const replace = (id: string): string => `\`distkv member remove ${id}\`, and join a new node with an empty directory.`
+
+function* ofQuorum({ failureTolerance, leader, members, nodeId }: Cluster): Generator<Finding> {
+  const voters = members.filter((member) => member.voter)
+  const reached = voters.filter((member) => member.connected !== false).length
+  if (failureTolerance === null && reached <= voters.length / 2) {
+    yield bad(
+      `Quorum lost: ${nodeId} reaches only ${reached} of ${voters.length} voters`,
+      "Writes fail, and keys shown here may be out of date. Restart the missing nodes or repair the network: no " +
+        "acknowledged write is lost. Only if most voters are gone for good, run `distkv recover --force-new-cluster` " +
+        "on the most up-to-date node."
+    )
+  } else if (leader === null) {
+    yield bad(
+      "There is no leader",
+      "Writes wait for the election, and keys shown here may be out of date. If this lasts more than a few " +
+        "seconds, check the network and the nodes' logs."
+    )
+  } else if (failureTolerance === null) {
+    yield warn(`The leader ${leader} does not report`, "If this lasts, check its load, its version and the network.")
+  } else if (voters.length < 3) {
+    yield advice(
+      `With ${plural(voters.length, "voter")}, the cluster survives no failure`,
+      "Run three voters to survive the loss of one. Add a node with `distkv start --join HOST:PORT`."
+    )
+  } else if (failureTolerance === 0) {
+    yield warn(
+      "One more failure stops the cluster",
+      "Do not restart or upgrade a healthy voter until the others are back."
+    )
+  }
+}
+
+function* ofMember(member: Member, { leader }: Cluster): Generator<Finding> {
+  const { address, id, lag, missingKeys, snapshot } = member
+  const health = healthOf(member)
+  if (health === "refused") {
+    yield bad(`${id} runs on an older copy of its directory`, `Run ${replace(id)}`)
+  } else if (health === "unreachable") {
+    const otherwise = leader === null ? "" : ` If it is gone for good, run ${replace(id)}`
+    yield warn(`${id} is unreachable`, `Start it again, or check the network to ${address}.${otherwise}`)
+  } else if (health === "behind") {
+    const entries = lag === null ? "" : ` by ${plural(lag, "entry", "entries")}`
+    yield warn(`${id} is behind${entries}`, "If the lag does not shrink, check its disk, processor and network.")
+  } else if (snapshot !== undefined) {
+    const progress = snapshot.sizeBytes === null
+      ? "The leader is building it"
+      : `It has ${size(snapshot.receivedBytes)} of ${size(snapshot.sizeBytes)}`
+    yield warn(`${id} is receiving a snapshot`, `${progress}. Leave both nodes running.`)
+  }
+  if (missingKeys !== null && missingKeys.length > 0) {
+    yield warn(
+      `${id} does not trust or cannot reach ${missingKeys.join(", ")}`,
+      `Add their public keys to \`authorized.keys\` on ${id}, and check the network between them.`
+    )
+  }
+}
+
+function* ofCluster(cluster: Cluster): Generator<Finding> {
+  const { members, nodeId, ready, refused } = cluster
+  if (refused === "removed") {
+    return yield bad(`${nodeId} was removed from the cluster`, "Stop it, delete its directory, and use another node.")
+  }
+  if (refused !== undefined) {
+    return yield bad(`${nodeId} runs on an older copy of its directory`, `Run ${replace(nodeId)}`)
+  }
+  if (members.length === 0) {
+    return yield bad(
+      `${nodeId} has not joined a cluster`,
+      "Start it with `--join HOST:PORT`, or with `--bootstrap` if it is the first node. Its log says what it waits for."
+    )
+  }
+  for (const member of members) yield* ofMember(member, cluster)
+  yield* ofQuorum(cluster)
+  if (ready?.storage === false) {
+    yield bad(`The disk of ${nodeId} is full or has failed`, "Free space on it, and read the node's log.")
+  }
+  if (ready?.applied === false && cluster.snapshot === undefined) {
+    yield warn(
+      `${nodeId} has a backlog of entries to apply`,
+      "If this lasts, check its processor and disk, or write less."
+    )
+  }
+  const versions = new Set(members.flatMap(({ version }) => version ?? []))
+  if (versions.size > 1) {
+    yield advice(
+      `Members run different versions: ${[...versions].join(", ")}`,
+      "Finish the upgrade, one node at a time."
+    )
+  }
+}
+
+function* ofCounters(id: string, { node: first }: Counters, { node: last }: Counters): Generator<Finding> {
+  if (last.disagreements > 0) {
+    yield bad("The members' states have differed", "Check the memory and disks of all nodes, and read their logs.")
+  }
+  if (last.overloaded > first.overloaded) {
+    yield warn(
+      `${id} refused calls because it was overloaded`,
+      "Spread clients over all nodes, or send fewer calls at once."
+    )
+  }
+  if (last.snapshotsFailed > first.snapshotsFailed) {
+    yield warn(`A snapshot failed on ${id}`, "Its log says why. A snapshot needs free space of twice its size.")
+  }
+  if (last.leaderPauses > first.leaderPauses) {
+    yield warn(
+      `${id} stalled while it was the leader`,
+      "Give its process more processor time, or raise `--election-timeout`."
+    )
+  }
+  if (last.leaderChanges - first.leaderChanges > 4) {
+    yield warn("The leader changes often", "Check the network and the nodes' load, or raise `--election-timeout`.")
+  }
+  const commits = last.logCommits - first.logCommits
+  const commitMs = 1000 * (last.logCommitSeconds - first.logCommitSeconds) / commits
+  if (commits >= 10 && commitMs > 100) {
+    yield warn(
+      `A log write on ${id} takes ${duration(commitMs)}`,
+      "Move its data directory to a faster or less busy disk."
+    )
+  }
+}
+
+const order: ReadonlyArray<Finding["tone"]> = ["bad", "warn", "plain"]
+
+/** The most urgent come first. `recent` are samples of the node's counters, oldest first. */
+export const findingsOf = (cluster: Cluster, recent: ReadonlyArray<Counters>): ReadonlyArray<Finding> => {
+  const [first, last] = [recent[0], recent.at(-1)]
+  return [
+    ...ofCluster(cluster),
+    ...first === undefined || last === undefined ? [] : ofCounters(cluster.nodeId, first, last)
+  ]
+    .sort((a, b) => order.indexOf(a.tone) - order.indexOf(b.tone))
+}

@@ -1,0 +1,36 @@
+/** The current view. It is kept in the URL's fragment, so that links and the back button work. */
+import { Store } from "./Store.ts"
+
+export const views = ["cluster", "keys", "watch", "locks"] as const
+export type View = typeof views[number]
+
+export interface Place {
+  readonly view: View
+  readonly prefix: string
+  /** Empty if no key is selected. */
+  readonly key: string
+  readonly isNew: boolean
+}
+
+const current = (): Place => {
+  const [, name, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? []
+  const parameters = new URLSearchParams(query)
+  return {
+    view: views.find((view) => view === name) ?? "cluster",
+    prefix: parameters.get("prefix") ?? "",
+    key: parameters.get("key") ?? "",
+    isNew: parameters.has("new")
+  }
+}
+
+export const place: Store<Place> = new Store(current())
+addEventListener("hashchange", () => place.set(current()))
+
+export const linkTo = (view: View, parameters: Partial<Record<"prefix" | "key" | "new", string>> = {}): string => {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== "")).toString()
+  return `#/${view}${query === "" ? "" : `?${query}`}`
+}
+
+/** A key, beside the other keys of its folder. */
+export const linkToKey = (key: string): string =>
+  linkTo("keys", { prefix: key.slice(0, key.lastIndexOf("/") + 1), key })

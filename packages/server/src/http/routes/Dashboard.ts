@@ -1,0 +1,58 @@
+/** The dashboard's page, and the counters behind its charts. */
+import { defect, problemOf } from "@distkv/client/contract"
+import type { NodeMetrics } from "@distkv/core"
+import { Effect } from "effect"
+import { type Answer, jsonAnswer, noCache, problemAnswer } from "../Answer.ts"
+import { bucketBounds } from "../RequestMetrics.ts"
+import type { Serving } from "../Serving.ts"
+import type { RawRow, Serve } from "./Route.ts"
+
+/** The page cannot use `/metrics`: a scrape restarts the measurement of the event loop, and JSON has no durations. */
+export interface Counters {
+  /** Milliseconds since the process started. */
+  readonly uptimeMs: number
+  readonly node: NodeMetrics
+  /** The upper bounds of the buckets, in seconds. One more bucket counts all longer requests. */
+  readonly bounds: ReadonlyArray<number>
+  /** The number of HTTP requests in each bucket, by operation. */
+  readonly durations: Readonly<Record<string, ReadonlyArray<number>>>
+}
+
+const counters = ({ kv, metrics, view }: Serving): Effect.Effect<Answer> =>
+  Effect.match(kv.metrics, {
+    onFailure: (error) => problemAnswer(problemOf(error)),
+    onSuccess: (node) => {
+      const durations = Object.fromEntries(Array.from(metrics.durations, ([name, { buckets }]) => [name, [...buckets]]))
+      const json: Counters = { uptimeMs: performance.now(), node, bounds: bucketBounds, durations }
+      return jsonAnswer(JSON.stringify(json), view.headers())
+    }
+  })
+
+const load = async (): Promise<Answer> => {
+  const { html, policy } = await (await import("../DashboardPage.ts")).loadPage()
+  return {
+    status: 200,
+    headers: `Content-Type: text/html; charset=utf-8\r\nContent-Security-Policy: ${policy}\r\n` +
+      `X-Content-Type-Options: nosniff\r\nReferrer-Policy: same-origin\r\n${noCache}`,
+    body: Buffer.from(html)
+  }
+}
+
+let loaded: Promise<Answer> | undefined
+
+/** Loads the page for the first request, and again after a failure. */
+const page = (): Effect.Effect<Answer> =>
+  Effect.catch(Effect.tryPromise(() => loaded ??= load()), ({ cause }) => {
+    loaded = undefined
+    return Effect.as(Effect.logError("the dashboard could not be loaded", cause), problemAnswer(defect))
+  })
+
+const answering =
+  (make: (serving: Serving) => Effect.Effect<Answer>): Serve => (_route, serving, _request, response) => {
+    serving.run(Effect.map(make(serving), (answer) => serving.replies.write(response, answer, serving.draining)))
+  }
+
+export const dashboard: Readonly<Record<string, RawRow>> = {
+  "GET /": { rights: "public", operation: null, local: true, serve: answering(page) },
+  "GET /dashboard/counters": { rights: "read", operation: null, local: true, serve: answering(counters) }
+}

@@ -1,0 +1,144 @@
+import { assert, describe, it } from "vitest"
+import { findingsOf } from "../../dashboard/model/Findings.ts"
+import { visible } from "../../dashboard/model/Format.ts"
+import { EventFinder } from "../../dashboard/model/Health.ts"
+import { queuesOf } from "../../dashboard/model/Queues.ts"
+import { ratesBetween, type Sample } from "../../dashboard/model/Rates.ts"
+import { type Format, formats, fromEditable, indentedTokens, toEditable } from "../../dashboard/model/Value.ts"
+import type { Cluster, Entry, Member } from "../../dashboard/model/Wire.ts"
+
+const member = (id: string): Member => ({
+  id,
+  address: `${id}:1`,
+  http: null,
+  role: "follower",
+  voter: true,
+  healthy: true,
+  connected: true,
+  lastContactMs: 1,
+  match: "1",
+  lag: 0,
+  version: "1",
+  fingerprint: "",
+  missingKeys: []
+})
+
+const cluster = (third: Partial<Member> = {}, changes: Partial<Cluster> = {}): Cluster => ({
+  clusterId: null,
+  nodeId: "a",
+  role: "leader",
+  term: "1",
+  leader: "a",
+  commit: "1",
+  applied: "1",
+  failureTolerance: 1,
+  members: [member("a"), member("b"), { ...member("c"), ...third }],
+  ...changes
+})
+
+const sample = (node: Partial<Sample["node"]>, changes: Partial<Sample> = {}): Sample => ({
+  uptimeMs: 0,
+  revision: 0,
+  bounds: [0.001, 0.011],
+  durations: {},
+  node: node as Sample["node"],
+  ...changes
+})
+
+describe("the dashboard's model", () => {
+  it("passes any bytes through a text area unchanged", () => {
+    const pieces = [[], [97], [13], [10], [13, 10], [0], [255], [0xef, 0xbb, 0xbf], [0xc3, 0xa4], [0xc3]]
+    for (
+      const bytes of pieces.flatMap((a) => pieces.flatMap((b) => pieces.map((c) => Uint8Array.of(...a, ...b, ...c))))
+    ) {
+      for (const format of formats.filter((one) => one !== "JSON")) {
+        const editable = toEditable(bytes, format)
+        assert.notInclude(editable.text, "\r")
+        assert.deepStrictEqual(fromEditable(editable), bytes)
+      }
+    }
+  })
+
+  it.each<[Format, string, RegExp]>([
+    ["Bytes", "0 0", /"0" is not bytes/],
+    ["Bytes", "0xff", /"0xff" is not bytes/],
+    ["JSON", "{a}", /not JSON/],
+    ["Text", "\ud800", /half of a character/]
+  ])("refuses invalid %s", (format, text, message) => {
+    assert.throws(() => fromEditable({ format, text, newline: "\n" }), message)
+  })
+
+  it("indents JSON without changing numbers, strings or repeated names", () => {
+    assert.strictEqual(
+      indentedTokens('{"a":[12345678901234567890,1.0,{}],"a":"\\"{, "}').join(""),
+      '{\n  "a": [\n    12345678901234567890,\n    1.0,\n    {}\n  ],\n  "a": "\\"{, "\n}'
+    )
+  })
+
+  it("shows invisible characters", () => {
+    assert.strictEqual(visible("ä b\u202e\n "), "ä b\\u{202e}\\u{a}\\u{20}")
+  })
+
+  it("computes rates and percentiles between samples, but not across a restart", () => {
+    const before = sample({ reads: 10 }, { durations: { set: [500, 0, 0] } })
+    const after = sample({ reads: 30 }, {
+      uptimeMs: 2000,
+      revision: 100,
+      durations: { set: [525, 50, 0], txn: [0, 0, 25] }
+    })
+    const rates = ratesBetween(before, after)
+    assert.include(rates, { writes: 50, reads: 10, writeTail: 11, readMedian: null })
+    assert.closeTo(rates?.writeMedian ?? 0, 6, 1e-9)
+    assert.isNull(ratesBetween(after, before))
+  })
+
+  it.each<[string, Cluster]>([
+    ["", cluster()],
+    ["c is behind by 9 entries", cluster({ healthy: false, lag: 9 })],
+    ["c is unreachable", cluster({ healthy: false, lag: 9, lastContactMs: 5000 })],
+    ["c is receiving a snapshot", cluster({ healthy: false, snapshot: { receivedBytes: 1, sizeBytes: 2 } })],
+    ["c runs on an older copy of its directory", cluster({ rolledBack: true })],
+    ["c does not trust or cannot reach b", cluster({ missingKeys: ["b"] })],
+    ["Members run different versions: 1, 2", cluster({ version: "2" })],
+    ["With 2 voters, the cluster survives no failure", cluster({ voter: false })],
+    ["There is no leader", cluster({}, { leader: null, failureTolerance: null })],
+    ["a was removed from the cluster", cluster({}, { refused: "removed" })],
+    ["a has not joined a cluster", cluster({}, { members: [] })]
+  ])("finds %j", (title, view) => {
+    assert.strictEqual(findingsOf(view, []).map((finding) => finding.title).join(), title)
+  })
+
+  it.each(["overloaded", "snapshotsFailed", "leaderPauses", "leaderChanges"])("warns only while %s rises", (name) => {
+    assert.lengthOf(findingsOf(cluster(), [sample({ [name]: 1 }), sample({ [name]: 9 })]), 1)
+    assert.isEmpty(findingsOf(cluster(), [sample({ [name]: 9 }), sample({ [name]: 9 })]))
+  })
+
+  it("reports each event once", () => {
+    const finder = new EventFinder()
+    const down = cluster({ healthy: false, connected: false })
+    const views = [cluster(), down, down, cluster({ healthy: null }, { leader: null }), cluster({}, { term: "2" })]
+    assert.deepStrictEqual(
+      views.flatMap((view) => finder.next(view)).map(({ text }) => text),
+      [
+        "a is the leader in term 1",
+        "c is unreachable",
+        "No leader is known",
+        "c is healthy",
+        "a became the leader in term 2"
+      ]
+    )
+  })
+
+  it("names no holder of a lock whose queue is cut off", () => {
+    const entries = ["lock/a/f", "lock/b/f"].map((key): Entry => ({
+      key,
+      lease: "15",
+      value: "",
+      createRevision: "1",
+      modRevision: "1",
+      version: 1
+    }))
+    assert.deepStrictEqual(queuesOf({ entries, more: true }).map(({ name }) => name), ["a"])
+    assert.lengthOf(queuesOf({ entries, more: false }), 2)
+  })
+})

@@ -1,0 +1,83 @@
+/** `npm run pictures`: takes the pictures in `docs/images`, of three real nodes under a light load. */
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import { Effect } from "effect"
+import { setTimeout as sleep } from "node:timers/promises"
+import { fileURLToPath } from "node:url"
+import type { Browser, Page } from "playwright-core"
+import { startCluster } from "../process/TestCluster.ts"
+import { temporaryDirectory } from "../process/TestNode.ts"
+import { launchChromium } from "./Chromium.ts"
+
+const put = async (url: string, target: string, body: string): Promise<void> => {
+  const response = await fetch(`${url}/v1/kv/${target}`, { method: "PUT", body })
+  const answer = await response.text()
+  if (!response.ok) throw new Error(answer)
+}
+
+const fill = async (url: string): Promise<void> => {
+  for (
+    const key of [
+      "flags/new-cart",
+      "regions/eu-west",
+      "tenants/acme",
+      "gateway",
+      "mailer",
+      "search",
+      "maintenance?ttl=2h"
+    ]
+  ) {
+    await put(url, `config/${key}`, "{}")
+  }
+  for (const [timeoutMs, rollout] of [[5000, 0.05], [5000, 0.25], [2500, 0.25], [2500, 0.5]]) {
+    await put(
+      url,
+      "config/checkout",
+      JSON.stringify({ rollout, timeoutMs, methods: ["card", "invoice"], guests: true })
+    )
+  }
+}
+
+/** One client, whose pace rises and falls. */
+const load = async (url: string, seconds: number): Promise<void> => {
+  for (const end = performance.now() + 1000 * seconds; performance.now() < end;) {
+    await put(url, `carts/${Math.floor(Math.random() * 5000)}`, "{}")
+    for (let i = 0; i < 3; i++) await (await fetch(`${url}/v1/kv/config/checkout`)).text()
+    await sleep(25 + 15 * Math.sin(performance.now() / 2500))
+  }
+}
+
+const shoot = (page: Page, name: string): Promise<unknown> =>
+  page.screenshot({ path: fileURLToPath(new URL(`../../../../docs/images/dashboard-${name}.png`, import.meta.url)) })
+
+const takePictures = async (browser: Browser, url: string, leaderPid: number): Promise<void> => {
+  await fill(url)
+  const desktop = await browser.newPage({ viewport: { width: 1200, height: 880 } })
+  const phone = await browser.newPage({ viewport: { width: 390, height: 795 }, isMobile: true, hasTouch: true })
+  await desktop.goto(url)
+  await phone.goto(url)
+  const story = async () => {
+    await sleep(25_000)
+    await shoot(phone, "phone")
+    await phone.close()
+    process.kill(leaderPid, "SIGKILL")
+    await sleep(10_000)
+    await shoot(desktop, "cluster")
+  }
+  await Promise.all([story(), ...Array.from({ length: 6 }, () => load(url, 40))])
+  await desktop.emulateMedia({ colorScheme: "dark" })
+  await desktop.setViewportSize({ width: 1200, height: 760 })
+  await desktop.goto(`${url}/#/keys?prefix=config/&key=config/checkout`)
+  await desktop.getByText("Look further back").waitFor()
+  await shoot(desktop, "keys")
+}
+
+NodeRuntime.runMain(Effect.scoped(Effect.gen(function*() {
+  const browser = yield* Effect.acquireRelease(
+    Effect.promise(() => launchChromium()),
+    (one) => Effect.promise(() => one.close())
+  )
+  const cluster = yield* startCluster(yield* temporaryDirectory, ["n1", "n2", "n3"])
+  const leader = cluster.nodes.get(yield* cluster.leader)!
+  const follower = [...cluster.nodes.values()].findLast((node) => node !== leader)!
+  yield* Effect.promise(() => takePictures(browser, follower.ready.http, leader.pid))
+})))

@@ -57,6 +57,7 @@ import {
 import { type Endpoints, fromOptions, type Unreachable } from "./Endpoints.ts"
 import { leaseCalls, type LeaseClient } from "./LeaseCalls.ts"
 import { decodeBody, kindOf, type Query, unreadable, withQuery } from "./Replies.ts"
+import { tokenCalls, type TokenClient } from "./TokenCalls.ts"
 import { txnOver } from "./TxnCalls.ts"
 
 /** The errors of calls over HTTP: the node's own error, or `Unreachable` if no node could be reached. */
@@ -101,6 +102,7 @@ export class DistKvClient extends Context.Service<DistKvClient, {
     options?: CallOptions
   ) => Effect.Effect<{ readonly compactRevision: Revision }, ClientError | Compacted>
   readonly leases: LeaseClient
+  readonly tokens: TokenClient
   /** The cluster as the answering node sees it. Works without a quorum. */
   readonly cluster: (options?: CallOptions) => Effect.Effect<ClusterJson, ClientError>
   readonly addMember: (member: AddMember, options?: CallOptions) => Effect.Effect<MemberChangedJson, ClientError>
@@ -183,6 +185,7 @@ export const overHttp = (endpoints: Endpoints): typeof DistKvClient.Service =>
       ...rangeCalls(endpoints),
       txn: txnOver(endpoints),
       ...sessionCalls(endpoints),
+      tokens: tokenCalls(endpoints),
       leases: leaseCalls(endpoints),
       ...clusterCalls(endpoints)
     } as typeof DistKvClient.Service

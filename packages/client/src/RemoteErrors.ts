@@ -28,6 +28,8 @@ export const asReadError = (error: Failure): ReadError => {
     case "StorageFailed":
     case "Shutdown":
       return error
+    case "Forbidden":
+      return new InvalidRequest({ message: error.message, denied: error.denied ?? "Forbidden" })
     case "Unreachable":
       return new NoLeader({ message: error.message })
     default:

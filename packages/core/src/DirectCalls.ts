@@ -34,6 +34,8 @@ export interface NodeSummary {
 }
 
 export interface DirectCalls {
+  /** If it returns false, a write with these options must go through the service. */
+  readonly accepts?: (options: DeleteOptions | SetOptions) => boolean
   /** The caller must not change the entry's value, which belongs to the node. */
   readonly get: (key: string, options: ReadOptions | undefined, done: Done<ReadEntry, KeyNotFound | ReadError>) => void
   readonly set: (

@@ -53,11 +53,13 @@ export class KeyNotFound extends Schema.TaggedError<KeyNotFound>()("KeyNotFound"
  * - `tooLarge`: a size limit was exceeded.
  * - `reused`: the sequence number was used for another command, or its outcome was requested before it was executed.
  * - `option`: the name of an option that probably does what was meant; each interface spells it in its own way.
+ * - `denied`: a server refused the caller's credentials, in a call that does not declare the error of this name.
  */
 export class InvalidRequest extends Schema.TaggedError<InvalidRequest>()("InvalidRequest", {
   ...detail,
   tooLarge: Schema.optionalKey(Schema.Boolean),
   reused: Schema.optionalKey(Schema.Boolean),
+  denied: Schema.optionalKey(Schema.Literals(["Unauthorized", "Forbidden"])),
   option: Schema.optionalKey(Schema.String)
 }, { httpApiStatus: httpStatus.InvalidRequest }) {
   [respondable](): Effect.Effect<HttpServerResponse> {
@@ -270,10 +272,24 @@ export class MembershipRejected extends Schema.TaggedError<MembershipRejected>()
   }
 }
 
-/** The request came from another host or origin, or the caller is not authorised. */
-export class Forbidden
-  extends Schema.TaggedError<Forbidden>()("Forbidden", detail, { httpApiStatus: httpStatus.Forbidden })
+/** The request has no token, or one that is unknown, revoked or expired. */
+export class Unauthorized
+  extends Schema.TaggedError<Unauthorized>()("Unauthorized", detail, { httpApiStatus: httpStatus.Unauthorized })
 {
+  [respondable](): Effect.Effect<HttpServerResponse> {
+    return answerOf(this)
+  }
+  readonly applied: Applied = "no"
+}
+
+/**
+ * The request came from another host or origin, or the caller lacks the rights. With `denied`, it stands for
+ * `Unauthorized` in a call that does not declare that error.
+ */
+export class Forbidden extends Schema.TaggedError<Forbidden>()("Forbidden", {
+  ...detail,
+  denied: Schema.optionalKey(Schema.Literal("Unauthorized"))
+}, { httpApiStatus: httpStatus.Forbidden }) {
   [respondable](): Effect.Effect<HttpServerResponse> {
     return answerOf(this)
   }
@@ -337,7 +353,7 @@ export const DistKvError = Schema.Union([
 export type DistKvError = typeof DistKvError.Type
 
 /** Any error of the service, including those of calls and options that came later. */
-export type ServiceError = DistKvError | Compacted | LeaseNotFound | LeaseExists | LockLost | LockTimeout
+export type ServiceError = DistKvError | Unauthorized | Compacted | LeaseNotFound | LeaseExists | LockLost | LockTimeout
 
 /** The errors of reads, apart from `KeyNotFound`. */
 export type ReadError = InvalidRequest | NoLeader | DeadlineExceeded | Overloaded | StorageFailed | Shutdown

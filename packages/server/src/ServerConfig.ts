@@ -3,6 +3,7 @@ import type { SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
+import type { AccessOptions } from "./http/access/Gate.ts"
 
 /** An address to listen on. Port 0 chooses a free port. */
 export interface Listen {
@@ -40,7 +41,7 @@ export interface ServerConfig {
 
 /** The options of `ServerLayer.layer`. The defaults are those of `distkv start`. */
 export interface ServerOptions
-  extends Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift">
+  extends AccessOptions, Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift">
 {
   /** The data directory, which holds the node's keys, identity, log and state. It is created at the first start. */
   readonly dataDir: string

@@ -62,7 +62,7 @@ export const problem = (status: number) => {
 /** A positive number as text. */
 export const count = (expected: string) => Schema.String.check(Schema.isPattern(/^[1-9][0-9]{0,15}$/, { expected }))
 
-export const refused = [problem(400), problem(403)] as const
+export const refused = [problem(400), problem(401), problem(403)] as const
 export const readFailures = [...refused, problem(429), problem(503), problem(504)] as const
 export const writeFailures = [...readFailures, problem(409), problem(410), problem(413), problem(507)] as const
 export const clusterFailures = [...readFailures, problem(404), problem(409), problem(413), problem(415)] as const

@@ -51,7 +51,7 @@ const list = HttpApiEndpoint.get("listLeases", "/v1/leases", {
   query: timeout,
   success: LeasesJson,
   error: readFailures
-}).annotate(OpenApi.Description, "Lists all leases.")
+}).annotate(OpenApi.Description, "Lists the caller's leases; for an admin, all leases.")
 
 const revoke = HttpApiEndpoint.delete("revokeLease", "/v1/leases/:id", {
   params: leaseId,

@@ -12,6 +12,7 @@ import { Operations } from "./Operations.ts"
 import { Original } from "./Original.ts"
 import { Ranges } from "./Ranges.ts"
 import { Sessions } from "./Sessions.ts"
+import { Tokens } from "./Tokens.ts"
 import { Txns } from "./Txns.ts"
 import { Watches } from "./Watches.ts"
 
@@ -24,6 +25,7 @@ export const DistKvApi = HttpApi.make("distkv")
   .add(Leases)
   .add(Locks)
   .add(Elections)
+  .add(Tokens)
   .add(Cluster)
   .add(Operations)
   .add(Entries)

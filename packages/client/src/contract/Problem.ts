@@ -46,6 +46,7 @@ export const problemType = "application/problem+json"
 
 const titles: Readonly<Record<number, string>> = {
   400: "Bad Request",
+  401: "Unauthorized",
   403: "Forbidden",
   404: "Not Found",
   405: "Method Not Allowed",
@@ -112,8 +113,17 @@ const fieldsOf = (error: ServiceError): string => {
   }
 }
 
+/** The name of an error, or of the refusal that it stands for. */
+export const codeOf = (error: ServiceError): ServiceError["_tag"] =>
+  (error._tag === "InvalidRequest" || error._tag === "Forbidden" ? error.denied : undefined) ?? error._tag
+
+const statusOf = (error: ServiceError): number => {
+  const code = codeOf(error)
+  return code === "Unauthorized" ? 401 : code === "Forbidden" ? 403 : httpStatusOf(error)
+}
+
 /** Encodes an error as a failure. `status` overrides the usual one, for requests that were refused before any call. */
-export const problemOf = (error: ServiceError, status = httpStatusOf(error)): Problem => {
+export const problemOf = (error: ServiceError, status = statusOf(error)): Problem => {
   const retryAfterMs = error._tag === "Overloaded"
     ? error.retryAfterMs
     : status === 429 || status === 503
@@ -122,11 +132,11 @@ export const problemOf = (error: ServiceError, status = httpStatusOf(error)): Pr
   const retry = retryAfterMs === null ? "" : `,"retryAfterMs":${retryAfterMs}`
   return {
     status,
-    code: error._tag,
+    code: codeOf(error),
     retryAfterMs,
     close: error._tag === "Shutdown",
     body: `{"type":"about:blank","title":${JSON.stringify(titleOf(status))},"status":${status},` +
-      `"detail":${JSON.stringify(error.message)},"code":"${error._tag}",` +
+      `"detail":${JSON.stringify(error.message)},"code":"${codeOf(error)}",` +
       `"applied":${JSON.stringify(error.applied)}${retry}${fieldsOf(error)}}`
   }
 }
@@ -229,6 +239,8 @@ export const errorOf = (text: string): ServiceError | undefined => {
       return new StorageFull({ message })
     case "StorageFailed":
       return new StorageFailed({ message, ...(problem.replaceNode === true ? { replaceNode: true } : {}) })
+    case "Unauthorized":
+      return new Forbidden({ message, denied: "Unauthorized" })
     case "Forbidden":
       return new Forbidden({ message })
     case "NotFound":

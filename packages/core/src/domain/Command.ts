@@ -6,6 +6,7 @@ import { KeyRange, maxDeleteRange } from "./KeyRange.ts"
 import { LeaseId, LeaseOwner, Ttl } from "./Lease.ts"
 import { Membership } from "./Membership.ts"
 import { Revision, SessionId, Term } from "./Position.ts"
+import { Token, TokenName } from "./Token.ts"
 import { maxTxnEntries, SetFlaw, TxnGuard, TxnOperation } from "./Txn.ts"
 
 export { KeyRange, maxDeleteRange }
@@ -48,6 +49,7 @@ export type SessionOwner = typeof SessionOwner.Type
  *   write will never be executed.
  * - `GrantLease`: a lease for `ttl` milliseconds, which belongs to the token `owner`, if any.
  * - `EndLease`: ends a lease and deletes its keys. A leader proposes it with `expired` if the lease has run out.
+ * - `CreateToken`, `RevokeToken`: change the access tokens. `OpenOwnedSession`: a client's session for one credential.
  * - `AdvanceClock`: the store's clock shows `ms` milliseconds, by the clock of the leader of `term`. Deletes the first
  *   `most` keys whose time is over.
  */
@@ -92,6 +94,9 @@ export const Command = Schema.TaggedUnion({
   Compact: { revision: Revision },
   GrantLease: { lease: LeaseId, ttl: Ttl, owner: Schema.NullOr(LeaseOwner) },
   EndLease: { lease: LeaseId, expired: Schema.Boolean },
+  CreateToken: { token: Token },
+  RevokeToken: { name: TokenName },
+  OpenOwnedSession: { owner: LeaseOwner },
   AdvanceClock: {
     term: Term,
     ms: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
@@ -116,6 +121,9 @@ export const commandKind: Readonly<Record<Command["_tag"], number>> = {
   GrantLease: 12,
   EndLease: 13,
   AdvanceClock: 14,
+  CreateToken: 20,
+  RevokeToken: 21,
+  OpenOwnedSession: 22,
   GuardedTxn: 10
 }
 

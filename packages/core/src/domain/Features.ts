@@ -37,7 +37,9 @@ export const feature = {
   /** Leases and times to live: their commands, tables and outcomes, and the store's clock in appends. */
   leases: 1024,
   /** Followers with watches are told of each commit at once (`watches` in `LinkReport`). */
-  watches: 2048
+  watches: 2048,
+  /** Access tokens and the owners of sessions: their commands and tables. */
+  tokens: 4096
 } as const
 
 /**

@@ -13,6 +13,7 @@ export const respondable = "~effect/http/HttpServerRespondable" as const
 /** The status of each kind of error; `InvalidRequest` has others for some of its reasons. */
 export const httpStatus = {
   InvalidRequest: 400,
+  Unauthorized: 401,
   Forbidden: 403,
   KeyNotFound: 404,
   NotFound: 404,

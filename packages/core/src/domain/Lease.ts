@@ -16,7 +16,7 @@ export const maxTtlMs: number = 10 * 365 * 24 * 60 * 60 * 1000
 /** A time to live in milliseconds. */
 export const Ttl = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxTtlMs }))
 
-/** The name of the token that granted a lease. */
+/** The id of the credential that granted a lease: a token's hash, or a key's fingerprint. */
 export const LeaseOwner = Schema.String.check(
   Schema.makeFilter((name: string) => (name.length > 0 && name.length <= 64 && name.isWellFormed()) || "not a name")
 )

@@ -45,7 +45,7 @@ export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCa
       (left) => renewals.askAll(ids, left)
     )
 
-export const leasesOf = (node: RaftNode, calls: Calls, renewals: LeaseQuestions): Leases => {
+export const leasesOf = (node: RaftNode, calls: Calls, renewals: LeaseQuestions, owner: string | null = null): Leases => {
   const { machine, parts } = node.state
   const questions = questionsOf(node, false)
   const knowing = (options: CallOptions | undefined) =>
@@ -61,7 +61,7 @@ export const leasesOf = (node: RaftNode, calls: Calls, renewals: LeaseQuestions)
         if (checked instanceof InvalidRequest) return Effect.fail(checked)
         const id = checked.id ?? drawId()
         const ttl = Math.max(checked.ttl, Math.ceil(leastTimeouts * parts.electionTimeout))
-        return write({ _tag: "GrantLease", lease: id, ttl, owner: null }, options, (outcome, record) =>
+        return write({ _tag: "GrantLease", lease: id, ttl, owner }, options, (outcome, record) =>
           outcome._tag === "Done"
             ? Exit.succeed({ id, ttl })
             : outcome._tag === "LeaseExists"

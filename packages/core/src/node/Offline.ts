@@ -4,6 +4,7 @@
  */
 import { Effect, Result, type Scope } from "effect"
 import { isStorageFailed, StorageFailed } from "../DistKvError.ts"
+import { compareBytes } from "../domain/Bytes.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { ownFeatures } from "../domain/Features.ts"
 import type { HistoryEvent } from "../domain/HistoryEvent.ts"
@@ -11,6 +12,7 @@ import type { Identity } from "../domain/Identity.ts"
 import { hasFeature, type Member, type Membership } from "../domain/Membership.ts"
 import { after, type LogId, type Revision, type Term } from "../domain/Position.ts"
 import type { MalformedSnapshot, SnapshotHeader } from "../domain/Snapshot.ts"
+import type { Token } from "../domain/Token.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
 import { LogStore, type RecoveredLog } from "../ports/LogStore.ts"
 import {
@@ -216,7 +218,7 @@ export const remains: Effect.Effect<Remains, StorageFailed, LogStore | StateStor
   }
   const membership = memberships.current
   const { meta } = machine.freeze()
-  const rows = machine.timeRows()
+  const rows = [...machine.timeRows(), ...machine.tables.tokens.rows()].sort(compareBytes)
   const chunks: Array<Uint8Array> = []
   const writer = new SnapshotWriter(headerOfState(withoutHistory(meta), null), (chunk) => void chunks.push(chunk))
   let from: Key | null = null
@@ -247,14 +249,15 @@ export const remains: Effect.Effect<Remains, StorageFailed, LogStore | StateStor
 
 /**
  * Fills empty stores with the entries of a snapshot, as those of a new cluster whose only member is `identity`. Returns
- * the header of the original snapshot, and the first revision of the new cluster.
+ * the header and tokens of the original snapshot, and the first revision of the new cluster.
  */
 export const beginFrom = Effect.fnUntraced(function*<E, R>(
   identity: Identity & { readonly clusterId: NonNullable<Identity["clusterId"]> },
   self: Omit<Member, "standing">,
-  pieces: Effect.Effect<Uint8Array | null, E, R>
+  pieces: Effect.Effect<Uint8Array | null, E, R>,
+  options: { readonly dropTokens?: boolean | undefined } = {}
 ): Effect.fn.Return<
-  SnapshotHeader & { readonly newRevision: Revision },
+  SnapshotHeader & { readonly newRevision: Revision; readonly tokens: ReadonlyArray<Token> },
   E | MalformedSnapshot | SnapshotUnwritten | StorageFailed,
   R | LogStore | StateStore | Scope.Scope
 > {
@@ -262,7 +265,12 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const stateStore = yield* StateStore
   yield* logStore.saveIdentity(identity)
   const membership = { ...founding(self), features: ownFeatures }
-  const renewal = new SnapshotRenewal({ clusterId: identity.clusterId, membership, chance: yield* drawChance })
+  const renewal = new SnapshotRenewal({
+    ...options,
+    clusterId: identity.clusterId,
+    membership,
+    chance: yield* drawChance
+  })
   const incoming = yield* stateStore.receive
   const malformed = (cause: unknown) => cause as MalformedSnapshot
   while (true) {
@@ -277,5 +285,5 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const { last, revision } = yield* incoming.prepare
   yield* incoming.install
   yield* logStore.write({ hardState: { term: last.term, votedFor: null }, reset: last, entries: [] })
-  return { ...header, newRevision: revision }
+  return { ...header, newRevision: revision, tokens: renewal.tokens }
 })

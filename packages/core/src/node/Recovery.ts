@@ -16,6 +16,7 @@ import { RaftLog } from "../raft/log/RaftLog.ts"
 import { MembershipLog } from "../raft/membership/MembershipLog.ts"
 import { decodeCommand } from "../store/Commands.ts"
 import { StateMachine } from "../store/StateMachine.ts"
+import { TokenChanges } from "../store/TokenChanges.ts"
 
 const pageBytes = 4 * 1024 * 1024
 
@@ -58,6 +59,7 @@ export const recoverState = Effect.fnUntraced(function*(
   )
   let window: Array<LogEntry> = []
   let weight = 0
+  const tokenChanges = new TokenChanges()
   for (let from = applied.index + 1; from <= last;) {
     const page = yield* logStore.read(from as LogIndex, last, pageBytes)
     if (page.length === 0) {
@@ -69,6 +71,7 @@ export const recoverState = Effect.fnUntraced(function*(
         const command = decodeCommand(entry.record)
         if (command._tag === "Configure") memberships.append(entry.index, command.membership)
       }
+      tokenChanges.logged(entry)
       window.push(entry)
       weight += entry.record.length
       while (weight > windowBytes && oldest < window.length - 1) weight -= window[oldest++]!.record.length
@@ -80,5 +83,5 @@ export const recoverState = Effect.fnUntraced(function*(
   for (let i = window.length - 1; i >= 0; i--) log.prepend(window[i]!)
   const flaw = flawOfFeatures(memberships.current.features ?? 0)
   if (flaw !== null) return yield* new StorageFailed({ message: flaw })
-  return { log, memberships, machine: new StateMachine(stateStore, meta) }
+  return { log, memberships, machine: new StateMachine(stateStore, meta, tokenChanges) }
 })

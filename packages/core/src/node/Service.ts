@@ -7,6 +7,7 @@ import { InvalidRequest, type Shutdown } from "../DistKvError.ts"
 import type { ClusterReport } from "../domain/MemberReport.ts"
 import { entriesOf, withCopies } from "../RangeCopy.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
+import { addAccess } from "./access/Access.ts"
 import * as Administration from "./Administration.ts"
 import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
@@ -108,6 +109,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
     stopped: node.stopped
   })
   withCopies(service, copy)
+  addAccess(service, node, calls, renewals)
   const reports = new LeaderReports(node)
   withClusterStatus(service, Effect.flatMap(reports.latest, (report) => alive(() => status(report))))
   const others = { txn, keepAlive: keepAllAlive(node, renewals), watch: watchOver(node, watchReads, true) }

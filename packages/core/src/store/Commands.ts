@@ -25,6 +25,7 @@ import { kindOf, MalformedRecord, putHeader } from "../formats/RecordHeader.ts"
 import { advanceClock } from "./commands/AdvanceClock.ts"
 import { compact } from "./commands/Compact.ts"
 import { configure } from "./commands/Configure.ts"
+import { createToken } from "./commands/CreateToken.ts"
 import { cutHistory } from "./commands/CutHistory.ts"
 import type { Definition } from "./commands/Definition.ts"
 import { deleteOne } from "./commands/Delete.ts"
@@ -33,8 +34,10 @@ import { endLease } from "./commands/EndLease.ts"
 import { grantLease } from "./commands/GrantLease.ts"
 import { guardedTxn, isTimedTxn } from "./commands/GuardedTxn.ts"
 import { noOp } from "./commands/NoOp.ts"
+import { openOwnedSession } from "./commands/OpenOwnedSession.ts"
 import { openSession } from "./commands/OpenSession.ts"
 import { isTimedPut, put } from "./commands/Put.ts"
+import { revokeToken } from "./commands/RevokeToken.ts"
 import { seal } from "./commands/Seal.ts"
 import { txn } from "./commands/Txn.ts"
 
@@ -52,6 +55,9 @@ const definitions: { readonly [Tag in Command["_tag"]]: Definition<CommandOf<Tag
   GrantLease: grantLease,
   EndLease: endLease,
   AdvanceClock: advanceClock,
+  CreateToken: createToken,
+  RevokeToken: revokeToken,
+  OpenOwnedSession: openOwnedSession,
   GuardedTxn: guardedTxn
 }
 

@@ -29,7 +29,7 @@ export interface Lease {
   readonly id: LeaseId
   /** In milliseconds. */
   readonly ttl: number
-  /** The name of the token that granted it, if any. */
+  /** The id of the credential that granted it, if any. */
   readonly owner: string | null
 }
 

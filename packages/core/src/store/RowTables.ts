@@ -14,7 +14,9 @@ import { sessionKeyBytes, type SessionRow } from "../domain/SessionRow.ts"
 import { Fingerprint } from "./Fingerprint.ts"
 import { KeyEnds } from "./KeyEnds.ts"
 import { Leases } from "./Leases.ts"
+import { SessionOwners } from "./SessionOwners.ts"
 import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
+import { Tokens } from "./Tokens.ts"
 import { WriteSessions } from "./WriteSessions.ts"
 
 export { type RowTable, tableSpan } from "./TableRow.ts"
@@ -26,11 +28,13 @@ export class RowTables {
   readonly fingerprint = new Fingerprint()
   readonly leases = new Leases(this.fingerprint)
   readonly ends = new KeyEnds(this.fingerprint)
+  readonly tokens = new Tokens(this.fingerprint)
+  readonly sessionOwners = new SessionOwners(this.sessions, this.fingerprint)
   /** Each at the place of its number. */
   private readonly all: ReadonlyArray<RowTable>
 
   constructor(others: ReadonlyArray<RowTable> = []) {
-    this.all = [this.sessions, this.leases, this.ends, ...others]
+    this.all = [this.sessions, this.leases, this.ends, this.tokens, this.sessionOwners, ...others]
   }
 
   /** Fills empty tables with all rows of a store or snapshot, one in each step. Returns the first flaw. */

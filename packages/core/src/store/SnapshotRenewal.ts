@@ -22,10 +22,12 @@ import type { ClusterId } from "../domain/Identity.ts"
 import type { Membership } from "../domain/Membership.ts"
 import { after, type Revision } from "../domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
+import type { Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
 import { isOfTimedKey } from "./KeyEnds.ts"
 import { isOfClock } from "./Leases.ts"
+import { isOfToken, tokenIn } from "./Tokens.ts"
 
 /** Revisions and log indexes end here. */
 const numbers = 2 ** 52
@@ -40,6 +42,8 @@ export interface NewCluster {
   readonly membership: Membership
   /** Drawn for this cluster only, evenly from 0 (inclusive) to 1 (exclusive). */
   readonly chance: number
+  /** Leave out the access tokens. By default, they stay valid in the new cluster. */
+  readonly dropTokens?: boolean | undefined
 }
 
 /**
@@ -84,6 +88,8 @@ export const renewedHeader = (
 
 /** Converts the stream of a snapshot piece by piece. */
 export class SnapshotRenewal {
+  /** The tokens of the snapshot so far, kept or not. */
+  readonly tokens: Array<Token> = []
   private readonly reader: SnapshotReader
   private writer: SnapshotWriter | null = null
   private chunks: Array<Uint8Array> = []
@@ -96,7 +102,8 @@ export class SnapshotRenewal {
       row: (row) => {
         const isKept = row._tag === "Entry"
           ? row.entry.leaseId === null
-          : row._tag === "Session" && isForNewCluster(row.row)
+          : row._tag === "Session" &&
+            (isForNewCluster(row.row) || (this.noteToken(row.row) && into.dropTokens !== true))
         if (isKept) this.writer?.add(row)
       }
     })
@@ -113,6 +120,15 @@ export class SnapshotRenewal {
     const { header } = this.reader.end()
     this.writer?.end()
     return { rest: this.take(), header }
+  }
+
+  /** Returns false if the row is not that of a token. */
+  private noteToken(row: Uint8Array): boolean {
+    if (!isOfToken(row)) return false
+    const token = tokenIn(row)
+    if (typeof token === "string") throw new MalformedSnapshot(`a token cannot be read: ${token}`)
+    this.tokens.push(token)
+    return true
   }
 
   private take(): ReadonlyArray<Uint8Array> {

@@ -33,6 +33,7 @@ import { type Prepared, PreparedTxn } from "./Prepared.ts"
 import { RangeSearch } from "./RangeSearch.ts"
 import { RowTables } from "./RowTables.ts"
 import { StateDigest } from "./StateDigest.ts"
+import { TokenChanges } from "./TokenChanges.ts"
 import { commandWork } from "./Work.ts"
 import type { WriteSessions } from "./WriteSessions.ts"
 
@@ -54,6 +55,9 @@ const isAttached = ({ entry, time }: Change): boolean =>
 export class StateMachine implements KeyValueView, ClusterState {
   readonly counters: StoreCounters = emptyCounters()
   readonly digest = new StateDigest()
+  readonly tokenChanges: TokenChanges
+  /** A snapshot replaces them, so nobody may keep them. */
+  tables = new RowTables()
   private readonly store: StateStore["Service"]
   private readonly overlay: Overlay
   private readonly past: PastReads | null
@@ -62,7 +66,6 @@ export class StateMachine implements KeyValueView, ClusterState {
   private appliedTerm = logStart.term
   private appliedIndex = logStart.index
   private committedMembership = emptyMembership
-  private tables = new RowTables()
   private frozenIndex = logStart.index
   private savedIndex = logStart.index
   private replacing = false
@@ -70,7 +73,8 @@ export class StateMachine implements KeyValueView, ClusterState {
   private prepared: Prepared | null = null
 
   /** Begins with the state of the last checkpoint; `meta` is null if there is none. Throws `StorageFailed`. */
-  constructor(store: StateStore["Service"], meta: StateMeta | null) {
+  constructor(store: StateStore["Service"], meta: StateMeta | null, tokenChanges = new TokenChanges()) {
+    this.tokenChanges = tokenChanges
     this.store = store
     this.overlay = new Overlay(store)
     this.past = store.past === undefined ? null : new PastReads(this.overlay, store, store.past)
@@ -332,5 +336,6 @@ export class StateMachine implements KeyValueView, ClusterState {
     this.overlay.clear()
     this.tables = tables ?? tablesIn(this.store)
     this.begin(meta)
+    this.tokenChanges.applied()
   }
 }

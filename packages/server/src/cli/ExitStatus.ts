@@ -48,6 +48,7 @@ const byTag: Readonly<Record<string, ExitStatus>> = {
   CompareFailed: ExitStatus.compareFailed,
   NoLeader: ExitStatus.noLeader,
   OutcomeUnknown: ExitStatus.outcomeUnknown,
+  Unauthorized: ExitStatus.notAuthorised,
   Forbidden: ExitStatus.notAuthorised,
   LockLost: ExitStatus.lockLost,
   InvalidRequest: ExitStatus.usage
@@ -59,6 +60,7 @@ export const statusOf = (error: unknown): ExitStatus => {
   if (error instanceof CommandFailed) return error.status
   if (error instanceof PartlyDone) return statusOf(error.failure)
   if (typeof error !== "object" || error === null) return ExitStatus.failed
+  if ("denied" in error && error.denied !== undefined) return ExitStatus.notAuthorised
   const tag = "_tag" in error && typeof error._tag === "string" ? byTag[error._tag] : undefined
   if (tag !== undefined) return tag
   return "applied" in error && error.applied === "unknown" ? ExitStatus.outcomeUnknown : ExitStatus.failed

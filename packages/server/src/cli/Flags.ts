@@ -36,18 +36,21 @@ const fromEnvironment = <A>(name: string, { expected, parse }: SettingText.Notat
     }))
   })
 
-/** A flag whose value is written in `notation`. A flag that is on or off needs no value. */
-export const valued = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
+const withoutVariable = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
   const offer = offerOf(notation)
   if (offer !== undefined) offers.set(name, offer)
-  const flag = Flag.String(name).pipe(
+  return Flag.String(name).pipe(
     Flag.withDescription(`${description} [env: ${environmentName(name)}]`),
     Flag.withMetavar(notation.metavar),
-    Flag.filterMap((given) => Option.fromUndefinedOr(notation.parse(given)), () => notation.expected),
-    Flag.withDefault(fromEnvironment(name, notation))
+    Flag.filterMap((given) => Option.fromUndefinedOr(notation.parse(given)), () => notation.expected)
   )
+}
+
+/** A flag whose value is written in `notation`. A flag that is on or off needs no value. */
+export const valued = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
+  const flag = Flag.withDefault(withoutVariable(name, notation, description), fromEnvironment(name, notation))
   // The argument after such a flag is never its value.
-  return offer?._tag === "Boolean" ? Flag.withOptionalValue(flag, "true") : flag
+  return offerOf(notation)?._tag === "Boolean" ? Flag.withOptionalValue(flag, "true") : flag
 }
 
 /** A flag that is on or off, and off by default. */
@@ -108,11 +111,19 @@ const endpoint: SettingText.Notation<string> = {
   parse: (given) => parseNodeUrl(given.trim())
 }
 
+export const defaultUrls: ReadonlyArray<string> = ["http://127.0.0.1:11000"]
+
+/** `Credentials.ts` reads the variables of these flags, because any flag comes before all of them. */
+const credential = (name: string, notation: SettingText.Notation<string>, description: string) =>
+  orUndefined(withoutVariable(name, notation, description))
+
 /** The nodes to contact, and how. If one cannot be reached, the next one is tried. */
 export const endpoints = {
   urls: repeated("endpoint", endpoint, "The HTTP address of a node (default: http://127.0.0.1:11000)").pipe(
-    Flag.withDefault<ReadonlyArray<string>>(["http://127.0.0.1:11000"])
+    Flag.withDefault<ReadonlyArray<string>>(defaultUrls)
   ),
+  tokenFile: credential("token-file", SettingText.file, "Send the token in this file (default: DISTKV_TOKEN)"),
+  dataDir: credential("data-dir", SettingText.directory, "Call the node that runs in this directory, as its operator"),
   caFile: orUndefined(
     valued(
       "ca-file",

@@ -48,6 +48,8 @@ const startFlags = {
       "Join the cluster of the member at this address, retrying until it admits this node"
     )
   ),
+  trustLoopback: toggle("trust-loopback", "If --http is a loopback address, let callers without a token act as admin"),
+  rateLimit: count("rate-limit", 1, "The most requests per second of each token or SSH key (default: no limit)"),
   settings: flagsOf(nodeSettings),
   transport: flagsOf(sshSettings),
   storage: flagsOf(lmdbSettings),

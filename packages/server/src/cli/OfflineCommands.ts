@@ -42,6 +42,7 @@ export const restoreCommand = Command.make("restore", {
   ).pipe(
     Flag.withDefault("127.0.0.1:12000")
   ),
+  noTokens: toggle("no-tokens", "Leave out the access tokens of the backup"),
   file
 }, (flags) =>
   Effect.gen(function*() {

@@ -16,6 +16,7 @@ import { demoCommand, startCommand } from "./NodeCommands.ts"
 import { backupCommand, recoverCommand, restoreCommand, verifyCommand } from "./OfflineCommands.ts"
 import { endWithReaders } from "./Output.ts"
 import { compactCommand, deleteCommand, getCommand, listCommand, setCommand } from "./StoreCommands.ts"
+import { tokenCommand } from "./TokenCommands.ts"
 import { txnCommand } from "./TxnCommand.ts"
 import { watchCommand } from "./WatchCommand.ts"
 
@@ -37,6 +38,7 @@ export const command = Command.make("distkv").pipe(
     leaseCommand,
     lockCommand,
     electCommand,
+    tokenCommand,
     keysCommand,
     memberCommand,
     transferCommand,

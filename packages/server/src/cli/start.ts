@@ -82,6 +82,8 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags) {
   const start = startOf(flags, configuredStart)
   const options = {
     dataDir: flags.dataDir,
+    trustLoopback: flags.trustLoopback,
+    rateLimit: flags.rateLimit,
     raft: flags.raft,
     http: flags.http,
     // `enterCluster` joins instead of the node, since this process ends if it is refused.

@@ -29,7 +29,8 @@ export const jsonAnswer = (body: string, headers: HeaderLines): Answer => ({
 export const problemAnswer = (problem: Problem, headers: HeaderLines = ""): Answer => {
   const { body, close, retryAfterMs, status } = problem
   const retry = retryAfterMs === null ? "" : `Retry-After: ${retryAfterSeconds(retryAfterMs)}\r\n`
-  const lines = `Content-Type: ${problemType}\r\n${noCache}${headers}${retry}${close ? closing : ""}`
+  const challenge = status === 401 ? 'WWW-Authenticate: Bearer realm="distkv"\r\n' : ""
+  const lines = `Content-Type: ${problemType}\r\n${noCache}${headers}${challenge}${retry}${close ? closing : ""}`
   return { status, headers: lines, body }
 }
 

@@ -1,9 +1,11 @@
 /**
- * Refuses requests of web pages. There is no authentication, so all local programs may call.
+ * Refuses requests of web pages where rights come from the connection: on loopback, and through an SSH tunnel. A page
+ * cannot know a token, so requests with one need no such checks.
  *
  * A page in the operator's browser can reach the loopback address too: through a host name that resolves to it (then
  * `Host` is foreign), or from another origin (then `Origin` or `Sec-Fetch-Site` says so).
  */
+import type { Via } from "@distkv/client/contract"
 import { Forbidden, InvalidRequest, isLoopback } from "@distkv/core"
 import type { IncomingMessage } from "node:http"
 
@@ -40,19 +42,22 @@ export class Callers {
 
   /**
    * The reason to refuse this request, or undefined. The `authority` of an absolute request target replaces `Host`. A
-   * health check in HTTP/1.0 may have neither, because no browser sends such a request.
+   * health check in HTTP/1.0 may have neither, because no browser sends such a request. Other sites may link to a
+   * public `page`.
    */
   refusal(
     request: IncomingMessage,
     authority: string | null,
-    isProbe: boolean
+    kind: "probe" | "page" | "call",
+    via: Via | undefined
   ): Forbidden | InvalidRequest | undefined {
     const headers = request.headers
     const named = authority ?? headers.host
-    if (headers.host === undefined ? !isProbe || request.httpVersion !== "1.0" : named === "") {
+    if (headers.host === undefined ? kind !== "probe" || request.httpVersion !== "1.0" : named === "") {
       return new InvalidRequest({ message: "the Host header is missing" })
     }
     if (countHosts(request.rawHeaders) > 1) return new InvalidRequest({ message: "there is more than one Host header" })
+    if (via !== "loopback" && via !== "ssh") return undefined
     if (named !== undefined && !this.#isOurs(named)) {
       return new Forbidden({ message: "the Host header must be a loopback name or this node's own address" })
     }
@@ -60,7 +65,9 @@ export class Callers {
     if (origin !== undefined && (named === undefined || origin.toLowerCase() !== originOf(request, named))) {
       return new Forbidden({ message: "requests from another origin are refused" })
     }
-    if (headers["sec-fetch-site"] === "cross-site") {
+    const site = kind === "page" ? undefined : headers["sec-fetch-site"]
+    // A tunnel ends on somebody's own machine, where any other port of localhost is the same site.
+    if (site === "cross-site" || (site === "same-site" && via === "ssh")) {
       return new Forbidden({ message: "cross-site requests are refused" })
     }
     return undefined

@@ -1,12 +1,13 @@
 /** Runs the calls of the rows whose requests Effect's router decodes. */
 import { DistKvApi } from "@distkv/client/api"
-import { defect, problemOf } from "@distkv/client/contract"
+import { codeOf, defect, problemOf } from "@distkv/client/contract"
 import type { ServiceError } from "@distkv/core"
-import { toServerResponse } from "@effect/platform-node/NodeHttpServerRequest"
+import { toIncomingMessage, toServerResponse } from "@effect/platform-node/NodeHttpServerRequest"
 import { Cause, Effect, Exit, Layer } from "effect"
 import { type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { type HttpApi, HttpApiBuilder, type HttpApiGroup } from "effect/http-api"
 import type { ServerResponse } from "node:http"
+import { routedServings } from "./access/OwnServing.ts"
 import { type Answer, problemAnswer } from "./Answer.ts"
 import { tooManyReplies } from "./Exchange.ts"
 import { pairsOf } from "./Head.ts"
@@ -50,16 +51,25 @@ interface Decoded {
   readonly request: HttpServerRequest.HttpServerRequest
 }
 
+/** The token may end while the body arrives, or while a read waits for a later revision. */
+const callAsCaller = (row: DecodedRow<never>, decoded: Decoded): Effect.Effect<Answer, ServiceError> => {
+  const own = routedServings.get(toIncomingMessage(decoded.request))
+  if (own === undefined) return Effect.die(new Error("a request has bypassed the dispatcher"))
+  const valid = Effect.suspend(() => own.caller.ended() ?? Effect.void)
+  const answer = Effect.flatMap(valid, () => row.call(own, decoded as never))
+  return row.rights === "read" ? Effect.tap(answer, valid) : answer
+}
+
 /** Runs the call of a row, measures it, and turns its result or failure into a response. */
 const answering = (serving: Serving, row: DecodedRow<never>, decoded: Decoded) =>
   Effect.suspend(() => {
     const startedMs = serving.metrics.begin()
     let outcome = "ok"
-    const answer = row.call(serving, decoded as never)
+    const answer = callAsCaller(row, decoded)
     return (row.large === true ? Effect.flatMap(answer, (large) => counted(serving, decoded.request, large)) : answer)
       .pipe(
         Effect.catch((error) => {
-          outcome = error._tag
+          outcome = codeOf(error)
           return Effect.succeed(problemAnswer(problemOf(error), serving.view.failureHeaders(error)))
         }),
         Effect.map(toResponse),

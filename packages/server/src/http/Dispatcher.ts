@@ -1,8 +1,11 @@
-/** Passes each request to its route, unless the route table or the state of the server refuses it. */
-import { defect, idempotencyHeader, maxTimeoutMs, problemOf } from "@distkv/client/contract"
-import { InvalidRequest, NotFound, Overloaded, Shutdown } from "@distkv/core"
+/** Passes each request to its route, unless the caller's rights, the route table or the server's state refuse it. */
+import { codeOf, defect, idempotencyHeader, maxTimeoutMs, problemOf } from "@distkv/client/contract"
+import { InvalidRequest, NotFound, Overloaded, type ServiceError, Shutdown, Unauthorized } from "@distkv/core"
 import { Effect, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
+import { catchUp } from "./access/CatchingUp.ts"
+import type { Gate } from "./access/Gate.ts"
+import { routedServings } from "./access/OwnServing.ts"
 import { noCache, problemAnswer, writeAnswer } from "./Answer.ts"
 import { noteResponse } from "./BrokenRequest.ts"
 import { isPlain, type Refusal, refuseTransfer } from "./Codings.ts"
@@ -22,12 +25,16 @@ const routedMost = 1024
 type Routed = (request: IncomingMessage, response: ServerResponse) => void
 
 /** Handles all requests of a server. `routed` is Effect's router. */
-export const make = (serving: Serving, routed: Routed): Handler => (request, response, expectsContinue) => {
+export const make = (serving: Serving, gate: Gate, routed: Routed): Handler => (request, response, expectsContinue) => {
   noteResponse(request.socket, response)
   // Without a listener, the error of a response would end the process. If the client resets the connection, there is
   // also a `close` event, which the handlers use.
   response.on("error", ignore)
-  const outcome = Result.try(() => dispatch(serving, routed, request, response, expectsContinue))
+  guarded(serving, response, () => dispatch(serving, gate, routed, request, response, expectsContinue, false))
+}
+
+const guarded = (serving: Serving, response: ServerResponse, serve: () => void): void => {
+  const outcome = Result.try(serve)
   if (Result.isFailure(outcome)) {
     serving.run(Effect.logError("unexpected error while serving a request", outcome.failure))
     if (response.headersSent) response.destroy()
@@ -55,12 +62,20 @@ const refusing = (
   request.once("end", () => serving.replies.write(response, answer, true))
 }
 
+/** Counts a call that was not let in. */
+const counted = ({ metrics }: Serving, route: Route | undefined, error: ServiceError): ServiceError => {
+  metrics.end(route?.operation ?? null, codeOf(error), metrics.begin())
+  return error
+}
+
 const dispatch = (
   serving: Serving,
+  gate: Gate,
   routed: Routed,
   request: IncomingMessage,
   response: ServerResponse,
-  expectsContinue: boolean
+  expectsContinue: boolean,
+  hasCaughtUp: boolean
 ): void => {
   const refuse = refusing(serving, request, response, expectsContinue)
   const split = splitTarget(request.url ?? "")
@@ -68,25 +83,43 @@ const dispatch = (
   const target = split.success
   const resource = resourceOf(target)
   const isProbe = resource?.isProbe === true
-  const refusal = serving.callers.refusal(request, target.authority, isProbe)
+  const route = resource?.routes.get(request.method ?? "")
+  const needed = isProbe ? "public" : route?.rights ?? "read"
+  const identified = gate.identify(request)
+  const via = identified instanceof Unauthorized ? undefined : identified.caller.via
+  const kind = isProbe ? "probe" : needed === "public" ? "page" : "call"
+  const refusal = serving.callers.refusal(request, target.authority, kind, via)
   if (refusal !== undefined) return refuse(refusal)
   const transfer = refuseTransfer(request)
   if (transfer !== undefined) return refuse(transfer.error, transfer.status)
   if (serving.draining && !isProbe) return refuse(new Shutdown())
   const query = parseQuery(target.query)
   if (Result.isFailure(query)) return refuse(query.failure)
+  if (needed !== "public" && !hasCaughtUp && gate.isInDoubt(identified)) {
+    // The node ends the wait in the middle of its turn.
+    const later = (next: () => void) =>
+      queueMicrotask(() => request.socket.destroyed || guarded(serving, response, next))
+    return void serving.run(Effect.match(catchUp(gate, route, request, query.success), {
+      onFailure: (error) => later(() => refuse(counted(serving, route, error))),
+      onSuccess: () => later(() => dispatch(serving, gate, routed, request, response, expectsContinue, true))
+    }))
+  }
+  const own = needed === "public" ? serving : identified
+  if (own instanceof Unauthorized) return refuse(counted(serving, route, own))
+  const denial = needed === "public" ? null : own.caller.refusal(needed)
+  if (denial !== null) return refuse(counted(serving, route, denial))
   if (resource === undefined) return refuse(refuseDeclared(request, defaultBodyBytes) ?? noRoute)
-  const route = resource.routes.get(request.method ?? "")
   if (route === undefined) return withoutRoute(serving, resource, request, response, refuse)
   const unfit = refuseByRoute(route, request, target.path, query.success)
   if (unfit !== undefined) return refuse(unfit.error, unfit.status)
   const serve = route.lines !== undefined && wantsLines(request.headers.accept) ? route.lines : route.serve
   if (serve !== undefined) {
-    return serve(route, serving, request, response, target.path, query.success, expectsContinue)
+    return serve(route, own, request, response, target.path, query.success, expectsContinue)
   }
   const busy = refuseRouted(serving, route, request)
   if (busy !== undefined) return refuse(busy)
   if (expectsContinue) response.writeContinue()
+  routedServings.set(request, own)
   relay(serving, routed, route, request, response, target)
 }
 

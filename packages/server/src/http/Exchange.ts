@@ -1,5 +1,5 @@
 /** One request that does not go through Effect's router, from its arrival to its answer. */
-import { defect, problemOf } from "@distkv/client/contract"
+import { codeOf, defect, problemOf } from "@distkv/client/contract"
 import { type Done, type KeyNotFound, Overloaded, type ServiceError, Shutdown } from "@distkv/core"
 import { Cause, Effect, Exit, Option, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
@@ -68,11 +68,17 @@ export class Exchange {
     wording: (result: A) => Answer,
     ofAbsent: OfAbsent = nothing
   ): void {
+    // The token may have ended while the body arrived.
+    const ended = this.#serving.caller.ended()
+    if (ended !== null) return this.fail(ended)
     this.#ofAbsent = ofAbsent
     const done = (exit: Exit.Exit<A, ServiceError>): void => {
       if (this.#ended) return
       const answered = Result.try(() => {
-        if (Exit.isSuccess(exit)) this.#answer("ok", wording(exit.value))
+        // A read may have waited for a revision after the end of its token.
+        const late = this.#route.operation === "get" ? this.#serving.caller.ended() : null
+        if (late !== null) this.fail(late)
+        else if (Exit.isSuccess(exit)) this.#answer("ok", wording(exit.value))
         else this.#refuse(exit.cause)
       })
       if (Result.isSuccess(answered)) return
@@ -112,7 +118,7 @@ export class Exchange {
   fail(error: ServiceError, status?: number): void {
     const headers = this.#serving.view.failureHeaders(error)
     const all = error._tag === "KeyNotFound" ? headers + this.#ofAbsent(error) : headers
-    this.#answer(error._tag, problemAnswer(problemOf(error, status), all))
+    this.#answer(codeOf(error), problemAnswer(problemOf(error, status), all))
   }
 
   #refuse(cause: Cause.Cause<ServiceError>): void {

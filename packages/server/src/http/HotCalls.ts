@@ -79,12 +79,16 @@ export const hotCalls = (kv: typeof DistKv.Service, run: Serving["run"]): HotCal
       return null
     },
     set: (key, value, options, done) => {
-      if (Requests.isAttaching(options)) return inFiber(run, () => kv.set(key, value, options), done)
+      if (Requests.isAttaching(options) || direct.accepts?.(options) === false) {
+        return inFiber(run, () => kv.set(key, value, options), done)
+      }
       direct.set(key, value, options, done)
       return null
     },
     delete: (key, options, done) => {
-      if (options.previous === true) return inFiber(run, () => kv.delete(key, options), done)
+      if (options.previous === true || direct.accepts?.(options) === false) {
+        return inFiber(run, () => kv.delete(key, options), done)
+      }
       direct.delete(key, options, done)
       return null
     },

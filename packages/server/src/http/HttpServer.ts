@@ -5,6 +5,8 @@ import { DistKv, type InvalidRequest, maxTimerMs } from "@distkv/core"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Context, type Duration, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
+import { Caller } from "./access/Caller.ts"
+import { type GateOptions, openGate } from "./access/Gate.ts"
 import { Callers } from "./Callers.ts"
 import * as Dispatcher from "./Dispatcher.ts"
 import { drain } from "./Draining.ts"
@@ -20,7 +22,7 @@ import * as RoutedApp from "./RoutedApp.ts"
 import type { Serving } from "./Serving.ts"
 import { checkTime } from "./Times.ts"
 
-export interface HttpServerOptions {
+export interface HttpServerOptions extends GateOptions {
   /** The maximum size of a value in bytes, as in the node's settings. Default: 1 MiB. */
   readonly maxValueBytes?: number | undefined
   /** The maximum size of all request bodies that are being received, in bytes. Default: 256 MiB. */
@@ -70,6 +72,7 @@ const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
   const replies = new Replies(options.maxReplyBytes ?? 256 * 1024 * 1024, writeTimeoutMs)
   const budget = new BodyBudget(options.maxBodyBytes ?? 256 * 1024 * 1024)
   const serving: Serving = {
+    caller: new Caller({ name: "anybody", role: "read", prefixes: [] }, "loopback"),
     kv,
     hot: hotCalls(kv, run),
     view: new NodeView(kv, run),
@@ -104,7 +107,7 @@ const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
   const routed = yield* NodeHttpServer.makeHandler(app, { scope: yield* Effect.scope })
   yield* countDropped(serving, listener)
   const draining = yield* Effect.cached(drain(serving, listener.server, drainTimeoutMs))
-  yield* listener.serve(Dispatcher.make(serving, routed))
+  yield* listener.serve(Dispatcher.make(serving, yield* openGate(serving, listener.host, options), routed))
   yield* Effect.addFinalizer(() => draining)
   return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
 })

@@ -6,6 +6,8 @@
 import { DistKvApi } from "@distkv/client/api"
 import { maxKeyBytes, maxTxnOperations } from "@distkv/core"
 import { OpenApi } from "effect/http-api"
+import type { Policy } from "./routes/Route.ts"
+import type { Resource } from "./RouteTable.ts"
 
 type Operation = OpenApi.OpenAPISpecOperation
 type Parameter = OpenApi.OpenAPISpecParameter
@@ -114,6 +116,14 @@ const completed = (operation: Operation): Operation => ({
   )
 })
 
+/** The empty alternative is for rights that come from the connection. */
+const secured = (operation: Operation, rights: Policy["rights"] = "admin"): Operation =>
+  rights === "public" ? operation : {
+    ...operation,
+    security: [{ token: [rights] }, {}],
+    description: `${operation.description ?? ""} Needs the role \`${rights}\`.`.trim()
+  }
+
 /** Converts a call under `/v1/kv/{key}` to the form `/v1/kv?key=`, which also works for the keys `.` and `..`. */
 const byQuery = (operation: Operation): Operation => ({
   ...operation,
@@ -167,12 +177,16 @@ const ofStrings = {
 const methods = ["get", "head", "put", "post", "patch", "delete"] as const
 
 /** Creates the document. */
-export const openApiDocument = (): OpenApi.OpenAPISpec => {
+export const openApiDocument = (resources: ReadonlyMap<string, Resource>): OpenApi.OpenAPISpec => {
   const document = OpenApi.fromApi(DistKvApi)
-  for (const item of Object.values(document.paths)) {
+  document.components.securitySchemes["token"] = { type: "http", scheme: "bearer", bearerFormat: "dkv_…" }
+  for (const [path, item] of Object.entries(document.paths)) {
+    const routes = resources.get(path.replaceAll(/\{(\w+)\}/g, ":$1"))?.routes
     for (const method of methods) {
       const operation = item[method]
-      if (operation !== undefined) item[method] = completed(operation)
+      if (operation !== undefined) {
+        item[method] = secured(completed(operation), routes?.get(method.toUpperCase())?.rights)
+      }
     }
   }
   const range = document.paths["/v1/kv"]

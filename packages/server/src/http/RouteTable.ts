@@ -26,6 +26,7 @@ import {
   type Rows
 } from "./routes/Route.ts"
 import { sessions } from "./routes/Sessions.ts"
+import { tokens } from "./routes/Tokens.ts"
 import { txns } from "./routes/Txns.ts"
 import { watches } from "./routes/Watches.ts"
 
@@ -38,6 +39,7 @@ const rows: { readonly [Name in GroupName]: Rows<Name> } = {
   leases,
   locks,
   elections,
+  tokens,
   cluster,
   operations,
   entries,
@@ -89,7 +91,7 @@ const table = (() => {
     onEndpoint: ({ endpoint, group }) =>
       add(endpoint.method, endpoint.path, routeOf(rowOf(group.identifier, endpoint.identifier), endpoint))
   })
-  for (const [line, row] of Object.entries({ ...dashboard, ...docs, ...trailingSlash })) {
+  for (const [line, row] of Object.entries({ ...dashboard, ...docs(resources), ...trailingSlash })) {
     const [method = "", path = ""] = line.split(" ")
     add(method, path, routeOf(row))
   }
@@ -107,6 +109,9 @@ const table = (() => {
     }))
   }
 })()
+
+/** All resources, by their paths as `DistKvApi` writes them. */
+export const resources: ReadonlyMap<string, Resource> = table.exact
 
 const entry = table.exact.get("/v1/kv/:key")
 const server: Resource = { routes: new Map(), isProbe: false }

@@ -1,7 +1,8 @@
-/** The state that the parts of a server share. */
+/** The state that the parts of a server share. Routes get their caller's view of it: see `access/OwnServing.ts`. */
 import type { EncryptionJson } from "@distkv/client/contract"
 import type { DistKv } from "@distkv/core"
 import type { Effect, Fiber } from "effect"
+import type { Caller } from "./access/Caller.ts"
 import type { Callers } from "./Callers.ts"
 import type { HotCalls } from "./HotCalls.ts"
 import type { NodeView } from "./NodeView.ts"
@@ -12,6 +13,7 @@ import type { BodyBudget } from "./RequestBody.ts"
 import type { RequestMetrics } from "./RequestMetrics.ts"
 
 export interface Serving {
+  readonly caller: Caller
   readonly kv: typeof DistKv.Service
   readonly hot: HotCalls
   readonly view: NodeView

@@ -1,5 +1,5 @@
 /** Answers whose length is not known before they end. */
-import { problemOf } from "@distkv/client/contract"
+import { codeOf, problemOf } from "@distkv/client/contract"
 import { type ServiceError, Shutdown } from "@distkv/core"
 import { Cause, Effect, Option, Stream } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
@@ -21,20 +21,20 @@ export interface StreamedAnswer {
   readonly headers: () => HeaderLines
   /** Called once, at the end. */
   readonly ended: () => void
-  /** For a stream that does not end by itself: its last piece if the server closes. */
-  readonly farewell?: (reason: Shutdown) => string
+  /** For a stream that does not end by itself: its last piece if the server closes, or the caller's token ends. */
+  readonly farewell?: (reason: ServiceError) => string
 }
 
 /** Answers with a failure instead of a stream. */
 export const refuseStream = (
-  { metrics, replies, view, ...serving }: Serving,
+  { draining, metrics, replies, view }: Serving,
   response: ServerResponse,
   operation: string | null,
   error: ServiceError,
   startedMs = metrics.begin()
 ): void => {
-  metrics.end(operation, error._tag, startedMs)
-  replies.write(response, problemAnswer(problemOf(error), view.failureHeaders(error)), serving.draining)
+  metrics.end(operation, codeOf(error), startedMs)
+  replies.write(response, problemAnswer(problemOf(error), view.failureHeaders(error)), draining)
 }
 
 /**
@@ -55,23 +55,30 @@ export const sendStream = (
   response.on("timeout", ignore)
   request.socket.setKeepAlive(true, keepAliveMs)
   const fiber = serving.run(Stream.runForEach(isHead ? Stream.take(pieces, 1) : pieces, (piece) => {
+    const invalid = serving.caller.ended()
+    if (invalid !== null) return Effect.fail(invalid)
     if (!response.headersSent) response.writeHead(200, pairsOf(headers()))
     return isHead ? Effect.void : write(response, piece)
   }))
   let over = false
-  let closing: Shutdown | null = null
-  const close = () => {
-    closing = new Shutdown()
+  let closing: ServiceError | null = null
+  const close = (reason: ServiceError = new Shutdown()) => {
+    closing = reason
     fiber.interruptUnsafe()
   }
+  serving.caller.streams.add(close)
   if (farewell !== undefined) serving.endless.add(close)
   response.on("close", () => over || fiber.interruptUnsafe())
   fiber.addObserver((exit) => {
     over = true
     serving.endless.delete(close)
+    serving.caller.streams.delete(close)
     ended()
+    if (exit._tag === "Failure") closing ??= serving.caller.ended()
+    if (closing !== null && !response.headersSent && !response.destroyed) {
+      return refuseStream(serving, response, operation, closing, startedMs)
+    }
     if (closing !== null && farewell !== undefined && !response.destroyed) {
-      if (!response.headersSent) return refuseStream(serving, response, operation, closing, startedMs)
       end(closing._tag)
       // Pieces are written as a whole, so this one is not in the middle of another.
       return void response.end(farewell(closing))

@@ -240,6 +240,7 @@ export class NodeState {
   append(entry: LogEntry): void {
     this.log.push(entry)
     this.disk.push(entry)
+    this.machine.tokenChanges.logged(entry)
     if (entry.kind !== commandKind.Configure) return
     const command = decodeCommand(entry.record)
     if (command._tag === "Configure") {

@@ -11,6 +11,8 @@ import type { ByteReader } from "../../formats/ByteReader.ts"
 import type { KeyEnds } from "../KeyEnds.ts"
 import type { Applied, KeyValueView, StoreCounters } from "../KeyValue.ts"
 import type { Leases } from "../Leases.ts"
+import type { RowTables } from "../RowTables.ts"
+import type { TokenChanges } from "../TokenChanges.ts"
 import type { WriteSessions } from "../WriteSessions.ts"
 
 /** The replicated state beside the keys. */
@@ -21,6 +23,8 @@ export interface ClusterState {
   readonly sessions: WriteSessions
   readonly leases: Leases
   readonly ends: KeyEnds
+  readonly tables: Pick<RowTables, "tokens" | "sessionOwners">
+  readonly tokenChanges: TokenChanges
   readonly configure: (membership: Membership) => void
 }
 

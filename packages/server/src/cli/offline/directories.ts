@@ -17,6 +17,8 @@ const harmless: ReadonlySet<string> = new Set([
   "authorized.keys.lock",
   "authenticated.key",
   "authenticated.key.lock",
+  "operator.token",
+  "operator.url",
   "lock",
   "replacement.unfinished",
   "replacement",

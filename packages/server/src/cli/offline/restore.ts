@@ -1,10 +1,12 @@
 /** Creates the first node of a new cluster from a backup. */
+import { tokenJson } from "@distkv/client/contract"
 import { type Address, type NodeId, Offline } from "@distkv/core"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine } from "../Output.ts"
+import { tokenTable } from "../TokenCommands.ts"
 import { piecesOf } from "./BackupFile.ts"
 import { checkWithoutData } from "./directories.ts"
 
@@ -13,6 +15,7 @@ interface Flags {
   readonly nodeId: NodeId | undefined
   readonly raft: string
   readonly file: string
+  readonly noTokens: boolean
   readonly json: boolean
 }
 
@@ -30,14 +33,16 @@ export const fillDirectory = Effect.fnUntraced(function*(
   directory: string,
   home: string,
   first: FirstNode,
-  next: Effect.Effect<Uint8Array | null, CommandFailed>
+  next: Effect.Effect<Uint8Array | null, CommandFailed>,
+  dropTokens = false
 ) {
   const { key } = yield* Effect.mapError(Keys.init(home), asFailure)
   const { address, nodeId, raftPort } = first
   const incarnation = yield* Offline.drawIncarnation
   const clusterId = yield* Offline.drawClusterId
   const self = { id: nodeId, incarnation, publicKey: key.publicKey, address, http: null }
-  const header = yield* Offline.beginFrom({ nodeId, incarnation, clusterId, founding: false, raftPort }, self, next)
+  const identity = { nodeId, incarnation, clusterId, founding: false, raftPort }
+  const header = yield* Offline.beginFrom(identity, self, next, { dropTokens })
     .pipe(
       Effect.provide(Layer.fresh(LmdbStorage.layer({ directory }))),
       Effect.scoped,
@@ -59,16 +64,24 @@ export const restore = (flags: Flags) =>
     yield* checkWithoutData(dataDir)
     const nodeId = flags.nodeId ?? (yield* Offline.drawNodeId)
     const first = { nodeId, address: raft as Address, raftPort: null }
-    const { clusterId, header } = yield* fillDirectory(made.directory, dataDir, first, next)
+    const { clusterId, header } = yield* fillDirectory(made.directory, dataDir, first, next, flags.noTokens)
     yield* made.putInPlace
     const revision = header.newRevision
     const keys = header.keys - (header.leased ?? 0)
+    const tokens = header.tokens.map(tokenJson)
     if (flags.json) {
-      return yield* printJson({ dataDir, nodeId, clusterId, keys, revision: String(revision) })
+      const listed = tokens.length === 0 ? {} : flags.noTokens ? { droppedTokens: tokens } : { tokens }
+      return yield* printJson({ dataDir, nodeId, clusterId, keys, revision: String(revision), ...listed })
     }
     yield* printLine(
       `restored ${keys} ${keys === 1 ? "key" : "keys"} as cluster ${clusterId}, revision ${revision}`
     )
+    if (tokens.length > 0) {
+      const heading = flags.noTokens
+        ? "These tokens of the backup were dropped:"
+        : "These tokens are valid, even if they were revoked after the backup (--no-tokens drops them):"
+      yield* printLine(`${heading}\n${tokenTable(tokens)}`)
+    }
     yield* noteLine(`start it with: distkv start --data-dir ${dataDir} --raft ${raft}`)
     yield* noteLine("Add the other nodes with empty directories: distkv start --data-dir DIR --join " + raft)
   }))

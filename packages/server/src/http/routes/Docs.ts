@@ -1,6 +1,7 @@
 /** The OpenAPI document, and the page that displays it. */
 import { type Answer, noCache } from "../Answer.ts"
 import { openApiDocument } from "../OpenApiDocument.ts"
+import type { Resource } from "../RouteTable.ts"
 import { docsPage, docsPolicy, docsScript, docsStyle } from "./DocsPage.ts"
 import type { RawRow } from "./Route.ts"
 
@@ -23,9 +24,9 @@ const page = (contentType: string, make: () => string): RawRow => {
   }
 }
 
-export const docs: Readonly<Record<string, RawRow>> = {
-  "GET /openapi.json": page("application/json", () => JSON.stringify(openApiDocument())),
+export const docs = (resources: ReadonlyMap<string, Resource>): Readonly<Record<string, RawRow>> => ({
+  "GET /openapi.json": page("application/json", () => JSON.stringify(openApiDocument(resources))),
   "GET /docs": page("text/html; charset=utf-8", () => docsPage),
   "GET /docs/script.js": page("text/javascript; charset=utf-8", () => docsScript),
   "GET /docs/style.css": page("text/css; charset=utf-8", () => docsStyle)
-}
+})

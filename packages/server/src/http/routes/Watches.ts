@@ -1,6 +1,7 @@
 /** `/v1/watch`: changes as an event stream or as lines of JSON, of one watch or of many. */
 import { parseProgressText, typeOf, watchFailedText, WatchManyJson, watchText } from "@distkv/client/contract"
 import {
+  denyRange,
   directCalls,
   InvalidRequest,
   Overloaded,
@@ -82,6 +83,11 @@ const send = (
   operation: string | null,
   watches: ReadonlyArray<Asked>
 ): void => {
+  // On a shared stream, the watch would only fail after the status is sent.
+  for (const { range } of watches) {
+    const denial = denyRange(serving.caller.rights, range)
+    if (denial !== null) return refuseStream(serving, response, operation, denial)
+  }
   if (serving.watches + watches.length > watchesMost) {
     const message = `this node already has ${serving.watches} watches; use another node, or try again later`
     return refuseStream(serving, response, operation, new Overloaded({ message, retryAfterMs: 1000 }))

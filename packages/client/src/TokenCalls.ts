@@ -1,0 +1,73 @@
+/** The calls under `/v1/tokens`, and `/v1/whoami`. */
+import {
+  type AccessRole,
+  type CallOptions,
+  InvalidRequest,
+  isTokenName,
+  type ServiceError,
+  tokenNameRule,
+  Unauthorized
+} from "@distkv/core"
+import { Effect, Redacted, type Schema } from "effect"
+import { CallerJson, CreatedTokenJson, RevokedTokenJson, type TokenJson, TokensJson } from "./contract/TokenWire.ts"
+import type { Endpoints, Unreachable } from "./Endpoints.ts"
+import type { Call } from "./exchange.ts"
+import { decodeBody, withQuery } from "./Replies.ts"
+
+export interface NewToken {
+  readonly name: string
+  readonly role: AccessRole
+  /** Default: all keys. */
+  readonly prefixes?: ReadonlyArray<string> | undefined
+  readonly expiresAt?: Date | undefined
+}
+
+export interface CreatedToken extends Omit<typeof CreatedTokenJson.Type, "token"> {
+  /** The secret. It cannot be read again. */
+  readonly token: Redacted.Redacted
+}
+
+type Reply<A> = Effect.Effect<A, ServiceError | Unreachable>
+
+/** All calls but `whoami` need the role `admin`. */
+export interface TokenClient {
+  readonly create: (token: NewToken, options?: CallOptions) => Reply<CreatedToken>
+  readonly list: (options?: CallOptions) => Reply<ReadonlyArray<TokenJson>>
+  /** Waits until all live members refuse the token, and names the others. */
+  readonly revoke: (name: string, options?: CallOptions) => Reply<typeof RevokedTokenJson.Type>
+  /** The rights of this client. */
+  readonly whoami: (options?: CallOptions) => Reply<typeof CallerJson.Type>
+}
+
+const invalid = (message: string) => Effect.fail(new InvalidRequest({ message }))
+
+export const tokenCalls = (endpoints: Endpoints): TokenClient => {
+  const ask = <S extends Schema.ConstraintDecoder<unknown>>(schema: S, call: Call, options: CallOptions = {}) => {
+    const kind = call.method === "GET" ? "read" : "write"
+    const timed = (ms: number): Call => ({ ...call, target: withQuery(call.target, { timeout: `${ms}ms` }) })
+    return endpoints.ask(kind, options.timeout, timed).pipe(
+      Effect.mapError((error) =>
+        error._tag === "Forbidden" && error.denied !== undefined ? new Unauthorized({ message: error.message }) : error
+      ),
+      Effect.flatMap((reply) => decodeBody(kind, schema, reply))
+    )
+  }
+  return {
+    create: (token, options) => {
+      // JSON has null for an invalid date, and such a token would never end.
+      if (Number.isNaN(token.expiresAt?.valueOf())) return invalid("the end of the token is not a valid date")
+      const content = { headers: { "content-type": "application/json" }, body: JSON.stringify(token) }
+      return Effect.map(
+        ask(CreatedTokenJson, { method: "POST", target: "/v1/tokens", ...content }, options),
+        (created) => ({ ...created, token: Redacted.make(created.token) })
+      )
+    },
+    list: (options) =>
+      Effect.map(ask(TokensJson, { method: "GET", target: "/v1/tokens" }, options), ({ tokens }) => tokens),
+    revoke: (name, options) =>
+      isTokenName(name)
+        ? ask(RevokedTokenJson, { method: "DELETE", target: `/v1/tokens/${name}` }, options)
+        : invalid(`the name of a token must have ${tokenNameRule}`),
+    whoami: (options) => ask(CallerJson, { method: "GET", target: "/v1/whoami" }, options)
+  }
+}

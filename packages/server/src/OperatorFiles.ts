@@ -1,0 +1,24 @@
+/** The files in a data directory with which its owner reaches the running node, whatever tokens the cluster has. */
+import { replaceFile } from "@distkv/files"
+import { Effect, Redacted } from "effect"
+import { rm } from "node:fs/promises"
+import { join } from "node:path"
+
+export const operatorFiles = { token: "operator.token", url: "operator.url" } as const
+
+const write = async (file: string, text: string): Promise<void> => {
+  // An old file may be a link, or readable by others.
+  await rm(file, { force: true })
+  await replaceFile(file, `${text}\n`, { mode: 0o600 })
+}
+
+/** The node must hold the directory's lock. It also runs without the files, so that it can start on a full disk. */
+export const writeOperatorFiles = (dataDir: string, token: Redacted.Redacted, url: string): Effect.Effect<void> =>
+  Effect.tryPromise(async () => {
+    await write(join(dataDir, operatorFiles.token), Redacted.value(token))
+    await write(join(dataDir, operatorFiles.url), url)
+  }).pipe(
+    Effect.catch(({ cause }) =>
+      Effect.logWarning(`commands cannot use --data-dir ${dataDir} until the next start: ${String(cause)}`)
+    )
+  )

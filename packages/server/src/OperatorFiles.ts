@@ -3,6 +3,7 @@ import { replaceFile } from "@distkv/files"
 import { Effect, Redacted } from "effect"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
+import { newSecret, operatorStart } from "./http/access/Secrets.ts"
 
 export const operatorFiles = { token: "operator.token", url: "operator.url" } as const
 
@@ -13,12 +14,18 @@ const write = async (file: string, text: string): Promise<void> => {
 }
 
 /** The node must hold the directory's lock. It also runs without the files, so that it can start on a full disk. */
-export const writeOperatorFiles = (dataDir: string, token: Redacted.Redacted, url: string): Effect.Effect<void> =>
-  Effect.tryPromise(async () => {
-    await write(join(dataDir, operatorFiles.token), Redacted.value(token))
+export const newOperatorToken = Effect.fnUntraced(function*(
+  dataDir: string,
+  url: string
+): Effect.fn.Return<Redacted.Redacted> {
+  const secret = newSecret(operatorStart)
+  const written = Effect.tryPromise(async () => {
+    await write(join(dataDir, operatorFiles.token), secret)
     await write(join(dataDir, operatorFiles.url), url)
-  }).pipe(
-    Effect.catch(({ cause }) =>
-      Effect.logWarning(`commands cannot use --data-dir ${dataDir} until the next start: ${String(cause)}`)
-    )
+  })
+  yield* Effect.catch(
+    written,
+    ({ cause }) => Effect.logWarning(`commands cannot use --data-dir ${dataDir} until the next start: ${String(cause)}`)
   )
+  return Redacted.make(secret)
+})

@@ -5,6 +5,7 @@ import { encryption, SshTransport } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { HttpListener } from "./http/HttpListener.ts"
 import { HttpServer } from "./http/HttpServer.ts"
+import { newOperatorToken } from "./OperatorFiles.ts"
 import type { Listen, ServerOptions } from "./ServerConfig.ts"
 
 const defaultRaft: Listen = { host: "127.0.0.1", port: 12000 }
@@ -45,11 +46,18 @@ const nodeLayer = (options: ServerOptions, http: string): Layer.Layer<DistKv | S
   )
 }
 
+const httpLayer = ({ dataDir, rateLimit, settings, trustLoopback }: ServerOptions) =>
+  Layer.unwrap(Effect.gen(function*() {
+    const operatorToken = yield* newOperatorToken(dataDir, (yield* HttpListener).url)
+    const maxValueBytes = settings?.limits?.valueBytes
+    return HttpServer.layer({ encryption, maxValueBytes, operatorToken, rateLimit, trustLoopback })
+  }))
+
 /**
  * The HTTP port is bound first, so that the node can announce its address even if the port was chosen by the system.
  */
 const serve = (options: ServerOptions): Layer.Layer<DistKv | HttpServer | SshTransport, StartError> =>
-  HttpServer.layer({ encryption, maxValueBytes: options.settings?.limits?.valueBytes }).pipe(
+  httpLayer(options).pipe(
     Layer.provideMerge(Layer.unwrap(Effect.map(HttpListener, ({ url }) => nodeLayer(options, url)))),
     Layer.provide(HttpListener.layer(options.http ?? defaultHttp))
   )

@@ -45,7 +45,12 @@ export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCa
       (left) => renewals.askAll(ids, left)
     )
 
-export const leasesOf = (node: RaftNode, calls: Calls, renewals: LeaseQuestions, owner: string | null = null): Leases => {
+export const leasesOf = (
+  node: RaftNode,
+  calls: Calls,
+  renewals: LeaseQuestions,
+  owner: string | null = null
+): Leases => {
   const { machine, parts } = node.state
   const questions = questionsOf(node, false)
   const knowing = (options: CallOptions | undefined) =>

@@ -90,6 +90,9 @@ export class NaiveStore {
       case "OpenSession":
       case "Seal":
       // `Leases.test.ts` is about these.
+      case "CreateToken":
+      case "RevokeToken":
+      case "OpenOwnedSession":
       case "GrantLease":
       case "EndLease":
       case "AdvanceClock":

@@ -8,6 +8,7 @@ import type { HistoryEvent, Scan } from "../../src/ports/StateStore.ts"
 import { definitionOf } from "../../src/store/Commands.ts"
 import type { Applied, KeyValueView, StoreCounters } from "../../src/store/KeyValue.ts"
 import { RowTables } from "../../src/store/RowTables.ts"
+import { TokenChanges } from "../../src/store/TokenChanges.ts"
 
 /** Executes a command on keys alone; the cluster has no members and no sessions, and every lease exists. */
 export const apply = (view: KeyValueView, counters: StoreCounters, command: Command): Applied => {
@@ -21,6 +22,8 @@ export const apply = (view: KeyValueView, counters: StoreCounters, command: Comm
     sessions: tables.sessions,
     leases: tables.leases,
     ends: tables.ends,
+    tables,
+    tokenChanges: new TokenChanges(),
     configure: () => {}
   })
 }

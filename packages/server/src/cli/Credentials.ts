@@ -22,10 +22,14 @@ const mostBytes = 4096
 /** PowerShell writes redirected output as UTF-16. */
 const encodingOf = ([first]: Buffer): string => first === 0xff ? "utf-16le" : first === 0xfe ? "utf-16be" : "utf-8"
 
+/** A command may connect several times, but a pipe can be read only once. */
+const contents = new Map<string, Buffer>()
+
 const read = (file: string, remedy: string): Effect.Effect<string, CommandFailed> =>
   Effect.tryPromise({
     try: async () => {
-      const bytes = await buffer(createReadStream(file, { end: mostBytes }))
+      const bytes = contents.get(file) ?? await buffer(createReadStream(file, { end: mostBytes }))
+      contents.set(file, bytes)
       return new TextDecoder(encodingOf(bytes)).decode(bytes).trim()
     },
     catch: (cause) => misused(`${file} cannot be read (${(cause as NodeJS.ErrnoException).code}): ${remedy}`)

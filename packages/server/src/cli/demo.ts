@@ -1,10 +1,10 @@
 /** `demo`: a whole cluster on this machine, with a process per node, real SSH and real storage. */
-import { DistKvClient } from "@distkv/client"
 import { refusalText } from "@distkv/core"
 import { Keys } from "@distkv/transport-ssh"
 import { Duration, Effect, Fiber } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
+import { connect } from "./Connection.ts"
 import { type DemoNode, launchNode } from "./demo/DemoNode.ts"
 import { dataDirOf, logFileOf, makePlan, type Plan, type PlannedNode } from "./demo/DemoPlan.ts"
 import { type CommandFailed, failed } from "./ExitStatus.ts"
@@ -75,8 +75,9 @@ const untilServes = Effect.fnUntraced(function*(
  * since a user may have demoted them.
  */
 const untilVoting = Effect.fnUntraced(
-  function*(fresh: ReadonlyArray<PlannedNode>, nodes: ReadonlyArray<Ready>) {
-    const store = yield* Effect.orDie(DistKvClient.make({ endpoints: nodes.map((node) => node.http) }))
+  function*(dir: string, fresh: ReadonlyArray<PlannedNode>, nodes: ReadonlyArray<Ready>) {
+    // The cluster may have tokens from an earlier run.
+    const store = yield* connect({ urls: [nodes[0]!.http], dataDir: dataDirOf(dir, nodes[0]!.nodeId) })
     const allVote = store.cluster().pipe(
       Effect.map(({ members }) => fresh.every(({ id }) => members.some((member) => member.id === id && member.voter))),
       Effect.orElseSucceed(() => false)
@@ -160,7 +161,7 @@ const run = Effect.fnUntraced(function*(flags: DemoFlags) {
   const watching = yield* Effect.forkScoped(
     Effect.forEach(nodes, (node) => watch(flags, plan, node), { concurrency: "unbounded" })
   )
-  yield* untilVoting(fresh, ready)
+  yield* untilVoting(flags.dir, fresh, ready)
   yield* sayReady(flags, ready)
   yield* Fiber.join(watching)
   return yield* failed("every node has stopped")

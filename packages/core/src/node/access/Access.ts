@@ -1,11 +1,11 @@
 /** What a server needs from its node to decide who may call. Calls inside the node's own process need no rights. */
 import type { DistKv } from "../../DistKv.ts"
 import type { Calls } from "../Calls.ts"
+import type { LeaseQuestions } from "../LeaseQuestions.ts"
 import type { RaftNode } from "../RaftNode.ts"
 import { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
 import { type TokenCalls, tokenCallsOf } from "./TokenCalls.ts"
-import type { LeaseQuestions } from "../LeaseQuestions.ts"
 
 export interface Access {
   readonly tokens: TokenCalls

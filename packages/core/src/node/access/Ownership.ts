@@ -1,5 +1,6 @@
 /** The leases and write sessions of one credential. To it, those of others do not exist. */
 import { Effect, Exit } from "effect"
+import type { DirectCalls } from "../../DirectCalls.ts"
 import type { CallOptions, DistKv, IdempotencyKey, Leases, WriteOptions } from "../../DistKv.ts"
 import { InvalidRequest, LeaseNotFound, type ReadError, type ServiceError, SessionExpired } from "../../DistKvError.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
@@ -9,12 +10,11 @@ import type { Calls } from "../Calls.ts"
 import { leaseOf } from "../Checks.ts"
 import { whenAllKnow } from "../FeatureWait.ts"
 import { keepAllAlive, leasesOf } from "../LeaseCalls.ts"
+import type { LeaseQuestions } from "../LeaseQuestions.ts"
 import type { RaftNode } from "../RaftNode.ts"
 import { deadlineOf, demandOf } from "../Requests.ts"
 import { keyPlaceOf } from "../SessionCalls.ts"
 import { forbidden } from "./Reach.ts"
-import type { LeaseQuestions } from "../LeaseQuestions.ts"
-import type { DirectCalls } from "../../DirectCalls.ts"
 
 /** The most writes with an unknown outcome that are remembered. */
 const unknownMost = 1024

@@ -10,11 +10,11 @@ import type { InvalidRequest, ServiceError, WriteError } from "../../DistKvError
 import type { Rights } from "../../domain/Rights.ts"
 import { copyRange, entriesOf, withCopies } from "../../RangeCopy.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
+import type { Txn } from "../../Txn.ts"
 import { leaseOver } from "../HeldLease.ts"
 import { modifyOver } from "../Modify.ts"
 import type { Ownership } from "./Ownership.ts"
 import { type Denial, denyAny, denyKey, denyRange, denyRole, denyTxn, forbidden, operationsOf } from "./Reach.ts"
-import type { Txn } from "../../Txn.ts"
 
 type Service = DistKv["Service"]
 
@@ -42,8 +42,7 @@ const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
     denial: Denial,
     options: O,
     call: (options: O) => Effect.Effect<A, E>
-  ) =>
-    unless(denial, () => noted(own, Effect.flatMap(own.checkSession(options), call)))
+  ) => unless(denial, () => noted(own, Effect.flatMap(own.checkSession(options), call)))
   return {
     set:
       ((key: string, value: Uint8Array | string, options: SetOptions & LeaseOption = {}) =>
@@ -56,8 +55,11 @@ const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
     delete: (key, options = {}) => write(denyWrite(rights, key), options, (rest) => kv.delete(key, rest)),
     deleteRange: (options) => write(readOnly ?? denyRange(rights, options), options, kv.deleteRange),
     txn: (txn, options = {}) =>
-      write(denyTxn(rights, txn), options, (checked) =>
-        Effect.flatMap(own.checkLeases(leasesIn(txn), checked), (rest) => kv.txn(txn, rest))),
+      write(
+        denyTxn(rights, txn),
+        options,
+        (checked) => Effect.flatMap(own.checkLeases(leasesIn(txn), checked), (rest) => kv.txn(txn, rest))
+      ),
     openSession: (options) => unless(readOnly, () => own.openSession(options)),
     outcome: (session, sequence, options) =>
       write(
@@ -113,7 +115,11 @@ const directOf = (direct: DirectCalls, restricted: Service, rights: Rights, own:
     },
     txn: (txn, options, resume) =>
       accepts(options) && leasesIn(txn).length === 0 && denyTxn(rights, txn) === null
-        ? direct.txn(txn, options, (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : noted(own, rest)))
+        ? direct.txn(
+          txn,
+          options,
+          (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : noted(own, rest))
+        )
         : resume(restricted.txn(txn, options)),
     keepAlive: (ids, options) => unless(denyRole(rights, "write"), () => own.keepAllAlive(ids, options)),
     watch: watchOf(direct.watch, rights),

@@ -223,7 +223,11 @@ export const bench = Effect.fnUntraced(function*(flags: BenchFlags) {
   yield* runFor(load, counts, flags.duration, stopped)
   yield* Fiber.interrupt(shown)
   const seconds = (nowMs() - began) / 1000
-  yield* report(flags, counts, Math.round(seconds * 1000) / 1000)
+  yield* report(
+    { ...flags, endpoints: { ...flags.endpoints, urls: options.endpoints } },
+    counts,
+    Math.round(seconds * 1000) / 1000
+  )
   const succeeded = counts.writes.times.count + counts.reads.times.count
   if (succeeded > 0) return
   const isInterrupted = yield* Ref.get(stopped)

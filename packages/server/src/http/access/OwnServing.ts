@@ -1,6 +1,5 @@
 /** The server as the routes of one caller see it: its `kv` does only what the caller may do. */
 import { accessOf, restrict, Unauthorized } from "@distkv/core"
-import type { IncomingMessage } from "node:http"
 import { hotCalls } from "../HotCalls.ts"
 import type { Serving } from "../Serving.ts"
 import type { Caller } from "./Caller.ts"
@@ -34,5 +33,5 @@ export const servingsOf = (serving: Serving): ServingFor => {
   }
 }
 
-/** Carries the caller's view through Effect's router. */
-export const routedServings = new WeakMap<IncomingMessage, Serving>()
+/** Carries the caller's view through Effect's router, by Node's request. */
+export const routedServings = new WeakMap<object, Serving>()

@@ -34,9 +34,9 @@ const lookEveryMs = 10
 
 /** Waits until all live members have what this node has applied in their logs. `KnownTokens` does the rest there. */
 const spread = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Effect.fn.Return<TokenChange> {
-  const { id: own, machine: { applied }, membership, parts: { clock, electionTimeout } } = node.state
+  const { machine: { applied }, membership, parts: { clock, electionTimeout } } = node.state
   const reports = new LeaderReports(node)
-  const missing = new Set(membership.members.map(({ id }) => id).filter((id) => id !== own))
+  const missing = new Set(membership.members.map(({ id }) => id))
   const isLive = ({ healthy, lastContactMs }: MemberReport): boolean =>
     healthy !== false || (lastContactMs !== null && lastContactMs < 2 * electionTimeout)
   while (missing.size > 0 && clock() < deadline && node.refusal() === null) {

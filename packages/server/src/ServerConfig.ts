@@ -4,11 +4,19 @@ import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
 import type { AccessOptions } from "./http/access/Gate.ts"
+import type { HttpLimits } from "./HttpSettings.ts"
 
 /** An address to listen on. Port 0 chooses a free port. */
 export interface Listen {
   readonly host: string
   readonly port: number
+}
+
+/** The paths of PEM files. They are read again when they change. */
+export interface TlsFiles {
+  /** The node's certificate, followed by those of its issuers. */
+  readonly certFile: string
+  readonly keyFile: string
 }
 
 /** `ServerOptions` with a value for each field. */
@@ -17,7 +25,7 @@ export interface ServerConfig {
   readonly dataDir: string
   /** The address to listen on for other nodes, over SSH. */
   readonly raft: Listen
-  /** The address to listen on for clients, over HTTP. It must be a loopback address, as there is no authentication. */
+  /** The address to listen on for clients, over HTTP. */
   readonly http: Listen
   /** The node's id, set at its first start; undefined for a random id. */
   readonly nodeId: string | undefined
@@ -49,6 +57,14 @@ export interface ServerOptions
   readonly raft?: Listen | undefined
   /** The address to listen on for clients, over HTTP. Default: 127.0.0.1:11000. */
   readonly http?: Listen | undefined
+  /** Serve HTTPS. An address other than loopback needs this or `insecureHttp`. */
+  readonly tls?: TlsFiles | undefined
+  /** Serve other machines without TLS, because a proxy terminates it. Callers still need credentials. */
+  readonly insecureHttp?: boolean | undefined
+  /** The URL at which clients reach this node, if it differs from `http`. */
+  readonly advertiseHttp?: string | undefined
+  /** Time-outs, sizes and numbers of HTTP connections. */
+  readonly httpLimits?: HttpLimits | undefined
   /** Create a new cluster with this node as its only member. Ignored once the node is a member. */
   readonly bootstrap?: boolean | undefined
   /** The `host:port` of members, tried in turn until one admits this node. Ignored once the node is a member. */

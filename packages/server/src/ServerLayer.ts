@@ -5,11 +5,13 @@ import { encryption, SshTransport } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { HttpListener } from "./http/HttpListener.ts"
 import { HttpServer } from "./http/HttpServer.ts"
+import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 import { newOperatorToken } from "./OperatorFiles.ts"
 import type { Listen, ServerOptions } from "./ServerConfig.ts"
 
 const defaultRaft: Listen = { host: "127.0.0.1", port: 12000 }
-const defaultHttp: Listen = { host: "127.0.0.1", port: 11000 }
+
+type Services = DistKv | HttpListener | HttpServer | SshTransport
 
 const startOf = ({ bootstrap, join }: ServerOptions): NonNullable<SettingsInput["start"]> =>
   join !== undefined ? { join } : bootstrap === true ? "bootstrap" : "await"
@@ -26,14 +28,18 @@ export const settingsOf = (options: ServerOptions, http: string): SettingsInput 
   ...options.settings
 })
 
-const nodeLayer = (options: ServerOptions, http: string): Layer.Layer<DistKv | SshTransport, StartError> => {
-  const settings = settingsOf(options, http)
+const nodeLayer = (
+  options: ServerOptions,
+  listener: HttpListener["Service"]
+): Layer.Layer<DistKv | SshTransport, StartError> => {
+  const settings = settingsOf(options, listener.url)
   return DistKvLayer(settings).pipe(
     Layer.provideMerge(SshTransport.layer({
       dataDir: options.dataDir,
       ...(options.raft ?? defaultRaft),
       advertise: settings.advertise,
       trust: options.trust,
+      onTunnel: listener.tunnel,
       ...options.transport
     })),
     Layer.provide(LmdbStorage.layer({
@@ -46,27 +52,27 @@ const nodeLayer = (options: ServerOptions, http: string): Layer.Layer<DistKv | S
   )
 }
 
-const httpLayer = ({ dataDir, rateLimit, settings, trustLoopback }: ServerOptions) =>
+const httpLayer = ({ dataDir, rateLimit, settings, trustLoopback }: ServerOptions, http: HttpOptions) =>
   Layer.unwrap(Effect.gen(function*() {
     const operatorToken = yield* newOperatorToken(dataDir, (yield* HttpListener).url)
     const maxValueBytes = settings?.limits?.valueBytes
-    return HttpServer.layer({ encryption, maxValueBytes, operatorToken, rateLimit, trustLoopback })
+    return HttpServer.layer({ ...http, encryption, maxValueBytes, operatorToken, rateLimit, trustLoopback })
   }))
 
 /**
  * The HTTP port is bound first, so that the node can announce its address even if the port was chosen by the system.
  */
-const serve = (options: ServerOptions): Layer.Layer<DistKv | HttpServer | SshTransport, StartError> =>
-  httpLayer(options).pipe(
-    Layer.provideMerge(Layer.unwrap(Effect.map(HttpListener, ({ url }) => nodeLayer(options, url)))),
-    Layer.provide(HttpListener.layer(options.http ?? defaultHttp))
+const serve = (options: ServerOptions, http: HttpOptions): Layer.Layer<Services, StartError> =>
+  httpLayer(options, http).pipe(
+    Layer.provideMerge(Layer.unwrap(Effect.map(HttpListener, (listener) => nodeLayer(options, listener)))),
+    Layer.provideMerge(HttpListener.layer(http))
   )
 
 /**
  * A node and its HTTP interface: `ServerLayer.layer({ dataDir: "./data", bootstrap: true })`. When the layer is closed,
  * the node stops accepting calls, completes those in progress, transfers leadership, and closes its stores.
  */
-export const layer = (options: ServerOptions): Layer.Layer<DistKv | HttpServer | SshTransport, StartError> =>
+export const layer = (options: ServerOptions): Layer.Layer<Services, StartError> =>
   Layer.unwrap(
     options.bootstrap === true && options.join !== undefined
       ? Effect.fail(
@@ -74,5 +80,5 @@ export const layer = (options: ServerOptions): Layer.Layer<DistKv | HttpServer |
           message: "bootstrap creates a cluster, and join enters an existing one: set only one of them"
         })
       )
-      : Effect.succeed(serve(options))
+      : Effect.map(httpOptionsOf(options), (http) => serve(options, http))
   )

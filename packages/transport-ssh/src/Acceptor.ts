@@ -8,12 +8,15 @@ import type { Duplex } from "node:stream"
 import ssh2, { type Connection, type Session } from "ssh2"
 import { authenticate } from "./Authentication.ts"
 import type { AuthorizedKey } from "./AuthorizedKeys.ts"
+import { isClientKey } from "./clients/AuthorizedClients.ts"
+import type { Carrier } from "./clients/Carrier.ts"
+import type { ClientGateway } from "./clients/ClientGateway.ts"
 import { LoginLimiter, type LoginLimiterEvents, type LoginLimits, sourceOf } from "./LoginLimiter.ts"
-import { filterBeforeLogin, filterMessages, isAllowedFromClient } from "./MessageFilter.ts"
+import { filterBeforeLogin, filterMessages, isAllowedFromClient, kexInit } from "./MessageFilter.ts"
 import { useFastCipher } from "./PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "./PeerConnection.ts"
 import type { Log, SshCounters } from "./SshLog.ts"
-import { algorithms, bulkLane, controlSubsystem, type LaneName, raftLane, sshIdent } from "./SshWire.ts"
+import { algorithms, bulkLane, controlSubsystem, type LaneName, raftLane, sshIdent, sshUser } from "./SshWire.ts"
 
 export interface AcceptorSettings extends LoginLimits {
   readonly host: string
@@ -25,6 +28,8 @@ export interface AcceptorEvents {
   readonly isMember: LoginLimiterEvents["isMember"]
   /** The trusted key with this wire form, according to the current files. */
   readonly find: (blob: Uint8Array) => AuthorizedKey | undefined
+  /** Serves the keys that are not those of nodes. */
+  readonly clients: ClientGateway
   /** Events of authenticated connections. */
   readonly connection: ConnectionEvents
   readonly connected: (connection: PeerConnection) => void
@@ -98,9 +103,10 @@ export class Acceptor {
     }))
   }
 
-  /** Stops listening and closes all unauthenticated connections. */
+  /** Stops listening and closes all connections but those of peers. */
   close(): void {
     this.limiter.close()
+    this.events.clients.close()
     this.server.close()
   }
 
@@ -138,14 +144,18 @@ export class Acceptor {
     })
     if (socket === undefined) return void connection.end()
     const isAllowedBeforeLogin = filterBeforeLogin()
-    filterMessages(connection, (type) => peer === null ? isAllowedBeforeLogin(type) : isAllowedFromClient(type))
+    let client: Carrier | null = null
+    filterMessages(connection, (type) => {
+      if (type === kexInit) client?.hold(true)
+      return peer === null && client === null ? isAllowedBeforeLogin(type) : isAllowedFromClient(type)
+    })
     let proved: AuthorizedKey | null = null
     const cut = () => {
       connection.end()
       this.limiter.cut(socket)
     }
     authenticate(connection, this.settings.maxAuthTries, {
-      find: this.events.find,
+      find: (blob, user) => this.find(blob, user),
       rejected: () => {
         this.counters.failedAuthentications++
         this.log("info", `authentication from ${sourceOf(socket)} failed`)
@@ -160,8 +170,9 @@ export class Acceptor {
     })
     connection.on("rekey", () => void this.counters.rekeyed++)
     connection.on("ready", () => {
-      if (proved === null || peer !== null) return cut()
+      if (proved === null || peer !== null || client !== null) return cut()
       this.limiter.authenticated(socket)
+      if (isClientKey(proved)) return void (client = this.events.clients.serve(connection, socket, proved))
       const end = {
         socket,
         end: () => void connection.end(),
@@ -171,6 +182,14 @@ export class Acceptor {
       this.serve(connection, peer)
       this.events.connected(peer)
     })
+  }
+
+  /** Nodes have one user name. Clients may use any, since the key alone decides what a connection is. */
+  private find(blob: Uint8Array, user: string): AuthorizedKey | undefined {
+    const node = this.events.find(blob)
+    if (node !== undefined) return user === sshUser ? node : undefined
+    this.events.clients.refresh()
+    return this.events.clients.find(blob)
   }
 
   /** Lets a peer open each lane once. ssh2 itself refuses all requests without a listener here. */

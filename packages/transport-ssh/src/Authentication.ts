@@ -1,19 +1,18 @@
 /**
- * Authenticates peers: only by a trusted public key, proved by a signature, and only under one user name.
+ * Authenticates peers and clients: only by a trusted public key, proved by a signature.
  *
  * A `none` request and a key query (publickey without a signature) prove nothing and cost little, so they are answered,
  * but limited in number. A few rejected proofs end the connection.
  */
 import type { AuthContext, Connection, PublicKeyAuthContext } from "ssh2"
 import type { AuthorizedKey } from "./AuthorizedKeys.ts"
-import { sshUser } from "./SshWire.ts"
 
 /** Maximum number of requests per connection that do not count as tries. */
 const maxFreeRequests = 12
 
 export interface AuthenticationEvents {
   /** The trusted key with this wire form, according to the current files. */
-  readonly find: (blob: Uint8Array) => AuthorizedKey | undefined
+  readonly find: (blob: Uint8Array, user: string) => AuthorizedKey | undefined
   /** An attempt was rejected. */
   readonly rejected: () => void
   /** The connection must be closed. */
@@ -24,7 +23,7 @@ export interface AuthenticationEvents {
 
 /** The trusted key named in a request. RSA with SHA-1 (reported by ssh2 as no hash algorithm) is never accepted. */
 const trustedKey = (context: PublicKeyAuthContext, find: AuthenticationEvents["find"]): AuthorizedKey | undefined => {
-  const key = find(context.key.data)
+  const key = find(context.key.data, context.username)
   return key?.type === "ssh-rsa" && context.hashAlgo === undefined ? undefined : key
 }
 
@@ -49,7 +48,7 @@ export const authenticate = (connection: Connection, maxTries: number, events: A
   connection.on("authentication", (context) => {
     if (tries >= maxTries || free > maxFreeRequests) return context.reject()
     if (context.method === "none") return reject(context, false)
-    if (context.method !== "publickey" || context.username !== sshUser) return reject(context, true)
+    if (context.method !== "publickey") return reject(context, true)
     const key = trustedKey(context, events.find)
     if (context.signature === undefined) {
       if (key === undefined) return reject(context, false)

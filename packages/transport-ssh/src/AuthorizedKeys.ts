@@ -44,8 +44,8 @@ export interface RejectedLine {
   readonly reason: string
 }
 
-export interface ParsedKeys {
-  readonly keys: ReadonlyArray<AuthorizedKey>
+export interface ParsedKeys<Key = AuthorizedKey> {
+  readonly keys: ReadonlyArray<Key>
   readonly rejected: ReadonlyArray<RejectedLine>
 }
 
@@ -114,14 +114,23 @@ const parseKeyLine = (text: string, line: number): AuthorizedKey | string => {
   }
 }
 
-const parseLine = (text: string, line: number): AuthorizedKey | string => {
-  const [first = ""] = text.split(/[ \t]/, 1)
-  if (looksLikeKeyType(first)) return parseKeyLine(text, line)
-  const end = endOfOptions(text)
+/** Applies the options of a line, which may be empty, to its key. Returns the reason if they are not accepted. */
+type WithOptions<Key> = (key: AuthorizedKey, options: string) => Key | string
+
+const parseLine = <Key>(text: string, line: number, withOptions: WithOptions<Key>): Key | string => {
+  const end = looksLikeKeyType(text) ? 0 : endOfOptions(text)
   if (end < 0) return "a closing quote is missing"
-  const [next = ""] = text.slice(end).replace(/^[ \t]+/, "").split(/[ \t]/, 1)
-  if (!looksLikeKeyType(next)) return "not a public key"
-  return `options are not supported (${text.slice(0, end)}); write the line without them, or remove the key`
+  const rest = text.slice(end).replace(/^[ \t]+/, "")
+  if (/^(?:role|prefix)=/.test(rest)) return "options must be separated by commas, without blanks"
+  const key = looksLikeKeyType(rest) ? parseKeyLine(rest, line) : "not a public key"
+  return typeof key === "string" ? key : withOptions(key, text.slice(0, end))
+}
+
+const withoutOptions: WithOptions<AuthorizedKey> = (key, options) => {
+  if (options === "") return key
+  return /\b(?:role|prefix)=/i.test(options)
+    ? "a key with a role or a prefix belongs in authorized.clients; this file is for the keys of nodes"
+    : `options are not supported (${options}); write the line without them, or remove the key`
 }
 
 /**
@@ -135,27 +144,35 @@ const keyAfterReturn =
   "the key after the carriage return is ignored, since only a line feed ends a line; use line feeds"
 
 /** Parses a whole file. Never fails: lines without an acceptable key are listed with the reason. */
-export const parseAuthorizedKeys = (file: Uint8Array | string): ParsedKeys => {
+export const parseAuthorizedKeys = (file: Uint8Array | string): ParsedKeys => parseKeyFile(file, withoutOptions)
+
+/** The same for a file with options. The first line of a key counts; `repeated` gives the reason to report others. */
+export const parseKeyFile = <Key extends AuthorizedKey>(
+  file: Uint8Array | string,
+  withOptions: WithOptions<Key>,
+  repeated?: (first: Key) => string
+): ParsedKeys<Key> => {
   const bytes = Buffer.from(file)
   const unreadable = unreadableEncoding(bytes)
   if (unreadable !== null) return { keys: [], rejected: [{ line: 1, reason: unreadable }] }
-  const keys = new Map<PublicKey, AuthorizedKey>()
+  const keys = new Map<PublicKey, Key>()
   const rejected: Array<RejectedLine> = []
   linesOf(bytes).forEach((raw, index) => {
     const line = trimmed(raw)
     if (/\r[ \t]*(ssh|ecdsa)-/.test(line)) rejected.push({ line: index + 1, reason: keyAfterReturn })
     if (line === "" || line.startsWith("#")) return
-    const parsed = parseLine(line, index + 1)
+    const parsed = parseLine(line, index + 1, withOptions)
     if (typeof parsed === "string") rejected.push({ line: index + 1, reason: parsed })
     else if (!keys.has(parsed.publicKey)) keys.set(parsed.publicKey, parsed)
+    else if (repeated !== undefined) rejected.push({ line: index + 1, reason: repeated(keys.get(parsed.publicKey)!) })
   })
   return { keys: [...keys.values()], rejected }
 }
 
 /** The key with this wire form. Compares all keys in constant time. */
-export const findKey = (keys: ReadonlyArray<AuthorizedKey>, blob: Uint8Array): AuthorizedKey | undefined => {
+export const findKey = <Key extends AuthorizedKey>(keys: ReadonlyArray<Key>, blob: Uint8Array): Key | undefined => {
   const digest = digestOf(blob)
-  let found: AuthorizedKey | undefined
+  let found: Key | undefined
   for (const key of keys) if (timingSafeEqual(key.digest, digest)) found = key
   return found
 }

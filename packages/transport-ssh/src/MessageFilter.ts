@@ -7,6 +7,7 @@
  */
 
 /** Message types (RFC 4250, section 4.1.2). */
+export const kexInit = 20
 const userauthInfoRequest = 60
 const userauthInfoResponse = 61
 const globalRequest = 80

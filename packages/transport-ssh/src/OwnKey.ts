@@ -42,7 +42,7 @@ const checkMode = (file: string, { mode, uid }: Stats): Effect.Effect<void, Inva
     ))
     : Effect.void
 
-const parsePrivate = (file: string, content: Buffer, comment: string): OwnKey | string => {
+const parsePrivate = (file: string, content: Buffer, comment: string, ifEncrypted: string): OwnKey | string => {
   const unreadable = unreadableEncoding(content)
   if (unreadable !== null) return unreadable
   if (content.length === 0) return "it is empty; remove it and run distkv init to create a new one"
@@ -50,7 +50,7 @@ const parsePrivate = (file: string, content: Buffer, comment: string): OwnKey | 
   const parsed = ssh2.utils.parseKey(text)
   if (parsed instanceof Error || Array.isArray(parsed)) {
     return parsed instanceof Error && /passphrase/i.test(parsed.message)
-      ? `it is encrypted with a passphrase; run ssh-keygen -p -N '' -f '${file}' to remove that`
+      ? `it is encrypted with a passphrase; ${ifEncrypted}`
       : unreadablePrivateKey(text, file)
   }
   if (!parsed.isPrivateKey()) return "it contains no private key"
@@ -63,11 +63,11 @@ const parsePrivate = (file: string, content: Buffer, comment: string): OwnKey | 
   return { type, publicKey: key.publicKey, line, fingerprint: key.fingerprint, file, privateKey: text }
 }
 
-const readKey = Effect.fnUntraced(function*(
-  dataDir: string,
-  name: string
+/** The private key in a file; null if there is no such file. `ifEncrypted` is the remedy for a passphrase. */
+export const readKey = Effect.fnUntraced(function*(
+  file: string,
+  ifEncrypted: string = `run ssh-keygen -p -N '' -f '${file}' to remove that`
 ): Effect.fn.Return<OwnKey | null, InvalidRequest | StorageFailed> {
-  const file = path.join(dataDir, name)
   const rights = yield* rightsOf(file)
   if (rights === null) return null
   yield* checkMode(file, rights)
@@ -75,7 +75,7 @@ const readKey = Effect.fnUntraced(function*(
   if (content === null) return null
   const written = yield* readFile(`${file}.pub`)
   const comment = parseAuthorizedKeys(written ?? "").keys[0]?.comment ?? ""
-  const key = parsePrivate(file, content, comment)
+  const key = parsePrivate(file, content, comment, ifEncrypted)
   if (typeof key === "string") return yield* invalid(`the private key ${file} cannot be used: ${key}`)
   return key
 })
@@ -85,7 +85,7 @@ export const findOwnKey = Effect.fnUntraced(function*(
   dataDir: string
 ): Effect.fn.Return<OwnKey | null, InvalidRequest | StorageFailed> {
   for (const name of privateKeyFiles) {
-    const key = yield* readKey(dataDir, name)
+    const key = yield* readKey(path.join(dataDir, name))
     if (key !== null) return key
   }
   return null

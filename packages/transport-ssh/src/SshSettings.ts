@@ -9,11 +9,13 @@ import {
   nodeSettings,
   parseHostPort,
   readSettings,
+  type Rights,
   Setting,
   SettingText,
   type Timing
 } from "@distkv/core"
 import { type Config, Effect, Schema } from "effect"
+import type { Duplex } from "node:stream"
 import type { NewKeyType } from "./OwnKey.ts"
 
 /** Which keys a node accepts: only those in its `authorized.keys` (`file`), or also those of cluster members. */
@@ -27,6 +29,11 @@ export const sshSettings = {
     default: "file",
     text: SettingText.oneOf("file", "members"),
     flag: "Which keys to accept: only those in authorized.keys, or also those of cluster members (default: file)"
+  }),
+  /** The maximum number of SSH connections of keys in `authorized.clients`. Default: 256. */
+  maxClients: Setting.count(256, {
+    name: "sshMaxClients",
+    flag: "The maximum number of SSH connections of keys in authorized.clients (default: 256)"
   })
 }
 
@@ -82,6 +89,11 @@ export interface SshTransportOptions extends Setting.Inputs<typeof settingsTable
   readonly keyType?: NewKeyType | undefined
   /** The comment of a newly created key. */
   readonly comment?: string | undefined
+  /**
+   * Takes the tunnels that keys in `authorized.clients` open to `http:80`; `id` is the key's fingerprint. `ServerLayer`
+   * sets it. Without it, that file is not read.
+   */
+  readonly onTunnel?: ((socket: Duplex, client: Rights & { readonly id: string }) => void) | undefined
 }
 
 /** The options that are configured, under the names that `distkv start` uses. */
@@ -102,6 +114,7 @@ export interface SshSettings extends Setting.InMilliseconds<Setting.Values<typeo
   readonly host: string
   readonly port: number
   readonly advertise: HostPort | null
+  readonly onTunnel: SshTransportOptions["onTunnel"]
 }
 
 const isWildcard = (host: string): boolean => ["", "*", "0.0.0.0", "::", "0:0:0:0:0:0:0:0"].includes(host)
@@ -137,7 +150,8 @@ export const resolveSettings = Effect.fnUntraced(function*(
     dataDir: options.dataDir,
     host: options.host ?? "127.0.0.1",
     port: options.port ?? 0,
-    advertise
+    advertise,
+    onTunnel: options.onTunnel
   }
   const flaw = flawOf(settings)
   return flaw === undefined ? settings : yield* invalid(flaw)

@@ -4,18 +4,11 @@
  */
 import {
   type Address,
-  type AdminCommand,
-  type AdminResult,
   type Envelope,
-  findMember,
   formatHostPort,
   type HostPort,
   type Identity,
-  InvalidRequest,
-  type NodeId,
-  type NoLeader,
   type OpenTransport,
-  splitHostPort,
   type StartError,
   StorageFailed,
   Transport
@@ -23,23 +16,14 @@ import {
 import { type Config, Context, Effect, Layer, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { Acceptor } from "./Acceptor.ts"
-import { type AuthorizedKey, fingerprintOf } from "./AuthorizedKeys.ts"
-import { dial } from "./Dialer.ts"
+import { ClientGateway } from "./clients/ClientGateway.ts"
 import { encryption } from "./Encryption.ts"
 import { identify } from "./Identify.ts"
 import { prepare } from "./Keys.ts"
 import { Links } from "./Links.ts"
-import type { OwnKey } from "./OwnKey.ts"
-import { call } from "./RemoteCall.ts"
+import { ask, type Dialling, reach, targetOf } from "./Outgoing.ts"
 import { type Log, SshCounters } from "./SshLog.ts"
-import {
-  optionsConfig,
-  resolveSettings,
-  type SshSettings,
-  type SshTransportOptions,
-  tickMsOf,
-  withTiming
-} from "./SshSettings.ts"
+import { optionsConfig, resolveSettings, type SshTransportOptions, tickMsOf, withTiming } from "./SshSettings.ts"
 import { TrustedKeys } from "./TrustedKeys.ts"
 
 export type { SshTransportOptions, Trust } from "./SshSettings.ts"
@@ -60,10 +44,8 @@ const farewellMs = 600
  */
 const recheckMs = 200
 
-interface Parts {
-  readonly settings: SshSettings
-  readonly key: OwnKey
-  readonly trusted: TrustedKeys
+interface Parts extends Dialling {
+  readonly clients: ClientGateway
   readonly counters: SshCounters
   readonly log: Log
   /** The open transports of this layer, normally one. */
@@ -114,7 +96,9 @@ const make = Effect.fnUntraced(function*(
         key.line
     )
   }
-  const parts: Parts = { settings, key, trusted, counters: new SshCounters(), log, open: new Set() }
+  const counters = new SshCounters()
+  const clients = new ClientGateway(settings, trusted, counters, log)
+  const parts: Parts = { settings, key, trusted, clients, counters, log, open: new Set() }
   yield* Effect.forkScoped(
     Effect.forever(Effect.andThen(Effect.sleep(settings.keyPollIntervalMs), reloadKeys(parts, false)))
   )
@@ -150,20 +134,14 @@ const writers = {
 /** Reads changed files. Closes connections of removed keys if a second read confirms the removal. */
 const reloadKeys = Effect.fnUntraced(function*(parts: Parts, always: boolean): Effect.fn.Return<void> {
   parts.trusted.refresh(always)
-  if (!parts.trusted.takeChange() && !always) return
+  parts.clients.refresh(always)
+  if (!parts.trusted.takeChange() && !always && parts.clients.outdated().length === 0) return
   yield* Effect.sleep(recheckMs)
   parts.trusted.refresh(true)
   for (const { links } of parts.open) links.recheckTrust()
+  parts.clients.refresh(true)
+  parts.clients.closeOutdated()
 })
-
-/** The trusted key that a host presented, or the reason to reject it. */
-const verifyHost = (parts: Parts, blob: Buffer): AuthorizedKey | string => {
-  parts.trusted.refresh()
-  const key = parts.trusted.find(blob)
-  if (key?.publicKey === parts.key.publicKey) return "it is this node itself, or a node with a copy of its key"
-  return key ?? `its key ${fingerprintOf(blob)} is not in this node's ${parts.trusted.path}` +
-      (parts.settings.trust === "members" ? ", and no member has it" : "")
-}
 
 const openTransport = Effect.fnUntraced(function*(
   parts: Parts,
@@ -192,6 +170,7 @@ const openTransport = Effect.fnUntraced(function*(
         trusted.refresh()
         return trusted.find(blob)
       },
+      clients: parts.clients,
       connection: links.events,
       connected: (connection) => links.adopt(connection)
     },
@@ -233,80 +212,6 @@ const openTransport = Effect.fnUntraced(function*(
         }))
   }
 })
-
-/** Sends a request to the node at an address. */
-const ask = (
-  parts: Parts,
-  links: Links,
-  address: Address,
-  command: AdminCommand,
-  remainingMs: number
-): Effect.Effect<AdminResult, NoLeader | InvalidRequest> =>
-  Effect.flatMap(targetOf(address), (target) =>
-    call({
-      address,
-      target,
-      command,
-      remainingMs,
-      privateKey: parts.key.privateKey,
-      ownLine: parts.key.line,
-      verify: (blob) => verifyHost(parts, blob),
-      events: links.events,
-      adopt: (connection) => links.adopt(connection)
-    }))
-
-const targetOf = (address: Address): Effect.Effect<HostPort, InvalidRequest> => {
-  const target = splitHostPort(address)
-  return target === undefined
-    ? Effect.fail(
-      new InvalidRequest({
-        message: `an address must be HOST:PORT, such as 127.0.0.1:12000, not ${JSON.stringify(address)}`
-      })
-    )
-    : Effect.succeed(target)
-}
-
-/** Dials a member at its address in the membership, and accepts only the member's key. */
-const reach = (parts: Parts, links: Links, id: NodeId, done: (reached: boolean) => void): () => void => {
-  const member = findMember(links.membership, id)
-  const target = member === undefined ? undefined : splitHostPort(member.address)
-  const failed = (reason: string) => {
-    links.unreached(id, reason)
-    done(false)
-  }
-  const failSoon = (reason: string) => {
-    const timer = setTimeout(() => failed(reason), 0)
-    return () => clearTimeout(timer)
-  }
-  if (member === undefined || target === undefined) return failSoon("its address is not of the form HOST:PORT")
-  parts.trusted.refresh()
-  if (!parts.trusted.has(member.publicKey)) {
-    return failSoon(
-      `its key is not in this node's ${parts.trusted.path}; add this line there: ${member.publicKey}`
-    )
-  }
-  return dial({
-    target,
-    privateKey: parts.key.privateKey,
-    ownLine: parts.key.line,
-    purpose: "link",
-    connectTimeoutMs: Math.max(250, parts.settings.electionTimeoutMs),
-    timeoutMs: Math.max(2000, 2 * parts.settings.electionTimeoutMs),
-    verify: (blob) => {
-      const key = verifyHost(parts, blob)
-      return typeof key === "string" || key.publicKey === member.publicKey
-        ? key
-        : `it has the key ${key.fingerprint}, which is not the key of ${id}`
-    },
-    events: links.events,
-    found: (source) => links.addresses.foundAt(id, source),
-    connected: (connection) => {
-      done(true)
-      links.adopt(connection)
-    },
-    failed
-  })
-}
 
 /** Closes all connections, waits briefly for them to end, and destroys the remaining sockets. */
 const close = Effect.fnUntraced(function*(

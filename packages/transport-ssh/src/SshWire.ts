@@ -2,7 +2,7 @@
 import { maxMessageBytes } from "@distkv/core"
 import type { Algorithms } from "ssh2"
 
-/** The only accepted user name. Peers are identified by their keys. */
+/** The user name of all nodes. They are identified by their keys. */
 export const sshUser = "raft"
 
 /** The program's name in SSH's first line. */
@@ -13,6 +13,9 @@ export const raftLane = { host: "raft", port: 1 } as const
 
 /** The reserved name of the lane for bulk data. Older versions refuse it, and the link then works without it. */
 export const bulkLane = { host: "bulk", port: 1 } as const
+
+/** Clients reach the HTTP interface under this reserved name: `ssh -L 11000:http:80`. */
+export const httpLane = { host: "http", port: 80 } as const
 
 /** Control requests use this subsystem, which is also available to `ssh -s`. */
 export const controlSubsystem = "distkv-control"

@@ -111,6 +111,12 @@ const endpoint: SettingText.Notation<string> = {
   parse: (given) => parseNodeUrl(given.trim())
 }
 
+const fingerprint: SettingText.Notation<string> = {
+  metavar: "fingerprint",
+  expected: "SHA256:…, as distkv keys show prints it",
+  parse: (given) => given.trim().startsWith("SHA256:") ? given.trim() : undefined
+}
+
 export const defaultUrls: ReadonlyArray<string> = ["http://127.0.0.1:11000"]
 
 /** `Credentials.ts` reads the variables of these flags, because any flag comes before all of them. */
@@ -119,11 +125,26 @@ const credential = (name: string, notation: SettingText.Notation<string>, descri
 
 /** The nodes to contact, and how. If one cannot be reached, the next one is tried. */
 export const endpoints = {
-  urls: repeated("endpoint", endpoint, "The HTTP address of a node (default: http://127.0.0.1:11000)").pipe(
+  urls: repeated(
+    "endpoint",
+    endpoint,
+    "The URL of a node: http://, https://, or ssh:// with its SSH port (default: http://127.0.0.1:11000)"
+  ).pipe(
     Flag.withDefault<ReadonlyArray<string>>(defaultUrls)
   ),
   tokenFile: credential("token-file", SettingText.file, "Send the token in this file (default: DISTKV_TOKEN)"),
   dataDir: credential("data-dir", SettingText.directory, "Call the node that runs in this directory, as its operator"),
+  ssh: {
+    keyFile: orUndefined(
+      valued("ssh-key", SettingText.file, "For ssh://, the private key (default: the keys in ~/.ssh and in the agent)")
+    ),
+    knownHostsFile: orUndefined(
+      valued("ssh-known-hosts", SettingText.file, "For ssh://, the keys of the nodes (default: ~/.ssh/known_hosts)")
+    ),
+    hostKeys: orUndefined(
+      repeated("ssh-host-key", fingerprint, "For ssh://, accept a node with this key, instead of using known hosts")
+    )
+  },
   caFile: orUndefined(
     valued(
       "ca-file",

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import { choice, count, dataDir, flagsOf, Json, orUndefined, repeated, toggle, valued } from "./Flags.ts"
+import { listenerFlags, listenerOptions } from "./ListenerFlags.ts"
 
 const levels = { debug: "Debug", info: "Info", warn: "Warn", error: "Error", none: "None" } as const
 
@@ -37,6 +38,7 @@ const startFlags = {
     listenHttp,
     "The address to listen on for clients, over HTTP (default: 127.0.0.1:11000)"
   ).pipe(Flag.withDefault({ host: "127.0.0.1", port: 11000 })),
+  listener: listenerFlags,
   bootstrap: toggle(
     "bootstrap",
     "Create a new cluster with this node as its only member; requires a new data directory"
@@ -68,7 +70,7 @@ const checkHttp = ({ host }: HostPort): Effect.Effect<void, CommandFailed> =>
   isLoopback(host)
     ? Effect.void
     : Effect.fail(
-      misused(`--http must be a loopback address, not ${host}: the HTTP interface has no authentication yet`)
+      misused(`--http must be a loopback address, not ${host}: a demo runs on one machine`)
     )
 
 /** Checks what no single flag can tell. */
@@ -78,7 +80,7 @@ const checkFlags = Effect.fnUntraced(function*(
   if (flags.bootstrap && flags.join !== undefined) {
     return yield* misused("--bootstrap and --join cannot be used together")
   }
-  yield* checkHttp(flags.http)
+  yield* listenerOptions(flags.http, flags.listener)
   if (["0.0.0.0", "::"].includes(flags.raft.host) && flags.settings.advertise === undefined) {
     return yield* misused(
       "to listen on all interfaces, add --advertise HOST:PORT with the address at which other nodes reach this one"

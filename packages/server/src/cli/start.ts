@@ -4,11 +4,13 @@ import { Keys, SshTransport } from "@distkv/transport-ssh"
 import { Context, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
+import { HttpListener } from "../http/HttpListener.ts"
 import { HttpServer } from "../http/HttpServer.ts"
 import * as ServerLayer from "../ServerLayer.ts"
 import { configured } from "./Configured.ts"
 import { type CommandFailed, failed, misused } from "./ExitStatus.ts"
 import { whatToCopy } from "./KeyCommands.ts"
+import { listenerOptions } from "./ListenerFlags.ts"
 import * as Logging from "./Logging.ts"
 import { narrate } from "./narrate.ts"
 import type { StartFlags } from "./NodeCommands.ts"
@@ -86,6 +88,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags) {
     rateLimit: flags.rateLimit,
     raft: flags.raft,
     http: flags.http,
+    ...(yield* listenerOptions(flags.http, flags.listener)),
     // `enterCluster` joins instead of the node, since this process ends if it is refused.
     settings: { ...settings, ...flags.settings, start: typeof start === "object" ? { join: [] } : start },
     transport: { ...transport, ...flags.transport },
@@ -109,6 +112,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags) {
     yield* writeReadyFile(flags.readyFile, readyOf(yield* Effect.mapError(kv.status, asFailure), http))
   }
   yield* onHangup(Context.get(context, SshTransport).reload)
+  yield* onHangup(Context.get(context, HttpListener).reload)
   // Once the node is closed, `stopped` tells the reason.
   const narrating = Effect.catchTag(narrate, "Shutdown", () => Effect.never)
   const work = Effect.all([enterCluster(flags, start, http), narrating], { concurrency: "unbounded" })

@@ -47,7 +47,11 @@ export const answerBroken = (error: NodeJS.ErrnoException, socket: Socket): void
     socket.destroy()
     return
   }
-  const problem = problemFor(error.code)
+  answerAndClose(problemFor(error.code), socket)
+}
+
+/** Writes a failure directly to a socket, and closes it. */
+export const answerAndClose = (problem: Problem, socket: Socket): void => {
   socket.end(
     `HTTP/1.1 ${problem.status} ${titleOf(problem.status)}\r\nContent-Type: ${problemType}\r\n` +
       `Cache-Control: no-cache\r\nContent-Length: ${Buffer.byteLength(problem.body)}\r\nConnection: close\r\n\r\n` +

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import type { Server } from "node:http"
 import * as net from "node:net"
+import type { HttpListener } from "./HttpListener.ts"
 import type { Serving } from "./Serving.ts"
 
 /**
@@ -11,17 +12,23 @@ import type { Serving } from "./Serving.ts"
 const partingMs = 500
 
 /** Closes the connections of the server, after `limitMs` at the latest. */
-export const drain = (serving: Serving, server: Server, limitMs: number): Effect.Effect<void> => {
+export const drain = (
+  serving: Serving,
+  { connections, server }: HttpListener["Service"],
+  limitMs: number
+): Effect.Effect<void> => {
   // The timer may fire late, so requests that have arrived in the meantime are served first.
   const parting = Effect.sleep(Math.min(partingMs, limitMs / 2)).pipe(
     Effect.andThen(endOfTurn),
     Effect.andThen(Effect.sync(() => server.closeIdleConnections()))
   )
   return Effect.andThen(endOfTurn, stopListening(serving, server)).pipe(
+    // The server does not wait for tunnels.
+    Effect.andThen(connections.closed),
     Effect.raceFirst(Effect.andThen(parting, Effect.never)),
     Effect.timeoutOrElse({
       duration: limitMs,
-      orElse: () => Effect.sync(() => server.closeAllConnections())
+      orElse: () => Effect.sync(() => connections.destroy())
     })
   )
 }

@@ -3,20 +3,24 @@
  * port. Until a server takes over, every request is answered with 503.
  */
 import { problemOf } from "@distkv/client/contract"
-import { InvalidRequest, isLoopback, NoLeader } from "@distkv/core"
+import { InvalidRequest, NoLeader } from "@distkv/core"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import type { Socket } from "node:net"
+import type { Duplex } from "node:stream"
 import { noCache, problemAnswer, writeAnswer } from "./Answer.ts"
 import { answerBroken } from "./BrokenRequest.ts"
+import { grantRights } from "./ConnectionRights.ts"
+import { Connections } from "./listener/Connections.ts"
+import { type Exposure, flawOfExposure, hostOf, urlOf } from "./listener/Exposure.ts"
+import { ServedCertificate } from "./listener/ServedCertificate.ts"
+import { tlsHandshakes } from "./listener/TlsHandshakes.ts"
 import { checkMillis } from "./Times.ts"
 
 /** Handles a request. `expectsContinue` is true if the client waits for `100 Continue` before it sends the body. */
 export type Handler = (request: IncomingMessage, response: ServerResponse, expectsContinue: boolean) => void
 
-export interface HttpListenerOptions {
-  /** A loopback name or address. Others are refused, as there is no authentication. Default: `127.0.0.1`. */
-  readonly host?: string | undefined
+export interface HttpListenerOptions extends Exposure {
   /** The port, or 0 to choose a free one. Default: 11000. */
   readonly port?: number | undefined
   /** The time in which the head of a request must arrive, in milliseconds. Default: 10,000. */
@@ -32,18 +36,29 @@ export interface HttpListenerOptions {
   readonly silenceTimeoutMs?: number | undefined
   /** The maximum number of connections. Further ones are closed immediately. Default: 8,192. */
   readonly maxConnections?: number | undefined
+  /** The same for one IP address, or for one SSH key. Default: 0, which means no separate limit. */
+  readonly maxConnectionsPerClient?: number | undefined
+  /** The target and the headers of a request must be smaller than this, in bytes. Default: 16 KiB. */
+  readonly maxHeaderBytes?: number | undefined
 }
 
 export class HttpListener extends Context.Service<HttpListener, {
   readonly host: string
   readonly port: number
-  /** Like `http://127.0.0.1:11000`. */
+  /** The URL for clients, like `http://127.0.0.1:11000`. */
   readonly url: string
   readonly server: Server
+  readonly connections: Connections
+  /** The state of TLS; null for plain HTTP. */
+  readonly tls: Readonly<Pick<ServedCertificate, "expiresAtMs" | "failedReloads" | "failedHandshakes">> | null
+  /** Reads the certificate again, as on SIGHUP. */
+  readonly reload: Effect.Effect<void>
+  /** Serves a connection through SSH, with the rights of its key and the limits of all connections. */
+  readonly tunnel: (socket: Duplex, client: Parameters<typeof grantRights>[1]) => void
   /** Passes all requests to `handler` until the scope closes. */
   readonly serve: (handler: Handler) => Effect.Effect<void, never, Scope.Scope>
 }>()("@distkv/server/HttpListener") {
-  /** Listens. Fails if the address is not a loopback address, or is in use. */
+  /** Listens. Fails if the address is in use or needs TLS, or if the certificate cannot be used. */
   static readonly layer = (options: HttpListenerOptions = {}): Layer.Layer<HttpListener, InvalidRequest> =>
     Layer.effect(HttpListener, listen(options))
 }
@@ -64,31 +79,63 @@ const newServer = (options: HttpListenerOptions): Server => {
     requestTimeout,
     keepAliveTimeout: options.idleTimeoutMs ?? 15_000,
     connectionsCheckingInterval: Math.max(50, Math.min(1000, headersTimeout / 4)),
+    maxHeaderSize: options.maxHeaderBytes,
     noDelay: true,
     // `Callers` checks it, and answers with a failure as the contract defines it.
     requireHostHeader: false
   })
   server.timeout = options.silenceTimeoutMs ?? 75_000
-  server.maxConnections = options.maxConnections ?? 8192
   return server
+}
+
+/** Refused connections are logged at most this often, in milliseconds. */
+const dropLogMs = 10_000
+
+/** Puts the limits and TLS between the listening socket and the HTTP parser. Tunnels reach the same parser. */
+const admitting = (
+  server: Server,
+  options: HttpListenerOptions,
+  tls: ServedCertificate | null,
+  warn: (message: string) => void
+): Pick<HttpListener["Service"], "connections" | "tunnel"> => {
+  let quietUntilMs = 0
+  const connections = new Connections(options.maxConnections ?? 8192, options.maxConnectionsPerClient ?? 0, (why) => {
+    server.emit("drop")
+    if (performance.now() < quietUntilMs) return
+    quietUntilMs = performance.now() + dropLogMs
+    warn(`refusing HTTP connections: ${why}`)
+  })
+  const parsers = server.listeners("connection")
+  const parse = (socket: Duplex) => parsers.forEach((parser) => void parser.call(server, socket))
+  const begin = tls === null ? parse : tlsHandshakes(tls, server.headersTimeout, parse)
+  server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+    if (connections.admit(socket, socket.remoteAddress ?? "")) begin(socket)
+  })
+  return {
+    connections,
+    tunnel: (socket, client) => {
+      if (!server.listening) return void socket.destroy()
+      grantRights(socket, client)
+      if (connections.admit(socket, client.id)) parse(socket)
+    }
+  }
 }
 
 const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   const host = options.host ?? "127.0.0.1"
-  if (!isLoopback(host)) {
-    return yield* new InvalidRequest({
-      message: `cannot serve HTTP on ${host}: it must be a loopback address, because there is no authentication yet`
-    })
-  }
+  const flaw = flawOfExposure(options)
+  if (flaw !== undefined) return yield* new InvalidRequest({ message: flaw })
   const port = options.port ?? 11_000
   if (!Number.isInteger(port) || port < 0 || port > 65_535) {
     return yield* new InvalidRequest({ message: `an HTTP port must be from 0 to 65535, not ${port}` })
   }
   const { headersTimeoutMs, idleTimeoutMs, requestTimeoutMs } = options
   yield* checkMillis({ headersTimeoutMs, idleTimeoutMs, requestTimeoutMs })
+  const tls = options.tls === undefined ? null : yield* ServedCertificate.load(options.tls)
   const server = newServer(options)
   const run = Effect.runForkWith(yield* Effect.context())
   const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
+  const { connections, tunnel } = admitting(server, options, tls, (message) => void run(Effect.logWarning(message)))
   let handler = starting
   server.on("request", (request: IncomingMessage, response: ServerResponse) => handler(request, response, false))
   server.on("checkContinue", (request: IncomingMessage, response: ServerResponse) => handler(request, response, true))
@@ -97,14 +144,23 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
     writeAnswer(response, problemAnswer(problemOf(error, 417)), true)
   })
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => answerBroken(error, socket))
-  yield* Effect.acquireRelease(bind(server, host.replace(/^\[(.*)\]$/, "$1"), port, warn), () => close(server))
+  yield* Effect.acquireRelease(
+    bind(server, host.replace(/^\[(.*)\]$/, "$1"), port, warn),
+    () => close(server, connections)
+  )
   const address = server.address()
   const bound = typeof address === "object" && address !== null
     ? { host: address.address, port: address.port }
     : { host, port }
+  const url = urlOf(options, bound)
+  if (tls !== null) yield* Effect.forkScoped(tls.follow(hostOf(url)))
   return HttpListener.of({
     ...bound,
-    url: `http://${bound.host.includes(":") ? `[${bound.host}]` : bound.host}:${bound.port}`,
+    url,
+    connections,
+    tunnel,
+    tls,
+    reload: tls?.reload(hostOf(url)) ?? Effect.void,
     server,
     serve: (next) =>
       Effect.acquireRelease(
@@ -143,8 +199,8 @@ const bind = (
     })
   })
 
-const close = (server: Server): Effect.Effect<void> =>
+const close = (server: Server, connections: Connections): Effect.Effect<void> =>
   Effect.callback((resume) => {
     server.close(() => resume(Effect.void))
-    server.closeAllConnections()
+    connections.destroy()
   })

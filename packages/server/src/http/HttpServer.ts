@@ -12,6 +12,7 @@ import * as Dispatcher from "./Dispatcher.ts"
 import { drain } from "./Draining.ts"
 import { hotCalls } from "./HotCalls.ts"
 import { HttpListener, type HttpListenerOptions } from "./HttpListener.ts"
+import { isWildcard } from "./listener/Exposure.ts"
 import { NodeView } from "./NodeView.ts"
 import { Outbox } from "./Outbox.ts"
 import type { ProcessSample } from "./Prometheus.ts"
@@ -76,7 +77,8 @@ const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
     kv,
     hot: hotCalls(kv, run),
     view: new NodeView(kv, run),
-    callers: new Callers(listener.host),
+    // A page can reach a tunnel at 0.0.0.0, and browsers send no `Sec-Fetch-Site` to that address.
+    callers: new Callers(isWildcard(listener.host) ? "localhost" : listener.host),
     metrics: new RequestMetrics(),
     replies,
     outbox: new Outbox(
@@ -106,7 +108,7 @@ const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
   const app = yield* RoutedApp.make(serving)
   const routed = yield* NodeHttpServer.makeHandler(app, { scope: yield* Effect.scope })
   yield* countDropped(serving, listener)
-  const draining = yield* Effect.cached(drain(serving, listener.server, drainTimeoutMs))
+  const draining = yield* Effect.cached(drain(serving, listener, drainTimeoutMs))
   yield* listener.serve(Dispatcher.make(serving, yield* openGate(serving, listener.host, options), routed))
   yield* Effect.addFinalizer(() => draining)
   return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
@@ -142,24 +144,22 @@ const processSample = (
       (delay) => Effect.sync(() => delay.disable())
     ),
     (delay) =>
-      Effect.callback<ProcessSample>((resume) => {
-        listener.server.getConnections((_error, connections) => {
-          const seconds = (nanos: number) => Math.max(0, nanos / 1e9 - loopResolutionMs / 1000)
-          const memory = process.memoryUsage()
-          const loopDelaySeconds = [
-            ["0.5", seconds(delay.percentile(50))] as const,
-            ["0.99", seconds(delay.percentile(99))] as const,
-            ["1", seconds(delay.max)] as const
-          ]
-          delay.reset()
-          resume(Effect.succeed({
-            loopDelaySeconds,
-            residentBytes: memory.rss,
-            heapUsedBytes: memory.heapUsed,
-            connections: connections ?? 0,
-            bodyBytes: budget.used,
-            replyBytes: replies.untaken
-          }))
-        })
+      Effect.sync((): ProcessSample => {
+        const seconds = (nanos: number) => Math.max(0, nanos / 1e9 - loopResolutionMs / 1000)
+        const memory = process.memoryUsage()
+        const loopDelaySeconds = [
+          ["0.5", seconds(delay.percentile(50))] as const,
+          ["0.99", seconds(delay.percentile(99))] as const,
+          ["1", seconds(delay.max)] as const
+        ]
+        delay.reset()
+        return {
+          loopDelaySeconds,
+          residentBytes: memory.rss,
+          heapUsedBytes: memory.heapUsed,
+          connections: listener.connections.size,
+          bodyBytes: budget.used,
+          replyBytes: replies.untaken
+        }
       })
   )

@@ -18,6 +18,8 @@ export interface AccessOptions {
 }
 
 export interface GateOptions extends AccessOptions {
+  /** A proxy terminates TLS, so requests from loopback may come from anywhere. */
+  readonly insecure?: boolean | undefined
   /** A secret that begins with `dkv_` and has the role `admin` on this server alone. */
   readonly operatorToken?: Redacted.Redacted | undefined
 }
@@ -54,7 +56,7 @@ export class Gate {
   constructor(serving: Serving, host: string, options: GateOptions) {
     this.known = accessOf(serving.kv)?.known
     this.#options = options
-    this.#isLoopback = isLoopback(host)
+    this.#isLoopback = isLoopback(host) && options.insecure !== true
     this.#servingFor = servingsOf(serving)
     this.#operatorHash = options.operatorToken && hashOf(Redacted.value(options.operatorToken))
   }

@@ -1,0 +1,120 @@
+/**
+ * The certificate that new connections get, which follows its files.
+ *
+ * The contents are polled, because file watchers miss swapped links and network file systems. New contents are used
+ * once two polls agree and the pair is valid. Until then the previous pair stays, so a renewal needs no atomic write.
+ */
+import { InvalidRequest } from "@distkv/core"
+import { Clock, Effect, Result, Semaphore } from "effect"
+import { readFile } from "node:fs/promises"
+import type { TlsFiles } from "../../ServerConfig.ts"
+import { type CertificatePair, doubtsAbout, pairOf } from "./CertificatePair.ts"
+
+const pollMs = 500
+const dayMs = 86_400_000
+
+type Contents = readonly [cert: Buffer, key: Buffer]
+
+const read = (what: string, file: string): Effect.Effect<Buffer, string> =>
+  Effect.tryPromise({
+    try: () => readFile(file),
+    catch: (cause) =>
+      `the TLS ${what} ${file} cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`
+  })
+
+const contentsOf = ({ certFile, keyFile }: TlsFiles): Effect.Effect<Contents, string> =>
+  Effect.all([read("certificate", certFile), read("key", keyFile)])
+
+const stampOf = (found: Result.Result<Contents, string>): string =>
+  Result.isFailure(found) ? found.failure : found.success.map((content) => content.toString("base64")).join(" ")
+
+export class ServedCertificate {
+  pair: CertificatePair
+  failedReloads = 0
+  failedHandshakes = 0
+  readonly #files: TlsFiles
+  readonly #turn = Semaphore.makeUnsafe(1)
+  /** Stamps of the contents in use, of those at the last poll, and of those that were reported as invalid. */
+  #used: string
+  #seen: string
+  #refused: string | null = null
+  #remindAtMs = 0
+
+  private constructor(files: TlsFiles, pair: CertificatePair, stamp: string) {
+    this.#files = files
+    this.pair = pair
+    this.#used = this.#seen = stamp
+  }
+
+  static load(files: TlsFiles): Effect.Effect<ServedCertificate, InvalidRequest> {
+    return Effect.gen(function*() {
+      const contents = yield* contentsOf(files)
+      const pair = yield* Effect.fromResult(pairOf(files, contents, yield* Clock.currentTimeMillis))
+      return new ServedCertificate(files, pair, stampOf(Result.succeed(contents)))
+    }).pipe(Effect.mapError((message) => new InvalidRequest({ message })))
+  }
+
+  get expiresAtMs(): number {
+    return this.pair.leaf.validToDate.getTime()
+  }
+
+  /** Follows the files until it is interrupted. `host` is the name under which clients reach the node. */
+  follow(host: string): Effect.Effect<never> {
+    const poll = Effect.all([this.#remind(), Effect.sleep(pollMs), this.#check(host, false)])
+    return Effect.andThen(this.#announce(host), Effect.forever(poll))
+  }
+
+  /** Reads the files now, and logs the result even if they are unchanged. */
+  reload(host: string): Effect.Effect<void> {
+    return this.#check(host, true)
+  }
+
+  #check(host: string, isAsked: boolean): Effect.Effect<void> {
+    return this.#turn.withPermit(Effect.gen({ self: this }, function*() {
+      const found = yield* Effect.result(contentsOf(this.#files))
+      const stamp = stampOf(found)
+      const isSettled = stamp === this.#seen
+      this.#seen = stamp
+      if (!isSettled) this.#refused = null
+      if (!isAsked && (!isSettled || stamp === this.#used)) return
+      // Refused contents are checked again, because a certificate can become valid.
+      const nowMs = yield* Clock.currentTimeMillis
+      const pair = Result.flatMap(found, (contents) => pairOf(this.#files, contents, nowMs))
+      if (Result.isSuccess(pair)) {
+        this.pair = pair.success
+        this.#used = stamp
+        this.#remindAtMs = 0
+        yield* this.#announce(host)
+      } else if (isAsked || stamp !== this.#refused) {
+        this.#refused = stamp
+        this.failedReloads++
+        yield* Effect.logError(`${pair.failure}. The previous certificate stays in use`)
+      }
+    }))
+  }
+
+  #announce(host: string): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function*() {
+      const name = `the TLS certificate ${this.#files.certFile}`
+      yield* Effect.logInfo(`serving ${name}, valid until ${this.pair.leaf.validToDate.toISOString()}`)
+      for (const doubt of doubtsAbout(this.pair, host, yield* Clock.currentTimeMillis)) {
+        yield* Effect.logWarning(`${name} ${doubt}`)
+      }
+    })
+  }
+
+  /** Warns daily in the last 14 days, or in the last sixth of a shorter life, and when the certificate expires. */
+  #remind(): Effect.Effect<void> {
+    return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
+      const { validFromDate, validToDate } = this.pair.leaf
+      const leftMs = this.expiresAtMs - nowMs
+      const noticeMs = Math.min(14 * dayMs, (this.expiresAtMs - validFromDate.getTime()) / 6)
+      if (leftMs > noticeMs || nowMs < this.#remindAtMs) return Effect.void
+      this.#remindAtMs = nowMs + (leftMs > 0 ? Math.min(leftMs, dayMs) : dayMs)
+      const rest = `on ${validToDate.toISOString()}: renew ${this.#files.certFile}`
+      return leftMs > 0
+        ? Effect.logWarning(`the TLS certificate expires ${rest}`)
+        : Effect.logError(`the TLS certificate expired ${rest}`)
+    })
+  }
+}

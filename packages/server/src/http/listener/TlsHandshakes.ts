@@ -1,0 +1,58 @@
+/** Turns accepted sockets into TLS connections. A client that speaks plain HTTP is told to use `https://`. */
+import { problemOf } from "@distkv/client/contract"
+import { InvalidRequest } from "@distkv/core"
+import type { Socket } from "node:net"
+import { createServer } from "node:tls"
+import { answerAndClose } from "../BrokenRequest.ts"
+import type { ServedCertificate } from "./ServedCertificate.ts"
+
+/** The first byte of a TLS connection (RFC 8446 §5.1). */
+const handshakeRecord = 22
+
+const notTls = problemOf(new InvalidRequest({ message: "this port uses TLS: begin the URL with https://" }))
+
+/** Identifies a TCP connection, from its socket or from the TLS socket on top of it. */
+const nameOf = ({ localAddress, remoteAddress, remotePort }: Socket): string =>
+  `${localAddress} ${remoteAddress} ${remotePort}`
+
+/** Returns the function that takes accepted sockets. Each has `timeoutMs` in all to complete its handshake. */
+export const tlsHandshakes = (
+  certificate: ServedCertificate,
+  timeoutMs: number,
+  onSecure: (socket: Socket) => void
+): (socket: Socket) => void => {
+  let { pair } = certificate
+  const pending = new Map<string, () => void>()
+  const tls = createServer({ ...pair.context, handshakeTimeout: timeoutMs, ALPNProtocols: ["http/1.1", "http/1.0"] })
+  tls.on("secureConnection", (socket) => {
+    pending.get(nameOf(socket))?.()
+    onSecure(socket)
+  })
+  tls.on("tlsClientError", (_error, socket) => {
+    certificate.failedHandshakes++
+    socket.destroy()
+  })
+  return (socket) => {
+    const name = nameOf(socket)
+    const timer = setTimeout(() => socket.destroy(), timeoutMs)
+    const settle = () => {
+      clearTimeout(timer)
+      if (pending.get(name) === settle) pending.delete(name)
+    }
+    pending.set(name, settle)
+    // A client that leaves during the handshake must not keep its place until the time is over.
+    socket.allowHalfOpen = false
+    socket.once("close", settle).on("error", () => socket.destroy()).once("data", (first: Buffer) => {
+      if (first[0] !== handshakeRecord) {
+        certificate.failedHandshakes++
+        return answerAndClose(notTls, socket)
+      }
+      if (pair !== certificate.pair) {
+        pair = certificate.pair
+        tls.setSecureContext(pair.context)
+      }
+      socket.pause().unshift(first)
+      tls.emit("connection", socket)
+    })
+  }
+}

@@ -15,8 +15,8 @@ export class RawConnection {
   closed = false
   #waiting: Array<() => void> = []
 
-  constructor(port: number) {
-    this.socket = connect({ host: "127.0.0.1", port, noDelay: true })
+  constructor(to: number | Socket) {
+    this.socket = typeof to === "number" ? connect({ host: "127.0.0.1", port: to, noDelay: true }) : to
     this.socket.on("data", (chunk) => {
       this.text += chunk.toString("latin1")
       this.#wake()

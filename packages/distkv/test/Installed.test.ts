@@ -81,6 +81,21 @@ const visits = (directory: string, without?: string): string => {
   return output.split("\n").filter((line) => line.startsWith("visit")).join(", ")
 }
 
+/** The page that an embedded server has at `/`. */
+const dashboard = (directory: string): string =>
+  run(directory, process.execPath, [
+    "--input-type=module",
+    "--eval",
+    `import { DistKvLayer } from "distkv"
+import { HttpServer } from "distkv/server"
+import { Effect, Layer } from "effect"
+
+const page = Effect.flatMap(HttpServer, ({ url }) => Effect.promise(async () => (await fetch(url)).text()))
+const server = Layer.provide(HttpServer.layerBound({ port: 0 }), DistKvLayer.memory)
+console.log(await Effect.runPromise(Effect.provide(page, server)))
+`
+  ])
+
 /** What a bundler makes of `code`, and the modules that it takes for it. */
 const bundled = async (directory: string, code: string) => {
   const input = path.join(directory, "bundled.js")
@@ -109,6 +124,7 @@ describe("an installed distkv", () => {
     ])
     assert.strictEqual(visits(directory), "visit 1, visit 2")
     typeChecks(directory, "esnext", "bundler")
+    assert.include(dashboard(directory), "Sign in to distkv")
     const { version } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
     assert.strictEqual(run(directory, "npx", ["distkv", "--version"]), `${version}\n`)
     const tag = await bundled(directory, `import { DistKv } from "distkv"\nconsole.log(DistKv)`)

@@ -1,5 +1,6 @@
 /** Requests to the node that served the page. Paths are relative, so that a proxy can serve it below a path. */
 import type { Problem } from "../model/Wire.ts"
+import { sleep } from "../state/Polling.ts"
 import { Store } from "../state/Store.ts"
 
 /** The node answered with a failure. */
@@ -40,8 +41,8 @@ export const noAnswer = (cause: unknown): never => {
   throw new NoAnswer("the node does not answer", { cause })
 }
 
-/** Sends a request without a time limit. Parameters that are undefined or empty are left out. */
-export const send = async (path: string, query: Query, options: Options): Promise<Response> => {
+/** Parameters that are undefined or empty are left out. */
+const sendOnce = async (path: string, query: Query, options: Options): Promise<Response> => {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== "")
   const search = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
   const sent = token.value
@@ -61,6 +62,26 @@ export const send = async (path: string, query: Query, options: Options): Promis
   const refused = new Refused(await response.json().catch(noAnswer))
   if (response.status === 401 && sent === token.value) challenge.set(refused)
   throw refused
+}
+
+/**
+ * Sends a request, and repeats it while the node is overloaded, until the signal ends it. Otherwise a view that needs
+ * many requests would never load under a rate limit.
+ */
+export const send = async (
+  path: string,
+  query: Query,
+  options: Options & { readonly signal: AbortSignal }
+): Promise<Response> => {
+  for (;;) {
+    try {
+      return await sendOnce(path, query, options)
+    } catch (error) {
+      if (!hasCode(error, "Overloaded")) throw error
+      await sleep(Number(error.problem["retryAfterMs"]) + 50 * Math.random())
+      if (options.signal.aborted) throw error
+    }
+  }
 }
 
 /** A node answers within 5 seconds. The rest is for large values on slow links. */

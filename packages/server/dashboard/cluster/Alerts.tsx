@@ -17,7 +17,8 @@ const Gone = ({ cluster, since }: { readonly cluster: Cluster | undefined; reado
       <strong>{cluster?.nodeId ?? "The node"}, which serves this page, does not answer</strong>
       <p>
         What you see is from before{" "}
-        {clock(since)}. Check the node and your connection; this page keeps trying. The other nodes may be fine.
+        {clock(since)}. Check the node and your connection; this page keeps trying.{others?.some(Boolean) === true &&
+          " The other nodes may be fine."}
       </p>
       <p class="row">{others}</p>
     </Notice>

@@ -38,7 +38,9 @@ export const Chart = ({ elections, format, hue, points, series, title }: ChartPr
   const top = ceiling(Math.max(1, ...points.flatMap(({ rates }) => series.map(([rate]) => rates?.[rate] ?? 0))))
   const xOf = (at: number) => 100 - 100 * (end - at) / span
   const pointed = pointer === null ? undefined : points.find(({ at }) => xOf(at) >= pointer)
-  const shown = (pointed ?? points.at(-1))?.rates
+  // A second without requests has no latency. The last one that was measured stays.
+  const shown = (rate: keyof Rates) =>
+    (pointed ?? points.findLast(({ rates }) => rates?.[rate] !== null))?.rates?.[rate]
   const point = ({ clientX, currentTarget }: PointerEvent) => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()
     setPointer(100 * (clientX - left) / width)
@@ -48,7 +50,7 @@ export const Chart = ({ elections, format, hue, points, series, title }: ChartPr
       <h2>{title}</h2>
       <p class="readings">
         {series.map(([rate, label]) => {
-          const value = shown?.[rate] ?? null
+          const value = shown(rate) ?? null
           return (
             <span key={rate}>
               <b>{value === null ? "–" : format(value)}</b> {label}
@@ -75,6 +77,12 @@ export const Chart = ({ elections, format, hue, points, series, title }: ChartPr
             <g key={rate}>
               {i === 0 && <path class="area" d={runs.map((run) => `M${run.join("L")}V100H${run[0]?.[0]}z`).join("")} />}
               <path class={i === 0 ? "line" : "line second"} d={runs.map((run) => `M${run.join("L")}h0`).join("")} />
+              {i === 0 && (
+                <path
+                  class="spots"
+                  d={runs.map((run) => run.length === 1 ? `M${run.join()}h0` : "").join("")}
+                />
+              )}
             </g>
           )
         })}

@@ -51,6 +51,7 @@ export const KeyPages = ({ filter, prefix, selected }: Selection & { readonly fi
     [after]
   )
   const { next = null, rows, searched } = loaded.value ?? {}
+  const typed = isFolder ? filter : filter.text
   const turn = (page: number) => setStarts([...starts, next ?? ""].slice(0, page))
   return (
     <>
@@ -62,6 +63,11 @@ export const KeyPages = ({ filter, prefix, selected }: Selection & { readonly fi
           {plural(rows?.length ?? 0, "match", "matches")} in{" "}
           {plural(searched, "key")}.{next !== null && " The search continues on the next page."}
         </p>
+      )}
+      {typed !== "" && rows?.every(({ path }) => path !== prefix + typed) === true && (
+        <a class="hint" href={linkTo("keys", { prefix, key: prefix + typed })}>
+          Open the history of {visible(prefix + typed)}
+        </a>
       )}
       <Pager page={starts.length} hasNext={next !== null} onTurn={turn} />
     </>

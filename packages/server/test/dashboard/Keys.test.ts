@@ -68,7 +68,9 @@ describe.runIf(chromiumFile !== undefined)("keys in the dashboard", () => {
     await run(Effect.all([kv.delete("k"), kv.set("k", "new"), kv.delete("k")]))
     await run(Effect.replicateEffect(kv.set("other", ""), 100, { concurrency: "unbounded" }))
     await run(kv.compact(revision))
-    const page = await visit(keyLink(url, "k"))
+    const page = await visit(`${url}/#/keys`)
+    await page.getByRole("searchbox").fill("k")
+    await page.getByText("Open the history of k").click()
     await expectText(region(page, "Selected key"), "This key does not exist")
     await button(page, "Look further back").click()
     await expectTexts(

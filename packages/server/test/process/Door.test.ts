@@ -75,6 +75,7 @@ describe("the program's door", () => {
       yield* node.serves
       const set = yield* runProgram(["set", "k", "v", "--endpoint", node.ready.http], { file })
       assert.strictEqual(set.status, 0, set.stderr)
+      assert.include(yield* Effect.promise(async () => (await fetch(node.ready.http)).text()), "Sign in to distkv")
       yield* node.signal("SIGTERM")
       assert.strictEqual((yield* within("the node closes", closing, node.ended, node.stderr)).status, 0)
     }), 60_000)

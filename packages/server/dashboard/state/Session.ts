@@ -1,6 +1,6 @@
 /** Who is signed in. The token is kept in `sessionStorage`: for this tab only, and never in a URL or cookie. */
 import type { Rights } from "@distkv/core"
-import { call, challenge, nullIf, token } from "../api/Http.ts"
+import { call, challenge, token } from "../api/Http.ts"
 import { Store } from "./Store.ts"
 
 /** Null until the node has accepted the caller. */
@@ -25,10 +25,7 @@ challenge.subscribe(() => {
   rights.set(null)
 })
 
-export const identify = async (): Promise<void> =>
-  rights.set(
-    await call<Rights>("v1/whoami").catch(nullIf("NotFound")) ?? { name: "loopback", role: "admin", prefixes: [] }
-  )
+export const identify = async (): Promise<void> => rights.set(await call<Rights>("v1/whoami"))
 
 export const signIn = async (text: string): Promise<void> => {
   const given = text.trim().replace(/^Bearer\s+/i, "")

@@ -1,9 +1,10 @@
 import { describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
-import { clientOf, startCluster } from "../process/TestCluster.ts"
+import { DistKvClient } from "../../src/client.ts"
+import { startCluster } from "../process/TestCluster.ts"
 import { temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
 import { chromiumFile } from "./Chromium.ts"
-import { expectText, expectTexts, keyLink, region, sharedBrowser } from "./Visits.ts"
+import { createToken, expectText, expectTexts, keyLink, region, sharedBrowser, signIn } from "./Visits.ts"
 
 describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", () => {
   const visit = sharedBrowser()
@@ -14,12 +15,14 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", ()
       const leader = yield* cluster.leader
       const [own = "", other = ""] = [...cluster.nodes.keys()].filter((id) => id !== leader)
       const node = cluster.nodes.get(own)!
-      const client = yield* clientOf([node])
+      const token = yield* Effect.promise(() => createToken(node.ready.http, { name: "ops", role: "write" }))
+      const client = yield* DistKvClient.make({ endpoints: [node.ready.http], token })
       const calls = Effect.andThen(client.set("k", "kept"), client.get("k"))
       yield* Effect.forkScoped(Effect.repeat(Effect.result(calls), Schedule.spaced("100 millis")))
       const kill = (id: string) => process.kill(cluster.nodes.get(id)!.pid, "SIGKILL")
       yield* Effect.promise(async () => {
         const page = await visit(node.ready.http)
+        await signIn(page, token)
         const problems = region(page, "Problems")
         await expectTexts(page.locator("[data-label=Health]"), ["healthy", "healthy", "healthy"])
         for (const chart of await page.locator(".readings").all()) await expectText(chart, /^(0\.)?[1-9]/)
@@ -33,6 +36,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", ()
         await expectText(problems, `Quorum lost: ${own} reaches only 1 of 3 voters`)
         await expectText(page.getByRole("status"), "No leader")
         await page.goto(keyLink(node.ready.http, "k"))
+        await page.reload()
         await expectTexts(page.locator("pre"), ["kept"])
         await expectText(problems, "may be out of date")
 

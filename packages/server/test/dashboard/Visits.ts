@@ -1,9 +1,9 @@
 /** Opens the dashboard in a browser. Every visit fails on a script error, a policy violation or an outside request. */
-import { DistKv, DistKvLayer } from "@distkv/core"
+import { DistKv, DistKvLayer, type Rights } from "@distkv/core"
 import { Effect, Layer, ManagedRuntime, Scope } from "effect"
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core"
 import { afterAll, assert, beforeAll, expect, onTestFinished } from "vitest"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer, type HttpServerOptions } from "../../src/http/HttpServer.ts"
 import { launchChromium } from "./Chromium.ts"
 
 /** The time limit for what must happen. It says nothing about speed. */
@@ -50,8 +50,10 @@ export interface MemoryNode {
 }
 
 /** Serves a node in memory, from the sources, until the test ends. */
-export const memoryNode = async (): Promise<MemoryNode> => {
-  const runtime = ManagedRuntime.make(HttpServer.layerBound({ port: 0 }).pipe(Layer.provideMerge(DistKvLayer.memory)))
+export const memoryNode = async (options: HttpServerOptions = {}): Promise<MemoryNode> => {
+  const runtime = ManagedRuntime.make(
+    HttpServer.layerBound({ port: 0, ...options }).pipe(Layer.provideMerge(DistKvLayer.memory))
+  )
   onTestFinished(() => runtime.dispose())
   const [kv, { url }] = await runtime.runPromise(Effect.all([DistKv, HttpServer]))
   const run: MemoryNode["run"] = (effect) => runtime.runPromise(Scope.provide(effect, runtime.scope))
@@ -81,4 +83,21 @@ export const expectTexts = async (locator: Locator, texts: ReadonlyArray<string>
 export const saveDraft = async (page: Page): Promise<void> => {
   await button(page, "Save").click()
   await expectTexts(page.locator("textarea, form [role=alert]"), [])
+}
+
+/** Returns the secret. The first token of a cluster needs no `admin` token. */
+export const createToken = async (url: string, rights: Partial<Rights>, admin?: string): Promise<string> => {
+  const headers = {
+    "content-type": "application/json",
+    ...(admin !== undefined && { authorization: `Bearer ${admin}` })
+  }
+  const response = await fetch(`${url}/v1/tokens`, { method: "POST", headers, body: JSON.stringify(rights) })
+  const answer = await response.text()
+  assert.isTrue(response.ok, answer)
+  return JSON.parse(answer).token
+}
+
+export const signIn = async (page: Page, token: string): Promise<void> => {
+  await page.getByLabel("Token").fill(token)
+  await page.keyboard.press("Enter")
 }

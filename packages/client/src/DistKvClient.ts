@@ -202,7 +202,7 @@ const entryCalls = (endpoints: Endpoints) => ({
     const fields = yield* decodeEntryHeaders(reply.headers)
     const { expiresInMs, lease, ttl, ...rest } = fields
     const entry = { key, value: reply.body, leaseId: lease, ...rest }
-    return ttl === null || expiresInMs === null ? entry : { ...entry, ttl, expiresInMs }
+    return ttl === null ? entry : { ...entry, ttl, ...(expiresInMs !== null && { expiresInMs }) }
   }),
   set: Effect.fnUntraced(function*(text: string, value: Uint8Array | string, options: SetOptions & LeaseOption = {}) {
     const key = yield* checkKey(text)

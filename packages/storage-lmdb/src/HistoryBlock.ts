@@ -1,6 +1,6 @@
 /** Reads one block of the history; the layout is in `HistoryBlocks.ts`. */
-import type { Entry, HistoryEvent, Key, LeaseId, PreviousEntry, Revision, StorageFailed } from "@distkv/core"
-import { untrustedData } from "@distkv/core"
+import type { Entry, HistoryEvent, Key, PreviousEntry, Revision, StorageFailed } from "@distkv/core"
+import { getEnd, noEnd, untrustedData } from "@distkv/core"
 import { crc32 } from "node:zlib"
 import {
   blockHeaderBytes,
@@ -242,7 +242,7 @@ export class HistoryBlock {
       createRevision: getU64(bytes, at) as Revision,
       modRevision: getU64(bytes, at + 8) as Revision,
       version: getU64(bytes, at + 16),
-      leaseId: leased ? getU64(bytes, at + 24) as LeaseId : null
+      ...(leased ? getEnd(bytes, at + 24) : noEnd)
     }
   }
 

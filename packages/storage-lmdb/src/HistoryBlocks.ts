@@ -18,12 +18,14 @@
  * previous entry, 8: it has a lease, 16: the value is stored in `large`), flags of the past u8, key length u16, key.
  * Then, for the entry and for the previous entry if present: create revision, mod revision, version and lease id as u64
  * each. The entry also has the value length u32 and the value, or the value's CRC-32 u32 if it is stored in `large`.
+ * A time to live takes the place and the flag of a lease, with the top bit set.
  *
  * Version 2 has the readable past, and is written once the membership has the feature `past`. Bits 0 and 1 of its flags
  * of the past are one of `kept`; with bit 2, the revision of the key's last deletion follows as u64; bit 3 says that
  * the key was deleted because its time was over. Then a replaced value that is kept inline: its length u32 and the
  * value; or in `large`: its length u32 and, unless the event that set it has that, its CRC-32 u32.
  */
+import { hasEnd, putEnd } from "@distkv/core"
 import type { Entry, HistoryEvent, PreviousEntry, Revision } from "@distkv/core"
 import { crc32 } from "node:zlib"
 import { putU64 } from "./U64.ts"
@@ -210,8 +212,8 @@ const encodeEvent = (
   putU64(bytes, start, event.revision)
   bytes.writeUInt32LE(event.position, start + 8)
   putU64(bytes, start + 12, event.historyBytes)
-  bytes[start + 20] = (entry === null ? 0 : hasEntry | (entry.leaseId === null ? 0 : entryLeased)) |
-    (previous === null ? 0 : hasPrevious | (previous.leaseId === null ? 0 : previousLeased)) |
+  bytes[start + 20] = (entry === null ? 0 : hasEntry | (hasEnd(entry) ? entryLeased : 0)) |
+    (previous === null ? 0 : hasPrevious | (hasEnd(previous) ? previousLeased : 0)) |
     (checksum === null ? 0 : largeValue)
   bytes[start + 21] = 0
   bytes.writeUInt16LE(keyLength, start + 22)
@@ -234,6 +236,6 @@ const encodeMetadata = (bytes: Buffer, start: number, metadata: PreviousEntry): 
   putU64(bytes, start, metadata.createRevision)
   putU64(bytes, start + 8, metadata.modRevision)
   putU64(bytes, start + 16, metadata.version)
-  putU64(bytes, start + 24, metadata.leaseId ?? 0)
+  putEnd(bytes, start + 24, metadata)
   return start + metadataBytes
 }

@@ -7,17 +7,17 @@
  * | offset | size | what |
  * |---|---|---|
  * | 0 | 1 | row version, 1 |
- * | 1 | 1 | flags: 1 a lease, 4 a large value, 2 a large value stored by an earlier version |
+ * | 1 | 1 | flags: 1 a lease or time to live, 4 a large value, 2 a large value stored by an earlier version |
  * | 2 | 2 | zero |
  * | 4 | 8 | create revision |
  * | 12 | 8 | mod revision |
  * | 20 | 8 | version of the entry |
- * | 28 | 8 | lease id, 0 for none |
+ * | 28 | 8 | lease id, or time to live with the top bit set; 0 for neither |
  * | 36 | … | the value; for a large value its length u32 and CRC-32 u32 |
  * | end - 4 | 4 | CRC-32 of the key and everything before |
  */
-import type { Entry, Key, LeaseId, Revision } from "@distkv/core"
-import { untrustedData } from "@distkv/core"
+import type { Entry, Key, Revision } from "@distkv/core"
+import { getEnd, hasEnd, putEnd, untrustedData } from "@distkv/core"
 import { crc32 } from "node:zlib"
 import { kept, type Replaced } from "./HistoryBlocks.ts"
 import { copyValueUnsafe, type FindValue, isLarge } from "./LargeValues.ts"
@@ -54,13 +54,13 @@ export const encodeRow = (
   const row = start + keyLength
   const { value } = entry
   arena[row] = rowVersion
-  arena[row + 1] = (entry.leaseId === null ? 0 : leased) | (checksum === null ? 0 : large)
+  arena[row + 1] = (hasEnd(entry) ? leased : 0) | (checksum === null ? 0 : large)
   arena[row + 2] = 0
   arena[row + 3] = 0
   putU64(arena, row + 4, entry.createRevision)
   putU64(arena, row + 12, entry.modRevision)
   putU64(arena, row + 20, entry.version)
-  putU64(arena, row + 28, entry.leaseId ?? 0)
+  putEnd(arena, row + 28, entry)
   let end = row + valueAt
   if (checksum !== null) {
     arena.writeUInt32LE(value.length, end)
@@ -96,13 +96,14 @@ export const decodeRowUnsafe = (
   const createRevision = getU64(bytes, 4) as Revision
   const modRevision = getU64(bytes, 12) as Revision
   const version = getU64(bytes, 20)
-  const leaseId = (flags & leased) !== 0 ? getU64(bytes, 28) as LeaseId : null
+  const attached = (flags & leased) !== 0 ? getEnd(row, 28) : null
   const value = findValue === null
     ? noValue
     : (flags & (large | largeByKey)) === 0
     ? copyOf(row, valueAt)
     : largeValueUnsafe(key, bytes, findValue, keyBytes, (flags & large) === 0 ? null : modRevision)
-  return { key, value, createRevision, modRevision, version, leaseId }
+  const entry: Entry = { key, value, createRevision, modRevision, version, leaseId: null }
+  return attached === null ? entry : { ...entry, ...attached }
 }
 
 const noValue = new Uint8Array(0)

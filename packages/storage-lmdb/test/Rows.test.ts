@@ -78,12 +78,14 @@ const decode = (key: Buffer, row: Buffer, value: Buffer | null | undefined) =>
   decodeRowUnsafe(entry.key, key, row, row.length, value === null ? null : () => value)
 
 const inline = entry
+const timed: Entry = { ...entry, leaseId: null, ttl: 2 ** 33 + 1 }
 const large: Entry = { ...entry, value: Uint8Array.from({ length: 1025 }, (_, i) => i) }
 const valueRow = Buffer.from(large.value)
 
 describe("a row of the state", () => {
   it("returns the written entry, with or without its value, which may be inline or large", () => {
     assert.deepStrictEqual(decode(...rowOf(inline), undefined), inline)
+    assert.deepStrictEqual(decode(...rowOf(timed), undefined), timed)
     assert.deepStrictEqual(decode(...rowOf(large), valueRow), large)
     for (const one of [inline, large]) {
       assert.deepStrictEqual(decode(...rowOf(one), null), { ...one, value: new Uint8Array(0) })
@@ -116,6 +118,18 @@ describe("a block of the history", () => {
     const place = block.placeOf(revision)
     return place < block.length ? block.event(place, findValue) : undefined
   }
+
+  it("keeps times to live, and tells an expiry from a deletion", () => {
+    const some: ReadonlyArray<HistoryEvent> = [
+      { ...events[0]!, entry: timed },
+      { ...events[1]!, previous: { ...previous, leaseId: null, ttl: 1 }, expired: true }
+    ]
+    const blocks: Array<HistoryBlock> = []
+    const writer = new BlockWriter((key, block) => blocks.push(new HistoryBlock(key, block)), 0)
+    for (const event of some) writer.add(event, null, elsewhere)
+    writer.flush()
+    assert.deepStrictEqual(some.map((_, i) => blocks[0]!.event(i, nothing)), some)
+  })
 
   it("returns the first event at or after a revision", () => {
     const [key, block] = blockOf(events)

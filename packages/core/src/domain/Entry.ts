@@ -1,6 +1,6 @@
 /** One key of the store with its value and metadata, as readers and watchers see it. */
 import { Schema } from "effect"
-import { LeaseId } from "./Lease.ts"
+import { LeaseId, Ttl } from "./Lease.ts"
 import { Revision } from "./Position.ts"
 
 /** The longest key, in bytes of UTF-8. */
@@ -53,8 +53,8 @@ const rotate = (unit: number): number => unit < 0xd800 ? unit : unit < 0xe000 ? 
  * An entry: a key that exists. `createRevision` and `modRevision` are the store's revisions at which it was created and
  * last changed. `version` is 1 on creation and rises by 1 with each change. `leaseId` is the lease that the key is
  * attached to, or null. `ttl` is the time to live that was set, and `expiresInMs` what was left of it when the entry
- * was read, both in milliseconds. Only reads of the present add them, so the Schema, which is that of stored entries,
- * does not have them.
+ * was read, both in milliseconds. Reads add `expiresInMs` to an entry that is still the present one of its key. It is
+ * not stored, so the Schema does not have it.
  */
 export const Entry = Schema.Struct({
   key: Key,
@@ -62,8 +62,11 @@ export const Entry = Schema.Struct({
   createRevision: Revision,
   modRevision: Revision,
   version: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
-  leaseId: Schema.NullOr(LeaseId)
-})
+  leaseId: Schema.NullOr(LeaseId),
+  ttl: Schema.optionalKey(Ttl)
+}).check(
+  Schema.makeFilter(({ leaseId, ttl }) => leaseId === null || ttl === undefined || "both a lease and a time to live")
+)
 export interface Entry {
   readonly key: Key
   readonly value: Uint8Array

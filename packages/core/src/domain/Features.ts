@@ -39,7 +39,9 @@ export const feature = {
   /** Followers with watches are told of each commit at once (`watches` in `LinkReport`). */
   watches: 2048,
   /** Access tokens and the owners of sessions: their commands and tables. */
-  tokens: 4096
+  tokens: 4096,
+  /** Entries hold their time to live, in rows, events, snapshots and replies (`formats/EntryEnd.ts`). */
+  entryTtls: 16384
 } as const
 
 /**

@@ -12,7 +12,7 @@ export const linkReach = 32_768
  * The metadata of the entry that an event replaced. The value is missing, so that a range delete takes as much space as
  * its keys, not as its values. It is in the event of this key at `modRevision`, until that event is cut.
  */
-export type PreviousEntry = Pick<Entry, "createRevision" | "modRevision" | "version" | "leaseId"> & {
+export type PreviousEntry = Pick<Entry, "createRevision" | "modRevision" | "version" | "leaseId" | "ttl"> & {
   /** The length of the value, if the store knows it. */
   readonly valueBytes?: number | undefined
 }

@@ -16,6 +16,10 @@ export const maxTtlMs: number = 10 * 365 * 24 * 60 * 60 * 1000
 /** A time to live in milliseconds. */
 export const Ttl = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxTtlMs }))
 
+/** Adds a time to live to an entry or its metadata, if there is one. */
+export const withTtl = <A extends { readonly ttl?: number }>(entry: A, ttl: number | undefined): A =>
+  ttl === undefined ? entry : { ...entry, ttl }
+
 /** The id of the credential that granted a lease: a token's hash, or a key's fingerprint. */
 export const LeaseOwner = Schema.String.check(
   Schema.makeFilter((name: string) => (name.length > 0 && name.length <= 64 && name.isWellFormed()) || "not a name")

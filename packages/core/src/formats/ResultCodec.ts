@@ -9,8 +9,8 @@
  * | Refused | JSON of the error |
  * | Applied | index u64, revision u64, [entry] or number u64, see `outcomeFormat` |
  *
- * An entry: flags u8 (1 leased), u8 0, key length u16, value length u32, create revision u64, mod revision u64, version
- * u64, [lease u64], key, value.
+ * An entry: flags u8 (1 an end), u8 0, key length u16, value length u32, create revision u64, mod revision u64, version
+ * u64, [end u64, see `EntryEnd.ts`], key, value.
  */
 import { allocate, putBytes, putText, putU16, putU32, putU64, utf8Length } from "../domain/Bytes.ts"
 import {
@@ -25,10 +25,10 @@ import {
 } from "../domain/Command.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { maxKeyBytes } from "../domain/Entry.ts"
-import type { LeaseId } from "../domain/Lease.ts"
 import type { ForwardResult } from "../domain/PeerMessage.ts"
 import type { LogIndex, Revision } from "../domain/Position.ts"
 import type { ByteReader } from "./ByteReader.ts"
+import { hasEnd, noEnd, putEnd, readEnd } from "./EntryEnd.ts"
 import { entryLeased, errorText, holdsEntry, putCreated, resultKind } from "./MessageLayout.ts"
 
 /** A forward reply without its first two bytes and its id. The caller writes these into the first `headerBytes`. */
@@ -79,7 +79,7 @@ const withEntry = (
   entry: Entry | null
 ): Uint8Array => {
   const keyLength = entry === null ? 0 : utf8Length(entry.key)
-  const size = entry === null ? 0 : 32 + (entry.leaseId === null ? 0 : 8) + keyLength + entry.value.length
+  const size = entry === null ? 0 : 32 + (hasEnd(entry) ? 8 : 0) + keyLength + entry.value.length
   const bytes = start(fixed + size, kind, flags | (entry === null ? 0 : holdsEntry))
   putU64(bytes, putU64(bytes, fixed - 16, index), revision)
   if (entry !== null) putEntry(bytes, fixed, entry, keyLength)
@@ -87,14 +87,14 @@ const withEntry = (
 }
 
 const putEntry = (bytes: Uint8Array, from: number, entry: Entry, keyLength: number): void => {
-  bytes[from] = entry.leaseId === null ? 0 : entryLeased
+  bytes[from] = hasEnd(entry) ? entryLeased : 0
   bytes[from + 1] = 0
   let at = putU16(bytes, from + 2, keyLength)
   at = putU32(bytes, at, entry.value.length)
   at = putU64(bytes, at, entry.createRevision)
   at = putU64(bytes, at, entry.modRevision)
   at = putU64(bytes, at, entry.version)
-  if (entry.leaseId !== null) at = putU64(bytes, at, entry.leaseId)
+  if (hasEnd(entry)) at = putEnd(bytes, at, entry)
   at = putText(bytes, at, entry.key, keyLength)
   putBytes(bytes, at, entry.value)
 }
@@ -150,9 +150,9 @@ const readEntry = (reader: ByteReader): Entry => {
   const createRevision = reader.u64() as Revision
   const modRevision = reader.u64() as Revision
   const version = reader.u64()
-  const leaseId = (flags & entryLeased) === 0 ? null : reader.u64() as LeaseId
+  const end = (flags & entryLeased) === 0 ? noEnd : readEnd(reader)
   if (keyLength === 0 || keyLength > maxKeyBytes) reader.reject("not a key")
   if (version === 0) reader.reject("not a version")
   const key = reader.text(keyLength) as Key
-  return { key, value: reader.copy(valueLength), createRevision, modRevision, version, leaseId }
+  return { key, value: reader.copy(valueLength), createRevision, modRevision, version, ...end }
 }

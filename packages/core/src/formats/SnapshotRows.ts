@@ -1,7 +1,6 @@
 /** Reads the parts of a snapshot's rows; the layout is in `Snapshot.ts`. Flaws are left in the `ByteReader`. */
 import { type Entry, isKey, type Key } from "../domain/Entry.ts"
 import type { HistoryEvent, PreviousEntry } from "../domain/HistoryEvent.ts"
-import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
   carriesReplaced,
@@ -16,6 +15,7 @@ import {
   type SnapshotHeader
 } from "../domain/Snapshot.ts"
 import type { ByteReader } from "./ByteReader.ts"
+import { noEnd, readEnd } from "./EntryEnd.ts"
 
 const eventFlags = eventHasEntry | eventEntryLeased | eventHasPrevious | eventPreviousLeased
 
@@ -26,7 +26,7 @@ export const readMetadata = (reader: ByteReader, leased: boolean): PreviousEntry
     createRevision: createRevision as Revision,
     modRevision: modRevision as Revision,
     version,
-    leaseId: leased ? reader.u64() as LeaseId : null
+    ...(leased ? readEnd(reader) : noEnd)
   }
 }
 

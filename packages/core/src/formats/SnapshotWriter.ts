@@ -26,6 +26,7 @@ import {
   type SnapshotRow,
   snapshotVersion
 } from "../domain/Snapshot.ts"
+import { hasEnd, putEnd } from "./EntryEnd.ts"
 
 const lengthBytes = 4
 
@@ -129,7 +130,7 @@ export class SnapshotWriter {
     const keyLength = utf8Length(entry.key)
     const { value } = entry
     let at = this.begin(3 + metadataBytes(entry) + keyLength + value.length)
-    this.scratch[at] = entry.leaseId === null ? 0 : rowLeased
+    this.scratch[at] = hasEnd(entry) ? rowLeased : 0
     at = putU16(this.scratch, at + 1, keyLength)
     at = putMetadata(this.scratch, at, entry)
     at = putText(this.scratch, at, entry.key, keyLength)
@@ -185,14 +186,14 @@ export class SnapshotWriter {
 const none = new Uint8Array(0)
 
 const flagsOf = ({ entry, previous }: HistoryEvent): number =>
-  (entry === null ? 0 : eventHasEntry | (entry.leaseId === null ? 0 : eventEntryLeased)) |
-  (previous === null ? 0 : eventHasPrevious | (previous.leaseId === null ? 0 : eventPreviousLeased))
+  (entry === null ? 0 : eventHasEntry | (hasEnd(entry) ? eventEntryLeased : 0)) |
+  (previous === null ? 0 : eventHasPrevious | (hasEnd(previous) ? eventPreviousLeased : 0))
 
-const metadataBytes = (of: PreviousEntry | null): number => of === null ? 0 : of.leaseId === null ? 24 : 32
+const metadataBytes = (of: PreviousEntry | null): number => of === null ? 0 : hasEnd(of) ? 32 : 24
 
 const putMetadata = (bytes: Uint8Array, start: number, of: PreviousEntry): number => {
   let at = putU64(bytes, start, of.createRevision)
   at = putU64(bytes, at, of.modRevision)
   at = putU64(bytes, at, of.version)
-  return of.leaseId === null ? at : putU64(bytes, at, of.leaseId)
+  return hasEnd(of) ? putEnd(bytes, at, of) : at
 }

@@ -11,6 +11,7 @@ import { alive, bytesOf, checkpointWith } from "./Backup.ts"
 import type { Checked } from "./Checks.ts"
 import type { Page } from "./Pages.ts"
 import type { RaftNode } from "./RaftNode.ts"
+import { withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */
 export type ReadPage = (
@@ -39,7 +40,8 @@ export const copyOf = Effect.fnUntraced(function*(
   yield* checkpointWith(node, applied, deadline - clock())
   const scan = scanAfter(page)
   const { past } = node.stateStore
-  return past === undefined ? yield* filtered(node, scan) : yield* copied(node, past, scan)
+  const copy = past === undefined ? yield* filtered(node, scan) : yield* copied(node, past, scan)
+  return { ...copy, entries: Stream.map(copy.entries, (entry) => withTime(node.state, entry)) }
 })
 
 const pagesFrom = (

@@ -3,6 +3,7 @@ import { Cause, type Clock, Deferred, Effect, Exit, Random, Result } from "effec
 import type { DistKv, ModifyResult } from "../DistKv.ts"
 import { type CompareFailed, DeadlineExceeded, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
+import { withTtl } from "../domain/Lease.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
 import { changeTogether, type Decision, entryAfter, type Modifier, type NewValue } from "./SharedChange.ts"
@@ -147,8 +148,9 @@ export class KeyWork {
   private read(consistency: "stale" | "linearizable", until: number): Effect.Effect<void> {
     const isConfirmed = consistency === "linearizable"
     return Effect.match(this.calls.get(this.key, { consistency, timeout: this.timeout(until) }), {
-      onSuccess: ({ createRevision, key, leaseId, modRevision, revision, value, version }) => {
-        this.known = { entry: { key, value, createRevision, modRevision, version, leaseId }, revision, isConfirmed }
+      onSuccess: ({ createRevision, key, leaseId, modRevision, revision, ttl, value, version }) => {
+        const entry = withTtl<Entry>({ key, value, createRevision, modRevision, version, leaseId }, ttl)
+        this.known = { entry, revision, isConfirmed }
       },
       onFailure: (error) => {
         if (error._tag === "KeyNotFound") this.known = { entry: null, revision: error.revision, isConfirmed }

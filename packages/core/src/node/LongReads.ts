@@ -78,7 +78,7 @@ export const entryLook = (
     }
     return found === null
       ? Exit.fail(answered(() => new KeyNotFound({ key, revision: at, consistency })))
-      : Exit.succeed({ ...owned(found), revision: at, consistency })
+      : Exit.succeed({ ...owned(withTime(node, found)), revision: at, consistency })
   })
 }
 
@@ -158,7 +158,12 @@ export const pageLook = (
       else {
         read ??= new PageAt(node, page, at)
         if (!read.goOn(most)) return null
-        result = { entries: read.entries, more: read.more, revision: at, consistency }
+        result = {
+          entries: read.entries.map((entry) => withTime(node, entry)),
+          more: read.more,
+          revision: at,
+          consistency
+        }
       }
     }
     if (!page.count) return Exit.succeed(result)

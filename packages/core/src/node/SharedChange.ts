@@ -3,7 +3,8 @@ import { Exit, Result } from "effect"
 import type { AttachOptions, EntryChange, LeaseOption } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
-import type { LeaseId } from "../domain/Lease.ts"
+import { type LeaseId, withTtl } from "../domain/Lease.ts"
+import { millisOf } from "../domain/Milliseconds.ts"
 import type { Revision } from "../domain/Position.ts"
 import { owned } from "./Answers.ts"
 import { attachedOf, attachNames } from "./Attach.ts"
@@ -84,14 +85,22 @@ export const entryAfter = (
   stored: Entry | null,
   { attached, value }: NewValue,
   revision: Revision = 0 as Revision
-): Entry => ({
-  key,
-  value,
-  createRevision: stored?.createRevision ?? revision,
-  modRevision: revision,
-  version: (stored?.version ?? 0) + 1,
-  leaseId: attached.keepLease === true ? stored?.leaseId ?? null : (attached.lease ?? null) as LeaseId | null
-})
+): Entry =>
+  withTtl<Entry>(
+    {
+      key,
+      value,
+      createRevision: stored?.createRevision ?? revision,
+      modRevision: revision,
+      version: (stored?.version ?? 0) + 1,
+      leaseId: attached.keepLease === true ? stored?.leaseId ?? null : (attached.lease ?? null) as LeaseId | null
+    },
+    attached.keepLease === true
+      ? stored?.ttl
+      : attached.ttl === undefined
+      ? undefined
+      : Math.ceil(millisOf(attached.ttl))
+  )
 
 /** A function that throws, or returns something else than a change, changes nothing. */
 const decide = <Call extends { readonly f: Modifier }>(

@@ -62,7 +62,10 @@ export interface Checkpoint {
 }
 
 /** An entry without its value. Stores of the first release do not tell the value's length. */
-export type StoredMetadata = EntryMetadata & { readonly valueBytes?: number | undefined }
+export type StoredMetadata = EntryMetadata & {
+  readonly ttl?: number | undefined
+  readonly valueBytes?: number | undefined
+}
 
 /** Bounds of a scan in key order; null is open. */
 export interface Scan {

@@ -3,6 +3,7 @@
  * set without these options detaches it.
  */
 import { type LeaseId, maxLeaseKeys } from "../domain/Lease.ts"
+import { hasFeature, type Membership } from "../domain/Membership.ts"
 import type { SetFlaw } from "../domain/Txn.ts"
 import type { StoredMetadata } from "../ports/StateStore.ts"
 import type { KeyEnds, KeyTime } from "./KeyEnds.ts"
@@ -11,6 +12,8 @@ import type { Leases } from "./Leases.ts"
 export interface Attachment {
   readonly leaseId: LeaseId | null
   readonly time?: KeyTime | undefined
+  /** The time to live for the entry itself, so that its events and its past have it. */
+  readonly ttl?: number | undefined
 }
 
 /** The options of a set that concern the end of its key. Callers may give one; of several, the last one counts. */
@@ -25,6 +28,7 @@ export interface AttachmentOptions {
 export interface LeaseTables {
   readonly leases: Leases
   readonly ends: KeyEnds
+  readonly membership: Membership
 }
 
 export const detached: Attachment = { leaseId: null }
@@ -35,6 +39,12 @@ export const detached: Attachment = { leaseId: null }
  */
 export const clockGrainMs = 100
 
+const timed = (time: KeyTime, membership: Membership): Attachment => ({
+  leaseId: null,
+  time,
+  ttl: hasFeature(membership, "entryTtls") ? time.ttl : undefined
+})
+
 /**
  * The attachment of a key that is set now, or why the set cannot be done. `attached` is the number of keys that the
  * same command has added to the lease so far.
@@ -42,14 +52,14 @@ export const clockGrainMs = 100
 export const attachmentOf = (
   { keepLease, keepValue, leaseId, ttl }: AttachmentOptions,
   current: StoredMetadata | null,
-  { ends, leases }: LeaseTables,
+  { ends, leases, membership }: LeaseTables,
   attached = 0
 ): Attachment | SetFlaw => {
   if (current === null && (keepLease === true || keepValue === true)) return "CompareFailed"
-  if (ttl !== undefined) return { leaseId: null, time: { ttl, until: leases.clock.ms + clockGrainMs + ttl } }
+  if (ttl !== undefined) return timed({ ttl, until: leases.clock.ms + clockGrainMs + ttl }, membership)
   if (keepLease === true) {
     const time = current === null ? undefined : ends.timeOf(current.key, current.modRevision)
-    return { leaseId: current?.leaseId ?? null, ...(time !== undefined && { time }) }
+    return time === undefined ? { leaseId: current?.leaseId ?? null } : timed(time, membership)
   }
   if (leaseId === null) return detached
   if (leases.find(leaseId) === undefined) return "LeaseNotFound"

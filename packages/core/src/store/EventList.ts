@@ -6,7 +6,7 @@
  */
 import type { Entry, Key } from "../domain/Entry.ts"
 import { type EventPage, type HistoryPlace, placeAfter, type PreviousEntry } from "../domain/HistoryEvent.ts"
-import type { LeaseId } from "../domain/Lease.ts"
+import { type LeaseId, withTtl } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { HistoryEvent } from "../ports/StateStore.ts"
 
@@ -77,7 +77,7 @@ export class EventList implements Iterable<HistoryEvent> {
       sources[place] = entry.value.buffer
       numbers[at + createRevisionAt] = entry.createRevision
       numbers[at + versionAt] = entry.version
-      numbers[at + leaseAt] = entry.leaseId ?? none
+      numbers[at + leaseAt] = endOf(entry)
       numbers[at + valueOffsetAt] = entry.value.byteOffset
       numbers[at + valueLengthAt] = entry.value.length
     } else if (expired === true) numbers[at + expiredAt] = 1
@@ -85,7 +85,7 @@ export class EventList implements Iterable<HistoryEvent> {
       numbers[at + previousAt] = previous.modRevision
       numbers[at + previousCreateAt] = previous.createRevision
       numbers[at + previousVersionAt] = previous.version
-      numbers[at + previousLeaseAt] = previous.leaseId ?? none
+      numbers[at + previousLeaseAt] = endOf(previous)
       numbers[at + previousBytesAt] = previous.valueBytes ?? none
     } else numbers[at + beforeAt] = before
   }
@@ -122,14 +122,14 @@ export class EventList implements Iterable<HistoryEvent> {
     const source = sources[place]!
     if (source === null) return null
     const at = place * numbersPerEvent
-    return {
+    return withTtl<Entry>({
       key: keys[place]!,
       value: new Uint8Array(source, numbers[at + valueOffsetAt], numbers[at + valueLengthAt]),
       createRevision: integer(numbers[at + createRevisionAt]!) as Revision,
       modRevision: integer(numbers[at + revisionAt]!) as Revision,
       version: integer(numbers[at + versionAt]!),
       leaseId: leaseOf(numbers[at + leaseAt]!)
-    }
+    }, ttlOf(numbers[at + leaseAt]!))
   }
 
   /** Each key that the events change, with the entry that the last of them left. */
@@ -213,15 +213,18 @@ export class EventList implements Iterable<HistoryEvent> {
  */
 const integer = (number: number): number => number <= 0x3fff_ffff ? number | 0 : number
 
-const leaseOf = (number: number): LeaseId | null => number === none ? null : integer(number) as LeaseId
+/** A lease and a time to live exclude each other, so one number holds either: a time counts down from `none`. */
+const endOf = ({ leaseId, ttl }: PreviousEntry): number => leaseId ?? none - (ttl ?? 0)
+const leaseOf = (end: number): LeaseId | null => end <= none ? null : integer(end) as LeaseId
+const ttlOf = (end: number): number | undefined => end < none ? integer(none - end) : undefined
 
 const previousOf = (numbers: Float64Array, at: number): PreviousEntry => {
   const valueBytes = integer(numbers[at + previousBytesAt]!)
-  const previous: PreviousEntry = {
+  const previous = withTtl<PreviousEntry>({
     createRevision: integer(numbers[at + previousCreateAt]!) as Revision,
     modRevision: integer(numbers[at + previousAt]!) as Revision,
     version: integer(numbers[at + previousVersionAt]!),
     leaseId: leaseOf(numbers[at + previousLeaseAt]!)
-  }
+  }, ttlOf(numbers[at + previousLeaseAt]!))
   return valueBytes === none ? previous : { ...previous, valueBytes }
 }

@@ -14,7 +14,7 @@
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Outcome } from "../domain/Command.ts"
 import type { Entry, EntryMetadata, Key } from "../domain/Entry.ts"
-import type { LeaseId } from "../domain/Lease.ts"
+import { withTtl } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { HistoryEvent, PreviousEntry, Scan, StateMeta, StoredMetadata } from "../ports/StateStore.ts"
 import type { Attachment } from "./Attachment.ts"
@@ -85,17 +85,18 @@ export const entryAfter = (
   revision: Revision,
   named: Key,
   value: Uint8Array,
-  leaseId: LeaseId | null,
+  { leaseId, ttl }: Attachment,
   previous: StoredMetadata | null
-): Entry => ({
-  // The string of the present entry is used again, so that the new one can be collected.
-  key: previous === null ? named : previous.key,
-  value,
-  createRevision: previous === null ? revision : previous.createRevision,
-  modRevision: revision,
-  version: previous === null ? 1 : previous.version + 1,
-  leaseId
-})
+): Entry =>
+  withTtl<Entry>({
+    // The string of the present entry is used again, so that the new one can be collected.
+    key: previous === null ? named : previous.key,
+    value,
+    createRevision: previous === null ? revision : previous.createRevision,
+    modRevision: revision,
+    version: previous === null ? 1 : previous.version + 1,
+    leaseId
+  }, ttl)
 
 /** The event of a set. Every command that sets a key makes it here. */
 export const putEvent = (
@@ -104,10 +105,11 @@ export const putEvent = (
   position: number,
   named: Key,
   value: Uint8Array,
-  { leaseId, time }: Attachment,
+  attachment: Attachment,
   previous: StoredMetadata | null
 ): Change => {
-  const entry = entryAfter(revision, named, value, leaseId, previous)
+  const { time } = attachment
+  const entry = entryAfter(revision, named, value, attachment, previous)
   if (previous === null) counters.keys += 1
   counters.historyBytes += utf8Length(entry.key) + value.length
   const event: Change = {
@@ -149,7 +151,12 @@ export const deleteKeys = (
   })
 }
 
-const previousOf = ({ createRevision, leaseId, modRevision, valueBytes, version }: StoredMetadata): PreviousEntry =>
-  valueBytes === undefined
-    ? { createRevision, modRevision, version, leaseId }
-    : { createRevision, modRevision, version, leaseId, valueBytes }
+const previousOf = (
+  { createRevision, leaseId, modRevision, ttl, valueBytes, version }: StoredMetadata
+): PreviousEntry =>
+  withTtl<PreviousEntry>(
+    valueBytes === undefined
+      ? { createRevision, modRevision, version, leaseId }
+      : { createRevision, modRevision, version, leaseId, valueBytes },
+    ttl
+  )

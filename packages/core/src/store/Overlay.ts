@@ -9,7 +9,6 @@
  */
 import type { Entry, Key } from "../domain/Entry.ts"
 import { compareKeys, withoutValue, withOwnValue } from "../domain/Entry.ts"
-import type { PreviousEntry } from "../domain/HistoryEvent.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateStore, StoredMetadata } from "../ports/StateStore.ts"
@@ -43,7 +42,7 @@ class Layer {
 }
 
 /** One key as the last applied entry left it; changed in place. */
-class Row implements PreviousEntry {
+class Row implements StoredMetadata {
   readonly key: Key
   /**
    * The number of the newest layer that changes the key, and its last event there. Once that layer is saved, the store
@@ -57,6 +56,7 @@ class Row implements PreviousEntry {
   modRevision = 0 as Revision
   version = 0
   leaseId: LeaseId | null = null
+  ttl: number | undefined = undefined
   /** The length of the value, if it is known. */
   valueBytes: number | undefined = undefined
   /** The entry in the store; null if it is not cached, or a layer changes it. */
@@ -66,12 +66,13 @@ class Row implements PreviousEntry {
     this.key = key
   }
 
-  become({ createRevision, leaseId, modRevision, version }: PreviousEntry, valueBytes: number | undefined): void {
+  become({ createRevision, leaseId, modRevision, ttl, version }: StoredMetadata, valueBytes: number | undefined): void {
     this.isPresent = true
     this.createRevision = createRevision
     this.modRevision = modRevision
     this.version = version
     this.leaseId = leaseId
+    this.ttl = ttl
     this.valueBytes = valueBytes
   }
 }

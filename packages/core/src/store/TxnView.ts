@@ -71,14 +71,14 @@ export class TxnView {
   /** What a set attaches its key to, or why it cannot be done. `before` is the entry that it replaces. */
   attachmentOf(set: TxnOperationOf<"Set">, before: StoredMetadata | null): Attachment | SetFlaw {
     if (!isAttachingSet(set)) return detached
-    const { keepLease, leaseId } = set
-    // The txn was done then, and only its answer is missing, which has no times.
-    if (this.tables === null) return { leaseId: keepLease === true ? before?.leaseId ?? null : leaseId }
+    const { keepLease, leaseId, ttl } = set
+    // The txn was done then, and only its answer is missing.
+    if (this.tables === null) return keepLease === true ? before ?? detached : { leaseId, ttl }
     return attachmentOf(set, before, this.tables, leaseId === null ? 0 : this.held.get(leaseId))
   }
 
   set(key: Key, value: Uint8Array, before: StoredMetadata | null, attachment: Attachment): void {
-    const entry = entryAfter((this.at + 1) as Revision, key, value, attachment.leaseId, before)
+    const entry = entryAfter((this.at + 1) as Revision, key, value, attachment, before)
     this.sets.push(entry)
     this.changes.set(entry.key, { entry, before, attachment })
     if (before !== null) this.hold(before.leaseId, -1)

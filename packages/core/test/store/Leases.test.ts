@@ -2,18 +2,20 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { CommandOf, Outcome } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
+import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { type LeaseId, maxLeaseKeys } from "../../src/domain/Lease.ts"
 import { emptyMembership } from "../../src/domain/Membership.ts"
-import type { Revision, Term } from "../../src/domain/Position.ts"
+import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
 import { clockGrainMs } from "../../src/store/Attachment.ts"
+import { entryOf } from "../../src/store/Commands.ts"
 import { Machine } from "./Machine.ts"
 
 const lease = (id: number) => id as LeaseId
 
 class Store extends Machine {
-  constructor() {
+  constructor(features = ownFeatures) {
     super()
-    this.apply({ _tag: "Configure", membership: { ...emptyMembership, features: 2047 } })
+    this.apply({ _tag: "Configure", membership: { ...emptyMembership, features } })
   }
 
   grant(id: number): Outcome {
@@ -112,6 +114,26 @@ describe("leases", () => {
     }
   })
 
+  it("read their keys over several turns before they end", () => {
+    const store = new Store()
+    store.grant(5)
+    for (let i = 0; i < 1000; i++) store.set(`k${i}`, { leaseId: lease(5) })
+    const { inner } = Machine.of(store)
+    const none = 0 as LogIndex
+    const entry = entryOf({
+      term: 1 as Term,
+      index: inner.applied + 1 as LogIndex,
+      session: none,
+      sequence: none,
+      unacknowledged: none,
+      command: { _tag: "EndLease", lease: lease(5), expired: true }
+    })
+    let turns = 1
+    while (!inner.prepare(entry, inner.work + 20_000)) turns++
+    assert.isAbove(turns, 5)
+    assert.deepInclude(inner.apply(entry), { deleted: 1000 })
+  })
+
   it("hold a limited number of keys", () => {
     const store = new Store()
     store.grant(5)
@@ -141,6 +163,32 @@ describe("times to live", () => {
     })
     assert.deepStrictEqual(store.keys, [])
     assert.deepStrictEqual(eventsAt(store, revision + 1), ["expire a"])
+  })
+
+  it("stay with their entries in the past, also in checkpoints and snapshots", () => {
+    const store = new Store()
+    for (const options of [{ ttl: 1 }, { ttl: 2 ** 33 }, { keepLease: true }, {}] as const) store.set("a", options)
+    const ttlsIn = ({ inner }: Machine) =>
+      [2, 3, 4, 5].map((revision) => inner.eventAt(revision as Revision)!)
+        .map(({ entry, previous }) => [entry?.ttl, previous?.ttl])
+    const expected = [[1, undefined], [2 ** 33, 1], [2 ** 33, 2 ** 33], [undefined, 2 ** 33]]
+    assert.deepStrictEqual(ttlsIn(store), expected)
+    assert.deepStrictEqual(ttlsIn(Machine.of(store)), expected, "from a snapshot")
+    assert.deepStrictEqual(ttlsIn(store), expected, "from the store")
+  })
+
+  it("are not stored in entries while a member could not read them there", () => {
+    const store = new Store(ownFeatures & ~feature.entryTtls)
+    store.set("a", { ttl: 1000 })
+    assert.notProperty(store.inner.get("a" as Key), "ttl")
+    assert.strictEqual(store.inner.ends.timedCount, 1)
+  })
+
+  it("are part of the digest, so that a replica with another clock is found out", () => {
+    const [right, wrong] = [new Store(), new Store()]
+    wrong.inner.leases.advance({ term: 1 as Term, ms: 5 })
+    for (const store of [right, wrong]) store.set("a", { ttl: 1000 })
+    assert.notStrictEqual(wrong.inner.digest.current, right.inner.digest.current)
   })
 
   it("begin anew with each set, unless the set keeps the time that is left", () => {

@@ -52,9 +52,9 @@ const entryHeaders = (first: HeaderLines, view: NodeView, entry: ReadEntry, json
     `Distkv-Consistency: ${entry.consistency}\r\nDistkv-Create-Revision: ${entry.createRevision}\r\nDistkv-Version: ${entry.version}\r\n` +
     view.headers(entry.revision)
   if (entry.leaseId !== null) return `${lines}Distkv-Lease: ${entry.leaseId}\r\n`
-  return entry.ttl === undefined
-    ? lines
-    : `${lines}Distkv-Ttl: ${entry.ttl}\r\nDistkv-Expires-In: ${entry.expiresInMs}\r\n`
+  if (entry.ttl === undefined) return lines
+  const left = entry.expiresInMs === undefined ? "" : `Distkv-Expires-In: ${entry.expiresInMs}\r\n`
+  return `${lines}Distkv-Ttl: ${entry.ttl}\r\n${left}`
 }
 
 /** Writes `value` on a condition that is not a single revision. */

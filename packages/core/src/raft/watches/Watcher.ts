@@ -10,6 +10,7 @@ import { Compacted } from "../../DistKvError.ts"
 import type { Changes, ReplacedEntry, WatchEvent } from "../../DistKvWatch.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import type { HistoryEvent, HistoryPlace, PreviousEntry } from "../../domain/HistoryEvent.ts"
+import { withTtl } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import type { Watch } from "./Watches.ts"
@@ -150,5 +151,5 @@ const withCopiedValue = (entry: Entry): Entry => ({ ...entry, value: entry.value
 
 const withoutValue = (
   { key }: HistoryEvent,
-  { createRevision, leaseId, modRevision, version }: PreviousEntry
-): ReplacedEntry => ({ key, value: null, createRevision, modRevision, version, leaseId })
+  { createRevision, leaseId, modRevision, ttl, version }: PreviousEntry
+): ReplacedEntry => withTtl<ReplacedEntry>({ key, value: null, createRevision, modRevision, version, leaseId }, ttl)

@@ -153,6 +153,28 @@ const timeLaws: ReadonlyArray<DistKvLaw> = [
       yield* expectEqual("the keys left", yield* keysOf(kv), ["freed", "renewed"])
     })),
   law(
+    "an entry has its time to live wherever it appears, and the time left while it is the present one",
+    (kv) =>
+      Effect.gen(function*() {
+        const [first, second] = [3_600_000, 2 ** 33]
+        const { revision: atRevision } = yield* kv.set("a", "1", { ttl: first })
+        const present = yield* kv.get("a", { atRevision })
+        yield* expectEqual("still present", [present.ttl, typeof present.expiresInMs], [first, "number"])
+        const { previous } = yield* kv.set("a", "2", { ttl: second, previous: true })
+        const refusal = yield* Effect.flip(kv.set("a", "3", { ifRevision: 0 })).pipe(Effect.orDie)
+        const current = refusal._tag === "CompareFailed" ? refusal.current : null
+        const { result } = yield* kv.modify("a", (entry) => [entry?.ttl, "delete"])
+        yield* expectEqual("in answers to writes", [previous?.ttl, current?.ttl, result], [first, second, second])
+        const past = yield* kv.get("a", { atRevision })
+        yield* expectEqual("in the past", [past.ttl, typeof past.expiresInMs], [first, "undefined"])
+        const watched = kv.watch({ key: "a" }, { sinceRevision: atRevision, previous: true })
+        const events = (yield* Stream.runCollect(Stream.take(watched, 4)))
+          .flatMap((message) => message._tag === "Changes" ? message.events : [])
+          .map((event) => [event._tag === "Put" ? event.entry.ttl : null, event.previous?.ttl ?? null])
+        yield* expectEqual("in events", events, [[first, null], [second, first], [null, second]])
+      })
+  ),
+  law(
     "options that contradict each other are refused, and so are times and leases out of range",
     (kv, start) =>
       Effect.gen(function*() {

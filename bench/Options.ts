@@ -30,7 +30,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name: a
 
   --quick          short turns, and clusters that the sections share: shows that everything works, and nothing more
   --clients LIST   how many clients call at once
-  --keys LIST      growth: how many keys
+  --keys LIST      growth, ttl: how many keys
   --mib N          stress: how large the state is that a follower installs (default 256)
   --minutes N      begin no further section after so many minutes
   --writes N       endurance: how many writes (default 10 million)

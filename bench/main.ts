@@ -15,6 +15,7 @@ import { nodes } from "./sections/nodes.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
 import { stress } from "./sections/stress.ts"
+import { ttl } from "./sections/ttl.ts"
 import { txn } from "./sections/txn.ts"
 import { watchers } from "./sections/watchers.ts"
 import { installTools } from "./Tools.ts"
@@ -31,6 +32,7 @@ const everything: ReadonlyArray<Section> = [
   txn,
   watchers,
   leases,
+  ttl,
   limits,
   cost,
   nodes,

@@ -20,6 +20,8 @@ export interface Calm {
   readonly commitWithinMs: number
   /** … and within this many, a commit is known to all healthy members. */
   readonly knownWithinMs: number
+  /** A lease or key whose time is over ends within this many world milliseconds. */
+  readonly endsWithinMs: number
 }
 
 export interface CalmOptions {
@@ -69,6 +71,7 @@ export class CalmPhase<App> {
       term: record.last!.term,
       healthy: new Set(cluster.ids.filter(isHealthy)),
       commitWithinMs: electionTimeoutMs / 2,
+      endsWithinMs: 2 * electionTimeoutMs / slowestRate,
       knownWithinMs: heartbeatMs / slowestRate + roundTripMs
     }
     cluster.world.timeline.record(cluster.now, null, `calm: ${faulty ?? "no member"} ${fault}`)

@@ -8,7 +8,7 @@ import { Op, type TxnSetOptions } from "../../Txn.ts"
 import type { Coverage } from "../Coverage.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimHost } from "../world/SimHost.ts"
-import type { LeaseLedger } from "./LeaseLedger.ts"
+import { type LeaseLedger, timedKeys } from "./LeaseLedger.ts"
 
 export interface LeaseClientParts {
   readonly host: SimHost
@@ -77,8 +77,9 @@ const setKey = ({ coverage, kv, random }: LeaseClientParts, key: string, value: 
     : Effect.asVoid(kv.set(key, value, { ...options, timeout: 1000 }))
 
 const holdLease = Effect.fnUntraced(function*(parts: LeaseClientParts): Effect.fn.Return<void> {
-  const { coverage, isLoaded, kv, nextSerial, random } = parts
+  const { coverage, host, isLoaded, kv, ledger, nextSerial, random } = parts
   const id = nextSerial()
+  ledger.askedUntil.set(id, 0)
   const ttl = drawTtl(parts)
   if (!(yield* promised(parts, id, kv.leases.grant({ ttl, id }, { timeout: 2000 }), (lease) => lease.ttl))) return
   for (let i = random.int(1, 3); i > 0; i--) {
@@ -86,7 +87,9 @@ const holdLease = Effect.fnUntraced(function*(parts: LeaseClientParts): Effect.f
   }
   for (let times = random.int(0, 6); times > 0 && isLoaded(); times--) {
     yield* Effect.sleep(random.between(0.05, 0.7) * ttl)
+    ledger.askedUntil.set(id, host.world.now + ledger.longest(ttl))
     const renewed = yield* promised(parts, id, kv.leases.keepAlive(id, { timeout: ttl }), (lease) => lease.ttl)
+    ledger.askedUntil.set(id, host.world.now)
     if (renewed) coverage.happened("lease kept alive")
   }
   if (random.chance(0.2)) yield* Effect.ignore(kv.leases.revoke(id, { timeout: 1000 }))
@@ -96,7 +99,7 @@ const setTimed = Effect.fnUntraced(function*(parts: LeaseClientParts): Effect.fn
   const { nextSerial, random } = parts
   const value = `h${nextSerial()}`
   const ttl = drawTtl(parts)
-  const key = `l/timed/${random.int(1, 5)}`
+  const key = timedKeys[random.int(1, timedKeys.length) - 1]!
   yield* promised(parts, value, setKey(parts, key, value, { ttl }), () => ttl)
   if (!random.chance(0.2)) return
   yield* Effect.ignore(setKey(parts, key, `h${nextSerial()}`, { keepLease: true }))

@@ -10,11 +10,16 @@ export interface Promised {
   readonly rate: number
 }
 
+/** The keys that clients set with a time to live. */
+export const timedKeys: ReadonlyArray<string> = [1, 2, 3, 4, 5].map((i) => `l/timed/${i}`)
+
 export class LeaseLedger {
   /** The latest promise for each lease by its id, and for each timed key by its value, which is unique. */
   readonly promises = new Map<number | string, Promised>()
   /** The world's time at which a leader decided the end of each lease that has ended. */
   readonly endedAt = new Map<number, number>()
+  /** The world's time after which no keep-alive of each lease is under way. */
+  readonly askedUntil = new Map<number, number>()
   /** The speeds of the slowest and the fastest clock. */
   private slowest = 1
   private fastest = 1
@@ -29,6 +34,11 @@ export class LeaseLedger {
   note({ rate }: SimHost): void {
     this.slowest = Math.min(this.slowest, rate)
     this.fastest = Math.max(this.fastest, rate)
+  }
+
+  /** The most world milliseconds that a leader may take to count this time. */
+  longest(ttl: number): number {
+    return ttl * this.allowance / this.slowest
   }
 
   /**

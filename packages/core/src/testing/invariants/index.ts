@@ -11,6 +11,7 @@ import type { Invariant } from "./Invariant.ts"
 import { keptPast } from "./KeptPast.ts"
 import { leaderAppendOnly } from "./LeaderAppendOnly.ts"
 import { leaderCompleteness } from "./LeaderCompleteness.ts"
+import { leasesEnd } from "./LeasesEnd.ts"
 import { leaseTimes } from "./LeaseTimes.ts"
 import { loggedOnce } from "./LoggedOnce.ts"
 import { logMatching } from "./LogMatching.ts"
@@ -59,5 +60,6 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   keptPast,
   pastReads,
   leaseTimes,
+  leasesEnd,
   wholeRevisions
 ]

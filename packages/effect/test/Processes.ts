@@ -1,6 +1,6 @@
 /** Helpers for tests in which each build of an adapter's Layer stands for one process. */
-import { DistKv } from "@distkv/core"
-import { type Context, Effect, Layer, type Scope } from "effect"
+import { Compacted, DistKv, Revision, withRecipes } from "@distkv/core"
+import { type Context, Deferred, Effect, Exit, Layer, Scope, Stream } from "effect"
 import type { Store } from "./Stores.ts"
 
 export type Kv = DistKv["Service"]
@@ -37,3 +37,38 @@ export const awkwardNames: ReadonlyArray<string> = [
   "é".repeat(2000),
   `${"é".repeat(2000)}.`
 ]
+
+/** Builds a Layer in a scope of its own, which `stop` closes. */
+export const start = <I, S, E>(
+  service: Context.Key<I, S>,
+  layer: Layer.Layer<NoInfer<I>, E>
+): Effect.Effect<readonly [service: S, stop: Effect.Effect<void>], E, Scope.Scope> =>
+  Effect.gen(function*() {
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    return [yield* Scope.provide(build(service, layer), scope), Scope.close(scope, Exit.void)] as const
+  })
+
+/** Waits for a condition. It needs the real clock. */
+export const until = <A, E, R>(read: Effect.Effect<A, E, R>, holds: (value: A) => boolean): Effect.Effect<A, E, R> =>
+  Effect.flatMap(read, (value) => holds(value) ? Effect.succeed(value) : Effect.delay(until(read, holds), 5))
+
+/** A store whose watches miss the changes that `miss` makes, and then fail with `Compacted`. */
+export const withGap = (
+  kv: Kv
+): { readonly kv: Kv; readonly miss: <A, E>(changes: Effect.Effect<A, E>) => Effect.Effect<void, E> } => {
+  const gap = Deferred.makeUnsafe<never, Compacted>()
+  let isDeaf = false
+  const watch: Kv["watch"] = (range, options) =>
+    isDeaf
+      ? kv.watch(range, options)
+      : kv.watch(range, options).pipe(Stream.filter(() => !isDeaf), Stream.interruptWhen(Deferred.await(gap)))
+  return {
+    kv: withRecipes({ ...kv, watch }),
+    miss: (changes) =>
+      Effect.gen(function*() {
+        isDeaf = true
+        yield* changes
+        yield* Deferred.fail(gap, new Compacted({ compactRevision: Revision.make(1) }))
+      })
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Effect's `PersistedQueue`: durable queues that deliver each element at least once. A worker's claims are attached to
+ * its process's lease, so the elements of a lost process become available again without a sweeper.
+ */
+import { DistKv } from "@distkv/core"
+import { type Duration, Effect, Layer, type Scope } from "effect"
+import { PersistedQueue } from "effect/persistence"
+import { type PrefixOption, segment } from "./internal/Keys.ts"
+import { makeProcessLease } from "./internal/ProcessLease.ts"
+import { cleanup } from "./internal/queue/Cleanup.ts"
+import { queueAt } from "./internal/queue/Layout.ts"
+import { offer } from "./internal/queue/Offer.ts"
+import { makeTake } from "./internal/queue/Take.ts"
+
+export interface Options extends PrefixOption {
+  /** The elements of a lost process are delivered again after this time. Handlers may run longer. Default: 30 s. */
+  readonly leaseTtl?: Duration.Input | undefined
+}
+
+const failsTo = (action: string, name: string) =>
+  Effect.mapError((cause: { readonly message: string }) =>
+    new PersistedQueue.PersistedQueueError({
+      message: `cannot ${action} ${JSON.stringify(name)}: ${cause.message}`,
+      cause
+    })
+  )
+
+const makeStore = Effect.fnUntraced(function*(
+  { leaseTtl = "30 seconds", prefix = "queue/" }: Options
+): Effect.fn.Return<PersistedQueue.PersistedQueueStore["Service"], never, DistKv | Scope.Scope> {
+  const kv = yield* DistKv
+  const take = yield* makeTake(kv, yield* makeProcessLease(kv, leaseTtl))
+  const queueOf = (name: string) => queueAt(kv, prefix + segment(name))
+  let turn = 0
+  return {
+    offer: (options) =>
+      Effect.suspend(() => offer(queueOf(options.name), options, turn++)).pipe(failsTo("offer to queue", options.name)),
+    take: (options) => take(queueOf(options.name), options).pipe(failsTo("take from queue", options.name)),
+    cleanup: (options) => cleanup(kv, prefix, options).pipe(failsTo("clean up the queues below", prefix))
+  }
+})
+
+/** Provides the `PersistedQueueStore`. Default prefix: `queue/`. */
+export const layerStore = (options: Options = {}): Layer.Layer<PersistedQueue.PersistedQueueStore, never, DistKv> =>
+  Layer.effect(PersistedQueue.PersistedQueueStore, makeStore(options))
+
+/** Provides what `PersistedQueue.make` and `PersistedQueue.layerCleanup` need. Default prefix: `queue/`. */
+export const layer = (
+  options?: Options
+): Layer.Layer<PersistedQueue.PersistedQueueFactory | PersistedQueue.PersistedQueueStore, never, DistKv> =>
+  Layer.provideMerge(Layer.fresh(PersistedQueue.layer), layerStore(options))

@@ -1,0 +1,53 @@
+/**
+ * The lease for entries that must vanish with their process. It is granted at the first use, and again after it ends.
+ *
+ * Unlike `DistKv.lease`, it has no deadline of its own, because its users guard their writes by the entries. So it
+ * survives an outage of the whole cluster, and a test's clock may jump.
+ */
+import type { DistKv, Lease, LeaseId, ServiceError } from "@distkv/core"
+import { type Duration, Effect, FiberSet, type Scope, Semaphore } from "effect"
+import { untilAvailable } from "./Outages.ts"
+
+export interface ProcessLease {
+  readonly id: Effect.Effect<LeaseId, ServiceError>
+  /** Stops using this lease and keeping it alive. */
+  readonly abandon: (id: LeaseId) => Effect.Effect<void>
+}
+
+const renewalsPerTtl = 3
+const maxCallMs = 2000
+
+/** Closing the scope revokes the lease. */
+export const makeProcessLease = Effect.fnUntraced(function*(
+  kv: DistKv["Service"],
+  ttl: Duration.Input
+): Effect.fn.Return<ProcessLease, never, Scope.Scope> {
+  let current: LeaseId | null = null
+  yield* Effect.addFinalizer(() =>
+    current === null ? Effect.void : kv.leases.revoke(current, { timeout: maxCallMs }).pipe(
+      Effect.catch(({ message }) => Effect.logDebug(`the process's lease is left to expire: ${message}`))
+    )
+  )
+  const fork = yield* FiberSet.makeRuntime()
+  const granting = yield* Semaphore.make(1)
+
+  const abandon = (id: LeaseId) =>
+    Effect.sync(() => {
+      if (current === id) current = null
+    })
+  const keepAlive = ({ id, ttl }: Lease) => {
+    const interval = Math.ceil(ttl / renewalsPerTtl)
+    return untilAvailable(kv, kv.leases.keepAlive(id, { timeout: Math.min(interval, maxCallMs) })).pipe(
+      Effect.delay(interval),
+      Effect.repeat({ while: () => current === id }),
+      Effect.catch(({ message }) => Effect.logWarning(`this process has lost its lease: ${message}`)),
+      Effect.andThen(abandon(id))
+    )
+  }
+  const grant = Effect.map(Effect.suspend(() => kv.leases.grant({ ttl })), (lease) => {
+    current = lease.id
+    fork(keepAlive(lease))
+    return lease.id
+  })
+  return { id: granting.withPermit(Effect.suspend(() => current === null ? grant : Effect.succeed(current))), abandon }
+})

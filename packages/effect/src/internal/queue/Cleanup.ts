@@ -1,0 +1,44 @@
+/** Forgetting settled elements. */
+import { type DistKv, Guard, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
+import { Clock, Duration, Effect } from "effect"
+import { idIn, type Outcome, queueAt, stampOf, type StoredQueue } from "./Layout.ts"
+
+/** Forgets the elements that were settled up to a time. The guards protect an id that is being offered again. */
+const forget = Effect.fnUntraced(function*(
+  { element, kv, settled }: StoredQueue,
+  outcome: Outcome,
+  until: number
+): Effect.fn.Return<void, ServiceError> {
+  const range = { from: `${settled}${outcome}/`, to: settled + stampOf(outcome, until + 1) }
+  const page = { ...range, keysOnly: true, limit: maxTxnOperations / 2 }
+  while (true) {
+    const { entries } = yield* kv.list(page)
+    if (entries.length === 0) return
+    yield* kv.txn({
+      if: entries.map(({ key, modRevision }) => Guard.modRevision(key, "=", modRevision)),
+      then: entries.flatMap(({ key }) => [Op.delete(key), Op.delete(element + idIn(key))])
+    })
+  }
+})
+
+/** Cleans up all queues below the prefix, including those that this process has never used. */
+export const cleanup = Effect.fnUntraced(function*(
+  kv: DistKv["Service"],
+  prefix: string,
+  keep: { readonly timeToLive: Duration.Duration; readonly failedTimeToLive: Duration.Duration | undefined }
+): Effect.fn.Return<void, ServiceError> {
+  const now = yield* Clock.currentTimeMillis
+  let after: string | undefined
+  while (true) {
+    const { entries: [first] } = yield* kv.list({ prefix, after, keysOnly: true, limit: 1 })
+    if (first === undefined) return
+    const [name = "", kind = ""] = first.key.slice(prefix.length).split("/")
+    after = first.key
+    if (kind !== "claim" && kind !== "element") continue
+    const queue = queueAt(kv, prefix + name)
+    yield* forget(queue, "completed", now - Duration.toMillis(keep.timeToLive))
+    if (keep.failedTimeToLive) yield* forget(queue, "failed", now - Duration.toMillis(keep.failedTimeToLive))
+    // This sorts after all keys of the queue.
+    after = `${prefix}${name}/~`
+  }
+})

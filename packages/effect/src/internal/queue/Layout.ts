@@ -1,0 +1,81 @@
+/**
+ * The entries of a queue, below `<prefix><name>/`:
+ *
+ *     element/<id>                   the element; once it is settled, `<outcome>/<at>`
+ *     ready/<visible at>/<turn>/<id> its attempts and size; exists until the element is settled
+ *     claim/<id>                     empty, on the lease of the worker's process
+ *     settled/<outcome>/<at>/<id>    for `cleanup`; a failed element is kept here
+ *
+ * An element can be taken if it is ready and not claimed. Each claim rewrites the `ready` entry. `turn` orders the
+ * elements that a process offers within one millisecond.
+ */
+import type { DistKv, Entry } from "@distkv/core"
+import { Option, Schema } from "effect"
+import { sortable } from "../Keys.ts"
+
+export interface StoredQueue {
+  readonly kv: DistKv["Service"]
+  readonly element: string
+  readonly ready: string
+  readonly claim: string
+  readonly settled: string
+}
+
+/** The prefixes of a queue's entries. `base` is `<prefix><name>`. */
+export const queueAt = (kv: DistKv["Service"], base: string): StoredQueue => ({
+  kv,
+  element: `${base}/element/`,
+  ready: `${base}/ready/`,
+  claim: `${base}/claim/`,
+  settled: `${base}/settled/`
+})
+
+export type Outcome = "completed" | "failed"
+
+/** The value of a settled `element` entry. */
+export const stampOf = (outcome: Outcome, at: number): string => `${outcome}/${sortable(Math.floor(at))}`
+
+export const isStamp = (text: string): boolean => /^(completed|failed)\/\d{16}$/.test(text)
+
+/** The last segment of a key: the element's id, escaped or hashed. */
+export const idIn = (key: string): string => key.slice(key.lastIndexOf("/") + 1)
+
+const decoder = new TextDecoder()
+
+export const textOf = (value: Uint8Array): string => decoder.decode(value)
+
+/** It has the id as it was offered, since a hashed one cannot be read from the key. */
+const Element = Schema.fromJsonString(
+  Schema.Struct({ id: Schema.String, isCustomId: Schema.Boolean, element: Schema.optional(Schema.Unknown) })
+)
+export type Element = typeof Element.Type
+
+export const encodeElement = Schema.encodeEffect(Element)
+export const decodeElement = Schema.decodeOption(Element)
+
+export interface Ready {
+  /** A segment of keys. */
+  readonly id: string
+  readonly visibleAt: number
+  readonly turn: number
+  readonly attempts: number
+  /** The size of the `element` entry. */
+  readonly bytes: number
+}
+
+export const readyKey = (queue: StoredQueue, { id, turn, visibleAt }: Ready): string =>
+  `${queue.ready}${sortable(visibleAt)}/${sortable(turn)}/${id}`
+
+export const readyValue = ({ attempts, bytes }: Ready): string => JSON.stringify({ attempts, bytes })
+
+const decodeCounts = Schema.decodeOption(
+  Schema.fromJsonString(Schema.Struct({ attempts: Schema.Int, bytes: Schema.Int }))
+)
+
+/** Returns null for a key of another form. If only the value is damaged, the element starts over. */
+export const readyOf = (queue: StoredQueue, { key, value }: Entry): Ready | null => {
+  const [visibleAt, turn] = key.slice(queue.ready.length).split("/")
+  const counts = Option.getOrElse(decodeCounts(textOf(value)), () => ({ attempts: 0, bytes: 1024 * 1024 }))
+  const ready = { id: idIn(key), visibleAt: Number(visibleAt), turn: Number(turn), ...counts }
+  return readyKey(queue, ready) === key ? ready : null
+}

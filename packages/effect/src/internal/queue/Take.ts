@@ -1,0 +1,89 @@
+/** `take`: waits for a claim, and ends it according to how the taker's scope closes. */
+import type { DistKv, ServiceError } from "@distkv/core"
+import { Cause, Deferred, Duration, Effect, Exit, FiberSet, Option, type Scope } from "effect"
+import { PersistedQueue } from "effect/persistence"
+import { untilAvailable } from "../Outages.ts"
+import type { ProcessLease } from "../ProcessLease.ts"
+import { type Claim, endClaim, type Ending } from "./Claim.ts"
+import { decodeElement, type Element, type StoredQueue, textOf } from "./Layout.ts"
+import { type Taker, Takers } from "./Takers.ts"
+
+type StoreTake = PersistedQueue.PersistedQueueStore["Service"]["take"]
+type Options = Parameters<StoreTake>[0]
+type Take = (
+  queue: StoredQueue,
+  options: Options
+) => Effect.Effect<Effect.Success<ReturnType<StoreTake>>, ServiceError, Scope.Scope>
+
+const endingOf = Effect.fnUntraced(function*(
+  exit: Exit.Exit<unknown, unknown>,
+  { isCustomId }: Element,
+  attempts: number,
+  { maxAttempts, retryDelay }: Options
+): Effect.fn.Return<Ending> {
+  if (Exit.isSuccess(exit)) return { _tag: "Completed", isCustomId }
+  if (Cause.hasInterruptsOnly(exit.cause)) return { _tag: "Released" }
+  if (attempts >= maxAttempts || PersistedQueue.isDeadLetterCause(exit.cause)) return { _tag: "Failed" }
+  return { _tag: "Retry", delayMs: Duration.toMillis(yield* retryDelay(attempts)) }
+})
+
+export const makeTake = Effect.fnUntraced(function*(
+  kv: DistKv["Service"],
+  lease: ProcessLease
+): Effect.fn.Return<Take, never, Scope.Scope> {
+  const fork = yield* FiberSet.makeRuntime()
+  const served = new Map<string, Takers>()
+
+  // A claim that stayed on a living lease would block its element. So after a failure, the background takes over.
+  const end = (claim: Claim, ending: Ending): Effect.Effect<void> => {
+    const name = JSON.stringify(claim.queue.element + claim.id)
+    const later = untilAvailable(kv, endClaim(claim, ending)).pipe(
+      Effect.tapError(({ message }) => Effect.logWarning(`cannot settle ${name}, which may run again: ${message}`)),
+      Effect.catch(() => lease.abandon(claim.lease))
+    )
+    return endClaim(claim, ending).pipe(
+      Effect.catch(() => Effect.sync(() => void fork(later))),
+      Effect.andThen(ending._tag === "Failed" ? Effect.logWarning(`giving up on ${name}`) : Effect.void)
+    )
+  }
+
+  const enter = (queue: StoredQueue, name: string, taker: Taker): Takers => {
+    const running = served.get(name)
+    const takers = running ?? new Takers(queue, lease, (claim) => end(claim, { _tag: "Released" }))
+    takers.add(taker)
+    if (running !== undefined) return takers
+    served.set(name, takers)
+    const retire = () => {
+      if (served.get(name) === takers) served.delete(name)
+    }
+    fork(takers.run(retire)).addObserver((exit) => {
+      retire()
+      if (Exit.isFailure(exit)) takers.failAll(exit.cause)
+    })
+    return takers
+  }
+
+  return (queue, options) =>
+    Effect.uninterruptibleMask(Effect.fnUntraced(function*(restore) {
+      while (true) {
+        const taker: Taker = Deferred.makeUnsafe()
+        const takers = enter(queue, options.name, taker)
+        const claim = yield* Effect.onInterrupt(restore(Deferred.await(taker)), () => takers.remove(taker))
+        const { attempts } = claim
+        const stored = Option.getOrUndefined(decodeElement(textOf(claim.stored)))
+        // There is one attempt too many if the last one died with its worker.
+        if (stored === undefined || attempts > options.maxAttempts) {
+          yield* end(claim, { _tag: "Failed" })
+          continue
+        }
+        yield* Effect.addFinalizer((exit) =>
+          // The claim must also end if the retry schedule throws.
+          Effect.onExit(
+            endingOf(exit, stored, attempts, options),
+            (ending) => end(claim, Exit.isSuccess(ending) ? ending.value : { _tag: "Retry", delayMs: 0 })
+          )
+        )
+        return { id: stored.id, attempts, element: stored.element }
+      }
+    }))
+})

@@ -1,0 +1,205 @@
+import { InvalidRequest, NoLeader, OutcomeUnknown, type Txn, type WriteError } from "@distkv/core"
+import { assert, describe, it } from "@effect/vitest"
+import { Array as Arr, Duration, Effect, Fiber, Latch, Schedule, Stream } from "effect"
+import { PersistedQueue } from "effect/persistence"
+import { TestClock } from "effect/testing"
+import { DistKvPersistedQueue } from "../src/index.ts"
+import { connect, keysBelow, type Kv, over, start, until, withGap } from "./Processes.ts"
+import { queueOf } from "./Queues.ts"
+import { freshPrefix, stores } from "./Stores.ts"
+
+const { deepStrictEqual: equal } = assert
+const [memory] = stores()
+const atOnce = { concurrency: "unbounded" } as const
+
+const setUp = Effect.gen(function*() {
+  const [kv] = yield* connect(memory)
+  const prefix = freshPrefix()
+  const process = (view: Kv, options?: Parameters<typeof queueOf>[1] & DistKvPersistedQueue.Options) =>
+    Effect.gen(function*() {
+      const layer = over(view, DistKvPersistedQueue.layerStore({ prefix, ...options }))
+      const [store, stop] = yield* start(PersistedQueue.PersistedQueueStore, layer)
+      return { ...(yield* queueOf(store, options)), stop }
+    })
+  const claims = Effect.map(kv.list({ prefix: `${prefix}q/claim/` }), ({ entries }) => entries)
+  const loseLease = Effect.flatMap(claims, ([claim]) => kv.leases.revoke(claim!.leaseId!))
+  return { kv, prefix, process, claims, loseLease, keys: keysBelow(kv, prefix) }
+})
+
+const isClaim = ({ then = [] }: Txn): boolean => then.some((op) => "set" in op && op.set.lease !== undefined)
+const isDelete = ({ then = [] }: Txn): boolean => then.some((op) => "delete" in op)
+
+/** A store that runs the first matching txn through `fault`. */
+const faulty = (
+  kv: Kv,
+  matches: (txn: Txn) => boolean,
+  fault: <A, E>(call: Effect.Effect<A, E>) => Effect.Effect<A, E | WriteError>
+): Kv => {
+  let matched = 0
+  return {
+    ...kv,
+    txn: (txn) => Effect.suspend(() => matches(txn) && matched++ === 0 ? fault(kv.txn(txn)) : kv.txn(txn))
+  }
+}
+
+const unknown = Effect.fail(new OutcomeUnknown({ message: "no reply" }))
+
+describe("a queue whose worker is lost", () => {
+  it.live("delivers the element again, and ignores the first worker's late answer", () =>
+    Effect.gen(function*() {
+      const { kv, loseLease, process } = yield* setUp
+      const [a, b] = [yield* process(kv), yield* process(kv)]
+      yield* a.offer("job")
+      const first = yield* a.hold
+      yield* Effect.forkChild(loseLease)
+      const second = yield* b.hold
+      yield* Effect.all([first.complete, second.interrupt])
+      equal([second.label, yield* a.drain], ["job#2", ["job#2"]])
+    }))
+
+  it.live("keeps the element as failed if that was its last attempt", () =>
+    Effect.gen(function*() {
+      const { kv, loseLease, prefix, process } = yield* setUp
+      const { drain, hold, offer } = yield* process(kv, { maxAttempts: 1 })
+      yield* Effect.all([offer("job"), hold, loseLease])
+      equal(yield* drain, [])
+      const { entries } = yield* kv.list({ prefix: `${prefix}q/settled/failed/` })
+      equal(entries.map(({ value }) => JSON.parse(new TextDecoder().decode(value)).element), ["job"])
+    }))
+
+  it.live("wakes a waiting taker when the lease expires", () =>
+    Effect.gen(function*() {
+      const { kv, process } = yield* setUp
+      const frozen = yield* process({ ...kv, leases: { ...kv.leases, keepAlive: () => Effect.never } }, {
+        leaseTtl: 500
+      })
+      yield* Effect.all([frozen.offer("job"), frozen.hold])
+      equal(yield* Effect.timeout((yield* process(kv)).next, "50 seconds"), "job#2")
+    }))
+})
+
+describe("a queue during faults", () => {
+  const faults = [isClaim, isDelete].flatMap((matches) =>
+    [true, false].map((isApplied) => ({ step: matches === isClaim ? "claim" : "settlement", matches, isApplied }))
+  )
+  it.live.each(faults)(
+    "recovers from a $step without reply (applied: $isApplied)",
+    ({ isApplied, matches }) =>
+      Effect.gen(function*() {
+        const { keys, kv, process } = yield* setUp
+        const queue = yield* process(faulty(kv, matches, (call) => isApplied ? Effect.andThen(call, unknown) : unknown))
+        yield* queue.offer("job")
+        equal(yield* queue.drain, ["job#1"])
+        yield* until(keys, (keys) => keys.length === 0)
+      })
+  )
+
+  it.live("uses up no attempt if the process shuts down during a claim", () =>
+    Effect.gen(function*() {
+      const { claims, kv, process } = yield* setUp
+      const reply = yield* Latch.make()
+      const leaving = yield* process(faulty(kv, isClaim, (call) => Effect.tap(call, reply.await)))
+      yield* leaving.offer("job")
+      const taker = yield* Effect.forkChild(leaving.next)
+      const [claim] = yield* until(claims, (claims) => claims.length === 1)
+      yield* Fiber.interrupt(taker)
+      yield* Effect.all([leaving.stop, reply.open], atOnce)
+      equal((yield* Effect.flip(kv.leases.get(claim!.leaseId!)))._tag, "LeaseNotFound")
+      equal(yield* (yield* process(kv)).next, "job#1")
+    }))
+
+  it.live("finds an element that its watch has missed", () =>
+    Effect.gen(function*() {
+      const { kv, process } = yield* setUp
+      const gap = withGap(kv)
+      const { drain, next, offer } = yield* process(gap.kv)
+      yield* drain
+      const taker = yield* Effect.forkChild(next)
+      yield* gap.miss(Effect.andThen(Effect.replicateEffect(kv.set("unrelated", ""), 3), offer("job")))
+      equal(yield* Effect.timeout(Fiber.join(taker), "50 seconds"), "job#1")
+    }))
+
+  it.live("does not clean up an id that is offered again meanwhile", () =>
+    Effect.gen(function*() {
+      const { kv, process } = yield* setUp
+      const { drain, next, offer } = yield* process(kv)
+      const again = Effect.orDie(offer("job", { id: "id", deduplicate: "untilExecuted" }))
+      yield* Effect.all([again, next])
+      const { store } = yield* process(faulty(kv, isDelete, (call) => Effect.andThen(again, call)))
+      yield* store.cleanup({ timeToLive: Duration.zero, failedTimeToLive: undefined })
+      equal(yield* drain, ["job#1"])
+    }))
+
+  it.live("goes on past damaged entries and a retry schedule that throws", () =>
+    Effect.gen(function*() {
+      const { kv, prefix, process } = yield* setUp
+      const retrySchedule = Schedule.modifyDelay(Schedule.forever, () => Effect.die("bug"))
+      const { drain, fail, offer } = yield* process(kv, { retrySchedule })
+      for (const id of ["damaged", "deleted", "good"]) yield* offer(id, { id })
+      yield* kv.setMany([[`${prefix}q/element/damaged`, "{"], [`${prefix}q/ready/0`, "foreign"]])
+      yield* Effect.all([kv.delete(`${prefix}q/element/deleted`), Effect.exit(fail)])
+      equal(yield* drain, ["good#2"])
+    }))
+
+  it.live("fails with the store's error if waiting cannot help, and never repeats an offer", () =>
+    Effect.gen(function*() {
+      const { keys, kv, process } = yield* setUp
+      const { next, offer } = yield* process(faulty(kv, () => true, () => unknown), { leaseTtl: 0 })
+      assert.instanceOf((yield* Effect.flip(offer("job"))).cause, OutcomeUnknown)
+      assert.instanceOf((yield* Effect.flip(offer("x".repeat(2 ** 20)))).cause, InvalidRequest)
+      equal(yield* keys, [])
+      yield* offer("job")
+      assert.include((yield* Effect.flip(next)).message, "ttl must be")
+    }))
+})
+
+describe("a queue's resources", () => {
+  it.live("claims for many takers in few commits, and finds an element behind more than a page of claims", () =>
+    Effect.gen(function*() {
+      const { claims, kv, process } = yield* setUp
+      const { offer, store } = yield* process(kv)
+      yield* Effect.replicateEffect(offer("job"), 1010, { concurrency: 100 })
+      const take = store.take({ name: "q", maxAttempts: 1, retryDelay: () => Effect.succeed(Duration.zero) })
+      yield* Effect.replicateEffect(take, 1010, atOnce)
+      assert.isBelow(new Set((yield* claims).map(({ modRevision }) => modRevision)).size, 30)
+      equal(yield* (yield* process(kv)).drain, [])
+    }))
+
+  it.live("hands out more bytes at once than one txn returns", () =>
+    Effect.gen(function*() {
+      const { kv, process } = yield* setUp
+      const { offer, take } = yield* process(kv)
+      yield* Effect.replicateEffect(offer("x".repeat(1e6)), 19)
+      equal(
+        yield* Effect.replicateEffect(take(({ length }) => Effect.succeed(length)), 19, atOnce),
+        Array(19).fill(1e6)
+      )
+    }))
+
+  it.live("cleans up all queues, from a process that has used none", () =>
+    Effect.gen(function*() {
+      const { keys, kv, prefix, process } = yield* setUp
+      for (const name of ["", "a", "a-b", "a0"]) {
+        const { next, offer } = yield* process(kv, { name })
+        yield* Effect.all(Arr.makeBy(70, (n) => Effect.andThen(offer("job", { id: `${n}` }), next)), atOnce)
+      }
+      yield* kv.set(`${prefix}a`, "foreign")
+      yield* (yield* process(kv)).store.cleanup({ timeToLive: Duration.zero, failedTimeToLive: undefined })
+      equal(yield* keys, ["a"])
+    }))
+
+  it.effect("renews its lease through an outage, and ends the watches of an unused queue", () =>
+    Effect.gen(function*() {
+      const { kv, process } = yield* setUp
+      const counts = { renewals: 0, endedWatches: 0 }
+      const keepAlive = (id: number) =>
+        Effect.suspend(() =>
+          counts.renewals++ < 2 ? Effect.fail(new NoLeader({ message: "no leader" })) : kv.leases.keepAlive(id)
+        )
+      const watch: Kv["watch"] = (range) => Stream.ensuring(kv.watch(range), Effect.sync(() => counts.endedWatches++))
+      const { drain, hold, offer } = yield* process({ ...kv, watch, leases: { ...kv.leases, keepAlive } })
+      yield* Effect.all([offer("job"), hold])
+      while (counts.renewals < 5 || counts.endedWatches < 2) yield* TestClock.adjust("10 seconds")
+      equal(yield* drain, [])
+    }))
+})

@@ -126,6 +126,7 @@ const inRealTime = Layer.effect(
   Effect.zipWith(DistKv, TestClock.withLive(Clock.Clock), (kv, clock): Kv => ({
     ...kv,
     txn: (txn) => Effect.provideService(kv.txn(txn), Clock.Clock, clock),
+    leases: { ...kv.leases, keepAlive: (id) => Effect.provideService(kv.leases.keepAlive(id), Clock.Clock, clock) },
     watch: (range) => Stream.provideService(kv.watch(range), Clock.Clock, clock)
   }))
 )

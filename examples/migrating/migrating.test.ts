@@ -13,7 +13,6 @@ import { Queues, welcome, worker } from "./queue.ts"
 import { Limits, mayLogIn } from "./rateLimit.ts"
 import { instances, register } from "./registration.ts"
 
-const { deepStrictEqual: equal } = assert
 const read = (file: string): string => fs.readFileSync(new URL(file, import.meta.url), "utf8")
 const textOf = ({ value }: { readonly value: Uint8Array }): string => new TextDecoder().decode(value)
 
@@ -45,7 +44,7 @@ layer(Layer.effect(Nodes, joined), { excludeTestServices: true, timeout: 60_000 
       yield* everywhere(6, publish(Effect.map(report, (text) => `${text}x`)))
       const loseLock = Effect.orDie(kv.deleteRange({ prefix: "lock/report/" }))
       yield* Effect.exit(on(1, publish(Effect.as(loseLock, "too late"))))
-      equal(yield* report, "xxxxxx")
+      assert.deepStrictEqual(yield* report, "xxxxxx")
     }))
 
   it.effect("the scheduler runs on one process, and moves when that stops", () =>
@@ -56,12 +55,12 @@ layer(Layer.effect(Nodes, joined), { excludeTestServices: true, timeout: 60_000 
         return on(node, lead(`host${node}`, Effect.ensuring(scheduler, Queue.offer(events, `${node} stops`))))
       }
       const first = yield* Effect.forkChild(run(0))
-      equal(yield* Queue.take(events), "0 starts")
+      assert.deepStrictEqual(yield* Queue.take(events), "0 starts")
       yield* Effect.forkChild(run(1))
       yield* Effect.repeat((yield* store).list({ prefix: "election/" }), { until: ({ entries }) => entries.length > 1 })
       yield* Fiber.interrupt(first)
-      equal([yield* Queue.take(events), yield* Queue.take(events)], ["0 stops", "1 starts"])
-      equal(Option.map(yield* on(2, leader), textOf), Option.some("host1"))
+      assert.deepStrictEqual([yield* Queue.take(events), yield* Queue.take(events)], ["0 stops", "1 starts"])
+      assert.deepStrictEqual(Option.map(yield* on(2, leader), textOf), Option.some("host1"))
     }))
 
   it.effect("an instance is listed while it runs, and again after it has lost its lease", () =>
@@ -70,13 +69,13 @@ layer(Layer.effect(Nodes, joined), { excludeTestServices: true, timeout: 60_000 
       const { changes } = yield* on(2, instances)
       const urls = Stream.changes(Stream.map(changes, ({ values }) => [...values.values()]))
       const next = Queue.take(yield* Stream.toQueue(urls, { capacity: "unbounded" }))
-      equal(yield* next, [])
+      assert.deepStrictEqual(yield* next, [])
       const instance = yield* Effect.forkChild(on(1, register("a", "http://a")))
-      equal(yield* next, ["http://a"])
+      assert.deepStrictEqual(yield* next, ["http://a"])
       yield* kv.leases.revoke((yield* kv.get("services/api/a")).leaseId!)
-      equal([yield* next, yield* next], [[], ["http://a"]])
+      assert.deepStrictEqual([yield* next, yield* next], [[], ["http://a"]])
       yield* Fiber.interrupt(instance)
-      equal(yield* next, [])
+      assert.deepStrictEqual(yield* next, [])
     }))
 
   it.effect("the upload check follows its setting", () =>
@@ -84,34 +83,34 @@ layer(Layer.effect(Nodes, joined), { excludeTestServices: true, timeout: 60_000 
       const kv = yield* store
       yield* kv.set("settings/uploads", '{"maxBytes":10}')
       const allows = yield* on(1, makeUploadCheck)
-      equal([yield* allows(10), yield* allows(11)], [true, false])
+      assert.deepStrictEqual([yield* allows(10), yield* allows(11)], [true, false])
       yield* kv.set("settings/uploads", '{"maxBytes":20}')
       while (!(yield* allows(11))) yield* Effect.sleep(5)
-      equal([yield* allows(20), yield* allows(21)], [true, false])
+      assert.deepStrictEqual([yield* allows(20), yield* allows(21)], [true, false])
     }))
 
   it.effect("the cache keeps what one process has loaded for five minutes", () =>
     Effect.gen(function*() {
-      equal(yield* on(1, cached("page", Effect.succeed("first"))), "first")
-      equal((yield* (yield* store).get("cache/page")).ttl, 300_000)
-      equal(yield* on(0, cached("page", Effect.succeed("second"))), "first")
+      assert.deepStrictEqual(yield* on(1, cached("page", Effect.succeed("first"))), "first")
+      assert.deepStrictEqual((yield* (yield* store).get("cache/page")).ttl, 300_000)
+      assert.deepStrictEqual(yield* on(0, cached("page", Effect.succeed("second"))), "first")
     }))
 
   it.effect("a user may log in five times in the whole cluster", () =>
     Effect.gen(function*() {
-      equal((yield* everywhere(12, Effect.provide(mayLogIn("ada"), Limits))).filter(Boolean).length, 5)
-      equal(yield* on(0, Effect.provide(mayLogIn("bob"), Limits)), true)
+      assert.deepStrictEqual((yield* everywhere(12, Effect.provide(mayLogIn("ada"), Limits))).filter(Boolean).length, 5)
+      assert.deepStrictEqual(yield* on(0, Effect.provide(mayLogIn("bob"), Limits)), true)
     }))
 
   it.effect("a mail is queued once, and tried again after a failure", () =>
     Effect.gen(function*() {
       yield* everywhere(3, Effect.provide(welcome("ada"), Queues))
-      equal((yield* (yield* store).list({ prefix: "queue/mails/ready/" })).entries.length, 1)
+      assert.deepStrictEqual((yield* (yield* store).list({ prefix: "queue/mails/ready/" })).entries.length, 1)
       const sent = yield* Queue.unbounded<string>()
       let attempts = 0
       const send = (to: string) => ++attempts === 1 ? Effect.fail("busy") : Effect.asVoid(Queue.offer(sent, to))
       yield* Effect.forkChild(on(1, Effect.provide(worker(send), Queues)))
-      equal([yield* Queue.take(sent), attempts], ["ada", 2])
+      assert.deepStrictEqual([yield* Queue.take(sent), attempts], ["ada", 2])
     }))
 
   it.effect("the counter loses no increment", () =>
@@ -122,7 +121,7 @@ layer(Layer.effect(Nodes, joined), { excludeTestServices: true, timeout: 60_000 
   it.effect("ids are unique, and rise", () =>
     Effect.gen(function*() {
       const ids = yield* everywhere(30, nextId)
-      equal(new Set(ids).size, 30)
+      assert.deepStrictEqual(new Set(ids).size, 30)
       assert.isAbove(yield* on(2, nextId), Math.max(...ids))
     }))
 })

@@ -11,8 +11,6 @@ type Open = (
   options?: { readonly preserveEmptyStrings: boolean }
 ) => Effect.Effect<ConfigProvider.ConfigProvider, never, Scope.Scope>
 
-const { deepStrictEqual: equal } = assert
-
 const laws = (open: Open): void => {
   it.live("reads values, records and arrays", () =>
     Effect.gen(function*() {
@@ -23,26 +21,29 @@ const laws = (open: Open): void => {
         Config.schema(Schema.Array(Schema.String), "hosts"),
         Config.schema(Schema.Record(Schema.String, Schema.Int), "plans")
       ])
-      equal(yield* config.parse(provider), ["main", 5432, ["a", "b"], { free: 1 }])
-      equal(yield* provider.load([]), ConfigProvider.makeRecord(new Set(["db", "hosts", "plans"])))
-      for (const path of [["d"], ["hosts", 2], ["constructor"]]) equal(yield* provider.load(path), undefined)
+      assert.deepStrictEqual(yield* config.parse(provider), ["main", 5432, ["a", "b"], { free: 1 }])
+      assert.deepStrictEqual(yield* provider.load([]), ConfigProvider.makeRecord(new Set(["db", "hosts", "plans"])))
+      for (const path of [["d"], ["hosts", 2], ["constructor"]]) {
+        assert.deepStrictEqual(yield* provider.load(path), undefined)
+      }
     }))
 
   it.live("counts an empty value as missing, unless told otherwise", () =>
     Effect.gen(function*() {
       const name = Config.withDefault(Config.String("name"), "default")
-      equal(yield* name.parse(yield* open({ name: "" })), "default")
-      equal(yield* name.parse(yield* open({ name: "" }, { preserveEmptyStrings: true })), "")
+      assert.deepStrictEqual(yield* name.parse(yield* open({ name: "" })), "default")
+      assert.deepStrictEqual(yield* name.parse(yield* open({ name: "" }, { preserveEmptyStrings: true })), "")
     }))
 }
 
 const write = (kv: Kv, prefix: string, values: Values) =>
   kv.setMany(Object.entries(values).map(([key, value]) => [prefix + key, value]))
 
-describe("Effect's provider for the environment", () =>
+describe("Effect's provider for the environment", () => {
   laws((values, options) =>
     Effect.succeed(ConfigProvider.fromEnvRecord(Record.mapKeys(values, (key) => key.replaceAll("/", "_")), options))
-  ))
+  )
+})
 
 describe.each(stores())("the ConfigProvider on $name", (store) => {
   laws((values, options) =>
@@ -65,9 +66,9 @@ describe.each(stores())("the ConfigProvider on $name", (store) => {
       yield* Effect.gen(function*() {
         assert.include((yield* Effect.flip(Config.String("bytes"))).message, "not valid UTF-8")
         yield* write(other, prefix, { "pages/500": "b" })
-        equal(yield* until(pages, (pages) => "500" in pages), { 404: "a", 500: "b" })
+        assert.deepStrictEqual(yield* until(pages, (pages) => "500" in pages), { 404: "a", 500: "b" })
         yield* gap.miss(other.delete(`${prefix}pages/404`))
-        equal(yield* until(pages, (pages) => !("404" in pages)), { 500: "b" })
+        assert.deepStrictEqual(yield* until(pages, (pages) => !("404" in pages)), { 500: "b" })
       }).pipe(Effect.provide(over(gap.kv, DistKvConfigProvider.layer({ prefix }))))
     }))
 
@@ -77,15 +78,15 @@ describe.each(stores())("the ConfigProvider on $name", (store) => {
       const prefix = freshPrefix()
       const pool = Config.all({ min: Config.Int("min"), max: Config.Int("max") })
       const changes = Stream.provideService(DistKvConfigProvider.changes(pool, { prefix }), DistKv, kv)
-      equal((yield* Effect.flip(Stream.runHead(changes)))._tag, "ConfigError")
+      assert.deepStrictEqual((yield* Effect.flip(Stream.runHead(changes)))._tag, "ConfigError")
       yield* write(other, prefix, { min: "1", max: "2" })
       const warning = yield* Deferred.make<string>()
       const logger = Logger.make(({ message }) => Deferred.doneUnsafe(warning, Effect.succeed(String(message))))
       const values = yield* Effect.provide(Stream.toQueue(changes, { capacity: "unbounded" }), Logger.layer([logger]))
-      equal(yield* Queue.take(values), { min: 1, max: 2 })
+      assert.deepStrictEqual(yield* Queue.take(values), { min: 1, max: 2 })
       yield* Effect.all([write(other, prefix, { unrelated: "x" }), write(other, prefix, { max: "many" })])
       assert.include(yield* Deferred.await(warning), "max")
       yield* write(other, prefix, { min: "3", max: "4" })
-      equal(yield* Queue.take(values), { min: 3, max: 4 })
+      assert.deepStrictEqual(yield* Queue.take(values), { min: 3, max: 4 })
     }))
 })

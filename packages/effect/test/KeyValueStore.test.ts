@@ -6,7 +6,6 @@ import { DistKvKeyValueStore } from "../src/index.ts"
 import { build, connect, type Kv, over } from "./Processes.ts"
 import { freshPrefix, stores } from "./Stores.ts"
 
-const { deepStrictEqual: equal } = assert
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 const laws = (layer: Layer.Layer<KeyValueStore.KeyValueStore>): void => {
@@ -17,7 +16,7 @@ const laws = (layer: Layer.Layer<KeyValueStore.KeyValueStore>): void => {
       const store = yield* open
       for (const text of ["", "AQID", "\ufeffmarked", "ÿ😀\0\r\n"]) {
         yield* store.set("k", text)
-        equal([yield* store.get("k"), yield* store.getUint8Array("k")], [text, utf8(text)])
+        assert.deepStrictEqual([yield* store.get("k"), yield* store.getUint8Array("k")], [text, utf8(text)])
       }
     }))
 
@@ -26,7 +25,7 @@ const laws = (layer: Layer.Layer<KeyValueStore.KeyValueStore>): void => {
       const store = yield* open
       for (const [bytes, text] of [[utf8(""), ""], [utf8("hi"), "aGk="], [Uint8Array.of(255, 0), "/wA="]] as const) {
         yield* store.set("k", bytes)
-        equal([yield* store.getUint8Array("k"), yield* store.get("k")], [bytes, text])
+        assert.deepStrictEqual([yield* store.getUint8Array("k"), yield* store.get("k")], [bytes, text])
       }
     }))
 
@@ -37,10 +36,10 @@ const laws = (layer: Layer.Layer<KeyValueStore.KeyValueStore>): void => {
         store.modify("text", (text) => `${text}!`),
         store.modifyUint8Array("bytes", (bytes) => bytes.toReversed())
       ])
-      equal([yield* modify, yield* store.isEmpty], [[undefined, undefined], true])
+      assert.deepStrictEqual([yield* modify, yield* store.isEmpty], [[undefined, undefined], true])
       yield* Effect.all([store.set("text", ""), store.set("bytes", Uint8Array.of(1, 2))])
-      equal(yield* modify, ["!", Uint8Array.of(2, 1)])
-      equal([yield* store.get("text"), yield* store.get("bytes")], ["!", "AgE="])
+      assert.deepStrictEqual(yield* modify, ["!", Uint8Array.of(2, 1)])
+      assert.deepStrictEqual([yield* store.get("text"), yield* store.get("bytes")], ["!", "AgE="])
     }))
 
   it.effect("lists, counts, removes and clears its keys", () =>
@@ -49,19 +48,25 @@ const laws = (layer: Layer.Layer<KeyValueStore.KeyValueStore>): void => {
       const keys = ["", "..", "a", "a%2Fb", "a/b", "a/c", "é ?#"]
       const sorted = Effect.map(store.keys, (keys) => keys.toSorted())
       for (const key of keys) yield* store.set(key, "")
-      equal([yield* sorted, yield* store.size, yield* store.isEmpty], [keys, 7, false])
+      assert.deepStrictEqual([yield* sorted, yield* store.size, yield* store.isEmpty], [keys, 7, false])
       yield* Effect.all([store.remove("a"), store.remove("absent"), store.clearPrefix("a/")])
-      equal(yield* sorted, ["", "..", "a%2Fb", "é ?#"])
-      equal([yield* store.has(""), yield* store.has("a"), yield* store.get("a")], [true, false, undefined])
+      assert.deepStrictEqual(yield* sorted, ["", "..", "a%2Fb", "é ?#"])
+      assert.deepStrictEqual([yield* store.has(""), yield* store.has("a"), yield* store.get("a")], [
+        true,
+        false,
+        undefined
+      ])
       yield* store.clear
-      equal([yield* sorted, yield* store.size, yield* store.isEmpty], [[], 0, true])
+      assert.deepStrictEqual([yield* sorted, yield* store.size, yield* store.isEmpty], [[], 0, true])
     }))
 }
 
 const openOn = (kv: Kv, prefix: string) =>
   build(KeyValueStore.KeyValueStore, over(kv, DistKvKeyValueStore.layer({ prefix })))
 
-describe("Effect's KeyValueStore in memory", () => laws(KeyValueStore.layerMemory))
+describe("Effect's KeyValueStore in memory", () => {
+  laws(KeyValueStore.layerMemory)
+})
 
 describe.each(stores())("the KeyValueStore on $name", (nodes) => {
   laws(Layer.provide(Layer.suspend(() => DistKvKeyValueStore.layer({ prefix: freshPrefix() })), nodes.layer))
@@ -74,8 +79,8 @@ describe.each(stores())("the KeyValueStore on $name", (nodes) => {
       const increments = [yield* openOn(kv, prefix), yield* openOn(other, prefix)].flatMap((store) =>
         Effect.replicate(store.modify("a/n", (n) => `${Number(n) + 1}`), 25)
       )
-      equal(new Set(yield* Effect.all(increments, { concurrency: "unbounded" })).size, 50)
-      equal(new TextDecoder().decode((yield* kv.get(`${prefix}a/n`)).value), "50")
+      assert.deepStrictEqual(new Set(yield* Effect.all(increments, { concurrency: "unbounded" })).size, 50)
+      assert.deepStrictEqual(new TextDecoder().decode((yield* kv.get(`${prefix}a/n`)).value), "50")
     }))
 
   it.live("sees more keys than one page has, and none outside its prefix", () =>
@@ -86,9 +91,9 @@ describe.each(stores())("the KeyValueStore on $name", (nodes) => {
       const entries = Arr.makeBy(1001, (n) => [`${prefix}in/${n}`, ""] as const)
       for (const chunk of Arr.chunksOf(entries, 128)) yield* kv.setMany(chunk)
       const store = yield* openOn(kv, `${prefix}in/`)
-      equal([yield* store.size, (yield* store.keys).length], [1001, 1001])
+      assert.deepStrictEqual([yield* store.size, (yield* store.keys).length], [1001, 1001])
       yield* store.clear
-      equal((yield* kv.list({ prefix })).entries.length, 1)
+      assert.deepStrictEqual((yield* kv.list({ prefix })).entries.length, 1)
     }))
 
   it.effect("refuses keys and text that it could not return", () =>
@@ -96,7 +101,7 @@ describe.each(stores())("the KeyValueStore on $name", (nodes) => {
       const store = yield* openOn((yield* connect(nodes))[0], freshPrefix())
       for (const [key, value] of [["k".repeat(1024), ""], ["\ud800", ""], ["k", "\ud800"]] as const) {
         const error = yield* Effect.flip(store.set(key, value))
-        equal([error.method, error.key], ["set", key])
+        assert.deepStrictEqual([error.method, error.key], ["set", key])
         assert.instanceOf(error.cause, InvalidRequest)
       }
     }))

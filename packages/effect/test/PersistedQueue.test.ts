@@ -8,7 +8,6 @@ import { awkwardNames, build, connect, keysBelow, type Kv, over } from "./Proces
 import { queueOf } from "./Queues.ts"
 import { freshPrefix, stores } from "./Stores.ts"
 
-const { deepStrictEqual: equal } = assert
 const hour = Duration.hours(1)
 const Store = PersistedQueue.PersistedQueueStore
 
@@ -21,8 +20,8 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
       const { drain, offer } = yield* open()
       const values = Arr.makeBy(12, String)
       for (const value of values) yield* offer(value)
-      equal(yield* drain, values.map((value) => `${value}#1`))
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, values.map((value) => `${value}#1`))
+      assert.deepStrictEqual(yield* drain, [])
     }))
 
   it.effect("delivers a delayed element when its time has come, also to a taker that waits", () =>
@@ -30,10 +29,10 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
       const { drain, offer, take } = yield* open()
       yield* offer("late", { delay: 1000 })
       yield* TestClock.adjust(999)
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, [])
       const taker = yield* Effect.forkChild(take(() => Clock.currentTimeMillis))
       yield* TestClock.adjust(1)
-      equal(yield* Fiber.join(taker), 1000)
+      assert.deepStrictEqual(yield* Fiber.join(taker), 1000)
     }))
 
   it.effect("retries a failure after the schedule's delay, up to the last attempt", () =>
@@ -41,19 +40,19 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
       const { drain, fail, offer } = yield* open({ maxAttempts: 3, retrySchedule: Schedule.exponential(100) })
       yield* offer("a")
       for (const [attempt, delay] of [[1, 100], [2, 200], [3, 400]] as const) {
-        equal(yield* fail, `a#${attempt}`)
+        assert.deepStrictEqual(yield* fail, `a#${attempt}`)
         yield* TestClock.adjust(delay - 1)
-        equal(yield* drain, [])
+        assert.deepStrictEqual(yield* drain, [])
         yield* TestClock.adjust(1)
       }
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, [])
     }))
 
   it.effect("retries without delay, and counts a defect as a failure", () =>
     Effect.gen(function*() {
       const { drain, fail, offer, take } = yield* open()
       yield* Effect.all([offer("a"), fail, Effect.exit(take(() => Effect.die("bug")))])
-      equal(yield* drain, ["a#3"])
+      assert.deepStrictEqual(yield* drain, ["a#3"])
     }))
 
   it.effect("hides an element while it is processed, and takes an interrupted attempt back", () =>
@@ -62,9 +61,9 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
       yield* offer("a")
       const held = yield* hold
       yield* TestClock.adjust(hour)
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, [])
       yield* held.interrupt
-      equal(yield* drain, ["a#1"])
+      assert.deepStrictEqual(yield* drain, ["a#1"])
     }))
 
   it.effect("ignores a known id until cleanup forgets it, and never cleans up pending elements", () =>
@@ -74,14 +73,14 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
       const afterCleanup = (failedTimeToLive?: Duration.Duration) =>
         store.cleanup({ timeToLive: hour, failedTimeToLive }).pipe(Effect.andThen(offerBoth), Effect.andThen(drain))
       yield* Effect.all([offerBoth, offerBoth, fail])
-      equal(yield* drain, ["good#1"])
+      assert.deepStrictEqual(yield* drain, ["good#1"])
       yield* offer("pending")
       yield* TestClock.adjust(Duration.toMillis(hour) - 1)
       yield* store.cleanup({ timeToLive: Duration.infinity, failedTimeToLive: Duration.infinity })
-      equal(yield* afterCleanup(hour), ["pending#1"])
+      assert.deepStrictEqual(yield* afterCleanup(hour), ["pending#1"])
       yield* TestClock.adjust(1)
-      equal(yield* afterCleanup(), ["good#1"])
-      equal(yield* afterCleanup(hour), ["bad#1"])
+      assert.deepStrictEqual(yield* afterCleanup(), ["good#1"])
+      assert.deepStrictEqual(yield* afterCleanup(hour), ["bad#1"])
     }))
 
   it.effect("takes an id again once it is settled, with untilExecuted", () =>
@@ -91,20 +90,20 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
       yield* Effect.all([again("first"), again("while pending")])
       const held = yield* hold
       yield* Effect.all([again("while processed"), held.complete, again("second")])
-      equal([held.label, yield* fail], ["first#1", "second#1"])
+      assert.deepStrictEqual([held.label, yield* fail], ["first#1", "second#1"])
       yield* offer("other")
       yield* Effect.replicateEffect(again("third"), 5, { concurrency: "unbounded" })
       yield* store.cleanup({ timeToLive: Duration.zero, failedTimeToLive: Duration.zero })
-      equal(yield* drain, ["other#1", "third#1"])
+      assert.deepStrictEqual(yield* drain, ["other#1", "third#1"])
     }))
 
   it.effect("fails an element at once if the schema rejects it", () =>
     Effect.gen(function*() {
       const { drain, offer, store } = yield* open({ retrySchedule: Schedule.spaced(hour) })
       yield* store.offer({ name: "q", id: "id", element: 7, isCustomId: true })
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, [])
       yield* offer("mended", { id: "id", deduplicate: "untilExecuted" })
-      equal(yield* drain, ["mended#1"])
+      assert.deepStrictEqual(yield* drain, ["mended#1"])
     }))
 
   it.effect("keeps queues and ids apart, and returns the ids", () =>
@@ -115,7 +114,10 @@ const laws = (layer: Layer.Layer<PersistedQueue.PersistedQueueStore>): void => {
         yield* Effect.all([offer("", { id }), queues[index]!.offer(`${index}`, { id: "same" })])
       }
       for (const [index, id] of awkwardNames.entries()) {
-        equal([yield* take((_, taken) => Effect.succeed(taken.id)), yield* queues[index]!.next], [id, `${index}#1`])
+        assert.deepStrictEqual([yield* take((_, taken) => Effect.succeed(taken.id)), yield* queues[index]!.next], [
+          id,
+          `${index}#1`
+        ])
       }
     }))
 }
@@ -131,7 +133,9 @@ const inRealTime = Layer.effect(
   }))
 )
 
-describe("Effect's queue in memory", () => laws(PersistedQueue.layerStoreMemory))
+describe("Effect's queue in memory", () => {
+  laws(PersistedQueue.layerStoreMemory)
+})
 
 describe.each(stores())("the queue on $name", (store) => {
   const fresh = Layer.suspend(() => DistKvPersistedQueue.layerStore({ prefix: freshPrefix(), leaseTtl: hour }))
@@ -152,7 +156,7 @@ describe.each(stores())("the queue on $name", (store) => {
       const takes = queues.flatMap(({ take }) => Effect.replicate(take((n) => Effect.asVoid(work(n))), 50))
       const offers = Arr.makeBy(100, (n) => queues[0]!.offer(n))
       yield* Effect.all([...takes, ...offers], { concurrency: "unbounded" })
-      equal(taken.toSorted((a, b) => a - b), Arr.range(0, 99))
-      equal(yield* keysBelow(kv, prefix), [])
+      assert.deepStrictEqual(taken.toSorted((a, b) => a - b), Arr.range(0, 99))
+      assert.deepStrictEqual(yield* keysBelow(kv, prefix), [])
     }))
 })

@@ -7,7 +7,6 @@ import { DistKvPersistence } from "../src/index.ts"
 import { awkwardNames, build, connect, keysBelow, type Kv, over } from "./Processes.ts"
 import { freshPrefix, stores } from "./Stores.ts"
 
-const { deepStrictEqual: equal } = assert
 const all = stores()
 const second = Duration.seconds(1)
 
@@ -20,9 +19,9 @@ const laws = (layer: Layer.Layer<Persistence.BackingPersistence>): void => {
       const store = yield* open
       const object = { list: [1, null, "\ud800"], nested: { é: true } }
       yield* store.set("a", object, undefined)
-      equal(yield* store.get("a"), object)
+      assert.deepStrictEqual(yield* store.get("a"), object)
       yield* Effect.all([store.remove("a"), store.remove("a")])
-      equal(yield* store.get("a"), undefined)
+      assert.deepStrictEqual(yield* store.get("a"), undefined)
     }))
 
   it.effect("expires each object exactly at the time of its last set", () =>
@@ -31,10 +30,10 @@ const laws = (layer: Layer.Layer<Persistence.BackingPersistence>): void => {
       yield* store.setMany([["a", {}, second], ["b", {}, second], ["c", {}, Duration.days(10_000)]])
       yield* Effect.all([store.set("b", {}, undefined), store.set("d", {}, second)])
       yield* TestClock.adjust(999)
-      equal(yield* store.getMany(["a", "b", "c", "d"]), [{}, {}, {}, {}])
+      assert.deepStrictEqual(yield* store.getMany(["a", "b", "c", "d"]), [{}, {}, {}, {}])
       yield* TestClock.adjust(1)
-      equal(yield* store.getMany(["a", "b", "c"]), [undefined, {}, {}])
-      equal(yield* store.get("d"), undefined)
+      assert.deepStrictEqual(yield* store.getMany(["a", "b", "c"]), [undefined, {}, {}])
+      assert.deepStrictEqual(yield* store.get("d"), undefined)
     }))
 
   it.effect("keeps length and order of many keys, and the last of equal ones", () =>
@@ -42,7 +41,10 @@ const laws = (layer: Layer.Layer<Persistence.BackingPersistence>): void => {
       const store = yield* open
       yield* store.setMany([["0", { n: -1 }, second], ...Arr.makeBy(140, (n) => [`${n}`, { n }, second] as const)])
       const asked = Arr.prepend(Arr.makeBy(150, (n) => 149 - n), 130)
-      equal<unknown>(yield* store.getMany(Arr.map(asked, String)), asked.map((n) => n < 140 ? { n } : undefined))
+      assert.deepStrictEqual<unknown>(
+        yield* store.getMany(Arr.map(asked, String)),
+        asked.map((n) => n < 140 ? { n } : undefined)
+      )
     }))
 
   it.effect("keeps stores and keys apart, also when it clears one", () =>
@@ -54,7 +56,10 @@ const laws = (layer: Layer.Layer<Persistence.BackingPersistence>): void => {
       }
       yield* (yield* make("a")).clear
       for (const id of awkwardNames) {
-        equal<unknown>(yield* (yield* make(id)).getMany(keys), keys.map((key) => id === "a" ? undefined : { id, key }))
+        assert.deepStrictEqual<unknown>(
+          yield* (yield* make(id)).getMany(keys),
+          keys.map((key) => id === "a" ? undefined : { id, key })
+        )
       }
     }))
 }
@@ -69,7 +74,9 @@ class Price extends Persistable.Class<{ payload: { item: string } }>()("Price", 
   success: Schema.Finite
 }) {}
 
-describe("Effect's persistence in memory", () => laws(Persistence.layerBackingMemory))
+describe("Effect's persistence in memory", () => {
+  laws(Persistence.layerBackingMemory)
+})
 
 describe.each(all)("persistence on $name", (store) => {
   laws(Layer.provide(Layer.suspend(() => DistKvPersistence.layerBacking({ prefix: freshPrefix() })), store.layer))
@@ -85,10 +92,10 @@ describe.each(all)("persistence on $name", (store) => {
             Effect.provide(over(kv, DistKvPersistence.layer({ prefix })))
           )
       const [kv, other] = yield* connect(store)
-      equal([yield* priceOn(kv), yield* priceOn(other)], [1, 1])
-      equal((yield* kv.get(`${prefix}s/tea`)).ttl, 61_000)
+      assert.deepStrictEqual([yield* priceOn(kv), yield* priceOn(other)], [1, 1])
+      assert.deepStrictEqual((yield* kv.get(`${prefix}s/tea`)).ttl, 61_000)
       yield* TestClock.adjust(second)
-      equal([yield* priceOn(other), yield* priceOn(kv)], [2, 2])
+      assert.deepStrictEqual([yield* priceOn(other), yield* priceOn(kv)], [2, 2])
     }))
 })
 
@@ -105,7 +112,7 @@ describe("persistence", () => {
       const large = { text: "é".repeat(500_000) }
       const keys = Arr.makeBy(18, String)
       yield* store.setMany(Arr.map(keys, (key) => [key, large, undefined]))
-      equal<unknown>(yield* store.getMany(keys), keys.map(() => large))
+      assert.deepStrictEqual<unknown>(yield* store.getMany(keys), keys.map(() => large))
     }))
 
   it.effect("clears more entries than one commit deletes", () =>
@@ -113,7 +120,7 @@ describe("persistence", () => {
       const { kv, prefix, store } = yield* open
       yield* store.setMany(Arr.makeBy(10_001, (n) => [`${n}`, {}, undefined]))
       yield* store.clear
-      equal(yield* keysBelow(kv, prefix), [])
+      assert.deepStrictEqual(yield* keysBelow(kv, prefix), [])
     }))
 
   it.effect.each(["", "{", "[null]", "[null,1]", '["soon",{}]'])(
@@ -123,7 +130,7 @@ describe("persistence", () => {
         const { kv, prefix, store } = yield* open
         yield* Effect.all([kv.set(`${prefix}s/bad`, text), store.set("good", {}, undefined)])
         assert.include((yield* Effect.flip(store.get("bad"))).message, `${prefix}s/bad`)
-        equal(yield* store.getMany(["bad", "good"]), [undefined, {}])
+        assert.deepStrictEqual(yield* store.getMany(["bad", "good"]), [undefined, {}])
       })
   )
 
@@ -131,6 +138,6 @@ describe("persistence", () => {
     Effect.gen(function*() {
       const { store } = yield* open
       assert.instanceOf((yield* Effect.flip(store.set("a", ["x".repeat(2 ** 20)], second))).cause, InvalidRequest)
-      equal((yield* Effect.flip(store.set("a", [1n], second)))._tag, "PersistenceError")
+      assert.deepStrictEqual((yield* Effect.flip(store.set("a", [1n], second)))._tag, "PersistenceError")
     }))
 })

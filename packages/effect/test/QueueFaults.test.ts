@@ -8,7 +8,6 @@ import { connect, keysBelow, type Kv, over, start, until, withGap } from "./Proc
 import { queueOf } from "./Queues.ts"
 import { freshPrefix, stores } from "./Stores.ts"
 
-const { deepStrictEqual: equal } = assert
 const [memory] = stores()
 const atOnce = { concurrency: "unbounded" } as const
 
@@ -54,7 +53,7 @@ describe("a queue whose worker is lost", () => {
       yield* Effect.forkChild(loseLease)
       const second = yield* b.hold
       yield* Effect.all([first.complete, second.interrupt])
-      equal([second.label, yield* a.drain], ["job#2", ["job#2"]])
+      assert.deepStrictEqual([second.label, yield* a.drain], ["job#2", ["job#2"]])
     }))
 
   it.live("keeps the element as failed if that was its last attempt", () =>
@@ -62,9 +61,9 @@ describe("a queue whose worker is lost", () => {
       const { kv, loseLease, prefix, process } = yield* setUp
       const { drain, hold, offer } = yield* process(kv, { maxAttempts: 1 })
       yield* Effect.all([offer("job"), hold, loseLease])
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, [])
       const { entries } = yield* kv.list({ prefix: `${prefix}q/settled/failed/` })
-      equal(entries.map(({ value }) => JSON.parse(new TextDecoder().decode(value)).element), ["job"])
+      assert.deepStrictEqual(entries.map(({ value }) => JSON.parse(new TextDecoder().decode(value)).element), ["job"])
     }))
 
   it.live("wakes a waiting taker when the lease expires", () =>
@@ -74,7 +73,7 @@ describe("a queue whose worker is lost", () => {
         leaseTtl: 500
       })
       yield* Effect.all([frozen.offer("job"), frozen.hold])
-      equal(yield* Effect.timeout((yield* process(kv)).next, "50 seconds"), "job#2")
+      assert.deepStrictEqual(yield* Effect.timeout((yield* process(kv)).next, "50 seconds"), "job#2")
     }))
 })
 
@@ -89,7 +88,7 @@ describe("a queue during faults", () => {
         const { keys, kv, process } = yield* setUp
         const queue = yield* process(faulty(kv, matches, (call) => isApplied ? Effect.andThen(call, unknown) : unknown))
         yield* queue.offer("job")
-        equal(yield* queue.drain, ["job#1"])
+        assert.deepStrictEqual(yield* queue.drain, ["job#1"])
         yield* until(keys, (keys) => keys.length === 0)
       })
   )
@@ -104,8 +103,8 @@ describe("a queue during faults", () => {
       const [claim] = yield* until(claims, (claims) => claims.length === 1)
       yield* Fiber.interrupt(taker)
       yield* Effect.all([leaving.stop, reply.open], atOnce)
-      equal((yield* Effect.flip(kv.leases.get(claim!.leaseId!)))._tag, "LeaseNotFound")
-      equal(yield* (yield* process(kv)).next, "job#1")
+      assert.deepStrictEqual((yield* Effect.flip(kv.leases.get(claim!.leaseId!)))._tag, "LeaseNotFound")
+      assert.deepStrictEqual(yield* (yield* process(kv)).next, "job#1")
     }))
 
   it.live("finds an element that its watch has missed", () =>
@@ -116,7 +115,7 @@ describe("a queue during faults", () => {
       yield* drain
       const taker = yield* Effect.forkChild(next)
       yield* gap.miss(Effect.andThen(Effect.replicateEffect(kv.set("unrelated", ""), 3), offer("job")))
-      equal(yield* Effect.timeout(Fiber.join(taker), "50 seconds"), "job#1")
+      assert.deepStrictEqual(yield* Effect.timeout(Fiber.join(taker), "50 seconds"), "job#1")
     }))
 
   it.live("does not clean up an id that is offered again meanwhile", () =>
@@ -127,7 +126,7 @@ describe("a queue during faults", () => {
       yield* Effect.all([again, next])
       const { store } = yield* process(faulty(kv, isDelete, (call) => Effect.andThen(again, call)))
       yield* store.cleanup({ timeToLive: Duration.zero, failedTimeToLive: undefined })
-      equal(yield* drain, ["job#1"])
+      assert.deepStrictEqual(yield* drain, ["job#1"])
     }))
 
   it.live("goes on past damaged entries and a retry schedule that throws", () =>
@@ -138,7 +137,7 @@ describe("a queue during faults", () => {
       for (const id of ["damaged", "deleted", "good"]) yield* offer(id, { id })
       yield* kv.setMany([[`${prefix}q/element/damaged`, "{"], [`${prefix}q/ready/0`, "foreign"]])
       yield* Effect.all([kv.delete(`${prefix}q/element/deleted`), Effect.exit(fail)])
-      equal(yield* drain, ["good#2"])
+      assert.deepStrictEqual(yield* drain, ["good#2"])
     }))
 
   it.live("fails with the store's error if waiting cannot help, and never repeats an offer", () =>
@@ -147,7 +146,7 @@ describe("a queue during faults", () => {
       const { next, offer } = yield* process(faulty(kv, () => true, () => unknown), { leaseTtl: 0 })
       assert.instanceOf((yield* Effect.flip(offer("job"))).cause, OutcomeUnknown)
       assert.instanceOf((yield* Effect.flip(offer("x".repeat(2 ** 20)))).cause, InvalidRequest)
-      equal(yield* keys, [])
+      assert.deepStrictEqual(yield* keys, [])
       yield* offer("job")
       assert.include((yield* Effect.flip(next)).message, "ttl must be")
     }))
@@ -162,7 +161,7 @@ describe("a queue's resources", () => {
       const take = store.take({ name: "q", maxAttempts: 1, retryDelay: () => Effect.succeed(Duration.zero) })
       yield* Effect.replicateEffect(take, 1010, atOnce)
       assert.isBelow(new Set((yield* claims).map(({ modRevision }) => modRevision)).size, 30)
-      equal(yield* (yield* process(kv)).drain, [])
+      assert.deepStrictEqual(yield* (yield* process(kv)).drain, [])
     }))
 
   it.live("hands out more bytes at once than one txn returns", () =>
@@ -170,7 +169,7 @@ describe("a queue's resources", () => {
       const { kv, process } = yield* setUp
       const { offer, take } = yield* process(kv)
       yield* Effect.replicateEffect(offer("x".repeat(1e6)), 19)
-      equal(
+      assert.deepStrictEqual(
         yield* Effect.replicateEffect(take(({ length }) => Effect.succeed(length)), 19, atOnce),
         Array(19).fill(1e6)
       )
@@ -185,7 +184,7 @@ describe("a queue's resources", () => {
       }
       yield* kv.set(`${prefix}a`, "foreign")
       yield* (yield* process(kv)).store.cleanup({ timeToLive: Duration.zero, failedTimeToLive: undefined })
-      equal(yield* keys, ["a"])
+      assert.deepStrictEqual(yield* keys, ["a"])
     }))
 
   it.effect("renews its lease through an outage, and ends the watches of an unused queue", () =>
@@ -200,6 +199,6 @@ describe("a queue's resources", () => {
       const { drain, hold, offer } = yield* process({ ...kv, watch, leases: { ...kv.leases, keepAlive } })
       yield* Effect.all([offer("job"), hold])
       while (counts.renewals < 5 || counts.endedWatches < 2) yield* TestClock.adjust("10 seconds")
-      equal(yield* drain, [])
+      assert.deepStrictEqual(yield* drain, [])
     }))
 })

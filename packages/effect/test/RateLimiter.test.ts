@@ -9,7 +9,6 @@ import { freshPrefix, stores } from "./Stores.ts"
 
 type Store = RateLimiter.RateLimiterStore["Service"]
 
-const { deepStrictEqual: equal } = assert
 const all = stores()
 const refillRate = Duration.millis(100)
 
@@ -33,63 +32,66 @@ const laws = (layer: Layer.Layer<RateLimiter.RateLimiterStore>): void => {
   it.effect("opens a window at the first admission, and changes nothing for a refusal", () =>
     Effect.gen(function*() {
       const { window } = yield* calls
-      equal(yield* Effect.all([window(0, 5), window(6, 5), window(1, 0)]), [[0, 0], [6, 0], [1, 0]])
+      assert.deepStrictEqual(yield* Effect.all([window(0, 5), window(6, 5), window(1, 0)]), [[0, 0], [6, 0], [1, 0]])
       yield* TestClock.adjust(50)
-      equal(yield* window(3, 5), [3, 500])
+      assert.deepStrictEqual(yield* window(3, 5), [3, 500])
       yield* TestClock.adjust(499)
-      equal(yield* Effect.all([window(3, 5), window(2, 5), window(1, 5)]), [[6, 1], [5, 1], [6, 1]])
+      assert.deepStrictEqual(yield* Effect.all([window(3, 5), window(2, 5), window(1, 5)]), [[6, 1], [5, 1], [6, 1]])
       yield* TestClock.adjust(1)
-      equal(yield* window(1, 5), [1, 500])
+      assert.deepStrictEqual(yield* window(1, 5), [1, 500])
     }))
 
   it.effect("extends a window without a limit for each token", () =>
     Effect.gen(function*() {
       const { window } = yield* calls
-      equal(yield* window(2), [2, 200])
+      assert.deepStrictEqual(yield* window(2), [2, 200])
       yield* TestClock.adjust(150)
-      equal(yield* window(7.5), [9.5, 800])
+      assert.deepStrictEqual(yield* window(7.5), [9.5, 800])
     }))
 
   it.effect("refills a bucket by whole intervals, and keeps fractions of tokens", () =>
     Effect.gen(function*() {
       const { bucket } = yield* calls
-      equal(yield* bucket(4.5), [0.5, 0])
+      assert.deepStrictEqual(yield* bucket(4.5), [0.5, 0])
       yield* TestClock.adjust(230)
-      equal(yield* bucket(1), [1.5, 30])
+      assert.deepStrictEqual(yield* bucket(1), [1.5, 30])
       yield* TestClock.adjust(70)
-      equal(yield* bucket(0), [2.5, 0])
+      assert.deepStrictEqual(yield* bucket(0), [2.5, 0])
       yield* TestClock.adjust(1234)
-      equal(yield* bucket(1), [4, 0])
+      assert.deepStrictEqual(yield* bucket(1), [4, 0])
     }))
 
   it.effect("stores a bucket's debt only if overflow is allowed", () =>
     Effect.gen(function*() {
       const { bucket } = yield* calls
-      equal(yield* Effect.all([bucket(7), bucket(7, true), bucket(1), bucket(1)]), [[-2, 0], [-2, 0], [-3, 0], [-3, 0]])
+      assert.deepStrictEqual(yield* Effect.all([bucket(7), bucket(7, true), bucket(1), bucket(1)]), [[-2, 0], [-2, 0], [
+        -3,
+        0
+      ], [-3, 0]])
     }))
 
   it.effect("counts only a 429 with Retry-After and the current epoch", () =>
     Effect.gen(function*() {
       const { adaptive, feedback } = yield* calls
       yield* Effect.all([feedback(0, 100, 503), feedback(0, undefined), feedback(1, 100)])
-      equal(yield* adaptive, ["inactive", 0, 0])
+      assert.deepStrictEqual(yield* adaptive, ["inactive", 0, 0])
       yield* Effect.all([feedback(0, 300), feedback(0, 100), feedback(1, 900)])
-      equal(yield* adaptive, ["cooldown", 0, 300])
+      assert.deepStrictEqual(yield* adaptive, ["cooldown", 0, 300])
       yield* feedback(0, Infinity)
-      equal(yield* adaptive, ["cooldown", 0, 3_600_000])
+      assert.deepStrictEqual(yield* adaptive, ["cooldown", 0, 3_600_000])
     }))
 
   it.effect("learns a server's rate, paces calls by it, and forgets it", () =>
     Effect.gen(function*() {
       const { adaptive, feedback } = yield* calls
       yield* Effect.andThen(feedback(0, 100), TestClock.adjust(100))
-      for (let call = 0; call < 3; call++) equal(yield* adaptive, ["learning", 1, 0])
+      for (let call = 0; call < 3; call++) assert.deepStrictEqual(yield* adaptive, ["learning", 1, 0])
       yield* Effect.andThen(TestClock.adjust(400), feedback(1, 600))
-      for (const delay of [600, 600, 1600]) equal(yield* adaptive, ["learned", 2, delay])
+      for (const delay of [600, 600, 1600]) assert.deepStrictEqual(yield* adaptive, ["learned", 2, delay])
       yield* feedback(2, 50)
-      equal(yield* adaptive, ["cooldown", 2, 50])
+      assert.deepStrictEqual(yield* adaptive, ["cooldown", 2, 50])
       yield* TestClock.adjust(60_050)
-      equal(yield* adaptive, ["inactive", 0, 0])
+      assert.deepStrictEqual(yield* adaptive, ["inactive", 0, 0])
     }))
 
   it.effect("keeps keys and algorithms apart", () =>
@@ -97,7 +99,7 @@ const laws = (layer: Layer.Layer<RateLimiter.RateLimiterStore>): void => {
       const shared = yield* store
       for (const key of awkwardNames) {
         const { bucket, window } = callsOf(shared, key)
-        equal(yield* Effect.all([window(1, 5), bucket(1)]), [[1, 500], [4, 0]])
+        assert.deepStrictEqual(yield* Effect.all([window(1, 5), bucket(1)]), [[1, 500], [4, 0]])
       }
     }))
 }
@@ -107,7 +109,9 @@ const limiterOn = (kv: Kv, prefix: string) =>
 const freshStore = Layer.suspend(() => DistKvRateLimiter.layerStore({ prefix: freshPrefix() }))
 const algorithms = ["fixed-window", "token-bucket"] as const
 
-describe("Effect's rate limiter in memory", () => laws(RateLimiter.layerStoreMemory))
+describe("Effect's rate limiter in memory", () => {
+  laws(RateLimiter.layerStoreMemory)
+})
 
 describe.each(all)("the rate limiter on $name", (store) => {
   laws(Layer.provide(freshStore, store.layer))
@@ -125,12 +129,15 @@ describe.each(all)("the rate limiter on $name", (store) => {
           (call) => Effect.match(call, { onSuccess: () => "admitted", onFailure: ({ reason }) => reason._tag }),
           { concurrency: "unbounded" }
         )
-        equal(outcomes.toSorted(), [...Array(50).fill("RateLimitExceeded"), ...Array(150).fill("admitted")])
+        assert.deepStrictEqual(outcomes.toSorted(), [
+          ...Array(50).fill("RateLimitExceeded"),
+          ...Array(150).fill("admitted")
+        ])
         const before = (yield* kv.list({ prefix })).entries[0]!
         assert.isBelow(before.version, 50)
         yield* Effect.forEach(calls, (call) => Effect.flip(call))
         const after = yield* kv.get(before.key)
-        equal([after.version, after.ttl], [before.version, 16 * 60_000])
+        assert.deepStrictEqual([after.version, after.ttl], [before.version, 16 * 60_000])
       })
   )
 })
@@ -155,7 +162,7 @@ describe("the rate limiter", () => {
               bucket(tokens, waits),
               Effect.tap(adaptive, ([, epoch]) => feedback(epoch, retryAfter))
             ])
-          equal(yield* run(ours), yield* run(model), `step ${step}`)
+          assert.deepStrictEqual(yield* run(ours), yield* run(model), `step ${step}`)
         }
       }).pipe(Random.withSeed(seed))
   )
@@ -169,10 +176,10 @@ describe("the rate limiter", () => {
         const { consume } = yield* limiterOn(kv, prefix)
         yield* consume({ ...request, algorithm, limit: Infinity })
         assert.include((yield* Effect.flip(consume({ ...request, algorithm, tokens: NaN }))).message, "finite")
-        equal(yield* keysBelow(kv, prefix), [])
+        assert.deepStrictEqual(yield* keysBelow(kv, prefix), [])
         const once = consume({ ...request, algorithm, window: Duration.infinity })
         yield* Effect.andThen(once, TestClock.adjust("1000 days"))
-        equal((yield* Effect.flip(once)).reason._tag, "RateLimitExceeded")
+        assert.deepStrictEqual((yield* Effect.flip(once)).reason._tag, "RateLimitExceeded")
       })
   )
 

@@ -8,7 +8,6 @@ import { freshPrefix, stores } from "./Stores.ts"
 
 type Service = Reactivity.Reactivity
 
-const { deepStrictEqual: equal } = assert
 const all = stores()
 
 /** Registers named handlers. The result waits for all that `writer` has sent, and returns the handlers that ran. */
@@ -41,9 +40,9 @@ const laws = (open: Effect.Effect<readonly [writer: Service, reader: Service], n
         other: ["b", 2, { id: 2n, at: new Date(0) }, "users:8"]
       })
       yield* writer.invalidate(["a", 1n, { id: 1n, at: new Date(0) }])
-      equal(yield* ran, ["number", "object", "text"])
+      assert.deepStrictEqual(yield* ran, ["number", "object", "text"])
       yield* writer.invalidate({ users: [7] })
-      equal(yield* ran, ["row", "table"])
+      assert.deepStrictEqual(yield* ran, ["row", "table"])
     }))
 
   it.live("reruns a query after a mutation, unless that fails", () =>
@@ -53,9 +52,9 @@ const laws = (open: Effect.Effect<readonly [writer: Service, reader: Service], n
       const results = yield* reader.query(["a"], Effect.sync(() => value))
       const ran = listen(writer, reader, { a: ["a"] })
       yield* Effect.flip(writer.mutation(["a"], Effect.fail("refused")))
-      equal(yield* ran, [])
+      assert.deepStrictEqual(yield* ran, [])
       yield* writer.mutation(["a"], Effect.sync(() => value = "new"))
-      equal([yield* Queue.take(results), yield* Queue.take(results)], ["old", "new"])
+      assert.deepStrictEqual([yield* Queue.take(results), yield* Queue.take(results)], ["old", "new"])
     }))
 
   it.live("runs a handler once for a batch, when the batch ends", () =>
@@ -69,14 +68,16 @@ const laws = (open: Effect.Effect<readonly [writer: Service, reader: Service], n
         { early: ["a"] }
       )
       const batch = Effect.andThen(Effect.all([writer.invalidate(["a"]), writer.invalidate(["b"])]), ranSoFar)
-      equal([yield* writer.withBatch(batch), yield* ran], [[], ["both"]])
+      assert.deepStrictEqual([yield* writer.withBatch(batch), yield* ran], [[], ["both"]])
     }))
 }
 
 const layerOn = (kv: Kv, prefix: string) => Layer.orDie(over(kv, DistKvReactivity.layer({ prefix })))
 const openOn = (kv: Kv, prefix: string) => build(Reactivity.Reactivity, layerOn(kv, prefix))
 
-describe("Effect's Reactivity in one process", () => laws(Effect.map(Reactivity.make, (one) => [one, one])))
+describe("Effect's Reactivity in one process", () => {
+  laws(Effect.map(Reactivity.make, (one) => [one, one]))
+})
 
 describe.each(all)("Reactivity between two processes on $name", (store) => {
   const open = Effect.flatMap(connect(store), ([kv, other]) => {
@@ -90,7 +91,7 @@ describe.each(all)("Reactivity between two processes on $name", (store) => {
       const [a, b] = yield* open
       const [atA, atB] = [listen(b, a, { k: ["k"] }), listen(a, b, { k: ["k"] })]
       yield* a.invalidate(["k"])
-      equal([yield* atB, yield* atA], [["k"], ["k"]])
+      assert.deepStrictEqual([yield* atB, yield* atA], [["k"], ["k"]])
     }))
 
   it.live("reruns a query when its entries change, also if the watch has missed that", () =>
@@ -101,11 +102,11 @@ describe.each(all)("Reactivity between two processes on $name", (store) => {
       const layer = Layer.provideMerge(DistKvReactivity.layerWatch({ prefix }, ["users"]), Reactivity.layer)
       const { query } = yield* build(Reactivity.Reactivity, over(gap.kv, layer))
       const results = yield* query(["users"], keysBelow(kv, prefix))
-      equal(yield* Queue.take(results), [])
+      assert.deepStrictEqual(yield* Queue.take(results), [])
       yield* other.set(`${prefix}ada`, "")
-      equal(yield* Queue.take(results), ["ada"])
+      assert.deepStrictEqual(yield* Queue.take(results), ["ada"])
       yield* gap.miss(other.delete(`${prefix}ada`))
-      equal(yield* Queue.take(results), [])
+      assert.deepStrictEqual(yield* Queue.take(results), [])
     }))
 })
 
@@ -124,10 +125,10 @@ describe("Reactivity during faults", () => {
   it.live("reruns all queries after a gap, an unreadable notice, or too many keys", () =>
     Effect.gen(function*() {
       const { gap, kv, nextRun, prefix } = yield* setUp
-      equal(yield* Effect.andThen(gap.miss(Effect.void), nextRun), 1)
-      equal(yield* Effect.andThen(kv.set(`${prefix}invalidated`, "?"), nextRun), 2)
+      assert.deepStrictEqual(yield* Effect.andThen(gap.miss(Effect.void), nextRun), 1)
+      assert.deepStrictEqual(yield* Effect.andThen(kv.set(`${prefix}invalidated`, "?"), nextRun), 2)
       yield* (yield* openOn(kv, prefix)).invalidate(Arr.makeBy(1100, (n) => `${n}`.padEnd(1000)))
-      equal(yield* nextRun, 3)
+      assert.deepStrictEqual(yield* nextRun, 3)
     }))
 
   it.live("sends an invalidation after an outage, and before the process ends", () =>
@@ -137,9 +138,9 @@ describe("Reactivity during faults", () => {
       const outage = Effect.suspend(() => calls++ < 2 ? Effect.fail(new NoLeader({ message: "none" })) : Effect.void)
       const set: Kv["set"] = (key, value) => Effect.andThen(outage, kv.set(key, value))
       const [writer, stop] = yield* start(Reactivity.Reactivity, layerOn({ ...kv, set }, prefix))
-      equal(yield* Effect.andThen(writer.invalidate(["k"]), nextRun), 1)
+      assert.deepStrictEqual(yield* Effect.andThen(writer.invalidate(["k"]), nextRun), 1)
       yield* Effect.andThen(writer.invalidate(["k"]), stop)
-      equal(yield* nextRun, 2)
+      assert.deepStrictEqual(yield* nextRun, 2)
     }))
 
   it.live("goes on after a handler has thrown", () =>
@@ -147,12 +148,15 @@ describe("Reactivity during faults", () => {
       const { kv, nextRun, prefix, reader } = yield* setUp
       const writer = yield* openOn(kv, prefix)
       reader.registerUnsafe(["k"], () => assert.fail("thrown on purpose"))
-      equal(yield* Effect.replicateEffect(Effect.andThen(writer.invalidate(["k"]), nextRun), 2), [1, 2])
+      assert.deepStrictEqual(yield* Effect.replicateEffect(Effect.andThen(writer.invalidate(["k"]), nextRun), 2), [
+        1,
+        2
+      ])
     }))
 
   it.live("fails to start with an invalid prefix", () =>
     Effect.gen(function*() {
       const layer = Layer.provide(DistKvReactivity.layer({ prefix: "\ud800" }), all[0].layer)
-      equal((yield* Effect.flip(Layer.build(layer)))._tag, "InvalidRequest")
+      assert.deepStrictEqual((yield* Effect.flip(Layer.build(layer)))._tag, "InvalidRequest")
     }))
 })

@@ -16,6 +16,7 @@ import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
 import { stress } from "./sections/stress.ts"
 import { ttl } from "./sections/ttl.ts"
+import { traces } from "./sections/traces.ts"
 import { txn } from "./sections/txn.ts"
 import { watchers } from "./sections/watchers.ts"
 import { installTools } from "./Tools.ts"
@@ -30,6 +31,7 @@ const everything: ReadonlyArray<Section> = [
   commit,
   mixed,
   txn,
+  traces,
   watchers,
   leases,
   ttl,

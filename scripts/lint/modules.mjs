@@ -18,6 +18,7 @@ const contracts = [
   "core/DirectCalls",
   "core/ClusterStatus",
   "core/RangeCopy",
+  "core/Spans",
   "core/Setting",
   "core/DistKvSettings"
 ]
@@ -50,6 +51,7 @@ export const arrows = {
   "core/DirectCalls": [...vocabulary, "core/DistKv"],
   "core/ClusterStatus": [...vocabulary, "core/DistKv"],
   "core/RangeCopy": [...vocabulary, "core/DistKv"],
+  "core/Spans": [],
   "core/Setting": vocabulary,
   "core/DistKvSettings": [...vocabulary, "core/Setting"],
   "core/NamedSettings": vocabulary,

@@ -6,6 +6,7 @@ import { buffer } from "node:stream/consumers"
 import { type Endpoint, requestTo } from "./connections/Endpoint.ts"
 import { tlsFailureOf } from "./connections/TlsFailures.ts"
 import { proxyOf } from "./Proxy.ts"
+import { inRequestSpan, traceHeaders } from "./Tracing.ts"
 
 /** A request to one endpoint. `target` begins with a slash and is sent unchanged. */
 export interface Call {
@@ -77,7 +78,7 @@ const byFetch = async ({ headers, url }: Endpoint, call: Call, signal: AbortSign
     method: call.method,
     redirect: "error",
     signal,
-    headers: { ...headers, ...call.headers },
+    headers: { ...headers, ...traceHeaders(), ...call.headers },
     ...(call.body === undefined ? {} : { body: call.body })
   })
   return { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) }
@@ -135,4 +136,4 @@ export const exchange = (
         endpoint.agent !== undefined && mayBeSent ? new NoReply(true, failure.detail) : failure
       )
     )
-  })
+  }).pipe(inRequestSpan(endpoint.url, call.method))

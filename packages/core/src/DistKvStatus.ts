@@ -73,6 +73,25 @@ export interface Readiness {
   readonly member: boolean
 }
 
+/** Watches, leases, transactions and history. The counters count the entries that this node has applied. */
+export interface StoreMetrics {
+  /** Open watches on this node. */
+  readonly watches: number
+  readonly leases: number
+  /** Leases that ended because they were not kept alive. */
+  readonly leasesExpired: number
+  /** Keys with a time to live, and how many were deleted at its end. */
+  readonly ttlKeys: number
+  readonly ttlKeysExpired: number
+  /** Transactions whose guards held, and those whose guards did not. Those that only read are not counted. */
+  readonly txnsSucceeded: number
+  readonly txnsFailed: number
+  /** The oldest revision that can be read. */
+  readonly compactRevision: number
+  /** The size of the keys and values in the history. */
+  readonly historyBytes: number
+}
+
 /** Counters and gauges of this node. */
 export interface NodeMetrics {
   readonly electionsStarted: number
@@ -119,6 +138,10 @@ export interface NodeMetrics {
   readonly snapshotBuilding: boolean
   readonly snapshotReceiving: boolean
   readonly keys: number
+  /** Free disk space above the reserve; null or absent if it is not known. */
+  readonly diskAvailableBytes?: number | null | undefined
+  /** Absent if a remote node runs the first release. */
+  readonly store?: StoreMetrics | undefined
   readonly peers: ReadonlyArray<{
     readonly id: NodeId
     readonly connected: boolean

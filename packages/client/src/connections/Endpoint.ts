@@ -9,6 +9,7 @@ import { createSecureContext, type SecureContext } from "node:tls"
 import { urlToHttpOptions } from "node:url"
 import { parseNodeUrl } from "../contract/NodeUrl.ts"
 import { proxyOf } from "../Proxy.ts"
+import { traceHeaders } from "../Tracing.ts"
 import { certificatesIn } from "./Certificates.ts"
 import type { ClientOptions, Tunnels } from "./ClientOptions.ts"
 
@@ -101,6 +102,6 @@ export const requestTo = (
   onReply: (reply: http.IncomingMessage) => void
 ): http.ClientRequest =>
   (origin.protocol === "https:" ? https : http).request(
-    { ...origin, agent, ...options, headers: { ...headers, ...options.headers } },
+    { ...origin, agent, ...options, headers: { ...headers, ...traceHeaders(), ...options.headers } },
     onReply
   )

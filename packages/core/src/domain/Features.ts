@@ -40,6 +40,8 @@ export const feature = {
   watches: 2048,
   /** Access tokens and the owners of sessions: their commands and tables. */
   tokens: 4096,
+  /** Forwarded writes name the span that they belong to (`trace` in `ForwardRequest`). */
+  traces: 8192,
   /** Entries hold their time to live, in rows, events, snapshots and replies (`formats/EntryEnd.ts`). */
   entryTtls: 16384
 } as const

@@ -14,6 +14,7 @@ import { ClusterReport } from "./MemberReport.ts"
 import { Member } from "./Membership.ts"
 import { LogId, LogIndex, Term } from "./Position.ts"
 import { SnapshotId } from "./Snapshot.ts"
+import { TraceContext } from "./TraceContext.ts"
 
 const count = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }))
 
@@ -121,6 +122,7 @@ const fields = {
   /**
    * Passes a client's write to the leader of `leaderTerm`. `run` is drawn at random by each start of the sender, and
    * `id` rises with every request of a run: the leader executes each at most once. `record` is an unstamped log record.
+   * Only a sampled write has `trace`.
    */
   ForwardRequest: {
     run: count,
@@ -128,7 +130,8 @@ const fields = {
     leaderTerm: Term,
     hops: count,
     remainingMs: count,
-    record: Schema.Uint8Array
+    record: Schema.Uint8Array,
+    trace: Schema.optionalKey(TraceContext)
   },
   ForwardReply: { id: count, result: ForwardResult },
   /**

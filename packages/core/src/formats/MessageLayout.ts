@@ -43,6 +43,7 @@ export const votePreVote = 1
 export const voteTransfer = 2
 export const voteGranted = 2
 export const appendMatched = 1
+export const forwardTraced = 1
 export const readConfirmed = 1
 export const digestOfMajority = 1
 export const refusedRolledBack = 1

@@ -4,6 +4,7 @@ import type { LogEntry } from "../domain/LogEntry.ts"
 import type { PeerMessage } from "../domain/PeerMessage.ts"
 import type { LogId, LogIndex, Term } from "../domain/Position.ts"
 import type { SnapshotId } from "../domain/Snapshot.ts"
+import { isTraceContext, traceContextLength } from "../domain/TraceContext.ts"
 import { ByteReader } from "./ByteReader.ts"
 import {
   adminCommandText,
@@ -14,6 +15,7 @@ import {
   appendMatched,
   appendOverheadBytes,
   digestOfMajority,
+  forwardTraced,
   linkReportText,
   maxMessageBytes,
   messageKind,
@@ -40,7 +42,7 @@ export const readMessage = (bytes: Uint8Array): PeerMessage | Flawed => {
   if (bytes[1] !== messageVersion) return flawed(`message version ${bytes[1]} is not known`)
   if (bytes[0] === messageKind.AppendRequest) return readAppend(bytes)
   const reader = new ByteReader(bytes, 2)
-  const message = readPlain(reader, bytes[0] ?? 0)
+  const message = bytes[0] === messageKind.ForwardRequest ? readForward(reader) : readPlain(reader, bytes[0] ?? 0)
   reader.end()
   return reader.flaw === null ? message : flawed(reader.flaw)
 }
@@ -98,6 +100,22 @@ const readEntries = (
     entries.push(entry)
   }
   return at === bytes.length ? entries : "bytes after the end"
+}
+
+const readForward = (reader: ByteReader): PeerMessage => {
+  const flags = reader.flags(forwardTraced)
+  reader.flags(0)
+  const run = reader.u64()
+  const id = reader.u64()
+  const leaderTerm = reader.u64() as Term
+  const hops = reader.u64()
+  const remainingMs = reader.u64()
+  const trace = flags === 0 ? undefined : reader.text(traceContextLength)
+  if (trace !== undefined && !isTraceContext(trace)) reader.reject("not a trace context")
+  // A copy, since a leader will stamp it.
+  const record = reader.copy(reader.left)
+  const request: PeerMessage = { _tag: "ForwardRequest", run, id, leaderTerm, hops, remainingMs, record }
+  return trace === undefined ? request : { ...request, trace }
 }
 
 const readPlain = (reader: ByteReader, kind: number): PeerMessage => {
@@ -179,15 +197,6 @@ const readUnflagged = (reader: ByteReader, kind: number): PeerMessage => {
       const id = readSnapshotId(reader)
       const offset = reader.u64()
       return { _tag: "SnapshotPiece", term, id, offset, data: reader.copy(reader.left) }
-    }
-    case messageKind.ForwardRequest: {
-      const run = reader.u64()
-      const id = reader.u64()
-      const leaderTerm = reader.u64() as Term
-      const hops = reader.u64()
-      const remainingMs = reader.u64()
-      // A copy, since a leader will stamp it.
-      return { _tag: "ForwardRequest", run, id, leaderTerm, hops, remainingMs, record: reader.copy(reader.left) }
     }
     case messageKind.ForwardInquiry: {
       const run = reader.u64()

@@ -12,7 +12,7 @@
  * | AppendReply | flags u8 (1 matched), u8 0, term u64, index u64, hint term u64, hint index u64, round u64 |
  * | TimeoutNow | u16 0, term u64 |
  * | LinkReport | u16 0, JSON of the message |
- * | ForwardRequest | u16 0, run u64, id u64, leader term u64, hops u64, remaining u64, record |
+ * | ForwardRequest | flags u8 (1 trace), u8 0, u64s: run, id, leader term, hops, remaining; [48 hex digits], record |
  * | ForwardReply | result u8, flags u8, id u64, then as `ResultCodec.ts` says |
  * | ForwardInquiry | u16 0, run u64, leader term u64, ids u64 each |
  * | ReadIndexRequest | u16 0, id u64, term u64, remaining u64 |
@@ -43,6 +43,7 @@ import {
   appendMatched,
   appendOverheadBytes,
   digestOfMajority,
+  forwardTraced,
   linkReportText,
   messageKind,
   messageVersion,
@@ -136,15 +137,8 @@ const encodeBody = (message: PeerMessage): Uint8Array => {
       return start(12, 0, message.term)
     case "LinkReport":
       return withText([], linkReportText.encode(message))
-    case "ForwardRequest": {
-      const bytes = start(44 + message.record.length, 0, message.run)
-      let at = putU64(bytes, 12, message.id)
-      at = putU64(bytes, at, message.leaderTerm)
-      at = putU64(bytes, at, message.hops)
-      at = putU64(bytes, at, message.remainingMs)
-      putBytes(bytes, at, message.record)
-      return bytes
-    }
+    case "ForwardRequest":
+      return encodeForward(message)
     case "ForwardReply": {
       const bytes = encodeResult(message.result, 12)
       putU64(bytes, 4, message.id)
@@ -187,6 +181,18 @@ const encodeBody = (message: PeerMessage): Uint8Array => {
       return bytes
     }
   }
+}
+
+const encodeForward = (request: PeerMessageOf<"ForwardRequest">): Uint8Array => {
+  const { record, trace = "" } = request
+  const bytes = start(44 + trace.length + record.length, trace === "" ? 0 : forwardTraced, request.run)
+  let at = putU64(bytes, 12, request.id)
+  at = putU64(bytes, at, request.leaderTerm)
+  at = putU64(bytes, at, request.hops)
+  at = putU64(bytes, at, request.remainingMs)
+  if (trace !== "") putText(bytes, at, trace, trace.length)
+  putBytes(bytes, at + trace.length, record)
+  return bytes
 }
 
 const encodeInquiry = ({ ids, leaderTerm, run }: PeerMessageOf<"ForwardInquiry">): Uint8Array => {

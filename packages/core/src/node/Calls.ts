@@ -28,6 +28,7 @@ import { explained } from "./Outside.ts"
 import type { RaftNode } from "./RaftNode.ts"
 import { demandOf, type ReadDemand } from "./Requests.ts"
 import type { Place } from "./SessionCalls.ts"
+import { ending, traceCall } from "./TracedCalls.ts"
 
 /**
  * Reads this node's state. Null if the read is not finished: it is called again in a later turn, so that a long read
@@ -62,15 +63,17 @@ export class Calls {
     return Effect.callback<A, WriteError | E>((resume) => this.beginWrite(command, timeout, resultOf, place, resume))
   }
 
-  /** Proposes a command; `done` gets its outcome. */
+  /** Proposes a command; `answer` gets its outcome. */
   beginWrite<A, E = never>(
     command: Checked<Command>,
     timeout: Checked<number>,
     resultOf: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
     place: Checked<Place | null>,
-    done: Done<A, WriteError | E>
+    answer: Done<A, WriteError | E>
   ): void {
-    if (command instanceof InvalidRequest) return done(Exit.fail(command))
+    if (command instanceof InvalidRequest) return answer(Exit.fail(command))
+    const trace = traceCall(this.node.state.id, "distkv.write", "distkv.command", command._tag)
+    const done = trace === null ? answer : ending(trace, answer)
     if (timeout instanceof InvalidRequest) return done(Exit.fail(timeout))
     const refusal = this.refuseWrite()
     if (refusal !== null) return done(Exit.fail(refusal))
@@ -94,7 +97,7 @@ export class Calls {
       if (Exit.isFailure(exit)) this.counters.proposalsFailed++
       done(exit)
     }
-    const write = pendingWrite({ record, deadline: this.now() + timeout, origin: null, hops: 0, settle })
+    const write = pendingWrite({ record, deadline: this.now() + timeout, origin: null, hops: 0, settle }, trace)
     this.node.offer({ _tag: "Propose", write })
   }
 
@@ -104,7 +107,11 @@ export class Calls {
     timeout: Checked<number>,
     look: Look<A, E>
   ): Effect.Effect<A, E | ReadError> {
-    return Effect.callback<A, E | ReadError>((resume) => this.beginRead(demand, timeout, look, resume))
+    return Effect.callback<A, E | ReadError>((resume) => {
+      if (demand instanceof InvalidRequest) return resume(Exit.fail(demand))
+      const trace = traceCall(this.node.state.id, "distkv.read", "distkv.consistency", demand.consistency)
+      this.beginRead(demand, timeout, look, trace === null ? resume : ending<A, E | ReadError>(trace, resume))
+    })
   }
 
   /** Reads once this node's state may serve the read; `done` gets the result. */

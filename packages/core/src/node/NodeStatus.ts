@@ -1,5 +1,6 @@
 /** A node's status and metrics, read from its state between two turns. They need no quorum. */
 import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
+import type { StoreMetrics } from "../DistKvStatus.ts"
 import type { Address } from "../domain/Identity.ts"
 import { findMember } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
@@ -87,6 +88,18 @@ export interface CallCounters {
   overloaded: number
 }
 
+const storeMetricsOf = ({ applying: { counts }, machine, watches }: NodeState): StoreMetrics => ({
+  watches: watches.count,
+  leases: machine.leases.count,
+  leasesExpired: counts.leasesExpired,
+  ttlKeys: machine.ends.timedCount,
+  ttlKeysExpired: counts.ttlKeysExpired,
+  txnsSucceeded: counts.txnsSucceeded,
+  txnsFailed: counts.txnsFailed,
+  compactRevision: machine.counters.compactRevision,
+  historyBytes: machine.counters.historyBytes - machine.counters.historyCutBytes
+})
+
 export const metricsOf = (
   node: NodeState,
   committer: Committer,
@@ -129,5 +142,7 @@ export const metricsOf = (
   snapshotBuilding: snapshots.building,
   snapshotReceiving: snapshots.receiving,
   keys: node.machine.counters.keys,
+  diskAvailableBytes: node.diskSpace.left,
+  store: storeMetricsOf(node),
   peers: node.parts.transport.traffic()
 })

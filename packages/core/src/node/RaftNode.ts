@@ -27,6 +27,7 @@ import { drawClusterId, identify } from "./Identify.ts"
 import * as Lifecycle from "./Lifecycle.ts"
 import { recoverState } from "./Recovery.ts"
 
+import { Spans } from "../Spans.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
@@ -99,7 +100,7 @@ export const make = Effect.fnUntraced(function*(
     ...tasks,
     random: () => random.nextDoubleUnsafe(),
     clock: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
-    observer: yield* Observer
+    ...(yield* observers)
   })
   const checkpointer = yield* Checkpointer.make({
     machine,
@@ -115,11 +116,15 @@ export const make = Effect.fnUntraced(function*(
     checkpointer.run,
     ...snapshots.loops,
     ...tasks.loops(state, identity, transport)
-  ])
+  ]).pipe(Effect.annotateLogs("node", state.id))
   const introduction = { address, http: settings.http, incarnation: identity.incarnation }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...introduction, ...parts, stateStore: yield* StateStore }
 })
+
+const observers = Effect.withFiber((fiber) =>
+  Effect.succeed({ observer: fiber.getRef(Observer), spans: Spans.of(fiber) ?? undefined })
+)
 
 const timingAndLimits = ({ checkpointBytes, clockDrift, electionTimeout, heartbeat, limits }: Settings) => ({
   electionTimeout: Duration.toMillis(electionTimeout),

@@ -1,21 +1,56 @@
 /** The node's log. It goes to standard error, as standard output is for results. */
-import { Cause, Layer, Logger, type LogLevel, References } from "effect"
+import { Cause, Context, Formatter, Layer, Logger, type LogLevel, References, Tracer } from "effect"
 
-/** `2026-01-31T12:00:00.000Z INFO  role entered role=Leader term=3`, followed by the cause, if there is one. */
-const textLine = Logger.make<unknown, string>(({ cause, date, fiber, logLevel, message }) => {
-  const words = (Array.isArray(message) ? message : [message]).map((part) =>
-    typeof part === "string" ? part : part instanceof Error ? part.message : JSON.stringify(part)
+/** The node of this process. Unless a flag names it, its id is known only once its directory is open. */
+export interface LoggedNode {
+  id: string | undefined
+}
+
+/** The fields that tie a line to its node and its trace. */
+const idsOf = ({ id }: LoggedNode, { fiber }: Logger.Options<unknown>): Readonly<Record<string, string>> => {
+  const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
+  return {
+    ...(id !== undefined && { node: id }),
+    ...(span?.sampled === true && { trace_id: span.traceId, span_id: span.spanId })
+  }
+}
+
+/**
+ * Messages can quote peers and files. Such text must not control a terminal or look like another record, so control
+ * characters are escaped and further lines are indented.
+ */
+const printable = (text: string): string =>
+  text.replaceAll(
+    /\p{Cc}/gu,
+    (char) => char === "\n" ? "\n  " : `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`
   )
-  const annotations = Object.entries(fiber.getRef(References.CurrentLogAnnotations)).map(([name, value]) =>
-    `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`
-  )
-  const line = [date.toISOString(), logLevel.toUpperCase().padEnd(5), ...words, ...annotations].join(" ")
-  return cause.reasons.length === 0 ? line : `${line}\n${Cause.pretty(cause)}`
-})
+
+/** `2026-01-31T12:00:00.000Z INFO  node=n1 following n2 in term 3`, followed by the cause, if there is one. */
+const textLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
+  Logger.make((options) => {
+    const { cause, date, fiber, logLevel, message } = options
+    const words = (Array.isArray(message) ? message : [message]).map((part) =>
+      typeof part === "string" ? part : part instanceof Error ? part.message : JSON.stringify(part)
+    )
+    const fields = Object.entries({ ...fiber.getRef(References.CurrentLogAnnotations), ...idsOf(node, options) }).map(
+      ([name, value]) => `${name}=${typeof value === "string" && !/[\s"]/.test(value) ? value : JSON.stringify(value)}`
+    )
+    // The message comes last, because some messages end with a command to copy.
+    const line = [date.toISOString(), logLevel.toUpperCase().padEnd(5), ...fields, ...words].join(" ")
+    return printable(cause.reasons.length === 0 ? line : `${line}\n${Cause.pretty(cause)}`)
+  })
+
+const jsonLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
+  Logger.make((options) => {
+    const record = Logger.formatStructured.log(options)
+    return Formatter.formatJson({ ...record, annotations: { ...record.annotations, ...idsOf(node, options) } })
+  })
 
 /** Writes log lines of at least `level` to standard error. */
-export const layer = (options: { readonly level: LogLevel.LogLevel; readonly format: "text" | "json" }) =>
+export const layer = (
+  options: { readonly level: LogLevel.LogLevel; readonly format: "text" | "json"; readonly node: LoggedNode }
+): Layer.Layer<never> =>
   Layer.mergeAll(
-    Logger.layer([Logger.withConsoleError(options.format === "json" ? Logger.formatJson : textLine)]),
+    Logger.layer([Logger.withConsoleError((options.format === "json" ? jsonLine : textLine)(options.node))]),
     Layer.succeed(References.MinimumLogLevel, options.level)
   )

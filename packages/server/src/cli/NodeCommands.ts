@@ -7,6 +7,7 @@ import { Command, Flag } from "effect/cli"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import { choice, count, dataDir, flagsOf, Json, orUndefined, repeated, toggle, valued } from "./Flags.ts"
 import { listenerFlags, listenerOptions } from "./ListenerFlags.ts"
+import { traceFlags } from "./TraceSettings.ts"
 
 const levels = { debug: "Debug", info: "Info", warn: "Warn", error: "Error", none: "None" } as const
 
@@ -62,6 +63,7 @@ const startFlags = {
       "Write the node's addresses to this file, as JSON, once it is listening"
     )
   ),
+  traces: traceFlags,
   logLevel,
   logFormat
 }

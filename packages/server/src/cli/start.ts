@@ -18,6 +18,7 @@ import { noteLine, outliveReaders, printJson, printLine, styled } from "./Output
 import { clearReadyFile, readyOf, writeReadyFile } from "./ReadyFile.ts"
 import { tellHowToReplace } from "./replacing.ts"
 import { onHangup, outliveHangup, untilStopped } from "./Signals.ts"
+import * as TraceExport from "./TraceExport.ts"
 
 const poll = Duration.millis(20)
 
@@ -79,7 +80,7 @@ const enterCluster = Effect.fnUntraced(function*(flags: StartFlags, start: Setti
   yield* (status.refused === null ? sayReady : sayRefused)(flags, status, http)
 })
 
-const serve = Effect.fnUntraced(function*(flags: StartFlags) {
+const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.LoggedNode) {
   const { settings: { start: configuredStart, ...settings }, storage, transport } = yield* configured
   const start = startOf(flags, configuredStart)
   const options = {
@@ -105,8 +106,11 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags) {
       Effect.tapError((error) => tellHowToReplace(error, flags.dataDir, flags.storage.markFile)),
       Effect.mapError(asFailure)
     )
-  const context = yield* telling(Layer.build(ServerLayer.layer(options)))
+  const context = yield* telling(
+    Layer.build(Layer.provide(ServerLayer.layer(options), TraceExport.layer(flags.traces)))
+  )
   const kv = Context.get(context, DistKv)
+  logged.id = (yield* Effect.mapError(kv.status, asFailure)).nodeId
   const http = Context.get(context, HttpServer).url
   if (flags.readyFile !== undefined) {
     yield* writeReadyFile(flags.readyFile, readyOf(yield* Effect.mapError(kv.status, asFailure), http))
@@ -120,5 +124,8 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags) {
 }, Effect.scoped)
 
 /** Runs a node until it gets a stop signal, is permanently refused, or its storage fails. */
-export const start = (flags: StartFlags) =>
-  untilStopped(serve(flags)).pipe(Effect.provide(Logging.layer({ level: flags.logLevel, format: flags.logFormat })))
+export const start = (flags: StartFlags) => {
+  const node: Logging.LoggedNode = { id: flags.settings.nodeId ?? undefined }
+  const logging = Logging.layer({ level: flags.logLevel, format: flags.logFormat, node })
+  return Effect.provide(untilStopped(serve(flags, node)), logging)
+}

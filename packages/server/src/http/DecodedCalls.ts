@@ -3,7 +3,7 @@ import { DistKvApi } from "@distkv/client/api"
 import { codeOf, defect, problemOf } from "@distkv/client/contract"
 import type { ServiceError } from "@distkv/core"
 import { toIncomingMessage, toServerResponse } from "@effect/platform-node/NodeHttpServerRequest"
-import { Cause, Effect, Exit, Layer } from "effect"
+import { Cause, Effect, Exit, identity, Layer } from "effect"
 import { type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { type HttpApi, HttpApiBuilder, type HttpApiGroup } from "effect/http-api"
 import type { ServerResponse } from "node:http"
@@ -56,7 +56,9 @@ const callAsCaller = (row: DecodedRow<never>, decoded: Decoded): Effect.Effect<A
   const own = routedServings.get(toIncomingMessage(decoded.request))
   if (own === undefined) return Effect.die(new Error("a request has bypassed the dispatcher"))
   const valid = Effect.suspend(() => own.caller.ended() ?? Effect.void)
-  const answer = Effect.flatMap(valid, () => row.call(own, decoded as never))
+  // Handlers run in the context in which they were built, so the span is set again.
+  const underSpan = own.sampled?.get(decoded.request.source) ?? identity
+  const answer = Effect.flatMap(valid, () => underSpan(row.call(own, decoded as never)))
   return row.rights === "read" ? Effect.tap(answer, valid) : answer
 }
 

@@ -9,6 +9,7 @@ import { type Cancel, inFiber } from "./HotCalls.ts"
 import { hangUp } from "./Replies.ts"
 import { dropBody, readBody, refuseDeclared } from "./RequestBody.ts"
 import { maxBodyOf, type Route } from "./routes/Route.ts"
+import { type Runner, runnerOf } from "./Runner.ts"
 import type { Serving } from "./Serving.ts"
 
 /** Additional headers for `KeyNotFound`, which is also the result of a read. */
@@ -42,6 +43,10 @@ export class Exchange {
     this.#startedMs = serving.metrics.begin()
   }
 
+  get runner(): Runner {
+    return runnerOf(this.#serving, this.#request)
+  }
+
   /** Watches for the client to disconnect. Calls that are answered immediately do not need it. */
   #watch(): void {
     if (this.#watched) return
@@ -56,7 +61,7 @@ export class Exchange {
 
   /** Runs the call in its own fiber and answers with its result. */
   run(call: () => Effect.Effect<Answer, ServiceError>): void {
-    this.begin<Answer>((done) => inFiber(this.#serving.run, call, done), (answer) => answer)
+    this.begin<Answer>((done) => inFiber(this.runner.run, call, done), (answer) => answer)
   }
 
   /**
@@ -84,7 +89,7 @@ export class Exchange {
       if (Result.isSuccess(answered)) return
       if (!this.#ended) return this.#refuse(Cause.die(answered.failure))
       // The answer could not be written. If the connection stayed open, the client would wait for it.
-      this.#serving.run(Effect.logError("unexpected error while sending a reply", answered.failure))
+      this.runner.run(Effect.logError("unexpected error while sending a reply", answered.failure))
       hangUp(this.#response)
     }
     this.#atOnce = true
@@ -125,7 +130,7 @@ export class Exchange {
     const failure = Cause.findErrorOption(cause)
     if (Option.isSome(failure)) return this.fail(failure.value)
     if (Cause.hasInterruptsOnly(cause)) return this.fail(new Shutdown())
-    this.#serving.run(Effect.logError("unexpected error while serving a request", cause))
+    this.runner.run(Effect.logError("unexpected error while serving a request", cause))
     this.#answer(defect.code, problemAnswer(defect))
   }
 

@@ -54,23 +54,24 @@ export interface HotCalls {
   ) => Effect.Effect<ReadonlyArray<number | null>, ReadError>
 }
 
+/** The hot calls with a fiber for each, which `run` forks. */
+export const callsInFibers = (kv: typeof DistKv.Service, run: Serving["run"]): HotCalls => ({
+  get: (key, options, done) => inFiber(run, () => kv.get(key, options), done),
+  set: (key, value, options, done) => inFiber(run, () => kv.set(key, value, options), done),
+  delete: (key, options, done) => inFiber(run, () => kv.delete(key, options), done),
+  txn: (txn, options, done) => inFiber(run, () => kv.txn(txn, options), done),
+  keepAlive: (ids, options) =>
+    Effect.forEach(ids, (id) =>
+      kv.leases.keepAlive(id, options).pipe(
+        Effect.map(({ ttl }) => ttl),
+        Effect.catchTag("LeaseNotFound", () => Effect.succeed(null))
+      ), { concurrency: "unbounded" })
+})
+
 /** The hot calls of a service. `run` forks the calls of a service without direct ones. */
 export const hotCalls = (kv: typeof DistKv.Service, run: Serving["run"]): HotCalls => {
   const direct = directCalls(kv)
-  if (direct === undefined) {
-    return {
-      get: (key, options, done) => inFiber(run, () => kv.get(key, options), done),
-      set: (key, value, options, done) => inFiber(run, () => kv.set(key, value, options), done),
-      delete: (key, options, done) => inFiber(run, () => kv.delete(key, options), done),
-      txn: (txn, options, done) => inFiber(run, () => kv.txn(txn, options), done),
-      keepAlive: (ids, options) =>
-        Effect.forEach(ids, (id) =>
-          kv.leases.keepAlive(id, options).pipe(
-            Effect.map(({ ttl }) => ttl),
-            Effect.catchTag("LeaseNotFound", () => Effect.succeed(null))
-          ), { concurrency: "unbounded" })
-    }
-  }
+  if (direct === undefined) return callsInFibers(kv, run)
   return {
     get: (key, options, done) => {
       // Reads of the past may have to wait until all members can serve them.

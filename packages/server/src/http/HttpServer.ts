@@ -1,7 +1,7 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { maxTimeoutMs } from "@distkv/client/contract"
 import type { EncryptionJson } from "@distkv/client/contract"
-import { DistKv, type InvalidRequest, maxTimerMs } from "@distkv/core"
+import { DistKv, type InvalidRequest, maxTimerMs, Spans } from "@distkv/core"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Context, type Duration, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
@@ -19,6 +19,7 @@ import type { ProcessSample } from "./Prometheus.ts"
 import { Replies } from "./Replies.ts"
 import { BodyBudget } from "./RequestBody.ts"
 import { RequestMetrics } from "./RequestMetrics.ts"
+import { withTraces } from "./RequestTraces.ts"
 import * as RoutedApp from "./RoutedApp.ts"
 import type { Serving } from "./Serving.ts"
 import { checkTime } from "./Times.ts"
@@ -62,7 +63,11 @@ export class HttpServer extends Context.Service<HttpServer, {
     HttpServer.layer(options).pipe(Layer.provide(HttpListener.layer(options)))
 }
 
-const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
+/** The server's fibers run without tracing. Only sampled requests switch it on. */
+const make = (options: HttpServerOptions) =>
+  Effect.withFiber((fiber) => Effect.withTracerEnabled(start(options, Spans.of(fiber)), false))
+
+const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spans | null) {
   const kv = yield* DistKv
   const listener = yield* HttpListener
   const context = yield* Effect.context()
@@ -88,6 +93,7 @@ const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
     budget,
     sample: yield* processSample(budget, replies, listener),
     run,
+    sampled: spans === null ? null : new WeakMap(),
     encryption: options.encryption ?? null,
     maxValueBytes: options.maxValueBytes ?? 1024 * 1024,
     writeTimeoutMs,
@@ -109,7 +115,8 @@ const make = Effect.fnUntraced(function*(options: HttpServerOptions) {
   const routed = yield* NodeHttpServer.makeHandler(app, { scope: yield* Effect.scope })
   yield* countDropped(serving, listener)
   const draining = yield* Effect.cached(drain(serving, listener, drainTimeoutMs))
-  yield* listener.serve(Dispatcher.make(serving, yield* openGate(serving, listener.host, options), routed))
+  const handler = Dispatcher.make(serving, yield* openGate(serving, listener.host, options), routed)
+  yield* listener.serve(withTraces(serving, spans, handler))
   yield* Effect.addFinalizer(() => draining)
   return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
 })
@@ -146,6 +153,7 @@ const processSample = (
     (delay) =>
       Effect.sync((): ProcessSample => {
         const seconds = (nanos: number) => Math.max(0, nanos / 1e9 - loopResolutionMs / 1000)
+        const { system, user } = process.cpuUsage()
         const memory = process.memoryUsage()
         const loopDelaySeconds = [
           ["0.5", seconds(delay.percentile(50))] as const,
@@ -155,6 +163,9 @@ const processSample = (
         delay.reset()
         return {
           loopDelaySeconds,
+          tls: listener.tls,
+          cpuSeconds: (system + user) / 1e6,
+          startSeconds: performance.timeOrigin / 1000,
           residentBytes: memory.rss,
           heapUsedBytes: memory.heapUsed,
           connections: listener.connections.size,

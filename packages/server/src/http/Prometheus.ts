@@ -1,53 +1,21 @@
 /** `/metrics` in the Prometheus text format 0.0.4. Labels never contain keys, so their number is bounded. */
-import type { NodeMetrics, Status } from "@distkv/core"
+import { type NodeMetrics, type Status, version } from "@distkv/core"
+import { Exposition, type Labels } from "./Exposition.ts"
+import type { HttpListener } from "./HttpListener.ts"
 import { bucketBounds, type Durations, type RequestMetrics } from "./RequestMetrics.ts"
-
-type Labels = Readonly<Record<string, string>>
 
 /** The media type of the format. */
 export const prometheusType = "text/plain; version=0.0.4; charset=utf-8"
-
-const labelText = (labels: Labels): string => {
-  const parts = Object.entries(labels).map(([name, value]) =>
-    `${name}="${value.replaceAll("\\", "\\\\").replaceAll("\n", "\\n").replaceAll('"', '\\"')}"`
-  )
-  return parts.length === 0 ? "" : `{${parts.join(",")}}`
-}
-
-/** Collects samples, grouped by metric. */
-class Exposition {
-  readonly #lines: Array<string> = []
-
-  family(
-    name: string,
-    type: "counter" | "gauge" | "histogram",
-    help: string,
-    samples: ReadonlyArray<readonly [suffix: string, labels: Labels, value: number]>
-  ): void {
-    if (samples.length === 0) return
-    this.#lines.push(`# HELP distkv_${name} ${help}`, `# TYPE distkv_${name} ${type}`)
-    for (const [suffix, labels, value] of samples) {
-      this.#lines.push(`distkv_${name}${suffix}${labelText(labels)} ${value}`)
-    }
-  }
-
-  gauge(name: string, help: string, value: number): void {
-    this.family(name, "gauge", help, [["", {}, value]])
-  }
-
-  counter(name: string, help: string, value: number): void {
-    this.family(name, "counter", help, [["", {}, value]])
-  }
-
-  get text(): string {
-    return `${this.#lines.join("\n")}\n`
-  }
-}
 
 /** Measurements of the process. */
 export interface ProcessSample {
   /** The event loop's delay since the last scrape, in seconds, by quantile. */
   readonly loopDelaySeconds: ReadonlyArray<readonly [quantile: string, seconds: number]>
+  /** Null without TLS. */
+  readonly tls: HttpListener["Service"]["tls"]
+  readonly cpuSeconds: number
+  /** When the process started, in seconds since 1970. */
+  readonly startSeconds: number
   readonly residentBytes: number
   readonly heapUsedBytes: number
   readonly connections: number
@@ -62,17 +30,61 @@ export const render = (
   requests: RequestMetrics,
   sample: ProcessSample
 ): string => {
-  const out = new Exposition()
+  const out = new Exposition("distkv_")
+  cluster(out, status)
   raft(out, status, node)
   peers(out, status, node)
   storage(out, node)
   snapshots(out, node)
   keyValue(out, node, requests)
+  store(out, status, node)
   runtime(out, node, requests, sample)
-  return out.text
+  certificate(out, sample)
+  return out.text + standard(sample)
 }
 
 const flag = (value: boolean): number => (value ? 1 : 0)
+
+/** The metrics that all Prometheus clients have, under their usual names. */
+const standard = (sample: ProcessSample): string => {
+  const out = new Exposition("process_")
+  out.counter("cpu_seconds_total", "Processor time used, in user and system mode.", sample.cpuSeconds)
+  out.gauge("resident_memory_bytes", "Resident memory.", sample.residentBytes)
+  out.gauge("start_time_seconds", "When the process started, as Unix time.", sample.startSeconds)
+  return out.text
+}
+
+const cluster = (out: Exposition, status: Status): void => {
+  const { clusterId, failureTolerance, members, nodeId, ready } = status
+  const labels = { node_id: nodeId, cluster_id: clusterId ?? "", version }
+  out.family("node_info", "gauge", "Always 1. The labels identify the node and its program.", [["", labels, 1]])
+  const checks = Object.entries(ready).map(([check, passes]) => [check, flag(passes === true)] as const)
+  out.labelled("ready_check", "gauge", "1 when this check of /readyz passes.", "check", checks)
+  out.gauge("cluster_members", "Members, including learners.", members.length)
+  out.gauge("cluster_voters", "Members that vote.", members.filter(({ standing }) => standing === "voter").length)
+  out.gauge("cluster_failure_tolerance", "How many more voters may fail, as known to the leader.", failureTolerance)
+}
+
+const store = (out: Exposition, { revision }: Status, { store }: NodeMetrics): void => {
+  out.gauge("kv_revision", "The revision of this node's state.", revision)
+  if (store === undefined) return
+  out.gauge("watches", "Open watches on this node.", store.watches)
+  out.gauge("leases", "Leases in the store.", store.leases)
+  out.counter("leases_expired_total", "Leases that ended because they were not kept alive.", store.leasesExpired)
+  out.gauge("ttl_keys", "Keys with a time to live.", store.ttlKeys)
+  out.counter("ttl_keys_expired_total", "Keys deleted at the end of their time to live.", store.ttlKeysExpired)
+  const branches = Object.entries({ succeeded: store.txnsSucceeded, failed: store.txnsFailed })
+  out.labelled("txns_total", "counter", "Transactions applied, by whether their guards held.", "result", branches)
+  out.gauge("history_compact_revision", "The oldest revision that can be read.", store.compactRevision)
+  out.gauge("history_bytes", "Bytes of keys and values in the history.", store.historyBytes)
+}
+
+const certificate = (out: Exposition, { tls }: ProcessSample): void => {
+  if (tls === null) return
+  out.gauge("tls_certificate_expiry_timestamp_seconds", "When the certificate ends, as Unix time.", tls.expiresAtMs / 1000)
+  out.counter("tls_reloads_failed_total", "Times that new certificate files could not be used.", tls.failedReloads)
+  out.counter("tls_handshakes_failed_total", "TLS handshakes that failed.", tls.failedHandshakes)
+}
 
 const raft = (out: Exposition, status: Status, node: NodeMetrics): void => {
   out.gauge("raft_has_leader", "1 when this node knows a leader.", flag(status.leader !== null))
@@ -135,7 +147,9 @@ const storage = (out: Exposition, node: NodeMetrics): void => {
   out.counter("storage_log_commit_seconds_total", "Time spent writing the log.", node.logCommitSeconds)
   out.counter("storage_checkpoints_total", "Checkpoints of the state.", node.checkpoints)
   out.counter("storage_checkpoint_seconds_total", "Time spent writing checkpoints.", node.checkpointSeconds)
-  out.gauge("storage_log_bytes", "Bytes of the log.", node.logBytes)
+  out.counter("storage_log_written_bytes_total", "Bytes written to the log.", node.logBytes)
+  out.gauge("storage_available_bytes", "Free disk space above the reserve.", node.diskAvailableBytes)
+  out.gauge("storage_log_bytes", "Deprecated: use distkv_storage_log_written_bytes_total.", node.logBytes)
   out.gauge("storage_overlay_bytes", "Bytes applied and not yet checkpointed.", node.overlayBytes)
 }
 
@@ -193,7 +207,7 @@ const histogram = (op: string, durations: Durations): Array<readonly [string, La
 const runtime = (out: Exposition, node: NodeMetrics, requests: RequestMetrics, sample: ProcessSample): void => {
   out.family(
     "event_loop_delay_seconds",
-    "gauge",
+    "summary",
     "The event loop's delay since the last scrape.",
     sample.loopDelaySeconds.map(([quantile, seconds]) => ["", { quantile }, seconds] as const)
   )
@@ -220,6 +234,6 @@ const runtime = (out: Exposition, node: NodeMetrics, requests: RequestMetrics, s
   )
   out.gauge("http_body_bytes", "Bytes of request bodies being received.", sample.bodyBytes)
   out.gauge("http_reply_bytes", "Bytes of replies that clients have not read yet.", sample.replyBytes)
-  out.gauge("process_resident_memory_bytes", "Resident memory.", sample.residentBytes)
+  out.gauge("process_resident_memory_bytes", "Deprecated: use process_resident_memory_bytes.", sample.residentBytes)
   out.gauge("process_heap_used_bytes", "Used JavaScript heap.", sample.heapUsedBytes)
 }

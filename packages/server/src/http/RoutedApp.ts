@@ -85,7 +85,8 @@ export const make = (serving: Serving) =>
         Effect.map((response) =>
           serving.draining ? HttpServerResponse.setHeader(response, "connection", "close") : response
         ),
-        Effect.provideService(HttpIncomingMessage.MaxBodySize, ByteSize.bytes(maxBytes))
+        Effect.provideService(HttpIncomingMessage.MaxBodySize, ByteSize.bytes(maxBytes)),
+        (served) => serving.sampled?.get(request.source)?.(served) ?? served
       )
     })
   }).pipe(Effect.provide([HttpServer.layerServices, exactPaths]))

@@ -12,6 +12,9 @@ import type { Replies } from "./Replies.ts"
 import type { BodyBudget } from "./RequestBody.ts"
 import type { RequestMetrics } from "./RequestMetrics.ts"
 
+/** Puts an effect under the span of a request. */
+export type UnderSpan = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+
 export interface Serving {
   readonly caller: Caller
   readonly kv: typeof DistKv.Service
@@ -25,6 +28,8 @@ export interface Serving {
   /** Measures the process, for the metrics. */
   readonly sample: Effect.Effect<ProcessSample>
   readonly run: <A, E>(effect: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
+  /** The requests that are being traced; null without a tracer. */
+  readonly sampled: WeakMap<object, UnderSpan> | null
   /** The implementation that encrypts packets to other nodes; null if it is not known. */
   readonly encryption: EncryptionJson | null
   /** The largest value, in bytes. */

@@ -5,6 +5,7 @@ import { Cause, Effect, Option, Stream } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { problemAnswer } from "./Answer.ts"
 import { type HeaderLines, pairsOf } from "./Head.ts"
+import { runnerOf } from "./Runner.ts"
 import type { Serving } from "./Serving.ts"
 
 /** The client may pause for this long: a backup's pipe can be full, or its tape be changed. */
@@ -54,7 +55,8 @@ export const sendStream = (
   // close the connection. Keep-alive packets detect a client that is gone.
   response.on("timeout", ignore)
   request.socket.setKeepAlive(true, keepAliveMs)
-  const fiber = serving.run(Stream.runForEach(isHead ? Stream.take(pieces, 1) : pieces, (piece) => {
+  const { run } = runnerOf(serving, request)
+  const fiber = run(Stream.runForEach(isHead ? Stream.take(pieces, 1) : pieces, (piece) => {
     const invalid = serving.caller.ended()
     if (invalid !== null) return Effect.fail(invalid)
     if (!response.headersSent) response.writeHead(200, pairsOf(headers()))

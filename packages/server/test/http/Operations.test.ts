@@ -282,14 +282,14 @@ describe("metrics", () => {
         const lines = reply.body.trimEnd().split("\n")
         const types = new Map<string, string>()
         for (const line of lines) {
-          const type = /^# TYPE (distkv_[a-z_]+) (counter|gauge|histogram)$/.exec(line)
+          const type = /^# TYPE ((?:distkv|process)_[a-z_]+) (counter|gauge|histogram|summary)$/.exec(line)
           if (type !== null) {
             assert.isFalse(types.has(type[1] ?? ""), line)
             types.set(type[1] ?? "", type[2] ?? "")
             continue
           }
-          if (/^# HELP distkv_[a-z_]+ \S/.test(line)) continue
-          const sample = /^(distkv_[a-z_]+)(\{[a-z_]+="[^"]*"(?:,[a-z_]+="[^"]*")*\})? (\S+)$/.exec(line)
+          if (/^# HELP (?:distkv|process)_[a-z_]+ \S/.test(line)) continue
+          const sample = /^((?:distkv|process)_[a-z_]+)(\{[a-z_]+="[^"]*"(?:,[a-z_]+="[^"]*")*\})? (\S+)$/.exec(line)
           assert.isNotNull(sample, line)
           assert.isTrue(Number.isFinite(Number(sample?.[3])), line)
           assert.isTrue(

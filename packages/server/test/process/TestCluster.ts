@@ -47,7 +47,8 @@ const logsOf = (nodes: ReadonlyMap<string, NodeProcess>) => () =>
 /** Starts these nodes. The first creates the cluster, and the others join it. Waits until all are voters. */
 export const startCluster = Effect.fnUntraced(function*(
   dir: string,
-  ids: ReadonlyArray<string>
+  ids: ReadonlyArray<string>,
+  options: { readonly flags?: ReadonlyArray<string>; readonly env?: Readonly<Record<string, string>> } = {}
 ): Effect.fn.Return<TestCluster, TestFailed, Scope.Scope> {
   const dirOf = (id: string) => path.join(dir, id)
   yield* exchangeKeys(ids.map(dirOf))
@@ -55,7 +56,10 @@ export const startCluster = Effect.fnUntraced(function*(
   for (const id of ids) {
     const first = nodes.get(ids[0]!)
     const entrance = first === undefined ? ["--bootstrap"] : ["--join", first.ready.raft]
-    nodes.set(id, yield* startNode(dirOf(id), ["--node-id", id, ...entrance]))
+    nodes.set(
+      id,
+      yield* startNode(dirOf(id), ["--node-id", id, ...entrance, ...options.flags ?? []], { env: options.env })
+    )
   }
   const cluster: TestCluster = {
     dir,

@@ -40,7 +40,7 @@ export const temporaryDirectory: Effect.Effect<string, never, Scope.Scope> = Eff
 )
 
 const environment = (more: Readonly<Record<string, string>>): NodeJS.ProcessEnv => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("DISTKV_"))),
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(DISTKV|OTEL)_/.test(name))),
   NO_COLOR: "1",
   ...more
 })
@@ -160,7 +160,7 @@ const timing = ["--election-timeout", "300ms", "--heartbeat", "60ms"]
 export const startNode = Effect.fnUntraced(function*(
   dir: string,
   flags: ReadonlyArray<string>,
-  options: Pick<SpawnOptions, "file" | "nodeFlags" | "unread"> = {}
+  options: Pick<SpawnOptions, "env" | "file" | "nodeFlags" | "unread"> = {}
 ): Effect.fn.Return<NodeProcess, TestFailed, Scope.Scope> {
   fs.mkdirSync(dir, { recursive: true })
   const readyFile = path.join(dir, "ready.json")

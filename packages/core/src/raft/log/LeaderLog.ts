@@ -74,6 +74,7 @@ export class LeaderLog {
     }
     const { index } = this.append(write.record)
     writes.log(write, index, term)
+    if (write.trace !== null) this.node.traces.logged(write.trace, { index, term })
     return true
   }
 

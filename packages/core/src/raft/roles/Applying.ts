@@ -6,6 +6,7 @@
  */
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
+import { AppliedCounts } from "./AppliedCounts.ts"
 import type { NodeState } from "./NodeState.ts"
 
 /** A node with more than this many times `pendingWrites` unapplied entries cannot keep up. */
@@ -13,6 +14,7 @@ const unappliedMost = 4
 const none: ReadonlyArray<LogEntry> = []
 
 export class Applying {
+  readonly counts = new AppliedCounts()
   private readonly node: NodeState
   /** Contiguous entries that had left the memory window, read back from disk; null while a read is in progress. */
   private readBack: ReadonlyArray<LogEntry> | null = none
@@ -76,5 +78,6 @@ export class Applying {
     const outcome = machine.apply(entry)
     if (parts.observer !== null) parts.observer.applied(view, entry, outcome)
     writes.applied(entry, outcome)
+    this.counts.add(entry, outcome)
   }
 }

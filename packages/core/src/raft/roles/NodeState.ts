@@ -19,6 +19,7 @@ import type { Role } from "../../domain/Role.ts"
 import type { RecentHistory } from "../../ports/HistoryFloor.ts"
 import type { HardState, LogWrite } from "../../ports/LogStore.ts"
 import type { DurableClaim } from "../../ports/Transport.ts"
+import type { Spans } from "../../Spans.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 import { RecentRevisions } from "../../store/RecentRevisions.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
@@ -36,6 +37,7 @@ import { Watches } from "../watches/Watches.ts"
 import { ForwardFilter } from "../writes/ForwardFilter.ts"
 import { MemberSession } from "../writes/MemberSession.ts"
 import { PendingWrites } from "../writes/PendingWrites.ts"
+import { WriteTraces } from "../writes/WriteTraces.ts"
 import type { Admission } from "./Admission.ts"
 import { Applying } from "./Applying.ts"
 import { type Counters, zeroCounters } from "./Counters.ts"
@@ -87,6 +89,8 @@ export interface NodeParts extends OwnMembershipParts, TurnParts, ElectionTimeou
   /** Makes the cluster id received from a leader durable. `Adopted` follows. */
   readonly adopt: (clusterId: ClusterId) => void
   readonly observer: NodeObserver | null
+  /** Absent if the node has no tracer. */
+  readonly spans?: Spans | undefined
 }
 
 export interface DiskSpace {
@@ -110,6 +114,7 @@ export class NodeState {
   readonly changes = new PendingChanges()
   readonly forwardFilter: ForwardFilter
   readonly counters: Counters = zeroCounters()
+  readonly traces = new WriteTraces()
 
   role: Role = "Follower"
   clusterId: ClusterId | null
@@ -276,6 +281,7 @@ export class NodeState {
   /** Notes that a write has become durable. */
   persisted(message: Persisted): void {
     this.disk.persisted(message, this.termAt)
+    this.traces.durable.reach(this.durable.index, this.log)
   }
 
   /** Raises the commit index, but not beyond the log. */
@@ -283,6 +289,7 @@ export class NodeState {
     const target = Math.min(index, this.log.last) as LogIndex
     if (target <= this.commit) return
     this.commit = target
+    this.traces.committed.reach(target, this.log)
     if (this.ownMembership.commitTo(target)) this.forgetStrangers()
   }
 

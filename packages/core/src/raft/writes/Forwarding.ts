@@ -13,6 +13,7 @@
 import { InvalidRequest, OutcomeUnknown, Overloaded, type WriteError } from "../../DistKvError.ts"
 import { commandKind } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
+import { hasFeature } from "../../domain/Membership.ts"
 import { type Envelope, maxCallMs, type PeerMessageOf } from "../../domain/PeerMessage.ts"
 import { isMemberSession, type SessionId } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"
@@ -21,6 +22,7 @@ import { encodeCommand, forwardedCommand, missingFeature } from "../../store/Com
 import type { NodeState } from "../roles/NodeState.ts"
 import { mayListen } from "../roles/PeerRules.ts"
 import { type PendingWrite, pendingWrite } from "./PendingWrite.ts"
+import { continueTrace } from "./WriteTraces.ts"
 
 /** A request is forwarded at most this many times. */
 export const maxHops = 2
@@ -57,7 +59,7 @@ const forward = (node: NodeState, leader: NodeId, write: PendingWrite): boolean 
   if (node.session.id !== 0 && wantsNumber(write)) number(node, write)
   if (!write.retryable) write.retryable = sessionOf(write.record) !== 0
   const id = node.nextRequestId()
-  const sent = node.send(leader, {
+  const request: PeerMessageOf<"ForwardRequest"> = {
     _tag: "ForwardRequest",
     run: node.session.run,
     id,
@@ -65,7 +67,10 @@ const forward = (node: NodeState, leader: NodeId, write: PendingWrite): boolean 
     hops: write.hops + 1,
     remainingMs: Math.max(1, Math.ceil(write.deadline - node.now)),
     record: write.record
-  })
+  }
+  const trace = write.trace?.forward(leader, write.attempts + 1)
+  const isTraced = trace !== undefined && hasFeature(node.membership, "traces")
+  const sent = node.send(leader, isTraced ? { ...request, trace } : request)
   if (!sent) return false
   node.counters.forwarded++
   if (write.attempts > 0) node.counters.retried++
@@ -124,6 +129,7 @@ export const takeForwardReply = (
 ): void => {
   const write = node.writes.forwarded.take(id, node.now)
   if (write === undefined || write.phase === "Settled") return
+  write.trace?.replied(result._tag)
   switch (result._tag) {
     case "Applied":
       return node.writes.answer(write, result.index, result.outcome, node.machine.applied)
@@ -221,6 +227,8 @@ export const forwardedWrite = (
   request: PeerMessageOf<"ForwardRequest">
 ): PendingWrite => {
   const { id, run } = request
+  const { spans } = node.parts
+  const trace = request.trace === undefined || spans === undefined ? null : continueTrace(spans, request.trace, node.id)
   return pendingWrite({
     record: request.record,
     deadline: deadlineOfPeer(node, request.remainingMs),
@@ -234,8 +242,9 @@ export const forwardedWrite = (
         : settlement
       if (result._tag === "NotLeader" || result._tag === "Refused") node.forwardFilter.refuse(from, run, id)
       node.send(from, { _tag: "ForwardReply", id, result })
+      trace?.end(result._tag === "Applied" ? "ok" : settlement._tag === "Failed" ? settlement.error._tag : result._tag)
     }
-  })
+  }, trace)
 }
 
 /**

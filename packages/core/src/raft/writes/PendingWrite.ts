@@ -4,6 +4,7 @@ import type { Outcome } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
 import { sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
+import type { CallTrace } from "./WriteTraces.ts"
 
 export type WriteSettlement =
   | { readonly _tag: "Applied"; readonly index: LogIndex; readonly outcome: Outcome }
@@ -56,11 +57,14 @@ export interface PendingWrite {
   settlement: WriteSettlement | null
   /** A write that was logged at the same index in an earlier term. Its entry may still be the committed one. */
   displaced: PendingWrite | null
+  /** Null unless the write is sampled. */
+  readonly trace: CallTrace | null
 }
 
 /** A write as received from its caller. */
 export const pendingWrite = (
-  given: Pick<PendingWrite, "record" | "deadline" | "origin" | "hops" | "settle">
+  given: Pick<PendingWrite, "record" | "deadline" | "origin" | "hops" | "settle">,
+  trace: CallTrace | null = null
 ): PendingWrite => ({
   record: given.record,
   deadline: given.deadline,
@@ -80,7 +84,8 @@ export const pendingWrite = (
   askAt: Number.POSITIVE_INFINITY,
   weight: 0,
   settlement: null,
-  displaced: null
+  displaced: null,
+  trace
 })
 
 export const failed = (error: WriteError): WriteSettlement => ({ _tag: "Failed", error })

@@ -14,7 +14,7 @@
  * Every step checks Raft's invariants. Each method that lets time pass throws `SimulationFailed` with a timeline as
  * soon as one is violated.
  */
-import { Cause, type Effect, Exit, type Fiber } from "effect"
+import { Cause, type Effect, Exit, type Fiber, type Tracer } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import type { SettingsInput } from "../../DistKvSettings.ts"
 import type { Address, NodeId } from "../../domain/Identity.ts"
@@ -60,6 +60,8 @@ export interface SimClusterOptions<App = never> {
   readonly turnWork?: number | undefined
   /** The age up to which history is kept beyond its limits, in milliseconds. Default: 0. */
   readonly historyFloorMs?: number | undefined
+  /** The tracer of all nodes (default: none). */
+  readonly tracer?: Tracer.Tracer | undefined
   /** Number of events that the timeline keeps (default: 400). */
   readonly events?: number | undefined
   /** The command that repeats the run, for the message of a failure. */
@@ -151,6 +153,7 @@ export class SimCluster<App = never> {
       clocks: clocks?.(id) ?? {},
       app: app ?? null,
       turnWork: turnWork ?? null,
+      tracer: this.options.tracer,
       historyFloorMs
     }
     const node = new SimNode<App>(parts, address)

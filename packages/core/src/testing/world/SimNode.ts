@@ -1,5 +1,5 @@
 /** One node of a simulated cluster across all its runs, with one disk and successive processes. */
-import { Cause, Context, Effect, Exit, type Fiber, Layer } from "effect"
+import { Cause, Context, Effect, Exit, type Fiber, Layer, Tracer } from "effect"
 import { DistKv } from "../../DistKv.ts"
 import { DistKvLayer } from "../../DistKvLayer.ts"
 import type { SettingsInput } from "../../DistKvSettings.ts"
@@ -36,6 +36,7 @@ export interface SimNodeParts<App> {
   readonly turnWork: number | null
   /** The age up to which history is kept beyond its limits, in milliseconds. */
   readonly historyFloorMs: number
+  readonly tracer?: Tracer.Tracer | undefined
 }
 
 /**
@@ -140,6 +141,7 @@ export class SimNode<App = never> {
     const own = Context.make(Observer, observer).pipe(
       Context.add(TurnWork, this.parts.turnWork ?? turnWork / world.slowness),
       Context.add(HistoryFloor, { ms: this.parts.historyFloorMs, bytes: 2 ** 31 }),
+      Context.add(Tracer.Tracer, this.parts.tracer ?? Tracer.nativeTracer),
       Context.add(EntriesPage, entriesPage)
     )
     const fiber = host.fork(Effect.provideContext(begin, own))

@@ -26,7 +26,8 @@ const serve = (method: "GET" | "HEAD" | "PUT" | "DELETE"): Serve =>
   if (Result.isFailure(key)) return exchange.fail(key.failure)
   const parsed = parseEntryRequest(method, key.success, query, request.headers, inPath)
   if (Result.isFailure(parsed)) return exchange.fail(parsed.failure)
-  const { hot, kv, view } = serving
+  const { kv, view } = serving
+  const { hot } = exchange.runner
   const call = parsed.success
   switch (call._tag) {
     case "Get":

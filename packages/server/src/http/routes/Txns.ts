@@ -23,7 +23,7 @@ const serve: Serve = (route, serving, request, response, _path, query, expectsCo
     const txn = Result.flatMap(textOf(body), parseTxn)
     if (Result.isFailure(txn)) return exchange.fail(txn.failure)
     exchange.begin<TxnResult>(
-      (done) => serving.hot.txn(txn.success, options.success, done),
+      (done) => exchange.runner.hot.txn(txn.success, options.success, done),
       (result) => jsonAnswer(txnResultText(result), serving.view.headers(result.revision))
     )
   })

@@ -1,0 +1,58 @@
+/** The Prometheus text format 0.0.4. */
+
+export type Labels = Readonly<Record<string, string>>
+
+const labelText = (labels: Labels): string => {
+  const parts = Object.entries(labels).map(([name, value]) =>
+    `${name}="${value.replaceAll("\\", "\\\\").replaceAll("\n", "\\n").replaceAll('"', '\\"')}"`
+  )
+  return parts.length === 0 ? "" : `{${parts.join(",")}}`
+}
+
+/** Collects samples, grouped by metric. */
+export class Exposition {
+  readonly #lines: Array<string> = []
+  readonly #prefix: string
+
+  /** All names begin with `prefix`. */
+  constructor(prefix: string) {
+    this.#prefix = prefix
+  }
+
+  family(
+    name: string,
+    type: "counter" | "gauge" | "histogram" | "summary",
+    help: string,
+    samples: ReadonlyArray<readonly [suffix: string, labels: Labels, value: number]>
+  ): void {
+    if (samples.length === 0) return
+    this.#lines.push(`# HELP ${this.#prefix}${name} ${help}`, `# TYPE ${this.#prefix}${name} ${type}`)
+    for (const [suffix, labels, value] of samples) {
+      this.#lines.push(`${this.#prefix}${name}${suffix}${labelText(labels)} ${value}`)
+    }
+  }
+
+  /** A gauge whose value is not known is left out. */
+  gauge(name: string, help: string, value: number | null | undefined): void {
+    if (typeof value === "number") this.family(name, "gauge", help, [["", {}, value]])
+  }
+
+  counter(name: string, help: string, value: number): void {
+    this.family(name, "counter", help, [["", {}, value]])
+  }
+
+  /** One sample for each value of a label. */
+  labelled(
+    name: string,
+    type: "counter" | "gauge",
+    help: string,
+    label: string,
+    values: Iterable<readonly [string, number]>
+  ): void {
+    this.family(name, type, help, Array.from(values, ([text, value]) => ["", { [label]: text }, value] as const))
+  }
+
+  get text(): string {
+    return `${this.#lines.join("\n")}\n`
+  }
+}

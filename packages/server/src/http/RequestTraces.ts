@@ -1,0 +1,73 @@
+/**
+ * The spans of HTTP requests. A sampled request runs in a fiber under its span, also on the hot routes. All other
+ * requests are served as if there were no tracer.
+ *
+ * Spans name the route, never the path, query or headers, which contain keys and credentials.
+ */
+import { DistKvApi } from "@distkv/client/api"
+import { directCalls, type Spans } from "@distkv/core"
+import { Effect, Option, Result, type Tracer } from "effect"
+import { Headers, HttpTraceContext } from "effect/http"
+import { HttpApi } from "effect/http-api"
+import type { IncomingMessage, ServerResponse } from "node:http"
+import type { Handler } from "./HttpListener.ts"
+import { splitTarget } from "./RequestTarget.ts"
+import { type Resource, resourceOf } from "./RouteTable.ts"
+import type { Serving, UnderSpan } from "./Serving.ts"
+
+/** The path patterns of the traced resources. Health checks, metrics and pages are not traced. */
+const tracedPaths = (): ReadonlyMap<Resource | undefined, string> => {
+  const paths = new Map<Resource | undefined, string>()
+  HttpApi.reflect(DistKvApi, {
+    onGroup: () => undefined,
+    onEndpoint: ({ endpoint: { path }, group }) => {
+      if (group.identifier !== "operations") paths.set(resourceOf({ path, query: "", authority: null }), path)
+    }
+  })
+  return paths
+}
+
+/** The caller's span. An invalid `traceparent` is ignored, as W3C Trace Context requires. */
+const parentOf = ({ headers: { traceparent } }: IncomingMessage): Tracer.ExternalSpan | undefined =>
+  typeof traceparent === "string"
+    ? Option.getOrUndefined(HttpTraceContext.w3c(Headers.fromRecordUnsafe({ traceparent })))
+    : undefined
+
+const under = (span: Tracer.Span): UnderSpan => (effect) =>
+  Effect.withTracerEnabled(Effect.withParentSpan(effect, span, { captureStackTrace: false }), true)
+
+/** The status of a response; undefined if the client left before there was one. */
+const statusOf = (response: ServerResponse): number | undefined =>
+  response.headersSent ? response.statusCode : undefined
+
+/** Adds tracing to a handler. Without a tracer, it returns the handler itself. */
+export const withTraces = (serving: Serving, spans: Spans | null, handler: Handler): Handler => {
+  if (spans === null) return handler
+  const paths = tracedPaths()
+  const node = directCalls(serving.kv)?.summary().nodeId
+  const trace = (request: IncomingMessage, response: ServerResponse): void => {
+    const target = splitTarget(request.url ?? "")
+    const path = Result.isSuccess(target) ? paths.get(resourceOf(target.success)) : undefined
+    if (path === undefined) return
+    const { method = "" } = request
+    const span = spans.start(`${method} ${path}`, parentOf(request), "server")
+    if (!span.sampled) return
+    const underSpan = under(span)
+    serving.sampled?.set(request, underSpan)
+    response.once("close", () => {
+      const status = statusOf(response)
+      serving.run(underSpan(Effect.logDebug(`${span.name}: ${status ?? "aborted"}`)))
+      const attributes = {
+        "http.request.method": method,
+        "http.route": path,
+        ...(status === undefined ? { "distkv.outcome": "aborted" } : { "http.response.status_code": status }),
+        ...(node !== undefined && { "distkv.node.id": node })
+      }
+      spans.end(span, attributes, status !== undefined && status >= 500 ? String(status) : undefined)
+    })
+  }
+  return (request, response, expectsContinue) => {
+    trace(request, response)
+    handler(request, response, expectsContinue)
+  }
+}

@@ -3,7 +3,7 @@
 //   node scripts/check.mjs [--only a,b | --no-tests] [arguments of vitest, where it runs …]
 //
 // The environment variable DISTKV_TEST_REPORT names a file to which vitest also writes its results as JSON.
-import { spawn } from "node:child_process"
+import { spawn, spawnSync } from "node:child_process"
 import { dirname, join } from "node:path"
 import { performance } from "node:perf_hooks"
 import { fileURLToPath } from "node:url"
@@ -107,6 +107,12 @@ for (const stage of chosen) {
   const left = chosen.slice(chosen.indexOf(stage) + 1).map(({ name }) => name)
   if (left.length > 0) console.error(`  not run: ${left.join(", ")}`)
   process.exit(1)
+}
+if (chosen.some(({ name }) => name === "tests") && spawnSync("promtool", ["--version"]).status !== 0) {
+  console.log(
+    "\nLeft out, because promtool is not on the PATH: the lint of /metrics, the tests of the alert rules, and the " +
+      "syntax of the Grafana board's queries. promtool comes with Prometheus; `bash .ci/run` fetches it."
+  )
 }
 console.log(
   `\nAll is well: ${chosen.map(({ name }) => name).join(", ")} (${((performance.now() - began) / 1000).toFixed(0)} s)`

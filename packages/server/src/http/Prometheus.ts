@@ -81,7 +81,11 @@ const store = (out: Exposition, { revision }: Status, { store }: NodeMetrics): v
 
 const certificate = (out: Exposition, { tls }: ProcessSample): void => {
   if (tls === null) return
-  out.gauge("tls_certificate_expiry_timestamp_seconds", "When the certificate ends, as Unix time.", tls.expiresAtMs / 1000)
+  out.gauge(
+    "tls_certificate_expiry_timestamp_seconds",
+    "When the certificate ends, as Unix time.",
+    tls.expiresAtMs / 1000
+  )
   out.counter("tls_reloads_failed_total", "Times that new certificate files could not be used.", tls.failedReloads)
   out.counter("tls_handshakes_failed_total", "TLS handshakes that failed.", tls.failedHandshakes)
 }

@@ -66,7 +66,7 @@ export class CallTrace {
     }
   }
 
-  /** The write is settled. */
+  /** The call is settled. */
   end(outcome: string): void {
     this.endStep(outcome)
     endSpan(this.spans, this.span, this.node, outcome)

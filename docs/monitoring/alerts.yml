@@ -1,0 +1,148 @@
+# Prometheus alert rules for distkv. They expect one scrape job for each cluster.
+groups:
+  - name: distkv
+    rules:
+      - alert: DistkvNodeDown
+        expr: up == 0 and on (job, instance) last_over_time(distkv_raft_term[1d])
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          description: "Check its process, and the scraper's token and CA."
+
+      - alert: DistkvClusterDown
+        expr: max by (job) (up) == 0 and on (job) last_over_time(distkv_raft_term[1d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of {{ $labels.job }} can be scraped."
+          description: "Start the nodes, or check the scraper's token and CA."
+
+      - alert: DistkvNoLeader
+        expr: max by (job) (distkv_raft_has_leader) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has no leader and accepts no writes."
+          description: "Run distkv status, and bring back the voters that it cannot reach."
+
+      - alert: DistkvNoFailureTolerance
+        expr: distkv_cluster_failure_tolerance == 0 and distkv_cluster_voters > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} loses its quorum if one more voter fails."
+          description: "Run distkv status, and repair, replace or add a voter."
+
+      - alert: DistkvNotReady
+        expr: distkv_raft_ready == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not ready."
+          description: "GET /readyz?verbose names the failed check."
+
+      - alert: DistkvFrequentLeaderChanges
+        expr: max by (job) (increase(distkv_raft_leader_changes_total[15m])) > 4
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of {{ $labels.job }} keeps changing."
+          description: "Check network, disks and processors, or raise --election-timeout."
+
+      - alert: DistkvLeaderPaused
+        expr: increase(distkv_raft_leader_pauses_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} stalled while it was the leader."
+          description: "Look for CPU throttling, swapping, or code that blocks the event loop."
+
+      - alert: DistkvFollowerBehind
+        expr: distkv_peer_match_lag_entries > 10000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.peer }} is more than 10,000 entries behind the leader."
+          description: "Check its disk and its network."
+
+      - alert: DistkvStatesDiffer
+        expr: increase(distkv_state_disagreements_total[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The states of the members of {{ $labels.job }} differ, and none has a majority."
+          description: "Bring back all voters, and check their memory and disks."
+
+      - alert: DistkvSnapshotsFail
+        expr: increase(distkv_snapshots_failed_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not build, store or install a snapshot."
+          description: "Its log says why."
+
+      - alert: DistkvDiskFull
+        expr: distkv_storage_available_bytes <= 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has reached its disk reserve."
+          description: "Free disk space, or enlarge the disk."
+
+      - alert: DistkvDiskFillingUp
+        expr: predict_linear(distkv_storage_available_bytes[1h], 4 * 3600) < 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} will reach its disk reserve within four hours."
+          description: "Free disk space, or enlarge the disk."
+
+      - alert: DistkvSlowDisk
+        expr: rate(distkv_storage_log_commit_seconds_total[5m]) / rate(distkv_storage_log_commits_total[5m]) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Log commits of {{ $labels.instance }} take more than 100 ms on average."
+          description: "Give the data directory a faster disk, or one of its own."
+
+      - alert: DistkvRequestsFail
+        expr: |
+          sum by (job, instance) (rate(distkv_kv_requests_total{
+            outcome=~"NoLeader|DeadlineExceeded|OutcomeUnknown|Overloaded|StorageFull|StorageFailed|InternalError"
+          }[5m])) / sum by (job, instance) (rate(distkv_kv_requests_total[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 5% of the requests to {{ $labels.instance }} fail."
+          description: "The outcome label of distkv_kv_requests_total names the error."
+
+      - alert: DistkvSlowRequests
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (
+            rate(distkv_kv_request_duration_seconds_bucket{op=~"get|set|delete|txn"}[5m])
+          )) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "More than 1% of the reads and writes on {{ $labels.instance }} take over 500 ms."
+          description: "A trace shows whether the time goes to forwarding, disk or quorum."
+
+      - alert: DistkvCredentialsRefused
+        expr: sum by (job, instance) (rate(distkv_kv_requests_total{outcome=~"Unauthorized|Forbidden"}[5m])) > 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses more than one request a second for its credentials."
+          description: "Look for a client with an expired, revoked or too narrow token."
+
+      - alert: DistkvCertificateExpiring
+        expr: distkv_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has less than 14 days left."
+          description: "Replace the files. The node reloads them by itself."
+
+      - alert: DistkvCertificateNotReloaded
+        expr: increase(distkv_tls_reloads_failed_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not load a new certificate."
+          description: "Its log says what is wrong with the files."

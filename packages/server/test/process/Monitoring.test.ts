@@ -1,0 +1,88 @@
+/** The files in `docs/monitoring`, against the metrics of real nodes. */
+import { assert, beforeAll, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { spawnSync } from "node:child_process"
+import * as fs from "node:fs"
+import * as https from "node:https"
+import * as path from "node:path"
+import { text as textOf } from "node:stream/consumers"
+import { issue, writePair } from "../network/Certificates.ts"
+import { exchangeKeys } from "./TestCluster.ts"
+import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
+
+const folder = path.join(import.meta.dirname, "../../../../docs/monitoring")
+const read = (file: string): string => fs.readFileSync(path.join(folder, file), "utf8")
+/** If it is missing, `scripts/check.mjs` says what was left out. */
+const hasPromtool = spawnSync("promtool", ["--version"]).status === 0
+
+const promtool = (args: ReadonlyArray<string>, input = ""): void => {
+  const { status, stderr, stdout } = spawnSync("promtool", args, { cwd: folder, input, encoding: "utf8" })
+  assert.strictEqual(status, 0, stdout + stderr)
+}
+
+const found = (text: string, pattern: RegExp): Array<string> =>
+  Array.from(text.matchAll(pattern), ([, one = ""]) => one)
+
+const scrape = ({ ready }: NodeProcess, ca: string): Effect.Effect<string> =>
+  Effect.promise(() =>
+    new Promise<string>((resolve, reject) => {
+      https.get(`${ready.http}/metrics`, { ca }, (reply) => resolve(textOf(reply))).on("error", reject)
+    })
+  )
+
+/** The metrics of a leader with TLS and a follower. */
+let page = ""
+
+beforeAll(() =>
+  Effect.runPromise(Effect.scoped(Effect.gen(function*() {
+    const dir = yield* temporaryDirectory
+    const pair = yield* issue()
+    const { certFile, keyFile } = writePair(dir, pair)
+    const tls = ["--tls-cert", certFile, "--tls-key", keyFile]
+    const [one, two] = [path.join(dir, "n1"), path.join(dir, "n2")]
+    yield* exchangeKeys([one, two])
+    const first = yield* startNode(one, ["--bootstrap", ...tls])
+    const nodes = [first, yield* startNode(two, ["--join", first.ready.raft, ...tls])]
+    const isComplete = (text: string) => text.includes("distkv_peer_match_lag") && text.includes("distkv_kv_requests")
+    const pages = Effect.forEach(nodes, (node) => scrape(node, pair.cert))
+    page = yield* eventually("a leader", patience, Effect.map(pages, (all) => all.find(isComplete)), first.stderr)
+  }))), testLimitMs)
+
+it("the certificate's end is a Unix time", () => {
+  const [end] = found(page, /^distkv_tls_certificate_expiry_timestamp_seconds (.*)/gm)
+  assert.closeTo((Number(end) - Date.now() / 1000) / 86_400, 90, 1)
+})
+
+it.each(["alerts.yml", "grafana.json"])("a node has every metric and label that %s names", (file) => {
+  const text = read(file)
+  const names = found(text, /\b((?:distkv|process)_\w+)/g)
+  assert.isAbove(names.length, 10)
+  assert.includeMembers(found(page, /^(\w+)/gm), names)
+  const labels = [
+    ...found(text, /\bby \((.*?)\)/g).flatMap((list) => list.split(", ")),
+    ...found(text, /(\w+)(?:=~?|![=~])\\?"/g)
+  ]
+  assert.includeMembers(["job", "instance", ...found(page, /(\w+)="/g)], labels)
+})
+
+it("every alert has a test", () => {
+  assert.sameMembers(found(read("alerts.test.yml"), /alertname: (\w+)/g), found(read("alerts.yml"), /alert: (\w+)/g))
+})
+
+it.runIf(hasPromtool)("promtool accepts a node's metrics", () => promtool(["check", "metrics"], page))
+
+it.runIf(hasPromtool)("promtool finds that the alerts fire when they should", () => {
+  promtool(["check", "rules", "--lint-fatal", "alerts.yml"])
+  promtool(["test", "rules", "alerts.test.yml"])
+})
+
+it.live.runIf(hasPromtool)("promtool accepts the board's queries", () =>
+  Effect.gen(function*() {
+    const { panels } = JSON.parse(read("grafana.json")) as { panels: Array<{ targets?: Array<{ expr: string }> }> }
+    const rules = panels.flatMap(({ targets = [] }) => targets)
+      .map(({ expr }, i) => ({ record: `query${i}`, expr: expr.replaceAll("$__rate_interval", "1m") }))
+    assert.isNotEmpty(rules)
+    const file = path.join(yield* temporaryDirectory, "board.yml")
+    fs.writeFileSync(file, JSON.stringify({ groups: [{ name: "board", rules }] }))
+    promtool(["check", "rules", file])
+  }))

@@ -139,7 +139,8 @@ const pureCoreRule = {
           report(node, "an Effect that is run here leaves the scheduler and the scope of its caller")
         }
         // `currentTimeMillis` and its kin are the wall clock, which may jump; Clock's monotonic readings do not.
-        if (String(property.name).startsWith("currentTime")) {
+        // Spans need it for their timestamps, on which no decision depends.
+        if (String(property.name).startsWith("currentTime") && placeOf(root, context.filename).module !== "core/Spans") {
           report(node, "deadlines use monotonicTimeNanosUnsafe: this one is the wall clock")
         }
       }

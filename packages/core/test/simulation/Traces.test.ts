@@ -61,7 +61,6 @@ describe("traces", () => {
     assert.include(tree(), `  distkv.log ${leader} ok`)
   })
 
-  // fails-with: traces-to-older-leaders
   it("stay on the follower while a member does not know the feature", () => {
     const { follower, run, tree } = traced({ features: ownFeatures & ~feature.traces })
     run(follower, set)

@@ -1,0 +1,36 @@
+/** How the cluster's storage fails. */
+import type { Entry } from "@distkv/core"
+import { Effect, Schema } from "effect"
+import { PersistenceError } from "effect/cluster/ClusterError"
+
+/** The storage refused a call, and changed nothing. It is the `cause` of a `PersistenceError`, or a defect. */
+export class ClusterRefused extends Schema.TaggedError<ClusterRefused>()("ClusterRefused", {
+  reason: Schema.Literals(["ShardLost", "Conflict", "GuardFailed", "NoTransaction", "NoMachineId", "Unreadable"]),
+  message: Schema.String
+}) {}
+
+/** Makes an effect a call of the storage. Tracing is off, since Effect polls. */
+export const storageCall = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, PersistenceError> =>
+  effect.pipe(Effect.mapError((cause) => new PersistenceError({ cause })), Effect.withTracerEnabled(false))
+
+export type Decode<A> = (entry: Entry) => Effect.Effect<A, ClusterRefused>
+
+const utf8 = new TextDecoder()
+
+export const textOf = (entry: Entry): string => utf8.decode(entry.value)
+
+/** Decodes the JSON of an entry. */
+export const decoder = <A>(schema: Schema.Codec<A>): Decode<A> => {
+  const decode = Schema.decodeEffect(Schema.fromJsonString(schema))
+  return (entry) =>
+    Effect.mapError(decode(textOf(entry)), () =>
+      new ClusterRefused({
+        reason: "Unreadable",
+        message: `${JSON.stringify(entry.key)} is not a record of the cluster: restore or delete it, ` +
+          "and keep other data out of the cluster's prefix"
+      }))
+}
+
+/** Logs an unreadable entry and treats it as absent, so that it does not hold up the others. */
+export const orSkip = <A>(decode: Decode<A>): Decode<A | null> => (entry) =>
+  Effect.catch(decode(entry), (error) => Effect.as(Effect.logWarning(error.message), null))

@@ -1,0 +1,40 @@
+/** The keys of a cluster. `docs/WORKFLOWS.md` lists their values. */
+import { escape, hash, segment, sortable, unescape } from "../internal/Keys.ts"
+
+export interface EntityName {
+  readonly entityType: string
+  readonly entityId: string
+}
+
+export const layoutOf = (prefix: string) => ({
+  runners: `${prefix}runner/`,
+  runner: (address: string): string => `${prefix}runner/${segment(address)}`,
+  machines: `${prefix}machine/`,
+  machine: (id: number): string => `${prefix}machine/${id}`,
+  lastMachine: `${prefix}last-machine`,
+  locks: `${prefix}lock/`,
+  lock: (shard: string): string => `${prefix}lock/${escape(shard)}`,
+  message: (id: string): string => `${prefix}message/${id}/`,
+  request: (id: string): string => `${prefix}message/${id}/request`,
+  state: (id: string): string => `${prefix}message/${id}/state`,
+  reply: (id: string, index: number): string => `${prefix}message/${id}/reply/${sortable(index)}`,
+  todos: `${prefix}todo/`,
+  /** Followed by the due time and the request's id. */
+  todo: (shard: string): string => `${prefix}todo/${escape(shard)}/`,
+  primary: (keySegment: string): string => `${prefix}primary/${keySegment}`,
+  /** Followed by the request's id. */
+  address: ({ entityId, entityType }: EntityName): string =>
+    `${prefix}address/${hash(`${escape(entityType)}/${entityId}`)}/`,
+  /** Followed by the time of completion and the request's id. */
+  done: (entityType: string): string => `${prefix}done/${hash(entityType)}/`
+})
+
+export type Layout = ReturnType<typeof layoutOf>
+
+/** The id at the end of an index key. */
+export const idOf = (key: string): string => key.slice(key.lastIndexOf("/") + 1)
+
+export const parseTodo = (key: string): { readonly shard: string; readonly due: number } => {
+  const [shard = "", due] = key.split("/").slice(-3)
+  return { shard: unescape(shard), due: Number(due) }
+}

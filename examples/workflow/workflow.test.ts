@@ -1,0 +1,41 @@
+import { assert, describe, it } from "@effect/vitest"
+import { execFile } from "node:child_process"
+import * as fs from "node:fs"
+import * as path from "node:path"
+
+const textOf = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), "utf8")
+
+describe("the shop with a durable workflow", () => {
+  it.each([
+    ["README.md", "## Durable workflows"],
+    ["docs/WORKFLOWS.md", "# "]
+  ])("is shown in %s as it is", (page, heading) => {
+    const text = textOf(`../../${page}`)
+    const section = text.slice(text.indexOf(heading)).split(`\n${heading.split(" ")[0]} `)[0] ?? ""
+    const parts = [...section.matchAll(/^```ts\n(.*?)^```/gms)].flatMap(([, code = ""]) => code.split("\n\n"))
+    assert.isNotEmpty(parts)
+    for (const part of parts) assert.include(textOf("main.ts") + textOf("Order.ts"), part)
+  })
+
+  it("ships one order and refunds the other, each charged once, although a process is killed", async () => {
+    const output = await new Promise<string>((resolve, reject) => {
+      execFile(
+        process.execPath,
+        [path.join(import.meta.dirname, "demo.ts")],
+        { timeout: 240_000 },
+        (error, stdout) => error === null ? resolve(stdout) : reject(new Error(stdout, { cause: error }))
+      )
+    })
+    assert.deepStrictEqual(output.match(/^(Order.*|Killed|Ledger.*)/gm), [
+      "Order 1 (a book) at shop1: 202 Accepted",
+      "Order 2 (a unicorn) at shop2: 202 Accepted",
+      "Order 3 (a lamp) at shop3: 429 Too Many Requests",
+      "Killed",
+      "Ledger of order 1: charge, ship",
+      "Ledger of order 2: charge, refund"
+    ], output)
+    // A report is repeated only if its process is lost while it runs, never because there are several processes.
+    const reports = output.match(/report for .*/g) ?? []
+    assert.isBelow(reports.length, 2 * new Set(reports).size, output)
+  }, 250_000)
+})

@@ -17,6 +17,7 @@ import { profile } from "./sections/profile.ts"
 import { stress } from "./sections/stress.ts"
 import { ttl } from "./sections/ttl.ts"
 import { traces } from "./sections/traces.ts"
+import { tokens } from "./sections/tokens.ts"
 import { txn } from "./sections/txn.ts"
 import { watchers } from "./sections/watchers.ts"
 import { installTools } from "./Tools.ts"
@@ -35,6 +36,7 @@ const everything: ReadonlyArray<Section> = [
   watchers,
   leases,
   ttl,
+  tokens,
   limits,
   cost,
   nodes,

@@ -18,7 +18,8 @@ export const wrk = async (
   addresses: ReadonlyArray<string>,
   speaks: "distkv" | "gateway",
   level: Level,
-  ms: number
+  ms: number,
+  token?: string
 ): Promise<LoadResult> => {
   const at = level.clients >= addresses.length ? addresses : addresses.slice(0, 1)
   const connections = String(evenly(level.clients, at.length))
@@ -31,6 +32,7 @@ export const wrk = async (
     BENCH_VALUE_BYTES: String(level.valueBytes),
     BENCH_READS: String(level.reads),
     BENCH_QUERY: queryOf(speaks, level.consistency),
+    BENCH_HEADERS: token === undefined ? "" : `Authorization: Bearer ${token}\r\n`,
     BENCH_SPEAKS: speaks,
     BENCH_TXN: String(level.txn === true)
   }

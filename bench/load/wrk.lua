@@ -77,7 +77,7 @@ function init()
   reads = tonumber(os.getenv("BENCH_READS"))
   local gateway = os.getenv("BENCH_SPEAKS") == "gateway"
   local layOut = gateway and layOutGateway or layOutDistkv
-  local host = "Host: " .. wrk.host .. ":" .. wrk.port .. "\r\n"
+  local host = "Host: " .. wrk.host .. ":" .. wrk.port .. "\r\n" .. os.getenv("BENCH_HEADERS")
   local body = string.rep("x", tonumber(os.getenv("BENCH_VALUE_BYTES")))
   layOut(host, os.getenv("BENCH_QUERY"), body)
   if os.getenv("BENCH_TXN") == "true" then (gateway and layOutGatewayTxn or layOutDistkvTxn)(host, body) end

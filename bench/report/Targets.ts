@@ -174,6 +174,9 @@ const targets: ReadonlyArray<Target> = [
   ...[["etcd", "etcd's Go client"], ["etcd's gateway", "etcd's gateway"]].map(([rival = "", name]) =>
     atLeast("txn", `transactions over HTTP, 64 clients / ${name}`, same(2), ratioOf("64", "http", rival))
   ),
+  ...["64 writing", "64 reading"].map((load) =>
+    atLeast("tokens", `HTTP with a token, ${load} / without`, same(0.95), ratioOf(load, "http, token", "http"))
+  ),
   atLeast(
     "watchers",
     "writes that 1,000 watchers on three nodes see, one after the other / etcd's gateway",

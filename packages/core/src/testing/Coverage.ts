@@ -133,6 +133,7 @@ const expectedHappenings: ReadonlyArray<string> = [
   ...pastHappenings,
   ...modifyHappenings,
   ...leaseHappenings,
+  "token revoked",
   ...txnHappenings,
   ...watchHappenings
 ]

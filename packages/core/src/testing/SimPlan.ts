@@ -268,6 +268,7 @@ const drawWorkload = (random: Prng): Workload => ({
   },
   past: random.fork("past").pick([0, 0.1, 0.4]),
   modify: random.fork("modify").pick([0, 0, 0.3]),
+  tokens: random.fork("tokens").chance(0.25),
   leases: random.fork("leases").chance(0.4),
   txn: random.fork("txn").pick([0, 0.1, 0.4]),
   watch: random.fork("watch").pick([0, 0.5, 1]),

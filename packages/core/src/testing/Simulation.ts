@@ -24,7 +24,7 @@ import { commandTimeoutMs } from "./faults/Operator.ts"
 import { textOf } from "./invariants/AppliedHistory.ts"
 import { historyChecks } from "./invariants/historyChecks.ts"
 import { leftovers } from "./invariants/Quiescence.ts"
-import { LeaseLoad } from "./LeaseLoad.ts"
+import { SideLoads } from "./SideLoads.ts"
 import { clockRates, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
 import { SimulationFailed } from "./SimulationFailed.ts"
 import { mixStores } from "./world/FirstReleaseStores.ts"
@@ -81,7 +81,7 @@ class Simulation {
   private readonly cluster: SimCluster
   private readonly history = new History()
   private readonly adversary: Adversary
-  private readonly leases: LeaseLoad
+  private readonly side: SideLoads
   private serial = 0
   private isFounded = false
   private isLoaded = true
@@ -116,7 +116,7 @@ class Simulation {
         }
       }
     })
-    this.leases = new LeaseLoad(this.cluster, plan, () => this.isLoaded && this.isFounded, () => ++this.serial)
+    this.side = new SideLoads(this.cluster, plan, () => this.isLoaded && this.isFounded, () => ++this.serial)
     mixStores(makePrng(plan.seed).fork("stores"), this.cluster.nodes.values())
     for (const node of this.cluster.nodes.values()) this.startClients(node)
     this.adversary = new Adversary(this.cluster, plan, {
@@ -176,7 +176,7 @@ class Simulation {
       const random = this.cluster.world.random.fork(`clients ${up.id} ${up.runs}`)
       const { clientsPerNode, hasReaders, workload } = this.plan
       const clients = clientsPerNode + (hasReaders ? 1 : 0)
-      this.leases.start(up, random.fork("leases"))
+      this.side.start(up, random)
       const patientMs = this.plan.pace.quietCallMs * clients * this.plan.nodes
       for (let i = 0; i < clients; i++) {
         const client = runClient({
@@ -281,7 +281,7 @@ class Simulation {
     const { cluster, history } = this
     this.isLoaded = false
     cluster.until("an answer to every call (I29)", () => history.pendingCount === 0, 10_000)
-    this.leases.awaitEnds()
+    this.side.leases.awaitEnds()
     cluster.converge(this.equalWithinMs())
     this.writeEverywhere()
     this.compareReplicas()

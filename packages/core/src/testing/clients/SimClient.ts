@@ -39,6 +39,8 @@ export interface Workload {
   readonly modify?: number | undefined
   /** True if each node also has a client of `LeaseClient`. */
   readonly leases?: boolean | undefined
+  /** True if each node also has the clients of `TokenLoad`. */
+  readonly tokens?: boolean | undefined
   /** Probability that a call is one of `TxnCalls` instead. */
   readonly txn?: number | undefined
   /** Probability that a client also watches. */

@@ -37,12 +37,16 @@ export const refuseWatch = ({ watches }: Serving): Overloaded | undefined =>
     ? undefined
     : new Overloaded({ message: "this node has too many watches and waiters; use another node", retryAfterMs: 1000 })
 
-const untilClosing = (serving: Serving): Effect.Effect<never, Shutdown> =>
+const untilClosing = (serving: Serving): Effect.Effect<never, ServiceError> =>
   Effect.callback((resume) => {
-    const close = () => resume(Effect.fail(new Shutdown()))
+    const close = (reason: ServiceError = new Shutdown()) => resume(Effect.fail(reason))
     if (serving.draining) return close()
     serving.endless.add(close)
-    return Effect.sync(() => serving.endless.delete(close))
+    serving.caller.streams.add(close)
+    return Effect.sync(() => {
+      serving.endless.delete(close)
+      serving.caller.streams.delete(close)
+    })
   })
 
 /**

@@ -1,0 +1,23 @@
+/** The clients of a random run whose calls are not in its history: those of leases and of tokens. */
+import { LeaseLoad } from "./LeaseLoad.ts"
+import type { SimPlan } from "./SimPlan.ts"
+import { TokenLoad } from "./TokenLoad.ts"
+import type { Prng } from "./world/Prng.ts"
+import type { SimCluster } from "./world/SimCluster.ts"
+import type { SimNode } from "./world/SimNode.ts"
+
+export class SideLoads {
+  readonly leases: LeaseLoad
+  private readonly tokens: TokenLoad | null
+
+  constructor(cluster: SimCluster, plan: SimPlan, isLoaded: () => boolean, nextSerial: () => number) {
+    this.leases = new LeaseLoad(cluster, plan, isLoaded, nextSerial)
+    this.tokens = plan.workload.tokens === true ? new TokenLoad(cluster, isLoaded) : null
+  }
+
+  /** Starts the clients of a node that has just started. */
+  start(node: SimNode, random: Prng): void {
+    this.leases.start(node, random.fork("leases"))
+    this.tokens?.start(node, random.fork("tokens"))
+  }
+}

@@ -1,0 +1,102 @@
+/** When a node may rely on its tokens, and what a change of them waits for. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { DistKv } from "../../src/DistKv.ts"
+import { feature, ownFeatures } from "../../src/domain/Features.ts"
+import { type Access, accessOf } from "../../src/node/access/Access.ts"
+import type { Need } from "../../src/node/access/KnownTokens.ts"
+import { restrict } from "../../src/node/access/Restricted.ts"
+import { sampleToken } from "../../src/testing/TokenLoad.ts"
+import { SimCluster } from "../../src/testing/world/SimCluster.ts"
+import { followersOf, leaderOf } from "./calls.ts"
+
+const token = sampleToken(1)
+const stale: Need = { revision: 0 }
+
+const using = <A, E>(use: (access: Access, kv: DistKv["Service"]) => Effect.Effect<A, E>) =>
+  Effect.flatMap(DistKv, (kv) => use(accessOf(kv)!, kv))
+
+const create = using(({ tokens }) => tokens.create(token))
+const revoke = using(({ tokens }) => tokens.revoke(token.name))
+
+const decide = (need: Need) =>
+  using(({ known }) =>
+    Effect.match(known.isCurrent ? Effect.void : known.confirm(need, 3000), {
+      onFailure: () => "unavailable",
+      onSuccess: () => known.find(token.hash) === undefined ? "refused" : "accepted"
+    })
+  )
+
+const withToken = () => {
+  const cluster = SimCluster.make()
+  const leader = leaderOf(cluster)
+  assert.isEmpty(cluster.call(leader, create).unconfirmed)
+  for (const id of cluster.ids) assert.strictEqual(cluster.call(id, decide(stale)), "accepted")
+  // The token reaches a checkpoint.
+  cluster.run(3000)
+  return { cluster, leader, follower: followersOf(cluster)[0] }
+}
+
+describe("a revocation", () => {
+  it("holds on a member that has confirmed it, and restarts alone before its next checkpoint", () => {
+    const { cluster, follower, leader } = withToken()
+    assert.isEmpty(cluster.call(leader, revoke).unconfirmed)
+    cluster.crash(follower)
+    cluster.isolate(follower)
+    cluster.restart(follower)
+    assert.strictEqual(cluster.call(follower, decide(stale)), "unavailable")
+    cluster.heal()
+    assert.strictEqual(cluster.call(follower, decide(stale)), "refused")
+  })
+
+  it("names a member that is cut off, which then serves the token only stale reads", () => {
+    const { cluster, follower, leader } = withToken()
+    cluster.isolate(follower)
+    const began = cluster.now
+    assert.deepStrictEqual<unknown>(cluster.call(leader, revoke).unconfirmed, [follower])
+    assert.isBelow(cluster.now - began, 1000)
+    cluster.run(1000)
+    assert.strictEqual(cluster.call(follower, decide(stale)), "accepted")
+    assert.strictEqual(cluster.call(follower, decide({ revision: 2 })), "unavailable")
+    cluster.heal()
+    assert.strictEqual(cluster.call(follower, decide("leader")), "refused")
+  })
+
+  it("holds from the first call on a member that was down", () => {
+    const { cluster, follower, leader } = withToken()
+    cluster.crash(follower)
+    cluster.call(leader, revoke)
+    cluster.restart(follower)
+    assert.strictEqual(cluster.call(follower, decide(stale)), "refused")
+  })
+})
+
+describe("a token", () => {
+  it("still reads from a node that restarts without a quorum", () => {
+    const { cluster, follower } = withToken()
+    for (const id of cluster.ids) cluster.crash(id)
+    cluster.restart(follower)
+    for (const need of [stale, "status"] as const) assert.strictEqual(cluster.call(follower, decide(need)), "accepted")
+  })
+
+  it("is not created before all members know tokens", () => {
+    const cluster = SimCluster.make({ features: ownFeatures & ~feature.tokens })
+    assert.include(cluster.call(leaderOf(cluster), Effect.flip(create)).message, "must be upgraded first")
+  })
+
+  it("may ask for the outcome of its own lost write, but of no other in the member's session", () => {
+    const { cluster, follower } = withToken()
+    const kv = cluster.call(
+      follower,
+      using((access, all) => Effect.succeed(restrict(all, token, access.ownership(token.hash), 1024)))
+    )
+    cluster.call(follower, kv.set("k", "v"))
+    cluster.pause(leaderOf(cluster))
+    const lost = cluster.call(follower, Effect.flip(kv.set("k", "w", { timeout: 100 })))
+    assert(lost._tag === "OutcomeUnknown")
+    cluster.mend()
+    assert.oneOf(cluster.call(follower, kv.outcome(lost.session!, lost.sequence!))._tag, ["Applied", "NotApplied"])
+    const next = cluster.call(follower, Effect.flip(kv.outcome(lost.session!, Number(lost.sequence) + 1)))
+    assert.strictEqual(next._tag === "InvalidRequest" && next.denied, "Forbidden")
+  })
+})

@@ -227,6 +227,16 @@ export const errorOf = (text: string): ServiceError | undefined => {
       const fields = decodeFields(OverloadedJson, problem)
       return fields && new Overloaded({ message, retryAfterMs: fields.retryAfterMs })
     }
+    case "StorageFailed":
+      return new StorageFailed({ message, ...(problem.replaceNode === true ? { replaceNode: true } : {}) })
+    default:
+      return plainErrorOf(problem.code, message)
+  }
+}
+
+/** The errors that have no fields on the wire. */
+const plainErrorOf = (code: string, message: string): ServiceError | undefined => {
+  switch (code) {
     case "LockLost":
       return new LockLost({ message })
     case "LockTimeout":
@@ -237,8 +247,6 @@ export const errorOf = (text: string): ServiceError | undefined => {
       return new DeadlineExceeded({ message })
     case "StorageFull":
       return new StorageFull({ message })
-    case "StorageFailed":
-      return new StorageFailed({ message, ...(problem.replaceNode === true ? { replaceNode: true } : {}) })
     case "Unauthorized":
       return new Forbidden({ message, denied: "Unauthorized" })
     case "Forbidden":

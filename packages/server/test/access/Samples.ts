@@ -111,6 +111,7 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
   "GET /v1/snapshot": [admin()],
   "GET /metrics": [read()],
   "GET /dashboard/counters": [read()],
+  "GET /dashboard/leases": [read()],
   "GET /openapi.json": [read()],
   "GET /docs": [read()],
   "GET /docs/script.js": [read()],

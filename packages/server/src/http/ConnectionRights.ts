@@ -3,7 +3,7 @@ import type { Rights } from "@distkv/core"
 import type { Duplex } from "node:stream"
 
 export interface ConnectionRights extends Rights {
-  /** Names the credential on all nodes, like a key's fingerprint. It owns leases and sessions. At most 64 characters. */
+  /** Names the credential on all nodes, like a key's fingerprint. It owns leases and sessions. Up to 64 characters. */
   readonly id: string
 }
 

@@ -26,13 +26,13 @@ const asOperator = (cluster: TestCluster, words: string) =>
 
 const kill = (node: NodeProcess) => Effect.andThen(node.signal("SIGKILL"), node.ended)
 
-/** Asks until the node has this answer. Before, it may only be unavailable. */
-const answers = ({ ready }: NodeProcess, token: string | null, line: string, wanted: number) =>
+/** Asks until the node has this answer. Before, it may only be unavailable, or answer `early`. */
+const answers = ({ ready }: NodeProcess, token: string | null, line: string, wanted: number, early = 503) =>
   eventually(
     `${wanted} for ${line}`,
     patience,
     Effect.map(send(ready.http, token, line), ({ status, text }) => {
-      assert.oneOf(status, [wanted, 503], text)
+      assert.oneOf(status, [wanted, early, 503], text)
       return status === wanted ? true : undefined
     })
   )
@@ -98,7 +98,8 @@ it.live(
       yield* revokeUnderLoad(cluster, shop, root.token)
 
       const joining = yield* startNode(cluster.dirOf("n4"), ["--join", node("n1").ready.raft])
-      yield* answers(joining, null, "GET /v1/kv/shop/k", 401)
+      yield* answers(joining, null, "GET /v1/kv/shop/k?consistency=stale", 401, 404)
+    yield* answers(joining, null, "GET /v1/kv/shop/k", 401)
       yield* answers(joining, root.token, "GET /v1/kv/shop/k", 200)
       yield* Effect.forEach([joining, ...cluster.nodes.values()], kill)
 

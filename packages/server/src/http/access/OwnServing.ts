@@ -14,7 +14,9 @@ const sharing = (serving: Serving): Serving => {
     if (typeof value !== "number" && typeof value !== "boolean") continue
     Object.defineProperty(shared, name, {
       get: (): unknown => serving[name as keyof Serving],
-      set: (next: unknown) => void Reflect.set(serving, name, next)
+      set: (next: unknown) => {
+        Reflect.set(serving, name, next)
+      }
     })
   }
   return shared

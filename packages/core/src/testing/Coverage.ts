@@ -5,6 +5,7 @@
 import type { PeerMessage } from "../domain/PeerMessage.ts"
 import type { Role } from "../domain/Role.ts"
 import { leaseHappenings } from "./clients/LeaseClient.ts"
+import { lockHappenings } from "./clients/LockClient.ts"
 import { modifyHappenings } from "./clients/ModifyCalls.ts"
 import { pastHappenings } from "./clients/PastHappenings.ts"
 import { txnHappenings } from "./clients/TxnCalls.ts"
@@ -134,6 +135,7 @@ const expectedHappenings: ReadonlyArray<string> = [
   ...modifyHappenings,
   ...leaseHappenings,
   "token revoked",
+  ...lockHappenings,
   ...txnHappenings,
   ...watchHappenings
 ]

@@ -3,6 +3,7 @@ import { Context } from "effect"
 import { DistKv } from "../DistKv.ts"
 import { longestTtls, runLeaseClient } from "./clients/LeaseClient.ts"
 import { StoreMoments } from "./clients/StoreMoments.ts"
+import { RecipeLoad } from "./RecipeLoad.ts"
 import { clockRates, type SimPlan } from "./SimPlan.ts"
 import type { Prng } from "./world/Prng.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
@@ -13,12 +14,15 @@ export class LeaseLoad {
   private readonly plan: SimPlan
   private readonly isLoaded: () => boolean
   private readonly nextSerial: () => number
+  /** Locks have leases too. */
+  private readonly recipes: RecipeLoad
 
   constructor(cluster: SimCluster, plan: SimPlan, isLoaded: () => boolean, nextSerial: () => number) {
     this.cluster = cluster
     this.plan = plan
     this.isLoaded = isLoaded
     this.nextSerial = nextSerial
+    this.recipes = new RecipeLoad(cluster, plan, isLoaded)
     cluster.view.leases.begin(plan.settings.clockDrift ?? undefined)
   }
 
@@ -28,6 +32,7 @@ export class LeaseLoad {
     if (host === null || services === null) return
     const { coverage, leases: ledger } = this.cluster.view
     ledger.note(host)
+    this.recipes.start(node, random.fork("recipes"))
     if (this.plan.workload.leases !== true) return
     const { isLoaded, nextSerial, plan: { electionTimeoutMs } } = this
     const kv = Context.get(services, DistKv)
@@ -36,6 +41,7 @@ export class LeaseLoad {
 
   /** Nobody keeps the leases alive any more, so all of them must end (I40), and take their keys with them. */
   awaitEnds(): void {
+    this.recipes.awaitEnds()
     const { cluster, plan } = this
     const model = new StoreMoments(cluster.view.applied.commands)
     const areOver = () => {

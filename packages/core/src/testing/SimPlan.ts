@@ -270,6 +270,7 @@ const drawWorkload = (random: Prng): Workload => ({
   modify: random.fork("modify").pick([0, 0, 0.3]),
   tokens: random.fork("tokens").chance(0.25),
   leases: random.fork("leases").chance(0.4),
+  recipes: random.fork("recipes").chance(0.2),
   txn: random.fork("txn").pick([0, 0.1, 0.4]),
   watch: random.fork("watch").pick([0, 0.5, 1]),
   leaseReads: random.fork("lease").pick([0, 0.5, 1]),

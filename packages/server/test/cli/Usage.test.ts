@@ -121,8 +121,6 @@ describe("the command line", () => {
   it.live("what is not there yet is unknown, and not accepted and ignored", () =>
     Effect.gen(function*() {
       const commands = [
-        "lock",
-        "elect",
         "token"
       ]
       const absent = [

@@ -43,7 +43,7 @@ export const runLeaseClient = (parts: LeaseClientParts): Effect.Effect<never> =>
   }))
 }
 
-const drawTtl = ({ electionTimeoutMs, random }: LeaseClientParts): number =>
+export const drawTtl = ({ electionTimeoutMs, random }: Omit<LeaseClientParts, "nextSerial">): number =>
   Math.round(random.between(1.5, longestTtls) * electionTimeoutMs)
 
 /** Makes a call, and notes the promise that its answer contains. */

@@ -41,6 +41,8 @@ export interface Workload {
   readonly leases?: boolean | undefined
   /** True if each node also has the clients of `TokenLoad`. */
   readonly tokens?: boolean | undefined
+  /** True if each node also has the clients of `RecipeLoad`. */
+  readonly recipes?: boolean | undefined
   /** Probability that a call is one of `TxnCalls` instead. */
   readonly txn?: number | undefined
   /** Probability that a client also watches. */

@@ -41,13 +41,13 @@ export class AppliedHistory {
     const isExecuted = this.isFirst(entry, outcome)
     const command = isExecuted ? decodeCommand(entry.record) : noOp
     this.commands.push({ index: entry.index, isExecuted, command, outcome })
-    // The values of `LeaseClient.ts` are in no history of calls.
+    // The values of `LeaseClient.ts` and `LockClient.ts` are in no history of calls.
     if ("key" in command && command.key.startsWith("l/")) return
     if ("key" in command && command.key.startsWith("t/")) this.noteMarks(command, outcome, entry.index)
     else if (command._tag === "Put") this.noteValue(textOf(command.value), entry.index)
     if (command._tag === "GuardedTxn" && outcome._tag === "TxnDone") {
       for (const operation of outcome.succeeded ? command.whenHeld : command.otherwise) {
-        if (operation._tag === "Set" && !operation.key.startsWith("l/")) {
+        if (operation._tag === "Set" && !/^(l|lock|election)\//.test(operation.key)) {
           this.noteValue(textOf(operation.value), entry.index)
         }
       }

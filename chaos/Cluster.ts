@@ -14,7 +14,7 @@ import { makeProxies } from "./Proxies.ts"
 import { until } from "./Waiting.ts"
 import { Watched } from "./Watched.ts"
 
-const program = fileURLToPath(new URL("../packages/server/bin/distkv.mjs", import.meta.url))
+export const program = fileURLToPath(new URL("../packages/server/bin/distkv.mjs", import.meta.url))
 const programWithSettings = fileURLToPath(new URL("node.ts", import.meta.url))
 const bundler = fileURLToPath(new URL("../scripts/bundle.mjs", import.meta.url))
 const clientsFile = fileURLToPath(new URL("clients.ts", import.meta.url))

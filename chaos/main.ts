@@ -4,6 +4,7 @@ import { floods } from "./flood.ts"
 import { frames } from "./frames.ts"
 import { hostile } from "./hostile.ts"
 import { install } from "./install.ts"
+import { locks } from "./locks.ts"
 import { mixed } from "./mixed.ts"
 import { UsageError } from "./Site.ts"
 import { stability } from "./stability.ts"
@@ -15,6 +16,7 @@ const commands = new Map([
   ["transfer", transfers],
   ["stability", stability],
   ["install", install],
+  ["locks", locks],
   ["flood", floods],
   ["frames", frames],
   ["hostile", hostile]

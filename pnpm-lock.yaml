@@ -39,6 +39,9 @@ importers:
 
   bench:
     dependencies:
+      '@distkv/client':
+        specifier: workspace:*
+        version: link:../packages/client
       '@distkv/core':
         specifier: workspace:*
         version: link:../packages/core

@@ -15,6 +15,8 @@ export interface Level {
   readonly consistency: "linearizable" | "lease" | "stale"
   /** Each write is a transaction that sets a key if it exists. Only `wrk` and etcd's Go client know this load. */
   readonly txn?: true
+  /** Each call takes and releases a lock, with a new lease or with one that the client keeps. */
+  readonly lock?: "new" | "kept"
 }
 
 /** Of the keys that every load has in common unless it must not. */

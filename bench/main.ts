@@ -11,6 +11,7 @@ import { endurance } from "./sections/endurance.ts"
 import { growth } from "./sections/growth.ts"
 import { leases } from "./sections/leases.ts"
 import { limits } from "./sections/limits.ts"
+import { locks } from "./sections/locks.ts"
 import { nodes } from "./sections/nodes.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
@@ -37,6 +38,7 @@ const everything: ReadonlyArray<Section> = [
   leases,
   ttl,
   tokens,
+  locks,
   limits,
   cost,
   nodes,

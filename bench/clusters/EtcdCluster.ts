@@ -55,7 +55,7 @@ export interface EtcdCluster extends Restarting {
 
 const build = async (folder: string, generator: string): Promise<void> => {
   mkdirSync(folder, { recursive: true })
-  const sources = ["main.go", "leases.go"].map((name) =>
+  const sources = ["main.go", "leases.go", "locks.go"].map((name) =>
     fileURLToPath(new URL(`../load/etcd-load/${name}`, import.meta.url))
   )
   const cache = join(tmpdir(), "distkv-bench-go-cache")
@@ -193,6 +193,7 @@ export const etcdOf = (cluster: EtcdCluster, at: At): Contender => ({
         `-value-bytes=${level.valueBytes}`,
         `-reads=${level.reads}`,
         `-txn=${level.txn === true}`,
+        `-lock=${level.lock ?? ""}`,
         `-serializable=${level.consistency === "stale"}`
       ])
     ) as LoadResult

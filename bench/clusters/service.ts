@@ -38,7 +38,8 @@ const storeOf = (kv: Kv): Store => ({
   set: burnMicros === 0
     ? (key, value) => kv.set(key, value)
     : (key, value) => Effect.andThen(Effect.sync(burn), kv.set(key, value)),
-  get: (key, consistency) => kv.get(key, { consistency })
+  get: (key, consistency) => kv.get(key, { consistency }),
+  lock: (name) => kv.withLock(name)(Effect.void)
 })
 
 const carrying = (nodes: ReadonlyArray<Kv>): Service => {

@@ -4,10 +4,12 @@ import { encodeIntoCompressedBase64 } from "hdr-histogram-js"
 import { commonPrefix, type Level } from "../Contender.ts"
 import { histogram, record } from "./Percentiles.ts"
 
-/** The two calls that are measured; whatever they answer is of no interest. */
+/** The calls that are measured; whatever they answer is of no interest. */
 export interface Store {
   readonly set: (key: string, value: Uint8Array) => Effect.Effect<unknown, unknown>
   readonly get: (key: string, consistency: Level["consistency"]) => Effect.Effect<unknown, unknown>
+  /** Takes a lock and releases it. */
+  readonly lock?: (name: string) => Effect.Effect<unknown, unknown>
 }
 
 /** What one process did; `latencies` is a histogram in the compressed form of HdrHistogram. */
@@ -20,19 +22,31 @@ export interface Called {
 
 export const keyOf = (i: number, prefix = commonPrefix): string => `${prefix}${String(i).padStart(8, "0")}`
 
-export const call = Effect.fnUntraced(function*(store: Store, level: Level, ms: number) {
+export const call = (store: Store, level: Level, ms: number): Effect.Effect<Called> => {
   const value = new Uint8Array(level.valueBytes).fill(120)
   const keys = Array.from({ length: level.keys }, (_, i) => keyOf(i, level.prefix))
+  return repeat(level.clients, ms, () => {
+    const key = keys[Math.floor(Math.random() * level.keys)]!
+    if (level.lock !== undefined) return store.lock?.(key) ?? Effect.die("this store has no locks")
+    const reads = level.reads > 0 && Math.random() < level.reads
+    return reads ? store.get(key, level.consistency) : store.set(key, value)
+  })
+}
+
+/** Each of the callers makes one call after the other, for `ms`. */
+export const repeat = Effect.fnUntraced(function*(
+  clients: number,
+  ms: number,
+  next: (caller: number) => Effect.Effect<unknown, unknown>
+) {
   const micros = histogram()
   const began = performance.now()
   const ends = began + ms
   let operations = 0
   let errors = 0
-  const caller = Effect.gen(function*() {
+  const caller = Effect.fnUntraced(function*(index: number) {
     for (let asked = performance.now(); asked < ends;) {
-      const key = keys[Math.floor(Math.random() * level.keys)]!
-      const reads = level.reads > 0 && Math.random() < level.reads
-      const exit = yield* Effect.exit(reads ? store.get(key, level.consistency) : store.set(key, value))
+      const exit = yield* Effect.exit(next(index))
       const answered = performance.now()
       record(micros, answered - asked)
       asked = answered
@@ -40,7 +54,7 @@ export const call = Effect.fnUntraced(function*(store: Store, level: Level, ms: 
       else errors++
     }
   })
-  yield* Effect.forEach(Array.from({ length: level.clients }), () => caller, {
+  yield* Effect.forEach(Array.from({ length: clients }), (_, index) => caller(index), {
     concurrency: "unbounded",
     discard: true
   })

@@ -105,6 +105,7 @@ func main() {
 	reads := flag.Float64("reads", 0, "the part of the calls that read, 0 to 1")
 	serializable := flag.Bool("serializable", false, "read what the asked node has")
 	txn := flag.Bool("txn", false, "write with transactions that compare first")
+	lock := flag.String("lock", "", "instead take and release locks, with a lease that is new or kept")
 	from := flag.Int("from", 0, "with fill: leave out so many keys")
 	leases := flag.Int("leases", 0, "instead keep so many leases alive until the standard input ends")
 	ttl := flag.Int64("ttl", 30, "with leases: their time to live in seconds")
@@ -147,12 +148,19 @@ func main() {
 			defer group.Done()
 			client := opened[writer%len(opened)]
 			random := rand.New(rand.NewSource(began.UnixNano() + int64(writer)))
+			locks := locker{client: client, keeps: *lock == "kept"}
 			for time.Since(began) < *duration {
 				key := fmt.Sprintf("%s%08d", *prefix, random.Intn(*keys))
 				reading := *reads > 0 && random.Float64() < *reads
 				asked := time.Now()
+				var err error
+				if *lock != "" {
+					err = locks.cycle(key)
+				} else {
+					err = ask(client, reading, *serializable, *txn, key, value)
+				}
 				// The time of a failed call counts too, as it does wherever else latencies are measured here.
-				if err := ask(client, reading, *serializable, *txn, key, value); err != nil {
+				if err != nil {
 					failed[writer]++
 				}
 				took[writer] = append(took[writer], time.Since(asked).Seconds()*1000)

@@ -90,7 +90,7 @@ export const locks = async (args: ReadonlyArray<string>): Promise<void> => {
   const place = makePlace({ ...values, network: "proxy" })
   const cluster = await Cluster.start(place)
   const [random, order] = [makePrng(place.seed), makePrng(place.seed).fork("endpoints")]
-  const ttlMs = 10 * place.electionTimeoutMs
+  const ttlMs = Math.max(6000, 10 * place.electionTimeoutMs)
   const users = new LockUsers(place.directory)
   const [stopped, problems, counts] = [new Set<number>(), new Array<string>(), new Map<string, number>()]
   const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1)

@@ -76,6 +76,9 @@ const mayGoOn = (kind: Kind, failure: ServiceError | Unreachable): boolean => {
   }
 }
 
+/** The failures of a call that no endpoint served in time. */
+const unserved: ReadonlySet<string> = new Set(["Unreachable", "DeadlineExceeded", "NoLeader", "OutcomeUnknown"])
+
 const parseTimeout = (input: Duration.Input | undefined): Result.Result<number, InvalidRequest> => {
   const ms = input === undefined ? defaultTimeoutMs : Math.ceil(Duration.toMillis(input))
   return ms >= 1 && ms <= maxTimeoutMs
@@ -124,10 +127,8 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
         if (retryAfterMs >= deadline - (yield* monotonicMs)) break
         yield* Effect.sleep(retryAfterMs)
       }
-      // No endpoint answered in time. The next call begins with another one, since this one may hang.
-      if (failure._tag === "Unreachable" || failure._tag === "DeadlineExceeded") {
-        preferred = (first + 1) % endpoints.length
-      }
+      // The next call begins with another endpoint, since this one may hang or be cut off.
+      if (unserved.has(failure._tag)) preferred = (first + 1) % endpoints.length
       // An earlier attempt may have taken effect, even if the last one did not.
       return yield* Effect.fail(unknown !== null && failure.applied === "no" ? unknown : failure)
     })

@@ -61,7 +61,6 @@ export const hold = Effect.fnUntraced(function*(
   const queueUp = Effect.gen(function*() {
     const place = yield* queues.enter(claim, lease.id, startedAt + timeout)
     const enteredAt = yield* now
-    yield* monitor(queues.removal(claim, place.own))
     yield* monitor(overdue(() => Math.max(enteredAt, lease.renewedAt) + lease.ttl))
     yield* queues.turn(claim, place, startedAt + wait)
     // The reply that granted the lock may be older than the lease's end.
@@ -72,6 +71,7 @@ export const hold = Effect.fnUntraced(function*(
 
   const safeUntil = () => lease.renewedAt + lease.ttl * 2 / 3
   yield* monitor(overdue(safeUntil))
+  yield* monitor(queues.removal(claim, own, "holder"))
   // A blocked event loop also blocks the timer, so the clock is read before and after the body.
   const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : lossOf(claim, "overdue"))
   return {

@@ -45,7 +45,7 @@ export interface LeasedQueues {
 export const leasedQueues = (kv: Store): LeasedQueues => {
   const queues = new Queues(kv)
   const turn = (claim: Claim, place: Place, deadline: number): Granted =>
-    Effect.as(Effect.raceFirst(queues.turn(claim, place, deadline), queues.removal(claim, place.own)), place.own)
+    Effect.as(queues.turn(claim, place, deadline), place.own)
   return {
     lock: Effect.fnUntraced(function*(name, lease, options) {
       const { permits, timeout, wait } = yield* termsOf(options)

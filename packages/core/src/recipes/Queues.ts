@@ -22,10 +22,10 @@ export interface Place {
 }
 
 /** Every replica executes the list of a txn, so a longer queue is read separately. */
-const listedInTxn = 16
+const listedInTxn = 4
 
-/** A contender watches its own entry only after this time, so that short holds need no watch. */
-const unwatchedMs = 250
+/** A contender watches its own entry only after this time, so that short holds and waits need no watch. */
+const unwatchedMs = { holder: 250, waiter: 2000 }
 
 export const lockLost = ({ title }: QueueName, reason: string): LockLost =>
   new LockLost({ message: `${title} was lost: ${reason}` })
@@ -85,12 +85,12 @@ export class Queues {
       sleepUntil(() => deadline),
       () => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` })
     )
-    return Effect.raceFirst(expired, this.advance(claim, own, view))
+    return Effect.raceAllFirst([expired, this.removal(claim, own, "waiter"), this.advance(claim, own, view)])
   }
 
   /** Fails when the contender's entry is gone. */
-  removal(name: QueueName, own: Queued): Effect.Effect<never, ReadError | LockLost> {
-    return Effect.sleep(unwatchedMs).pipe(
+  removal(name: QueueName, own: Queued, role: "holder" | "waiter"): Effect.Effect<never, ReadError | LockLost> {
+    return Effect.sleep(unwatchedMs[role]).pipe(
       Effect.flatMap(() => whenRemoved(this.kv, name.prefix, own)),
       Effect.flatMap(() => entryGone(name))
     )

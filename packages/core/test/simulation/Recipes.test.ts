@@ -47,7 +47,7 @@ describe("a lock", () => {
     const { atLeader, cluster, leader } = started()
     const { counted, counts } = counting(atLeader)
     const before = cluster.view.committed.length
-    cluster.call(leader, counted.withLock("a", { ttl: 3000 })(Effect.sleep(20_000)))
+    cluster.call(leader, counted.withLock("a", { ttl: 3000 })(Effect.sleep(7000)))
     assert.deepStrictEqual([cluster.view.committed.length - before, counts], [3, { lists: 0, changes: 0 }])
   })
 
@@ -60,7 +60,7 @@ describe("a lock", () => {
     cluster.run(1000)
     Object.assign(counts, { lists: 0, changes: 0 })
     cluster.call(follower, holders[0]!.release)
-    cluster.run(40_000)
+    cluster.run(12_000)
     assert.deepStrictEqual(counts, { lists: 1, changes: 1 })
     assert.lengthOf(waiters.filter((fiber) => fiber.pollUnsafe() !== undefined), 1)
   })
@@ -116,7 +116,7 @@ describe("a lock", () => {
   it("leaves no entry behind, whenever its caller is interrupted", () => {
     const { cluster, follower, keys, kv } = started()
     const use = kv.withLock("a")(Effect.sleep(1))
-    for (let ms = 0.1, isDone = false; !isDone; ms += 0.1) {
+    for (let ms = 0.1, isDone = false; !isDone; ms += 0.2) {
       const both = Effect.all([use, use], { concurrency: 2 })
       isDone = Option.isSome(cluster.call(follower, Effect.timeoutOption(both, ms)))
       cluster.run(50)

@@ -3,7 +3,7 @@ import type { VNode } from "preact"
 import { useState } from "preact/hooks"
 import { call, nullIf } from "../api/Http.ts"
 import { duration, plural, visible } from "../model/Format.ts"
-import type { Lease, Leases } from "../model/Wire.ts"
+import type { Lease } from "../model/Wire.ts"
 import { linkToKey } from "../state/Place.ts"
 import { usePolled } from "../state/Polling.ts"
 import { rights } from "../state/Session.ts"
@@ -11,16 +11,17 @@ import { Filter, Pager } from "../ui/Controls.tsx"
 import { Card, Table } from "../ui/Layout.tsx"
 import { Progress } from "../ui/Notices.tsx"
 import { Few } from "./Few.tsx"
+import { loadOwners } from "./Owners.ts"
 
 const pageLeases = 20
 
 /** Asks for one lease at a time, to leave the browser's other connections free. */
 const load = async (filter: string, page: number, signal: AbortSignal) => {
-  const all = (await call<Leases>("v1/leases", {}, { signal })).leases.filter(({ id }) => id.startsWith(filter))
-  const leases: Array<Lease> = []
-  for (const { id } of all.slice(page * pageLeases, (page + 1) * pageLeases)) {
+  const all = (await loadOwners(signal)).filter((names) => names.some((name) => name?.startsWith(filter)))
+  const leases: Array<Lease & { readonly owner: string | null }> = []
+  for (const [id, owner] of all.slice(page * pageLeases, (page + 1) * pageLeases)) {
     const lease = await call<Lease>(`v1/leases/${id}`, {}, { signal }).catch(nullIf("LeaseNotFound"))
-    if (lease !== null) leases.push(lease)
+    if (lease !== null) leases.push({ ...lease, owner })
   }
   return { leases, total: all.length }
 }
@@ -32,7 +33,7 @@ export const LeaseTable = (): VNode => {
   const aside = (
     <>
       {total > 0 && plural(total, "lease")}
-      <Filter label="Id starts with" onChange={(text) => set({ filter: text.trim(), page: 0 })} />
+      <Filter label="Id or owner starts with" onChange={(text) => set({ filter: text.trim(), page: 0 })} />
     </>
   )
   return (
@@ -40,12 +41,13 @@ export const LeaseTable = (): VNode => {
       <Progress of={loaded} />
       {leases !== undefined && (
         <Table
-          columns={["Lease", "Time left", "Keys"]}
+          columns={["Lease", "Owner", "Time left", "Keys"]}
           empty="No leases found."
-          rows={leases.map(({ id, keys, remainingMs, ttl }) => ({
+          rows={leases.map(({ id, keys, owner, remainingMs, ttl }) => ({
             id,
             cells: [
               <span class="mono">{id}</span>,
+              visible(owner ?? "–"),
               <>
                 <progress max={ttl} value={remainingMs} aria-hidden="true" />
                 {duration(remainingMs)} <span class="muted">of {duration(ttl)}</span>

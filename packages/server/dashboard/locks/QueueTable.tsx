@@ -9,10 +9,12 @@ import type { Entry } from "../model/Wire.ts"
 import { linkTo, linkToKey } from "../state/Place.ts"
 import { usePolled } from "../state/Polling.ts"
 import { allowedBelow, mayList } from "../state/Session.ts"
+import { useStore } from "../state/Store.ts"
 import { Filter } from "../ui/Controls.tsx"
 import { Card, Table } from "../ui/Layout.tsx"
 import { Progress } from "../ui/Notices.tsx"
 import { Few } from "./Few.tsx"
+import { owners } from "./Owners.ts"
 
 const shownQueues = 50
 
@@ -31,8 +33,11 @@ const load = async (below: string, signal: AbortSignal) => {
 export const QueueTable = ({ kind }: { readonly kind: "lock" | "election" }): VNode => {
   const [filter, setFilter] = useState("")
   const loaded = usePolled((signal) => load(`${kind}/${filter}`, signal), 1000, [filter])
+  const names = useStore(owners)
   const contender = ({ key, lease, value }: Entry) => (
-    <a class="mono" href={linkToKey(key)}>{kind === "election" && value !== "" ? preview(value) : `lease ${lease}`}</a>
+    <a class="mono" href={linkToKey(key)}>
+      {kind === "election" && value !== "" ? preview(value) : `${visible(names.get(lease ?? "") ?? "lease")} ${lease}`}
+    </a>
   )
   return (
     <Card

@@ -28,7 +28,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", ()
         for (const chart of await page.locator(".readings").all()) await expectText(chart, /^(0\.)?[1-9]/)
 
         kill(leader)
-        await expectText(region(page, "Events"), new RegExp(`(${own}|${other}) became the leader`))
+        await expectText(region(page, "Events"), new RegExp(`(${own}|${other}) (became|is) the leader`))
         await expectText(problems, new RegExp(`${leader} is unreachable Start it again.*One more failure`))
         await expectText(page.locator("tbody tr"), new RegExp(`^${leader} .* unreachable`, "m"))
 

@@ -80,7 +80,7 @@ describe.runIf(chromiumFile !== undefined)("keys in the dashboard", () => {
     await expectText(region(page, "History"), "Older history has been compacted")
     await button(page, `Restore revision ${revision}`).click()
     await saveDraft(page)
-    assert.strictEqual(await textOf("k"), "old")
+    assert.deepStrictEqual([await textOf("k"), (await run(kv.get("k"))).ttl], ["old", 3_600_000])
     await expectText(page.locator(".version").first(), "current old")
   })
 

@@ -1,5 +1,7 @@
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
+import { DistKvClient } from "../../src/client.ts"
+import type { LeaseOwners } from "../../src/http/routes/Dashboard.ts"
 import { chromiumFile } from "./Chromium.ts"
 import {
   button,
@@ -19,9 +21,19 @@ describe.runIf(chromiumFile !== undefined)("the dashboard with a token", () => {
 
   it("stays within its prefixes, and keeps a draft when it is revoked", async () => {
     const { kv, run, textOf, url } = await memoryNode()
-    await run(Effect.all([kv.set("app/a", "1"), kv.set("secret", "2"), kv.lock("app-job"), kv.lock("other")]))
+    await run(Effect.all([kv.set("app/a", "1"), kv.set("secret", "2"), kv.lock("other")]))
     const admin = await createToken(url, { name: "root", role: "admin" })
     const token = await createToken(url, { name: "app", role: "write", prefixes: ["app/", "app/b", "lock/app"] }, admin)
+    const client = await run(DistKvClient.make({ endpoints: [url], token }))
+    await run(client.leases.grant({ id: 26, ttl: "1 hour" }))
+    await run(client.set("lock/app-job/1a", "", { lease: 26 }))
+    const owners = async (secret: string) =>
+      new Map(
+        await (await fetch(`${url}/dashboard/leases`, { headers: { authorization: `Bearer ${secret}` } }))
+          .json() as LeaseOwners
+      )
+    assert.deepStrictEqual([...await owners(token)], [["26", "app"]])
+    assert.sameMembers([...(await owners(admin)).values()], ["app", null])
     const page = await visit(`${url}/#/keys`)
     await signIn(page, "dkv_wrong")
     await expectText(page.getByRole("alert"), /token/)
@@ -29,6 +41,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard with a token", () => {
     await expectTexts(page.locator("li"), ["app/", "lock/app"])
     await page.goto(`${url}/#/locks`)
     await expectTexts(page.locator("[data-label=Name], [role=alert]"), ["app-job"])
+    await expectText(region(page, "Locks"), "app-job app 26")
     await page.goto(`${url}/#/watch`)
     await expectText(region(page, "Changes"), "live")
     await run(kv.set("app/a", "3"))
@@ -41,6 +54,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard with a token", () => {
     await page.getByLabel("Value").fill("draft")
     await fetch(`${url}/v1/tokens/app`, { method: "DELETE", headers: { authorization: `Bearer ${admin}` } })
     await expectText(page.locator("main"), /Sign in.*revoked/)
+    assert.isNull((await owners(admin)).get("26"), "the hash of a revoked token is not shown")
     await signIn(page, admin)
     await saveDraft(page)
     assert.strictEqual(await textOf("app/a"), "draft")

@@ -1,5 +1,6 @@
 /** What a server needs from its node to decide who may call. Calls inside the node's own process need no rights. */
 import type { DistKv } from "../../DistKv.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
 import type { Calls } from "../Calls.ts"
 import type { LeaseQuestions } from "../LeaseQuestions.ts"
 import type { RaftNode } from "../RaftNode.ts"
@@ -12,6 +13,8 @@ export interface Access {
   readonly known: KnownTokens
   /** The leases and sessions of the credential with this id. */
   readonly ownership: (owner: string) => Ownership
+  /** The name of the token, or the fingerprint of the SSH key, that owns a lease. Null if none does any more. */
+  readonly ownerName: (lease: LeaseId) => string | null
 }
 
 /** A property, so that a copy like `{ ...kv, get }` has it too, and its server still asks for tokens. */
@@ -24,7 +27,11 @@ export const addAccess = (service: DistKv["Service"], node: RaftNode, calls: Cal
   const access: Access = {
     tokens: tokenCallsOf(node, calls),
     known: new KnownTokens(node.state, calls),
-    ownership: (owner) => new Ownership(node, calls, renewals, owner)
+    ownership: (owner) => new Ownership(node, calls, renewals, owner),
+    ownerName: (lease) => {
+      const owner = node.state.machine.leases.find(lease)?.owner ?? null
+      return owner === null || owner.startsWith("SHA256:") ? owner : access.known.find(owner)?.name ?? null
+    }
   }
   Reflect.set(service, key, access)
 }

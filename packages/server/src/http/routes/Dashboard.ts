@@ -1,6 +1,6 @@
-/** The dashboard's page, and the counters behind its charts. */
+/** The dashboard's page, and the data that only it needs. */
 import { defect, problemOf } from "@distkv/client/contract"
-import type { NodeMetrics } from "@distkv/core"
+import { accessOf, type NodeMetrics } from "@distkv/core"
 import { Effect } from "effect"
 import { type Answer, jsonAnswer, noCache, problemAnswer } from "../Answer.ts"
 import { bucketBounds } from "../RequestMetrics.ts"
@@ -24,6 +24,20 @@ const counters = ({ kv, metrics, view }: Serving): Effect.Effect<Answer> =>
     onSuccess: (node) => {
       const durations = Object.fromEntries(Array.from(metrics.durations, ([name, { buckets }]) => [name, [...buckets]]))
       const json: Counters = { uptimeMs: performance.now(), node, bounds: bucketBounds, durations }
+      return jsonAnswer(JSON.stringify(json), view.headers())
+    }
+  })
+
+/** The id of each lease that the caller may see, with the name of its owner. */
+export type LeaseOwners = ReadonlyArray<readonly [id: string, owner: string | null]>
+
+const leaseOwners = ({ caller: { rights }, kv, view }: Serving): Effect.Effect<Answer> =>
+  Effect.match(kv.leases.list(), {
+    onFailure: (error) => problemAnswer(problemOf(error)),
+    onSuccess: (leases) => {
+      // Other roles see only their own leases.
+      const nameOf = rights.role === "admin" ? accessOf(kv)?.ownerName : () => rights.name
+      const json: LeaseOwners = leases.map(({ id }) => [String(id), nameOf?.(id) ?? null])
       return jsonAnswer(JSON.stringify(json), view.headers())
     }
   })
@@ -54,5 +68,6 @@ const answering =
 
 export const dashboard: Readonly<Record<string, RawRow>> = {
   "GET /": { rights: "public", operation: null, local: true, serve: answering(page) },
-  "GET /dashboard/counters": { rights: "read", operation: null, local: true, serve: answering(counters) }
+  "GET /dashboard/counters": { rights: "read", operation: null, local: true, serve: answering(counters) },
+  "GET /dashboard/leases": { rights: "read", operation: null, serve: answering(leaseOwners) }
 }

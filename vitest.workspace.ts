@@ -3,10 +3,13 @@
  * commands name it with `--config vitest.workspace.ts`.
  *
  * Two files run at a time (each project says so: it does not inherit it). Those of core and server share a process,
- * since loading the program took longer than testing it. The server's files run one after the other, and after all the
- * rest: they start real nodes, whose elections should not have to share the machine with simulations.
+ * since loading the program took longer than testing it.
  */
+import { fileURLToPath } from "node:url"
 import { defineConfig } from "vitest/config"
+
+// Tests start hundreds of processes from the sources, and each would strip their types and compile them again.
+process.env["NODE_COMPILE_CACHE"] ??= fileURLToPath(new URL("node_modules/.cache/node", import.meta.url))
 
 export default defineConfig({
   test: { projects: ["packages/*", "examples", "chaos"] }

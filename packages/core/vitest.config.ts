@@ -10,6 +10,8 @@ export default defineConfig({
     include: ["test/**/*.test.ts"],
     maxWorkers: 2,
     isolate: false,
+    // Node loads the sources itself: simulations run faster without Vite's getters around imports.
+    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
     testTimeout: 0
   }
 })

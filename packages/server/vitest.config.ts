@@ -7,8 +7,7 @@ export default defineConfig({
     globalSetup: "test/dashboard/Chromium.ts",
     testTimeout: 120_000,
     hookTimeout: 60_000,
-    maxWorkers: 1,
-    isolate: false,
-    sequence: { groupOrder: 1 }
+    maxWorkers: 2,
+    isolate: false
   }
 })

@@ -42,6 +42,8 @@ const stepWork = 1000
 
 /** Part of the turns after which a node's past is read. */
 const readChance = 0.05
+/** Each read covers all keys, so a store with more than these is read less often. */
+const manyKeys = 1000
 
 export const pastReads = (world: GlobalView): Invariant => {
   const model = new StoreMoments(world.applied.commands)
@@ -71,7 +73,8 @@ export const pastReads = (world: GlobalView): Invariant => {
     title: "the past as it was",
     stepped: ({ disk, id }, { machine }) => {
       const { hasPast, isReplacing, readableFrom, revision } = machine
-      if (!hasPast || isReplacing || disk.state.isRotten || !random.chance(readChance)) return
+      const chance = readChance * Math.min(1, manyKeys / model.keys.size)
+      if (!hasPast || isReplacing || disk.state.isRotten || !random.chance(chance)) return
       model.goOn()
       const pickAt = () => random.int(readableFrom, revision) as Revision
       if (random.chance(0.5)) compareKeys(id, machine, pickAt())

@@ -83,7 +83,7 @@ describe.each(stores())("the KeyValueStore on $name", (nodes) => {
       assert.deepStrictEqual(new TextDecoder().decode((yield* kv.get(`${prefix}a/n`)).value), "50")
     }))
 
-  it.live("sees more keys than one page has, and none outside its prefix", () =>
+  it.effect("sees more than a page of keys while its clock stands still, and none outside its prefix", () =>
     Effect.gen(function*() {
       const [kv] = yield* connect(nodes)
       const prefix = freshPrefix()

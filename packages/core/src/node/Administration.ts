@@ -286,7 +286,7 @@ export const join = Effect.fnUntraced(function*(
   while (state.parts.clock() < deadline) {
     const own = findMember(state.membership, state.id)
     if (own !== undefined && (learner || own.standing === "voter")) return own
-    yield* Effect.sleep(lookEvery)
+    yield* node.clock.sleep(lookEvery)
   }
   return findMember(state.membership, state.id) ?? result.member
 })

@@ -63,7 +63,7 @@ export const checkpointWith = Effect.fnUntraced(function*(
         message: "no checkpoint with all acknowledged writes was made within the deadline; allow a longer timeout"
       })
     }
-    yield* Effect.sleep(lookEvery)
+    yield* node.clock.sleep(lookEvery)
   }
 })
 

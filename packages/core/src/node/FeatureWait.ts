@@ -38,7 +38,7 @@ const waitFor = Effect.fnUntraced(function*(
     const left = deadline - clock()
     if (hasFeature(state.membership, name)) return Math.max(1, left)
     if (left <= 0) return yield* lateFor(state, name)
-    yield* Effect.sleep(Duration.min(lookEvery, Duration.millis(left)))
+    yield* node.clock.sleep(Duration.min(lookEvery, Duration.millis(left)))
   }
 })
 

@@ -1,5 +1,5 @@
 /** The calls for leases. */
-import { Effect, Exit } from "effect"
+import { Duration, Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
 import type { CallOptions, DistKv } from "../DistKv.ts"
 import { InvalidRequest, LeaseExists, LeaseNotFound } from "../DistKvError.ts"
@@ -24,6 +24,7 @@ const leastTimeouts = 1.5
 /** Questions to the leader, which alone knows how long leases last. Each keeps its lease alive if it `renews`. */
 export const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
   new LeaseQuestions({
+    sleep: (ms) => node.clock.sleep(Duration.millis(ms)),
     now: node.state.parts.clock,
     patience: node.state.parts.electionTimeout,
     ask: (leases, timeoutMs) =>

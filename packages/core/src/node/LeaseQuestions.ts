@@ -22,6 +22,8 @@ interface Question {
 export interface LeaseQuestionsParts {
   /** Milliseconds, monotonic. */
   readonly now: () => number
+  /** Sleeps on the clock of `now`. Default: on the caller's. */
+  readonly sleep?: (ms: number) => Effect.Effect<void>
   /** An attempt may take this long, in milliseconds. */
   readonly patience: number
   readonly ask: (leases: ReadonlyArray<LeaseId>, timeoutMs: number) => Effect.Effect<Times, ReadError>
@@ -64,13 +66,13 @@ export class LeaseQuestions {
     return Effect.gen({ self: this }, function*() {
       while (this.waiting.length > 0) {
         const asked = this.take()
-        const { now, patience } = this.parts
+        const { now, patience, sleep = Effect.sleep } = this.parts
         const left = asked.reduce((least, { deadline }) => Math.min(least, deadline - now()), patience)
         const answered = yield* Effect.result(this.parts.ask(asked.flatMap(({ leases }) => leases), Math.max(1, left)))
         if (Result.isSuccess(answered)) settle(asked, answered.success)
         else {
           this.repeat(asked, answered.failure)
-          yield* Effect.sleep(pauseMs)
+          yield* sleep(pauseMs)
         }
       }
       this.isAtWork = false

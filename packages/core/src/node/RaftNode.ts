@@ -36,6 +36,8 @@ export const version = "0.1.0"
 
 export interface RaftNode extends Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
   readonly state: NodeState
+  /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */
+  readonly clock: Clock.Clock
   readonly address: Address
   /** The URL at which clients reach this node's HTTP interface, or null. */
   readonly http: string | null
@@ -119,7 +121,7 @@ export const make = Effect.fnUntraced(function*(
   ]).pipe(Effect.annotateLogs("node", state.id))
   const introduction = { address, http: settings.http, incarnation: identity.incarnation }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
-  return { ...lifecycle, ...introduction, ...parts, stateStore: yield* StateStore }
+  return { ...lifecycle, ...introduction, ...parts, clock, stateStore: yield* StateStore }
 })
 
 const observers = Effect.withFiber((fiber) =>

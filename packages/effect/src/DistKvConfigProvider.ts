@@ -53,7 +53,7 @@ const providerAt = (
   })
 }
 
-/** Returns once the provider has the present entries. To keep another provider, pass it to `ConfigProvider.layerAdd`. */
+/** Returns once the provider has the present entries. `ConfigProvider.layerAdd` adds it to the current one. */
 export const make = (
   options: Options = {}
 ): Effect.Effect<ConfigProvider.ConfigProvider, ReadError, DistKv | Scope.Scope> =>

@@ -1,4 +1,4 @@
-/** Effect's `Persistence`, which `PersistedCache` and `RequestResolver.persisted` use: caches that all processes share. */
+/** Effect's `Persistence`, for `PersistedCache` and `RequestResolver.persisted`: caches that all processes share. */
 import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp } from "@distkv/core"
 import { Array as Arr, Clock, Duration, Effect, Layer, Result, Schema } from "effect"
 import { Persistence } from "effect/persistence"

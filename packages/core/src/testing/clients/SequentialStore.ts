@@ -96,7 +96,8 @@ export class SequentialStore {
       revision,
       // What is read does not matter here, only whether it can be read.
       (at) => at >= compactRevision && at <= revision ? entries : null,
-      (lease) => this.leases.has(lease)
+      (lease) => this.leases.has(lease),
+      (key) => this.ends.find((end) => end.key === key)?.lease ?? 0
     )
     if (done === null || done.changes.size === 0) return false
     this.revision++

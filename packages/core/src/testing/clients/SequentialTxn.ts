@@ -27,9 +27,10 @@ export const executeTxn = (
   before: StoredEntries,
   revision: number,
   entriesAt: (revision: number) => StoredEntries | null,
-  hasLease: (lease: number) => boolean = () => true
+  hasLease: (lease: number) => boolean = () => true,
+  leaseOf: (key: string) => number = () => 0
 ): TxnEffect | null => {
-  const succeeded = txn.guards.every((guard) => holds(guard, before))
+  const succeeded = txn.guards.every((guard) => holds(guard, before, leaseOf))
   const now = new Map(before)
   const changes = new Map<string, StoredEntry | null>()
   const sets = new Map<string, TxnOperationOf<"Set">>()
@@ -96,15 +97,14 @@ const listed = (
   return `[${page.join()}] more ${page.length < keys.length}${count ? ` of ${keys.length}` : ""}`
 }
 
-const holds = (guard: TxnGuard, entries: StoredEntries): boolean => {
+const holds = (guard: TxnGuard, entries: StoredEntries, leaseOf: (key: string) => number): boolean => {
   if (guard._tag === "Empty") return [...entries.keys()].every((key) => !isIn(guard.range, key))
   const entry = entries.get(guard.key)
   if (guard._tag === "Value") {
     return entry !== undefined &&
       isSo(Buffer.compare(Buffer.from(entry.value), Buffer.from(guard.operand)), guard.comparison)
   }
-  // The clients of the simulation use no leases.
-  const found = entry === undefined || guard.target === "lease" ? 0 : entry[guard.target]
+  const found = guard.target === "lease" ? leaseOf(guard.key) : entry?.[guard.target] ?? 0
   return isSo(found - guard.operand, guard.comparison)
 }
 

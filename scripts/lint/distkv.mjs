@@ -140,7 +140,9 @@ const pureCoreRule = {
         }
         // `currentTimeMillis` and its kin are the wall clock, which may jump; Clock's monotonic readings do not.
         // Spans need it for their timestamps, on which no decision depends.
-        if (String(property.name).startsWith("currentTime") && placeOf(root, context.filename).module !== "core/Spans") {
+        if (
+          String(property.name).startsWith("currentTime") && placeOf(root, context.filename).module !== "core/Spans"
+        ) {
           report(node, "deadlines use monotonicTimeNanosUnsafe: this one is the wall clock")
         }
       }

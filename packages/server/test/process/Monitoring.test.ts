@@ -15,9 +15,10 @@ const read = (file: string): string => fs.readFileSync(path.join(folder, file), 
 /** If it is missing, `scripts/check.mjs` says what was left out. */
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0
 
-const promtool = (args: ReadonlyArray<string>, input = ""): void => {
+/** Returns `ok`, or what promtool objects to. */
+const promtool = (args: ReadonlyArray<string>, input = ""): string => {
   const { status, stderr, stdout } = spawnSync("promtool", args, { cwd: folder, input, encoding: "utf8" })
-  assert.strictEqual(status, 0, stdout + stderr)
+  return status === 0 ? "ok" : stdout + stderr
 }
 
 const found = (text: string, pattern: RegExp): Array<string> =>
@@ -69,11 +70,14 @@ it("every alert has a test", () => {
   assert.sameMembers(found(read("alerts.test.yml"), /alertname: (\w+)/g), found(read("alerts.yml"), /alert: (\w+)/g))
 })
 
-it.runIf(hasPromtool)("promtool accepts a node's metrics", () => promtool(["check", "metrics"], page))
+it.runIf(hasPromtool)(
+  "promtool accepts a node's metrics",
+  () => assert.strictEqual(promtool(["check", "metrics"], page), "ok")
+)
 
 it.runIf(hasPromtool)("promtool finds that the alerts fire when they should", () => {
-  promtool(["check", "rules", "--lint-fatal", "alerts.yml"])
-  promtool(["test", "rules", "alerts.test.yml"])
+  assert.strictEqual(promtool(["check", "rules", "--lint-fatal", "alerts.yml"]), "ok")
+  assert.strictEqual(promtool(["test", "rules", "alerts.test.yml"]), "ok")
 })
 
 it.live.runIf(hasPromtool)("promtool accepts the board's queries", () =>
@@ -84,5 +88,5 @@ it.live.runIf(hasPromtool)("promtool accepts the board's queries", () =>
     assert.isNotEmpty(rules)
     const file = path.join(yield* temporaryDirectory, "board.yml")
     fs.writeFileSync(file, JSON.stringify({ groups: [{ name: "board", rules }] }))
-    promtool(["check", "rules", file])
+    assert.strictEqual(promtool(["check", "rules", file]), "ok")
   }))

@@ -30,6 +30,8 @@ export interface LaneEvents {
 export class Lane {
   /** True once the peer's first hello on this lane was accepted. */
   hasHello = false
+  /** True once a hello on this lane has named a cluster. */
+  hasClusterId = false
   readonly reader: FrameReader
   private channel: Duplex | null = null
   private readonly events: LaneEvents

@@ -18,7 +18,7 @@ import {
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import type { AuthorizedKey } from "./AuthorizedKeys.ts"
-import { decodeHello, encodeHello, type Hello, mayFollow, type Purpose } from "./Hello.ts"
+import { decodeHello, encodeHello, type Hello, latestOf, type Purpose } from "./Hello.ts"
 import { Lane, takesPackets } from "./Lane.ts"
 import { sourceOf } from "./LoginLimiter.ts"
 import { frameKind, type LaneName, maxFrameBytes } from "./SshWire.ts"
@@ -245,11 +245,11 @@ export class PeerConnection {
   }
 
   private takeHello(name: LaneName, body: Uint8Array): void {
-    const hello = decodeHello(body)
-    if (typeof hello === "string") return this.fault(hello)
-    if (this.hello !== null && !mayFollow(this.hello, hello)) {
-      return this.fault("its identity has changed")
-    }
+    const sent = decodeHello(body)
+    if (typeof sent === "string") return this.fault(sent)
+    const hello = latestOf(this.hello, sent, this.lanes[name].hasClusterId)
+    if (hello === null) return this.fault("its identity has changed")
+    this.lanes[name].hasClusterId = sent.clusterId !== null
     this.hello = hello
     if (!this.dialled) this.purpose = hello.purpose
     const { clusterId, incarnation, nodeId } = hello

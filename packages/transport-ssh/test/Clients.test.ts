@@ -93,7 +93,7 @@ describe("a client's connection", () => {
       const { client, node, tunnels } = yield* connected()
       sayInProtocol(client, "directTcpip", 7, 1000, 0, { srcIP: "", srcPort: 0, dstIP: "http", dstPort: 80 })
       yield* settled(() => node.ssh.stats().refusedChannels + tunnels.length > 0)
-      assert.include(node.logged.join(), "refused packets below")
+      assert.include(node.logged.join(), "refused packets of a few bytes")
       assert.isEmpty(tunnels)
     }))
 })

@@ -13,6 +13,7 @@ import { answerBroken } from "./BrokenRequest.ts"
 import { grantRights } from "./ConnectionRights.ts"
 import { Connections } from "./listener/Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./listener/Exposure.ts"
+import { Pipelines } from "./listener/Pipelines.ts"
 import { ServedCertificate } from "./listener/ServedCertificate.ts"
 import { tlsHandshakes } from "./listener/TlsHandshakes.ts"
 import { checkMillis } from "./Times.ts"
@@ -137,9 +138,11 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
   const { connections, tunnel } = admitting(server, options, tls, (message) => void run(Effect.logWarning(message)))
   let handler = starting
-  server.on("request", (request: IncomingMessage, response: ServerResponse) => handler(request, response, false))
-  server.on("checkContinue", (request: IncomingMessage, response: ServerResponse) => handler(request, response, true))
-  server.on("checkExpectation", (_request: IncomingMessage, response: ServerResponse) => {
+  const pipelines = new Pipelines()
+  server.on("request", (request, response) => pipelines.admit(response) && handler(request, response, false))
+  server.on("checkContinue", (request, response) => pipelines.admit(response) && handler(request, response, true))
+  server.on("checkExpectation", (_request, response) => {
+    if (!pipelines.admit(response)) return
     const error = new InvalidRequest({ message: "the only supported Expect header is 100-continue" })
     writeAnswer(response, problemAnswer(problemOf(error, 417)), true)
   })

@@ -6,8 +6,9 @@
 import { Equal } from "effect"
 import type { Socket } from "node:net"
 import * as path from "node:path"
-import type { Connection, ServerChannel } from "ssh2"
+import type { Connection } from "ssh2"
 import { findKey } from "../AuthorizedKeys.ts"
+import { takesPackets } from "../Lane.ts"
 import { sourceOf } from "../LoginLimiter.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
 import type { SshSettings } from "../SshSettings.ts"
@@ -23,11 +24,6 @@ export const maxChannels = 1024
 
 /** Tunnels wait for room, so only a client that ignores the replies to its SSH requests reaches this. */
 const maxUnsentBytes = 256 * 1024
-
-/** ssh2 splits data into packets of the size that the client asks for. With a size of 0, it would never finish. */
-const minPacketBytes = 1024
-
-const packetBytesOf = ({ outgoing }: ServerChannel): number => (outgoing as { packetSize: number }).packetSize
 
 interface Client {
   readonly key: ClientKey
@@ -121,7 +117,7 @@ export class ClientGateway {
       if (destIP !== httpLane.host || destPort !== httpLane.port) return refuse(reject, "a target other than http:80")
       if (tunnels.size >= maxChannels) return refuse(reject, `more than ${maxChannels} tunnels`)
       const channel = accept()
-      if (packetBytesOf(channel) < minPacketBytes) return refuse(close, `packets below ${minPacketBytes} bytes`)
+      if (!takesPackets(channel)) return refuse(close, "packets of a few bytes")
       const tunnel = new ChannelSocket(channel, carrier, this.backlog)
       tunnels.add(tunnel)
       channel.once("close", () => tunnels.delete(tunnel))

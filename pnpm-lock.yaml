@@ -89,6 +89,9 @@ importers:
         specifier: 4.2.1
         version: 4.2.1
     devDependencies:
+      playwright-core:
+        specifier: 1.66.1
+        version: 1.66.1
       vitest:
         specifier: 5.1.1
         version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))

@@ -1,4 +1,6 @@
 /** `npm run chaos -- [NAME] …`: what real processes are put through, by name. */
+import { access } from "./access/access.ts"
+import { limits } from "./access/limits.ts"
 import { failover } from "./failover.ts"
 import { floods } from "./flood.ts"
 import { frames } from "./frames.ts"
@@ -17,6 +19,8 @@ const commands = new Map([
   ["stability", stability],
   ["install", install],
   ["locks", locks],
+  ["access", access],
+  ["limits", limits],
   ["flood", floods],
   ["frames", frames],
   ["hostile", hostile]

@@ -159,7 +159,7 @@ export const parseKeyFile = <Key extends AuthorizedKey>(
   const rejected: Array<RejectedLine> = []
   linesOf(bytes).forEach((raw, index) => {
     const line = trimmed(raw)
-    if (/\r[ \t]*(ssh|ecdsa)-/.test(line)) rejected.push({ line: index + 1, reason: keyAfterReturn })
+    if (/\r[ \t]*(ssh-|ecdsa-|role=|prefix=)/.test(line)) rejected.push({ line: index + 1, reason: keyAfterReturn })
     if (line === "" || line.startsWith("#")) return
     const parsed = parseLine(line, index + 1, withOptions)
     if (typeof parsed === "string") rejected.push({ line: index + 1, reason: parsed })

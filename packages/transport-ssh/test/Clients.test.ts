@@ -117,8 +117,9 @@ describe("authorized.clients", () => {
     ["prefix='a' KEY", "must be written as"],
     ['role="write" prefix="a" KEY', "separated by commas"],
     ['from="kv.test" KEY', "from is not supported"],
+    ['# old line ends\rrole="write" KEY', "use line feeds"],
     ['KEY prefix="a"', "before the key"]
-  ])("%s grants nothing", (line, reason) => {
+  ])("%j grants nothing", (line, reason) => {
     const { keys, rejected } = parseAuthorizedClients(line.replace("KEY", key.publicKey))
     assert.isEmpty(keys)
     assert.include(rejected[0]?.reason, reason)

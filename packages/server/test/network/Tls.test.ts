@@ -151,7 +151,7 @@ describe("a listener", () => {
       assert.strictEqual((yield* exchange(listener.port, "GET /v1/kv/app/a")).status, 401)
     }))
 
-  it("it never advertises a wildcard, and needs TLS beyond loopback", () => {
+  it("never advertises a wildcard, and needs TLS beyond loopback", () => {
     const tls = { certFile: "c", keyFile: "k" }
     const all = { host: "0.0.0.0", port: 11 }
     assert.strictEqual(urlOf({ ...all, tls, nodeHost: "fd00::1" }, all), "https://[fd00::1]:11")

@@ -18,7 +18,19 @@ const leaves = (descriptor: Completions.CommandDescriptor, path: ReadonlyArray<s
 const commands = leaves(Completions.fromCommand(command))
 
 /** Flags whose value is any text but the empty one, such as names of files. */
-const free = new Set(["data-dir", "dir", "mark-file", "ready-file", "public-key"])
+const free = new Set([
+  "data-dir",
+  "dir",
+  "mark-file",
+  "ready-file",
+  "public-key",
+  "tls-cert",
+  "tls-key",
+  "ca-file",
+  "ssh-key",
+  "ssh-known-hosts",
+  "token-file"
+])
 
 /**
  * What flags must have that cannot be left out. A call that gets through with its wrong value ends at once: there is no
@@ -28,6 +40,7 @@ const needed = {
   DISTKV_ADDRESS: "10.0.0.1:12000",
   DISTKV_PUBLIC_KEY: "key.pub",
   DISTKV_DATA_DIR: "/dev/null/none",
+  DISTKV_ROLE: "read",
   DISTKV_DIR: "/dev/null/none",
   DISTKV_ENDPOINT: "http://127.0.0.1:1"
 }
@@ -63,7 +76,7 @@ describe("a wrong value", () => {
         const operands = descriptor.arguments.filter((argument) => argument.required)
           .map((argument) => argument.name === "ttl" ? "7s" : "7")
         for (const { name } of descriptor.flags) {
-          for (const value of free.has(name) ? [""] : ["", "?!"]) {
+          for (const value of free.has(name) || `${path[0]} ${name}` === "token prefix" ? [""] : ["", "?!"]) {
             const what = `${path.join(" ")} --${name}=${value}`
             const byFlag = yield* call([...path, `--${name}=${value}`, ...operands], {})
             tried++

@@ -48,7 +48,7 @@ export const arrows = {
   "core/recipes": contracts,
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
-  "core/DirectCalls": [...vocabulary, "core/DistKv"],
+  "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
   "core/ClusterStatus": [...vocabulary, "core/DistKv"],
   "core/RangeCopy": [...vocabulary, "core/DistKv"],
   "core/Spans": [],

@@ -39,10 +39,12 @@ describe("the fast decoder of transactions", () => {
   })
 
   it("accepts only what the Schema accepts, with the same result", () => {
-    for (const json of [plain, ...variants(plain)]) {
-      const text = JSON.stringify(json) ?? ""
-      const txn = parsePlainTxn(text)
-      if (txn !== null) assert.strictEqual(textOf(txn), textOf(bySchema(text)), text)
-    }
+    const accepted = [plain, ...variants(plain)].map((json) => JSON.stringify(json) ?? "")
+      .filter((text) => parsePlainTxn(text) !== null)
+    assert.isAbove(accepted.length, 50)
+    assert.deepStrictEqual(
+      accepted.map((text) => textOf(parsePlainTxn(text)!)),
+      accepted.map((text) => textOf(bySchema(text)))
+    )
   })
 })

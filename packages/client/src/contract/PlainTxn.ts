@@ -1,7 +1,7 @@
 /**
  * Decodes the most frequent transactions without the Schema, which would cost more than executing them: comparisons,
- * and operations on single keys without options. For these it returns what `TxnJson` decodes. Everything else, including
- * every mistake, is left to the Schema.
+ * and operations on single keys without options. For these it returns what `TxnJson` decodes. Everything else,
+ * including every mistake, is left to the Schema.
  */
 import { type Guard, isKey, type Op, type Txn } from "@distkv/core"
 import { Predicate, Result } from "effect"

@@ -1,5 +1,5 @@
 /** Creates, lists and revokes tokens. A change returns when it holds on all live members. */
-import { Effect, Exit } from "effect"
+import { Duration, Effect, Exit } from "effect"
 import type { CallOptions } from "../../DistKv.ts"
 import { InvalidRequest, NotFound, type ReadError, type WriteError } from "../../DistKvError.ts"
 import type { Command } from "../../domain/Command.ts"
@@ -30,7 +30,7 @@ export interface TokenCalls {
   readonly list: (options?: CallOptions) => Effect.Effect<ReadonlyArray<Token>, ReadError>
 }
 
-const lookEveryMs = 10
+const lookEvery = Duration.millis(10)
 
 /** Waits until all live members have what this node has applied in their logs. `KnownTokens` does the rest there. */
 const spread = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Effect.fn.Return<TokenChange> {
@@ -45,7 +45,7 @@ const spread = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Ef
       for (const { id, match } of report.members) if (match >= applied) missing.delete(id)
       if (!report.members.some((member) => missing.has(member.id) && isLive(member))) break
     }
-    yield* Effect.sleep(lookEveryMs)
+    yield* node.clock.sleep(lookEvery)
   }
   return { unconfirmed: [...missing] }
 })

@@ -99,7 +99,7 @@ it.live(
 
       const joining = yield* startNode(cluster.dirOf("n4"), ["--join", node("n1").ready.raft])
       yield* answers(joining, null, "GET /v1/kv/shop/k?consistency=stale", 401, 404)
-    yield* answers(joining, null, "GET /v1/kv/shop/k", 401)
+      yield* answers(joining, null, "GET /v1/kv/shop/k", 401)
       yield* answers(joining, root.token, "GET /v1/kv/shop/k", 200)
       yield* Effect.forEach([joining, ...cluster.nodes.values()], kill)
 

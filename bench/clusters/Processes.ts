@@ -51,9 +51,11 @@ export const endAll = async (): Promise<void> => {
 export const output = async (
   command: string,
   args: ReadonlyArray<string>,
-  options: SpawnOptions = {}
+  options: SpawnOptions = {},
+  onStart?: (child: ChildProcess) => void
 ): Promise<string> => {
   const child = start(command, args, { ...options, stdio: ["ignore", "pipe", "pipe"] })
+  onStart?.(child)
   let printed = ""
   let complained = ""
   child.stdout?.setEncoding("utf8").on("data", (text: string) => printed += text)

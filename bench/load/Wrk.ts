@@ -1,4 +1,5 @@
 /** Load over HTTP by `wrk`, which costs the machine less for each request than anything written in JavaScript. */
+import type { ChildProcess } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { output } from "../clusters/Processes.ts"
 import { evenly, type Level, type LoadResult } from "../Contender.ts"
@@ -19,7 +20,8 @@ export const wrk = async (
   speaks: "distkv" | "gateway",
   level: Level,
   ms: number,
-  token?: string
+  token?: string,
+  onStart?: (child: ChildProcess) => void
 ): Promise<LoadResult> => {
   const at = level.clients >= addresses.length ? addresses : addresses.slice(0, 1)
   const connections = String(evenly(level.clients, at.length))
@@ -37,7 +39,8 @@ export const wrk = async (
     BENCH_TXN: String(level.txn === true)
   }
   const size = [`-t${at.length}`, `-c${connections}`, `-d${Math.ceil(ms / 1000)}s`]
-  const printed = await output("wrk", [...size, "--timeout", "10s", "-s", script, `http://${at[0] ?? ""}`], { env })
+  const args = [...size, "--timeout", "10s", "-s", script, `http://${at[0] ?? ""}`]
+  const printed = await output("wrk", args, { env }, onStart)
   const line = printed.split("\n").find((text) => text.startsWith("RESULT "))
   if (line === undefined) throw new Error(`wrk printed no result:\n${printed}`)
   return JSON.parse(line.slice("RESULT ".length)) as LoadResult

@@ -1,11 +1,16 @@
 /** What credentials cost: the same cluster, with and without a token in each request. */
 import { encryption } from "@distkv/transport-ssh"
-import { httpOf, type Servers, servers } from "../clusters/Servers.ts"
-import { commonPrefix, type Contender, readsBy, writesBy } from "../Contender.ts"
+import { type Servers, servers } from "../clusters/Servers.ts"
+import { commonPrefix, readsBy, writesBy } from "../Contender.ts"
+import { interleaved, type Load } from "../load/Interleaved.ts"
 import { wrk } from "../load/Wrk.ts"
+import type { Options } from "../Options.ts"
+import { reporter } from "../report/Report.ts"
+import { median, whole } from "../report/Summary.ts"
 import { reachedIn } from "../report/Targets.ts"
-import { planOf } from "../Rounds.ts"
-import { comparing } from "../Section.ts"
+import { atSite, fillAll, type Measurement, planOf, type Site } from "../Rounds.ts"
+import type { Section } from "../Section.ts"
+import { needWrk } from "../Tools.ts"
 
 const createToken = async (cluster: Servers): Promise<string> => {
   const expiresAt = new Date(Date.now() + 86_400_000)
@@ -18,30 +23,61 @@ const createToken = async (cluster: Servers): Promise<string> => {
   return (await response.json() as { readonly token: string }).token
 }
 
-const withToken = (cluster: Servers): Contender => {
-  let token: Promise<string> | undefined
-  return {
-    name: "http, token",
-    describe: "the same servers, wrk with a token that has two prefixes and an end date",
-    clusters: [cluster],
-    load: async (level, ms) =>
-      wrk(cluster.addresses("leader"), "distkv", level, ms, await (token ??= createToken(cluster)))
-  }
+const rowOf = (label: string, all: ReadonlyArray<Measurement>): ReadonlyArray<string> => {
+  const ratesOf = (name: string) =>
+    all.filter((one) => one.label === label && one.contender === name).map(({ perSecond }) => perSecond)
+  const [plain, withToken] = [ratesOf("http"), ratesOf("http, token")]
+  const ratios = withToken.map((rate, round) => rate / (plain[round] ?? Number.NaN))
+  const each = ratios.map((ratio) => ratio.toFixed(2)).join(" ")
+  return [label, whole(median(plain)), whole(median(withToken)), median(ratios).toFixed(2), each]
 }
 
-export const tokens = comparing("tokens", "Tokens", "HTTP with a token, beside HTTP without one", (site, options) => {
+const measure = async (site: Site, options: Options): Promise<void> => {
+  needWrk("tokens")
+  const plan = planOf(options, { seconds: 5 })
+  const { print, save } = reporter("tokens", tokens.title, options)
   const cluster = servers(site.folderOf("tokens"), { startFlags: ["--trust-loopback"] })
-  const contenders = [httpOf(cluster, "leader"), withToken(cluster)]
-  return {
-    plan: planOf(options, { rounds: 7, seconds: 2 }),
-    groups: (options.clients ?? [64]).flatMap((clients) => [
-      { label: `${clients} writing`, level: writesBy(clients), contenders },
-      { label: `${clients} reading`, level: readsBy(clients, "linearizable"), contenders }
-    ]),
-    filled: [cluster],
-    rivalOf: () => "http",
-    axis: "clients",
-    conclude: (measurements) => ({ tables: [reachedIn("tokens", encryption, measurements)] }),
-    notes: ["ratio: to requests without a token"]
+  await fillAll(site, [cluster], 10_000, 256)
+  const token = await createToken(cluster)
+  const loads = (options.clients ?? [64]).flatMap((clients) => [
+    { label: `${clients} reading`, level: readsBy(clients, "linearizable") },
+    { label: `${clients} writing`, level: writesBy(clients) }
+  ])
+  const all: Array<Measurement> = []
+  for (const { label, level } of loads) {
+    const by = (secret?: string): Load => (ms, started) =>
+      wrk(cluster.addresses("leader"), "distkv", level, ms, secret, started)
+    if (plan.warmUp > 0) await interleaved([by(), by(token)], plan.warmUp * 500)
+    for (let round = 1; round <= plan.rounds; round++) {
+      for (const [side, result] of (await interleaved([by(), by(token)], plan.seconds * 1000)).entries()) {
+        const contender = side === 0 ? "http" : "http, token"
+        if (result.errors > 0) throw new Error(`${label}, ${contender}: ${result.errors} calls failed`)
+        const perSecond = result.operations / result.seconds
+        all.push({ ...result, label, contender, round, clients: level.clients, perSecond, cpuMicros: [] })
+      }
+    }
   }
-})
+  print(save({
+    notes: [
+      "three servers, wrk at the leader; the token has two prefixes and an end date",
+      `${plan.rounds} rounds of ${plan.seconds} s for each load, in turns of 100 ms`
+    ],
+    tables: [
+      {
+        title: tokens.title,
+        heads: ["clients", "calls/s", "with a token", "ratio", "each round"],
+        rows: loads.map(({ label }) => rowOf(label, all))
+      },
+      reachedIn("tokens", encryption, all)
+    ],
+    charts: [],
+    raw: all
+  }))
+}
+
+export const tokens: Section = {
+  name: "tokens",
+  title: "Tokens",
+  about: "HTTP with a token, beside HTTP without one",
+  run: (options) => atSite(options, (site) => measure(site, options))
+}

@@ -139,6 +139,8 @@ const test = async (mutant, place, file) => {
     "run",
     "--root",
     join(place, "packages/core"),
+    // One failure is enough, and a later test may wait for ever.
+    "--bail=1",
     "--reporter=json",
     `--outputFile=${output}`,
     file.replace("packages/core/", "")

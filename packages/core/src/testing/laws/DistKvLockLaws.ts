@@ -62,7 +62,7 @@ export const distKvLockLaws: ReadonlyArray<DistKvLaw> = [
 
   scopedLaw("only entries that follow the convention compete for a lock", function*(kv) {
     const { id } = yield* kv.lease({ ttl: hour })
-    for (const name of ["a/b", "ab", "a/", `a/${id.toString(16)}`]) yield* kv.lock(name)
+    for (const name of ["a/b", "ab", "a/", `a/${id.toString(16)}`]) yield* kv.lock(name, { wait: 0 })
     yield* kv.set("lock/a/ff", "", { lease: id })
     // These come first, and fill more than a page.
     for (let batch = 0; batch < 8; batch++) {

@@ -4,14 +4,16 @@
  * If that Node is too old for the program, it restarts on `node_modules/.bin/node` of this or an outer directory. An
  * installed package runs its bundle. A clone runs its bundle if that is newer than all sources, and the sources if not.
  *
- * Commands that run nodes get two V8 options:
+ * Commands that run nodes get three V8 options:
  *
  * - A limit for the young generation of the heap. By default, it grows to 128 MiB on a large machine, although a node
  *   needs only 32 MiB and is no faster with more.
  * - One thread for V8's own work instead of four. When three nodes shared two processors, these threads kept nodes from
  *   running for up to 12 ms. With one thread, the 99th percentile of their writes is a fifth lower.
+ * - No allocation directly in the old generation. V8 decides on that from a sample, and with many connections it may
+ *   choose objects that refer to requests. Finished requests then survive, and a write costs a sixth more.
  *
- * Both must be set before the heap exists, so the program is restarted in the same process.
+ * They must be set before the heap exists, so the program is restarted in the same process.
  */
 import { spawn, spawnSync } from "node:child_process"
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs"
@@ -76,7 +78,7 @@ const entry = () => {
   return process.env["DISTKV_SOURCES"] === undefined && isFresh(bundle) ? bundle : sources
 }
 
-const heapOptions = ["--max-semi-space-size=16", "--v8-pool-size=1"]
+const heapOptions = ["--max-semi-space-size=16", "--v8-pool-size=1", "--no-allocation-site-pretenuring"]
 
 /** The names of the options that are already set for this process. */
 const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)]

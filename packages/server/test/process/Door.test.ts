@@ -53,11 +53,12 @@ describe("the program's door", () => {
             assert.strictEqual(node.ready.pid, node.pid)
             return argumentsOf(node.pid).split(" ").filter((argument) => /semi|pool/.test(argument))
           })
-        assert.deepStrictEqual(yield* flagsOf("a", []), ["--max-semi-space-size=16", "--v8-pool-size=1"])
+        const young = "--no-allocation-site-pretenuring"
+        assert.deepStrictEqual(yield* flagsOf("a", []), ["--max-semi-space-size=16", "--v8-pool-size=1", young])
         const own = ["--max_semi_space_size=4"]
-        assert.deepStrictEqual(yield* flagsOf("b", own), [...own, "--v8-pool-size=1"])
-        const both = ["--v8-pool-size=2", "--max-semi-space-size=8"]
-        assert.deepStrictEqual(yield* flagsOf("c", both), both)
+        assert.deepStrictEqual(yield* flagsOf("b", own), [...own, "--v8-pool-size=1", young])
+        const all = ["--v8-pool-size=2", "--max-semi-space-size=8", young]
+        assert.deepStrictEqual(yield* flagsOf("c", all), all)
       }),
     60_000
   )

@@ -51,7 +51,7 @@ describe("the program's door", () => {
           Effect.gen(function*() {
             const node = yield* startNode(path.join(directory, name), bootstrap, { nodeFlags })
             assert.strictEqual(node.ready.pid, node.pid)
-            return argumentsOf(node.pid).split(" ").filter((argument) => /semi|pool/.test(argument))
+            return argumentsOf(node.pid).split(" ").filter((argument) => /semi|pool|pretenuring/.test(argument))
           })
         const young = "--no-allocation-site-pretenuring"
         assert.deepStrictEqual(yield* flagsOf("a", []), ["--max-semi-space-size=16", "--v8-pool-size=1", young])

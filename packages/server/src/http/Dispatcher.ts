@@ -57,7 +57,7 @@ const refusing = (
   const answer = problemAnswer(problemOf(error, status), headers + serving.view.failureHeaders(error))
   if (expectsContinue) return serving.replies.write(response, answer, true)
   dropBody(request)
-  if (!serving.draining) return serving.replies.write(response, answer, false)
+  if (!serving.state.draining) return serving.replies.write(response, answer, false)
   // The connection is closed after the answer. If the body were still arriving, the client would see a reset instead.
   request.once("end", () => serving.replies.write(response, answer, true))
 }
@@ -92,7 +92,7 @@ const dispatch = (
   if (refusal !== undefined) return refuse(refusal)
   const transfer = refuseTransfer(request)
   if (transfer !== undefined) return refuse(transfer.error, transfer.status)
-  if (serving.draining && !isProbe) return refuse(new Shutdown())
+  if (serving.state.draining && !isProbe) return refuse(new Shutdown())
   const query = parseQuery(target.query)
   if (Result.isFailure(query)) return refuse(query.failure)
   if (needed !== "public" && !hasCaughtUp && gate.isInDoubt(identified)) {
@@ -141,7 +141,7 @@ const withoutRoute = (
   }
   dropBody(request)
   const headers = `${allow}${noCache}${serving.view.headers()}`
-  serving.replies.write(response, { status: 204, headers, body: null }, serving.draining)
+  serving.replies.write(response, { status: 204, headers, body: null }, serving.state.draining)
 }
 
 const keyless = {

@@ -44,6 +44,6 @@ const stopListening = (serving: Serving, server: Server): Effect.Effect<void> =>
   Effect.callback<void>((resume) => {
     if (server.listening) net.Server.prototype.close.call(server, () => resume(Effect.void))
     else resume(Effect.void)
-    serving.draining = true
+    serving.state.draining = true
     for (const end of serving.endless) end()
   })

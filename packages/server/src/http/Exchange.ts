@@ -141,7 +141,7 @@ export class Exchange {
 
   #answer(outcome: string, answer: Answer): void {
     if (this.#ended) return
-    const { draining, outbox, replies } = this.#serving
+    const { outbox, replies, state: { draining } } = this.#serving
     // Only a read can still be refused, because a write has taken effect. The answer to `HEAD` has no body.
     const isSent = answer.body !== null && this.#route.operation === "get" && this.#request.method !== "HEAD"
     if (isSent && !replies.hasRoomFor(answer.body.length)) {

@@ -10,7 +10,7 @@ export interface Probe {
 
 /** The process is alive unless its node has stopped permanently. This does not depend on the quorum. */
 export const live = (serving: Serving): Probe =>
-  serving.stopped ? { ok: false, text: "the node has stopped\n" } : { ok: true, text: "ok\n" }
+  serving.state.stopped ? { ok: false, text: "the node has stopped\n" } : { ok: true, text: "ok\n" }
 
 /**
  * The node is ready if all checks pass. They use only local state, so a probe causes no quorum round. When the server
@@ -21,7 +21,7 @@ export const ready = (serving: Serving, verbose: boolean): Effect.Effect<Probe> 
     const checks = Result.isFailure(status)
       ? { leader: false, applied: false, storage: false, open: false, member: true }
       : status.success.ready
-    const all = Object.entries({ ...checks, open: checks.open && !serving.draining && !serving.stopped })
+    const all = Object.entries({ ...checks, open: checks.open && !serving.state.draining && !serving.state.stopped })
     const failed = all.filter(([, holds]) => !holds).map(([name]) => name)
     const ok = failed.length === 0
     const arriving = Result.isSuccess(status) ? status.success.snapshot ?? null : null

@@ -97,18 +97,14 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
     encryption: options.encryption ?? null,
     maxValueBytes: options.maxValueBytes ?? 1024 * 1024,
     writeTimeoutMs,
-    copies: 0,
-    lists: 0,
-    watches: 0,
+    state: { copies: 0, lists: 0, watches: 0, draining: false, stopped: false },
     routed: { here: 0, cluster: 0 },
-    draining: false,
-    endless: new Set(),
-    stopped: false
+    endless: new Set()
   }
   yield* Effect.forkScoped(Effect.ensuring(
     Effect.ignore(kv.stopped),
     Effect.sync(() => {
-      serving.stopped = true
+      serving.state.stopped = true
     })
   ))
   const app = yield* RoutedApp.make(serving)

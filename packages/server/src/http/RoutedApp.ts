@@ -83,7 +83,7 @@ export const make = (serving: Serving) =>
       return routed.pipe(
         Effect.catchCause((cause) => recover(serving, cause, maxBytes)),
         Effect.map((response) =>
-          serving.draining ? HttpServerResponse.setHeader(response, "connection", "close") : response
+          serving.state.draining ? HttpServerResponse.setHeader(response, "connection", "close") : response
         ),
         Effect.provideService(HttpIncomingMessage.MaxBodySize, ByteSize.bytes(maxBytes)),
         (served) => serving.sampled?.get(request.source)?.(served) ?? served

@@ -36,18 +36,23 @@ export interface Serving {
   readonly maxValueBytes: number
   /** The time that a client has to read a reply, in milliseconds. */
   readonly writeTimeoutMs: number
+  readonly state: ServerState
+  /** Calls in Effect's router whose answers are not read yet: those that this node answers alone, and others. */
+  readonly routed: { here: number; cluster: number }
+  /** Called when the server is closing: they end the streams that would not end by themselves. */
+  readonly endless: Set<() => void>
+}
+
+/** Counters and flags. They are in an object of their own, because each caller has a copy of `Serving`. */
+interface ServerState {
   /** The number of snapshots that are being built or sent. */
   copies: number
   /** The number of whole ranges that are being sent. */
   lists: number
   /** The number of watches. */
   watches: number
-  /** Calls in Effect's router whose answers are not read yet: those that this node answers alone, and others. */
-  readonly routed: { here: number; cluster: number }
   /** True when the server is closing: it refuses new calls, and closes connections after their reply. */
   draining: boolean
-  /** Called when the server is closing: they end the streams that would not end by themselves. */
-  readonly endless: Set<() => void>
   /** True when the node has stopped permanently. */
   stopped: boolean
 }

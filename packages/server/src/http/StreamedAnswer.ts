@@ -28,7 +28,7 @@ export interface StreamedAnswer {
 
 /** Answers with a failure instead of a stream. */
 export const refuseStream = (
-  { draining, metrics, replies, view }: Serving,
+  { metrics, replies, state: { draining }, view }: Serving,
   response: ServerResponse,
   operation: string | null,
   error: ServiceError,

@@ -14,11 +14,11 @@ const allowed: ReadonlySet<string> = new Set(["timeout"])
 const serve: Serve = ({ operation }, serving, request, response, _path, query) => {
   const timeoutMs = Result.flatMap(checkNames(query, allowed), () => timeoutOf(query))
   if (Result.isFailure(timeoutMs)) return refuseStream(serving, response, operation, timeoutMs.failure)
-  if (serving.copies >= copiesMost) {
+  if (serving.state.copies >= copiesMost) {
     const message = `this node is already sending ${copiesMost} snapshots; try again later`
     return refuseStream(serving, response, operation, new Overloaded({ message, retryAfterMs: 1000 }))
   }
-  serving.copies++
+  serving.state.copies++
   const options = timeoutMs.success === undefined ? {} : { timeout: timeoutMs.success }
   sendStream(serving, request, response, {
     operation,
@@ -27,7 +27,7 @@ const serve: Serve = ({ operation }, serving, request, response, _path, query) =
       "Content-Type: application/octet-stream\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n" +
       serving.view.headers(),
     ended: () => {
-      serving.copies--
+      serving.state.copies--
     }
   })
 }

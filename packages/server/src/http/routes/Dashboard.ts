@@ -63,7 +63,7 @@ const page = (): Effect.Effect<Answer> =>
 
 const answering =
   (make: (serving: Serving) => Effect.Effect<Answer>): Serve => (_route, serving, _request, response) => {
-    serving.run(Effect.map(make(serving), (answer) => serving.replies.write(response, answer, serving.draining)))
+    serving.run(Effect.map(make(serving), (answer) => serving.replies.write(response, answer, serving.state.draining)))
   }
 
 export const dashboard: Readonly<Record<string, RawRow>> = {

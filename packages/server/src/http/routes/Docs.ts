@@ -12,7 +12,7 @@ const page = (contentType: string, make: () => string): RawRow => {
     operation: null,
     rights: "read",
     local: true,
-    serve: (_route, { draining, replies }, _request, response) => {
+    serve: (_route, { replies, state: { draining } }, _request, response) => {
       answer ??= {
         status: 200,
         headers: `Content-Type: ${contentType}\r\nContent-Security-Policy: ${docsPolicy}\r\n` +

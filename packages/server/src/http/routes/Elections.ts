@@ -33,8 +33,8 @@ const getElection: Serve = ({ operation }, serving, request, response, path, que
   const busy = refuseWatch(serving)
   if (busy !== undefined) return refuseStream(serving, response, operation, busy)
   const { leader, observe } = queuesOf(serving).election(asked.success.name, asked.success.timeout)
-  serving.watches++
-  const ended = () => void serving.watches--
+  serving.state.watches++
+  const ended = () => void serving.state.watches--
   if (!wantsEvents(request.headers.accept)) {
     return sendStream(serving, request, response, {
       operation,

@@ -63,11 +63,11 @@ const linesOf = ({ kv }: Serving, options: EntriesOptions, begun: (revision: Rev
 export const listAll: Serve = ({ operation }, serving, request, response, _path, query) => {
   const options = optionsOf(query)
   if (Result.isFailure(options)) return refuseStream(serving, response, operation, options.failure)
-  if (serving.lists >= listsMost) {
+  if (serving.state.lists >= listsMost) {
     const message = `this node is already sending ${listsMost} lists; try again later`
     return refuseStream(serving, response, operation, new Overloaded({ message, retryAfterMs: 1000 }))
   }
-  serving.lists++
+  serving.state.lists++
   let revision = 0 as Revision
   sendStream(serving, request, response, {
     operation,
@@ -78,7 +78,7 @@ export const listAll: Serve = ({ operation }, serving, request, response, _path,
       "Content-Type: application/x-ndjson\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n" +
       `Distkv-Consistency: ${options.success.consistency}\r\n${serving.view.headers(revision)}`,
     ended: () => {
-      serving.lists--
+      serving.state.lists--
     }
   })
 }

@@ -32,7 +32,7 @@ const contenderText = Schema.encodeSync(Schema.fromJsonString(ContenderJson))
 const leftText = Schema.encodeSync(Schema.fromJsonString(LeftQueueJson))
 
 /** Waiters and observers count as watches. */
-export const refuseWatch = ({ watches }: Serving): Overloaded | undefined =>
+export const refuseWatch = ({ state: { watches } }: Serving): Overloaded | undefined =>
   watches < watchesMost
     ? undefined
     : new Overloaded({ message: "this node has too many watches and waiters; use another node", retryAfterMs: 1000 })
@@ -40,7 +40,7 @@ export const refuseWatch = ({ watches }: Serving): Overloaded | undefined =>
 const untilClosing = (serving: Serving): Effect.Effect<never, ServiceError> =>
   Effect.callback((resume) => {
     const close = (reason: ServiceError = new Shutdown()) => resume(Effect.fail(reason))
-    if (serving.draining) return close()
+    if (serving.state.draining) return close()
     serving.endless.add(close)
     serving.caller.streams.add(close)
     return Effect.sync(() => {
@@ -59,7 +59,7 @@ export const whenGranted = (
 ): Effect.Effect<Answer, ServiceError> => {
   const countAsWatch = (change: number) =>
     Effect.sync(() => {
-      serving.watches += change
+      serving.state.watches += change
       serving.routed.cluster -= change
     })
   return Effect.acquireUseRelease(

@@ -88,11 +88,11 @@ const send = (
     const denial = denyRange(serving.caller.rights, range)
     if (denial !== null) return refuseStream(serving, response, operation, denial)
   }
-  if (serving.watches + watches.length > watchesMost) {
-    const message = `this node already has ${serving.watches} watches; use another node, or try again later`
+  if (serving.state.watches + watches.length > watchesMost) {
+    const message = `this node already has ${serving.state.watches} watches; use another node, or try again later`
     return refuseStream(serving, response, operation, new Overloaded({ message, retryAfterMs: 1000 }))
   }
-  serving.watches += watches.length
+  serving.state.watches += watches.length
   const writer = wantsLines(request.headers.accept) ? lines : events
   const texts = watches.map((asked) => textsOf(serving, writer, asked))
   const [first] = texts
@@ -106,7 +106,7 @@ const send = (
       // Some proxies would otherwise collect the stream before they pass it on.
       `X-Accel-Buffering: no\r\n${serving.view.headers()}`,
     ended: () => {
-      serving.watches -= watches.length
+      serving.state.watches -= watches.length
     },
     farewell: (reason) => watches.map(({ id }) => writer.failed(reason, id)).join("")
   })

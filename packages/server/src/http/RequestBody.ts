@@ -55,12 +55,14 @@ export const dropBody = (request: IncomingMessage): void => {
   request.resume()
 }
 
+const noBytes = Buffer.alloc(0)
+
 /**
  * A growing body in a single buffer. Kept as separate objects, chunks of one byte would take hundreds of bytes each. A
  * body that arrives in one piece is not copied.
  */
 class Gathered {
-  #buffer: Buffer = Buffer.alloc(0)
+  #buffer: Buffer = noBytes
   length = 0
 
   add(piece: Buffer): void {
@@ -78,7 +80,12 @@ class Gathered {
   }
 
   get bytes(): Buffer {
-    return this.#buffer.subarray(0, this.length)
+    return this.length === this.#buffer.length ? this.#buffer : this.#buffer.subarray(0, this.length)
+  }
+
+  clear(): void {
+    this.#buffer = noBytes
+    this.length = 0
   }
 }
 
@@ -94,13 +101,13 @@ export const readBody = (
   onBody: (body: Buffer) => void,
   onFailure: (failure: InvalidRequest | Overloaded) => void
 ): () => void => {
-  let body = new Gathered()
+  const body = new Gathered()
   let open = true
   const release = () => {
     if (!open) return
     open = false
     budget.give(body.length)
-    body = new Gathered()
+    body.clear()
   }
   const refuse = (failure: InvalidRequest | Overloaded) => {
     release()

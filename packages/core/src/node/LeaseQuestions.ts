@@ -6,7 +6,7 @@
  * deadlines. Nodes ask their leader; remote clients ask a node.
  */
 import { Deferred, Effect, Result } from "effect"
-import { DeadlineExceeded, LeaseNotFound, type ReadError } from "../DistKvError.ts"
+import { DeadlineExceeded, LeaseNotFound, Overloaded, type ReadError } from "../DistKvError.ts"
 import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
 
 /** The time that each lease has left in milliseconds; null if there is none. */
@@ -32,9 +32,13 @@ export interface LeaseQuestionsParts {
 /** The pause before a question is repeated, in milliseconds. */
 const pauseMs = 20
 
+/** The most leases in unanswered questions. Without a leader, each question stays until its deadline. */
+export const maxWaitingLeases = 64 * maxLeasesAtOnce
+
 export class LeaseQuestions {
   private readonly parts: LeaseQuestionsParts
   private waiting: Array<Question> = []
+  private waitingLeases = 0
   private isAtWork = false
 
   constructor(parts: LeaseQuestionsParts) {
@@ -53,13 +57,21 @@ export class LeaseQuestions {
   askAll(leases: ReadonlyArray<LeaseId>, timeout: number): Effect.Effect<Times, ReadError> {
     return Effect.suspend(() => {
       if (leases.length === 0) return Effect.succeed([])
+      if (this.waitingLeases + leases.length > maxWaitingLeases) return Effect.fail(tooMany())
+      this.waitingLeases += leases.length
       const answer = Deferred.makeUnsafe<Times, ReadError>()
       this.waiting.push({ leases, deadline: this.parts.now() + timeout, answer })
-      if (this.isAtWork) return Deferred.await(answer)
+      if (this.isAtWork) return this.within(timeout, Deferred.await(answer))
       this.isAtWork = true
       // It serves other callers too, so it does not end with this one.
       return Effect.andThen(Effect.forkDetach(this.work()), Deferred.await(answer))
     })
+  }
+
+  /** An attempt ends with the earliest deadline of its questions, but does not know those that come later. */
+  private within(timeout: number, answer: Effect.Effect<Times, ReadError>): Effect.Effect<Times, ReadError> {
+    const { patience, sleep = Effect.sleep } = this.parts
+    return timeout >= patience ? answer : Effect.raceFirst(answer, Effect.flatMap(sleep(timeout), unanswered))
   }
 
   private work(): Effect.Effect<void> {
@@ -69,7 +81,7 @@ export class LeaseQuestions {
         const { now, patience, sleep = Effect.sleep } = this.parts
         const left = asked.reduce((least, { deadline }) => Math.min(least, deadline - now()), patience)
         const answered = yield* Effect.result(this.parts.ask(asked.flatMap(({ leases }) => leases), Math.max(1, left)))
-        if (Result.isSuccess(answered)) settle(asked, answered.success)
+        if (Result.isSuccess(answered)) this.settle(asked, answered.success)
         else {
           this.repeat(asked, answered.failure)
           yield* sleep(pauseMs)
@@ -91,18 +103,27 @@ export class LeaseQuestions {
     const isFinal = error._tag === "InvalidRequest" || error._tag === "Shutdown" || error._tag === "StorageFailed"
     for (const question of asked) {
       if (!isFinal && question.deadline > this.parts.now()) this.waiting.push(question)
-      else Deferred.doneUnsafe(question.answer, Effect.fail(error))
+      else this.answer(question, Effect.fail(error))
     }
+  }
+
+  private settle(asked: ReadonlyArray<Question>, times: Times): void {
+    let from = 0
+    for (const question of asked) {
+      const to = from + question.leases.length
+      this.answer(question, Effect.succeed(times.slice(from, to)))
+      from = to
+    }
+  }
+
+  private answer({ answer, leases }: Question, result: Effect.Effect<Times, ReadError>): void {
+    this.waitingLeases -= leases.length
+    Deferred.doneUnsafe(answer, result)
   }
 }
 
-const settle = (asked: ReadonlyArray<Question>, times: Times): void => {
-  let from = 0
-  for (const { answer, leases } of asked) {
-    Deferred.doneUnsafe(answer, Effect.succeed(times.slice(from, from + leases.length)))
-    from += leases.length
-  }
-}
+const tooMany = (): Overloaded =>
+  new Overloaded({ message: "too many leases are waiting for the leader; try again later", retryAfterMs: 1000 })
 
 /** The error if the leader has not answered in time. */
 export const unanswered = (): DeadlineExceeded =>

@@ -1,6 +1,6 @@
 /** The JSON shapes of leases. Ids are decimal strings, and times are numbers of milliseconds. Inputs accept both. */
-import { LeaseId, maxLeasesAtOnce, SettingText, Ttl } from "@distkv/core"
-import { Duration, Schema, SchemaTransformation } from "effect"
+import { InvalidRequest, LeaseId, maxLeasesAtOnce, SettingText, Ttl } from "@distkv/core"
+import { Duration, Predicate, Result, Schema, SchemaTransformation } from "effect"
 import { LeaseText, RevisionText } from "./Wire.ts"
 
 export const LeaseInput = Schema.Union([LeaseText, LeaseId])
@@ -41,6 +41,27 @@ export const LeasesJson = Schema.Struct({ leases: Schema.Array(LeaseJson) })
 export const RenewedJson = Schema.Struct({ ttl: Schema.Int })
 
 export const KeepAliveJson = Schema.Struct({ ids: Schema.Array(LeaseInput).check(Schema.isMaxLength(maxLeasesAtOnce)) })
+
+/** Decodes `LeaseInput` without the schema. Returns null if the input is not a lease. */
+export const leaseIdOf = (input: unknown): LeaseId | null => {
+  const id = typeof input === "string" && /^[1-9][0-9]*$/.test(input) ? Number(input) : input
+  return typeof id === "number" && Number.isSafeInteger(id) && id > 0 ? id as LeaseId : null
+}
+
+const invalid = (message: string) => Result.fail(new InvalidRequest({ message }))
+
+/** Decodes `KeepAliveJson` without the schema, which would cost more than keeping the leases alive. */
+export const parseKeepAlive = (text: string): Result.Result<ReadonlyArray<LeaseId>, InvalidRequest> => {
+  const json = Result.getOrNull(Result.try((): unknown => JSON.parse(text)))
+  if (!Predicate.hasProperty(json, "ids") || !Array.isArray(json.ids) || Object.keys(json).length > 1) {
+    return invalid('the body must be JSON like {"ids":["7","8"]}, without other fields')
+  }
+  if (json.ids.length > maxLeasesAtOnce) return invalid(`one call keeps at most ${maxLeasesAtOnce} leases alive`)
+  const ids = json.ids.map(leaseIdOf)
+  return ids.every(Predicate.isNotNull)
+    ? Result.succeed(ids)
+    : invalid(`ids[${ids.indexOf(null)}] must be a whole number from 1 to 2^53 - 1`)
+}
 
 /** `ttl` is null for a lease that has ended. */
 export const RenewedLeasesJson = Schema.Struct({

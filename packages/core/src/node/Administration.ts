@@ -50,14 +50,10 @@ const invalid = (message: string) => Effect.fail(new InvalidRequest({ message })
 
 /** Fails once this node has stopped. Its role may have held the request, and would not answer it. */
 const ended = (node: RaftNode): Effect.Effect<never, ClusterError> =>
-  Effect.andThen(
-    Effect.exit(node.stopped),
-    Effect.fail(
-      new OutcomeUnknown({
-        message: "the node stopped while the change was in progress; list the members to see whether it took effect"
-      })
-    )
-  )
+  Effect.flatMap(Effect.exit(node.stopped), () =>
+    new OutcomeUnknown({
+      message: "the node stopped while the change was in progress; list the members to see whether it took effect"
+    }))
 
 /** Sends a command to the leader, which may be this node. */
 export const ask = (

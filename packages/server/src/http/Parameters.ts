@@ -1,6 +1,6 @@
 /** Parses the query parameters that several calls have, and refuses unknown ones. */
 import { idempotencyHeader, parseIdempotencyKey, parseTimeoutText } from "@distkv/client/contract"
-import { type Consistency, InvalidRequest, type WriteOptions } from "@distkv/core"
+import { type CallOptions, type Consistency, InvalidRequest, type WriteOptions } from "@distkv/core"
 import { Result } from "effect"
 import type { IncomingMessage } from "node:http"
 import type { Query } from "./RequestTarget.ts"
@@ -50,14 +50,17 @@ export const booleanOf = (query: Query, name: string): Parsed<boolean | undefine
   )
 }
 
-const writeNames: ReadonlySet<string> = new Set(["timeout"])
+const callNames: ReadonlySet<string> = new Set(["timeout"])
 const noOptions: Parsed<WriteOptions> = Result.succeed({})
 
-/** The options of a write whose only parameter is `timeout`. */
+/** The options of a call whose only parameter is `timeout`. */
+export const callOptionsOf = (query: Query): Parsed<CallOptions> =>
+  Result.map(Result.flatMap(checkNames(query, callNames), () => timeoutOf(query)), (timeout) => ({ timeout }))
+
+/** The same for a write, which may have an idempotency key. */
 export const writeOptionsOf = (query: Query, { headers }: IncomingMessage): Parsed<WriteOptions> =>
   query.size === 0 && headers[idempotencyHeader] === undefined ? noOptions : Result.gen(function*() {
-    yield* checkNames(query, writeNames)
-    const timeout = yield* timeoutOf(query)
+    const { timeout } = yield* callOptionsOf(query)
     const idempotencyKey = yield* parseIdempotencyKey(headers[idempotencyHeader])
     return { timeout, ...(idempotencyKey === undefined ? {} : { idempotencyKey }) }
   })

@@ -51,6 +51,28 @@ describe("leases", () => {
       })
     ))
 
+  it.live("are not kept alive by a bad request, and the answer names its flaw", () =>
+    serving(({ ask }) =>
+      Effect.gen(function*() {
+        const flaws = [
+          ["x/keepalive", "", "whole number"],
+          ["9007199254740992/keepalive", "", "whole number"],
+          ["7/keepalive?ttl=5s", "", "unknown parameter"],
+          ["keepalive?timeout=soon", '{"ids":[7]}', "timeout"],
+          ["keepalive", '{"ids":[7', "must be JSON"],
+          ["keepalive", '{"ids":[7,"07"]}', "ids[1]"],
+          ["keepalive", JSON.stringify({ ids: Array.from({ length: 4097 }, () => 7) }), "at most 4096"]
+        ] as const
+        for (const [path, body, flaw] of flaws) {
+          const answer = yield* ask(`POST /v1/leases/${path}`, json, body)
+          assertProblem(answer, 400, "InvalidRequest")
+          assert.include(answer.body, flaw)
+        }
+        assertProblem(yield* ask("POST /v1/leases/keepalive", [], '{"ids":[7]}'), 415, "InvalidRequest")
+        assert.deepStrictEqual(jsonOf(yield* ask("POST /v1/leases/7/keepalive?timeout=1s", json, "{}")), { ttl: 1500 })
+      })
+    ))
+
   it.live("reach the store with a set, and so does a time to live", () => {
     const seen: Array<unknown> = []
     const service = fakeService(new FakeStore())

@@ -2,12 +2,10 @@
 import type { Lease } from "@distkv/core"
 import { Effect } from "effect"
 import { jsonAnswer } from "../Answer.ts"
+import { keepLeaseAlive, keepLeasesAlive } from "./KeepAlives.ts"
 import type { Rows } from "./Route.ts"
 
 const leaseText = ({ id, ttl }: Lease): string => `{"id":"${id}","ttl":${ttl}}`
-
-/** Room for as many ids as one call may name. */
-const keepAliveBytes = 128 * 1024
 
 export const leases: Rows<"leases"> = {
   grantLease: {
@@ -16,22 +14,8 @@ export const leases: Rows<"leases"> = {
     call: ({ kv, view }, { payload, query }) =>
       Effect.map(kv.leases.grant(payload, query), (lease) => jsonAnswer(leaseText(lease), view.headers()))
   },
-  keepLeaseAlive: {
-    operation: "keepAlive",
-    rights: "write",
-    call: ({ kv, view }, { params: { id }, query }) =>
-      Effect.map(kv.leases.keepAlive(Number(id), query), ({ ttl }) => jsonAnswer(`{"ttl":${ttl}}`, view.headers()))
-  },
-  keepLeasesAlive: {
-    operation: "keepAlive",
-    rights: "write",
-    maxBodyBytes: keepAliveBytes,
-    call: ({ hot, view }, { payload: { ids }, query }) =>
-      Effect.map(hot.keepAlive(ids, query), (ttls) => {
-        const texts = ids.map((id, place) => `{"id":"${id}","ttl":${ttls[place]}}`)
-        return jsonAnswer(`{"leases":[${texts.join()}]}`, view.headers())
-      })
-  },
+  keepLeaseAlive,
+  keepLeasesAlive,
   getLease: {
     operation: "lease",
     rights: "read",

@@ -58,6 +58,8 @@ export interface CopyOptions {
   readonly space: CopySpace
   /** True if the store is closing. The copy then fails, because its reader would take it for complete. */
   readonly isClosing: () => boolean
+  /** Called when the view is no longer needed. */
+  readonly release: () => void
 }
 
 export class EntryCopyFile {
@@ -81,7 +83,7 @@ export class EntryCopyFile {
     this.written = this.write(view, options).catch((cause: unknown) => {
       this.failure = cause
     }).finally(() => {
-      view.transaction.done()
+      options.release()
       this.isOver = true
       this.wake()
     })

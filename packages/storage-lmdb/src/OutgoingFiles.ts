@@ -11,11 +11,20 @@ import {
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
 import { CopySpace, EntryCopyFile } from "./EntryCopyFile.ts"
-import { cancellable, reasonOf, started } from "./Failure.ts"
+import { cancellable, reasonOf } from "./Failure.ts"
 import { buildSnapshot, type View } from "./SnapshotBuild.ts"
 import { onFile, SnapshotFile } from "./SnapshotFile.ts"
 
 const doing = "the state cannot be read"
+
+/**
+ * The most commits that are viewed at once. Each takes one of LMDB's 126 readers. Without a free one, every read of the
+ * node would fail.
+ */
+const maxViewedCommits = 64
+
+const unwritten = (what: string) => (cause: unknown): SnapshotUnwritten | StorageFailed =>
+  cause instanceof StorageFailed ? cause : new SnapshotUnwritten({ message: `${what}: ${reasonOf(cause)}`, cause })
 
 /** A view of the state; its position is null if there was no checkpoint. */
 export type StateView = View & { readonly meta: StateMeta | null }
@@ -29,6 +38,8 @@ export class OutgoingFiles {
   private isClosing = false
   /** Work on views. */
   private readonly work = new Set<Promise<unknown>>()
+  /** The number of open views of each transaction. Views of the same commit share one. */
+  private readonly views = new Map<View["transaction"], number>()
 
   constructor(directory: string, openView: () => Promise<StateView>, spaceLeft: () => Promise<number>) {
     this.directory = directory
@@ -50,9 +61,20 @@ export class OutgoingFiles {
     return work
   }
 
-  private async open(): Promise<StateView> {
+  private async open(most = maxViewedCommits): Promise<StateView> {
     if (this.isClosing) throw new StorageFailed({ message: `${doing}: the store is closing` })
-    return await this.openView()
+    const view = await this.openView()
+    this.views.set(view.transaction, (this.views.get(view.transaction) ?? 0) + 1)
+    if (this.views.size <= most) return view
+    this.release(view)
+    throw new Error("too many copies are in progress; try again later")
+  }
+
+  private release({ transaction }: View): void {
+    const left = (this.views.get(transaction) ?? 1) - 1
+    if (left === 0) this.views.delete(transaction)
+    else this.views.set(transaction, left)
+    transaction.done()
   }
 
   /** Builds a snapshot of the last checkpoint; null if there is none. */
@@ -63,22 +85,20 @@ export class OutgoingFiles {
     return Effect.gen({ self: this }, function*() {
       const file = yield* SnapshotFile.make(this.directory, `outgoing-${++this.built}`)
       const build = async (wasCancelled: () => boolean) => {
-        const view = await this.open()
+        // A node builds one snapshot at a time for its followers, which must not wait for its clients.
+        const view = await this.open(content === "whole" ? Infinity : maxViewedCommits)
         const isCancelled = () => wasCancelled() || this.isClosing
         try {
           return view.meta === null
             ? null
             : await buildSnapshot(view, { meta: view.meta, clusterId, content, isCancelled }, file)
         } finally {
-          view.transaction.done()
+          this.release(view)
         }
       }
       const built = yield* cancellable(
         (wasCancelled) => this.track(build(wasCancelled)),
-        (cause) =>
-          cause instanceof StorageFailed
-            ? cause
-            : new SnapshotUnwritten({ message: `a snapshot cannot be built: ${reasonOf(cause)}`, cause })
+        unwritten("a snapshot cannot be built")
       )
       if (built === null) return null
       const read = (offset: number, length: number) =>
@@ -93,23 +113,18 @@ export class OutgoingFiles {
       const file = yield* SnapshotFile.make(this.directory, `outgoing-${++this.built}`)
       const begin = async () => {
         const view = await this.open()
-        const options = { scan, space: this.space, isClosing: () => this.isClosing }
+        const options = { scan, space: this.space, isClosing: () => this.isClosing, release: () => this.release(view) }
         const copy = new EntryCopyFile(file, view, options)
         void this.track(copy.written)
         return { meta: view.meta, copy }
       }
+      const failed = unwritten("entries cannot be copied")
       const opened = yield* Effect.acquireRelease(
-        started(doing, () => this.track(begin())),
+        Effect.tryPromise({ try: () => this.track(begin()), catch: failed }),
         ({ copy }) => Effect.promise(() => copy.close())
       )
       if (opened.meta === null) return null
-      const next = Effect.tryPromise({
-        try: () => opened.copy.next(),
-        catch: (cause) =>
-          cause instanceof StorageFailed
-            ? cause
-            : new SnapshotUnwritten({ message: `entries cannot be copied: ${reasonOf(cause)}`, cause })
-      })
+      const next = Effect.tryPromise({ try: () => opened.copy.next(), catch: failed })
       return { revision: opened.meta.revision, next }
     })
   }

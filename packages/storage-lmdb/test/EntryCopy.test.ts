@@ -1,7 +1,7 @@
 /** Copies of a range are files in the data directory. */
 import type { EntryCopy, SnapshotUnwritten, StateStore, StorageFailed } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Fiber, Scope } from "effect"
+import { Effect, Exit, Fiber, Result, Scope } from "effect"
 import { readdirSync, statSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Disk, realDisk } from "../src/Disk.ts"
@@ -84,6 +84,30 @@ describe("a copy of a range", () => {
       assert.isAbove(ends.filter(Exit.isFailure).length, 0)
       // Each copy may have a piece on its way when the space is looked at.
       assert.isBelow(written(), room + copies.length * 310_000)
+    }))
+
+  it.live("is refused before slow copies of many checkpoints have taken all of LMDB's readers", () =>
+    Effect.gen(function*() {
+      const space = Promise.withResolvers<number>()
+      const disk = { ...realDisk, freeBytes: () => space.promise }
+      const { log, state } = yield* Effect.provideService(
+        Effect.flatMap(temporaryDirectory, (directory) => openDirectory({ directory })),
+        Disk,
+        disk
+      )
+      yield* log.saveIdentity(someIdentity)
+      const copyNext = Effect.andThen(
+        state.checkpoint(aCheckpoint(0, 0, 3)),
+        Effect.result(state.past!.copy(everything))
+      )
+      const begun = yield* Effect.ensuring(Effect.replicateEffect(copyNext, 130), Effect.sync(() => space.resolve(1e9)))
+      const copies = begun.filter(Result.isSuccess)
+      assert.lengthOf(copies, 64)
+      for (const { failure } of begun.filter(Result.isFailure)) assert.strictEqual(failure._tag, "SnapshotUnwritten")
+      for (const { success } of copies) yield* readAll(success!)
+      // Copies of the same checkpoint share a reader.
+      const counts = yield* Effect.replicateEffect(copied(state), 130, { concurrency: "unbounded" })
+      assert.deepStrictEqual(new Set(counts), new Set([3]))
     }))
 
   it.live("fails if the store closes before it is complete, and so does a snapshot", () =>

@@ -9,7 +9,7 @@ import {
   StorageFailed
 } from "../DistKvError.ts"
 import type { LogIndex } from "../domain/Position.ts"
-import type { StoredSnapshot } from "../ports/StateStore.ts"
+import type { SnapshotUnwritten, StoredSnapshot } from "../ports/StateStore.ts"
 import type { Checked } from "./Checks.ts"
 import type { RaftNode } from "./RaftNode.ts"
 
@@ -34,11 +34,7 @@ export const backup = (
     const deadline = clock() + timeout
     const index = yield* barrier
     yield* checkpointWith(node, index, deadline - clock())
-    const snapshot = yield* Effect.catchTag(
-      node.stateStore.snapshot(node.state.clusterId, "present"),
-      "SnapshotUnwritten",
-      ({ message }) => Effect.fail(new Overloaded({ message, retryAfterMs: 1000 }))
-    )
+    const snapshot = yield* copying(node, node.stateStore.snapshot(node.state.clusterId, "present"))
     if (snapshot === null) return yield* new StorageFailed({ message: "there is no checkpoint to copy" })
     return bytesOf(node, snapshot)
   }))
@@ -67,6 +63,16 @@ export const checkpointWith = Effect.fnUntraced(function*(
   }
 })
 
+/** Runs a step of a copy. Without room for the copy, only the call fails. Damaged state stops the node. */
+export const copying = <A, R>(
+  node: RaftNode,
+  step: Effect.Effect<A, SnapshotUnwritten | StorageFailed, R>
+): Effect.Effect<A, Overloaded | StorageFailed, R> =>
+  step.pipe(
+    Effect.tapErrorTag("StorageFailed", (error) => Effect.sync(() => node.fail(error))),
+    Effect.catchTag("SnapshotUnwritten", ({ message }) => Effect.fail(new Overloaded({ message, retryAfterMs: 1000 })))
+  )
+
 export const alive = (node: RaftNode): Effect.Effect<void, Shutdown | StorageFailed> =>
   Effect.suspend(() => {
     const refusal = node.refusal()
@@ -78,9 +84,6 @@ export const bytesOf = (node: RaftNode, snapshot: StoredSnapshot): Stream.Stream
     Effect.gen(function*() {
       yield* alive(node)
       if (offset >= snapshot.id.bytes) return undefined
-      const bytes = yield* Effect.mapError(
-        snapshot.read(offset, pieceBytes),
-        ({ message }) => new Overloaded({ message, retryAfterMs: 1000 })
-      )
+      const bytes = yield* copying(node, snapshot.read(offset, pieceBytes))
       return [bytes, offset + bytes.length] as const
     }))

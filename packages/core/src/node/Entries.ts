@@ -1,13 +1,13 @@
 /** Copies of whole ranges at one revision, of any size and for readers of any speed. */
 import { Effect, Option, type Scope, Stream } from "effect"
 import type { ListResult } from "../DistKv.ts"
-import { type Compacted, InvalidRequest, Overloaded, type ReadError, StorageFailed } from "../DistKvError.ts"
+import { type Compacted, InvalidRequest, type ReadError, StorageFailed } from "../DistKvError.ts"
 import { compareKeys, type Entry, withoutValue } from "../domain/Entry.ts"
 import type { LogIndex, Revision } from "../domain/Position.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
-import type { EntryCopy, PastStore, Scan, SnapshotUnwritten } from "../ports/StateStore.ts"
+import type { EntryCopy, PastStore, Scan } from "../ports/StateStore.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
-import { alive, bytesOf, checkpointWith } from "./Backup.ts"
+import { alive, bytesOf, checkpointWith, copying } from "./Backup.ts"
 import type { Checked } from "./Checks.ts"
 import type { Page } from "./Pages.ts"
 import type { RaftNode } from "./RaftNode.ts"
@@ -67,8 +67,6 @@ const scanAfter = ({ after, scan }: Page): Scan => {
   return scan.from === null || compareKeys(next, scan.from) > 0 ? { ...scan, from: next } : scan
 }
 
-const busy = ({ message }: SnapshotUnwritten): Overloaded => new Overloaded({ message, retryAfterMs: 1000 })
-
 const noCheckpoint = (): StorageFailed => new StorageFailed({ message: "there is no checkpoint to copy" })
 
 const copied = Effect.fnUntraced(function*(
@@ -76,7 +74,7 @@ const copied = Effect.fnUntraced(function*(
   past: PastStore,
   scan: Scan
 ): Effect.fn.Return<RangeCopy, ReadError, Scope.Scope> {
-  const copy = yield* Effect.catchTag(past.copy(scan), "SnapshotUnwritten", (error) => Effect.fail(busy(error)))
+  const copy = yield* copying(node, past.copy(scan))
   if (copy === null) return yield* noCheckpoint()
   return { revision: copy.revision, entries: entriesOf(node, copy) }
 })
@@ -85,7 +83,7 @@ const entriesOf = (node: RaftNode, copy: EntryCopy): Stream.Stream<Entry, ReadEr
   Stream.paginate(null, () =>
     Effect.gen(function*() {
       yield* alive(node)
-      const entries = yield* Effect.catchTag(copy.next, "SnapshotUnwritten", (error) => Effect.fail(busy(error)))
+      const entries = yield* copying(node, copy.next)
       return [entries ?? [], entries === null ? Option.none<null>() : Option.some(null)] as const
     }))
 
@@ -100,7 +98,7 @@ const filtered = Effect.fnUntraced(function*(
     })
   }
   const stored = node.stateStore.snapshot(node.state.clusterId, "present")
-  const snapshot = yield* Effect.catchTag(stored, "SnapshotUnwritten", (error) => Effect.fail(busy(error)))
+  const snapshot = yield* copying(node, stored)
   if (snapshot === null) return yield* noCheckpoint()
   let found: Array<Entry> = []
   const reader = new SnapshotReader({

@@ -1,6 +1,6 @@
 /** The checkpointed state on a simulated disk: rows, history and the meta record. Each checkpoint is atomic. */
 import { Effect } from "effect"
-import { StorageFailed } from "../../DistKvError.ts"
+import { isStorageFailed, StorageFailed } from "../../DistKvError.ts"
 import { compareKeys, type Entry, type Key, withoutValue } from "../../domain/Entry.ts"
 import type { ClusterId, NodeId } from "../../domain/Identity.ts"
 import { hasFeature } from "../../domain/Membership.ts"
@@ -177,6 +177,9 @@ export class SimState {
     const past = pastStore(this)
     return {
       ...past,
+      // Only here can a store in memory have a damaged row.
+      copy: (scan) =>
+        Effect.catchDefect(past.copy(scan), (cause) => isStorageFailed(cause) ? Effect.fail(cause) : Effect.die(cause)),
       entryAtUnsafe: (key, at, keysOnly, from) => {
         const last = this.past.lastChange(key)
         return from === undefined && last !== undefined && last > at ? last : past.entryAtUnsafe(key, at, keysOnly)

@@ -46,6 +46,7 @@ export class HistoryPages {
       const page = layer.page(place, most, wanted)
       if (page.next === null) continue
       this.overlay.work += passWork * most
+      for (const { entry } of page.events) this.overlay.work += entry?.value.length ?? 0
       return page
     }
     return noEvents

@@ -119,7 +119,14 @@ export class Overlay {
     return row.isPresent ? row : undefined
   }
 
+  /** An entry in memory counts as work too, because its reader copies or sends the value. */
   get(key: Key): Entry | undefined {
+    const entry = this.find(key)
+    this.work += rowWork + (entry?.value.length ?? 0)
+    return entry
+  }
+
+  private find(key: Key): Entry | undefined {
     const row = this.rows.get(key)
     if (row === undefined) return this.read(key)
     if (!row.isPresent) return undefined
@@ -263,7 +270,6 @@ export class Overlay {
   /** Reads a key that is in no layer, and caches some of these reads. */
   private read(key: Key): Entry | undefined {
     const entry = this.store.getUnsafe(key)
-    this.work += rowWork + (entry?.value.length ?? 0)
     if (!this.habit.takes()) return entry
     const weight = entry === undefined ? 0 : weightOf(entry)
     if (weight > valueMost) return entry

@@ -53,6 +53,7 @@ export class PastReads {
       if (earlier === undefined) return this.stored(key, at, keysOnly)
       event = earlier
     }
+    if (!keysOnly) this.overlay.work += event.entry?.value.length ?? 0
     return event.entry !== null && keysOnly ? withoutValue(event.entry) : event.entry
   }
 

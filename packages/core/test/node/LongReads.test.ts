@@ -1,8 +1,10 @@
-/** Reads that take several turns, on a node whose store cannot read the past. */
+/** Reads that take several turns. */
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
-import { pageLook } from "../../src/node/LongReads.ts"
-import { put } from "../raft/Entries.ts"
+import type { Key } from "../../src/domain/Entry.ts"
+import { ownFeatures } from "../../src/domain/Features.ts"
+import { manyLook, pageLook } from "../../src/node/LongReads.ts"
+import { configure, put } from "../raft/Entries.ts"
 import { NodeHarness } from "../raft/NodeHarness.ts"
 
 const page = {
@@ -26,5 +28,42 @@ describe("a count without a readable past", () => {
     for (; exit === null; exit = look("stale")) calls++
     assert.isAbove(calls, 1)
     assert.deepInclude(Exit.isSuccess(exit) ? exit.value : {}, { count: keys + 1, revision: keys + 1 })
+  })
+})
+
+/** A node that keeps the past, with keys whose values are in memory and each take a read's share of a turn. */
+const withLargeValues = () => {
+  const { node } = new NodeHarness({ turnWork: 64 * 1024 })
+  const { machine } = node
+  machine.apply(configure(1, 1, { ...node.membership, features: ownFeatures }))
+  const keys = ["a", "b", "c", "d"] as Array<Key>
+  const setAll = () => keys.forEach((key) => machine.apply(put(1, machine.applied + 1, key, 16 * 1024)))
+  setAll()
+  return { node, keys, setAll, revision: machine.revision }
+}
+
+describe("a read of several keys", () => {
+  // fails-with: many-of-several-revisions
+  it("keeps the revision of its first turn while all of them change", () => {
+    const { keys, node, revision, setAll } = withLargeValues()
+    const look = manyLook(node, keys, null)
+    assert.isNull(look("stale"))
+    setAll()
+    let exit = look("stale")
+    while (exit === null) exit = look("stale")
+    assert.deepStrictEqual(
+      Exit.map(exit, (read) => [read.revision, read.entries.map((entry) => entry?.version)]),
+      Exit.succeed([revision, [1, 1, 1, 1]])
+    )
+  })
+
+  // fails-with: cached-values-cost-nothing
+  it("takes a turn for each large value, of the present and of the past", () => {
+    const { keys, node, revision, setAll } = withLargeValues()
+    setAll()
+    for (const at of [null, revision]) {
+      const look = manyLook(node, keys, at)
+      assert.deepStrictEqual(keys.map(() => look("stale") !== null), [false, false, false, true])
+    }
   })
 })

@@ -65,7 +65,9 @@ export const drawPast = (random: Prng, keys: number, latest: number): PastInput 
     const after = random.chance(0.3) ? `${prefix}${random.int(1, keys)}` : null
     return { op: "listAt", prefix, at: mayBePresent, limit: random.int(1, 12), reverse: random.chance(0.5), after }
   }
-  if (kind < 0.8) return { op: "getMany", keys: Array.from({ length: random.int(1, 5) }, key), at: mayBePresent }
+  // Many keys take several turns, between which the store may change.
+  const length = random.int(1, kind < 0.7 ? 5 : 128)
+  if (kind < 0.8) return { op: "getMany", keys: Array.from({ length }, key), at: mayBePresent }
   return kind < 0.95
     ? { op: "entries", prefix, at: mayBePresent, reverse: random.chance(0.5), pauseMs: random.int(0, 5) }
     : { op: "compact", at }

@@ -102,6 +102,18 @@ describe("watches", () => {
     for (const revisions of seen) assert.deepStrictEqual(revisions, keys.map((_, i) => i + 1))
   })
 
+  // fails-with: recent-events-cost-nothing
+  it("share a turn by the size of the values that they copy", () => {
+    const harness = new NodeHarness({ turnWork: 2 ** 21 })
+    const { machine, watches } = harness.node
+    machine.apply(put(1, 1, "k", 2 ** 20))
+    const seen = [1, 2, 3].map(() => listening(harness, watches.open(watchOf("k"))))
+    for (const delivered of [1, 2, 3]) {
+      watches.endTurn()
+      assert.lengthOf(seen.flat(), delivered)
+    }
+  })
+
   it("of remote clients end if the node has had no leader for three election timeouts", () => {
     const harness = new NodeHarness()
     const { watches } = harness.node

@@ -97,13 +97,14 @@ const copyWith = async (mutant) => {
  * @param {Mutant} mutant
  * @param {string} place
  * @param {number} done Seeds that have not caught it before.
+ * @param {number} last The last seed to try.
  * @returns {Promise<Verdict>}
  */
-const simulate = (mutant, place, done) =>
+const simulate = (mutant, place, done, last = seedsMost) =>
   new Promise((resolve) => {
     const entry = pathToFileURL(join(place, "packages/core/src/testing/index.ts")).href
     const worker = new Worker(new URL("./mutant-worker.mjs", import.meta.url), {
-      workerData: { entry, from: done + 1, seeds: seedsMost - done, tail },
+      workerData: { entry, from: done + 1, seeds: last - done, tail },
       stderr: true
     })
     let seeds = done
@@ -122,6 +123,20 @@ const simulate = (mutant, place, done) =>
     worker.on("error", (error) => end("defect", error.message))
     worker.on("exit", () => end(null, ""))
   })
+
+/** The runs of the unchanged code, by seed. */
+const controls = /** @type {Map<number, Promise<Verdict>>} */ (new Map())
+
+/** Throws if the seed that caught a mutant fails without it too. @param {Verdict} verdict */
+const confirm = async ({ by, mutant, seeds }) => {
+  if (by === null) return
+  // A seed that did not end is not counted.
+  const seed = by === "stuck" || by === "defect" ? seeds + 1 : seeds
+  const control = controls.get(seed) ?? simulate(mutant, root, seed - 1, seed)
+  controls.set(seed, control)
+  const found = await control
+  if (found.by !== null) throw new Error(`${mutant.name}: the unchanged code fails too: ${found.by} ${found.detail}`)
+}
 
 const run = promisify(execFile)
 
@@ -165,6 +180,7 @@ const judge = async (mutant) => {
     const verdict = file === undefined
       ? await simulate(mutant, place, known?.seeds ?? 0)
       : await test(mutant, place, file)
+    if (file === undefined) await confirm(verdict)
     findings.add(mutant, verdict)
     return verdict
   } finally {

@@ -63,6 +63,11 @@ export interface DirectCalls {
   readonly watch: DistKv["Service"]["watch"]
   /** A part of `DistKv.status`, available even if the node is closed. */
   readonly summary: () => NodeSummary
+  /**
+   * The returned effect waits until the cluster id, term or leader is not what it is now, the disk reserve is reached
+   * or free again, or the cluster refuses this node.
+   */
+  readonly nextChange: () => Effect.Effect<void>
 }
 
 const known = new WeakMap<DistKv["Service"], DirectCalls>()

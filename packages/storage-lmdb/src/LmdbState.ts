@@ -172,7 +172,7 @@ export class LmdbState {
       since: () => past().since,
       entryAtUnsafe: (key, at, keysOnly, from) => this.pastRows.entryAt(past(), key, at, keysOnly, from),
       deletedUnsafe: (scan) => this.pastRows.deleted(scan),
-      bytesAfterUnsafe: (revision) => past().bytes - this.pastRows.bytesUpTo(revision),
+      bytesAfterUnsafe: (revision) => this.pastRows.bytesAfter(past(), revision),
       copy: (scan) => this.outgoing.copy(scan)
     }
   }

@@ -24,6 +24,8 @@ export class PastRows {
   private readonly tables: StateTables
   private readonly view: () => ViewOptions
   private readonly findValue: FindValue
+  /** The last result of `bytesAfter`. A leader asks the same with each heartbeat. */
+  private measured: { readonly past: PastMeta; readonly revision: Revision; readonly bytes: number } | null = null
 
   constructor(tables: StateTables, view: () => ViewOptions) {
     this.tables = tables
@@ -49,9 +51,12 @@ export class PastRows {
     })
   }
 
-  /** The bytes that the events up to a revision took. */
-  bytesUpTo(revision: Revision): number {
-    return reading(doing, () => this.history.bytesUpTo(revision))
+  /** The bytes that the events above a revision take. `past` belongs to the state that is read. */
+  bytesAfter(past: PastMeta, revision: Revision): number {
+    if (this.measured?.past !== past || this.measured.revision !== revision) {
+      this.measured = { past, revision, bytes: past.bytes - reading(doing, () => this.history.bytesUpTo(revision)) }
+    }
+    return this.measured.bytes
   }
 
   /**

@@ -8,12 +8,13 @@ import {
   formatHostPort,
   type HostPort,
   type Identity,
+  maxTimerMs,
   type OpenTransport,
   type StartError,
   StorageFailed,
   Transport
 } from "@distkv/core"
-import { type Config, Context, Effect, Layer, type Scope } from "effect"
+import { type Config, Context, Effect, Layer, Queue, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { Acceptor } from "./Acceptor.ts"
 import { ClientGateway } from "./clients/ClientGateway.ts"
@@ -99,9 +100,11 @@ const make = Effect.fnUntraced(function*(
   const counters = new SshCounters()
   const clients = new ClientGateway(settings, trusted, counters, log)
   const parts: Parts = { settings, key, trusted, clients, counters, log, open: new Set() }
-  yield* Effect.forkScoped(
-    Effect.forever(Effect.andThen(Effect.sleep(settings.keyPollIntervalMs), reloadKeys(parts, false)))
-  )
+  const keyChanges = yield* Queue.sliding<true>(1)
+  yield* every(settings.keyPollIntervalMs, () => {
+    if (readKeys(parts, false)) Queue.offerUnsafe(keyChanges, true)
+  })
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(Queue.take(keyChanges), closeUntrusted(parts))))
   const transport = Transport.of({
     publicKey: key.publicKey,
     open: (identity, receive, timing) => {
@@ -111,7 +114,7 @@ const make = Effect.fnUntraced(function*(
     }
   })
   const ssh = SshTransport.of({
-    reload: reloadKeys(parts, true),
+    reload: Effect.andThen(Effect.sync(() => readKeys(parts, true)), closeUntrusted(parts)),
     stats: () => {
       const open = [...parts.open]
       return {
@@ -131,11 +134,22 @@ const writers = {
   error: Effect.logError
 } as const
 
-/** Reads changed files. Closes connections of removed keys if a second read confirms the removal. */
-const reloadKeys = Effect.fnUntraced(function*(parts: Parts, always: boolean): Effect.fn.Return<void> {
-  parts.trusted.refresh(always)
-  parts.clients.refresh(always)
-  if (!parts.trusted.takeChange() && !always && parts.clients.outdated().length === 0) return
+/** Repeats a check until the scope closes. An idle process pays less than half as much as for a sleeping fiber. */
+const every = (ms: number, check: () => void): Effect.Effect<unknown, never, Scope.Scope> =>
+  Effect.acquireRelease(
+    Effect.sync(() => setInterval(check, Math.min(ms, maxTimerMs))),
+    (timer) => Effect.sync(() => clearInterval(timer))
+  )
+
+/** Reads the files that have changed, or all of them if `always`. True if connections may have to be closed. */
+const readKeys = ({ clients, trusted }: Parts, always: boolean): boolean => {
+  trusted.refresh(always)
+  clients.refresh(always)
+  return trusted.takeChange() || clients.outdated().length > 0
+}
+
+/** Closes the connections of removed keys if a second read confirms the removal. */
+const closeUntrusted = Effect.fnUntraced(function*(parts: Parts): Effect.fn.Return<void> {
   yield* Effect.sleep(recheckMs)
   parts.trusted.refresh(true)
   for (const { links } of parts.open) links.recheckTrust()
@@ -183,9 +197,7 @@ const openTransport = Effect.fnUntraced(function*(
   const port = yield* acceptor.listen(ports)
   parts.open.add(entry)
   log("info", `listening for peers on port ${port}, SSH in ${encryption === "native" ? "native code" : encryption}`)
-  yield* Effect.forkScoped(
-    Effect.forever(Effect.andThen(Effect.sleep(tickMsOf(settings)), Effect.sync(() => links.tick())))
-  )
+  yield* every(tickMsOf(settings), () => links.tick())
   const wanted: HostPort = settings.advertise ?? { host: settings.host, port }
   return {
     address: formatHostPort(wanted.port === 0 ? { ...wanted, port } : wanted) as Address,

@@ -9,11 +9,10 @@ import { Clock, Duration, Effect, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { StateStore } from "../ports/StateStore.ts"
-import type { StateMachine } from "../store/StateMachine.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
 
 export interface CheckpointerOptions {
-  readonly machine: StateMachine
-  readonly durableIndex: () => LogIndex
+  readonly node: Pick<NodeState, "conditions" | "durable" | "machine">
   readonly interval: Duration.Duration
   readonly bytes: number
   /** Called after each successful checkpoint. */
@@ -39,7 +38,8 @@ const looksPerInterval = 10
 export const make = Effect.fnUntraced(function*(
   options: CheckpointerOptions
 ): Effect.fn.Return<Checkpointer, never, StateStore | Scope.Scope> {
-  const { bytes, durableIndex, interval, machine, succeeded } = options
+  const { bytes, interval, node, succeeded } = options
+  const { conditions, machine } = node
   const store = yield* StateStore
   const clock = yield* Clock.Clock
   const counters = { count: 0, seconds: 0 }
@@ -48,7 +48,7 @@ export const make = Effect.fnUntraced(function*(
 
   // Installing a snapshot also makes a checkpoint.
   const mayBegin = () => machine.isDirty && !machine.isFrozen && !machine.isReplacing
-  const follows = (index: LogIndex) => durableIndex() >= index
+  const follows = (index: LogIndex) => node.durable.index >= index
 
   let hurried = false
 
@@ -66,6 +66,7 @@ export const make = Effect.fnUntraced(function*(
 
   const run = Effect.gen(function*() {
     while (true) {
+      yield* conditions.until(() => machine.isDirty)
       // The last checkpoint of a closing node may be under way beside this loop.
       for (let i = 0; i < looksPerInterval && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
         yield* pause

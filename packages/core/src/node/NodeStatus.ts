@@ -1,4 +1,5 @@
 /** A node's status and metrics, read from its state between two turns. They need no quorum. */
+import type { Effect } from "effect"
 import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
 import type { StoreMetrics } from "../DistKvStatus.ts"
 import type { Address } from "../domain/Identity.ts"
@@ -79,6 +80,15 @@ export const statusOf = (
   refused: node.ownMembership.refused,
   snapshot: node.receiving.progress
 })
+
+/** See `DirectCalls.nextChange`. */
+export const nextChange = (node: NodeState): Effect.Effect<void> => {
+  const { clusterId, diskSpace: { isFull }, leader, ownMembership: { refused }, term } = node
+  return node.conditions.until(() =>
+    node.leader !== leader || node.term !== term || node.clusterId !== clusterId ||
+    node.diskSpace.isFull !== isFull || node.ownMembership.refused !== refused
+  )
+}
 
 /** Counters that the node's callers keep. */
 export interface CallCounters {

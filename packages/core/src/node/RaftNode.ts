@@ -105,8 +105,7 @@ export const make = Effect.fnUntraced(function*(
     ...(yield* observers)
   })
   const checkpointer = yield* Checkpointer.make({
-    machine,
-    durableIndex: () => state.durable.index,
+    node: state,
     interval: settings.checkpointInterval,
     bytes: settings.checkpointBytes,
     succeeded: () => offer({ _tag: "Checkpointed" })

@@ -16,7 +16,7 @@ import { leaseOver } from "./HeldLease.ts"
 import { LeaderReports } from "./LeaderReports.ts"
 import { keepAllAlive, leasesOf, questionsOf } from "./LeaseCalls.ts"
 import { modifyOver } from "./Modify.ts"
-import { memberStatuses, metricsOf, statusOf } from "./NodeStatus.ts"
+import { memberStatuses, metricsOf, nextChange, statusOf } from "./NodeStatus.ts"
 import type { RaftNode } from "./RaftNode.ts"
 import { copiesOf, lookUp, readsOf } from "./Reads.ts"
 import { deadlineOf, demandOf } from "./Requests.ts"
@@ -69,7 +69,8 @@ const directCallsOf = (
   summary: () => {
     const { clusterId, id, leader, machine, term } = node.state
     return { nodeId: id, clusterId, term, leader, revision: machine.revision }
-  }
+  },
+  nextChange: () => nextChange(node.state)
 })
 
 /** Makes the service of a running node. */

@@ -1,8 +1,11 @@
 /** Log lines for operators about changes of a node's role in its cluster. */
-import { DistKv, refusalText, type Shutdown, type Status } from "@distkv/core"
+import { directCalls, DistKv, refusalText, type Shutdown, type Status } from "@distkv/core"
 import { Duration, Effect } from "effect"
 
-const interval = Duration.millis(100)
+/** How often the members are checked. The node reports other changes itself. */
+const interval = Duration.seconds(1)
+/** A state that lasts less than this is not logged, such as the moment without a leader during a transfer. */
+const settling = Duration.millis(50)
 
 /** The leader that this node knows; null before the node belongs to a cluster. */
 export const leadershipOf = ({ clusterId, leader, nodeId, term }: Status): string | null => {
@@ -19,6 +22,7 @@ export const narrate: Effect.Effect<never, Shutdown, DistKv> = Effect.gen(functi
   let refused: ReadonlyArray<string> = []
   let isWelcome = true
   while (true) {
+    const changed = directCalls(kv)?.nextChange() ?? Effect.never
     const status = yield* kv.status
     if (isWelcome && status.refused !== null) yield* Effect.logError(refusalText[status.refused])
     isWelcome = status.refused === null
@@ -42,6 +46,6 @@ export const narrate: Effect.Effect<never, Shutdown, DistKv> = Effect.gen(functi
     if (!hasSpace && status.ready.storage) yield* Effect.logInfo("free disk space is above the reserve again")
     leadership = now
     hasSpace = status.ready.storage
-    yield* Effect.sleep(interval)
+    yield* Effect.raceFirst(Effect.andThen(changed, Effect.sleep(settling)), Effect.sleep(interval))
   }
 })

@@ -123,7 +123,8 @@ const directOf = (direct: DirectCalls, restricted: Service, rights: Rights, own:
         : resume(restricted.txn(txn, options)),
     keepAlive: (ids, options) => unless(denyRole(rights, "write"), () => own.keepAllAlive(ids, options)),
     watch: watchOf(direct.watch, rights),
-    summary: direct.summary
+    summary: direct.summary,
+    nextChange: direct.nextChange
   }
 }
 

@@ -40,6 +40,7 @@ import { PendingWrites } from "../writes/PendingWrites.ts"
 import { WriteTraces } from "../writes/WriteTraces.ts"
 import type { Admission } from "./Admission.ts"
 import { Applying } from "./Applying.ts"
+import { Conditions } from "./Conditions.ts"
 import { type Counters, zeroCounters } from "./Counters.ts"
 import { ElectionTimeout, type ElectionTimeoutParts } from "./ElectionTimeout.ts"
 import type { Leadership } from "./Leadership.ts"
@@ -115,6 +116,7 @@ export class NodeState {
   readonly forwardFilter: ForwardFilter
   readonly counters: Counters = zeroCounters()
   readonly traces = new WriteTraces()
+  readonly conditions = new Conditions()
 
   role: Role = "Follower"
   clusterId: ClusterId | null

@@ -78,6 +78,7 @@ const pump = Effect.fnUntraced(function*(node: NodeState, inbox: Inbox, role: Ro
   // Sends what the role has prepared in its constructor, such as requests for votes.
   role.endTurn()
   while (turn.next === null) {
+    node.conditions.check()
     let messages = turn.takeRest()
     if (messages.length === 0) {
       messages = yield* Queue.takeAll(inbox)

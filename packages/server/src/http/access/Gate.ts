@@ -1,6 +1,6 @@
 /** Finds out who sends a request: by its token, else by its connection. */
 import { type Access, accessOf, InvalidRequest, isLoopback, Unauthorized } from "@distkv/core"
-import { Effect, Redacted, type Scope } from "effect"
+import { Effect, Latch, Redacted, type Scope } from "effect"
 import type { IncomingMessage } from "node:http"
 import type { Duplex } from "node:stream"
 import { isDeepStrictEqual } from "node:util"
@@ -51,6 +51,8 @@ export class Gate {
   /** The last valid token of each connection, so that it is not hashed for each request. */
   readonly #last = new WeakMap<Duplex, { readonly header: string; readonly own: Serving }>()
   readonly #operatorHash: string | undefined
+  /** Opens when the first token with an end date is used. */
+  readonly #hasExpiring = Latch.makeUnsafe(false)
   #local: Serving | undefined
 
   constructor(serving: Serving, host: string, options: GateOptions) {
@@ -67,7 +69,8 @@ export class Gate {
     if (known === undefined) return
     yield* Effect.acquireRelease(Effect.sync(() => known.onChange(() => this.#sweep())), (stop) => Effect.sync(stop))
     yield* Effect.forkScoped(known.catchUpOnce)
-    yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.sync(() => this.#sweep()), sweepMs)))
+    const sweepLater = Effect.delay(Effect.sync(() => this.#sweep()), sweepMs)
+    yield* Effect.forkScoped(Effect.andThen(this.#hasExpiring.await, Effect.forever(sweepLater)))
   })
 
   identify({ headers: { authorization: header }, socket }: IncomingMessage): Identified {
@@ -103,6 +106,7 @@ export class Gate {
     const token = this.known?.find(hash)
     if (token === undefined) return unknownToken
     const { expiresAt, name, prefixes, role } = token
+    if (expiresAt !== null) this.#hasExpiring.openUnsafe()
     const caller = new Caller({ name, role, prefixes }, "token", expiresAt, this.#options.rateLimit)
     return this.#keep(this.#tokens, hash, caller)
   }

@@ -66,7 +66,10 @@ const threeInMemory = Effect.gen(function*() {
     const ports = Layer.mergeAll(MemoryTransport.layer(), MemoryLogStore.layer, MemoryStateStore.layer)
     const start = join === null ? "bootstrap" : { join: [join] }
     // As `DistKvLayer.memory` has it: the history is in the heap.
-    const node = Layer.fresh(DistKvLayer({ nodeId, start, limits: { historyRevisions: 100_000 } }))
+    const limits = { historyRevisions: 100_000 }
+    // `check` stops the process again and again. With the default timeout, the leader would step down for that.
+    const timing = { electionTimeout: 5000, heartbeat: 100 }
+    const node = Layer.fresh(DistKvLayer({ nodeId, start, limits, ...timing }))
     const context = yield* Layer.build(Layer.fresh(Layer.provide(node, ports))).pipe(Effect.provideContext(network))
     return Context.get(context, DistKv)
   })

@@ -38,3 +38,18 @@ export const interleaved = async (loads: readonly [Load, Load], ms: number): Pro
   const [all] = await Promise.all([Promise.all(results), alternate()])
   return all.map((result, i) => ({ ...result, seconds: (sides[i]?.activeMs ?? Number.NaN) / 1000 }))
 }
+
+/** The same for processes that load themselves: only one of them runs at a time, until `work` is done. */
+export const inTurns = async <A>(pids: ReadonlyArray<number>, work: Promise<A>): Promise<A> => {
+  const isDone = Promise.allSettled([work]).then(() => true)
+  for (const pid of pids) process.kill(pid, "SIGSTOP")
+  for (let done = false; !done;) {
+    for (const pid of Math.random() < 0.5 ? pids : pids.toReversed()) {
+      process.kill(pid, "SIGCONT")
+      done = await Promise.race([isDone, sleep(sliceMs, false)])
+      process.kill(pid, "SIGSTOP")
+    }
+  }
+  for (const pid of pids) process.kill(pid, "SIGCONT")
+  return work
+}

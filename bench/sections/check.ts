@@ -1,26 +1,25 @@
 /**
- * Whether a write over HTTP costs this checkout more of the processors than it costs an earlier commit.
+ * Whether writes and reads cost this checkout more processor time than they cost an earlier commit.
  *
- * Writes per second say little on a machine that others use too. Processor time per write does not depend on how many
- * processors were free, but a crowded machine makes it dearer for both alike (caches, wake-ups, smaller batches). So
- * both are measured in pairs, turn about, within seconds, and each pair gives one ratio. The verdict is about the
- * median of the ratios, and how sure it is comes from the ratios themselves. The core in one process is the steadiest
- * figure; servers are what users run.
+ * Calls per second say little on a machine that others use too, and even the processor time of a call changes within
+ * seconds. So both sides take turns every tenth of a second, and each pair of measurements gives one ratio. The verdict
+ * is about the median of the ratios, and how sure it is comes from the ratios themselves.
  */
 import { encryption } from "@distkv/transport-ssh"
-import { execFileSync } from "node:child_process"
-import { cpSync, mkdtempSync, rmSync } from "node:fs"
-import { setPriority, tmpdir } from "node:os"
-import { join } from "node:path"
-import { fileURLToPath, pathToFileURL } from "node:url"
+import { setPriority } from "node:os"
+import { fileURLToPath } from "node:url"
 import { fromSources } from "../clusters/Bundle.ts"
-import { httpOf, ownProgram, servers } from "../clusters/Servers.ts"
-import { inMemory, memoryOf } from "../clusters/Services.ts"
-import { type Contender, type Level, writesBy } from "../Contender.ts"
+import { checkOut, ownPrograms, type Programs } from "../clusters/Checkout.ts"
+import { cpuMicros } from "../clusters/Processes.ts"
+import { type Servers, servers } from "../clusters/Servers.ts"
+import { inMemory } from "../clusters/Services.ts"
+import { type Cluster, type Level, type LoadResult, readsBy, writesBy } from "../Contender.ts"
+import { interleaved, inTurns, type Load } from "../load/Interleaved.ts"
+import { wrk } from "../load/Wrk.ts"
 import type { Options } from "../Options.ts"
 import { reporter, resultsFile, resultsFolder } from "../report/Report.ts"
 import { median } from "../report/Summary.ts"
-import { atSite, measured, type Plan, planOf, type Site, steadily, warmUp } from "../Rounds.ts"
+import { atSite, fillAll, type Plan, planOf, type Site, steadily } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 import { needWrk } from "../Tools.ts"
 
@@ -30,7 +29,9 @@ const threshold = 1.03
 /** By so much `--prove` slows a side down. */
 const slowedBy = 0.1
 
-const repository = join(import.meta.dirname, "..", "..")
+/** Processes are started anew after so many pairs, because V8 optimizes the same program differently in each. */
+const pairsPerStart = 6
+
 const burner = fileURLToPath(new URL("../clusters/burner.mjs", import.meta.url))
 
 /** Ahead of the machine's other work, where that is allowed: what waits for a processor commits in smaller batches. */
@@ -45,59 +46,11 @@ const goAhead = () => {
   }
 }
 
-/** What is compared: the programs of a checkout. */
-interface Programs {
-  readonly server: string
-  readonly service: URL
-}
-
-const own: Programs = { server: ownProgram, service: new URL("../clusters/service.ts", import.meta.url) }
-
-/**
- * A commit's checkout with everything installed; removed by the function that comes with it. Its services are ours, so
- * that both are asked the same, on its own packages.
- */
-const checkOut = (commit: string): { readonly programs: Programs; readonly remove: () => void } => {
-  const folder = mkdtempSync(join(tmpdir(), "distkv-before-"))
-  const git = (...args: ReadonlyArray<string>) => execFileSync("git", args, { cwd: repository, stdio: "ignore" })
-  const remove = () => {
-    process.off("exit", remove)
-    git("worktree", "remove", "--force", folder)
-    rmSync(folder, { force: true, recursive: true })
-  }
-  git("worktree", "add", "--detach", "--force", folder, commit)
-  process.once("exit", remove) // also when it is told to end
-  try {
-    execFileSync(process.execPath, [join(folder, "scripts", "run.mjs"), "--install-only"], { stdio: ["ignore", 2, 2] })
-    for (const part of ["clusters", "load", "Contender.ts"]) {
-      cpSync(join(repository, "bench", part), join(folder, "bench", part), { recursive: true })
-    }
-  } catch (error) {
-    remove()
-    throw error
-  }
-  const server = join(folder, "packages", "server", "bin", "distkv.mjs")
-  return { programs: { server, service: pathToFileURL(join(folder, "bench", "clusters", "service.ts")) }, remove }
-}
-
-/** What one turn gave. */
-interface Turn {
-  /** Microseconds of all processes for each write. */
-  readonly micros: number
-  /**
-   * What the load generator used for each, 1 where it is in the process that is measured. It does the same for both
-   * sides, so where the machine makes everything dearer, its part of that shows here. That takes a third to a half off
-   * the scatter of the ratios, and hides a part of a slow-down: the generator takes more for replies that come slowly.
-   */
-  readonly yardstick: number
-}
-
+/** Microseconds of all processes of each side, for one call. */
 interface Pair {
-  readonly before: Turn
-  readonly now: Turn
+  readonly before: number
+  readonly now: number
 }
-
-const ratioOf = ({ before, now }: Pair): number => now.micros / now.yardstick / (before.micros / before.yardstick)
 
 interface Verdict {
   readonly name: string
@@ -114,7 +67,7 @@ interface Verdict {
  * where fewer than k of n fair coins fall on one side in about one of forty cases.
  */
 const verdictOf = (name: string, pairs: ReadonlyArray<Pair>): Verdict => {
-  const ratios = pairs.map(ratioOf).toSorted((a, b) => a - b)
+  const ratios = pairs.map(({ before, now }) => now / before).toSorted((a, b) => a - b)
   const n = ratios.length
   const k = Math.max(0, Math.floor(n / 2 - 0.98 * Math.sqrt(n)) - (n < 6 ? 1 : 0))
   const low = ratios[k] ?? Number.NaN
@@ -122,71 +75,91 @@ const verdictOf = (name: string, pairs: ReadonlyArray<Pair>): Verdict => {
   return { name, pairs, ratio, low, high: ratios[n - 1 - k] ?? Number.NaN, worse: ratio > threshold && low > 1 }
 }
 
-/** The two sides of a comparison. */
-type Sides = readonly [before: Contender, now: Contender]
+type Side = Programs & { readonly env?: Readonly<Record<string, string>> }
+type Sides = readonly [before: Side, now: Side]
 
-const turns = async (site: Site, name: string, sides: Sides, plan: Plan, level: Level): Promise<Verdict> => {
-  const once = async (one: Contender): Promise<Turn> => {
-    const { cpuMicros, generatorSeconds = 0, operations } = await measured(one, level, plan.seconds * 1000)
-    const micros = cpuMicros.reduce((sum, { perOperation }) => sum + perOperation, 0)
-    return { micros, yardstick: generatorSeconds === 0 ? 1 : 1e6 * generatorSeconds / operations }
-  }
-  /** Undefined where no leader lasted. */
-  const cost = async (one: Contender, warmSeconds: number): Promise<Turn | undefined> => {
-    await site.wake(one.clusters)
-    await warmUp(one, level, warmSeconds)
-    return steadily(one.clusters, () => once(one))
-  }
-  for (const one of sides) await cost(one, plan.warmUp)
-  const pairs: Array<Pair> = []
-  for (let round = 0; round < plan.rounds; round++) {
-    // Each begins as often as the other: what a turn leaves behind must not fall on one side.
-    const first = await cost(sides[round % 2 === 0 ? 0 : 1], 1)
-    const second = await cost(sides[round % 2 === 0 ? 1 : 0], 1)
-    if (first === undefined || second === undefined) continue
-    const pair = round % 2 === 0 ? { before: first, now: second } : { before: second, now: first }
-    console.error(
-      `${name}, pair ${round + 1}: ${pair.before.micros.toFixed(1)} and ${pair.now.micros.toFixed(1)} µs, ` +
-        ratioOf(pair).toFixed(3)
-    )
-    pairs.push(pair)
-  }
-  return verdictOf(name, pairs)
+/** The clusters of both sides, and a load that gives each of them `ms`. */
+interface Match {
+  readonly clusters: ReadonlyArray<Cluster>
+  readonly load: (level: Level, ms: number) => Promise<ReadonlyArray<LoadResult>>
 }
 
-const compare = async (site: Site, name: string, sides: Sides, plan: Plan, level: Level): Promise<Verdict> => {
-  const clusters = sides.flatMap((side) => side.clusters)
-  for (const cluster of clusters) await site.start([cluster])
-  try {
-    return await turns(site, name, sides, plan, level)
-  } finally {
-    for (const cluster of clusters) await site.stop(cluster)
-  }
+interface Kind {
+  readonly name: string
+  readonly matchOf: (site: Site, sides: Sides) => Match
 }
 
-/** The core in one process, where nobody waits for a disk or another process: the steadiest figure. */
-const core = {
+/** The core in one process, where nobody waits for a disk or another process. */
+const core: Kind = {
   name: "the core in memory",
-  level: writesBy(256),
-  sideOf: (_: Site, name: string, { service }: Programs, env: Readonly<Record<string, string>> = {}) =>
-    memoryOf(inMemory({ name, program: service, env }))
+  matchOf: (_, sides) => {
+    const clusters = sides.map(({ env = {}, service }) => inMemory({ program: service, env }))
+    const load: Match["load"] = (level, ms) =>
+      inTurns(
+        clusters.flatMap((cluster) => cluster.processes().map(({ pid }) => pid)),
+        Promise.all(clusters.map((cluster) => cluster.load("leader", level, 2 * ms)))
+      )
+    return { clusters, load }
+  }
 }
 
-/** Everything that a write by HTTP passes through; from the sources, since not every commit has a bundle. */
-const whole = {
+/** Everything that a call over HTTP passes through; from the sources, since not every commit has a bundle. */
+const whole: Kind = {
   name: "servers",
-  // Enough for large batches: how large they are decides more of a write's cost than any change does.
-  level: writesBy(256),
-  sideOf: (site: Site, name: string, { server }: Programs, env: Readonly<Record<string, string>> = {}) =>
-    httpOf(
-      servers(site.folderOf(name), {
-        name,
+  matchOf: (site, sides) => {
+    const clusterOf = ({ env, server }: Side) =>
+      servers(site.folderOf(crypto.randomUUID()), {
         program: server,
         nodeFlags: ["--import", burner],
         env: { ...env, ...fromSources }
-      }),
-      "leader"
-    )
+      })
+    const [before, now] = [clusterOf(sides[0]), clusterOf(sides[1])]
+    const at = (cluster: Servers, level: Level): Load => (ms, started) =>
+      wrk(cluster.addresses("leader"), "distkv", level, ms, undefined, started)
+    return { clusters: [before, now], load: (level, ms) => interleaved([at(before, level), at(now, level)], ms) }
+  }
+}
+
+/** Enough clients for large batches: how large they are decides more of a call's cost than any change does. */
+const writes = { calls: "writes", level: writesBy(256) }
+const reads = { calls: "reads", level: readsBy(256, "linearizable") }
+
+const usedBy = (cluster: Cluster): number => cluster.processes().reduce((sum, { pid }) => sum + cpuMicros(pid), 0)
+
+const pairOf = async ({ clusters, load }: Match, level: Level, seconds: number): Promise<Pair> => {
+  const began = clusters.map(usedBy)
+  const results = await load(level, seconds * 1000)
+  const microsOf = (side: number) => (usedBy(clusters[side]!) - began[side]!) / results[side]!.operations
+  return { before: microsOf(0), now: microsOf(1) }
+}
+
+const compare = async (
+  site: Site,
+  plan: Plan,
+  kind: Kind,
+  { label, loads, sides }: { label: string; loads: ReadonlyArray<typeof writes>; sides: Sides }
+): Promise<ReadonlyArray<Verdict>> => {
+  const rows = loads.map(({ calls, level }) => ({
+    name: `${kind.name}, ${calls}, ${label}`,
+    level,
+    pairs: Array<Pair>()
+  }))
+  for (let left = plan.rounds; left > 0; left -= pairsPerStart) {
+    const match = kind.matchOf(site, sides)
+    await fillAll(site, match.clusters, reads.level.keys, reads.level.valueBytes)
+    await site.wake(match.clusters)
+    for (const { level, name, pairs } of rows) {
+      if (plan.warmUp > 0) await steadily(match.clusters, () => match.load(level, plan.warmUp * 1000))
+      for (let i = 0; i < Math.min(left, pairsPerStart); i++) {
+        const pair = await steadily(match.clusters, () => pairOf(match, level, plan.seconds))
+        if (pair === undefined) continue
+        pairs.push(pair)
+        console.error(`${name}, pair ${pairs.length}: ${pair.before.toFixed(1)} and ${pair.now.toFixed(1)} µs`)
+      }
+    }
+    for (const cluster of match.clusters) await site.stop(cluster)
+  }
+  return rows.map(({ name, pairs }) => verdictOf(name, pairs))
 }
 
 const kindsOf = (options: Options) => {
@@ -200,15 +173,13 @@ const kindsOf = (options: Options) => {
 /** Runs the check on a pair that must not be told apart, and on one that differs by a known part. */
 const prove = async (site: Site, plan: Plan, options: Options): Promise<ReadonlyArray<Verdict>> => {
   const verdicts: Array<Verdict> = []
-  for (const { level, name, sideOf } of kindsOf(options)) {
-    const sides = (what: string, env: Readonly<Record<string, string>>): Sides => [
-      sideOf(site, `${what}-before`, own),
-      sideOf(site, `${what}-now`, own, env)
-    ]
-    const same = await compare(site, `${name}, the same twice`, sides("same", {}), plan, level)
-    const micros = slowedBy * median(same.pairs.map(({ before }) => before.micros))
-    const slowed = sides("slower", { BENCH_BURN_MICROS: String(micros) })
-    verdicts.push(same, await compare(site, `${name}, slower by ${100 * slowedBy} %`, slowed, plan, level))
+  for (const kind of kindsOf(options)) {
+    const beside = (label: string, now: Side) =>
+      compare(site, plan, kind, { label, loads: [writes], sides: [ownPrograms, now] })
+    const same = await beside("the same twice", ownPrograms)
+    const micros = slowedBy * median(same.flatMap(({ pairs }) => pairs.map(({ before }) => before)))
+    const slowed = { ...ownPrograms, env: { BENCH_BURN_MICROS: String(micros) } }
+    verdicts.push(...same, ...await beside(`slower by ${100 * slowedBy} %`, slowed))
   }
   return verdicts
 }
@@ -218,10 +189,8 @@ const against = async (site: Site, plan: Plan, options: Options): Promise<Readon
   const { programs, remove } = checkOut(commit)
   try {
     const verdicts: Array<Verdict> = []
-    for (const { level, name, sideOf } of kindsOf(options)) {
-      const sides: Sides = [sideOf(site, "before", programs), sideOf(site, "now", own)]
-      verdicts.push(await compare(site, `${name}, since ${commit}`, sides, plan, level))
-    }
+    const comparison = { label: `since ${commit}`, loads: [reads, writes], sides: [programs, ownPrograms] as const }
+    for (const kind of kindsOf(options)) verdicts.push(...await compare(site, plan, kind, comparison))
     return verdicts
   } finally {
     remove()
@@ -233,11 +202,11 @@ const isRight = ({ name, worse }: Verdict) => worse === name.includes("slower")
 
 export const check: Section = {
   name: "check",
-  title: "Processor time per write, before and now",
-  about: "whether a write costs more than at an earlier commit (--against; --prove tries the check itself)",
+  title: "Processor time per call, before and now",
+  about: "whether writes or reads cost more than at an earlier commit (--against; --prove tries the check itself)",
   run: (options) =>
     atSite(options, async (site) => {
-      const plan = planOf(options, { rounds: 40, seconds: 2 })
+      const plan = planOf(options, { rounds: 24, seconds: 2 })
       const ahead = goAhead()
       const { print, save } = reporter("check", check.title, {
         ...options,
@@ -247,22 +216,21 @@ export const check: Section = {
       const verdicts = options.prove ? await prove(site, plan, options) : await against(site, plan, options)
       const report = save({
         notes: [
-          `pairs of turns of ${plan.seconds} s. The core: 256 callers and three nodes in one process; servers: 256 ` +
-          `clients of HTTP at the leader. Worse is a median above ${threshold} whose interval is above 1`,
-          "a ratio of servers is of their time over that of the load generator in the same turn, which does the same for " +
-          "both sides and is dearer when the machine is; the microseconds are as they were measured",
+          `pairs of ${plan.seconds} s for each side, in turns of 100 ms, with new processes after ${pairsPerStart} pairs`,
+          "the core: 256 callers and three nodes in one process; servers: 256 clients of HTTP at the leader",
+          `worse is a median above ${threshold} whose interval is above 1`,
           ahead ? "ahead of the machine's other processes" : "with no right to go ahead of other processes"
         ],
         tables: [{
-          title: "Processor time of all nodes for a write, now / before",
+          title: "Processor time of all nodes for a call, now / before",
           heads: ["", "pairs", "median", "95 % between", "before µs", "now µs", "verdict"],
           rows: verdicts.map(({ high, low, name, pairs, ratio, worse }) => [
             name,
             String(pairs.length),
             ratio.toFixed(3),
             `${low.toFixed(3)} and ${high.toFixed(3)}`,
-            median(pairs.map(({ before }) => before.micros)).toFixed(1),
-            median(pairs.map(({ now }) => now.micros)).toFixed(1),
+            median(pairs.map(({ before }) => before)).toFixed(1),
+            median(pairs.map(({ now }) => now)).toFixed(1),
             worse ? "worse" : "not worse"
           ])
         }],
@@ -271,6 +239,6 @@ export const check: Section = {
       })
       print(report)
       if (options.prove && !verdicts.every(isRight)) throw new Error("the check is not to be trusted here")
-      if (!options.prove && verdicts.some(({ worse }) => worse)) throw new Error("a write has become dearer")
+      if (!options.prove && verdicts.some(({ worse }) => worse)) throw new Error("a call has become dearer")
     })
 }

@@ -4,11 +4,11 @@
  * A span never ends with the exit of its call, because results and errors can contain keys and values. It gets only
  * the name of the outcome.
  */
-import { Clock, Context, Exit, type Fiber, Option, References, Tracer } from "effect"
+import { Clock, Context, Exit, type Fiber, Option, Tracer } from "effect"
 
 /** True if spans of this fiber go somewhere. Effect's default tracer exports nothing, so it counts as off. */
-const isTracing = (fiber: Fiber.Fiber<unknown, unknown>): boolean =>
-  fiber.getRef(Tracer.Tracer) !== Tracer.nativeTracer && fiber.getRef(References.TracerEnabled)
+const isTracing = ({ cache: { tracer, tracerEnabled } }: Fiber.Fiber<unknown, unknown>): boolean =>
+  tracer !== undefined && tracer !== Tracer.nativeTracer && tracerEnabled
 
 type Attributes = Readonly<Record<string, string | number>>
 

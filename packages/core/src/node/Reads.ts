@@ -5,7 +5,7 @@ import { type Compacted, InvalidRequest, KeyNotFound, type ReadError } from "../
 import type { Key } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
-import { answered, owned } from "./Answers.ts"
+import { answered } from "./Answers.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { type Checked, keyOf } from "./Checks.ts"
 import { copyOf } from "./Entries.ts"
@@ -16,18 +16,20 @@ import type { RaftNode } from "./RaftNode.ts"
 import { atOf, deadlineOf, demandOf, keysOf, pageOf, type ReadDemand } from "./Requests.ts"
 import { withTime } from "./TimeLeft.ts"
 
-/** The present entry of a key. The value belongs to the node. */
+/** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
 export const lookUp = (
   state: RaftNode["state"],
   key: Key,
-  consistency: ReadEntry["consistency"]
+  consistency: ReadEntry["consistency"],
+  isCopied = false
 ): Exit.Exit<ReadEntry, KeyNotFound> => {
   const { machine, reads } = state
   const { revision } = machine
   const entry = machine.get(key)
   if (entry === undefined) return Exit.fail(answered(() => new KeyNotFound({ key, revision, consistency })))
   // Every read runs this, and naming the fields is faster than a spread.
-  const { createRevision, leaseId, modRevision, value, version } = entry
+  const { createRevision, leaseId, modRevision, version } = entry
+  const value = isCopied ? new Uint8Array(entry.value) : entry.value
   reads.looked(value.length)
   const found = { key, value, createRevision, modRevision, version, leaseId, revision, consistency }
   return Exit.succeed(machine.ends.timedCount === 0 ? found : withTime(state, found))
@@ -63,7 +65,7 @@ export const readsOf = (node: RaftNode, calls: Calls): Reads => {
     const demand = demandOf(options)
     const timeout = deadlineOf("read", options)
     return options?.atRevision === undefined
-      ? calls.read(demand, timeout, (consistency) => Exit.map(lookUp(state, checked, consistency), owned))
+      ? calls.read(demand, timeout, (consistency) => lookUp(state, checked, consistency, true))
       : readAt(
         node,
         calls,

@@ -8,13 +8,14 @@
  * Invariant: a cached key that is in no layer is equal to that in the store.
  */
 import type { Entry, Key } from "../domain/Entry.ts"
-import { compareKeys, withoutValue, withOwnValue } from "../domain/Entry.ts"
+import { compareKeys, withoutValue } from "../domain/Entry.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateStore, StoredMetadata } from "../ports/StateStore.ts"
 import { CacheAdmission } from "./CacheAdmission.ts"
 import { EventList } from "./EventList.ts"
 import { ChangesInOrder, KeyOrder } from "./KeyOrder.ts"
+import { ValueSlabs } from "./ValueSlabs.ts"
 import { eventWork, orderWork, rowWork } from "./Work.ts"
 
 /** The bytes that a change takes beside its key and value: its event, and the place of its key. */
@@ -92,6 +93,7 @@ export class Overlay {
   private last: Row | null = null
   /** The weight of all cached entries. */
   private valueBytes = 0
+  private slabs = new ValueSlabs()
   private readonly habit = new CacheAdmission()
 
   constructor(store: Store) {
@@ -255,6 +257,7 @@ export class Overlay {
     this.rows.clear()
     this.last = null
     this.valueBytes = 0
+    this.slabs = new ValueSlabs()
     this.saved = this.active.number
     this.active = new Layer(this.saved + 1)
   }
@@ -273,11 +276,11 @@ export class Overlay {
     if (!this.habit.takes()) return entry
     const weight = entry === undefined ? 0 : weightOf(entry)
     if (weight > valueMost) return entry
-    if (this.valueBytes + weight > valuesMost) this.forget()
+    if (this.valueBytes + weight > valuesMost || this.slabs.bytes > valuesMost) this.forget()
     const row = this.rows.get(key) ?? this.place(key)
     if (entry !== undefined) {
       row.become(entry, entry.value.length)
-      row.entry = withOwnValue(entry)
+      row.entry = this.slabs.keep(entry)
       this.valueBytes += weight
       this.habit.remembered()
     }
@@ -290,6 +293,7 @@ export class Overlay {
     for (const row of this.rows.values()) if (row.layer <= this.saved) this.rows.delete(row.key)
     this.last = null
     this.valueBytes = 0
+    this.slabs = new ValueSlabs()
   }
 
   private place(key: Key): Row {

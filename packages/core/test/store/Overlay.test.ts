@@ -258,7 +258,24 @@ describe("an overlay", () => {
     const [first] = keys
     readsUntilRemembered(first!)
     assert.deepStrictEqual(overlay.get(first!), state.get(first!))
-    assert.strictEqual(overlay.get(first!)?.value.buffer.byteLength, 200)
+    assert.notStrictEqual(overlay.get(first!)!.value.buffer, around.buffer)
+  })
+
+  it("lets go of slabs that only a few unchanged values keep alive, and never changes a value that it returned", () => {
+    const { changes, overlay, state } = counted()
+    const cached = (key: string) => Array.from({ length: 5 }, () => overlay.get(key as Key)!.value).at(-1)!
+    const putAll = (keys: ReadonlyArray<string>, byte: number) => {
+      for (const key of keys) overlay.add(changes.event(key, new Uint8Array(1024).fill(byte)))
+      save(overlay, state, changes.revision)
+      return keys.map(cached)
+    }
+    const [first] = putAll(["stays"], 1)
+    const changing = Array.from({ length: 1024 }, (_, i) => `k${i}`)
+    for (let mebibytes = 0; mebibytes < 15; mebibytes++) putAll(changing, 2)
+    assert.strictEqual(cached("stays"), first)
+    for (let mebibytes = 0; mebibytes < 2; mebibytes++) putAll(changing, 3)
+    assert.notStrictEqual(cached("stays").buffer, first!.buffer)
+    assert.deepStrictEqual(first, new Uint8Array(1024).fill(1))
   })
 
   it("forgets the key looked at last like any other", () => {

@@ -4,6 +4,7 @@
  */
 import { Effect, Fiber, Schema, Stream } from "effect"
 import { SnapshotReader } from "../../formats/SnapshotReader.ts"
+import { distKvCornerLaws } from "./DistKvCornerLaws.ts"
 import { distKvElectionLaws } from "./DistKvElectionLaws.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { distKvLeaseLaws } from "./DistKvLeaseLaws.ts"
@@ -231,5 +232,6 @@ export const distKvLaws: ReadonlyArray<DistKvLaw> = [
   ...distKvTxnLaws,
   ...distKvTxnLeaseLaws,
   ...distKvWatchLaws,
+  ...distKvCornerLaws,
   ...refusalLaws
 ]

@@ -45,11 +45,14 @@ const callBytes = 1024
 const maxPassedBytes = 64 * 1024
 
 /**
- * Calls the functions one after the other, each with the entry that the one before left.
- *
- * Only sets are combined. A delete is written alone, because an entry that is created again starts with a new
- * `createRevision` and version 1.
+ * True if only `next` has to be written. A delete is written alone, because an entry that is created again starts with
+ * a new `createRevision` and version 1. A lease must reach the store, which alone knows whether it exists.
  */
+const canReplace = (next: NonNullable<Change>, before: NonNullable<Change>): boolean =>
+  next !== "delete" && before !== "delete" &&
+  (before.attached.lease === undefined || before.attached.lease === next.attached.lease)
+
+/** Calls the functions one after the other, each with the entry that the one before left. */
 export const changeTogether = <Call extends { readonly f: Modifier }>(
   calls: ReadonlyArray<Call>,
   key: Key,
@@ -65,7 +68,7 @@ export const changeTogether = <Call extends { readonly f: Modifier }>(
     if (decisions.length > 0 && bytes > maxSharedBytes) break
     const decision = decide(call, entry, valueBytes)
     const next = decision.change
-    if (next !== null && change !== null && (next === "delete" || change === "delete")) break
+    if (next !== null && change !== null && !canReplace(next, change)) break
     decisions.push(decision)
     if (next === null) continue
     change = next === "delete" ? next : { value: next.value, attached: attachedAfter(change, next.attached) }
@@ -133,6 +136,6 @@ const changeOf = (change: unknown, valueBytes: number): Checked<Change> => {
   const value = valueOf(given, valueBytes)
   if (value instanceof InvalidRequest) return value
   const checked = attachedOf(attached)
-  // The caller may write to its array later.
-  return checked instanceof InvalidRequest ? checked : { value: value.slice(), attached }
+  // The caller may write to its array later. The `slice` of a Buffer would not copy it.
+  return checked instanceof InvalidRequest ? checked : { value: new Uint8Array(value), attached }
 }

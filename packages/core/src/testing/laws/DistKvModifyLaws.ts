@@ -4,6 +4,7 @@ import type { DistKv, EntryChange, ReadEntry } from "../../DistKv.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import { modifyOver } from "../../node/Modify.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
+import { tagOf } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
 type Store = DistKv["Service"]
@@ -104,6 +105,28 @@ export const distKvModifyLaws: ReadonlyArray<DistKvLaw> = [
       )
       const { revision, value } = yield* kv.get("a")
       yield* expectEqual("the others are counted", [text(value), revision > start], ["3", true])
+    })),
+  law("a change with an unknown lease fails, and no other call sees it", (kv) =>
+    Effect.gen(function*() {
+      for (const keepLease of [false, true]) {
+        const key = `${keepLease}`
+        yield* kv.set(key, "old")
+        const [, leased, next] = yield* together<unknown, unknown>([
+          kv.modify(key, look),
+          tagOf(kv.modify(key, () => [null, { value: "leased", lease: 77 }])),
+          kv.modify(key, (entry) => [look(entry)[0], { value: "new", keepLease }]).pipe(
+            Effect.map(({ result }) => result)
+          )
+        ])
+        yield* expectEqual(`keepLease: ${keepLease}`, [leased, next], ["LeaseNotFound", "old"])
+      }
+    })),
+  law("the value of a change is copied, even if it is a Buffer", (kv) =>
+    Effect.gen(function*() {
+      const value = Buffer.from("1")
+      const reuse = () => [value.write("9"), null] as const
+      yield* together([kv.modify("a", () => [value.write("1"), { value }]), kv.modify("a", reuse)])
+      yield* expectEqual("the value", text((yield* kv.get("a")).value), "1")
     })),
   law("a process whose copy is old decides on the present entry", (kv) =>
     Effect.gen(function*() {

@@ -115,7 +115,8 @@ export const setManyCommand = (
   entries: ReadonlyArray<readonly [string, Uint8Array | string]>,
   maxBytes: number
 ): Checked<Command> => {
-  if (!Array.isArray(entries) || !entries.every((entry) => Array.isArray(entry) && entry.length === 2)) {
+  // Unlike `every`, `findIndex` also looks at holes.
+  if (!Array.isArray(entries) || entries.findIndex((entry) => !Array.isArray(entry) || entry.length !== 2) >= 0) {
     return invalid("entries must be an array of [key, value] pairs")
   }
   if (entries.length === 0 || entries.length > maxTxnOperations) {

@@ -35,6 +35,7 @@ const outsideLimits = areInvalid((kv) => ({
   "half a pair in a value": kv.set("a", "half a pair: \ud800"),
   "half a pair in one of several values": kv.setMany([["b", "x"], ["a", "\udc00"]]),
   "no entries": kv.setMany([]),
+  "a hole among the entries": kv.setMany(Object.assign([], { length: 1 })),
   "a key twice": kv.setMany([["c", "1"], ["c", "2"]]),
   "a negative guard": kv.set("a", "x", { ifRevision: -1 }),
   "a broken guard": kv.set("a", "x", { ifRevision: 1.5 }),

@@ -15,6 +15,13 @@ export const keysWith = (prefix: string): KeyInterval => ({ from: prefix, to: af
 export const isWithin = ({ from, to }: KeyInterval, key: string): boolean =>
   compareKeys(key, from) >= 0 && (to === null || compareKeys(key, to) < 0)
 
+/** The keys that are in both; null if there are none. */
+export const overlapOf = (a: KeyInterval, b: KeyInterval): KeyInterval | null => {
+  const from = compareKeys(a.from, b.from) > 0 ? a.from : b.from
+  const to = a.to === null || (b.to !== null && compareKeys(b.to, a.to) < 0) ? b.to : a.to
+  return to === null || compareKeys(from, to) < 0 ? { from, to } : null
+}
+
 /** The first string after all that begin with the prefix; null if there is none. */
 const afterPrefix = (prefix: string): string | null => {
   const characters = Array.from(prefix, (character) => character.codePointAt(0)!)

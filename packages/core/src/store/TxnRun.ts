@@ -212,15 +212,17 @@ export class TxnRun {
   }
 
   private *deleteRange({ limit, range }: TxnOperationOf<"DeleteRange">): Generator<void, TxnResponse> {
+    const scan = rangeOf(range)
     const doomed: Array<Entry> = []
     let more = false
-    yield* this.view.entries(rangeOf(range), (entry) => {
+    yield* this.view.entries(scan, (entry) => {
       more = doomed.length === limit
       if (more) return false
       doomed.push(entry)
       return ++this.entries <= this.most
     })
     this.delete(doomed)
+    this.view.cleared(more ? { ...scan, to: `${doomed.at(-1)!.key}\0` } : scan)
     return limit === null ? { deleted: doomed.length } : { deleted: doomed.length, more }
   }
 

@@ -11,6 +11,7 @@ import type { Revision } from "../domain/Position.ts"
 import { isAttachingSet, type SetFlaw, type TxnOperationOf } from "../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../ports/StateStore.ts"
 import { type Attachment, attachmentOf, detached, type LeaseTables } from "./Attachment.ts"
+import { type KeyInterval, keysWith, overlapOf } from "./KeyInterval.ts"
 import { sideOf } from "./KeyOrder.ts"
 import { entryAfter } from "./KeyValue.ts"
 import { RangeAt, type RangeSource } from "./RangeAt.ts"
@@ -20,11 +21,11 @@ export type KeyChange =
   | { readonly entry: Entry; readonly before: StoredMetadata | null; readonly attachment: Attachment }
   | { readonly entry: null; readonly before: StoredMetadata; readonly attachment: null }
 
-/** The first and the last of several keys that a range delete has deleted. */
-interface Gap {
-  readonly first: Key
-  readonly last: Key
-}
+const allKeys: KeyInterval = { from: "", to: null }
+
+/** The keys of a scan; null if it can have none. */
+const intervalOf = ({ from, prefix, to }: Scan): KeyInterval | null =>
+  overlapOf({ from: from ?? "", to }, prefix === null ? allKeys : keysWith(prefix))
 
 export class TxnView {
   /** The machine's `work` at which the turn ends. */
@@ -32,7 +33,8 @@ export class TxnView {
   /** The changes so far, by key, in the order of their events. */
   readonly changes = new Map<Key, KeyChange>()
   private readonly sets: Array<Entry> = []
-  private readonly gaps: Array<Gap> = []
+  /** The keys that no range delete has covered, in order. */
+  private uncleared: ReadonlyArray<KeyInterval> = [allKeys]
   /** How many keys more or less each lease holds after the changes so far. */
   private readonly held = new Map<LeaseId, number>()
   private readonly source: RangeSource
@@ -89,13 +91,19 @@ export class TxnView {
     if (lease !== null) this.held.set(lease, (this.held.get(lease) ?? 0) + keys)
   }
 
-  /** Deletes entries in the order of their keys. Between the first and the last of them there are no others. */
   delete(entries: ReadonlyArray<StoredMetadata>): void {
     for (const before of entries) {
       this.changes.set(before.key, { entry: null, before, attachment: null })
       this.hold(before.leaseId, -1)
     }
-    if (entries.length > 1) this.gaps.push({ first: entries[0]!.key, last: entries.at(-1)!.key })
+  }
+
+  /** Notes that all entries of a range are deleted, so that it is not read again. */
+  cleared(scan: Scan): void {
+    const gap = intervalOf(scan)
+    if (gap === null) return
+    const sides = [{ from: "", to: gap.from }, ...(gap.to === null ? [] : [{ from: gap.to, to: null }])]
+    this.uncleared = this.uncleared.flatMap((part) => sides.flatMap((side) => overlapOf(part, side) ?? []))
   }
 
   /** Gives the entries of a range after the operations so far to `each`, until that returns false. */
@@ -120,8 +128,10 @@ export class TxnView {
       if (!isOver) isOver = !each(entry)
       return !isOver
     }
-    let rest: Scan | null = scan
-    while (rest !== null) rest = yield* this.untilGap(rest, give)
+    for (const part of this.partsOf(scan)) {
+      yield* this.entriesAt(part, this.at, (entry) => this.changes.get(entry.key)?.entry === null || give(entry))
+      if (isOver) return
+    }
     for (; !isOver && next < own.length; next++) isOver = !each(own[next]!)
   }
 
@@ -131,18 +141,11 @@ export class TxnView {
     while (range.take(this.most, each) === "later") yield
   }
 
-  /** Gives the entries up to the next gap. Returns the scan of what is behind it, or null at the end. */
-  private *untilGap(scan: Scan, each: (entry: Entry) => boolean): Generator<void, Scan | null> {
-    let rest: Scan | null = null
-    yield* this.entriesAt(scan, this.at, (entry) => {
-      if (this.changes.get(entry.key)?.entry !== null) return each(entry)
-      const gap = this.gaps.find(({ first, last }) =>
-        compareKeys(first, entry.key) <= 0 && compareKeys(entry.key, last) <= 0
-      )
-      // The lowest key after the last one of the gap.
-      if (gap !== undefined) rest = scan.reverse ? { ...scan, to: gap.first } : { ...scan, from: `${gap.last}\0` }
-      return gap === undefined
-    })
-    return rest
+  /** The parts of a scan that are not cleared, in its order. */
+  private partsOf(scan: Scan): ReadonlyArray<Scan> {
+    const whole = intervalOf(scan)
+    if (whole === null) return []
+    const parts = this.uncleared.flatMap((part) => overlapOf(part, whole) ?? []).map((part) => ({ ...scan, ...part }))
+    return scan.reverse ? parts.toReversed() : parts
   }
 }

@@ -1,11 +1,12 @@
 /** Tests how txns are executed, on a state machine alone. */
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import type { CommandOf, Outcome } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import type { TxnOperation, TxnResponse } from "../../src/domain/Txn.ts"
 import { txnCommand } from "../../src/node/TxnCommand.ts"
 import { encodeCommand, freesSpace } from "../../src/store/Commands.ts"
+import { TxnRun } from "../../src/store/TxnRun.ts"
 import { SequentialStore } from "../../src/testing/clients/SequentialStore.ts"
 import { executeTxn } from "../../src/testing/clients/SequentialTxn.ts"
 import { drawTxn, responseText } from "../../src/testing/clients/TxnCalls.ts"
@@ -77,6 +78,19 @@ describe("a txn", () => {
     assert.isBelow(most, 400_000)
     // 128 times the range would be 600 parts.
     assert.isBelow(parts, 60)
+  })
+
+  it("begins at most one scan for each range delete, and none in a range that it has found empty", () => {
+    const { inner } = filled(300)
+    const scans = vi.spyOn(inner, "candidates")
+    const { revision } = inner
+    for (const [prefix, expected] of [["k", 128], ["none", 1]] as const) {
+      scans.mockClear()
+      const range = { _tag: "Prefix", prefix: prefix as Key } as const
+      const txn = txnOf(Array.from({ length: 128 }, () => ({ _tag: "DeleteRange", range, limit: 2 })))
+      new TxnRun(inner, txn, { at: revision, revision, readableFrom: revision, tables: null }).goOn(Infinity)
+      assert.strictEqual(scans.mock.calls.length, expected, prefix)
+    }
   })
 
   it("is accepted on a full disk if neither branch sets a key", () => {

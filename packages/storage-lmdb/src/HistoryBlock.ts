@@ -94,10 +94,17 @@ export class HistoryBlock {
 
   /** The place of a key's event at exactly this revision; -1 if there is none. */
   find(revision: Revision, keyBytes: Uint8Array): number {
-    for (let i = this.placeOf(revision); i < this.length && this.revisionAt(i) === revision; i++) {
-      if (this.compareKey(i, keyBytes) === 0) return i
-    }
+    const end = this.placeOf(revision + 1)
+    for (let i = this.placeOf(revision); i < end; i++) if (this.hasKey(i, keyBytes)) return i
     return -1
+  }
+
+  /** Keys of one revision mostly differ at their ends. Looking there costs far less than a call of `compare`. */
+  private hasKey(index: number, keyBytes: Uint8Array): boolean {
+    const at = this.offsets[index]!
+    let i = keyBytes.length - 1
+    while (i >= 0 && this.bytes[at + eventHeaderBytes + i] === keyBytes[i]) i--
+    return i < 0 && this.keyLength(at) === keyBytes.length
   }
 
   /** Compares the key of an event with this one, as `Buffer.compare` does. */

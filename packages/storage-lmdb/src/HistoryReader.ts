@@ -27,6 +27,8 @@ export class HistoryReader {
   private readonly blocks: Array<HistoryBlock> = []
   /** The blocks that begin within one revision, for a revision of many events. */
   private spread: { readonly revision: Revision; readonly keys: ReadonlyArray<Buffer> } | null = null
+  /** Which of those blocks has each key, for a revision whose events are not in key order. */
+  private unordered: { readonly revision: Revision; readonly blockOf: ReadonlyMap<string, Buffer> } | null = null
 
   /** `view` returns the view to read in, if any. All methods throw `StorageFailed` for damaged blocks. */
   constructor(tables: StateTables, view: () => ViewOptions) {
@@ -84,8 +86,9 @@ export class HistoryReader {
   /** The place of a key's event at exactly this revision; null if there is none. */
   find(revision: Revision, keyBytes: Buffer): Place | null {
     const [first] = this.keys({ start: blockKey(revision, 0), reverse: true, limit: 1 })
-    const found = first === undefined ? null : this.findIn(first, revision, keyBytes)
+    const found = this.findIn(first, revision, keyBytes)
     if (found !== null) return found
+    if (this.unordered?.revision === revision) return this.findUnordered(revision, keyBytes)
     const keys = this.blocksWithin(revision)
     // A range delete changes its keys in order, so mostly one of few blocks has the key.
     let low = 0
@@ -95,13 +98,28 @@ export class HistoryReader {
       if (this.read(keys[middle]!).compareKey(0, keyBytes) <= 0) low = middle + 1
       else high = middle
     }
-    const likely = low === 0 ? null : this.findIn(keys[low - 1]!, revision, keyBytes)
+    const likely = this.findIn(keys[low - 1], revision, keyBytes)
     if (likely !== null) return likely
+    if (keys.length > keptBlocks) return this.findUnordered(revision, keyBytes)
     for (const key of keys) {
       const place = this.findIn(key, revision, keyBytes)
       if (place !== null) return place
     }
     return null
+  }
+
+  /** A txn may delete its ranges in any order. Its blocks are read once for all keys. */
+  private findUnordered(revision: Revision, keyBytes: Buffer): Place | null {
+    if (this.unordered?.revision !== revision) {
+      const blockOf = new Map<string, Buffer>()
+      for (const key of this.blocksWithin(revision)) {
+        const block = this.read(key)
+        const end = block.placeOf(revision + 1)
+        for (let i = 0; i < end; i++) blockOf.set(block.keyAt(i).toString("latin1"), key)
+      }
+      this.unordered = { revision, blockOf }
+    }
+    return this.findIn(this.unordered.blockOf.get(keyBytes.toString("latin1")), revision, keyBytes)
   }
 
   /** The bytes that the events up to a revision took; 0 if the blocks do not tell. */
@@ -131,7 +149,8 @@ export class HistoryReader {
     return new HistoryBlock(key, this.tables.history.getBinary(key, this.view()) ?? Buffer.alloc(0))
   }
 
-  private findIn(key: Buffer, revision: Revision, keyBytes: Buffer): Place | null {
+  private findIn(key: Buffer | undefined, revision: Revision, keyBytes: Buffer): Place | null {
+    if (key === undefined) return null
     const block = this.read(key)
     const index = block.find(revision, keyBytes)
     return index < 0 ? null : { block, index }

@@ -20,23 +20,25 @@ import { EntryJson, entryText, RevisionText, toEntry } from "./Wire.ts"
 
 const ComparisonText = Schema.Literals(["=", "!=", "<", ">"] satisfies ReadonlyArray<Comparison>)
 const Position = Schema.Union([RevisionText, Revision])
+const limit = Schema.optionalKey(Schema.Union([Schema.Int, RevisionText]))
 const flag = Schema.optionalKey(Schema.Boolean)
 const text = Schema.optionalKey(Schema.String)
 
 const range = { prefix: text, from: text, to: text, all: Schema.optionalKey(Schema.Literal(true)) }
 
 const GuardJson = Schema.Union([
-  Schema.Struct({
-    key: Key,
-    target: Schema.Literals(["modRevision", "createRevision", "version", "lease"]),
-    op: ComparisonText,
-    operand: Position
-  }),
+  // First, so that its flaw is the one reported. It is tried only for its own target.
   Schema.Struct({
     key: Key,
     target: Schema.Literal("value"),
     op: ComparisonText,
     operand: Schema.Uint8ArrayFromBase64
+  }),
+  Schema.Struct({
+    key: Key,
+    target: Schema.Literals(["modRevision", "createRevision", "version", "lease"]),
+    op: ComparisonText,
+    operand: Position
   }),
   Schema.Struct({ empty: Schema.Struct(range) })
 ])
@@ -54,7 +56,7 @@ const OpJson = Schema.Union([
     })
   }),
   Schema.Struct({ delete: Schema.Struct({ key: Key, previous: flag }) }),
-  Schema.Struct({ deleteRange: Schema.Struct({ ...range, limit: Schema.optionalKey(Schema.Int) }) }),
+  Schema.Struct({ deleteRange: Schema.Struct({ ...range, limit }) }),
   Schema.Struct({ get: Schema.Struct({ key: Key, atRevision: Schema.optionalKey(Position) }) }),
   Schema.Struct({
     list: Schema.Struct({
@@ -62,7 +64,7 @@ const OpJson = Schema.Union([
       from: text,
       to: text,
       after: text,
-      limit: Schema.optionalKey(Schema.Int),
+      limit,
       keysOnly: flag,
       reverse: flag,
       count: flag,
@@ -80,15 +82,27 @@ export const TxnJson = Schema.Struct({
 
 const decode = Schema.decodeUnknownResult(Schema.fromJsonString(TxnJson), { onExcessProperty: "error" })
 
+/**
+ * The first flaw and its place. A guard or an operation has a flaw for each kind that it is not, so the deepest place
+ * belongs to the kind that was meant.
+ */
+const flawIn = (message: string): string => {
+  const flaws = Array.from(message.matchAll(/^(.+)(?:\n *at (.*))?/gm), ([, flaw = "", place]) => ({
+    said: `${flaw.trim()}${place === undefined ? "" : ` at ${place.trim()}`}`,
+    depth: place?.split("][").length ?? 0
+  }))
+  return flaws.toSorted((a, b) => b.depth - a.depth)[0]?.said ?? message
+}
+
 /** Decodes a transaction. An error names the first flaw and its place. */
 export const parseTxn = (text: string): Result.Result<Txn, InvalidRequest> => {
   const plain = parsePlainTxn(text)
-  return plain !== null ? Result.succeed(plain) : Result.mapError(decode(text), ({ message }) => {
-    const [, flaw = "", place] = /^(.*)(?:\n *at (.*))?/.exec(message) ?? []
-    return new InvalidRequest({
-      message: `not a transaction: ${flaw.trim()}${place === undefined ? "" : ` at ${place.trim()}`}`
-    })
-  })
+  return plain !== null
+    ? Result.succeed(plain)
+    : Result.mapError(
+      decode(text),
+      ({ message }) => new InvalidRequest({ message: `not a transaction: ${flawIn(message)}` })
+    )
 }
 
 const previous = { previous: Schema.optionalKey(Schema.NullOr(EntryJson)) }

@@ -103,6 +103,28 @@ describe("transactions over HTTP", () => {
     20_000
   )
 
+  it.live(
+    "a limit may be text, and a refusal names the field that is wrong",
+    () =>
+      onNode((ask) =>
+        Effect.gen(function*() {
+          const limited = '{"then":[{"list":{"limit":"1"}},{"deleteRange":{"all":true,"limit":"1"}}]}'
+          assert.strictEqual((yield* ask(line, json, limited)).status, 200)
+          const wrong = {
+            atRevison: { then: [{ get: { key: "k", atRevison: 1 } }] },
+            reverse: { else: [{ list: { reverse: "yes" } }] },
+            key: { then: [{ delete: { key: "" } }] },
+            prefx: { if: [{ empty: { prefx: "k" } }] },
+            operand: { if: [{ key: "k", target: "value", op: "=", operand: "no base64!" }] }
+          }
+          for (const [field, txn] of Object.entries(wrong)) {
+            assert.include((yield* ask(line, json, JSON.stringify(txn))).body, field)
+          }
+        })
+      ),
+    20_000
+  )
+
   it.live("what is misspelled or contradictory is refused", () =>
     onNode((ask) =>
       Effect.gen(function*() {

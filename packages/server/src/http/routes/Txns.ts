@@ -1,9 +1,9 @@
 /** `/v1/txn`: transactions. It reads the request itself, because compare-and-set loops call it often. */
 import { parseTxn, txnResultText } from "@distkv/client/contract"
-import { InvalidRequest, type TxnResult } from "@distkv/core"
+import { InvalidRequest, type Txn, type TxnResult } from "@distkv/core"
 import { Result } from "effect"
 import { jsonAnswer } from "../Answer.ts"
-import { Exchange } from "../Exchange.ts"
+import { Exchange, tooManyReplies } from "../Exchange.ts"
 import { writeOptionsOf } from "../Parameters.ts"
 import type { Rows, Serve } from "./Route.ts"
 
@@ -15,6 +15,9 @@ const textOf = (body: Uint8Array) =>
     catch: () => new InvalidRequest({ message: "the body must be JSON in UTF-8" })
   })
 
+const onlyReads = (txn: Txn): boolean =>
+  [...txn.then ?? [], ...txn.else ?? []].every((op) => "get" in op || "list" in op)
+
 const serve: Serve = (route, serving, request, response, _path, query, expectsContinue) => {
   const exchange = new Exchange(serving, request, response, route)
   const options = writeOptionsOf(query, request)
@@ -24,7 +27,15 @@ const serve: Serve = (route, serving, request, response, _path, query, expectsCo
     if (Result.isFailure(txn)) return exchange.fail(txn.failure)
     exchange.begin<TxnResult>(
       (done) => exchange.runner.hot.txn(txn.success, options.success, done),
-      (result) => jsonAnswer(txnResultText(result), serving.view.headers(result.revision))
+      (result) => {
+        const { replies, view } = serving
+        const text = txnResultText(result)
+        // Only a read can still be refused. The exchange then drops the answer.
+        if (replies.untaken > 0 && !replies.hasRoomFor(text.length) && onlyReads(txn.success)) {
+          exchange.fail(tooManyReplies())
+        }
+        return jsonAnswer(text, view.headers(result.revision))
+      }
     )
   })
 }

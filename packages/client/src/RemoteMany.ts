@@ -1,16 +1,20 @@
-/** `DistKv.getMany` over HTTP: the first key is read as requested, and the others at the revision of that read. */
+/**
+ * `DistKv.getMany` over HTTP: one txn, if that can serve the call. Otherwise the first key is read as requested, and
+ * the others at the revision of that read.
+ */
 import {
   type AtRevision,
   type Compacted,
   type Entry,
   InvalidRequest,
   type ManyResult,
+  Op,
   type ReadError,
   type ReadOptions
 } from "@distkv/core"
 import { Clock, Duration, Effect } from "effect"
 import type { DistKvClient } from "./DistKvClient.ts"
-import { asGetError, orCompacted } from "./RemoteErrors.ts"
+import { asGetError, asReadError, orCompacted } from "./RemoteErrors.ts"
 
 type Options = ReadOptions & AtRevision
 
@@ -21,6 +25,16 @@ const defaultTimeout = Duration.seconds(5)
 
 const nowMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
 
+const tooMuch = () =>
+  new InvalidRequest({
+    message: `one call reads at most ${manyBytes} bytes of values; read fewer keys at once`,
+    tooLarge: true
+  })
+
+/** A txn is a linearizable read of the present. */
+const suitsTxn = ({ atRevision, consistency = "linearizable", minRevision }: Options): boolean =>
+  consistency === "linearizable" && minRevision === undefined && atRevision === undefined
+
 export const getMany = (client: typeof DistKvClient.Service) =>
 (
   keys: ReadonlyArray<string>,
@@ -29,6 +43,16 @@ export const getMany = (client: typeof DistKvClient.Service) =>
   Effect.gen(function*() {
     const deadline = (yield* nowMs) + Duration.toMillis(Duration.fromInputUnsafe(options.timeout ?? defaultTimeout))
     const left = Effect.map(nowMs, (now) => Math.max(1, Math.floor(deadline - now)))
+    if (keys.length > 1 && suitsTxn(options)) {
+      const txn = yield* Effect.result(client.txn({ then: keys.map((key) => Op.get(key)) }, { timeout: yield* left }))
+      if (txn._tag === "Success") {
+        return { entries: txn.success.responses, revision: txn.success.revision, consistency: "linearizable" }
+      }
+      // An older node has no txns, and the limit of a txn counts the keys too.
+      const { failure } = txn
+      const isUnfit = failure._tag === "NotFound" || (failure._tag === "InvalidRequest" && failure.tooLarge === true)
+      if (!isUnfit) return yield* asReadError(failure)
+    }
     const read = (key: string, more: Options) =>
       Effect.flatMap(left, (timeout) => client.get(key, { ...options, ...more, timeout })).pipe(
         Effect.map(({ consistency, revision, ...entry }) => ({ entry: entry as Entry | null, consistency, revision })),
@@ -39,21 +63,18 @@ export const getMany = (client: typeof DistKvClient.Service) =>
     const [first = "", ...others] = keys
     while (true) {
       const { consistency, entry, revision } = yield* read(first, {})
-      const rest = yield* Effect.result(
-        Effect.forEach(others, (key) =>
-          read(key, { atRevision: revision }), { concurrency })
-      )
+      let bytes = entry?.value.length ?? 0
+      const readOther = (key: string) =>
+        Effect.flatMap(read(key, { atRevision: revision }), (other) => {
+          bytes += other.entry?.value.length ?? 0
+          return bytes > manyBytes ? Effect.fail(tooMuch()) : Effect.succeed(other.entry)
+        })
+      const rest = yield* Effect.result(Effect.forEach(others, readOther, { concurrency }))
       // The history was cut just now, so the present is read again.
       const isCut = rest._tag === "Failure" && rest.failure._tag === "Compacted" && options.atRevision === undefined
-      if (isCut && (yield* left) > 1) continue
-      const entries = [entry, ...(yield* Effect.fromResult(rest)).map((other) => other.entry)]
-      const bytes = entries.reduce((sum, one) => sum + (one?.value.length ?? 0), 0)
-      if (bytes > manyBytes) {
-        return yield* new InvalidRequest({
-          message: `one call reads at most ${manyBytes} bytes of values; read fewer keys at once`,
-          tooLarge: true
-        })
+      if (isCut && (yield* left) > 1) {
+        continue
       }
-      return { entries, revision, consistency }
+      return { entries: [entry, ...(yield* Effect.fromResult(rest))], revision, consistency }
     }
   })

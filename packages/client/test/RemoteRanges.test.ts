@@ -70,6 +70,28 @@ describe("a range", () => {
 })
 
 describe("several keys", () => {
+  it.live("are read with one request", () =>
+    Effect.scoped(Effect.gen(function*() {
+      const seen: Array<string> = []
+      const node = yield* listening(seen, (_, response) => {
+        response.end(`{"succeeded":true,"revision":"4","responses":[${lineOf("a")},null]}`)
+      })
+      const client = yield* DistKvClient.make({ endpoints: [node] })
+      const { entries, revision } = yield* getMany(client)(["a", "b"])
+      assert.deepStrictEqual<unknown>([entries.map((entry) => entry && entry.key), revision], [["a", null], 4])
+      assert.deepStrictEqual(seen.map((target) => target.split("?")[0]), ["/v1/txn"])
+    })))
+
+  it.live("are not read further once they are too large", () =>
+    Effect.gen(function*() {
+      let reads = 0
+      const entry = { value: new Uint8Array(1024 * 1024), revision: 4 }
+      const client = { get: () => Effect.as(Effect.sync(() => reads++), entry) } as never
+      const keys = Array.from({ length: 128 }, () => "a")
+      assert.strictEqual((yield* Effect.flip(getMany(client)(keys, { consistency: "stale" })))._tag, "InvalidRequest")
+      assert.isBelow(reads, 32)
+    }))
+
   it.live("are read again if the history is cut in between", () =>
     Effect.scoped(Effect.gen(function*() {
       const seen: Array<string> = []
@@ -90,14 +112,17 @@ describe("several keys", () => {
         }).end("v")
       })
       const client = yield* DistKvClient.make({ endpoints: [node] })
-      const { entries, revision: read } = yield* getMany(client)(["a", "b"])
+      const { entries, revision: read } = yield* getMany(client)(["a", "b"], { consistency: "lease" })
       assert.deepStrictEqual([entries.length, read], [2, 5])
-      assert.deepStrictEqual(seen.map((target) => target.replace(/[?&]timeout=\d+ms/, "")), [
-        "/v1/kv/a",
-        "/v1/kv/b?atRevision=4",
-        "/v1/kv/a",
-        "/v1/kv/b?atRevision=5"
-      ])
+      assert.deepStrictEqual(
+        seen.map((target) => target.replace(/consistency=lease&/, "").replace(/[?&]timeout=\d+ms/, "")),
+        [
+          "/v1/kv/a",
+          "/v1/kv/b?atRevision=4",
+          "/v1/kv/a",
+          "/v1/kv/b?atRevision=5"
+        ]
+      )
       const failure = yield* Effect.flip(getMany(client)(["a", "b"], { atRevision: 4 }))
       assert.strictEqual(failure._tag, "Compacted")
     })))

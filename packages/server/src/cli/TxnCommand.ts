@@ -4,6 +4,7 @@ import type { Op, TxnResponse } from "@distkv/core"
 import { Effect } from "effect"
 import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"
+import { buffer } from "node:stream/consumers"
 import { connect } from "./Connection.ts"
 import { failed, misused } from "./ExitStatus.ts"
 import { endpoints, Json, timeout } from "./Flags.ts"
@@ -11,11 +12,26 @@ import { inertText, printLine } from "./Output.ts"
 import { readStandardInput } from "./StandardInput.ts"
 import { entryLine } from "./StoreCommands.ts"
 
-const readTxn = (file: string) =>
-  file === "-" ? readStandardInput : Effect.try({
-    try: (): Uint8Array => fs.readFileSync(file),
+/** No transaction is this long. The file may be a device without an end. */
+const mostBytes = 64 * 1024 * 1024
+
+const readBytes = (file: string) =>
+  file === "-" ? readStandardInput : Effect.tryPromise({
+    try: (): Promise<Uint8Array> => buffer(fs.createReadStream(file, { end: mostBytes })),
     catch: (error) => failed(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`)
   })
+
+const readTxn = Effect.fnUntraced(function*(file: string) {
+  const source = file === "-" ? "standard input" : file
+  const bytes = yield* readBytes(file)
+  if (bytes.length > mostBytes) return yield* misused(`${source} is larger than ${mostBytes} bytes`)
+  const text = yield* Effect.try({
+    // PowerShell writes redirected output as UTF-16.
+    try: () => new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8", { fatal: true }).decode(bytes),
+    catch: () => misused(`${source} is not text in UTF-8`)
+  })
+  return yield* Effect.mapError(Effect.fromResult(parseTxn(text)), ({ message }) => misused(`${source} is ${message}`))
+})
 
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
 
@@ -27,20 +43,26 @@ const linesOf = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
     ]
   }
   if (response === null) return []
-  if ("set" in op) return [`${"created" in response && response.created ? "created" : "set"} ${inertText(op.set.key)}`]
+  const previous = "previous" in response && response.previous
+    ? [`previous: ${entryLine(response.previous, false)}`]
+    : []
+  const more = "more" in response && response.more === true ? ["(there are more entries)"] : []
+  if ("set" in op) {
+    return [`${"created" in response && response.created ? "created" : "set"} ${inertText(op.set.key)}`, ...previous]
+  }
   if ("entries" in response) {
-    const { count, entries, more } = response
+    const { count, entries } = response
     return [
       ...entries.map((entry) => entryLine(entry, "list" in op && op.list.keysOnly === true)),
-      ...(more ? ["(there are more entries)"] : []),
+      ...more,
       ...(count === undefined ? [] : [`${keys(count)} in the range`])
     ]
   }
   if ("delete" in op) {
     const isDone = "deleted" in response && response.deleted === true
-    return [isDone ? `deleted ${inertText(op.delete.key)}` : `${inertText(op.delete.key)} did not exist`]
+    return [isDone ? `deleted ${inertText(op.delete.key)}` : `${inertText(op.delete.key)} did not exist`, ...previous]
   }
-  return "deleted" in response ? [`deleted ${keys(Number(response.deleted))}`] : []
+  return "deleted" in response ? [`deleted ${keys(Number(response.deleted))}`, ...more] : []
 }
 
 export const txnCommand = Command.make("txn", {
@@ -53,11 +75,7 @@ export const txnCommand = Command.make("txn", {
   )
 }, (flags) =>
   Effect.gen(function*() {
-    const text = new TextDecoder().decode(yield* readTxn(flags.file))
-    const txn = yield* Effect.mapError(
-      Effect.fromResult(parseTxn(text)),
-      ({ message }) => misused(`${flags.file === "-" ? "standard input" : flags.file} is ${message}`)
-    )
+    const txn = yield* readTxn(flags.file)
     const store = yield* connect(flags.endpoints)
     const result = yield* store.txn(txn, { timeout: flags.timeout })
     if (yield* Json) return yield* printLine(txnResultText(result))

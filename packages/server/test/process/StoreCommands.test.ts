@@ -210,6 +210,24 @@ describe("get, set, delete and list", () => {
     60_000
   )
 
+  it.live("the text of a transaction is never changed, and all of its answer is shown", () =>
+    Effect.gen(function*() {
+      const run = yield* serving
+      const txn = (text: string, encoding: BufferEncoding) => run(["txn", "-"], { input: Buffer.from(text, encoding) })
+      const sets =
+        '{"then":[{"set":{"key":"é","value":"MQ==","previous":true}},\r\n{"set":{"key":"a","value":""}}]}\r\n'
+      const refused = yield* txn(sets, "latin1")
+      assert.deepStrictEqual([refused.status, refused.stderr], [2, "distkv: standard input is not text in UTF-8\n"])
+      assert.include((yield* txn(`\ufeff${sets}`, "utf8")).stdout, "created é\ncreated a\n")
+      assert.include((yield* txn(`\ufeff${sets}`, "utf16le")).stdout, "set é\nprevious: é\t1\nset a\n")
+      const some = yield* txn('{"then":[{"deleteRange":{"all":true,"limit":1}}]}', "utf8")
+      assert.include(some.stdout, "deleted 1 key\n(there are more entries)\n")
+      const file = path.join(yield* temporaryDirectory, "large")
+      fs.writeFileSync(file, "")
+      fs.truncateSync(file, 65 * 1024 * 1024)
+      assert.include((yield* run(["txn", file])).stderr, "is larger than")
+    }), 60_000)
+
   it.live("entries can be read as they were, until the history is compacted", () =>
     Effect.gen(function*() {
       const run = yield* serving

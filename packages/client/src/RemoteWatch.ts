@@ -4,6 +4,7 @@
  * The node is asked for progress, so that a silent connection is known to be dead.
  */
 import {
+  Compacted,
   type DistKv,
   type Entry,
   InvalidRequest,
@@ -55,6 +56,10 @@ class Resumed {
   private hasStarted = false
   /** The pages of entries so far: their revision, and the last key. */
   private present: { readonly revision: Revision; readonly after: string | undefined } | null = null
+  /** The cluster to which the revisions belong. */
+  private cluster: string | undefined
+  /** The failures since the last pause or advance, one for each endpoint. */
+  private failures: Array<Failure> = []
   private pause = 0
   private readonly progressMs: number
   /** The time without a message, as the progress of the node tells it. */
@@ -70,12 +75,21 @@ class Resumed {
       : Duration.toMillis(Duration.fromInputUnsafe(options.progress))
   }
 
+  private get hasBegun(): boolean {
+    return this.hasStarted || this.present !== null
+  }
+
   /** The messages until a failure, of which only a final one is passed on. To be called again for the rest. */
   next(): Messages {
     const messages = this.present !== null && !this.hasStarted ? this.restOfPresent() : this.fromNode()
     return Stream.catch(messages, (error) => {
+      this.endpoints = [...this.endpoints.slice(1), ...this.endpoints.slice(0, 1)]
+      if (this.failures.push(error) < this.endpoints.length) return Stream.empty
+      // A node that is down must not hide what the others have said.
+      const final = this.failures.splice(0).find((failure) => !isPassing(failure))
+      if (final !== undefined) return Stream.fail(final)
       // Before its first message, a watch fails like any other call.
-      if ((!this.hasStarted && this.present === null) || !isPassing(error)) return Stream.fail(error)
+      if (!this.hasBegun) return Stream.fail(error)
       const { pause } = this
       this.pause = Math.min(pauseMost, Math.max(firstPauseMs, 2 * pause))
       return Stream.fromEffectDrain(Effect.sleep(pause))
@@ -95,10 +109,15 @@ class Resumed {
       ...(since === null ? { initial: options.initial } : { sinceRevision: since })
     })
     const lines = Effect.gen({ self: this }, function*() {
-      const { endpoints } = this
-      const reply = yield* askForStream(endpoints, target, { accept: "application/x-ndjson" }, probing)
-      const at = endpoints.findIndex(({ url }) => url === reply.endpoint) + 1
-      this.endpoints = [...endpoints.slice(at), ...endpoints.slice(0, at)]
+      const reply = yield* askForStream(this.endpoints.slice(0, 1), target, { accept: "application/x-ndjson" }, probing)
+      const cluster = reply.headers["distkv-cluster"]?.toString()
+      if (!this.hasBegun || this.cluster === undefined) this.cluster = cluster
+      if (cluster === undefined && this.cluster !== undefined) return yield* lost(reply.endpoint, "it is in no cluster")
+      if (cluster !== this.cluster) {
+        // A restored or new cluster has another history, even if its revisions are lower.
+        const revision = Number(reply.headers["distkv-revision"])
+        return yield* new Compacted({ compactRevision: (Number.isSafeInteger(revision) ? revision : 0) as Revision })
+      }
       const messages = Stream.fromAsyncIterable(reply.body, (cause) => lost(reply.endpoint, reasonOf(cause))).pipe(
         Stream.timeoutOrElse({
           duration: silence,
@@ -121,10 +140,16 @@ class Resumed {
     return Stream.unwrap(lines)
   }
 
+  private advance(): void {
+    this.failures = []
+    this.pause = 0
+  }
+
   /** Takes note of the place. Returns false for a message that the caller has not asked for. */
   private take(message: WatchMessage, interval: number): boolean {
     const { _tag, revision } = message
-    this.pause = 0
+    // A node may fail right after each beginning.
+    if (_tag !== "Started" || !this.hasStarted) this.advance()
     if (_tag === "Present") {
       this.present = { revision, after: message.entries.at(-1)?.key ?? this.present?.after }
       return true
@@ -151,9 +176,10 @@ class Resumed {
     const { after, revision } = this.present!
     const { all: _, key, ...range } = this.range
     const rest = key === undefined
-      ? readRangeAt(this.endpoints, { ...range, after, atRevision: revision })
+      ? readRangeAt(this.endpoints.slice(0, 1), { ...range, after, atRevision: revision })
       : Stream.empty
     const pages = Stream.mapArray(rest, (entries: readonly [Entry, ...Array<Entry>]): readonly [WatchMessage] => {
+      this.advance()
       this.present = { revision, after: entries.at(-1)!.key }
       return [{ _tag: "Present", revision, entries }]
     })

@@ -82,4 +82,27 @@ describe("a watch over several nodes", () => {
         void response.destroy())
       assert.strictEqual((yield* Effect.flip(first(1, [closed])))._tag, "Unreachable")
     })))
+
+  it.live("learns that the history is gone although the last node is down", () =>
+    Effect.scoped(Effect.gen(function*() {
+      for (const sent of [line("started", 4), line("present", 4, ',"entries":[]')]) {
+        const seen: Array<string> = []
+        const one = yield* listening(seen, (_, response) =>
+          void (seen.length === 1 ? begin(response).end(sent) : response.destroy()))
+        const problem = JSON.stringify(JSON.parse(failed("Compacted")).problem)
+        const two = yield* listening([], (_, response) =>
+          void response.writeHead(410).end(problem))
+        assert.strictEqual((yield* Effect.flip(first(2, [one, two], { initial: true })))._tag, "Compacted")
+      }
+    })))
+
+  it.live("does not go on in another cluster at the same address", () =>
+    Effect.scoped(Effect.gen(function*() {
+      const seen: Array<string> = []
+      const one = yield* listening(seen, (_, response) => {
+        response.writeHead(200, { "distkv-cluster": `c${seen.length}`, "distkv-revision": "4" })
+        response.end(line("started", 4) + (seen.length === 1 ? "" : changes(5)))
+      })
+      assert.strictEqual((yield* Effect.flip(first(2, [one])))._tag, "Compacted")
+    })))
 })

@@ -1,5 +1,5 @@
 /** `DistKv.watch` on a running node. */
-import { Effect, Option, type Scope, Stream } from "effect"
+import { Context, Effect, Exit, Option, Scope, Stream } from "effect"
 import type { DistKv, EntriesOptions, WatchMessage, WatchOptions, WatchRange } from "../DistKv.ts"
 import { Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -18,6 +18,12 @@ interface Reads {
   readonly getMany: DistKv["Service"]["getMany"]
   readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, WatchError, Scope.Scope>
 }
+
+/** What a server adds to a watch: the time limit of its beginning, and the stream that it shares with others. */
+const Served = Context.Reference<{ readonly timeout?: number | undefined; readonly stream?: object | undefined }>(
+  "@distkv/core/ServedWatch",
+  { defaultValue: () => ({}) }
+)
 
 /** Waits for a leader, or for the upgrade of the last member, as long as other calls do. */
 const patienceMs = 5000
@@ -39,25 +45,34 @@ const begin = Effect.fnUntraced(function*(
   const refusal = node.refusal()
   if (refusal !== null) return yield* refusal
   const { machine } = node.state
+  const { stream, timeout = patienceMs } = yield* Served
+  let left = timeout
   if (watch.previous) {
     // Before all members keep the past, events lack the entries that they replaced.
-    yield* whenAllKnow(node, "past", patienceMs)
+    left = yield* whenAllKnow(node, "past", timeout)
     if (!machine.hasPast) return yield* keepsNoPast
   }
-  const copy = watch.initial ? yield* presentOf(reads, watch) : null
+  const copyScope = yield* Scope.fork(yield* Effect.scope)
+  let copy = watch.initial ? yield* Scope.provide(presentOf(reads, watch, left), copyScope) : null
   const { compactRevision, revision } = machine.counters
   const since = watch.sinceRevision ?? ((copy?.revision ?? revision) + 1) as Revision
   if (since <= compactRevision) return yield* answered(() => new Compacted({ compactRevision }))
   const { watches } = node.state
   const { interval, previous, wanted } = watch
   const watcher = yield* Effect.acquireRelease(
-    Effect.sync(() => watches.open({ interval, wanted, previous, since, isRemote })),
+    Effect.sync(() => watches.open({ interval, wanted, previous, since, isRemote, stream })),
     (opened) => Effect.sync(() => watches.close(opened))
   )
   const started = Stream.make<[WatchMessage]>({ _tag: "Started", revision: copy?.revision ?? revision })
   const changes = Stream.fromPull(Effect.succeed(nextOf(node, watcher, watch.progressMs)))
   const all = Stream.concat(started, changes)
-  return copy === null ? all : Stream.concat(pagesOf(copy), all)
+  if (copy === null) return all
+  // The watch may go on for days, and must keep neither the file of the copy nor its entries.
+  const release = Effect.suspend(() => {
+    copy = null
+    return Scope.close(copyScope, Exit.void)
+  })
+  return Stream.concat(Stream.ensuring(Stream.suspend(() => pagesOf(copy!)), release), all)
 })
 
 const keepsNoPast = new InvalidRequest({
@@ -67,11 +82,12 @@ const keepsNoPast = new InvalidRequest({
 /** The entries as of one revision. */
 const presentOf = (
   { copy, getMany }: Reads,
-  { present }: CheckedWatch
+  { present }: CheckedWatch,
+  timeout: number
 ): Effect.Effect<RangeCopy, WatchError, Scope.Scope> =>
   typeof present !== "string"
-    ? copy(present)
-    : Effect.map(getMany([present]), ({ entries, revision }) => ({
+    ? copy({ ...present, timeout })
+    : Effect.map(getMany([present], { timeout }), ({ entries, revision }) => ({
       revision,
       entries: Stream.fromIterable(entries.filter((entry) => entry !== null))
     }))

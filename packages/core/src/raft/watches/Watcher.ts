@@ -47,6 +47,8 @@ export class Watcher {
   private search: Revision | undefined
   private changes: Array<Changes> = []
   private bytes = 0
+  /** Events to look at in the next step. They are few if the last page had more than could be delivered. */
+  private stride = pageEvents
 
   constructor(machine: StateMachine, watch: Watch) {
     this.machine = machine
@@ -58,8 +60,27 @@ export class Watcher {
     return this.changes.length > 0
   }
 
+  /** The size of the changes that were not taken yet. */
+  get changeBytes(): number {
+    return this.bytes
+  }
+
+  /** True if it has read a part of a revision. */
+  get isWithinRevision(): boolean {
+    return this.open !== null
+  }
+
+  /** Forgets what was read beyond the changes, because the consumer may never ask for it. */
   takeChanges(): ReadonlyArray<Changes> {
     const { changes } = this
+    const revision = (this.open ?? this.page[0])?.revision
+    if (revision !== undefined) {
+      this.place = { revision, position: 0 }
+      this.stride = Math.max(1, Math.min(pageEvents, changes.length))
+      this.page = []
+      this.open = null
+      this.search = undefined
+    }
     this.changes = []
     this.bytes = 0
     return changes
@@ -71,16 +92,18 @@ export class Watcher {
    */
   read(most: number): boolean | Compacted {
     const { history, counters } = this.machine
-    while (true) {
+    for (let pages = 0;; pages++) {
       const taken = this.takePage(most)
       if (taken !== true) return taken
       if (this.open !== null && this.place.revision > this.open.revision) this.finish()
-      if (this.bytes >= batchBytes || this.machine.work >= most) return false
+      if (this.bytes >= batchBytes) return false
+      if (pages > 0) this.stride = Math.min(pageEvents, 2 * this.stride)
+      if (this.machine.work >= most) return false
       if (this.place.revision <= counters.compactRevision) {
         return new Compacted({ compactRevision: counters.compactRevision })
       }
       if (this.place.revision > counters.revision) return true
-      const page = history.page(this.place, pageEvents, this.watch.wanted)
+      const page = history.page(this.place, this.stride, this.watch.wanted)
       if (typeof page === "number") return new Compacted({ compactRevision: page })
       if (page.next === null) return true
       this.page = page.events
@@ -141,7 +164,8 @@ export class Watcher {
     this.changes.push({ _tag: "Changes", revision, events })
     this.bytes += previousBytes
     for (const event of events) {
-      this.bytes += eventWeight + (event._tag === "Put" ? event.entry.key.length + event.entry.value.length : 0)
+      this.bytes += eventWeight +
+        (event._tag === "Put" ? event.entry.key.length + event.entry.value.length : event.key.length)
     }
   }
 }

@@ -11,6 +11,7 @@ import type { Revision } from "../../domain/Position.ts"
 import { IntervalIndex } from "../../store/IntervalIndex.ts"
 import type { KeyInterval } from "../../store/KeyInterval.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { SharedStream } from "./SharedStream.ts"
 import { Watcher } from "./Watcher.ts"
 
 export interface Watch {
@@ -23,6 +24,8 @@ export interface Watch {
   readonly previous: boolean
   /** The consumer can go on at another node, so the watch ends if this one has no leader. */
   readonly isRemote: boolean
+  /** The same object for all watches that share a stream. */
+  readonly stream?: object | undefined
 }
 
 export type WatchFailure = Compacted | NoLeader | Shutdown | StorageFailed
@@ -50,6 +53,7 @@ export class Watches {
   private ready: Array<Watcher> = []
   private readonly failures = new Map<Watcher, WatchFailure>()
   private readonly all = new Set<Watcher>()
+  private readonly streams = new WeakMap<object, SharedStream>()
   private isServing = false
   /** When this node last had a leader, or got its first remote watch (milliseconds, monotonic). */
   private ledAt = 0
@@ -73,6 +77,9 @@ export class Watches {
       this.groups.add(watch.interval, group)
     }
     group.count++
+    if (watch.stream !== undefined && !this.streams.has(watch.stream)) {
+      this.streams.set(watch.stream, new SharedStream())
+    }
     this.all.add(watcher)
     if (watch.isRemote) this.remote.add(watcher)
     if (watch.since > this.seen) this.rest(watcher, group)
@@ -87,12 +94,15 @@ export class Watches {
     const group = this.groupOf(watcher)
     if (group.idle.delete(watcher)) this.idle--
     if (--group.count === 0) this.groups.remove(group.interval)
+    this.streamOf(watcher)?.waiting.delete(watcher)
+    this.release(watcher)
   }
 
   /** Calls `notify` once, when the watch has changes or has failed. */
   ask(watcher: Watcher, notify: () => void): void {
     if (watcher.hasChanges || this.failures.has(watcher)) return notify()
     watcher.notify = notify
+    this.release(watcher)
     if (watcher.isIdle) return
     this.enqueue(watcher)
     if (!this.isServing) this.node.turn.goOn()
@@ -102,9 +112,10 @@ export class Watches {
     return this.failures.get(watcher)
   }
 
-  /** The revision up to which everything was delivered; null if there may be more to deliver. */
-  deliveredUpTo({ hasChanges, isIdle, place }: Watcher): Revision | null {
-    return isIdle && !hasChanges ? Math.max(this.seen, place.revision - 1) as Revision : null
+  /** The revision up to which everything was delivered; null if changes are about to be. */
+  deliveredUpTo({ hasChanges, isIdle, isWithinRevision, place }: Watcher): Revision | null {
+    if (hasChanges || isWithinRevision) return null
+    return Math.max(isIdle ? this.seen : 0, place.revision - 1) as Revision
   }
 
   /** Wakes watches for the events of this turn, and lets them read. */
@@ -135,7 +146,9 @@ export class Watches {
     this.isServing = true
     // A consumer may ask again at once, and then has its next turn after the others.
     while (next < ready.length && machine.work < end) {
-      this.read(ready[next++]!, machine.work + parts.turnWork / 8)
+      const watcher = ready[next]!
+      if (this.read(watcher, machine.work + parts.turnWork / 8)) next++
+      this.admit(this.streamOf(watcher))
       end -= deliveryWork
     }
     this.isServing = false
@@ -143,14 +156,44 @@ export class Watches {
     if (this.ready.length > 0) turn.goOn()
   }
 
-  private read(watcher: Watcher, most: number): void {
+  /** Returns false if the watch keeps its turn to finish a revision, so that not all hold a large one at once. */
+  private read(watcher: Watcher, most: number): boolean {
     watcher.isReady = false
-    if (watcher.notify === null || watcher.isIdle) return
+    if (watcher.notify === null || watcher.isIdle) return true
+    const stream = this.streamOf(watcher)
+    if (stream?.isFull === true) {
+      stream.waiting.add(watcher)
+      return true
+    }
     const done = watcher.read(most)
-    if (typeof done === "object") return this.fail(watcher, done)
-    if (done) this.rest(watcher, this.groupOf(watcher))
-    if (watcher.hasChanges) this.tell(watcher)
-    else if (!done) this.enqueue(watcher)
+    if (done === true) this.rest(watcher, this.groupOf(watcher))
+    stream?.hold(watcher, watcher.changeBytes)
+    if (typeof done === "object") this.fail(watcher, done)
+    else if (watcher.hasChanges) this.tell(watcher)
+    else if (!done && watcher.isWithinRevision) {
+      watcher.isReady = true
+      return false
+    } else if (!done) this.enqueue(watcher)
+    return true
+  }
+
+  /** The consumer is done with the last changes of the watch. */
+  private release(watcher: Watcher): void {
+    const stream = this.streamOf(watcher)
+    stream?.hold(watcher, 0)
+    this.admit(stream)
+  }
+
+  /** Lets the next watch of a stream read, after which this is called again. */
+  private admit(stream: SharedStream | undefined): void {
+    const next = stream?.next()
+    if (next === undefined) return
+    this.enqueue(next)
+    if (!this.isServing) this.node.turn.goOn()
+  }
+
+  private streamOf({ watch: { stream } }: Watcher): SharedStream | undefined {
+    return stream === undefined ? undefined : this.streams.get(stream)
   }
 
   /** The watch has read all events, and waits for the next one of its range. */

@@ -73,7 +73,7 @@ describe("watches", () => {
     watches.endTurn()
     assert.deepStrictEqual(seen, [1, 3, 4])
     assert.isFalse(slow.hasChanges)
-    assert.deepStrictEqual([quick, slow].map((watcher) => watches.deliveredUpTo(watcher)), [4 as Revision, null])
+    assert.deepStrictEqual<unknown>([quick, slow].map((watcher) => watches.deliveredUpTo(watcher)), [4, 0])
     const cut = encodeCommand({ _tag: "CutHistory", revision: 3 as Revision })
     machine.apply(stamp(cut, term(1), index(machine.applied + 1)))
     const late = listening(harness, slow)
@@ -162,5 +162,50 @@ describe("watches", () => {
       harness.elapse(electionTimeout / 2)
       assert.deepStrictEqual(round(6), [undefined])
     }
+  })
+
+  it("have progress to report while they search a long history", () => {
+    const harness = new NodeHarness({ turnWork: 64 * 1024 })
+    const { watches } = harness.node
+    apply(harness, ...Array.from({ length: 3000 }, () => "a"), "k")
+    const watcher = watches.open(watchOf("k"))
+    listening(harness, watcher)
+    watches.endTurn()
+    assert.isAbove(watches.deliveredUpTo(watcher) ?? 0, 0)
+    assert.isBelow(watches.deliveredUpTo(watcher) ?? 0, 3000)
+  })
+
+  it("keep no events beyond those that they deliver", () => {
+    const harness = new NodeHarness()
+    const { machine, watches } = harness.node
+    for (const at of [1, 2, 3]) machine.apply(put(1, at, "k", 2 ** 16))
+    const watcher = watches.open(watchOf("k"))
+    for (const at of [1, 2, 3]) {
+      watches.ask(watcher, () => undefined)
+      watches.endTurn()
+      assert.deepStrictEqual(watcher.takeChanges().map(({ revision }): number => revision), [at])
+      assert.strictEqual(watcher.place.revision, at + 1)
+    }
+  })
+
+  it("of one stream take turns, also if one of them is closed", () => {
+    const harness = new NodeHarness({ turnWork: 2 ** 30 })
+    const { machine, watches } = harness.node
+    for (const at of [1, 2]) machine.apply(put(1, at, "k", 2 ** 20))
+    const stream = {}
+    const all = [0, 1, 2].map(() => watches.open({ ...watchOf("k"), stream }))
+    const order: Array<number> = []
+    const ask = (i: number) => {
+      watches.ask(all[i]!, () => void order.push(...all[i]!.takeChanges().map(() => i)))
+      watches.endTurn()
+    }
+    for (const i of [0, 1, 2]) ask(i)
+    assert.deepStrictEqual(order, [0])
+    ask(0)
+    assert.deepStrictEqual(order, [0, 1])
+    watches.close(all[1]!)
+    watches.close(all[2]!)
+    watches.endTurn()
+    assert.deepStrictEqual(order, [0, 1, 0])
   })
 })

@@ -3,7 +3,7 @@ import { Result, Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 import { parseProgressText } from "../contract/Timeout.ts"
 import { WatchManyJson } from "../contract/WatchWire.ts"
-import { Flag, integer, problem, readFailures } from "./Fields.ts"
+import { Flag, integer, problem, readFailures, timeout } from "./Fields.ts"
 
 const Progress = Schema.String.check(
   Schema.makeFilter((text: string) => {
@@ -22,6 +22,7 @@ const described =
 
 const watch = HttpApiEndpoint.get("watch", "/v1/watch", {
   query: {
+    ...timeout,
     key: Schema.optionalKey(Schema.String),
     prefix: Schema.optionalKey(Schema.String),
     from: Schema.optionalKey(Schema.String),
@@ -52,6 +53,7 @@ const watch = HttpApiEndpoint.get("watch", "/v1/watch", {
 )
 
 const watchMany = HttpApiEndpoint.post("watchMany", "/v1/watch", {
+  query: timeout,
   payload: WatchManyJson,
   success: messages,
   error: [...readFailures, problem(413), problem(415)]

@@ -23,6 +23,7 @@ import { withTraces } from "./RequestTraces.ts"
 import * as RoutedApp from "./RoutedApp.ts"
 import type { Serving } from "./Serving.ts"
 import { checkTime } from "./Times.ts"
+import { UnreadPieces } from "./UnreadPieces.ts"
 
 export interface HttpServerOptions extends GateOptions {
   /** The maximum size of a value in bytes, as in the node's settings. Default: 1 MiB. */
@@ -75,7 +76,8 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
   // One timer covers the longest call and this time, so their sum is limited.
   const writeTimeoutMs = yield* checkTime("writeTimeout", options.writeTimeout ?? 30_000, 1, maxTimerMs - maxTimeoutMs)
   const drainTimeoutMs = yield* checkTime("drainTimeout", options.drainTimeout ?? 5000, 0, Infinity)
-  const replies = new Replies(options.maxReplyBytes ?? 256 * 1024 * 1024, writeTimeoutMs)
+  const maxReplyBytes = options.maxReplyBytes ?? 256 * 1024 * 1024
+  const replies = new Replies(maxReplyBytes, writeTimeoutMs)
   const budget = new BodyBudget(options.maxBodyBytes ?? 256 * 1024 * 1024)
   const serving: Serving = {
     caller: new Caller({ name: "anybody", role: "read", prefixes: [] }, "loopback"),
@@ -99,6 +101,7 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
     writeTimeoutMs,
     state: { copies: 0, lists: 0, watches: 0, draining: false, stopped: false },
     routed: { here: 0, cluster: 0 },
+    unread: new UnreadPieces(maxReplyBytes, writeTimeoutMs),
     endless: new Set()
   }
   yield* Effect.forkScoped(Effect.ensuring(

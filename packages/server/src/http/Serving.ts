@@ -11,6 +11,7 @@ import type { ProcessSample } from "./Prometheus.ts"
 import type { Replies } from "./Replies.ts"
 import type { BodyBudget } from "./RequestBody.ts"
 import type { RequestMetrics } from "./RequestMetrics.ts"
+import type { UnreadPieces } from "./UnreadPieces.ts"
 
 /** Puts an effect under the span of a request. */
 export type UnderSpan = <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
@@ -23,6 +24,7 @@ export interface Serving {
   readonly callers: Callers
   readonly metrics: RequestMetrics
   readonly replies: Replies
+  readonly unread: UnreadPieces
   readonly outbox: Outbox
   readonly budget: BodyBudget
   /** Measures the process, for the metrics. */

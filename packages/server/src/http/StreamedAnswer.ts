@@ -4,6 +4,7 @@ import { type ServiceError, Shutdown } from "@distkv/core"
 import { Cause, Effect, Option, Stream } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { problemAnswer } from "./Answer.ts"
+import { tooManyReplies } from "./Exchange.ts"
 import { type HeaderLines, pairsOf } from "./Head.ts"
 import { runnerOf } from "./Runner.ts"
 import type { Serving } from "./Serving.ts"
@@ -22,7 +23,7 @@ export interface StreamedAnswer {
   readonly headers: () => HeaderLines
   /** Called once, at the end. */
   readonly ended: () => void
-  /** For a stream that does not end by itself: its last piece if the server closes, or the caller's token ends. */
+  /** For an endless stream: its last piece if the server closes or is full, or the caller's token ends. */
   readonly farewell?: (reason: ServiceError) => string
 }
 
@@ -56,14 +57,20 @@ export const sendStream = (
   response.on("timeout", ignore)
   request.socket.setKeepAlive(true, keepAliveMs)
   const { run } = runnerOf(serving, request)
-  const fiber = run(Stream.runForEach(isHead ? Stream.take(pieces, 1) : pieces, (piece) => {
-    const invalid = serving.caller.ended()
-    if (invalid !== null) return Effect.fail(invalid)
-    if (!response.headersSent) response.writeHead(200, pairsOf(headers()))
-    return isHead ? Effect.void : write(response, piece)
-  }))
-  let over = false
   let closing: ServiceError | null = null
+  const fiber = run(
+    Stream.runForEach(isHead ? Stream.take(pieces, 1) : pieces, (piece): Effect.Effect<void, ServiceError> => {
+      const invalid = serving.caller.ended()
+      if (invalid !== null) return Effect.fail(invalid)
+      if (farewell !== undefined && !serving.unread.hold(response, piece.length)) {
+        closing = tooManyReplies()
+        return Effect.fail(closing)
+      }
+      if (!response.headersSent) response.writeHead(200, pairsOf(headers()))
+      return isHead ? Effect.void : Effect.map(write(response, piece), () => serving.unread.release(response))
+    })
+  )
+  let over = false
   const close = (reason: ServiceError = new Shutdown()) => {
     closing = reason
     fiber.interruptUnsafe()
@@ -73,6 +80,7 @@ export const sendStream = (
   response.on("close", () => over || fiber.interruptUnsafe())
   fiber.addObserver((exit) => {
     over = true
+    serving.unread.release(response)
     serving.endless.delete(close)
     serving.caller.streams.delete(close)
     ended()

@@ -3,7 +3,7 @@ import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Stream } from "effect"
 import { HttpServer } from "../../src/http/HttpServer.ts"
-import { assertProblem, onNode, serving } from "./Harness.ts"
+import { assertProblem, fetchText, onNode, serving } from "./Harness.ts"
 import { head, open, type RawConnection } from "./RawClient.ts"
 
 const json = "Content-Type: application/json"
@@ -114,7 +114,7 @@ describe("/v1/watch", () => {
             "",
             "?all=false",
             "?key=a&prefix=a",
-            "?key=a&timeout=1s",
+            "?key=a&timeout=61s",
             "?from=b&to=a",
             "?all=true&progress=1",
             "?all=true&initial=true&sinceRevision=1"
@@ -167,5 +167,71 @@ describe("/v1/watch", () => {
           assert.isTrue(left.text.endsWith("0\r\n\r\n"), "the stream is whole")
           assert.strictEqual(opened, 2)
         }), { replaced: { watch } })
+    }))
+})
+
+describe("the limits of /v1/watch", () => {
+  const started = Stream.make({ _tag: "Started", revision: 1 as never } as const)
+
+  it.live("allow the ids of a cluster that was restored many times", () =>
+    onNode((ask) =>
+      Effect.gen(function*() {
+        assert.strictEqual((yield* ask("HEAD /v1/watch?all=true", [`Last-Event-ID: ${2 ** 51}`])).status, 200)
+        assertProblem(yield* ask("GET /v1/watch?all=true", [`Last-Event-ID: ${2 ** 53}`]), 400, "InvalidRequest")
+      })
+    ))
+
+  it.live("include a timeout, which does not end a watch that has begun", () =>
+    onNode((ask) =>
+      Effect.scoped(Effect.gen(function*() {
+        const body = '{"watches":[{"id":"a","key":"a","progress":"10ms"}]}'
+        const one = yield* begin("GET /v1/watch?key=a&progress=10ms&timeout=1ms")
+        for (const connection of [one, yield* begin("POST /v1/watch?timeout=1ms", [], body)]) {
+          assert.strictEqual((yield* messages(connection, 1))[0].type, "started")
+          assert.strictEqual((yield* messages(connection, 2))[1].type, "progress")
+        }
+        assertProblem(yield* ask("POST /v1/watch?key=a", [json], body), 400, "InvalidRequest")
+      }))
+    ))
+
+  it.live("let only a few watches of a stream read their entries at once", () => {
+    let reading = 0
+    let most = 0
+    const read = Effect.gen(function*() {
+      most = Math.max(most, ++reading)
+      yield* Effect.sleep(1)
+      reading--
+      return Stream.concat(started, Stream.never)
+    })
+    const body = JSON.stringify({
+      watches: Array.from({ length: 50 }, (_, i) => ({ id: `${i}`, all: true, initial: true }))
+    })
+    return serving(({ server }) =>
+      Effect.gen(function*() {
+        yield* messages(yield* Effect.provideService(begin("POST /v1/watch", [], body), HttpServer, server), 50)
+        assert.isAtMost(most, 8)
+      }), { replaced: { watch: () => Stream.unwrap(read) } })
+  })
+
+  it.live("refuse a large message while others are unread", () =>
+    Effect.gen(function*() {
+      const events = [{ _tag: "Delete", key: "k".repeat(2 ** 23) as never }] as const
+      const sent = yield* Deferred.make<void>()
+      const large = Stream.make({ _tag: "Changes", revision: 2 as never, events } as const)
+      const watch = () => Stream.concat(started, Stream.tap(large, () => Deferred.succeed(sent, undefined)))
+      yield* serving(({ port }) =>
+        Effect.gen(function*() {
+          const slow = yield* open(port)
+          slow.socket.pause()
+          yield* slow.send(head("GET /v1/watch?all=true", []))
+          yield* Deferred.await(sent)
+          const isRefused = Effect.map(
+            fetchText(`http://127.0.0.1:${port}/v1/watch?all=true`),
+            (text) => text.includes("Overloaded")
+          )
+          assert.isTrue(yield* isRefused)
+          slow.socket.destroy()
+          yield* Effect.repeat(isRefused, { while: (refused) => refused })
+        }), { replaced: { watch }, maxReplyBytes: 2 ** 20 })
     }))
 })

@@ -11,10 +11,10 @@ import {
   type WatchOptions,
   type WatchRange
 } from "@distkv/core"
-import { Result, Schema, Stream } from "effect"
+import { Context, Effect, Exit, Result, Schema, Scope, Semaphore, Stream } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { wantsLines } from "../Negotiation.ts"
-import { booleanOf, checkNames, integerOf } from "../Parameters.ts"
+import { booleanOf, checkNames, integerOf, timeoutOf } from "../Parameters.ts"
 import { dropBody, readBody, refuseDeclared } from "../RequestBody.ts"
 import type { Query } from "../RequestTarget.ts"
 import type { Serving } from "../Serving.ts"
@@ -24,6 +24,20 @@ import { maxBodyOf, type Rows, type Serve } from "./Route.ts"
 /** The limits for the watches of one stream, and of all. Each takes a few kilobytes. */
 const watchesOfStream = 10_000
 export const watchesMost = 100_000
+
+/** The watches of one stream read the present entries of 64 keys or 8 ranges at once. Each takes memory, or a file. */
+const permitsOfStream = 64
+const permitsOf = ({ key }: WatchRange): number => key === undefined ? 8 : 1
+
+interface Served {
+  /** The time limit for the beginning of a watch, in milliseconds. */
+  readonly timeout?: number | undefined
+  /** Stands for a shared stream, and has its permits for copies. */
+  readonly stream?: Semaphore.Semaphore | undefined
+}
+
+/** The node reads this in `node/Watching.ts`. */
+const Served = Context.Reference<Served>("@distkv/core/ServedWatch", { defaultValue: () => ({}) })
 
 interface Asked {
   /** Null if the stream has only one watch. */
@@ -62,12 +76,31 @@ const events: Writer = {
   failed: (error, id) => `event: failed\ndata: ${watchFailedText(error, id)}\n\n`
 }
 
+/** Holds permits until the present entries are delivered. */
+const inTurn = <E>(copies: Semaphore.Semaphore, permits: number, messages: Stream.Stream<WatchMessage, E>) =>
+  Stream.unwrap(Effect.gen(function*() {
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    // Only the end of the whole stream interrupts this, and then the permits do not matter.
+    yield* copies.take(permits)
+    yield* Scope.addFinalizer(scope, copies.release(permits))
+    return Stream.mapArrayEffect(
+      messages,
+      (some) => some[0]._tag === "Started" ? Effect.as(Scope.close(scope, Exit.void), some) : Effect.succeed(some)
+    )
+  }))
+
 /** The messages of one watch. After the first, a failure is a message too, so that the client learns of it. */
-const textsOf = (serving: Serving, writer: Writer, asked: Asked): Stream.Stream<string, ServiceError> => {
+const textsOf = (
+  serving: Serving,
+  writer: Writer,
+  asked: Asked,
+  { stream }: Served
+): Stream.Stream<string, ServiceError> => {
   const { id, options, range } = asked
   let hasBegun = id !== null
   const watch = directCalls(serving.kv)?.watch ?? serving.kv.watch
-  return watch(range, options).pipe(
+  const all = watch(range, options)
+  return (stream !== undefined && options.initial === true ? inTurn(stream, permitsOf(range), all) : all).pipe(
     Stream.mapArray((messages): readonly [string] => {
       hasBegun = true
       return [messages.map((message) => writer.message(message, asked)).join("")]
@@ -81,8 +114,11 @@ const send = (
   request: IncomingMessage,
   response: ServerResponse,
   operation: string | null,
+  query: Query,
   watches: ReadonlyArray<Asked>
 ): void => {
+  const timeout = timeoutOf(query)
+  if (Result.isFailure(timeout)) return refuseStream(serving, response, operation, timeout.failure)
   // On a shared stream, the watch would only fail after the status is sent.
   for (const { range } of watches) {
     const denial = denyRange(serving.caller.rights, range)
@@ -94,13 +130,16 @@ const send = (
   }
   serving.state.watches += watches.length
   const writer = wantsLines(request.headers.accept) ? lines : events
-  const texts = watches.map((asked) => textsOf(serving, writer, asked))
+  const stream = watches.length > 1 ? Semaphore.makeUnsafe(permitsOfStream) : undefined
+  const served = { timeout: timeout.success, stream }
+  const texts = watches.map((asked) => textsOf(serving, writer, asked, served))
   const [first] = texts
+  const pieces = texts.length === 1 && first !== undefined
+    ? first
+    : Stream.mergeAll(texts, { concurrency: "unbounded", bufferSize: 1 })
   sendStream(serving, request, response, {
     operation,
-    pieces: texts.length === 1 && first !== undefined
-      ? first
-      : Stream.mergeAll(texts, { concurrency: "unbounded", bufferSize: 1 }),
+    pieces: Stream.provideService(pieces, Served, served),
     headers: () =>
       `Content-Type: ${writer.contentType}\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n` +
       // Some proxies would otherwise collect the stream before they pass it on.
@@ -121,8 +160,10 @@ const allowed: ReadonlySet<string> = new Set([
   "sinceRevision",
   "initial",
   "previous",
-  "progress"
+  "progress",
+  "timeout"
 ])
+const allowedOfMany: ReadonlySet<string> = new Set(["timeout"])
 
 const invalid = (message: string) => Result.fail(new InvalidRequest({ message }))
 
@@ -140,7 +181,7 @@ const askedOf = (query: Query, lastEventId: string | undefined): Result.Result<A
     const progress = query.get("progress")
     const initial = yield* booleanOf(query, "initial")
     const since = yield* integerOf(query, "sinceRevision")
-    if (lastEventId !== undefined && !/^[0-9]{1,15}$/.test(lastEventId)) {
+    if (lastEventId !== undefined && !/^[0-9]{1,16}$/.test(lastEventId)) {
       return yield* invalid("Last-Event-ID must be the id of an event of this stream")
     }
     const options = {
@@ -156,7 +197,7 @@ const watch: Serve = ({ operation }, serving, request, response, _path, query) =
   const lastEventId = request.headers["last-event-id"]
   const asked = askedOf(query, Array.isArray(lastEventId) ? lastEventId[0] : lastEventId)
   if (Result.isFailure(asked)) return refuseStream(serving, response, operation, asked.failure)
-  send(serving, request, response, operation, [asked.success])
+  send(serving, request, response, operation, query, [asked.success])
 }
 
 const decode = Schema.decodeUnknownResult(Schema.fromJsonString(WatchManyJson), { onExcessProperty: "error" })
@@ -187,7 +228,7 @@ const manyPlaces = new InvalidRequest({
   message: "watches of a shared stream are resumed by the sinceRevision of each, not by Last-Event-ID"
 })
 
-const watchMany: Serve = (route, serving, request, response, _path, _query, expectsContinue) => {
+const watchMany: Serve = (route, serving, request, response, _path, query, expectsContinue) => {
   const { operation } = route
   const refuse = (error: ServiceError) => refuseStream(serving, response, operation, error)
   const refused = request.headers["last-event-id"] === undefined
@@ -200,9 +241,9 @@ const watchMany: Serve = (route, serving, request, response, _path, _query, expe
   }
   if (expectsContinue) response.writeContinue()
   const abandon = readBody(request, maxBodyOf(route, serving), serving.budget, (body) => {
-    const asked = manyOf(body)
+    const asked = Result.flatMap(checkNames(query, allowedOfMany), () => manyOf(body))
     if (Result.isFailure(asked)) refuse(asked.failure)
-    else send(serving, request, response, operation, asked.success)
+    else send(serving, request, response, operation, query, asked.success)
   }, refuse)
   response.on("close", abandon)
 }

@@ -13,6 +13,7 @@
  */
 import type { Entry, Key, Scan } from "@distkv/core"
 import type { RangeOptions } from "lmdb"
+import type { Sequence } from "./Failure.ts"
 import { rangeOfScan } from "./ScanRange.ts"
 import type { View } from "./SnapshotBuild.ts"
 import type { SnapshotFile } from "./SnapshotFile.ts"
@@ -56,6 +57,8 @@ export class CopySpace {
 export interface CopyOptions {
   readonly scan: Scan
   readonly space: CopySpace
+  /** Copies that share it take turns, piece by piece. */
+  readonly steps: Sequence
   /** True if the store is closing. The copy then fails, because its reader would take it for complete. */
   readonly isClosing: () => boolean
   /** Called when the view is no longer needed. */
@@ -110,17 +113,17 @@ export class EntryCopyFile {
     return this.written
   }
 
-  private async write({ tables, transaction }: View, { isClosing, scan }: CopyOptions): Promise<void> {
-    const range = rangeOfScan(scan)
-    if (range === null) return
+  private async write({ tables, transaction }: View, { isClosing, scan, steps }: CopyOptions): Promise<void> {
     const findValue = scan.keysOnly ? null : tables.finder({ transaction })
-    const turns = new Turns()
-    for (let rest: RangeOptions | null = range; rest !== null && !this.isCancelled;) {
+    /** Writes one piece. Returns the rest of the range, or null at its end. */
+    const step = async (range: RangeOptions): Promise<RangeOptions | null> => {
+      if (this.isCancelled) return null
       if (isClosing()) throw new Error("the store is closing")
+      const turns = new Turns()
       const rows: Array<Buffer> = []
       let bytes = 0
       let last: Buffer | null = null
-      for (const { key, value } of tables.kv.getRange({ ...rest, transaction })) {
+      for (const { key, value } of tables.kv.getRange({ ...range, transaction })) {
         const entry = decodeRowUnsafe(key.toString() as Key, key, value, value.length, findValue)
         const row = encode(key.length, entry)
         rows.push(row)
@@ -132,7 +135,11 @@ export class EntryCopyFile {
         }
       }
       await turns.rest(() => this.append(Buffer.concat(rows)))
-      rest = last === null ? null : { ...range, start: last, exclusiveStart: true }
+      return last === null ? null : { ...range, start: last, exclusiveStart: true }
+    }
+    for (let rest = rangeOfScan(scan); rest !== null;) {
+      const range = rest
+      rest = await steps.run(() => step(range))
     }
   }
 

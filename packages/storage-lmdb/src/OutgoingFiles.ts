@@ -11,7 +11,7 @@ import {
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
 import { CopySpace, EntryCopyFile } from "./EntryCopyFile.ts"
-import { cancellable, reasonOf } from "./Failure.ts"
+import { cancellable, reasonOf, Sequence } from "./Failure.ts"
 import { buildSnapshot, type View } from "./SnapshotBuild.ts"
 import { onFile, SnapshotFile } from "./SnapshotFile.ts"
 
@@ -22,6 +22,9 @@ const doing = "the state cannot be read"
  * node would fail.
  */
 const maxViewedCommits = 64
+
+/** So many copies write a piece at once. With hundreds, each turn of the event loop would take a second. */
+const copyLanes = 4
 
 const unwritten = (what: string) => (cause: unknown): SnapshotUnwritten | StorageFailed =>
   cause instanceof StorageFailed ? cause : new SnapshotUnwritten({ message: `${what}: ${reasonOf(cause)}`, cause })
@@ -36,6 +39,7 @@ export class OutgoingFiles {
   /** Number of files so far, for their names. */
   private built = 0
   private isClosing = false
+  private readonly lanes = Array.from({ length: copyLanes }, () => new Sequence())
   /** Work on views. */
   private readonly work = new Set<Promise<unknown>>()
   /** The number of open views of each transaction. Views of the same commit share one. */
@@ -110,10 +114,17 @@ export class OutgoingFiles {
   /** Copies a range of the last checkpoint into a file; null if there is no checkpoint. */
   copy(scan: Scan): Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
-      const file = yield* SnapshotFile.make(this.directory, `outgoing-${++this.built}`)
+      const steps = this.lanes[++this.built % copyLanes]!
+      const file = yield* SnapshotFile.make(this.directory, `outgoing-${this.built}`)
       const begin = async () => {
         const view = await this.open()
-        const options = { scan, space: this.space, isClosing: () => this.isClosing, release: () => this.release(view) }
+        const options = {
+          scan,
+          steps,
+          space: this.space,
+          isClosing: () => this.isClosing,
+          release: () => this.release(view)
+        }
         const copy = new EntryCopyFile(file, view, options)
         void this.track(copy.written)
         return { meta: view.meta, copy }

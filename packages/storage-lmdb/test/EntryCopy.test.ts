@@ -86,6 +86,20 @@ describe("a copy of a range", () => {
       assert.isBelow(written(), room + copies.length * 310_000)
     }))
 
+  it.live("takes turns with the others, so that only a few work at once", () =>
+    Effect.gen(function*() {
+      const space = Promise.withResolvers<number>()
+      let waiting = 0
+      const freeBytes = () => {
+        waiting++
+        return space.promise
+      }
+      const state = yield* Effect.provideService(filled(yield* temporaryDirectory), Disk, { ...realDisk, freeBytes })
+      yield* Effect.replicateEffect(state.past!.copy(everything), 20)
+      space.resolve(1e9)
+      assert.strictEqual(waiting, 4)
+    }))
+
   it.live("is refused before slow copies of many checkpoints have taken all of LMDB's readers", () =>
     Effect.gen(function*() {
       const space = Promise.withResolvers<number>()

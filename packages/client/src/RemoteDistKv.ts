@@ -56,8 +56,10 @@ const {
   deleteRangeCommand,
   demandOf,
   keyOf,
+  keyPlaceOf,
   keysOf,
   pageOf,
+  placeOf,
   setCommand,
   setManyCommand
 } = Requests
@@ -83,7 +85,7 @@ const encodeMany = Schema.encodeSync(Schema.fromJsonString(SetManyJson))
 
 const setMany = (endpoints: Endpoints): Service["setMany"] => (entries, options) => {
   const command = setManyCommand(entries, anyBytes)
-  return checked([command, deadlineOf("write", options)], () => {
+  return checked([command, deadlineOf("write", options), placeOf(options)], () => {
     const puts = "puts" in command ? command.puts : []
     const body = encodeMany({ entries: puts })
     const asked = endpoints.ask(kindOf(options?.idempotencyKey), options?.timeout, (ms) => ({
@@ -110,12 +112,12 @@ const entryCalls = (client: Client): Entries => ({
     ),
   set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) =>
     checked(
-      [setCommand(key, value, options, anyBytes), deadlineOf("set", options)],
+      [setCommand(key, value, options, anyBytes), deadlineOf("set", options), placeOf(options)],
       () => Effect.mapError(client.set(key, value, options), orLeaseNotFound(asWriteError))
     )) as Service["set"],
   delete: (key, options) =>
     checked(
-      [deleteCommand(key, options), deadlineOf("delete", options)],
+      [deleteCommand(key, options), deadlineOf("delete", options), placeOf(options)],
       () => Effect.mapError(client.delete(key, options), asWriteError)
     ),
   list: ((options?: ListOptions & AtRevision) =>
@@ -125,14 +127,14 @@ const entryCalls = (client: Client): Entries => ({
     )) as Service["list"],
   deleteRange: (options) =>
     checked(
-      [deleteRangeCommand(options), deadlineOf("deleteRange", options)],
+      [deleteRangeCommand(options), deadlineOf("deleteRange", options), placeOf(options)],
       () => Effect.mapError(client.deleteRange(options), asWriteError)
     ),
   openSession: (options) =>
     checked([deadlineOf("call", options)], () => Effect.mapError(client.openSession(options), asWriteError)),
   outcome: (session, sequence, options) =>
     checked(
-      [deadlineOf("call", options)],
+      [deadlineOf("call", options), keyPlaceOf({ session, sequence })],
       () => Effect.mapError(client.outcome(session, sequence, options), asWriteError)
     )
 })
@@ -219,7 +221,7 @@ const make = Effect.fnUntraced(function*(
     lease: leaseOver(leases),
     txn: ((txn: Txn, options?: WriteOptions) =>
       checked(
-        [txnCommand(txn, anyBytes), deadlineOf("write", options)],
+        [txnCommand(txn, anyBytes), deadlineOf("write", options), placeOf(options)],
         () => Effect.mapError(client.txn(txn, options), orLeaseNotFound(orCompacted(asWriteError)))
       )) as Service["txn"],
     setMany: setMany(open),

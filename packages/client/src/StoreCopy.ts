@@ -96,6 +96,8 @@ export const askForStream = Effect.fnUntraced(function*(
   const abort = new AbortController()
   yield* Effect.addFinalizer(() => Effect.sync(() => abort.abort()))
   let failure: ServiceError | Unreachable = new Unreachable({ message: "there is no endpoint to ask" })
+  // A node that is down must not hide what another has said.
+  let refusal: ServiceError | undefined
   for (const endpoint of endpoints) {
     const asked = Effect.tryPromise({
       try: async (signal) => {
@@ -113,11 +115,11 @@ export const askForStream = Effect.fnUntraced(function*(
     else if (!("text" in reply.success)) {
       return { endpoint: endpoint.url, headers: reply.success.headers, body: reply.success, untilDead: dead }
     } else {
-      failure = errorOf(reply.success.text) ??
-        new Unreachable({
-          message: `${endpoint.url} replied with status ${reply.success.status}, but not as a distkv node does`
-        })
+      refusal = errorOf(reply.success.text) ?? refusal
+      failure = new Unreachable({
+        message: `${endpoint.url} replied with status ${reply.success.status}, but not as a distkv node does`
+      })
     }
   }
-  return yield* Effect.fail(failure)
+  return yield* Effect.fail(refusal ?? failure)
 })

@@ -1,10 +1,12 @@
 /** Tests how a client waits for a copy of the store. */
+import { NoLeader } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as http from "node:http"
 import type * as net from "node:net"
 import { text } from "node:stream/consumers"
 import { endpointsOf } from "../src/connections/Endpoint.ts"
+import { problemOf } from "../src/contract/Problem.ts"
 import { askForCopy } from "../src/StoreCopy.ts"
 
 /** Starts a server in place of a node, and returns its URL. */
@@ -55,6 +57,15 @@ describe("a copy of the store", () => {
       const failure = yield* Effect.flip(askForCopy(yield* Effect.fromResult(endpointsOf([node])), undefined, probing))
       assert.strictEqual(failure._tag, "Unreachable")
       assert.match(failure.message, /does not respond/u)
+    })))
+
+  it.live("fails with the refusal of a node, even if the next one is down", () =>
+    Effect.scoped(Effect.gen(function*() {
+      const { body, status } = problemOf(new NoLeader({ message: "there is no leader" }))
+      const refusing = yield* listening((_, response) => response.writeHead(status).end(body))
+      const down = yield* listening((request) => request.socket.destroy())
+      const endpoints = yield* Effect.fromResult(endpointsOf([refusing, down]))
+      assert.strictEqual((yield* Effect.flip(askForCopy(endpoints, undefined, patient)))._tag, "NoLeader")
     })))
 
   it.live("is asked of the next node if one refuses, and the last refusal is told", () =>

@@ -19,6 +19,7 @@ import { writeOptions } from "./Writes.ts"
 export { isAttaching } from "./Attach.ts"
 export { keyOf, leaseOf, ttlOf } from "./Checks.ts"
 export { grantOf } from "./LeaseGrant.ts"
+export { keyPlaceOf, placeOf } from "./SessionCalls.ts"
 export { type CheckedWatch, watchOf } from "./WatchRequests.ts"
 export { compactCommand, deleteCommand, deleteRangeCommand, setCommand, setManyCommand } from "./Writes.ts"
 

@@ -62,6 +62,9 @@ const outsideLimits = areInvalid((kv) => ({
     "a",
     () => [0, { value: "x", version: 5 } as { readonly value: string }]
   ),
+  "a session that is no number": kv.set("a", "x", { idempotencyKey: { session: "€", sequence: 1 } }),
+  "null as an idempotency key": kv.delete("a", { idempotencyKey: null as never }),
+  "the outcome in a session that is no number": kv.outcome("\ud800", 1),
   "no range": kv.deleteRange({}),
   "an empty prefix": kv.deleteRange({ prefix: "" }),
   "two ranges": kv.deleteRange({ prefix: "a", all: true }),

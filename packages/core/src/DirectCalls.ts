@@ -13,6 +13,8 @@ import type {
   ReadOptions,
   SetOptions,
   SetResult,
+  WatchOptions,
+  WatchRange,
   WriteOptions
 } from "./DistKv.ts"
 import type { Compacted, KeyNotFound, LeaseNotFound, ReadError, WriteError } from "./DistKvError.ts"
@@ -31,6 +33,14 @@ export interface NodeSummary {
   readonly term: Term
   readonly leader: NodeId | null
   readonly revision: Revision
+}
+
+/** What a server adds to a watch. */
+export interface ServedWatch {
+  /** The time limit for its beginning, in milliseconds. */
+  readonly timeout?: number | undefined
+  /** Watches with the same object share a consumer, and take turns. */
+  readonly stream?: object | undefined
 }
 
 export interface DirectCalls {
@@ -60,7 +70,11 @@ export interface DirectCalls {
    * `DistKv.watch` for clients that can go on at another node: it fails with `NoLeader` once this node has had no
    * leader for three election timeouts.
    */
-  readonly watch: DistKv["Service"]["watch"]
+  readonly watch: (
+    range: WatchRange,
+    options?: WatchOptions,
+    served?: ServedWatch
+  ) => ReturnType<DistKv["Service"]["watch"]>
   /** A part of `DistKv.status`, available even if the node is closed. */
   readonly summary: () => NodeSummary
   /**

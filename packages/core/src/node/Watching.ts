@@ -1,5 +1,6 @@
 /** `DistKv.watch` on a running node. */
-import { Context, Effect, Exit, Option, Scope, Stream } from "effect"
+import { Effect, Exit, Option, Scope, Stream } from "effect"
+import type { ServedWatch } from "../DirectCalls.ts"
 import type { DistKv, EntriesOptions, WatchMessage, WatchOptions, WatchRange } from "../DistKv.ts"
 import { Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -19,33 +20,29 @@ interface Reads {
   readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, WatchError, Scope.Scope>
 }
 
-/** What a server adds to a watch: the time limit of its beginning, and the stream that it shares with others. */
-const Served = Context.Reference<{ readonly timeout?: number | undefined; readonly stream?: object | undefined }>(
-  "@distkv/core/ServedWatch",
-  { defaultValue: () => ({}) }
-)
-
 /** Waits for a leader, or for the upgrade of the last member, as long as other calls do. */
 const patienceMs = 5000
 
 /** `isRemote` is true for a consumer that can go on at another node: its watch ends if this one has no leader. */
 export const watchOver =
   (node: RaftNode, reads: Reads, isRemote: boolean) =>
-  (range: WatchRange, options?: WatchOptions): Stream.Stream<WatchMessage, WatchError> => {
+  (range: WatchRange, options?: WatchOptions, served: ServedWatch = {}): Stream.Stream<WatchMessage, WatchError> => {
     const watch = watchOf(range, options)
-    return watch instanceof InvalidRequest ? Stream.fail(watch) : Stream.unwrap(begin(node, reads, watch, isRemote))
+    return watch instanceof InvalidRequest
+      ? Stream.fail(watch)
+      : Stream.unwrap(begin(node, reads, watch, isRemote, served))
   }
 
 const begin = Effect.fnUntraced(function*(
   node: RaftNode,
   reads: Reads,
   watch: CheckedWatch,
-  isRemote: boolean
+  isRemote: boolean,
+  { stream, timeout = patienceMs }: ServedWatch
 ): Effect.fn.Return<Stream.Stream<WatchMessage, WatchError>, WatchError, Scope.Scope> {
   const refusal = node.refusal()
   if (refusal !== null) return yield* refusal
   const { machine } = node.state
-  const { stream, timeout = patienceMs } = yield* Served
   let left = timeout
   if (watch.previous) {
     // Before all members keep the past, events lack the entries that they replaced.

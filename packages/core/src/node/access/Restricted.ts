@@ -23,9 +23,9 @@ const unless = <A, E, R>(denial: Denial, call: () => Effect.Effect<A, E, R>): Ef
 
 const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyKey(rights, key)
 
-const watchOf = (watch: Service["watch"], rights: Rights): Service["watch"] => (range, options) => {
+const watchOf = (watch: DirectCalls["watch"], rights: Rights): DirectCalls["watch"] => (range, options, served) => {
   const denial = denyRange(rights, range)
-  return denial === null ? watch(range, options) : Stream.fail(denial)
+  return denial === null ? watch(range, options, served) : Stream.fail(denial)
 }
 
 const leasesIn = (txn: Txn): ReadonlyArray<number> =>

@@ -6,12 +6,13 @@ import {
   InvalidRequest,
   Overloaded,
   Requests,
+  type ServedWatch,
   type ServiceError,
   type WatchMessage,
   type WatchOptions,
   type WatchRange
 } from "@distkv/core"
-import { Context, Effect, Exit, Result, Schema, Scope, Semaphore, Stream } from "effect"
+import { Effect, Exit, Result, Schema, Scope, Semaphore, Stream } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { wantsLines } from "../Negotiation.ts"
 import { booleanOf, checkNames, integerOf, timeoutOf } from "../Parameters.ts"
@@ -29,15 +30,10 @@ export const watchesMost = 100_000
 const permitsOfStream = 64
 const permitsOf = ({ key }: WatchRange): number => key === undefined ? 8 : 1
 
-interface Served {
-  /** The time limit for the beginning of a watch, in milliseconds. */
-  readonly timeout?: number | undefined
+interface Served extends ServedWatch {
   /** Stands for a shared stream, and has its permits for copies. */
   readonly stream?: Semaphore.Semaphore | undefined
 }
-
-/** The node reads this in `node/Watching.ts`. */
-const Served = Context.Reference<Served>("@distkv/core/ServedWatch", { defaultValue: () => ({}) })
 
 interface Asked {
   /** Null if the stream has only one watch. */
@@ -94,12 +90,12 @@ const textsOf = (
   serving: Serving,
   writer: Writer,
   asked: Asked,
-  { stream }: Served
+  served: Served
 ): Stream.Stream<string, ServiceError> => {
   const { id, options, range } = asked
   let hasBegun = id !== null
-  const watch = directCalls(serving.kv)?.watch ?? serving.kv.watch
-  const all = watch(range, options)
+  const { stream } = served
+  const all = directCalls(serving.kv)?.watch(range, options, served) ?? serving.kv.watch(range, options)
   return (stream !== undefined && options.initial === true ? inTurn(stream, permitsOf(range), all) : all).pipe(
     Stream.mapArray((messages): readonly [string] => {
       hasBegun = true
@@ -139,7 +135,7 @@ const send = (
     : Stream.mergeAll(texts, { concurrency: "unbounded", bufferSize: 1 })
   sendStream(serving, request, response, {
     operation,
-    pieces: Stream.provideService(pieces, Served, served),
+    pieces,
     headers: () =>
       `Content-Type: ${writer.contentType}\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n` +
       // Some proxies would otherwise collect the stream before they pass it on.

@@ -6,6 +6,9 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 export const withTime = <E extends Entry>({ machine, now, parts, storeClock }: NodeState, entry: E): E => {
   const time = machine.ends.timeOf(entry.key, entry.modRevision)
   if (time === undefined) return entry
-  const left = Math.ceil(time.until - storeClock.time(Math.max(now, parts.clock())))
+  const at = Math.max(now, parts.clock())
+  // Heartbeats tell the time only once the leader has applied a timed key.
+  storeClock.hear(machine.leases.clock, at)
+  const left = Math.ceil(time.until - storeClock.time(at))
   return { ...entry, ttl: time.ttl, expiresInMs: Math.min(time.ttl, Math.max(0, left)) }
 }

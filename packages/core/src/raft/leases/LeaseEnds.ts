@@ -70,6 +70,14 @@ export class LeaseEnds {
     return true
   }
 
+  /** Leaves a lease that was due to the next `takeDue`. */
+  putBack({ id }: Lease): void {
+    const end = this.all.get(id)
+    if (end === undefined || end.isQueued) return
+    end.isQueued = true
+    this.deadlines.add(end)
+  }
+
   /** The lease has ended. */
   forget(id: LeaseId): void {
     const end = this.all.get(id)

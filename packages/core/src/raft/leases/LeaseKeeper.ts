@@ -8,10 +8,12 @@
  * - After a pause of this process every lease seems to be over, while keep-alives wait in the sockets. So the end of a
  *   lease is decided with a later heartbeat than the one that finds it due, after a quorum has answered a round in
  *   between, and the round begins again after a pause.
+ * - The state may be behind the log. No expiry is logged behind a revocation, since the id may be granted again in
+ *   between. An answer waits for a revocation of its lease, and for a grant that a follower may have applied first.
  * - Nothing ends during a transfer of leadership, since the successor knows of no keep-alives.
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
-import type { LogIndex } from "../../domain/Position.ts"
+import type { LogIndex, Term } from "../../domain/Position.ts"
 import { clockGrainMs } from "../../store/Attachment.ts"
 import type { Lease } from "../../store/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
@@ -21,6 +23,7 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 import { ReadQueue } from "../rules/ReadIndex.ts"
 import { LeaseEnds } from "./LeaseEnds.ts"
+import { revocationsIn } from "./Revocations.ts"
 import { allowanceFor } from "./StoreClock.ts"
 
 /** The most leases that are taken over, and the most whose end is decided, with one heartbeat. */
@@ -40,12 +43,15 @@ interface Asked {
 
 export class LeaseKeeper {
   private readonly node: NodeState
+  private readonly term: Term
   private readonly log: LeaderLog
   private readonly replication: Replication
   private readonly ends: LeaseEnds
   private readonly asked = new ReadQueue<Asked>()
   /** Requests that came too early. */
   private early: Array<LeaseRequest> = []
+  /** Confirmed requests that wait until the entry at `index` is applied. */
+  private held: Array<{ readonly request: LeaseRequest; readonly index: number }> = []
   private hasBegun = false
   /** The leases that are taken over from the leader before. */
   private inherited: Iterator<Lease> | null = null
@@ -54,12 +60,14 @@ export class LeaseKeeper {
   private round = 0
   private hasBeat = false
   private lastBeatAt: number
-  /** The last entry that advanced the clock, and the time in it. */
-  private clockIndex = 0 as LogIndex
+  /** The last entry that deletes timed keys. The next one waits until it is applied. */
+  private expiryIndex = 0 as LogIndex
+  /** The last time in the log. */
   private loggedMs = Number.NEGATIVE_INFINITY
 
   constructor(node: NodeState, log: LeaderLog, replication: Replication) {
     this.node = node
+    this.term = node.term
     this.log = log
     this.replication = replication
     this.ends = new LeaseEnds(allowanceFor(node.parts.clockDrift))
@@ -67,19 +75,13 @@ export class LeaseKeeper {
   }
 
   get size(): number {
-    return this.early.length + this.asked.size
+    return this.early.length + this.asked.size + this.held.length
   }
 
   /** Answers how long leases last, once a quorum has confirmed that this node leads. */
   take(request: LeaseRequest): void {
     if (!this.hasBegun) return void this.early.push(request)
-    const { command: { leases, renews } } = request
-    const { machine, now } = this.node
-    const times = leases.map((id) => {
-      const lease = machine.leases.find(id)
-      if (lease === undefined) return null
-      return renews || !this.ends.has(id) ? this.ends.renew(lease, now) : this.ends.left(id, now)
-    })
+    const times = this.timesOf(request)
     this.asked.add({ request, times })
   }
 
@@ -106,7 +108,7 @@ export class LeaseKeeper {
     const { ends } = machine
     this.replication.clock = ends.timedCount > 0 ? this.clock : undefined
     // More keys were over than one entry may delete.
-    if (mayEnd && ends.nextEnd <= this.loggedMs && machine.applied >= this.clockIndex) {
+    if (mayEnd && ends.nextEnd <= this.loggedMs && machine.applied >= this.expiryIndex) {
       this.advance(this.loggedMs, keysAtOnce)
     }
     if (!this.hasBeat) return
@@ -130,12 +132,8 @@ export class LeaseKeeper {
   /** Answers the requests whose round was answered by a quorum. */
   confirm(): void {
     const round = this.asked.pendingRound
-    if (round === null || !this.isAnswered(round)) return
-    for (const { request, times } of this.asked.confirm(round)?.reads ?? []) {
-      // The end of a short lease may have been decided while the quorum answered.
-      const isOver = (place: number) => this.ends.left(request.command.leases[place]!, this.node.now) === null
-      request.done({ _tag: "LeaseTimes", times: times.map((time, place) => isOver(place) ? null : time) })
-    }
+    if (round !== null && this.isAnswered(round)) this.answer(round)
+    if (this.held.length > 0) this.answerHeld()
   }
 
   /** Fails the requests whose deadline has passed. */
@@ -148,6 +146,7 @@ export class LeaseKeeper {
       return true
     }
     if (this.early.length > 0) this.early = this.early.filter((request) => !isOver(request))
+    if (this.held.length > 0) this.held = this.held.filter(({ request }) => !isOver(request))
     this.asked.prune(({ request }) => isOver(request))
   }
 
@@ -156,7 +155,42 @@ export class LeaseKeeper {
     const { node } = this
     node.machine.leases.observer = null
     for (const request of this.early) node.changes.wait(request)
-    for (const { request } of this.asked.drain().reads) node.changes.wait(request)
+    for (const { request } of [...this.held, ...this.asked.drain().reads]) node.changes.wait(request)
+    // If it leads again, it goes on from here. The log's time may be much older.
+    if (this.hasBegun) node.storeClock.hear({ term: this.term, ms: this.clock }, node.now)
+  }
+
+  private answer(round: number): void {
+    const { readIndex, reads } = this.asked.confirm(round)!
+    const revokedAt = revocationsIn(this.node)
+    for (const { request, times } of reads) {
+      const grantedBy: number = times.includes(null) ? readIndex : 0
+      const index = request.command.leases.reduce((last, id) => Math.max(last, revokedAt(id)), grantedBy)
+      if (index > 0) {
+        this.held.push({ request, index })
+        continue
+      }
+      // The end of a short lease may have been decided while the quorum answered.
+      const isOver = (place: number) => this.ends.left(request.command.leases[place]!, this.node.now) === null
+      request.done({ _tag: "LeaseTimes", times: times.map((time, place) => isOver(place) ? null : time) })
+    }
+  }
+
+  private answerHeld(): void {
+    const { held, node: { machine: { applied } } } = this
+    this.held = held.filter(({ index }) => index > applied)
+    for (const { index, request } of held) {
+      if (index <= applied) request.done({ _tag: "LeaseTimes", times: this.timesOf(request) })
+    }
+  }
+
+  private timesOf({ command: { leases, renews } }: LeaseRequest): Asked["times"] {
+    const { machine, now } = this.node
+    return leases.map((id) => {
+      const lease = machine.leases.find(id)
+      if (lease === undefined) return null
+      return renews || !this.ends.has(id) ? this.ends.renew(lease, now) : this.ends.left(id, now)
+    })
   }
 
   private get clock(): number {
@@ -199,8 +233,10 @@ export class LeaseKeeper {
 
   private endLeases(): void {
     if (this.due.length > 0 && this.isAnswered(this.round)) {
+      const revokedAt = revocationsIn(this.node)
       for (const lease of this.due.slice(0, leasesAtOnce)) {
-        if (this.ends.decide(lease)) this.log.add({ _tag: "EndLease", lease: lease.id, expired: true })
+        if (revokedAt(lease.id) > 0) this.ends.putBack(lease)
+        else if (this.ends.decide(lease)) this.log.add({ _tag: "EndLease", lease: lease.id, expired: true })
       }
       this.log.observe()
       this.due = this.due.slice(leasesAtOnce)
@@ -212,13 +248,14 @@ export class LeaseKeeper {
 
   private endKeys(): void {
     const { machine } = this.node
-    if (machine.ends.timedCount === 0 || machine.applied < this.clockIndex) return
+    if (machine.ends.timedCount === 0 || machine.applied < this.expiryIndex) return
     const ms = this.clock
     if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= logEveryMs) this.advance(ms, keysAtOnce)
   }
 
   private advance(ms: number, most: number): void {
-    this.clockIndex = this.log.add({ _tag: "AdvanceClock", term: this.node.term, ms, most })
+    const index = this.log.add({ _tag: "AdvanceClock", term: this.node.term, ms, most })
+    if (most > 0) this.expiryIndex = index
     this.loggedMs = ms
     this.log.observe()
   }

@@ -50,7 +50,10 @@ export interface Leases {
   readonly list: (options?: CallOptions) => Effect.Effect<ReadonlyArray<Lease>, ReadError>
 }
 
-/** Grants a lease, keeps it alive in the background, and revokes it when the scope closes. */
+/**
+ * Grants a lease, keeps it alive in the background, and revokes it when the scope closes. A lost lease with a chosen
+ * `id` is left to expire instead, since that id may be another caller's by then.
+ */
 export type HoldLease = (
   lease: GrantOptions,
   options?: CallOptions

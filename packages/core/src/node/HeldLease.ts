@@ -1,5 +1,5 @@
 /** `DistKv.lease`, built on the service's own calls, so that nodes and remote clients share it. */
-import { Clock, Deferred, Effect, Result } from "effect"
+import { Clock, Deferred, Effect, Fiber, Result } from "effect"
 import type { DistKv, HoldLease, Lease } from "../DistKv.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 
@@ -11,30 +11,48 @@ const perTtl = 3
 const attemptsPerTtl = 6
 /** The pause after a failed attempt, in milliseconds. */
 const pauseMs = 50
-/** How long closing the scope waits for the lease to end. It ends by itself in any case. */
+/** How long closing the scope waits for the grant, and for the revocation. The lease ends by itself in any case. */
 const revokeMs = 2000
 
 export const leaseOver = (calls: Calls): HoldLease =>
   Effect.fnUntraced(function*(options, callOptions) {
     const clock = yield* Clock.Clock
     const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
-    const sentAt = now()
-    const lease = yield* calls.grant(options, callOptions)
-    yield* Effect.addFinalizer(() => Effect.ignore(calls.revoke(lease.id, { timeout: revokeMs })))
+    const renewed = { at: now() }
     const lost = yield* Deferred.make<void>()
-    yield* Effect.forkScoped(Effect.andThen(keepAlive(calls, lease, sentAt, now), Deferred.succeed(lost, undefined)))
+    const revoke = ({ id, ttl }: Lease) => {
+      // Once the lease has ended, another caller may have chosen the same id.
+      const mayBeAnothers = options.id !== undefined && now() >= renewed.at + ttl
+      return mayBeAnothers ? Effect.void : calls.revoke(id, { timeout: revokeMs })
+    }
+    // The grant goes on if the caller is interrupted, so that its lease can be revoked.
+    const granting = yield* Effect.acquireRelease(
+      Effect.forkDetach(calls.grant(options, callOptions), { startImmediately: true }),
+      (granting) =>
+        Deferred.succeed(lost, undefined).pipe(
+          Effect.andThen(Effect.timeout(Fiber.join(granting), revokeMs)),
+          Effect.flatMap(revoke),
+          Effect.ignore,
+          Effect.andThen(Fiber.interrupt(granting))
+        )
+    )
+    const lease = yield* Fiber.join(granting)
+    yield* Effect.forkScoped(Effect.flatMap(keepAlive(calls, lease, renewed, now), () => {
+      renewed.at = Number.NEGATIVE_INFINITY
+      return Deferred.succeed(lost, undefined)
+    }))
     return { ...lease, lost: Deferred.await(lost) }
   })
 
-/** Keeps the lease alive, and ends when it may have ended. `sentAt` is when the grant was sent. */
+/** Keeps the lease alive, and ends when it may have ended. `renewed.at` is when the last successful call was sent. */
 const keepAlive = Effect.fnUntraced(function*(
   calls: Calls,
   { id, ttl }: Lease,
-  sentAt: number,
+  renewed: { at: number },
   now: () => number
 ): Effect.fn.Return<void> {
-  let deadline = sentAt + ttl
-  let pause = ttl / perTtl
+  let deadline = renewed.at + ttl
+  let pause = renewed.at + ttl / perTtl - now()
   while (true) {
     yield* Effect.sleep(Math.max(0, Math.min(pause, deadline - now())))
     const at = now()
@@ -46,8 +64,9 @@ const keepAlive = Effect.fnUntraced(function*(
     const result = yield* Effect.raceFirst(called, Effect.as(Effect.sleep(left), null))
     if (result === null) return
     if (Result.isSuccess(result)) {
+      renewed.at = at
       deadline = at + result.success.ttl
-      pause = result.success.ttl / perTtl
+      pause = at + result.success.ttl / perTtl - now()
     } else if (result.failure._tag === "LeaseNotFound") return
     else pause = Math.min(pauseMs, left / 2)
   }

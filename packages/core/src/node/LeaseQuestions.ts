@@ -32,6 +32,9 @@ export interface LeaseQuestionsParts {
 /** The pause before a question is repeated, in milliseconds. */
 const pauseMs = 20
 
+/** One caller's deadline does not cut the attempt of others below this, in milliseconds. */
+const leastSharedMs = 100
+
 /** The most leases in unanswered questions. Without a leader, each question stays until its deadline. */
 export const maxWaitingLeases = 64 * maxLeasesAtOnce
 
@@ -78,8 +81,8 @@ export class LeaseQuestions {
     return Effect.gen({ self: this }, function*() {
       while (this.waiting.length > 0) {
         const asked = this.take()
-        const { now, patience, sleep = Effect.sleep } = this.parts
-        const left = asked.reduce((least, { deadline }) => Math.min(least, deadline - now()), patience)
+        const { sleep = Effect.sleep } = this.parts
+        const left = this.timeFor(asked)
         const answered = yield* Effect.result(this.parts.ask(asked.flatMap(({ leases }) => leases), Math.max(1, left)))
         if (Result.isSuccess(answered)) this.settle(asked, answered.success)
         else {
@@ -89,6 +92,13 @@ export class LeaseQuestions {
       }
       this.isAtWork = false
     })
+  }
+
+  private timeFor(asked: ReadonlyArray<Question>): number {
+    const now = this.parts.now()
+    const shortest = asked.reduce((least, { deadline }) => Math.min(least, deadline - now), this.parts.patience)
+    const longest = asked.reduce((most, { deadline }) => Math.max(most, deadline - now), 0)
+    return Math.max(shortest, Math.min(longest, leastSharedMs))
   }
 
   /** Takes as many questions as fit into one message. */

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Latch } from "effect"
 import { TestClock } from "effect/testing"
 import { type LeaseId, maxLeasesAtOnce } from "../../src/domain/Lease.ts"
-import { LeaseQuestions, maxWaitingLeases } from "../../src/node/LeaseQuestions.ts"
+import { LeaseQuestions, maxWaitingLeases, unanswered } from "../../src/node/LeaseQuestions.ts"
 
 const lease = 7 as LeaseId
 
@@ -38,5 +38,18 @@ describe("waiting keep-alives", () => {
       assert.deepStrictEqual(hasty.pollUnsafe(), Exit.succeed("DeadlineExceeded"))
       yield* leader.open
       assert.strictEqual(yield* Fiber.join(patient), 3000)
+    }))
+
+  it.effect("are answered beside a call whose deadline is too short for any answer", () =>
+    Effect.gen(function*() {
+      const questions = new LeaseQuestions({
+        now: () => 0,
+        patience: 1000,
+        ask: (leases, ms) => ms < 50 ? Effect.fail(unanswered()) : Effect.succeed(leases.map(() => 3000))
+      })
+      yield* begin(questions.ask(lease, 1))
+      const patient = yield* begin(questions.ask(lease, 5000))
+      yield* TestClock.adjust(100)
+      assert.deepStrictEqual(patient.pollUnsafe(), Exit.succeed(3000))
     }))
 })

@@ -26,18 +26,19 @@ export type Kind = "read" | "write" | "keyed"
 export interface Endpoints {
   /** For calls whose reply is a stream. */
   readonly all: ReadonlyArray<Endpoint>
-  /** Returns the reply of the first endpoint that served the call. */
+  /** Returns the reply of the first endpoint that served the call. `graceMs` shortens the wait for a late reply. */
   readonly ask: (
     kind: Kind,
     timeout: Duration.Input | undefined,
-    call: (timeoutMs: number) => Call
+    call: (timeoutMs: number) => Call,
+    graceMs?: number
   ) => Effect.Effect<Reply, ServiceError | Unreachable>
 }
 
 const defaultTimeoutMs = 5000
 
 /** Extra time after the deadline in which the node can still report that it has passed. */
-const graceMs = 1000
+const mostGraceMs = 1000
 
 const isOk = (status: number): boolean => status >= 200 && status < 300
 
@@ -93,7 +94,7 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
   let preferred = 0
   return {
     all: endpoints,
-    ask: Effect.fnUntraced(function*(kind, timeout, call) {
+    ask: Effect.fnUntraced(function*(kind, timeout, call, graceMs = mostGraceMs) {
       const timeoutMs = yield* Effect.fromResult(parseTimeout(timeout))
       const deadline = (yield* monotonicMs) + timeoutMs
       const first = preferred
@@ -108,7 +109,7 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
         if (leftMs < 1) break
         const connectMs = Math.ceil(leftMs / (endpoints.length - i))
         const attempt = yield* Effect.result(
-          exchange(endpoint, call(leftMs), Duration.millis(leftMs + graceMs), connectMs)
+          exchange(endpoint, call(leftMs), Duration.millis(leftMs + Math.min(graceMs, mostGraceMs)), connectMs)
         )
         if (Result.isSuccess(attempt) && isOk(attempt.success.status)) {
           preferred = at

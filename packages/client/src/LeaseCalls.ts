@@ -11,7 +11,7 @@ import {
   Requests,
   type Revision
 } from "@distkv/core"
-import { Effect, Schema } from "effect"
+import { Duration, Effect, Schema } from "effect"
 import {
   GrantJson,
   KeepAliveJson,
@@ -67,12 +67,14 @@ export const leaseCalls = (endpoints: Endpoints): LeaseClient =>
     }),
     keepAlive: Effect.fnUntraced(function*(ids: ReadonlyArray<LeaseId>, options: CallOptions = {}) {
       const body = encodeKeepAlive({ ids })
+      // A short lease would end while its holder waits for a stopped node.
+      const graceMs = options.timeout === undefined ? undefined : Duration.toMillis(options.timeout) / 2
       const reply = yield* endpoints.ask("read", options.timeout, (ms) => ({
         method: "POST",
         target: withQuery("/v1/leases/keepalive", { timeout: `${ms}ms` }),
         headers: json,
         body
-      }))
+      }), graceMs)
       return (yield* decodeBody("read", RenewedLeasesJson, reply)).leases.map(({ ttl }) => ttl)
     }),
     revoke: Effect.fnUntraced(function*(given: number, options: CallOptions = {}) {

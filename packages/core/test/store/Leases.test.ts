@@ -7,7 +7,7 @@ import { type LeaseId, maxLeaseKeys } from "../../src/domain/Lease.ts"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
 import { clockGrainMs } from "../../src/store/Attachment.ts"
-import { entryOf } from "../../src/store/Commands.ts"
+import { entryOf, missingFeature } from "../../src/store/Commands.ts"
 import { Machine } from "./Machine.ts"
 
 const lease = (id: number) => id as LeaseId
@@ -221,5 +221,25 @@ describe("times to live", () => {
       assert.isDefined(source.inner.digest.current)
       copy.checkpoint()
     }
+  })
+})
+
+describe("other members", () => {
+  const grant = { _tag: "GrantLease", lease: lease(7), ttl: 1000, owner: "a token" } as const
+
+  it("get the owners of leases with a snapshot", () => {
+    const source = new Store()
+    source.apply(grant)
+    assert.strictEqual(Machine.of(source).inner.leases.find(grant.lease)?.owner, grant.owner)
+  })
+
+  it("get the store's clock with a snapshot", () => {
+    const source = new Store()
+    source.advance(5000)
+    assert.strictEqual(Machine.of(source).inner.leases.clock.ms, 5000)
+  })
+
+  it("must all know leases before one is granted", () => {
+    assert.strictEqual(missingFeature(grant, { ...emptyMembership, features: ownFeatures & ~feature.leases }), "leases")
   })
 })

@@ -8,7 +8,7 @@ export const withTime = <E extends Entry>({ machine, now, parts, storeClock }: N
   if (time === undefined) return entry
   const at = Math.max(now, parts.clock())
   // Heartbeats tell the time only once the leader has applied a timed key.
-  storeClock.hear(machine.leases.clock, at)
+  storeClock.catchUp(machine.leases.clock, at)
   const left = Math.ceil(time.until - storeClock.time(at))
   return { ...entry, ttl: time.ttl, expiresInMs: Math.min(time.ttl, Math.max(0, left)) }
 }

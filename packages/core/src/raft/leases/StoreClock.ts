@@ -43,6 +43,11 @@ export class StoreClock {
     this.at = now
   }
 
+  /** Takes the log's time if nothing was heard in its term. Otherwise it is older than what this node knows. */
+  catchUp(logged: ClockTime, now: number): void {
+    if (logged.term > this.term) this.hear(logged, now)
+  }
+
   /** This node leads from now on, in a state whose clock last showed `logged`. */
   lead(term: Term, logged: ClockTime, now: number): void {
     this.hear(logged, now)

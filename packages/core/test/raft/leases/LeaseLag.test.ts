@@ -66,6 +66,13 @@ describe("the time that a key has left", () => {
     assert.isUndefined(harness.node.machine.get("a" as Key))
   })
 
+  it("does not grow by being read", () => {
+    const harness = leading()
+    harness.set("a", { ttl: 9000 })
+    const { node } = harness.settle().pass(8000)
+    assert.isBelow(withTime(node, node.machine.get("a" as Key)!).expiresInMs!, 1500)
+  })
+
   it("follows from the log until a heartbeat tells the time", () => {
     const harness = leading()
     harness.set("a", { ttl: 9000 })

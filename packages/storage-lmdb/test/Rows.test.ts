@@ -119,6 +119,7 @@ describe("a block of the history", () => {
     return place < block.length ? block.event(place, findValue) : undefined
   }
 
+  // fails-with: blocks-forget-expiries
   it("keeps times to live, and tells an expiry from a deletion", () => {
     const some: ReadonlyArray<HistoryEvent> = [
       { ...events[0]!, entry: timed },

@@ -43,7 +43,8 @@ const inTests = (path, lines) => {
     if (!testBegins.test(line)) return
     const name = anyString.exec(lines.slice(i, i + 3).join("\n"))?.[2] ?? ""
     const ids = [...(tags["scenario"] ?? []), ...list(first.exec(name)?.[1] ?? ""), ...list(last.exec(name)?.[1] ?? "")]
-    if (ids.length > 0) plays.push({ path, name, kind: "test", ids, failsWith: tags["fails-with"] ?? [], bugs: [] })
+    const failsWith = tags["fails-with"] ?? []
+    if (ids.length + failsWith.length > 0) plays.push({ path, name, kind: "test", ids, failsWith, bugs: [] })
     tags = {}
   })
   return plays

@@ -191,7 +191,7 @@ describe("requests passed on", () => {
     harness.deliver({ _tag: "SweepDue" })
     assert.deepStrictEqual(
       harness.take("ForwardRequest").map(({ message }) => message.record),
-      ["a", "b", "c", "d"].map(putRecord)
+      ["a", "b", "c", "d"].map((key) => putRecord(key))
     )
   })
 

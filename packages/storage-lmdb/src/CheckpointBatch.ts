@@ -2,16 +2,17 @@
  * Encodes a checkpoint into one batch, in short turns. The tables show the state before the checkpoint until the batch
  * is committed.
  *
- * An event's replaced value is not copied if the event that set it is near: the history keeps `linkReach` revisions
- * below the compact revision for that. Otherwise the value comes from the key's row, before this checkpoint changes it.
+ * An event's replaced value is not copied if the event that set it is near (`Links.ts`). Otherwise the value comes from
+ * the key's row, before this checkpoint changes it.
  */
 import type { Checkpoint, HistoryEvent, Key, Revision, StateMeta } from "@distkv/core"
-import { hasFeature, linkReach, untrustedData } from "@distkv/core"
+import { hasFeature, untrustedData } from "@distkv/core"
 import { Batch } from "./Environment.ts"
 import { reading } from "./Failure.ts"
 import { elsewhere, type Replaced } from "./HistoryBlocks.ts"
-import { HistorySweep, removeBlocks, type Swept, unlinkedUpTo } from "./HistorySweep.ts"
+import { HistorySweep, removeBlocks, type Swept } from "./HistorySweep.ts"
 import { largeKey, partsOfLargeKey } from "./LargeValues.ts"
+import { beyondReach, Links } from "./Links.ts"
 import type { PastMeta } from "./MetaRows.ts"
 import { linkTo, PastWriter } from "./PastWriter.ts"
 import { changeSessionRow } from "./SessionRows.ts"
@@ -39,6 +40,7 @@ export class CheckpointBatch {
   private readonly writer: StateWriter
   /** Null if the state has no readable past. */
   private readonly past: PastWriter | null
+  private readonly links: Links
   /** What was removed of a cut history; null without a readable past. */
   private swept: Swept | null = null
 
@@ -53,6 +55,7 @@ export class CheckpointBatch {
     const past = before.past ?? { since: compactRevision, lastRebirth: 0 as Revision, bytes: 0, swept }
     this.writer = new StateWriter(this.tables, this.batch, keepsPast ? past.bytes : null)
     this.past = keepsPast ? new PastWriter(this.tables, this.writer, past, compactRevision) : null
+    this.links = new Links(past)
   }
 
   /** Encodes everything except the position. Returns the past after the checkpoint. */
@@ -70,7 +73,7 @@ export class CheckpointBatch {
       changeSessionRow(batch, tables.sessions, row)
       if (turns.isOver()) await turns.next()
     }
-    return past === null ? null : { ...past.past, swept: this.swept!.swept }
+    return past === null ? null : { ...past.past, ...this.links.meta, swept: this.swept!.swept }
   }
 
   /** False if there is more of a cut history to remove than fits into this batch. */
@@ -92,13 +95,13 @@ export class CheckpointBatch {
   }
 
   private async addPast(past: PastWriter): Promise<void> {
-    const { batch, checkpoint: { history, meta: { compactRevision } }, tables, turns, writer } = this
-    const { since } = past.past
-    const unlinked = unlinkedUpTo(since, compactRevision)
+    const { batch, checkpoint: { history, meta: { compactRevision } }, links, tables, turns, writer } = this
+    const unlinked = beyondReach(past.past.since, compactRevision)
     this.swept = await new HistorySweep(tables, past.deleted, batch, turns).run(past.past, compactRevision)
     for (const event of history) {
+      links.advance(event.revision, writer.historyBytes)
       if (event.revision > compactRevision) {
-        past.event(event, this.replacedBy(past, since, event))
+        past.event(event, this.replacedBy(past, event))
       } else {
         // A later event may refer to the value of this one.
         if (event.revision > unlinked) writer.event(event)
@@ -111,10 +114,10 @@ export class CheckpointBatch {
   }
 
   /** How the event keeps the value that it replaced. */
-  private replacedBy(past: PastWriter, since: Revision, { key, previous, revision }: HistoryEvent): Replaced {
+  private replacedBy(past: PastWriter, { key, previous, revision }: HistoryEvent): Replaced {
     if (previous === null) return elsewhere
     const { modRevision, valueBytes } = previous
-    const isLinked = revision - modRevision <= linkReach && modRevision > since
+    const isLinked = this.links.reaches(modRevision)
     if (isLinked && valueBytes !== undefined) return linkTo(valueBytes)
     // A range delete does not know the lengths of the values that it deletes.
     const stored = this.storedValue(past, key, modRevision)

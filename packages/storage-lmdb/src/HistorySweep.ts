@@ -7,14 +7,15 @@
  * revision, and need none of these rows.
  */
 import type { Key, Revision } from "@distkv/core"
-import { linkReach } from "@distkv/core"
 import type { RangeOptions } from "lmdb"
 import { DeletedRows } from "./DeletedRows.ts"
 import type { Batch } from "./Environment.ts"
 import { reading } from "./Failure.ts"
 import { HistoryBlock, revisionOfBlock } from "./HistoryBlock.ts"
 import { blockKey } from "./HistoryBlocks.ts"
+import { HistoryReader } from "./HistoryReader.ts"
 import { largeKey } from "./LargeValues.ts"
+import { unlinkedUpTo } from "./Links.ts"
 import type { PastMeta } from "./MetaRows.ts"
 import type { StateTables } from "./StateTables.ts"
 import { Turns } from "./Turns.ts"
@@ -23,10 +24,6 @@ const doing = "the history cannot be read"
 
 /** About how many rows one batch removes. */
 export const sweptAtOnce = 4096
-
-/** The highest revision whose events are not needed any more, not even for the values that later events replaced. */
-export const unlinkedUpTo = (since: Revision, compactRevision: Revision): Revision =>
-  Math.max(compactRevision - linkReach, Math.min(since, compactRevision)) as Revision
 
 /**
  * Removes the blocks whose events are all at or below `revision`. The last block that begins there may reach beyond it,
@@ -62,9 +59,11 @@ export class HistorySweep {
   }
 
   /** Adds the next removals to the batch. `past` is that before the batch. */
-  async run({ since, swept: before }: PastMeta, compactRevision: Revision): Promise<Swept> {
-    const swept = await this.sweepEvents(before, since, compactRevision)
-    const areBlocksGone = removeBlocks(this.tables, this.batch, Math.min(swept, unlinkedUpTo(since, compactRevision)))
+  async run(past: PastMeta, compactRevision: Revision): Promise<Swept> {
+    const swept = await this.sweepEvents(past.swept, past.since, compactRevision)
+    const history = new HistoryReader(this.tables, () => undefined)
+    const unlinked = reading(doing, () => unlinkedUpTo(past, compactRevision, (at) => history.bytesUpTo(at)))
+    const areBlocksGone = removeBlocks(this.tables, this.batch, Math.min(swept, unlinked))
     return { swept, isDone: swept === compactRevision && areBlocksGone }
   }
 

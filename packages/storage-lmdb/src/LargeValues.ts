@@ -8,7 +8,7 @@
  * Invariant: a row exists as long as its key still has the value, or the history still contains the event that set it.
  * With a readable past, it also exists as long as the history contains the event that replaced it.
  */
-import type { Entry, Key, Revision, StorageFailed } from "@distkv/core"
+import type { Entry, Revision, StorageFailed } from "@distkv/core"
 import { crc32 } from "node:zlib"
 import type { Batch, Rows } from "./Environment.ts"
 
@@ -62,25 +62,26 @@ export const copyValueUnsafe = (
 /** Adds large values to one batch. */
 export class LargeValues {
   private readonly rows: Rows
-  /** The latest value added for each key. */
-  private readonly latest = new Map<Key, { readonly revision: Revision; readonly checksum: number }>()
+  /** The checksums of the added values, by revision and key. */
+  private readonly added = new Map<string, number>()
 
   constructor(rows: Rows) {
     this.rows = rows
   }
 
   /**
-   * Adds the entry's value if it is large, unless it was just added for the same entry. Returns its checksum, or null
-   * for a small value.
+   * Adds the entry's value if it is large, unless this batch has it already. Returns its checksum, or null for a small
+   * value.
    */
   put(batch: Batch, { key, modRevision, value }: Entry): number | null {
     if (!isLarge(value)) return null
-    const known = this.latest.get(key)
-    if (known?.revision === modRevision) return known.checksum
+    const name = `${modRevision} ${key}`
+    const known = this.added.get(name)
+    if (known !== undefined) return known
     const checksum = crc32(value)
     const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
     batch.put(this.rows, largeKey(modRevision, Buffer.from(key)), bytes)
-    if (known === undefined || known.revision < modRevision) this.latest.set(key, { revision: modRevision, checksum })
+    this.added.set(name, checksum)
     return checksum
   }
 }

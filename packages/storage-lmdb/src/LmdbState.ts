@@ -289,7 +289,7 @@ export class LmdbState {
   private putPosition(batch: Batch, position: StateMeta, past: PastMeta | null): void {
     this.meta.put(batch, stateMetaRow, position)
     if (past !== null) {
-      this.meta.raiseFormat(batch, formats.past)
+      this.meta.raiseFormat(batch, past.links === undefined ? formats.past : formats.nearLinks)
       this.meta.put(batch, pastRow, past)
     } else if (this.pastMeta !== null) {
       this.meta.remove(batch, pastRow)

@@ -46,6 +46,14 @@ export const baseRow: SmallRow<LogId> = smallRow("base", LogId)
 /** The last entry of the snapshot that was installed last. */
 export const installedRow: SmallRow<LogId> = smallRow("installed", LogId)
 
+/** The recent events to which the next ones may have links (`Links.ts`). */
+export interface LinkWindow {
+  /** Links of earlier events may span any number of bytes: they came from a snapshot, or from format 4. */
+  readonly from: Revision
+  /** Some of its revisions in order, with the bytes of all events before each. The window begins with the first. */
+  readonly marks: ReadonlyArray<{ readonly revision: Revision; readonly bytes: number }>
+}
+
 /** The readable past of a state. */
 export interface PastMeta {
   /** Nothing below this revision can be read. */
@@ -56,11 +64,21 @@ export interface PastMeta {
   readonly bytes: number
   /** The rows that only events up to this revision needed are gone, except for blocks of the history. */
   readonly swept: Revision
+  /** Absent until a checkpoint has added an event. */
+  readonly links?: LinkWindow
 }
 
 export const pastRow: SmallRow<PastMeta> = smallRow(
   "past",
-  Schema.Struct({ since: Revision, lastRebirth: Revision, bytes: count, swept: Revision })
+  Schema.Struct({
+    since: Revision,
+    lastRebirth: Revision,
+    bytes: count,
+    swept: Revision,
+    links: Schema.optionalKey(
+      Schema.Struct({ from: Revision, marks: Schema.Array(Schema.Struct({ revision: Revision, bytes: count })) })
+    )
+  })
 )
 
 /** The set of sub-databases that holds the current state. */
@@ -77,11 +95,13 @@ export const formats = {
   /** Large values are in `large`, including those of the history. */
   largeValues: 3,
   /** The past can be read: the history has blocks of version 2. */
-  past: 4
+  past: 4,
+  /** Cut events are removed once they are too many bytes away for a link. Format 4 would still refer to them. */
+  nearLinks: 5
 } as const
 
 /** The highest format that this version knows. */
-const newest = formats.past
+const newest = formats.nearLinks
 
 export class MetaRows {
   private readonly rows: Rows

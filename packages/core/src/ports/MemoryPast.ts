@@ -39,7 +39,10 @@ const leavingMost = 32_768
 export type PresentRows = Pick<Map<Key, Entry>, "get" | "set">
 
 /** The changes of a checkpoint: its events, and each key with the entry that the last of them left. */
-type Changes = Pick<Checkpoint, "history" | "rows">
+interface Changes extends Pick<Checkpoint, "history" | "rows"> {
+  /** The number of events before these, from any beginning. */
+  readonly before: number
+}
 
 export class MemoryPast {
   /** The lowest revision that can be read. */
@@ -71,7 +74,7 @@ export class MemoryPast {
       this.since = meta.compactRevision
     }
     for (const entry of replaced) if (entry.modRevision <= this.settled) this.replaced.set(entry.key, entry)
-    if (history.length > 0) this.steps.push({ history, rows })
+    if (history.length > 0) this.steps.push({ history, rows, before: this.eventCount })
     this.settle(meta.compactRevision, present)
     this.deleted = null
   }
@@ -90,7 +93,9 @@ export class MemoryPast {
       if (value && previous && previous.modRevision <= past.settled) past.replaced.set(key, { key, value, ...previous })
       history.push(event)
     }
-    if (history.length > 0) past.steps.push({ history, rows: history.map(({ entry, key }) => [key, entry]) })
+    if (history.length > 0) {
+      past.steps.push({ history, rows: history.map(({ entry, key }) => [key, entry]), before: 0 })
+    }
     return past
   }
 
@@ -115,6 +120,19 @@ export class MemoryPast {
   lastChange(key: Key): Revision | undefined {
     const last = this.read().get(key)?.at(-1)
     return last === undefined ? undefined : revisionOf(last)
+  }
+
+  /** The number of events above a revision. */
+  eventsAfter(revision: Revision): number {
+    const step = this.steps[countUpTo(this.steps, lastRevision, revision)]
+    return step === undefined
+      ? 0
+      : this.eventCount - step.before - countUpTo(step.history, (event) => event.revision, revision)
+  }
+
+  private get eventCount(): number {
+    const last = this.steps.at(-1)
+    return last === undefined ? 0 : last.before + last.history.length
   }
 
   /** The deleted keys whose deletion is kept, in key order. */
@@ -205,12 +223,16 @@ export class MemoryPast {
 const lastRevision = ({ history }: Changes): Revision => history.at(-1)!.revision
 
 /** The number of leading elements whose revision is at most the given one. */
-const countUpTo = <A>(sorted: ReadonlyArray<A>, revisionOf: (element: A) => Revision, revision: Revision): number => {
+const countUpTo = <A>(
+  sorted: Pick<ReadonlyArray<A>, "at" | "length">,
+  revisionOf: (element: A) => Revision,
+  revision: Revision
+): number => {
   let low = 0
   let high = sorted.length
   while (low < high) {
     const middle = (low + high) >> 1
-    if (revisionOf(sorted[middle]!) <= revision) low = middle + 1
+    if (revisionOf(sorted.at(middle)!) <= revision) low = middle + 1
     else high = middle
   }
   return low
@@ -248,7 +270,7 @@ const bytesAfter = (state: MemoryRows, revision: Revision): number => {
   const next = state.eventAt((revision + 1) as Revision)
   if (meta === null || next === undefined) return 0
   const before = next.historyBytes - utf8Length(next.key) - (next.entry?.value.length ?? 0)
-  return meta.historyBytes - before + eventOverhead * (meta.revision - revision)
+  return meta.historyBytes - before + eventOverhead * state.past.eventsAfter(revision)
 }
 
 const isIn = (key: Key, { from, prefix, to }: Scan): boolean =>

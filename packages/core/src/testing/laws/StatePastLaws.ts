@@ -262,6 +262,28 @@ const otherLaws: ReadonlyArray<StateStoreLaw> = [
     })),
 
   law(
+    "every event of a revision counts for the size of the history, even without a value",
+    (harness) =>
+      Effect.gen(function*() {
+        const script = new PastScript()
+        for (const revision of range(1, 6)) {
+          script.write(Object.fromEntries(range(1, 100).map((n) => [`${n}`, ""])))
+          if (revision % 3 === 0) yield* opened(harness, (store) => store.checkpoint(script.checkpoint()))
+        }
+        yield* opened(harness, (store) =>
+          Effect.gen(function*() {
+            const past = yield* pastOf(store)
+            for (const at of range(0, 5)) {
+              const each = (yield* reading(() => past.bytesAfterUnsafe(rev(at)))) / (100 * (6 - at))
+              if (each < 50 || each > 120) {
+                return yield* new LawBroken({ message: `${each} bytes an event after ${at}` })
+              }
+            }
+          }))
+      })
+  ),
+
+  law(
     "a copy of a range is not affected by later checkpoints",
     (harness) =>
       opened(harness, (store) =>

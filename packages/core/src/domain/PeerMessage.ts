@@ -103,7 +103,7 @@ const fields = {
    * A follower's links to the other members, sent twice in an election timeout. `version` is the version of its
    * program, and `full` means that its disk reserve is reached. `withholdsMs`: for so many milliseconds of its own
    * clock it grants no vote after contact with a leader, and after its own start, as leases need; absent if it does not
-   * promise this. `watches`: it has watches, and so wants to be told of each commit at once.
+   * promise this. `watches`: its watches wait for entries, so it wants to be told of each commit at once.
    */
   LinkReport: {
     term: Term,

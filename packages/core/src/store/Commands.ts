@@ -6,6 +6,7 @@
  */
 import { getU64 } from "../domain/Bytes.ts"
 import { type Command, commandKind, type CommandOf } from "../domain/Command.ts"
+import type { Key } from "../domain/Entry.ts"
 import type { Feature } from "../domain/Features.ts"
 import {
   type LogEntry,
@@ -130,6 +131,12 @@ export const forwardedCommand = (record: Uint8Array, maxValueBytes: number): Com
 export const freesSpace = (record: Uint8Array): boolean => {
   const definition = byKind[kindOf(record)]!
   return definition.freesSpace || definition.freesSpaceWith?.(decodeCommand(record)) === true
+}
+
+/** True if the command of a record may change one of the keys that `isOne` selects. A flaw is left to applying. */
+export const mayChange = (record: Uint8Array, isOne: (key: Key) => boolean): boolean => {
+  const command = readCommand(record)
+  return typeof command === "string" || definitionOf(command).mayChange(command, isOne)
 }
 
 /** True if the command of a valid record needs the present time of the store's clock. */

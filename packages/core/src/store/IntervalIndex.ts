@@ -53,6 +53,19 @@ export class IntervalIndex<A> {
     else this.root = without(this.root, interval)
   }
 
+  /** True if an interval contains the key. */
+  has(key: string): boolean {
+    if (this.keys.has(key)) return true
+    let node = this.root
+    while (node !== null) {
+      const { interval: { from, to }, left } = node
+      const hasBegun = compareKeys(from, key) <= 0
+      if (hasBegun && (isBefore(key, to) || (left !== null && isBefore(key, left.end)))) return true
+      node = hasBegun ? node.right : left
+    }
+    return false
+  }
+
   /** Calls `visit` with the value of each interval that contains the key. It must not change the index. */
   find(key: string, visit: (value: A) => void): void {
     const alone = this.keys.get(key)
@@ -62,6 +75,8 @@ export class IntervalIndex<A> {
 }
 
 const isOneKey = ({ from, to }: KeyInterval): boolean => to === onlyKey(from).to
+
+const isBefore = (key: string, end: string | null): boolean => end === null || compareKeys(key, end) < 0
 
 const compareEnds = (a: string | null, b: string | null): number =>
   a === b ? 0 : a === null ? 1 : b === null ? -1 : compareKeys(a, b)
@@ -111,10 +126,10 @@ const without = <A>(node: Node<A> | null, interval: KeyInterval): Node<A> | null
 }
 
 const search = <A>(node: Node<A>, key: string, visit: (value: A) => void): void => {
-  if (node.end !== null && compareKeys(key, node.end) >= 0) return
+  if (!isBefore(key, node.end)) return
   if (node.left !== null) search(node.left, key, visit)
   const { from, to } = node.interval
   if (compareKeys(from, key) > 0) return
-  if (to === null || compareKeys(key, to) < 0) visit(node.value)
+  if (isBefore(key, to)) visit(node.value)
   if (node.right !== null) search(node.right, key, visit)
 }

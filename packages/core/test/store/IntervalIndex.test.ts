@@ -41,6 +41,22 @@ describe("the index of intervals", () => {
     assert.isAbove(all.length, 50)
   })
 
+  it("knows whether any of a few intervals contains a key", () => {
+    const random = makePrng(13)
+    const text = (most: number) => textOf(random, most)
+    const answers = new Set<boolean>()
+    for (let i = 0; i < 3000; i++) {
+      const index = new IntervalIndex<KeyInterval>()
+      const all = Array.from({ length: random.int(0, 8) }, () => random.pick([onlyKey, keysWith])(`a${text(1)}`))
+        .concat({ from: `b${text(1)}`, to: random.pick([null, `b\uffff`, `\ud7ff`]) })
+      for (const interval of all) if (index.get(interval) === undefined) index.add(interval, interval)
+      const key = random.pick(["a", "b", ""]) + text(2)
+      assert.strictEqual(index.has(key), all.some((interval) => isWithin(interval, key)), JSON.stringify([key, all]))
+      answers.add(index.has(key))
+    }
+    assert.strictEqual(answers.size, 2)
+  })
+
   it("takes a prefix as the keys that begin with it", () => {
     const random = makePrng(12)
     const text = (most: number) => textOf(random, most)

@@ -81,7 +81,7 @@ export class Replication {
     if (progress !== undefined) progress.awaited = index
   }
 
-  /** The follower `id` has watches, or no longer any. */
+  /** The watches of the follower `id` wait for commits, or no longer do. */
   reported(id: NodeId, watches: boolean): void {
     const progress = this.progress.get(id)
     if (progress !== undefined) progress.watches = watches

@@ -11,6 +11,7 @@ import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
 import { matchAppend } from "../rules/LogMatching.ts"
+import { WatchedEntries } from "../watches/WatchedEntries.ts"
 import { answerUnled, passOn, takeAnswer } from "../writes/ForwardedRequests.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
@@ -33,8 +34,7 @@ export class Follower implements RoleBehaviour {
   /** The last index that this node has acknowledged. */
   private acknowledged = 0 as LogIndex
   private reportAt = 0
-  /** True if this node had watches at its last report. */
-  private hasToldWatches = false
+  private watched: WatchedEntries
   /**
    * Pre-vote requests are answered at the end of the turn. After a pause of this process, a message of the leader may
    * lie behind them in the inbox.
@@ -46,6 +46,7 @@ export class Follower implements RoleBehaviour {
   constructor(node: NodeState) {
     this.node = node
     this.testimony = new Testimony(node)
+    this.watched = new WatchedEntries(node)
   }
 
   step(message: NodeMessage): void {
@@ -73,6 +74,8 @@ export class Follower implements RoleBehaviour {
     this.testimony.flush()
     if (this.preVotes.length > 0) this.answerPreVotes()
     this.acknowledge()
+    // Before the entries are durable here, because the other nodes may commit them first.
+    if (this.watched.isUrgent) this.reportLinks()
     passOn(this.node)
     this.node.dispatch()
     this.node.apply()
@@ -142,6 +145,7 @@ export class Follower implements RoleBehaviour {
     this.rejection = null
     this.acknowledged = 0 as LogIndex
     this.reportAt = 0
+    this.watched = new WatchedEntries(this.node)
   }
 
   private append(envelope: Envelope, request: PeerMessageOf<"AppendRequest">): void {
@@ -170,6 +174,7 @@ export class Follower implements RoleBehaviour {
     if (match.end > this.matched) this.matched = match.end
     // Entries beyond this append were not compared with the leader's log (§5.3).
     node.commitTo(Math.min(request.committed, match.end) as LogIndex)
+    this.watched.appended(entries)
   }
 
   /**
@@ -201,18 +206,14 @@ export class Follower implements RoleBehaviour {
       { _tag: "AppendReply", term: node.term, matched: true, index: durable, hint: logStart, round: this.round },
       { ...claim, index: durable }
     )
-    this.reportLinks()
+    if (node.now >= this.reportAt) this.reportLinks()
   }
 
   /** Reports which members this node can reach. A leader promotes only learners that every live voter reaches. */
   private reportLinks(): void {
     const { node } = this
-    if (node.leader === null) return
-    const hasWatches = node.watches.count > 0
-    // The first watch is reported early, so that it does not get its changes late.
-    if (node.now < this.reportAt && (this.hasToldWatches || !hasWatches)) return
-    this.hasToldWatches = hasWatches
-    const watches = hasWatches && ((node.parts.transport.features(node.leader) ?? 0) & feature.watches) !== 0
+    if (node.leader === null || node.leader === node.id || !node.hardStateIsDurable) return
+    const watches = this.watched.report() && ((node.parts.transport.features(node.leader) ?? 0) & feature.watches) !== 0
     this.reportAt = node.now + node.parts.electionTimeout / 2
     node.send(node.leader, {
       _tag: "LinkReport",

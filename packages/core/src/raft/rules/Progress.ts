@@ -51,7 +51,7 @@ export class Progress {
   /** The commit index of the last append that went out, and the highest index that the follower waits to hear of. */
   told = 0 as LogIndex
   awaited = 0 as LogIndex
-  /** It has watches, so it waits to hear of every commit. */
+  /** Its watches wait for entries, so it wants to hear of every commit. */
   watches = false
   private inflight: Array<Inflight> = []
   private inflightBytes = 0

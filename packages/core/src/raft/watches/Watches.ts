@@ -43,6 +43,8 @@ const leaderlessTimeouts = 3
 const deliveryWork = 8192
 
 export class Watches {
+  /** The number of watches that were ever opened. */
+  opened = 0
   private readonly node: NodeState
   private readonly groups = new IntervalIndex<Group>()
   private readonly remote = new Set<Watcher>()
@@ -66,8 +68,14 @@ export class Watches {
     return this.all.size
   }
 
+  /** True if the key is in the range of a watch. */
+  readonly covers = (key: Key): boolean => this.groups.has(key)
+
   open(watch: Watch): Watcher {
-    const { machine, parts } = this.node
+    const { commit, log, machine, parts, role, turn } = this.node
+    this.opened++
+    // A follower may have to ask for these commits.
+    if (role === "Follower" && commit < log.last) turn.goOn()
     if (this.all.size === 0) this.seen = machine.revision
     if (this.remote.size === 0) this.ledAt = parts.clock()
     const watcher = new Watcher(machine, watch)

@@ -52,6 +52,8 @@ export interface Definition<C extends Command> {
    * The key of the entry in the outcome. A session remembers no entries, so they are looked up again for later copies.
    */
   keyOf(command: C): Key | null
+  /** True if the command may change one of the keys that `isOne` selects. In doubt it is true. */
+  mayChange(command: C, isOne: (key: Key) => boolean): boolean
   /** True if the command is accepted when disk space is low. */
   readonly freesSpace: boolean
   /** The same for a kind of command of which only some are accepted. */
@@ -63,6 +65,7 @@ export const ordinary = {
   isForwardable: (): boolean => true,
   featureOf: (): Feature | null => null,
   keyOf: (): Key | null => null,
+  mayChange: (): boolean => false,
   freesSpace: false
 }
 

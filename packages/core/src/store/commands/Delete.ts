@@ -53,6 +53,7 @@ export const deleteOne: Definition<CommandOf<"Delete">> = {
   featureOf: ({ previous }) => previous === true ? "past" : null,
 
   keyOf: ({ key }) => key,
+  mayChange: ({ key }, isOne) => isOne(key),
   freesSpace: true
 }
 

@@ -107,5 +107,6 @@ export const deleteRange: Definition<CommandOf<"DeleteRange">> = {
   },
 
   featureOf: ({ limit }) => limit === undefined ? null : "limitedDeletes",
+  mayChange: () => true,
   freesSpace: true
 }

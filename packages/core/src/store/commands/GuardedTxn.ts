@@ -6,6 +6,7 @@
  * time to live), then all of them as in `TxnParts.ts`.
  */
 import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
+import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { conflictIn, isAttachingSet, isTimedSet, type TxnOperation } from "../../domain/Txn.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
@@ -79,6 +80,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
   featureOf: () => "txn",
   otherFeatureOf: ({ otherwise, whenHeld }) =>
     whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet) ? "leases" : null,
+  mayChange: ({ otherwise, whenHeld }, isOne) => whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
   freesSpaceWith: ({ otherwise, whenHeld }) => [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")
 }
 
@@ -90,3 +92,6 @@ const readAll = <A>(reader: ByteReader, count: number, read: (reader: ByteReader
 
 const fits = (maxValueBytes: number) => (operation: TxnOperation): boolean =>
   operation._tag !== "Set" || operation.value.length <= maxValueBytes
+
+const changes = (isOne: (key: Key) => boolean) => (operation: TxnOperation): boolean =>
+  operation._tag === "Set" || operation._tag === "Delete" ? isOne(operation.key) : operation._tag === "DeleteRange"

@@ -98,7 +98,8 @@ export const put: Definition<Put> = {
 
   isForwardable: ({ value }, maxValueBytes) => value.length <= maxValueBytes,
   featureOf: (command) => attachedFlags(command) === 0 ? null : "leases",
-  keyOf: ({ key }) => key
+  keyOf: ({ key }) => key,
+  mayChange: ({ key }, isOne) => isOne(key)
 }
 
 const set = (

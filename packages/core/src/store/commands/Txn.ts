@@ -67,5 +67,6 @@ export const txn: Definition<CommandOf<"Txn">> = {
     return { outcome: { _tag: "Done", revision }, events }
   },
 
-  isForwardable: ({ puts }, maxValueBytes) => puts.every((put) => put.value.length <= maxValueBytes)
+  isForwardable: ({ puts }, maxValueBytes) => puts.every((put) => put.value.length <= maxValueBytes),
+  mayChange: ({ puts }, isOne) => puts.some(({ key }) => isOne(key))
 }

@@ -143,24 +143,34 @@ describe("watches", () => {
     assert.deepStrictEqual<unknown>(told, [["n2", harness.node.commit, 0]])
   })
 
-  it("are reported to the leader with the next acknowledgement, if it understands that", () => {
+  it("are reported to the leader while entries change their keys, if it understands that", () => {
     for (const isOld of [false, true]) {
       const harness = new NodeHarness()
-      const { watches } = harness.node
+      const { log, watches } = harness.node
       if (isOld) harness.features.set(id(2), feature.past)
-      const round = (round: number) =>
-        harness.deliver(append({ from: 2, term: 1, previous: [0, 0], round })).take("LinkReport").map(({ message }) =>
-          message.watches
-        )
-      assert.deepStrictEqual(round(1), [undefined])
-      assert.deepStrictEqual(round(2), [])
-      const watcher = watches.open(watchOf("k"))
-      assert.deepStrictEqual(round(3), [isOld ? undefined : true])
-      assert.deepStrictEqual(round(4), [])
-      watches.close(watcher)
-      assert.deepStrictEqual(round(5), [])
+      const asks = isOld ? undefined : true
+      let round = 0
+      /** Commits the entries so far, and appends puts of these keys. Returns the reports. */
+      const next = (...keys: ReadonlyArray<string>) => {
+        const { last } = log
+        const entries = keys.map((key, i) => put(1, last + 1 + i, key))
+        const previous = [Math.min(1, last), last] as const
+        harness.deliver(append({ from: 2, term: 1, previous, entries, committed: last, round: ++round }))
+        return harness.take("LinkReport").map(({ message }) => message.watches)
+      }
+      assert.deepStrictEqual(next(), [undefined])
+      watches.open(watchOf("k"))
+      assert.deepStrictEqual(next(), [])
+      assert.deepStrictEqual(next("a", "b"), [])
+      assert.deepStrictEqual(next("a", "k", "b"), [asks])
+      assert.deepStrictEqual(next("k"), [])
       harness.elapse(electionTimeout / 2)
-      assert.deepStrictEqual(round(6), [undefined])
+      assert.deepStrictEqual(next("a"), [asks])
+      harness.elapse(electionTimeout / 2)
+      assert.deepStrictEqual(next("a"), [undefined])
+      // The last entry is not committed yet.
+      watches.open(watchOf("a"))
+      assert.deepStrictEqual(harness.deliver({ _tag: "GoOn" }).take("LinkReport").at(0)?.message.watches, asks)
     }
   })
 

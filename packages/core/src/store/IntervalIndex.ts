@@ -6,6 +6,7 @@
  * how far the intervals below it reach, and random priorities keep the tree flat (a treap).
  */
 import { compareKeys } from "../domain/Entry.ts"
+import { KeyFilter } from "./KeyFilter.ts"
 import { type KeyInterval, onlyKey } from "./KeyInterval.ts"
 
 interface Node<A> {
@@ -20,6 +21,7 @@ interface Node<A> {
 
 export class IntervalIndex<A> {
   private readonly keys = new Map<string, A>()
+  private readonly filter = new KeyFilter()
   private root: Node<A> | null = null
   /** The last priority. They need not be secret, only without relation to the order of the intervals. */
   private drawn = 1
@@ -40,6 +42,7 @@ export class IntervalIndex<A> {
   add(interval: KeyInterval, value: A): void {
     if (isOneKey(interval)) {
       this.keys.set(interval.from, value)
+      this.filter.add(interval.from)
       return
     }
     const [before, after] = split(this.root, interval)
@@ -49,13 +52,13 @@ export class IntervalIndex<A> {
   }
 
   remove(interval: KeyInterval): void {
-    if (isOneKey(interval)) this.keys.delete(interval.from)
-    else this.root = without(this.root, interval)
+    if (!isOneKey(interval)) this.root = without(this.root, interval)
+    else if (this.keys.delete(interval.from)) this.filter.remove(interval.from)
   }
 
   /** True if an interval contains the key. */
   has(key: string): boolean {
-    if (this.keys.has(key)) return true
+    if (this.filter.mayHave(key) && this.keys.has(key)) return true
     let node = this.root
     while (node !== null) {
       const { interval: { from, to }, left } = node
@@ -68,7 +71,7 @@ export class IntervalIndex<A> {
 
   /** Calls `visit` with the value of each interval that contains the key. It must not change the index. */
   find(key: string, visit: (value: A) => void): void {
-    const alone = this.keys.get(key)
+    const alone = this.filter.mayHave(key) ? this.keys.get(key) : undefined
     if (alone !== undefined) visit(alone)
     if (this.root !== null) search(this.root, key, visit)
   }

@@ -57,6 +57,17 @@ describe("the index of intervals", () => {
     assert.strictEqual(answers.size, 2)
   })
 
+  it("finds single keys that differ only far from their end, while hundreds of them come and go", () => {
+    const index = new IntervalIndex<string>()
+    const keys = Array.from({ length: 512 }, (_, i) => `${1000 + i}/${"status".repeat(10)}`)
+    for (const key of keys) index.add(onlyKey(key), key)
+    for (const key of keys) {
+      assert.isTrue(index.has(key))
+      index.remove(onlyKey(key))
+      assert.isFalse(index.has(key))
+    }
+  })
+
   it("takes a prefix as the keys that begin with it", () => {
     const random = makePrng(12)
     const text = (most: number) => textOf(random, most)

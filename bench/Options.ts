@@ -33,7 +33,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name: a
   --keys LIST      growth, ttl: how many keys
   --mib N          stress: how large the state is that a follower installs (default 256)
   --minutes N      begin no further section after so many minutes
-  --writes N       endurance: how many writes (default 10 million)
+  --writes N       endurance, history: how many writes (default 10 million, 1.5 million)
   --rounds N       how often everybody has a turn
   --seconds N      of each measurement
   --warm-up N      seconds of the same load before a contender's first measurement (a second before the later ones)

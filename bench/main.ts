@@ -9,6 +9,8 @@ import { commit, embedded, linearizable, mixed, stale, writes } from "./sections
 import { cost } from "./sections/cost.ts"
 import { endurance } from "./sections/endurance.ts"
 import { growth } from "./sections/growth.ts"
+import { history } from "./sections/history.ts"
+import { idle } from "./sections/idle.ts"
 import { leases } from "./sections/leases.ts"
 import { limits } from "./sections/limits.ts"
 import { locks } from "./sections/locks.ts"
@@ -35,8 +37,10 @@ const everything: ReadonlyArray<Section> = [
   txn,
   traces,
   watchers,
+  idle,
   leases,
   ttl,
+  history,
   tokens,
   locks,
   limits,

@@ -3,6 +3,7 @@ import { type ChildProcess, fork, spawn, type SpawnOptions } from "node:child_pr
 import { once } from "node:events"
 import { readdirSync, readFileSync } from "node:fs"
 import { constants } from "node:os"
+import type { Cluster } from "../Contender.ts"
 
 const started = new Set<ChildProcess>()
 
@@ -80,6 +81,10 @@ const threadNanos = (pid: number, thread: string): number => {
  */
 export const cpuMicros = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadNanos(pid, thread) / 1000, 0)
+
+/** The same for all processes of a cluster. */
+export const usedBy = (cluster: Cluster): number =>
+  cluster.processes().reduce((sum, { pid }) => sum + cpuMicros(pid), 0)
 
 process.once("exit", () => started.forEach((child) => child.kill("SIGKILL")))
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

@@ -1,6 +1,7 @@
 /** Watchers over HTTP, each on a connection of its own. They cost this process the same with every server. */
 import { connect, type Socket } from "node:net"
 import { setTimeout as sleep } from "node:timers/promises"
+import type { Servers } from "../clusters/Servers.ts"
 
 /** How a server streams the changes of a key. */
 export interface Watchable {
@@ -11,6 +12,13 @@ export interface Watchable {
   /** Part of the first message, with which the watch begins. */
   readonly begun: string
 }
+
+/** How distkv's servers do it. */
+export const watchableOf = (cluster: Servers): Watchable => ({
+  addresses: () => cluster.addresses("all"),
+  request: (host, key) => `GET /v1/watch?key=${key} HTTP/1.1\r\nHost: ${host}\r\nAccept: application/x-ndjson\r\n\r\n`,
+  begun: `"type":"started"`
+})
 
 /** So many connect at the same time, fewer than wait in a server's queue. */
 const together = 100

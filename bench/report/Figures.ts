@@ -3,6 +3,8 @@
  * each.
  */
 import type { Measurement } from "../Rounds.ts"
+import type { HistorySize } from "../sections/history.ts"
+import type { IdleRound } from "../sections/idle.ts"
 import type { Holding } from "../sections/leases.ts"
 import { bareKind, type Committed } from "../sections/limits.ts"
 import { median, millis, whole } from "./Summary.ts"
@@ -125,6 +127,21 @@ export const leaseCpuOf = (contender: string, rival: string) => (raw: unknown): 
     rounds: pairs.length,
     errors: pairs.flat().reduce((sum, { errors }) => sum + errors, 0)
   }
+}
+
+/** Writes a second beside idle watchers, over those without them. */
+export const watchedRateOf = (arrangement: string) => (raw: unknown): Found | undefined => {
+  const { rounds = [] } = raw as { readonly rounds?: ReadonlyArray<IdleRound> }
+  const ratios = rounds.filter((round) => round.arrangement === arrangement)
+    .map(({ plain, watched }) => watched.perSecond / plain.perSecond)
+  return ratios.length === 0 ? undefined : { value: median(ratios), rounds: ratios.length, errors: 0 }
+}
+
+/** The largest state file while the history was at its limit, in MiB. */
+export const stateFileOf = (keysOfRevision: number) => (raw: unknown): Found | undefined => {
+  const { sizes = [] } = raw as { readonly sizes?: ReadonlyArray<HistorySize> }
+  const files = sizes.filter((size) => size.keysOfRevision === keysOfRevision).map(({ fileMib }) => fileMib)
+  return files.length === 0 ? undefined : { value: Math.max(...files), rounds: files.length, errors: 0 }
 }
 
 /** What growth knows of a size of the data. */

@@ -12,7 +12,9 @@ import {
   memoryAtMillion,
   rate,
   ratioOf,
-  startUpOf
+  startUpOf,
+  stateFileOf,
+  watchedRateOf
 } from "./Figures.ts"
 import type { Encryption, Table } from "./Report.ts"
 import { whole } from "./Summary.ts"
@@ -183,11 +185,8 @@ const targets: ReadonlyArray<Target> = [
     same(1),
     ratioOf("1,000 seeing", "http", "etcd's gateway")
   ),
-  atLeast(
-    "watchers",
-    "64 clients writing beside 10,000 idle watchers / without them",
-    same(0.97),
-    ratioOf("64 writing", "idle watchers", "without watchers")
+  ...["one stream a node", "a connection each"].map((how) =>
+    atLeast("idle", `64 clients writing beside 10,000 idle watchers, ${how} / without`, same(0.97), watchedRateOf(how))
   ),
   atMost(
     "leases",
@@ -200,6 +199,10 @@ const targets: ReadonlyArray<Target> = [
     "processor time for 10,000 leases, a request for each keep-alive / etcd's gateway",
     same(1),
     leaseCpuOf("http, each", "etcd's gateway")
+  ),
+  // The history's 256 MiB, 16 MiB of cut events, and 48 MiB for the present entries and free pages.
+  ...[1, 128].map((keys) =>
+    atMost("history", `state file, MiB; keys of a revision: ${keys}`, same(320), stateFileOf(keys))
   ),
   atMost("cost", "memory of an idle node, MB", same(160), idleOf),
   atMost("growth", "memory of a node after 1 million keys of 256 bytes / etcd's", same(1), memoryAtMillion("filled")),

@@ -10,7 +10,7 @@ import { setPriority } from "node:os"
 import { fileURLToPath } from "node:url"
 import { fromSources } from "../clusters/Bundle.ts"
 import { checkOut, ownPrograms, type Programs } from "../clusters/Checkout.ts"
-import { cpuMicros } from "../clusters/Processes.ts"
+import { usedBy } from "../clusters/Processes.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { inMemory } from "../clusters/Services.ts"
 import { type Cluster, type Level, type LoadResult, readsBy, writesBy } from "../Contender.ts"
@@ -123,8 +123,6 @@ const whole: Kind = {
 /** Enough clients for large batches: how large they are decides more of a call's cost than any change does. */
 const writes = { calls: "writes", level: writesBy(256) }
 const reads = { calls: "reads", level: readsBy(256, "linearizable") }
-
-const usedBy = (cluster: Cluster): number => cluster.processes().reduce((sum, { pid }) => sum + cpuMicros(pid), 0)
 
 const pairOf = async ({ clusters, load }: Match, level: Level, seconds: number): Promise<Pair> => {
   const began = clusters.map(usedBy)

@@ -1,5 +1,6 @@
 /** A million keys with a time to live that all end in the same second: their memory, and how fast they are deleted. */
 import { setTimeout as sleep } from "node:timers/promises"
+import { gaugesOf } from "../clusters/Gauges.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { memoryOf } from "../clusters/Usage.ts"
 import { keyOf } from "../load/Callers.ts"
@@ -45,6 +46,8 @@ const writeUntilEnded = async (cluster: Servers): Promise<ReadonlyArray<number>>
     const began = performance.now()
     await call(cluster, "/v1/txn", { then: [{ set: { key: "a", value } }] })
     times.push(performance.now() - began)
+    // Counting a million keys would cost more than deleting them.
+    if ((await gaugesOf(cluster))("ttl_keys") > 0) continue
     const { count } = await call(cluster, "/v1/kv?count=true&limit=1") as { count: number }
     if (count === 1) return times
   }

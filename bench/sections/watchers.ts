@@ -1,10 +1,10 @@
-/** What watchers see and cost: a write that many of them wait for, and writes beside many that wait for others. */
+/** How fast a write reaches many watchers, beside etcd's gateway. */
 import { encryption } from "@distkv/transport-ssh"
 import { etcd, type EtcdCluster } from "../clusters/EtcdCluster.ts"
-import { httpOf, type Servers, servers } from "../clusters/Servers.ts"
+import { type Servers, servers } from "../clusters/Servers.ts"
 import { type Cluster, type Contender, writesBy } from "../Contender.ts"
 import { histogram, latencyOf, record } from "../load/Percentiles.ts"
-import { type Watchable, Watchers } from "../load/Watchers.ts"
+import { type Watchable, watchableOf, Watchers } from "../load/Watchers.ts"
 import { reachedIn } from "../report/Targets.ts"
 import { planOf } from "../Rounds.ts"
 import { comparing, type Section } from "../Section.ts"
@@ -31,9 +31,7 @@ const send = async (url: string, init: RequestInit): Promise<boolean> => {
 }
 
 const ours = (cluster: Servers): Subject => ({
-  addresses: () => cluster.addresses("all"),
-  request: (host, key) => `GET /v1/watch?key=${key} HTTP/1.1\r\nHost: ${host}\r\nAccept: application/x-ndjson\r\n\r\n`,
-  begun: `"type":"started"`,
+  ...watchableOf(cluster),
   write: (value) => send(`http://${cluster.addresses("leader")[0]}/v1/kv/${watchedKey}`, { method: "PUT", body: value })
 })
 
@@ -87,17 +85,6 @@ const seenOf = (
   }
 })
 
-/** The same load with these watchers. The warm-up opens them, so that the measurement does not contain it. */
-const beside = (contender: Contender, name: string, watchers: Watchers, keys: ReadonlyArray<string>): Contender => ({
-  ...contender,
-  name,
-  describe: contender.describe + (keys.length === 0 ? "" : `, beside ${keys.length} watchers of other keys`),
-  load: async (level, ms) => {
-    await watchers.hold(keys)
-    return contender.load(level, ms)
-  }
-})
-
 const opened: Array<Watchers> = []
 
 const watchersOf = (subject: Subject): Watchers => {
@@ -109,13 +96,12 @@ const watchersOf = (subject: Subject): Watchers => {
 const compared = comparing(
   "watchers",
   "Watchers",
-  "a write that 1,000 watchers on three nodes see, beside etcd's gateway; writes beside 10,000 idle watchers",
+  "a write that 1,000 watchers on three nodes see, beside etcd's gateway",
   (site, options) => {
     const [http, other] = [servers(site.folderOf("http")), etcd(site.folderOf("etcd"))]
     const [own, rival] = [ours(http), theirs(other)]
     const [watchers, rivals] = [watchersOf(own), watchersOf(rival)]
     const same = Array.from({ length: 1_000 }, () => watchedKey)
-    const others = Array.from({ length: 10_000 }, (_, i) => `idle-${i}`)
     const how = "1,000 HTTP connections to all three nodes"
     return {
       plan: planOf(options),
@@ -127,23 +113,15 @@ const compared = comparing(
             seenOf("http", `distkv, three servers over SSH, on disk, ${how}`, http, own, watchers, same),
             seenOf("etcd's gateway", `three etcd nodes, ${how} (JSON)`, other, rival, rivals, same)
           ]
-        },
-        {
-          label: "64 writing",
-          level: writesBy(64),
-          contenders: [
-            beside(httpOf(http, "leader"), "without watchers", watchers, []),
-            beside(httpOf(http, "leader"), "idle watchers", watchers, others)
-          ]
         }
       ],
       filled: [],
-      rivalOf: (_, label) => label.endsWith("writing") ? "without watchers" : "etcd's gateway",
+      rivalOf: () => "etcd's gateway",
       axis: "load",
       conclude: (measurements) => ({ tables: [reachedIn("watchers", encryption, measurements)] }),
       notes: [
         "1,000 seeing: a call is a write, and ends when the last watcher has received it; then the next begins",
-        "ratio: to etcd's gateway, and to the same cluster without watchers"
+        "ratio: to etcd's gateway"
       ]
     }
   }

@@ -1,0 +1,156 @@
+/**
+ * What idle watchers cost a write. Two clusters take turns every 100 ms, one of them with the watchers. Processes of
+ * the same program differ by a few percent, so in each round both clusters have the watchers once.
+ */
+import { encryption } from "@distkv/transport-ssh"
+import { usedBy } from "../clusters/Processes.ts"
+import { type Servers, servers } from "../clusters/Servers.ts"
+import { writesBy } from "../Contender.ts"
+import { interleaved, type Load } from "../load/Interleaved.ts"
+import { type Watchable, watchableOf, Watchers } from "../load/Watchers.ts"
+import { wrk } from "../load/Wrk.ts"
+import type { Options } from "../Options.ts"
+import { reporter } from "../report/Report.ts"
+import { median, whole } from "../report/Summary.ts"
+import { reachedIn } from "../report/Targets.ts"
+import { atSite, type Plan, planOf, type Site, steadily } from "../Rounds.ts"
+import type { Section } from "../Section.ts"
+import { needWrk } from "../Tools.ts"
+
+const level = writesBy(64)
+const nobody: ReadonlyArray<string> = []
+
+/** The writes a second of one side, and the microseconds of all its nodes for each. */
+interface Cost {
+  readonly perSecond: number
+  readonly micros: number
+}
+
+interface Costs {
+  readonly watched: Cost
+  readonly plain: Cost
+}
+
+export interface IdleRound extends Costs {
+  readonly arrangement: string
+}
+
+const loadAt = (cluster: Servers): Load => (ms, started) =>
+  wrk(cluster.addresses("leader"), "distkv", level, ms, undefined, started)
+
+const costsOf = async (watched: Servers, plain: Servers, seconds: number): Promise<Costs> => {
+  const began = [usedBy(watched), usedBy(plain)]
+  const results = await interleaved([loadAt(watched), loadAt(plain)], seconds * 1000)
+  const costOf = (cluster: Servers, side: number): Cost => {
+    const { errors, operations, seconds: took } = results[side]!
+    if (errors > 0) throw new Error(`idle: ${errors} writes failed`)
+    return { perSecond: operations / took, micros: (usedBy(cluster) - began[side]!) / operations }
+  }
+  return { watched: costOf(watched, 0), plain: costOf(plain, 1) }
+}
+
+/** The geometric mean, in which a factor between the two clusters cancels out. */
+const meanOf = (a: Cost, b: Cost): Cost => ({
+  perSecond: Math.sqrt(a.perSecond * b.perSecond),
+  micros: Math.sqrt(a.micros * b.micros)
+})
+
+/** How the watchers are connected. */
+interface Arrangement {
+  readonly name: string
+  /** What `Watchers` gets as keys: one for each connection. */
+  readonly connections: ReadonlyArray<string>
+  readonly watchable: (cluster: Servers) => Watchable
+}
+
+const arrangementsOf = (count: number): ReadonlyArray<Arrangement> => {
+  const keys = Array.from({ length: count }, (_, i) => `idle-${i}`)
+  const shares = [0, 1, 2].map((node) => keys.filter((_, i) => i % 3 === node))
+  const request: Watchable["request"] = (host, node) => {
+    const body = JSON.stringify({ watches: shares[Number(node)]!.map((key, id) => ({ id: String(id), key })) })
+    return `POST /v1/watch HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\n` +
+      `Content-Length: ${body.length}\r\n\r\n${body}`
+  }
+  const begun = `"type":"started","id":"${shares[2]!.length - 1}"`
+  return [
+    {
+      name: "one stream a node",
+      connections: ["0", "1", "2"],
+      watchable: (cluster) => ({ ...watchableOf(cluster), request, begun })
+    },
+    { name: "a connection each", connections: keys, watchable: watchableOf }
+  ]
+}
+
+const roundsOf = async (
+  clusters: readonly [Servers, Servers],
+  { connections, name, watchable }: Arrangement,
+  plan: Plan
+): Promise<ReadonlyArray<IdleRound>> => {
+  const watchers = clusters.map((cluster) => new Watchers(watchable(cluster)))
+  const withWatchersAt = async (side: 0 | 1) => {
+    await Promise.all(watchers.map((held, i) => held.hold(i === side ? connections : nobody)))
+    const [watched, plain] = side === 0 ? clusters : [clusters[1], clusters[0]]
+    // Opening and closing watchers leaves garbage, and code to optimize again.
+    if (plan.warmUp > 0) await costsOf(watched, plain, plan.warmUp / 2)
+    return steadily(clusters, () => costsOf(watched, plain, plan.seconds))
+  }
+  const rounds: Array<IdleRound> = []
+  try {
+    for (let round = 0; round < plan.rounds; round++) {
+      const [a, b] = [await withWatchersAt(0), await withWatchersAt(1)]
+      if (a === undefined || b === undefined) continue
+      rounds.push({ arrangement: name, watched: meanOf(a.watched, b.watched), plain: meanOf(a.plain, b.plain) })
+    }
+  } finally {
+    for (const held of watchers) held.close()
+  }
+  return rounds
+}
+
+const rowsOf = (name: string, rounds: ReadonlyArray<IdleRound>): ReadonlyArray<ReadonlyArray<string>> =>
+  ([["writes/s", "perSecond"], ["µs of all nodes for a write", "micros"]] as const).map(([title, figure]) => {
+    const ratios = rounds.map(({ plain, watched }) => watched[figure] / plain[figure])
+    return [
+      `${name}: ${title}`,
+      whole(median(rounds.map(({ plain }) => plain[figure]))),
+      whole(median(rounds.map(({ watched }) => watched[figure]))),
+      median(ratios).toFixed(2),
+      ratios.map((ratio) => ratio.toFixed(2)).join(" ")
+    ]
+  })
+
+const measure = async (site: Site, options: Options): Promise<void> => {
+  needWrk("idle")
+  const plan = planOf(options, { rounds: 7, seconds: 4 })
+  const { print, save } = reporter("idle", idle.title, options)
+  const count = options.quick ? 600 : 10_000
+  const clusters = [servers(site.folderOf("http")), servers(site.folderOf("second"))] as const
+  await site.start(clusters)
+  await site.wake(clusters)
+  const rounds: Array<IdleRound> = []
+  for (const arrangement of arrangementsOf(count)) rounds.push(...await roundsOf(clusters, arrangement, plan))
+  print(save({
+    notes: [
+      `64 clients write at the leader; ${whole(count)} watchers of other keys are spread over three nodes`,
+      `${plan.rounds} rounds of twice ${plan.seconds} s for each side, in turns of 100 ms`
+    ],
+    tables: [
+      {
+        title: idle.title,
+        heads: ["", "without watchers", "with them", "ratio", "each round"],
+        rows: [...Map.groupBy(rounds, ({ arrangement }) => arrangement)].flatMap(([name, own]) => rowsOf(name, own))
+      },
+      reachedIn("idle", encryption, { rounds })
+    ],
+    charts: [],
+    raw: { rounds }
+  }))
+}
+
+export const idle: Section = {
+  name: "idle",
+  title: "Idle watchers",
+  about: "writes beside 10,000 idle watchers, and without them",
+  run: (options) => atSite(options, (site) => measure(site, options))
+}

@@ -8,6 +8,7 @@ import { LockHolders } from "./invariants/LockHolders.ts"
 import type { SimPlan } from "./SimPlan.ts"
 import type { Prng } from "./world/Prng.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
+import type { SimHost } from "./world/SimHost.ts"
 import type { SimNode } from "./world/SimNode.ts"
 
 const livePrefix = "lock/"
@@ -41,7 +42,7 @@ export class RecipeLoad {
     const parts = { host, kv, ledger, coverage, random, electionTimeoutMs, isLoaded, holders }
     const users = runLockClients({ ...parts, countCall: () => this.calls++ })
     node.fork(Effect.catchDefect(
-      Effect.all([users, this.followLive(kv)], { concurrency: 2 }),
+      Effect.all([users, this.followLive(kv, host)], { concurrency: 2 }),
       (defect) => Effect.sync(() => view.violate("I52", `a recipe on ${node.id} died: ${String(defect)}`))
     ))
   }
@@ -58,9 +59,11 @@ export class RecipeLoad {
     if (queued().length > 0) cluster.world.violate("I52", `still queued: ${queued().join(", ")}`)
   }
 
-  private followLive(kv: DistKv["Service"]): Effect.Effect<never> {
+  private followLive(kv: DistKv["Service"], host: SimHost): Effect.Effect<never> {
     const follow = kv.liveMap(livePrefix, Schema.String, { format: "text" }).pipe(
-      Effect.flatMap(({ changes }) => Stream.runForEach(changes, (state) => Effect.sync(() => this.checkLive(state)))),
+      Effect.flatMap(({ changes }) =>
+        Stream.runForEach(changes, (state) => host.isDead ? Effect.never : Effect.sync(() => this.checkLive(state)))
+      ),
       Effect.scoped,
       Effect.raceFirst(Effect.repeat(Effect.sleep(500), { while: this.isLoaded })),
       Effect.ignore

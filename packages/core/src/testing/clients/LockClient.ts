@@ -61,19 +61,22 @@ const writeLate = Effect.fnUntraced(function*({ holders, kv, random }: LockClien
 })
 
 const useLock = (parts: LockClientParts): Effect.Effect<unknown> => {
-  const { coverage, holders, kv, random } = parts
+  const { coverage, holders, host, kv, random } = parts
   parts.countCall()
   const ttl = drawTtl(parts)
   const [name, permits] = random.pick(locks)
   let hasHeld = false
+  const granted = (held: Held, limit: number): void => {
+    if (!host.isDead) holders.granted(held, limit)
+  }
   const body = (limit: number) =>
     Effect.fnUntraced(function*(_token: number, held: Held) {
       hasHeld = true
-      holders.granted(held, limit)
+      granted(held, limit)
       if (limit === 1) yield* Effect.forkDetach(Effect.ignore(writeLate(parts, held)))
       yield* work(parts, held)
     })
-  const tried = Effect.map(kv.tryLock(name, { ttl, permits }), Option.map((held) => holders.granted(held, permits)))
+  const tried = Effect.map(kv.tryLock(name, { ttl, permits }), Option.map((held) => granted(held, permits)))
   const locked = kv.withLock(name, { ttl, permits })(body(permits))
   return random.pick<Effect.Effect<unknown, ServiceError>>([
     locked,

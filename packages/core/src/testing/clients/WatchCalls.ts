@@ -126,10 +126,12 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
     return kv.watch({ prefix }, { ...begin, previous, progress }).pipe(
       Stream.take(random.int(1, 50)),
       Stream.runForEach((message) => {
+        if (parts.host.isDead) return Effect.never
         check.take(message)
         return pause
       }),
       Effect.catch((error: ServiceError) => {
+        if (parts.host.isDead) return Effect.never
         if (error._tag === "InvalidRequest") place.previous = false
         if (error._tag !== "Compacted") return Effect.sleep(50)
         if (place.next !== null && place.next > error.compactRevision) {

@@ -32,6 +32,7 @@ export class SimHost {
   /** The services of this host's fibers: scheduler, clock, randomness. */
   readonly context: Context.Context<never>
   readonly clock: Clock.Clock
+  /** A crash in the middle of a task does not end that task. Clients must ignore what they get in the rest of it. */
   isDead = false
   isPaused = false
   /** The crash point at which this host will lose power. */

@@ -42,7 +42,7 @@ export class CheckpointBatch {
   private readonly past: PastWriter | null
   private readonly links: Links
   /** What was removed of a cut history; null without a readable past. */
-  private swept: Swept | null = null
+  swept: Swept | null = null
 
   /** `checkpoint` must not change until the batch is committed. */
   constructor(before: Before, checkpoint: Checkpoint) {
@@ -74,11 +74,6 @@ export class CheckpointBatch {
       if (turns.isOver()) await turns.next()
     }
     return past === null ? null : { ...past.past, ...this.links.meta, swept: this.swept!.swept }
-  }
-
-  /** False if there is more of a cut history to remove than fits into this batch. */
-  get isSwept(): boolean {
-    return this.swept?.isDone ?? true
   }
 
   /** The history without a readable past, as the first release writes it. */

@@ -15,7 +15,7 @@ import { HistoryBlock, revisionOfBlock } from "./HistoryBlock.ts"
 import { blockKey } from "./HistoryBlocks.ts"
 import { HistoryReader } from "./HistoryReader.ts"
 import { largeKey } from "./LargeValues.ts"
-import { unlinkedUpTo } from "./Links.ts"
+import { beyondReach, unlinkedUpTo } from "./Links.ts"
 import type { PastMeta } from "./MetaRows.ts"
 import type { StateTables } from "./StateTables.ts"
 import { Turns } from "./Turns.ts"
@@ -41,6 +41,8 @@ export interface Swept {
   readonly swept: Revision
   /** False if there is more to remove. */
   readonly isDone: boolean
+  /** True if it removes events that are few revisions but many bytes below the cut. That needs `formats.nearLinks`. */
+  readonly isWithinReach: boolean
 }
 
 export class HistorySweep {
@@ -64,7 +66,8 @@ export class HistorySweep {
     const history = new HistoryReader(this.tables, () => undefined)
     const unlinked = reading(doing, () => unlinkedUpTo(past, compactRevision, (at) => history.bytesUpTo(at)))
     const areBlocksGone = removeBlocks(this.tables, this.batch, Math.min(swept, unlinked))
-    return { swept, isDone: swept === compactRevision && areBlocksGone }
+    const isWithinReach = unlinked > beyondReach(past.since, compactRevision)
+    return { swept, isDone: swept === compactRevision && areBlocksGone, isWithinReach }
   }
 
   /** Returns the revision up to which the events need no row any more. */

@@ -139,14 +139,15 @@ export class LmdbState {
       const { pastMeta: past, position, tables } = this
       const encoder = new CheckpointBatch({ tables, position, past }, checkpoint)
       const next = await encoder.encode()
-      const { batch } = encoder
+      const { batch, swept } = encoder
       if (tables.hasLarge) this.meta.raiseFormat(batch, formats.largeValues)
+      if (swept?.isWithinReach === true) this.meta.raiseFormat(batch, formats.nearLinks)
       this.putPosition(batch, checkpoint.meta, next)
       await this.commitHidden(batch, () => {
         this.position = checkpoint.meta
         this.pastMeta = next
       })
-      if (!encoder.isSwept) this.sweeping.begin()
+      if (swept?.isDone === false) this.sweeping.begin()
     })
   }
 
@@ -289,7 +290,7 @@ export class LmdbState {
   private putPosition(batch: Batch, position: StateMeta, past: PastMeta | null): void {
     this.meta.put(batch, stateMetaRow, position)
     if (past !== null) {
-      this.meta.raiseFormat(batch, past.links === undefined ? formats.past : formats.nearLinks)
+      this.meta.raiseFormat(batch, formats.past)
       this.meta.put(batch, pastRow, past)
     } else if (this.pastMeta !== null) {
       this.meta.remove(batch, pastRow)
@@ -326,8 +327,9 @@ export class LmdbState {
     const { pastMeta: past, position, tables } = this
     if (past === null || position === null) return true
     const batch = new Batch()
-    const { isDone, swept } = await sweepAlone(tables, batch, past, position.compactRevision)
+    const { isDone, isWithinReach, swept } = await sweepAlone(tables, batch, past, position.compactRevision)
     if (batch.size === 0) return isDone
+    if (isWithinReach) this.meta.raiseFormat(batch, formats.nearLinks)
     const next = { ...past, swept }
     this.meta.put(batch, pastRow, next)
     await this.environment.commit(batch)

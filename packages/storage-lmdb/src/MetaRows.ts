@@ -48,7 +48,7 @@ export const installedRow: SmallRow<LogId> = smallRow("installed", LogId)
 
 /** The recent events to which the next ones may have links (`Links.ts`). */
 export interface LinkWindow {
-  /** Links of earlier events may span any number of bytes: they came from a snapshot, or from format 4. */
+  /** Links of earlier events may span any number of bytes: they came from a snapshot, or an older program. */
   readonly from: Revision
   /** Some of its revisions in order, with the bytes of all events before each. The window begins with the first. */
   readonly marks: ReadonlyArray<{ readonly revision: Revision; readonly bytes: number }>
@@ -96,7 +96,7 @@ export const formats = {
   largeValues: 3,
   /** The past can be read: the history has blocks of version 2. */
   past: 4,
-  /** Cut events are removed once they are too many bytes away for a link. Format 4 would still refer to them. */
+  /** Cut events were removed because they are too many bytes away for a link. Format 4 would still refer to them. */
   nearLinks: 5
 } as const
 

@@ -98,22 +98,29 @@ describe("the events below a cut", () => {
       assert.isBelow(yield* follower.historyBytes, 1.1 * linkBytes)
     }), 120_000)
 
-  it.live("of format 4 are read and cut, and the format is raised", () =>
-    Effect.gen(function*() {
-      const { file, historyBytes, using } = yield* directoryOfNode
-      const script = new PastScript()
-      yield* using((store) => writeUntil(store, script, 150))
-      yield* changeRow(file, "meta", formatRow.key, () => formatRow.encode(formats.past))
-      yield* changeRow(file, "meta", pastRow.key, (row) => {
-        const { links: _, ...past } = pastRow.decodeUnsafe(row)
-        return pastRow.encode(past)
-      })
-      yield* using((store) => writeUntil(store, script, 180))
-      yield* using((store) => cutAt(store, script, [100, 149, 150, 170, 180]))
-      assert.isBelow(yield* historyBytes, 1.1 * linkBytes)
-      yield* changeRow(file, "meta", formatRow.key, (row) => {
-        assert.strictEqual(formatRow.decodeUnsafe(row), formats.nearLinks)
-        return row
-      })
-    }), 120_000)
+  it.live(
+    "of an older program are read and cut, and the format is raised only when that one would miss some",
+    () =>
+      Effect.gen(function*() {
+        const { file, historyBytes, using } = yield* directoryOfNode
+        const script = new PastScript()
+        yield* using((store) => writeUntil(store, script, 150))
+        const expectFormat = (format: number) =>
+          changeRow(file, "meta", formatRow.key, (row) => {
+            assert.strictEqual(formatRow.decodeUnsafe(row), format)
+            return row
+          })
+        yield* changeRow(file, "meta", pastRow.key, (row) => {
+          const { links: _, ...past } = pastRow.decodeUnsafe(row)
+          return pastRow.encode(past)
+        })
+        yield* using((store) => writeUntil(store, script, 180))
+        yield* using((store) => cutAt(store, script, [100, 149]))
+        yield* expectFormat(formats.past)
+        yield* using((store) => cutAt(store, script, [150, 170, 180]))
+        assert.isBelow(yield* historyBytes, 1.1 * linkBytes)
+        yield* expectFormat(formats.nearLinks)
+      }),
+    120_000
+  )
 })

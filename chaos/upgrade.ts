@@ -191,8 +191,26 @@ const transfer = async (to: string): Promise<void> => {
   if (!reply.ok) fail(`leadership does not go to ${to}: ${await reply.text()}`)
 }
 
-/** A call that the first release does not know. It deletes nothing, since no key has this prefix. */
-const deleteFirst = (name: string) => ask(name, "/v1/kv?prefix=none/&limit=1", { method: "DELETE" })
+/** Calls that the first release does not know. The delete deletes nothing, since no key has this prefix. */
+const laterCalls: ReadonlyArray<readonly [what: string, target: string, init: RequestInit]> = [
+  ["a range delete with a limit", "/v1/kv?prefix=none/&limit=1", { method: "DELETE" }],
+  ["a set with a time to live", "/v1/kv/timed?ttl=100ms&timeout=1s", { method: "PUT", body: "" }]
+]
+
+const acceptedAt = async (name: string): Promise<string> => {
+  const replies = await Promise.all(laterCalls.map(([, target, init]) => ask(name, target, init)))
+  return laterCalls.filter((_, i) => replies[i]?.ok).map(([what]) => what).join(", ")
+}
+
+/** Watches the key with a time to live from this revision on, until it has expired. */
+const seeExpiry = async (name: string, since: number): Promise<void> => {
+  const { body } = await ask(name, `/v1/watch?key=timed&sinceRevision=${since}`)
+  let seen = ""
+  for await (const text of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    if ((seen += text).includes(`"type":"expire"`)) return
+  }
+  fail(`a watch on ${name} ended without the expiry: ${seen}`)
+}
 
 const audit = async (name: string): Promise<void> => {
   const found = new Map<string, string>()
@@ -225,6 +243,7 @@ const run = async () => {
     await start(name, "old", ["--node-id", name, "--join", members[0]?.address ?? ""])
     await settled(name)
   }
+  const known = await acceptedAt("n1")
   const clients = [0, 1, 2].map(write)
   await roll("n3", "new")
   await transfer("n3")
@@ -232,17 +251,20 @@ const run = async () => {
   await roll("n2", "old")
   await transfer("n1")
   await roll("n2", "new")
-  if ((await deleteFirst("n2")).ok) fail("a range delete with a limit was accepted while a member does not know it")
+  const accepted = await acceptedAt("n2")
+  if (accepted !== known) fail(`a mixed cluster accepts "${accepted}", and the older build "${known}"`)
   await roll("n1", "new")
   await transfer("n2")
   await sleep(3000)
   load.over = true
   await Promise.all(clients)
   for (const name of names) await audit(name)
-  const deleted = await deleteFirst("n1")
-  if (!deleted.ok) {
-    fail(`range deletes with a limit are refused although all members know them: ${await deleted.text()}`)
+  const since = Number((await ask("n1", "/v1/kv?limit=1")).headers.get("distkv-revision")) + 1
+  for (const [what, target, init] of laterCalls) {
+    const reply = await ask("n1", target, init)
+    if (!reply.ok) fail(`${what} is refused although all members know it: ${await reply.text()}`)
   }
+  for (const name of names) await seeExpiry(name, since)
   for (const name of names) await stop(name)
   for (const name of names) {
     const checked = command("new", ["verify", "--data-dir", path.join(home, name), "--json"])

@@ -1,6 +1,7 @@
 /**
  * What idle watchers cost a write. Two clusters take turns every 100 ms, one of them with the watchers. Processes of
- * the same program differ by a few percent, so in each round both clusters have the watchers once.
+ * the same program differ by a few percent, so the watchers then move to the other cluster. Each round combines a
+ * measurement before that move with one after it.
  */
 import { encryption } from "@distkv/transport-ssh"
 import { usedBy } from "../clusters/Processes.ts"
@@ -91,21 +92,23 @@ const roundsOf = async (
   const withWatchersAt = async (side: 0 | 1) => {
     await Promise.all(watchers.map((held, i) => held.hold(i === side ? connections : nobody)))
     const [watched, plain] = side === 0 ? clusters : [clusters[1], clusters[0]]
-    // Opening and closing watchers leaves garbage, and code to optimize again.
-    if (plan.warmUp > 0) await costsOf(watched, plain, plan.warmUp / 2)
-    return steadily(clusters, () => costsOf(watched, plain, plan.seconds))
+    // Both heaps have just changed in size, and need full collections to settle.
+    if (plan.warmUp > 0) await costsOf(watched, plain, 3 * plan.warmUp)
+    const all: Array<Costs | undefined> = []
+    while (all.length < plan.rounds) all.push(await steadily(clusters, () => costsOf(watched, plain, plan.seconds)))
+    return all
   }
-  const rounds: Array<IdleRound> = []
   try {
-    for (let round = 0; round < plan.rounds; round++) {
-      const [a, b] = [await withWatchersAt(0), await withWatchersAt(1)]
-      if (a === undefined || b === undefined) continue
-      rounds.push({ arrangement: name, watched: meanOf(a.watched, b.watched), plain: meanOf(a.plain, b.plain) })
-    }
+    const [first, second] = [await withWatchersAt(0), await withWatchersAt(1)]
+    return first.flatMap((a, round) => {
+      const b = second[round]
+      return a === undefined || b === undefined
+        ? []
+        : [{ arrangement: name, watched: meanOf(a.watched, b.watched), plain: meanOf(a.plain, b.plain) }]
+    })
   } finally {
     for (const held of watchers) held.close()
   }
-  return rounds
 }
 
 const rowsOf = (name: string, rounds: ReadonlyArray<IdleRound>): ReadonlyArray<ReadonlyArray<string>> =>

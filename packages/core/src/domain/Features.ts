@@ -36,7 +36,7 @@ export const feature = {
   txn: 512,
   /** Leases and times to live: their commands, tables and outcomes, and the store's clock in appends. */
   leases: 1024,
-  /** Followers with watches are told of each commit at once (`watches` in `LinkReport`). */
+  /** Followers can ask to be told of each commit at once (`watches` in `LinkReport`). */
   watches: 2048,
   /** Access tokens and the owners of sessions: their commands and tables. */
   tokens: 4096,

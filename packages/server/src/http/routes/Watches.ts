@@ -22,7 +22,7 @@ import type { Serving } from "../Serving.ts"
 import { refuseStream, sendStream } from "../StreamedAnswer.ts"
 import { maxBodyOf, type Rows, type Serve } from "./Route.ts"
 
-/** The limits for the watches of one stream, and of all. Each takes a few kilobytes. */
+/** The limits for the watches of one stream, and of all. Each takes about 10 KB. */
 const watchesOfStream = 10_000
 export const watchesMost = 100_000
 

@@ -169,7 +169,9 @@ describe("watches", () => {
       harness.elapse(electionTimeout / 2)
       assert.deepStrictEqual(next("a"), [undefined])
       // The last entry is not committed yet.
+      assert.isFalse(harness.node.turn.hasMore)
       watches.open(watchOf("a"))
+      assert.isTrue(harness.node.turn.hasMore)
       assert.deepStrictEqual(harness.deliver({ _tag: "GoOn" }).take("LinkReport").at(0)?.message.watches, asks)
     }
   })

@@ -3,7 +3,7 @@
  *
  * Only a node's own service has them. A service that wraps it does not, so that no call bypasses the wrapper.
  */
-import type { Effect, Exit } from "effect"
+import type { Effect, Exit, Stream } from "effect"
 import type {
   CallOptions,
   DeleteOptions,
@@ -13,11 +13,12 @@ import type {
   ReadOptions,
   SetOptions,
   SetResult,
+  WatchMessage,
   WatchOptions,
   WatchRange,
   WriteOptions
 } from "./DistKv.ts"
-import type { Compacted, KeyNotFound, LeaseNotFound, ReadError, WriteError } from "./DistKvError.ts"
+import type { Compacted, InvalidRequest, KeyNotFound, LeaseNotFound, ReadError, WriteError } from "./DistKvError.ts"
 import type { ClusterId, NodeId } from "./domain/Identity.ts"
 import type { LeaseId } from "./domain/Lease.ts"
 import type { Revision, Term } from "./domain/Position.ts"
@@ -41,6 +42,24 @@ export interface ServedWatch {
   readonly timeout?: number | undefined
   /** Watches with the same object share a consumer, and take turns. */
   readonly stream?: object | undefined
+}
+
+/** A watch that needs no fiber while it waits. Read `begin` to its end, then call `ask` and `take` in turns. */
+export interface WatchFeed {
+  /** The time without a message after which to send `progress`, in milliseconds; null for never. */
+  readonly progressMs: number | null
+  /** The messages up to `Started`. */
+  begin(): Stream.Stream<WatchMessage, Compacted | ReadError>
+  /** Calls `notify` once, when there is something to take. It must not throw, like `Done`. */
+  ask(notify: () => void): void
+  /** Cancels `ask`. */
+  withdraw(): void
+  /** The next changes, or the failure with which the watch ends. */
+  take(): readonly [WatchMessage, ...Array<WatchMessage>] | Compacted | ReadError
+  /** Null if changes are about to be delivered, or the node has no contact with a leader. */
+  progress(): WatchMessage | null
+  /** Must be called in the end, also after a failure. */
+  close(): void
 }
 
 export interface DirectCalls {
@@ -75,6 +94,8 @@ export interface DirectCalls {
     options?: WatchOptions,
     served?: ServedWatch
   ) => ReturnType<DistKv["Service"]["watch"]>
+  /** The same as a feed. */
+  readonly feed: (range: WatchRange, options?: WatchOptions, served?: ServedWatch) => WatchFeed | InvalidRequest
   /** A part of `DistKv.status`, available even if the node is closed. */
   readonly summary: () => NodeSummary
   /**

@@ -1,6 +1,13 @@
 /** The public interface, and the only module that other packages import. */
 export { clusterStatus } from "./ClusterStatus.ts"
-export { type DirectCalls, directCalls, type Done, type NodeSummary, type ServedWatch } from "./DirectCalls.ts"
+export {
+  type DirectCalls,
+  directCalls,
+  type Done,
+  type NodeSummary,
+  type ServedWatch,
+  type WatchFeed
+} from "./DirectCalls.ts"
 export * from "./DistKv.ts"
 export * from "./DistKvConfig.ts"
 export * from "./DistKvError.ts"

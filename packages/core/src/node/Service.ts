@@ -22,6 +22,7 @@ import { copiesOf, lookUp, readsOf } from "./Reads.ts"
 import { deadlineOf, demandOf } from "./Requests.ts"
 import { placeOf } from "./SessionCalls.ts"
 import { directTxnOf, txnOver } from "./Txns.ts"
+import { feedsOf } from "./WatchFeeds.ts"
 import { watchOver } from "./Watching.ts"
 import { deleteCommand, deleteResultOf, setCommand, setResultOf, writesOf } from "./Writes.ts"
 
@@ -37,7 +38,7 @@ const directCallsOf = (
   node: RaftNode,
   calls: Calls,
   valueBytes: number,
-  others: Pick<DirectCalls, "keepAlive" | "txn" | "watch">
+  others: Pick<DirectCalls, "feed" | "keepAlive" | "txn" | "watch">
 ): DirectCalls => ({
   ...others,
   get: (key, options, done) => {
@@ -90,7 +91,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const service = withRecipes({
     ...entryCalls,
     entries: entriesOf(copy),
-    watch: watchOver(node, watchReads, false),
+    watch: watchOver(feedsOf(node, watchReads, false)),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
     lease: leaseOver(leases),
@@ -113,6 +114,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   addAccess(service, node, calls, renewals)
   const reports = new LeaderReports(node)
   withClusterStatus(service, Effect.flatMap(reports.latest, (report) => alive(() => status(report))))
-  const others = { txn, keepAlive: keepAllAlive(node, renewals), watch: watchOver(node, watchReads, true) }
+  const feed = feedsOf(node, watchReads, true)
+  const others = { txn, keepAlive: keepAllAlive(node, renewals), feed, watch: watchOver(feed) }
   return withDirectCalls(service, directCallsOf(node, calls, valueBytes, others))
 }

@@ -1,7 +1,9 @@
 /** When a node may rely on its tokens, and what a change of them waits for. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { directCalls } from "../../src/DirectCalls.ts"
 import { DistKv } from "../../src/DistKv.ts"
+import { InvalidRequest } from "../../src/DistKvError.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { type Access, accessOf } from "../../src/node/access/Access.ts"
 import type { Need } from "../../src/node/access/KnownTokens.ts"
@@ -98,5 +100,16 @@ describe("a token", () => {
     assert.oneOf(cluster.call(follower, kv.outcome(lost.session!, lost.sequence!))._tag, ["Applied", "NotApplied"])
     const next = cluster.call(follower, Effect.flip(kv.outcome(lost.session!, Number(lost.sequence) + 1)))
     assert.strictEqual(next._tag === "InvalidRequest" && next.denied, "Forbidden")
+  })
+
+  it("gets feeds only within its prefixes", () => {
+    const { cluster, follower } = withToken()
+    const rights = { ...token, prefixes: ["a/"] }
+    const { feed } = cluster.call(
+      follower,
+      using((access, all) => Effect.succeed(directCalls(restrict(all, rights, access.ownership(token.hash), 1024))!))
+    )
+    assert.notInstanceOf(feed({ prefix: "a/b" }), InvalidRequest)
+    assert.propertyVal(feed({ prefix: "a" }), "denied", "Forbidden")
   })
 })

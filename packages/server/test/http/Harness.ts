@@ -44,7 +44,8 @@ export type Ask = Served["ask"]
 /** Serves an in-memory node, and waits until it is the leader. */
 export const onNode = <A, E>(
   body: (ask: Ask, client: typeof DistKvClient.Service) => Effect.Effect<A, E, DistKv | HttpServer>,
-  node: Layer.Layer<DistKv, unknown> = DistKvLayer.memory
+  node: Layer.Layer<DistKv, unknown> = DistKvLayer.memory,
+  options: HttpServerOptions = {}
 ) =>
   Effect.gen(function*() {
     const { port, url } = yield* HttpServer
@@ -54,7 +55,7 @@ export const onNode = <A, E>(
       schedule: Schedule.spaced("10 millis")
     })
     return yield* body(ask, yield* DistKvClient.make({ endpoints: [url] }))
-  }).pipe(Effect.provide(HttpServer.layerBound({ port: 0 }).pipe(Layer.provideMerge(node))))
+  }).pipe(Effect.provide(HttpServer.layerBound({ port: 0, ...options }).pipe(Layer.provideMerge(node))))
 
 const Problem = Schema.fromJsonString(Schema.Struct({
   type: Schema.String,

@@ -5,28 +5,7 @@ import { Deferred, Effect, Stream } from "effect"
 import { HttpServer } from "../../src/http/HttpServer.ts"
 import { assertProblem, fetchText, onNode, serving } from "./Harness.ts"
 import { head, open, type RawConnection } from "./RawClient.ts"
-
-const json = "Content-Type: application/json"
-const lines = "Accept: application/x-ndjson"
-
-/** Waits until the stream has so many JSON objects, and returns them. */
-const messages = (connection: RawConnection, count: number) =>
-  connection.until(() => {
-    const found = connection.text.split("\n").flatMap((line) =>
-      /^(data: )?\{.*\}\s*$/.test(line) ? [JSON.parse(line.replace(/^data: /, ""))] : []
-    )
-    return found.length < count ? undefined : found
-  })
-
-const begin = (line: string, headers: ReadonlyArray<string> = [], body = "") =>
-  Effect.gen(function*() {
-    const { port } = yield* HttpServer
-    const connection = yield* open(port)
-    yield* connection.send(
-      head(line, body === "" ? headers : [json, `Content-Length: ${body.length}`, ...headers]) + body
-    )
-    return connection
-  })
+import { begin, json, lines, messages } from "./WatchClient.ts"
 
 /** The fields of the events of a stream. */
 const fieldsOf = ({ text }: RawConnection) => text.split("\n").filter((line) => /^(event|id):/.test(line))

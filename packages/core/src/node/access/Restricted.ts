@@ -123,6 +123,7 @@ const directOf = (direct: DirectCalls, restricted: Service, rights: Rights, own:
         : resume(restricted.txn(txn, options)),
     keepAlive: (ids, options) => unless(denyRole(rights, "write"), () => own.keepAllAlive(ids, options)),
     watch: watchOf(direct.watch, rights),
+    feed: (range, options, served) => denyRange(rights, range) ?? direct.feed(range, options, served),
     summary: direct.summary,
     nextChange: direct.nextChange
   }

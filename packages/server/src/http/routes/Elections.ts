@@ -4,9 +4,10 @@ import { type ElectedLeader, InvalidRequest, type ServiceError } from "@distkv/c
 import { Effect, Option, Result, Schema, Stream } from "effect"
 import { noCache } from "../Answer.ts"
 import { wantsEvents } from "../Negotiation.ts"
+import { refuseStream } from "../OpenAnswer.ts"
 import { checkNames } from "../Parameters.ts"
 import type { Query } from "../RequestTarget.ts"
-import { refuseStream, sendStream } from "../StreamedAnswer.ts"
+import { sendStream } from "../StreamedAnswer.ts"
 import { defaultWaitMs, leave, queuesOf, refuseWatch, whenGranted } from "./Queueing.ts"
 import type { Rows, Serve } from "./Route.ts"
 

@@ -2,10 +2,11 @@
 import { entryText } from "@distkv/client/contract"
 import { copyRange, type EntriesOptions, InvalidRequest, Overloaded, type Revision } from "@distkv/core"
 import { Effect, Result, Stream } from "effect"
+import { refuseStream } from "../OpenAnswer.ts"
 import { booleanOf, checkNames, consistencyOf, integerOf, timeoutOf } from "../Parameters.ts"
 import type { Query } from "../RequestTarget.ts"
 import type { Serving } from "../Serving.ts"
-import { refuseStream, sendStream } from "../StreamedAnswer.ts"
+import { sendStream } from "../StreamedAnswer.ts"
 import type { Serve } from "./Route.ts"
 
 /** The limit for concurrent lists. Each holds at most a page of entries in memory. */

@@ -6,7 +6,6 @@
  */
 import { getU64 } from "../domain/Bytes.ts"
 import { type Command, commandKind, type CommandOf } from "../domain/Command.ts"
-import type { Key } from "../domain/Entry.ts"
 import type { Feature } from "../domain/Features.ts"
 import {
   type LogEntry,
@@ -97,6 +96,12 @@ export const decodeCommand = (record: Uint8Array): Command => {
   return command
 }
 
+/** The same, but null for a record with a flaw. */
+export const commandIn = (record: Uint8Array): Command | null => {
+  const command = readCommand(record)
+  return typeof command === "string" ? null : command
+}
+
 /** The command of a record, or the flaw because of which there is none. */
 const readCommand = (record: Uint8Array): Command | string => {
   const reader = new ByteReader(record, recordHeaderBytes)
@@ -122,21 +127,14 @@ export const forwardedCommand = (record: Uint8Array, maxValueBytes: number): Com
     return null
   }
   if (getU64(record, unacknowledgedAt) > sequence) return null
-  const command = readCommand(record)
-  if (typeof command === "string") return null
-  return definitionOf(command).isForwardable(command, maxValueBytes, session) ? command : null
+  const command = commandIn(record)
+  return command !== null && definitionOf(command).isForwardable(command, maxValueBytes, session) ? command : null
 }
 
 /** True if the command of a valid record is accepted when disk space is low. */
 export const freesSpace = (record: Uint8Array): boolean => {
   const definition = byKind[kindOf(record)]!
   return definition.freesSpace || definition.freesSpaceWith?.(decodeCommand(record)) === true
-}
-
-/** True if the command of a record may change one of the keys that `isOne` selects. A flaw is left to applying. */
-export const mayChange = (record: Uint8Array, isOne: (key: Key) => boolean): boolean => {
-  const command = readCommand(record)
-  return typeof command === "string" || definitionOf(command).mayChange(command, isOne)
 }
 
 /** True if the command of a valid record needs the present time of the store's clock. */

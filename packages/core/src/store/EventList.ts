@@ -169,7 +169,10 @@ export class EventList implements Iterable<HistoryEvent> {
 
   /** Calls `visit` for each event from a revision on. */
   visitFrom(revision: Revision, visit: (key: Key, revision: Revision) => void): void {
-    for (let i = this.indexOf(revision); i < this.count; i++) visit(this.keyAt(i), this.revisionAt(i))
+    // These are the last few, so a binary search would touch more memory than the visit does.
+    let first = this.count
+    while (first > 0 && this.revisionAt(first - 1) >= revision) first--
+    for (let i = first; i < this.count; i++) visit(this.keyAt(i), this.revisionAt(i))
   }
 
   /** The revision of the first event; undefined if there is none. */

@@ -18,8 +18,9 @@ import type { LogId, LogIndex, Revision, SessionId } from "../domain/Position.ts
 import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateMeta, StateStore, StoredMetadata } from "../ports/StateStore.ts"
-import { decodeCommand, definitionOf } from "./Commands.ts"
+import { definitionOf } from "./Commands.ts"
 import type { ClusterState } from "./commands/Definition.ts"
+import { EarlyCommands } from "./EarlyCommands.ts"
 import { digestedReply, note, recall } from "./ExactlyOnce.ts"
 import { historyBytesAt } from "./HistoryLimits.ts"
 import { HistoryPages } from "./HistoryPages.ts"
@@ -55,6 +56,7 @@ const isAttached = ({ entry, time }: Change): boolean =>
 export class StateMachine implements KeyValueView, ClusterState {
   readonly counters: StoreCounters = emptyCounters()
   readonly digest = new StateDigest()
+  readonly early = new EarlyCommands()
   readonly tokenChanges: TokenChanges
   /** A snapshot replaces them, so nobody may keep them. */
   tables = new RowTables()
@@ -171,7 +173,7 @@ export class StateMachine implements KeyValueView, ClusterState {
       return true
     }
     if (this.prepared?.index !== entry.index) {
-      const command = decodeCommand(entry.record)
+      const command = this.early.take(entry)
       this.prepared = command._tag === "DeleteRange"
         ? new RangeSearch(this.overlay, entry.index, command.range)
         : command._tag === "GuardedTxn"
@@ -190,7 +192,7 @@ export class StateMachine implements KeyValueView, ClusterState {
       throw new Error(`entry ${entry.index} was to be applied after ${this.appliedIndex}`)
     }
     this.overlay.work += commandWork
-    const command = (this.prepared?.index === entry.index ? this.prepared.command : null) ?? decodeCommand(entry.record)
+    const command = (this.prepared?.index === entry.index ? this.prepared.command : null) ?? this.early.take(entry)
     const session = sessionOf(entry.record)
     const outcome = session === 0 ? this.execute(command, entry.index) : this.executeOnce(session, command, entry)
     this.prepared = null

@@ -7,7 +7,7 @@
  */
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { mayChange } from "../../store/Commands.ts"
+import { definitionOf } from "../../store/Commands.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 
 export class WatchedEntries {
@@ -26,10 +26,13 @@ export class WatchedEntries {
 
   /** Looks at the entries of an append. */
   appended(entries: ReadonlyArray<LogEntry>): void {
-    const { commit, watches } = this.node
+    const { commit, machine, watches } = this.node
     if (watches.count === 0) return
-    const last = entries.findLast(({ index, record }) => index > commit && mayChange(record, watches.covers))
-    if (last !== undefined && last.index > this.last) this.last = last.index
+    for (const entry of entries) {
+      if (entry.index <= commit || entry.index <= this.last) continue
+      const command = machine.early.read(entry)
+      if (command === null || definitionOf(command).mayChange(command, watches.covers)) this.last = entry.index
+    }
   }
 
   /** True if a report is needed before it is due. */

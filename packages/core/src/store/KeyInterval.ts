@@ -22,6 +22,14 @@ export const overlapOf = (a: KeyInterval, b: KeyInterval): KeyInterval | null =>
   return to === null || compareKeys(from, to) < 0 ? { from, to } : null
 }
 
+/** A text with which all keys of an interval begin: its prefix, or what its bounds have in common. */
+export const stemOf = ({ from, to }: KeyInterval): string => {
+  if (to === afterPrefix(from)) return from
+  let length = 0
+  while (length < from.length && from[length] === to?.[length]) length++
+  return from.slice(0, length)
+}
+
 /** The first string after all that begin with the prefix; null if there is none. */
 const afterPrefix = (prefix: string): string | null => {
   const characters = Array.from(prefix, (character) => character.codePointAt(0)!)

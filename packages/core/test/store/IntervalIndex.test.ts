@@ -32,6 +32,7 @@ describe("the index of intervals", () => {
         index.remove(drawn)
       }
       const key = text(4)
+      assert.strictEqual(index.has(key), all.some((interval) => isWithin(interval, key)))
       const found: Array<KeyInterval> = []
       index.find(key, (interval) => found.push(interval))
       const order = (one: KeyInterval, other: KeyInterval) =>
@@ -66,6 +67,29 @@ describe("the index of intervals", () => {
       index.remove(onlyKey(key))
       assert.isFalse(index.has(key))
     }
+  })
+
+  it("does not look at intervals whose keys begin otherwise, even beside one of all keys", () => {
+    const index = new IntervalIndex<string>()
+    const looked = new Set<string>()
+    const add = (name: string, { from, to }: KeyInterval) =>
+      index.add({
+        get from() {
+          looked.add(name)
+          return from
+        },
+        to
+      }, name)
+    for (let i = 100; i < 600; i++) {
+      add(`prefix ${i}`, keysWith(`app/${i}/`))
+      add(`range ${i}`, { from: `app/${i}-a`, to: `app/${i}-k` })
+    }
+    add("all", keysWith(""))
+    looked.clear()
+    const found: Array<string> = []
+    for (const key of ["app/123", "app/234/x", "app/345-0"]) index.find(key, (name) => found.push(name))
+    assert.sameMembers(found, ["all", "all", "all", "prefix 234"])
+    assert.sameMembers([...looked], ["all", "prefix 234", "range 345"])
   })
 
   it("takes a prefix as the keys that begin with it", () => {

@@ -54,7 +54,7 @@ export class Watches {
   /** Watches that were asked and may have changes, in the order of their turns. */
   private ready: Array<Watcher> = []
   private readonly failures = new Map<Watcher, WatchFailure>()
-  private readonly all = new Set<Watcher>()
+  private readonly all = new Map<Watcher, Group>()
   private readonly streams = new WeakMap<object, SharedStream>()
   private isServing = false
   /** When this node last had a leader, or got its first remote watch (milliseconds, monotonic). */
@@ -88,18 +88,19 @@ export class Watches {
     if (watch.stream !== undefined && !this.streams.has(watch.stream)) {
       this.streams.set(watch.stream, new SharedStream())
     }
-    this.all.add(watcher)
+    this.all.set(watcher, group)
     if (watch.isRemote) this.remote.add(watcher)
     if (watch.since > this.seen) this.rest(watcher, group)
     return watcher
   }
 
   close(watcher: Watcher): void {
-    if (!this.all.delete(watcher)) return
+    const group = this.all.get(watcher)
+    if (group === undefined) return
+    this.all.delete(watcher)
     this.remote.delete(watcher)
     this.failures.delete(watcher)
     watcher.notify = null
-    const group = this.groupOf(watcher)
     if (group.idle.delete(watcher)) this.idle--
     if (--group.count === 0) this.groups.remove(group.interval)
     this.streamOf(watcher)?.waiting.delete(watcher)
@@ -142,7 +143,7 @@ export class Watches {
 
   /** The node has stopped. */
   settleAll(reason: Shutdown | StorageFailed): void {
-    for (const watcher of this.all) this.fail(watcher, reason)
+    for (const watcher of this.all.keys()) this.fail(watcher, reason)
     this.ready = []
   }
 
@@ -174,7 +175,7 @@ export class Watches {
       return true
     }
     const done = watcher.read(most)
-    if (done === true) this.rest(watcher, this.groupOf(watcher))
+    if (done === true) this.rest(watcher, this.all.get(watcher)!)
     stream?.hold(watcher, watcher.changeBytes)
     if (typeof done === "object") this.fail(watcher, done)
     else if (watcher.hasChanges) this.tell(watcher)
@@ -220,10 +221,8 @@ export class Watches {
   /** The events since the last turn are not known: a snapshot has replaced the state. */
   private wakeAll(): void {
     const next = (this.seen + 1) as Revision
-    for (const watcher of this.all) {
-      if (watcher.isIdle) {
-        this.rouse(watcher, this.groupOf(watcher).idle, Math.max(next, watcher.place.revision) as Revision)
-      }
+    for (const [watcher, { idle }] of this.all) {
+      if (watcher.isIdle) this.rouse(watcher, idle, Math.max(next, watcher.place.revision) as Revision)
     }
   }
 
@@ -259,9 +258,5 @@ export class Watches {
     const { notify } = watcher
     watcher.notify = null
     notify?.()
-  }
-
-  private groupOf(watcher: Watcher): Group {
-    return this.groups.get(watcher.watch.interval)!
   }
 }

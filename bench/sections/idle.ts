@@ -7,6 +7,7 @@ import { encryption } from "@distkv/transport-ssh"
 import { usedBy } from "../clusters/Processes.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { writesBy } from "../Contender.ts"
+import { keyOf } from "../load/Callers.ts"
 import { interleaved, type Load } from "../load/Interleaved.ts"
 import { type Watchable, watchableOf, Watchers } from "../load/Watchers.ts"
 import { wrk } from "../load/Wrk.ts"
@@ -64,22 +65,37 @@ interface Arrangement {
   readonly watchable: (cluster: Servers) => Watchable
 }
 
+/**
+ * Keys and prefixes in turns. They lie among the keys that are written and are as long, so that no comparison with the
+ * first or last of them settles a search.
+ */
+const rangeOf = (i: number): Record<string, string> => ({
+  [i % 2 === 0 ? "key" : "prefix"]: keyOf(i).slice(0, -1) + "abcdefghij"[i % 10]!
+})
+
 const arrangementsOf = (count: number): ReadonlyArray<Arrangement> => {
-  const keys = Array.from({ length: count }, (_, i) => `idle-${i}`)
-  const shares = [0, 1, 2].map((node) => keys.filter((_, i) => i % 3 === node))
-  const request: Watchable["request"] = (host, node) => {
-    const body = JSON.stringify({ watches: shares[Number(node)]!.map((key, id) => ({ id: String(id), key })) })
+  const ranges = Array.from({ length: count }, (_, i) => rangeOf(i))
+  const shares = [0, 1, 2].map((node) => ranges.filter((_, i) => i % 3 === node))
+  const many: Watchable["request"] = (host, node) => {
+    const body = JSON.stringify({ watches: shares[Number(node)]!.map((range, id) => ({ id: String(id), ...range })) })
     return `POST /v1/watch HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\n` +
       `Content-Length: ${body.length}\r\n\r\n${body}`
   }
+  const one: Watchable["request"] = (host, query) => `GET /v1/watch?${query} HTTP/1.1\r\nHost: ${host}\r\n\r\n`
   const begun = `"type":"started","id":"${shares[2]!.length - 1}"`
   return [
     {
       name: "one stream a node",
       connections: ["0", "1", "2"],
-      watchable: (cluster) => ({ ...watchableOf(cluster), request, begun })
+      watchable: (cluster) => ({ ...watchableOf(cluster), request: many, begun })
     },
-    { name: "a connection each", connections: keys, watchable: watchableOf }
+    {
+      name: "a connection each",
+      connections: ranges.map((range) => new URLSearchParams(range).toString()),
+      watchable: (cluster) => ({ ...watchableOf(cluster), request: one })
+    },
+    // Neither side has watchers, so this shows the noise of the measurement.
+    { name: "control without watchers", connections: nobody, watchable: watchableOf }
   ]
 }
 
@@ -125,7 +141,7 @@ const rowsOf = (name: string, rounds: ReadonlyArray<IdleRound>): ReadonlyArray<R
 
 const measure = async (site: Site, options: Options): Promise<void> => {
   needWrk("idle")
-  const plan = planOf(options, { rounds: 7, seconds: 4 })
+  const plan = planOf(options, { rounds: 9, seconds: 8 })
   const { print, save } = reporter("idle", idle.title, options)
   const count = options.quick ? 600 : 10_000
   const clusters = [servers(site.folderOf("http")), servers(site.folderOf("second"))] as const
@@ -135,7 +151,7 @@ const measure = async (site: Site, options: Options): Promise<void> => {
   for (const arrangement of arrangementsOf(count)) rounds.push(...await roundsOf(clusters, arrangement, plan))
   print(save({
     notes: [
-      `64 clients write at the leader; ${whole(count)} watchers of other keys are spread over three nodes`,
+      `64 clients write at the leader; ${whole(count)} watchers of other keys and prefixes are spread over three nodes`,
       `${plan.rounds} rounds of twice ${plan.seconds} s for each side, in turns of 100 ms`
     ],
     tables: [

@@ -116,7 +116,8 @@ export class OpenAnswer {
       this.#closing = tooManyReplies()
       return sent(this.#closing)
     }
-    if (!response.headersSent) response.writeHead(200, pairsOf(this.#source.headers()))
+    // Node keeps the head for as long as the answer lasts: as one string if it was written alone, else as dozens.
+    if (!response.headersSent) response.writeHead(200, pairsOf(this.#source.headers())).flushHeaders()
     if (response.req.method === "HEAD" || response.write(piece)) {
       unread.release(response)
       return sent(null)

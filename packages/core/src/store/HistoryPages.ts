@@ -11,6 +11,7 @@ import type { StateStore } from "../ports/StateStore.ts"
 import { historyBytesAt } from "./HistoryLimits.ts"
 import type { StoreCounters } from "./KeyValue.ts"
 import type { Overlay } from "./Overlay.ts"
+import type { WatchedChanges } from "./WatchedChanges.ts"
 import { eventWork, rowWork } from "./Work.ts"
 
 type Wanted = (key: Key) => boolean
@@ -52,11 +53,19 @@ export class HistoryPages {
     return noEvents
   }
 
-  /** Calls `visit` for each event after a revision. Returns false if some of them are no longer in the layers. */
+  get watched(): WatchedChanges {
+    return this.overlay.watched
+  }
+
+  /**
+   * Calls `visit` for each event after a revision, unless none is of a watched key. Returns false if some of them are
+   * no longer in the layers.
+   */
   visitAfter(revision: Revision, visit: (key: Key, revision: Revision) => void): boolean {
-    const { events, firstRevision } = this.overlay
+    const { firstRevision, watched } = this.overlay
     if (firstRevision === undefined || firstRevision > revision + 1) return false
-    for (const layer of events) layer.visitFrom((revision + 1) as Revision, visit)
+    if (watched.last <= revision) return true
+    for (const layer of this.overlay.events) layer.visitFrom((revision + 1) as Revision, visit)
     return true
   }
 

@@ -74,6 +74,7 @@ export class Watches {
   open(watch: Watch): Watcher {
     const { commit, log, machine, parts, role, turn } = this.node
     this.opened++
+    machine.history.watched.opened(this.covers, machine.revision)
     // A follower may have to ask for these commits.
     if (role === "Follower" && commit < log.last) turn.goOn()
     if (this.all.size === 0) this.seen = machine.revision
@@ -98,6 +99,7 @@ export class Watches {
     const group = this.all.get(watcher)
     if (group === undefined) return
     this.all.delete(watcher)
+    if (this.all.size === 0) this.node.machine.history.watched.closed()
     this.remote.delete(watcher)
     this.failures.delete(watcher)
     watcher.notify = null

@@ -64,6 +64,23 @@ describe("watches", () => {
     assert.strictEqual(watches.count, 0)
   })
 
+  it("see a key that nobody watched before, also its changes in the turn of their beginning", () => {
+    const harness = new NodeHarness()
+    const { machine, watches } = harness.node
+    const other = listening(harness, watches.open(watchOf("other")))
+    apply(harness, "a", "b")
+    watches.endTurn()
+    assert.isAtMost(machine.history.watched.last, 1, "no watched key has changed")
+    const a = listening(harness, watches.open(watchOf("a", machine.revision + 1)))
+    apply(harness, "a")
+    watches.endTurn()
+    assert.deepStrictEqual(a, [machine.revision])
+    apply(harness, "b")
+    const b = listening(harness, watches.open(watchOf("b", machine.revision)))
+    watches.endTurn()
+    assert.deepStrictEqual([b, other], [[machine.revision], []])
+  })
+
   it("read only when they are asked, so a slow one finds a part of its history gone", () => {
     const harness = new NodeHarness()
     const { machine, watches } = harness.node

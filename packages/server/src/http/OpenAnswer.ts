@@ -4,7 +4,7 @@
  */
 import { codeOf, problemOf } from "@distkv/client/contract"
 import { type ServiceError, Shutdown } from "@distkv/core"
-import { Cause, type Exit, Option } from "effect"
+import { Cause, Effect, type Exit, Option } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { problemAnswer } from "./Answer.ts"
 import { tooManyReplies } from "./Exchange.ts"
@@ -98,6 +98,9 @@ export class OpenAnswer {
     endless.delete(this.#close)
     caller.streams.delete(this.#close)
     this.#source.ended()
+    if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) {
+      this.#serving.run(Effect.logError("unexpected error while sending a stream", exit.cause))
+    }
     this.#finish(exit, this.#closing ?? (exit._tag === "Failure" ? caller.ended() : null))
   }
 

@@ -1,7 +1,7 @@
 /** Tests `/v1/watch`: its two forms, resumed and shared streams, refusals, and how a stream ends. */
 import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Stream } from "effect"
+import { Cause, Deferred, Effect, Logger, Stream } from "effect"
 import { HttpServer } from "../../src/http/HttpServer.ts"
 import { assertProblem, fetchText, onNode, serving } from "./Harness.ts"
 import { head, open, type RawConnection } from "./RawClient.ts"
@@ -117,6 +117,18 @@ describe("/v1/watch", () => {
         assertProblem(yield* ask("POST /v1/watch", [json, "Last-Event-ID: 1"], good), 400, "InvalidRequest")
       })
     ))
+
+  it.live("logs a defect, and closes the connection", () => {
+    const logged: Array<unknown> = []
+    const logger = Logger.make(({ cause, message }) => void logged.push([message, Cause.squash(cause)].flat()))
+    return serving(({ port }) =>
+      Effect.gen(function*() {
+        const connection = yield* open(port)
+        yield* connection.send(head("GET /v1/watch?all=true", []))
+        yield* connection.end
+        assert.deepInclude(logged, ["unexpected error while sending a stream", "broken"])
+      }), { replaced: { watch: () => Stream.die("broken") } }).pipe(Effect.provide(Logger.layer([logger])))
+  })
 
   it.live("ends with the reason when the server closes, and frees the watch of a client that has gone", () =>
     Effect.gen(function*() {

@@ -9,7 +9,7 @@ export const lines = "Accept: application/x-ndjson"
 /** Waits until the stream has so many JSON objects, and returns them. */
 export const messages = (connection: RawConnection, count: number) =>
   connection.until(() => {
-    const found = connection.text.split("\n").flatMap((line) =>
+    const found = connection.text.split("\n").slice(0, -1).flatMap((line) =>
       /^(data: )?\{.*\}\s*$/.test(line) ? [JSON.parse(line.replace(/^data: /, ""))] : []
     )
     return found.length < count ? undefined : found

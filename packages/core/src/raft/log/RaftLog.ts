@@ -12,6 +12,12 @@ import type { LogSize } from "../../ports/LogStore.ts"
 /** The size of an entry without its record, in bytes. */
 const entryOverhead = 64
 
+/**
+ * The window keeps so many bytes of entries that no node is known to need, for the case that this one becomes leader.
+ * They are few enough to be dropped before the garbage collector moves them to the old generation.
+ */
+export const spareBytes: number = 128 * 1024
+
 /** The log's size is recorded at each index in which none of these bits is set. */
 const sizeGrain = 15
 

@@ -178,6 +178,13 @@ export class Replication {
     return this.snapshots.needed((id) => this.isLive(id, 2 * this.node.parts.electionTimeout))
   }
 
+  /** The last index that all followers hold; infinite if there are none. */
+  replicated(): number {
+    let lowest = Number.POSITIVE_INFINITY
+    for (const { match } of this.progress.values()) lowest = Math.min(lowest, match)
+    return lowest
+  }
+
   /** Handles entries that were read for a follower. The log may have been compacted past them meanwhile. */
   entriesRead(id: NodeId, entries: ReadonlyArray<LogEntry>): void {
     const progress = this.progress.get(id)

@@ -319,6 +319,10 @@ export class Leader implements Leadership, RoleBehaviour {
     return this.replication.needed()
   }
 
+  replicated(): number {
+    return this.replication.replicated()
+  }
+
   held(): Readonly<Record<string, number>> {
     return {
       "uncommitted bytes": this.log.uncommittedBytes,

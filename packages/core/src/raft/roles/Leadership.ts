@@ -14,4 +14,6 @@ export interface Leadership {
   readonly held: () => Readonly<Record<string, number>>
   /** The index after which a follower in contact may still need entries; infinite if none needs any. */
   readonly needed: () => number
+  /** The last index that all followers hold, also those out of contact; infinite if there are none. */
+  readonly replicated: () => number
 }

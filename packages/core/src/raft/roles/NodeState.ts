@@ -26,7 +26,7 @@ import type { StateMachine } from "../../store/StateMachine.ts"
 import { StoreClock } from "../leases/StoreClock.ts"
 import { Backlog } from "../log/Backlog.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
-import type { RaftLog } from "../log/RaftLog.ts"
+import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
 import type { MembershipLog } from "../membership/MembershipLog.ts"
 import { OwnMembership, type OwnMembershipParts } from "../membership/OwnMembership.ts"
 import { PendingChanges } from "../membership/PendingChanges.ts"
@@ -313,7 +313,9 @@ export class NodeState {
   apply(): void {
     this.applying.run()
     this.reads.serve(this.machine.applied, this.machine.revision)
-    this.log.evict(Math.min(this.machine.applied, this.durable.index) as LogIndex, this.parts.limits.logWindowBytes)
+    const done = Math.min(this.machine.applied, this.durable.index) as LogIndex
+    this.log.evict(done, this.parts.limits.logWindowBytes)
+    this.log.evict(Math.min(done, this.leadership?.replicated() ?? done) as LogIndex, spareBytes)
     if (this.parts.observer !== null) this.parts.observer.stepped(this.view)
   }
 

@@ -23,9 +23,15 @@ import { ForwardedWrites } from "./ForwardedWrites.ts"
 import type { MemberSession } from "./MemberSession.ts"
 import { expired, failed, type PendingWrite, unknown, type WriteSettlement } from "./PendingWrite.ts"
 
+/**
+ * A `Map` whose keys come and go links each of its tables to the next. Once one is in the heap's old generation, all
+ * later ones and their writes are moved there too. So the map of logged writes is copied after this many entries.
+ */
+const entriesOfMap = 4096
+
 export class PendingWrites {
   private readonly deadlines = new Deadlines<PendingWrite>()
-  private readonly logged = new Map<LogIndex, PendingWrite>()
+  private logged = new Map<LogIndex, PendingWrite>()
   readonly forwarded: ForwardedWrites
   private readonly answered = new Map<LogIndex, Array<PendingWrite>>()
   private parked: Array<PendingWrite> = []
@@ -102,6 +108,7 @@ export class PendingWrites {
     // other logs may still hold it.
     const displaced = this.logged.get(index)
     if (displaced !== undefined) write.displaced = displaced
+    if (index % entriesOfMap === 0) this.logged = new Map(this.logged)
     this.logged.set(index, write)
   }
 

@@ -1,5 +1,6 @@
 /** Applying that lags behind committing. The backlog is bounded, and reads that need it wait. */
 import { assert, describe, it } from "@effect/vitest"
+import { spareBytes } from "../../../src/raft/log/RaftLog.ts"
 import { put } from "../Entries.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
 import { accepted, append, peer } from "../PeerMessages.ts"
@@ -81,6 +82,29 @@ describe("a follower whose state is written more slowly than the cluster writes"
     }
     harness.elapse(2 * electionTimeout).deliver({ _tag: "ElectionDue" })
     assert.strictEqual(harness.node.role, "Candidate")
+  })
+})
+
+describe("the log in memory", () => {
+  it("keeps only the last applied entries on a follower", () => {
+    const valueBytes = 16 * 1024
+    const harness = new NodeHarness({ term: 1 })
+    const { log } = harness.node
+    const entries = Array.from({ length: 40 }, (_, i) => put(1, i + 1, "k", valueBytes))
+    harness.deliver(append({ from: 2, term: 1, previous: [0, 0], entries, committed: 10 })).persist()
+    assert.strictEqual(log.windowFirst, index(11))
+    harness.deliver(append({ from: 2, term: 1, previous: [1, 40], committed: 40 }))
+    assert.closeTo(log.windowBytes, spareBytes - valueBytes / 2, valueBytes / 2)
+  })
+
+  it("keeps on a leader what a follower still lacks", () => {
+    const harness = new NodeHarness().lead()
+    const { log, machine, term } = harness.node
+    for (let i = 0; i < 400; i++) harness.propose("k".repeat(500))
+    harness.persist().deliver(accepted({ from: 2, term, index: log.last }), accepted({ from: 3, term, index: 10 }))
+    assert.deepStrictEqual([machine.applied, log.windowFirst], [log.last, index(11)])
+    harness.deliver(accepted({ from: 3, term, index: log.last }))
+    assert.isAtMost(log.windowBytes, spareBytes)
   })
 })
 

@@ -5,6 +5,7 @@ import { type PendingRead, PendingReads, type ReadSettlement } from "../../../sr
 import { MemberSession } from "../../../src/raft/writes/MemberSession.ts"
 import { pendingWrite } from "../../../src/raft/writes/PendingWrite.ts"
 import { PendingWrites } from "../../../src/raft/writes/PendingWrites.ts"
+import { put } from "../Entries.ts"
 
 const error = new NoLeader({ message: "there is none" })
 
@@ -43,6 +44,26 @@ describe("a request that was settled", () => {
     reads.settle(read, error)
     reads.release(true)
     assert.strictEqual(told, 1)
+  })
+})
+
+describe("logged writes", () => {
+  it("are each told of their own entry, also if thousands wait", () => {
+    const writes = new PendingWrites(new MemberSession(1), 1)
+    const entries = Array.from({ length: 10_000 }, (_, i) => put(1, i + 1))
+    const told: Array<number> = []
+    for (const { index, record, term } of entries) {
+      const settle = () => void told.push(index)
+      const write = pendingWrite({ record, deadline: 100, origin: null, hops: 0, settle })
+      writes.admit(write)
+      writes.log(write, index, term)
+    }
+    for (const entry of entries) {
+      writes.applied(entry, { _tag: "Put", revision: 1 as Revision, created: false, previous: null })
+    }
+    writes.release()
+    assert.deepStrictEqual(told, entries.map(({ index }) => index))
+    assert.strictEqual(writes.places, 0)
   })
 })
 

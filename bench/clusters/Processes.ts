@@ -18,7 +18,12 @@ export const start = (command: string, args: ReadonlyArray<string>, options: Spa
   keep(spawn(command, args, options))
 
 /** What `distkv start` gives its own process, and the handbook advises for services, on either side. */
-const nodeOptions = ["--max-semi-space-size=16", "--v8-pool-size=1", "--no-allocation-site-pretenuring"]
+const nodeOptions = [
+  "--max-semi-space-size=16",
+  "--initial-old-space-size=128",
+  "--v8-pool-size=1",
+  "--no-allocation-site-pretenuring"
+]
 
 /** A program of this folder, on this Node, with a channel for messages; standard output stays the benchmark's own. */
 export const startProgram = (

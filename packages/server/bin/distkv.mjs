@@ -78,11 +78,19 @@ const entry = () => {
   return process.env["DISTKV_SOURCES"] === undefined && isFresh(bundle) ? bundle : sources
 }
 
-const heapOptions = ["--max-semi-space-size=16", "--v8-pool-size=1", "--no-allocation-site-pretenuring"]
-
 /** The names of the options that are already set for this process. */
 const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)]
   .map((option) => option.split("=")[0].replaceAll("_", "-"))
+
+/**
+ * V8 lets a small heap grow by so little that each checkpoint can cause a full garbage collection. The initial size is
+ * also the least to which it may grow. Whoever limits the heap has little memory, and does not get this.
+ */
+const heapFloor = givenOptions.some((given) => /^--max-(old-space|heap)-size/.test(given))
+  ? []
+  : ["--initial-old-space-size=128"]
+
+const heapOptions = ["--max-semi-space-size=16", "--v8-pool-size=1", "--no-allocation-site-pretenuring", ...heapFloor]
 
 const missingOptions = () => heapOptions.filter((option) => !givenOptions.includes(option.split("=")[0]))
 

@@ -41,7 +41,7 @@ describe("the program's door", () => {
   )
 
   it.live(
-    "bounds a node's young generation and V8's threads in the very process that was started, and leaves bounds alone",
+    "sizes a node's heap and V8's threads in the very process that was started, and leaves bounds alone",
     () =>
       Effect.gen(function*() {
         const directory = yield* temporaryDirectory
@@ -51,14 +51,18 @@ describe("the program's door", () => {
           Effect.gen(function*() {
             const node = yield* startNode(path.join(directory, name), bootstrap, { nodeFlags })
             assert.strictEqual(node.ready.pid, node.pid)
-            return argumentsOf(node.pid).split(" ").filter((argument) => /semi|pool|pretenuring/.test(argument))
+            return argumentsOf(node.pid).split(" ").filter((argument) => /space|pool|pretenuring/.test(argument))
           })
         const young = "--no-allocation-site-pretenuring"
-        assert.deepStrictEqual(yield* flagsOf("a", []), ["--max-semi-space-size=16", "--v8-pool-size=1", young])
+        const floor = "--initial-old-space-size=128"
+        const usual = ["--max-semi-space-size=16", "--v8-pool-size=1", young]
+        assert.deepStrictEqual(yield* flagsOf("a", []), [...usual, floor])
         const own = ["--max_semi_space_size=4"]
-        assert.deepStrictEqual(yield* flagsOf("b", own), [...own, "--v8-pool-size=1", young])
-        const all = ["--v8-pool-size=2", "--max-semi-space-size=8", young]
+        assert.deepStrictEqual(yield* flagsOf("b", own), [...own, "--v8-pool-size=1", young, floor])
+        const all = ["--v8-pool-size=2", "--max-semi-space-size=8", young, "--initial-old-space-size=64"]
         assert.deepStrictEqual(yield* flagsOf("c", all), all)
+        const limited = ["--max-old-space-size=200"]
+        assert.deepStrictEqual(yield* flagsOf("d", limited), [...limited, ...usual])
       }),
     60_000
   )

@@ -21,6 +21,13 @@ export const hashOf = (text: string, from = 0): number => {
   return hash
 }
 
+/** The hash of a text in ASCII, from its bytes. */
+export const hashOfBytes = (bytes: Uint8Array, from: number, to: number): number => {
+  let hash = emptyHash
+  for (let at = from; at < to; at++) hash = hashWith(hash, bytes[at]!)
+  return hash
+}
+
 const placeOf = (hash: number): number => (hash ^ (hash >>> 15)) & (places - 1)
 
 export class HashFilter {

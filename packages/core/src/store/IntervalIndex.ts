@@ -5,13 +5,14 @@
  * Single keys are in a map. The other intervals are under their stem, the beginning that all their keys have in common.
  * Those with the same stem share a search tree, which only keys with that beginning reach.
  */
-import { HashFilter, hashOf } from "./HashFilter.ts"
+import { HashFilter, hashOf, hashOfBytes } from "./HashFilter.ts"
 import { added, contains, type Node, search, valueOf, without } from "./IntervalTree.ts"
 import { type KeyInterval, onlyKey, stemOf } from "./KeyInterval.ts"
 import { PrefixMap } from "./PrefixMap.ts"
 
 /** Only the end of a single key is hashed. That is where most keys differ. */
-const hashOfEnd = (key: string): number => hashOf(key, Math.max(0, key.length - 32))
+const endLength = 32
+const hashOfEnd = (key: string): number => hashOf(key, Math.max(0, key.length - endLength))
 
 const isOneKey = ({ from, to }: KeyInterval): boolean => to === onlyKey(from).to
 
@@ -55,6 +56,14 @@ export class IntervalIndex<A> {
   /** True if an interval contains the key. */
   has(key: string): boolean {
     return this.single(key) !== undefined || this.trees.some(key, contains)
+  }
+
+  /** False if surely no interval contains the key with these bytes. This saves decoding most keys. */
+  mayHave(bytes: Uint8Array, from: number, to: number): boolean {
+    // The hashes are of characters, which only in ASCII are the bytes.
+    for (let at = from; at < to; at++) if (bytes[at]! > 0x7f) return true
+    return this.trees.mayHave(bytes, from, to) ||
+      (this.keys.size > 0 && this.filter.mayHave(hashOfBytes(bytes, Math.max(from, to - endLength), to)))
   }
 
   /** Calls `visit` with the value of each interval that contains the key. It must not change the index. */

@@ -40,4 +40,16 @@ export class PrefixMap<A> {
     }
     return false
   }
+
+  /** False if there is surely no value under a prefix of the key, which is given as bytes in ASCII. */
+  mayHave(bytes: Uint8Array, from: number, to: number): boolean {
+    const { filter, lengths } = this
+    const longest = Math.min(to - from, lengths.length - 1)
+    let hash = emptyHash
+    for (let length = 0; length <= longest; length++) {
+      if (length > 0) hash = hashWith(hash, bytes[from + length - 1]!)
+      if (lengths[length] !== 0 && filter.mayHave(hash)) return true
+    }
+    return false
+  }
 }

@@ -69,6 +69,26 @@ describe("the index of intervals", () => {
     }
   })
 
+  // fails-with: hashes-any-bytes
+  it("never rules out the bytes of a key that an interval contains, and rules out most others", () => {
+    const random = makePrng(14)
+    const text = () => random.pick(["", "a", "b", "\0", "é", "\u{10000}", "long".repeat(9)])
+    const mayHave = (index: IntervalIndex<true>, key: string) => {
+      const bytes = new TextEncoder().encode(`é${key}é`)
+      return index.mayHave(bytes, 2, bytes.length - 2)
+    }
+    const others: Array<boolean> = []
+    for (let i = 0; i < 1000; i++) {
+      const index = new IntervalIndex<true>()
+      const stem = text() + text()
+      index.add(random.pick([onlyKey(stem), keysWith(stem), { from: `${stem}a`, to: `${stem}c` }]), true)
+      const key = random.pick([stem, stem + text(), text() + text()])
+      if (index.has(key)) assert.isTrue(mayHave(index, key), JSON.stringify([stem, key]))
+      if (stem !== "") others.push(mayHave(index, `other${i}`))
+    }
+    assert.isBelow(others.filter(Boolean).length, others.length / 100)
+  })
+
   it("does not look at intervals whose keys begin otherwise, even beside one of all keys", () => {
     const index = new IntervalIndex<string>()
     const looked = new Set<string>()

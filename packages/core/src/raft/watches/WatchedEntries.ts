@@ -5,9 +5,11 @@
  * Invariant: if an entry that is not known to be committed may change a watched key, the last report has asked, or
  * `isUrgent` is true.
  */
+import { commandKind } from "../../domain/Command.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { definitionOf } from "../../store/Commands.ts"
+import { testPutKey } from "../../store/commands/Put.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 
 export class WatchedEntries {
@@ -30,6 +32,7 @@ export class WatchedEntries {
     if (watches.count === 0) return
     for (const entry of entries) {
       if (entry.index <= commit || entry.index <= this.last) continue
+      if (entry.kind === commandKind.Put && !testPutKey(entry.record, watches.mayCover)) continue
       const command = machine.early.read(entry)
       if (command === null || definitionOf(command).mayChange(command, watches.covers)) this.last = entry.index
     }

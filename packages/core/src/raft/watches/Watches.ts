@@ -71,6 +71,9 @@ export class Watches {
   /** True if the key is in the range of a watch. */
   readonly covers = (key: Key): boolean => this.groups.has(key)
 
+  /** False if the key with these bytes is surely in no such range. */
+  readonly mayCover = (bytes: Uint8Array, from: number, to: number): boolean => this.groups.mayHave(bytes, from, to)
+
   open(watch: Watch): Watcher {
     const { commit, log, machine, parts, role, turn } = this.node
     this.opened++

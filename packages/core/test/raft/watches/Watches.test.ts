@@ -1,8 +1,9 @@
 /** What watches cost a node, and how they end. */
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import type { Changes } from "../../../src/DistKv.ts"
 import type { Key } from "../../../src/domain/Entry.ts"
 import { feature } from "../../../src/domain/Features.ts"
+import type { LeaseId } from "../../../src/domain/Lease.ts"
 import type { Revision } from "../../../src/domain/Position.ts"
 import { stamp } from "../../../src/formats/RecordCodec.ts"
 import type { Watcher } from "../../../src/raft/watches/Watcher.ts"
@@ -191,6 +192,41 @@ describe("watches", () => {
       assert.isTrue(harness.node.turn.hasMore)
       assert.deepStrictEqual(harness.deliver({ _tag: "GoOn" }).take("LinkReport").at(0)?.message.watches, asks)
     }
+  })
+
+  // fails-with: misplaces-a-put-key
+  it("make a follower ask for the commit of a put with any options, and decode no put of another key", () => {
+    const plain = { ifRevision: null, previous: false, leaseId: null }
+    const guard = { ifRevision: 7 as Revision }
+    const lease = { leaseId: 9 as LeaseId }
+    for (const options of [{}, guard, lease, { ttl: 5 }, { ...guard, ...lease }, { ...guard, ttl: 5 }]) {
+      for (const key of ["k", "other"] as Array<Key>) {
+        const harness = new NodeHarness()
+        const { machine, watches } = harness.node
+        watches.open({ ...watchOf("k"), interval: onlyKey("k") })
+        harness.deliver(append({ from: 2, term: 1, previous: [0, 0] })).take("LinkReport")
+        const read = vi.spyOn(machine.early, "read")
+        const record = encodeCommand({ _tag: "Put", key, value: new Uint8Array(30), ...plain, ...options })
+        harness.deliver(append({ from: 2, term: 1, previous: [0, 0], entries: [stamp(record, term(1), index(1))] }))
+        const asked = harness.take("LinkReport").filter(({ message }) => message.watches === true)
+        const times = key === "k" ? 1 : 0
+        assert.deepStrictEqual([asked.length, read.mock.calls.length], [times, times], JSON.stringify([key, options]))
+      }
+    }
+  })
+
+  it("make a follower ask for the commit of a delete only if its key is watched", () => {
+    const harness = new NodeHarness()
+    const { log, watches } = harness.node
+    watches.open(watchOf("k"))
+    harness.deliver(append({ from: 2, term: 1, previous: [0, 0] })).take("LinkReport")
+    const asked = (["other", "k"] as Array<Key>).map((key) => {
+      const record = encodeCommand({ _tag: "Delete", key, ifRevision: null })
+      const entries = [stamp(record, term(1), index(log.last + 1))]
+      harness.deliver(append({ from: 2, term: 1, previous: [log.last, log.last], entries }))
+      return harness.take("LinkReport").some(({ message }) => message.watches === true)
+    })
+    assert.deepStrictEqual(asked, [false, true])
   })
 
   it("have progress to report while they search a long history", () => {

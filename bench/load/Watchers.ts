@@ -48,6 +48,11 @@ export class Watchers {
     this.#server = server
   }
 
+  /** Why a watcher has ended; null if none has. */
+  get lost(): string | null {
+    return this.#lost
+  }
+
   /**
    * Has one watcher for each of these keys, and no others. Does nothing if it is called with the same array again and
    * no watcher was lost.

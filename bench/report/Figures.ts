@@ -7,6 +7,7 @@ import type { HistorySize } from "../sections/history.ts"
 import type { IdleRound } from "../sections/idle.ts"
 import type { Holding } from "../sections/leases.ts"
 import { bareKind, type Committed } from "../sections/limits.ts"
+import { intervalOf } from "./Interval.ts"
 import { median, millis, whole } from "./Summary.ts"
 
 /** A figure out of a section's result. */
@@ -134,7 +135,7 @@ export const watchedRateOf = (arrangement: string) => (raw: unknown): Found | un
   const { rounds = [] } = raw as { readonly rounds?: ReadonlyArray<IdleRound> }
   const ratios = rounds.filter((round) => round.arrangement === arrangement)
     .map(({ plain, watched }) => watched.perSecond / plain.perSecond)
-  return ratios.length === 0 ? undefined : { value: median(ratios), rounds: ratios.length, errors: 0 }
+  return ratios.length === 0 ? undefined : { value: intervalOf(ratios).mean, rounds: ratios.length, errors: 0 }
 }
 
 /** The largest state file while the history was at its limit, in MiB. */

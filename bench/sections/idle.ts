@@ -1,17 +1,17 @@
 /**
  * What idle watchers cost a write. Two clusters take turns every 100 ms, one of them with the watchers. Processes of
- * the same program differ by a few percent, so the watchers then move to the other cluster. Each round combines a
- * measurement before that move with one after it.
+ * the same program differ by a few percent, so in the middle of each round the watchers move to the other cluster.
  */
 import { encryption } from "@distkv/transport-ssh"
 import { usedBy } from "../clusters/Processes.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { writesBy } from "../Contender.ts"
-import { keyOf } from "../load/Callers.ts"
+import { type Arrangement, arrangementsOf } from "../load/IdleArrangements.ts"
 import { interleaved, type Load } from "../load/Interleaved.ts"
-import { type Watchable, watchableOf, Watchers } from "../load/Watchers.ts"
+import { Watchers } from "../load/Watchers.ts"
 import { wrk } from "../load/Wrk.ts"
 import type { Options } from "../Options.ts"
+import { intervalOf } from "../report/Interval.ts"
 import { reporter } from "../report/Report.ts"
 import { median, whole } from "../report/Summary.ts"
 import { reachedIn } from "../report/Targets.ts"
@@ -20,7 +20,6 @@ import type { Section } from "../Section.ts"
 import { needWrk } from "../Tools.ts"
 
 const level = writesBy(64)
-const nobody: ReadonlyArray<string> = []
 
 /** The writes a second of one side, and the microseconds of all its nodes for each. */
 interface Cost {
@@ -57,98 +56,61 @@ const meanOf = (a: Cost, b: Cost): Cost => ({
   micros: Math.sqrt(a.micros * b.micros)
 })
 
-/** How the watchers are connected. */
-interface Arrangement {
-  readonly name: string
-  /** What `Watchers` gets as keys: one for each connection. */
-  readonly connections: ReadonlyArray<string>
-  readonly watchable: (cluster: Servers) => Watchable
-}
-
-/**
- * Keys and prefixes in turns. They lie among the keys that are written and are as long, so that no comparison with the
- * first or last of them settles a search.
- */
-const rangeOf = (i: number): Record<string, string> => ({
-  [i % 2 === 0 ? "key" : "prefix"]: keyOf(i).slice(0, -1) + "abcdefghij"[i % 10]!
-})
-
-const arrangementsOf = (count: number): ReadonlyArray<Arrangement> => {
-  const ranges = Array.from({ length: count }, (_, i) => rangeOf(i))
-  const shares = [0, 1, 2].map((node) => ranges.filter((_, i) => i % 3 === node))
-  const many: Watchable["request"] = (host, node) => {
-    const body = JSON.stringify({ watches: shares[Number(node)]!.map((range, id) => ({ id: String(id), ...range })) })
-    return `POST /v1/watch HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\n` +
-      `Content-Length: ${body.length}\r\n\r\n${body}`
-  }
-  const one: Watchable["request"] = (host, query) => `GET /v1/watch?${query} HTTP/1.1\r\nHost: ${host}\r\n\r\n`
-  const begun = `"type":"started","id":"${shares[2]!.length - 1}"`
-  return [
-    {
-      name: "one stream a node",
-      connections: ["0", "1", "2"],
-      watchable: (cluster) => ({ ...watchableOf(cluster), request: many, begun })
-    },
-    {
-      name: "a connection each",
-      connections: ranges.map((range) => new URLSearchParams(range).toString()),
-      watchable: (cluster) => ({ ...watchableOf(cluster), request: one })
-    },
-    // Neither side has watchers, so this shows the noise of the measurement.
-    { name: "control without watchers", connections: nobody, watchable: watchableOf }
-  ]
-}
-
-const roundsOf = async (
-  clusters: readonly [Servers, Servers],
-  { connections, name, watchable }: Arrangement,
-  plan: Plan
-): Promise<ReadonlyArray<IdleRound>> => {
-  const watchers = clusters.map((cluster) => new Watchers(watchable(cluster)))
-  const withWatchersAt = async (side: 0 | 1) => {
-    await Promise.all(watchers.map((held, i) => held.hold(i === side ? connections : nobody)))
-    const [watched, plain] = side === 0 ? clusters : [clusters[1], clusters[0]]
-    // Both heaps have just changed in size, and need full collections to settle.
-    if (plan.warmUp > 0) await costsOf(watched, plain, 3 * plan.warmUp)
-    const all: Array<Costs | undefined> = []
-    while (all.length < plan.rounds) all.push(await steadily(clusters, () => costsOf(watched, plain, plan.seconds)))
-    return all
-  }
+/** Opens the connections, measures, and closes them. */
+const halfOf = async (watched: Servers, plain: Servers, how: Arrangement, plan: Plan): Promise<Costs | undefined> => {
+  const watchers = new Watchers(how.watchable(watched))
   try {
-    const [first, second] = [await withWatchersAt(0), await withWatchersAt(1)]
-    return first.flatMap((a, round) => {
-      const b = second[round]
-      return a === undefined || b === undefined
-        ? []
-        : [{ arrangement: name, watched: meanOf(a.watched, b.watched), plain: meanOf(a.plain, b.plain) }]
-    })
+    await watchers.hold(how.connections)
+    // Opening and closing connections is work too, which must be over.
+    if (plan.warmUp > 0) await costsOf(watched, plain, plan.warmUp / 2)
+    const costs = await steadily([watched, plain], () => costsOf(watched, plain, plan.seconds))
+    if (watchers.lost !== null) throw new Error(watchers.lost)
+    return costs
   } finally {
-    for (const held of watchers) held.close()
+    watchers.close()
   }
+}
+
+const roundsOf = async (a: Servers, b: Servers, how: Arrangement, plan: Plan): Promise<ReadonlyArray<IdleRound>> => {
+  const rounds: Array<IdleRound> = []
+  for (let round = 0; round < plan.rounds; round++) {
+    const [first, second] = [await halfOf(a, b, how, plan), await halfOf(b, a, how, plan)]
+    if (first === undefined || second === undefined) continue
+    const [watched, plain] = [meanOf(first.watched, second.watched), meanOf(first.plain, second.plain)]
+    rounds.push({ arrangement: how.name, watched, plain })
+    console.error(
+      `${how.name}, round ${round + 1}: ${(watched.micros / plain.micros).toFixed(3)} of the processor time`
+    )
+  }
+  return rounds
 }
 
 const rowsOf = (name: string, rounds: ReadonlyArray<IdleRound>): ReadonlyArray<ReadonlyArray<string>> =>
   ([["writes/s", "perSecond"], ["µs of all nodes for a write", "micros"]] as const).map(([title, figure]) => {
     const ratios = rounds.map(({ plain, watched }) => watched[figure] / plain[figure])
+    const { high, low, mean } = intervalOf(ratios)
     return [
       `${name}: ${title}`,
       whole(median(rounds.map(({ plain }) => plain[figure]))),
       whole(median(rounds.map(({ watched }) => watched[figure]))),
-      median(ratios).toFixed(2),
+      mean.toFixed(3),
+      Number.isNaN(low) ? "" : `${low.toFixed(3)} to ${high.toFixed(3)}`,
       ratios.map((ratio) => ratio.toFixed(2)).join(" ")
     ]
   })
 
 const measure = async (site: Site, options: Options): Promise<void> => {
   needWrk("idle")
-  const plan = planOf(options, { rounds: 9, seconds: 8 })
+  const plan = planOf(options, { rounds: 8, seconds: 8 })
   const { print, save } = reporter("idle", idle.title, options)
   const count = options.quick ? 600 : 10_000
-  const clusters = [servers(site.folderOf("http")), servers(site.folderOf("second"))] as const
+  const flags = { startFlags: ["--http-idle-timeout", "1h"] }
+  const clusters = [servers(site.folderOf("http"), flags), servers(site.folderOf("second"), flags)] as const
   await site.start(clusters)
   await site.wake(clusters)
+  if (plan.warmUp > 0) await costsOf(...clusters, 4 * plan.warmUp)
   const rounds: Array<IdleRound> = []
-  for (const arrangement of arrangementsOf(count)) rounds.push(...await roundsOf(clusters, arrangement, plan))
+  for (const arrangement of arrangementsOf(count)) rounds.push(...await roundsOf(...clusters, arrangement, plan))
   print(save({
     notes: [
       `64 clients write at the leader; ${whole(count)} watchers of other keys and prefixes are spread over three nodes`,
@@ -157,7 +119,7 @@ const measure = async (site: Site, options: Options): Promise<void> => {
     tables: [
       {
         title: idle.title,
-        heads: ["", "without watchers", "with them", "ratio", "each round"],
+        heads: ["", "without watchers", "with them", "ratio", "95 % interval", "each round"],
         rows: [...Map.groupBy(rounds, ({ arrangement }) => arrangement)].flatMap(([name, own]) => rowsOf(name, own))
       },
       reachedIn("idle", encryption, { rounds })

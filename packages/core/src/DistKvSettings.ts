@@ -50,7 +50,7 @@ export const limitSettings = {
   uncommittedBytes: Setting.bytes(64 * MiB),
   /** The maximum size of unacknowledged entries sent to one follower, in bytes. */
   inflightBytes: Setting.bytes(4 * MiB),
-  /** The size of recent entries kept in memory for followers, in bytes. */
+  /** The maximum size of entries kept in memory for followers that lack them, in bytes. */
   logWindowBytes: Setting.bytes(16 * MiB),
   /** The history keeps at most this many revisions, … */
   historyRevisions: Setting.count(1_000_000),

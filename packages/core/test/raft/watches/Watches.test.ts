@@ -215,6 +215,7 @@ describe("watches", () => {
     }
   })
 
+  // fails-with: asks-for-every-delete
   it("make a follower ask for the commit of a delete only if its key is watched", () => {
     const harness = new NodeHarness()
     const { log, watches } = harness.node

@@ -83,8 +83,8 @@ const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? ""
   .map((option) => option.split("=")[0].replaceAll("_", "-"))
 
 /**
- * V8 lets a small heap grow by so little that each checkpoint can cause a full garbage collection. The initial size is
- * also the least to which it may grow. Whoever limits the heap has little memory, and does not get this.
+ * V8 lets a small heap grow by so little that each checkpoint can cause a full garbage collection. With an initial
+ * size, it lets the heap grow at least that far. A process with a limited heap is short of memory, and goes without.
  */
 const heapFloor = givenOptions.some((given) => /^--max-(old-space|heap)-size/.test(given))
   ? []

@@ -1,6 +1,6 @@
 /**
  * Bundles `packages/server/dashboard` into one page, with a Content-Security-Policy that allows only its own script and
- * style. `packages/server/src/http/DashboardPage.ts` explains how a node gets it.
+ * style. `packages/server/src/http/routes/DashboardPage.ts` explains how a node gets it.
  *
  *   node scripts/dashboard.mjs     prints { html, policy } as JSON
  */

@@ -22,7 +22,8 @@ const contracts = [
   "core/Setting",
   "core/DistKvSettings"
 ]
-const machinery = [...contracts, "core/store", "core/raft/rules", "core/raft", "core/recipes", "core/node"]
+const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
+const machinery = [...replica, "core/node", "core/requests", "core/recipes", "core/service"]
 const core = [...machinery, "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
 
 /**
@@ -45,7 +46,8 @@ export const arrows = {
   ],
   "core/DistKvLeases": [...vocabulary, "core/DistKv"],
   "core/DistKvRecipes": [...vocabulary, "core/Txn"],
-  "core/recipes": contracts,
+  "core/requests": [...contracts, "core/service"],
+  "core/recipes": [...contracts, "core/requests", "core/service"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
@@ -59,7 +61,8 @@ export const arrows = {
   "core/store": values,
   "core/raft/rules": vocabulary,
   "core/raft": [...contracts, "core/store", "core/raft/rules"],
-  "core/node": [...contracts, "core/recipes", "core/store", "core/raft/rules", "core/raft"],
+  "core/node": replica,
+  "core/service": machinery,
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": core,
   "core/testing": core,

@@ -1,8 +1,8 @@
 /** The options of the HTTP listener and server, from those of a node. */
 import { InvalidRequest, parseHostPort, Setting } from "@distkv/core"
 import { Effect } from "effect"
-import type { HttpListenerOptions } from "./http/HttpListener.ts"
 import type { HttpServerOptions } from "./http/HttpServer.ts"
+import type { HttpListenerOptions } from "./http/listener/HttpListener.ts"
 import { httpLimits } from "./HttpSettings.ts"
 import type { ServerOptions } from "./ServerConfig.ts"
 

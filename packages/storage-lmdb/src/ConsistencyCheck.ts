@@ -1,10 +1,10 @@
 /** Checks that the files of a data directory belong together. Each check throws `StorageFailed`. */
 import type { Identity } from "@distkv/core"
 import { logStart, StorageFailed, untrustedData } from "@distkv/core"
+import type { MarkFile } from "./directory/MarkFile.ts"
+import type { MetaRows } from "./lmdb/MetaRows.ts"
 import type { LmdbState } from "./LmdbState.ts"
-import type { LogBackend } from "./LogBackend.ts"
-import type { MarkFile } from "./MarkFile.ts"
-import type { MetaRows } from "./MetaRows.ts"
+import type { LogBackend } from "./log/LogBackend.ts"
 
 export interface OpenedDirectory {
   readonly directory: string

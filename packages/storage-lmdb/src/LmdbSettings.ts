@@ -2,7 +2,7 @@
 import { defaultDataDir, InvalidRequest, maxTimerMs, readSettings, Setting, SettingText } from "@distkv/core"
 import { type Config, Effect, Schema } from "effect"
 import { join, resolve } from "node:path"
-import type { DirectoryLock } from "./DirectoryLock.ts"
+import type { DirectoryLock } from "./directory/DirectoryLock.ts"
 
 const MiB = 1024 * 1024
 

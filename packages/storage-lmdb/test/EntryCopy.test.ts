@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Result, Scope } from "effect"
 import { readdirSync, statSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { Disk, realDisk } from "../src/Disk.ts"
+import { Disk, realDisk } from "../src/io/Disk.ts"
 import { aCheckpoint, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 
 const everything = { from: null, to: null, prefix: null, reverse: false, keysOnly: false }

@@ -3,9 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { stat } from "node:fs/promises"
 import { statfs } from "node:fs/promises"
-import type { DiskFunctions } from "../src/Disk.ts"
-import { Disk, freeBytesOf, realDisk } from "../src/Disk.ts"
-import { FailStop, storageFailed } from "../src/Failure.ts"
+import type { DiskFunctions } from "../src/io/Disk.ts"
+import { Disk, freeBytesOf, realDisk } from "../src/io/Disk.ts"
+import { FailStop, storageFailed } from "../src/io/Failure.ts"
 import { aCheckpoint, hardState, noOps, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 
 /** A disk whose commits work until `failing` is set. */

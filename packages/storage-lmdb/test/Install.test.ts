@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { statSync } from "node:fs"
 import { join } from "node:path"
-import { Disk, type DiskFunctions, realDisk } from "../src/Disk.ts"
+import { Disk, type DiskFunctions, realDisk } from "../src/io/Disk.ts"
 import { countRows } from "./damage.ts"
 import { aCheckpoint, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 

@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { open } from "lmdb"
 import { join } from "node:path"
-import { largeKey } from "../src/LargeValues.ts"
+import { largeKey } from "../src/tables/LargeValues.ts"
 import { flipRow } from "./damage.ts"
 import { aCheckpoint, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 

@@ -2,7 +2,7 @@ import type { Key } from "@distkv/core"
 import { PastScript } from "@distkv/core/testing"
 import { assert, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
-import { HistoryReader } from "../src/HistoryReader.ts"
+import { HistoryReader } from "../src/tables/HistoryReader.ts"
 import { openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 
 it.live("a key is found in few blocks, even if its revision deleted many keys out of order", () =>

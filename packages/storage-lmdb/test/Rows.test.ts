@@ -4,12 +4,12 @@ import { StorageFailed } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { crc32 } from "node:zlib"
-import { HistoryBlock } from "../src/HistoryBlock.ts"
-import { BlockWriter, elsewhere, kept, type Replaced } from "../src/HistoryBlocks.ts"
-import { type FindValue, isLarge } from "../src/LargeValues.ts"
-import { RowArena } from "../src/RowArena.ts"
-import { smallRow } from "../src/SmallRow.ts"
-import { decodeRowUnsafe } from "../src/StateRows.ts"
+import { smallRow } from "../src/lmdb/SmallRow.ts"
+import { HistoryBlock } from "../src/tables/HistoryBlock.ts"
+import { BlockWriter, elsewhere, kept, type Replaced } from "../src/tables/HistoryBlocks.ts"
+import { type FindValue, isLarge } from "../src/tables/LargeValues.ts"
+import { RowArena } from "../src/tables/RowArena.ts"
+import { decodeRowUnsafe } from "../src/tables/StateRows.ts"
 
 const entry: Entry = {
   key: "clé/1" as Key,

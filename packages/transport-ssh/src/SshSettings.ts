@@ -16,7 +16,7 @@ import {
 } from "@distkv/core"
 import { type Config, Effect, Schema } from "effect"
 import type { Duplex } from "node:stream"
-import type { NewKeyType } from "./OwnKey.ts"
+import type { NewKeyType } from "./keys/OwnKey.ts"
 
 /** Which keys a node accepts: only those in its `authorized.keys` (`file`), or also those of cluster members. */
 export type Trust = "file" | "members"

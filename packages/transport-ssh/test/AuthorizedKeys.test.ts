@@ -2,8 +2,8 @@ import { assert, it } from "@effect/vitest"
 import { generateKeyPairSync } from "node:crypto"
 import ssh2 from "ssh2"
 import { describe } from "vitest"
-import { blobOf, findKey, parseAuthorizedKeys } from "../src/AuthorizedKeys.ts"
-import { makeEd25519 } from "../src/OpenSshKey.ts"
+import { blobOf, findKey, parseAuthorizedKeys } from "../src/keys/AuthorizedKeys.ts"
+import { makeEd25519 } from "../src/keys/OpenSshKey.ts"
 import { makeRsaPem } from "./support/keys.ts"
 
 const lineOf = (privateKey: string): string => {

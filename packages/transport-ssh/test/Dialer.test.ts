@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect } from "effect"
 import { spawn } from "node:child_process"
 import { connect, createServer } from "node:net"
-import { dial } from "../src/Dialer.ts"
+import { dial } from "../src/links/Dialer.ts"
 import { listenOn, makeKey } from "./support/raw.ts"
 
 const long = 60_000

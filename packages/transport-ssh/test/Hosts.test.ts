@@ -5,7 +5,7 @@ import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Connection } from "ssh2"
-import { blobOf, fingerprintOf } from "../src/AuthorizedKeys.ts"
+import { blobOf, fingerprintOf } from "../src/keys/AuthorizedKeys.ts"
 import { makeAlone } from "./support/nodes.ts"
 import { makeHost, makeKey, sayInProtocol, settled } from "./support/raw.ts"
 

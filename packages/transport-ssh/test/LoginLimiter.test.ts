@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createServer, type Socket } from "node:net"
 import { vi } from "vitest"
-import { LoginLimiter, type LoginLimits } from "../src/LoginLimiter.ts"
+import { LoginLimiter, type LoginLimits } from "../src/accepting/LoginLimiter.ts"
 import { SshCounters } from "../src/SshLog.ts"
 import { listenOn, plainSocket, settled } from "./support/raw.ts"
 

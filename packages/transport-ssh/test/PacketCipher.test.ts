@@ -3,9 +3,9 @@ import { Effect, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import type { Duplex } from "node:stream"
 import ssh2 from "ssh2"
-import { encryption } from "../src/Encryption.ts"
-import { useFastCipher } from "../src/PacketCipher.ts"
-import { algorithms } from "../src/SshWire.ts"
+import { encryption } from "../src/wire/Encryption.ts"
+import { useFastCipher } from "../src/wire/PacketCipher.ts"
+import { algorithms } from "../src/wire/SshWire.ts"
 import { dialSsh, makeKey, openChannel, settled } from "./support/raw.ts"
 
 /** Sizes around a block, around the limits of the padding, and larger than a packet. */

@@ -24,8 +24,8 @@ import {
 } from "../ports/StateStore.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { decodeCommand } from "../store/Commands.ts"
-import { RowTables } from "../store/RowTables.ts"
 import { SnapshotRenewal } from "../store/SnapshotRenewal.ts"
+import { RowTables } from "../store/tables/RowTables.ts"
 import { drawChance } from "./Identify.ts"
 import { recoverState } from "./Recovery.ts"
 

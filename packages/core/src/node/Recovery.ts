@@ -16,7 +16,7 @@ import { RaftLog } from "../raft/log/RaftLog.ts"
 import { MembershipLog } from "../raft/membership/MembershipLog.ts"
 import { decodeCommand } from "../store/Commands.ts"
 import { StateMachine } from "../store/StateMachine.ts"
-import { TokenChanges } from "../store/TokenChanges.ts"
+import { TokenChanges } from "../store/tables/TokenChanges.ts"
 
 const pageBytes = 4 * 1024 * 1024
 

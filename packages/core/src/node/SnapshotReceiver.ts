@@ -7,7 +7,7 @@ import type { IncomingSnapshot, SnapshotUnwritten, StateStore } from "../ports/S
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { SnapshotTasks } from "../raft/snapshots/SnapshotTasks.ts"
 import { ReplaceableScope } from "./ReplaceableScope.ts"
-import type { SnapshotBooks } from "./SnapshotBooks.ts"
+import type { SnapshotBooks } from "./SnapshotCounters.ts"
 import { loadTables } from "./TableLoading.ts"
 
 /** The time between two log lines about the progress of a snapshot, in seconds. */

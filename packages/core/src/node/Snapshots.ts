@@ -13,7 +13,7 @@ import { StateStore, type StoredSnapshot } from "../ports/StateStore.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { SnapshotTasks } from "../raft/snapshots/SnapshotTasks.ts"
 import { ReplaceableScope } from "./ReplaceableScope.ts"
-import { type SnapshotBooks, type SnapshotCounters, zeroSnapshotCounters } from "./SnapshotBooks.ts"
+import { type SnapshotBooks, type SnapshotCounters, zeroSnapshotCounters } from "./SnapshotCounters.ts"
 import { receiveSnapshots } from "./SnapshotReceiver.ts"
 
 /** The pause after a snapshot could not be built. */

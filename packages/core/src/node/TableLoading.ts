@@ -5,8 +5,8 @@
 import { Effect } from "effect"
 import { StorageFailed } from "../DistKvError.ts"
 import type { StateStore } from "../ports/StateStore.ts"
-import { RowTables } from "../store/RowTables.ts"
 import { flawOfRows } from "../store/StateMachine.ts"
+import { RowTables } from "../store/tables/RowTables.ts"
 
 /** The number of rows read per turn. Each has at most 64 results. */
 const rowsPerTurn = 256

@@ -1,5 +1,5 @@
 /** The amount of work that a node applies in one turn. Tests reduce it. */
 import { Context } from "effect"
-import { turnWork } from "../store/Work.ts"
+import { turnWork } from "../store/keys/Work.ts"
 
 export const TurnWork = Context.Reference<number>("@distkv/core/TurnWork", { defaultValue: () => turnWork })

@@ -24,8 +24,8 @@ import type { Entry } from "../domain/Entry.ts"
 import type { LogIndex, Revision, SessionId } from "../domain/Position.ts"
 import { digestOf, sequenceOf, unacknowledgedOf } from "../formats/RecordCodec.ts"
 import { definitionOf } from "./Commands.ts"
-import type { KeyValueView } from "./KeyValue.ts"
-import type { Session, WriteSessions } from "./WriteSessions.ts"
+import type { KeyValueView } from "./commands/KeyValue.ts"
+import type { Session, WriteSessions } from "./tables/WriteSessions.ts"
 
 /** The command to apply, with the parts of its record. */
 export interface Attempt {

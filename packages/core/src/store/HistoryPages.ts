@@ -8,11 +8,11 @@ import type { Key } from "../domain/Entry.ts"
 import type { EventPage, HistoryPlace } from "../domain/HistoryEvent.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { StateStore } from "../ports/StateStore.ts"
-import { historyBytesAt } from "./HistoryLimits.ts"
-import type { StoreCounters } from "./KeyValue.ts"
-import type { Overlay } from "./Overlay.ts"
-import type { WatchedChanges } from "./WatchedChanges.ts"
-import { eventWork, rowWork } from "./Work.ts"
+import type { StoreCounters } from "./commands/KeyValue.ts"
+import { historyBytesAt } from "./keys/HistoryLimits.ts"
+import type { Overlay } from "./keys/Overlay.ts"
+import type { WatchedChanges } from "./keys/WatchedChanges.ts"
+import { eventWork, rowWork } from "./keys/Work.ts"
 
 type Wanted = (key: Key) => boolean
 

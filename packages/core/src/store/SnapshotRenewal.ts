@@ -25,9 +25,9 @@ import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
 import type { Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
-import { isOfTimedKey } from "./KeyEnds.ts"
-import { isOfClock } from "./Leases.ts"
-import { isOfToken, tokenIn } from "./Tokens.ts"
+import { isOfTimedKey } from "./tables/KeyExpiry.ts"
+import { isOfClock } from "./tables/Leases.ts"
+import { isOfToken, tokenIn } from "./tables/Tokens.ts"
 
 /** Revisions and log indexes end here. */
 const numbers = 2 ** 52

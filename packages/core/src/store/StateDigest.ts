@@ -9,7 +9,7 @@
  * The chain begins with the first config entry, which founds the cluster. Checkpoints and snapshots contain the digest.
  */
 import type { HistoryEvent } from "../ports/StateStore.ts"
-import type { StoreCounters } from "./KeyValue.ts"
+import type { StoreCounters } from "./commands/KeyValue.ts"
 
 const twoTo32 = 2 ** 32
 /** The digest is a safe integer: 32 lower and 21 upper bits. */

@@ -8,7 +8,7 @@
 import { Context, Effect } from "effect"
 import { DistKv } from "../DistKv.ts"
 import type { Token } from "../domain/Token.ts"
-import { type Access, accessOf } from "../node/access/Access.ts"
+import { type Access, accessOf } from "../service/access/Access.ts"
 import type { Prng } from "./world/Prng.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
 import type { SimHost } from "./world/SimHost.ts"

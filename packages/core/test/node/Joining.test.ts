@@ -10,11 +10,11 @@ import {
   Shutdown,
   StorageFailed
 } from "../../src/index.ts"
-import { joinOneOf } from "../../src/node/Joining.ts"
 import * as MemoryLogStore from "../../src/ports/MemoryLogStore.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import * as MemoryTransport from "../../src/ports/MemoryTransport.ts"
 import { Transport } from "../../src/ports/Transport.ts"
+import { joinOneOf } from "../../src/recipes/Joining.ts"
 
 /** A node whose calls to join end like this, one after the other; `admits` says after which it is a member. */
 const joining = (answers: ReadonlyArray<MembershipRejected | NoLeader | OutcomeUnknown>, admits: number) => {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Latch } from "effect"
 import { TestClock } from "effect/testing"
 import { type LeaseId, maxLeasesAtOnce } from "../../src/domain/Lease.ts"
-import { LeaseQuestions, maxWaitingLeases, unanswered } from "../../src/node/LeaseQuestions.ts"
+import { LeaseQuestions, maxWaitingLeases, unanswered } from "../../src/recipes/KeepAliveBatch.ts"
 
 const lease = 7 as LeaseId
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import type { Key } from "../../src/domain/Entry.ts"
 import { ownFeatures } from "../../src/domain/Features.ts"
-import { manyLook, pageLook } from "../../src/node/LongReads.ts"
+import { manyLook, pageLook } from "../../src/service/LongReads.ts"
 import { configure, put } from "../raft/Entries.ts"
 import { NodeHarness } from "../raft/NodeHarness.ts"
 

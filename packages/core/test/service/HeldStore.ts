@@ -4,7 +4,7 @@ import type { DistKv, EntryChange, ReadEntry, SetResult } from "../../src/DistKv
 import { CompareFailed, KeyNotFound, type WriteError } from "../../src/DistKvError.ts"
 import type { Entry, Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
-import { type KeysAtWork, modifyOver } from "../../src/node/Modify.ts"
+import { type KeysAtWork, modifyOver } from "../../src/recipes/Modify.ts"
 import { SimWorld } from "../../src/testing/world/SimWorld.ts"
 
 type Service = DistKv["Service"]

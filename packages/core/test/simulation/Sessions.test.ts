@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { DistKv, type WriteOptions } from "../../src/DistKv.ts"
 import { isMemberSession } from "../../src/domain/Position.ts"
 import { sessionOf } from "../../src/formats/RecordCodec.ts"
-import { clientResults, clientSessions } from "../../src/store/WriteSessions.ts"
+import { clientResults, clientSessions } from "../../src/store/tables/WriteSessions.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "./calls.ts"
 

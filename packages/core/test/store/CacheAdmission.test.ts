@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { CacheAdmission } from "../../src/store/CacheAdmission.ts"
+import { CacheAdmission } from "../../src/store/keys/CacheAdmission.ts"
 
 /** Counts the reads of the store until one is admitted to the cache. */
 const readsUntilTaken = (habit: CacheAdmission): number => {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Key } from "../../src/domain/Entry.ts"
 import type { Scan } from "../../src/ports/StateStore.ts"
-import { emptyCounters } from "../../src/store/KeyValue.ts"
+import { emptyCounters } from "../../src/store/commands/KeyValue.ts"
 import { apply, RowsView } from "./RowsView.ts"
 
 describe("a range delete", () => {

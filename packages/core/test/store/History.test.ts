@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import type { Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
-import { eventBytes, historyBytesAt, historyToCut } from "../../src/store/HistoryLimits.ts"
-import type { StoreCounters } from "../../src/store/KeyValue.ts"
-import { emptyCounters } from "../../src/store/KeyValue.ts"
+import type { StoreCounters } from "../../src/store/commands/KeyValue.ts"
+import { emptyCounters } from "../../src/store/commands/KeyValue.ts"
+import { eventBytes, historyBytesAt, historyToCut } from "../../src/store/keys/HistoryLimits.ts"
 import { apply, RowsView } from "./RowsView.ts"
 
 const natural = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))

@@ -6,8 +6,8 @@ import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { type LeaseId, maxLeaseKeys } from "../../src/domain/Lease.ts"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
-import { clockGrainMs } from "../../src/store/Attachment.ts"
 import { entryOf, missingFeature } from "../../src/store/Commands.ts"
+import { clockGrainMs } from "../../src/store/tables/Attachment.ts"
 import { Machine } from "./Machine.ts"
 
 const lease = (id: number) => id as LeaseId

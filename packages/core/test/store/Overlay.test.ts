@@ -6,7 +6,7 @@ import type { LeaseId } from "../../src/domain/Lease.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import { make, MemoryState } from "../../src/ports/MemoryStateStore.ts"
 import type { HistoryEvent, Scan } from "../../src/ports/StateStore.ts"
-import { Overlay } from "../../src/store/Overlay.ts"
+import { Overlay } from "../../src/store/keys/Overlay.ts"
 import { checkpoint, previous, row } from "../../src/testing/laws/StateSamples.ts"
 
 const Name = Schema.Literals(["a", "ab", "b", "ba", "\ue000", "\u{10000}"])

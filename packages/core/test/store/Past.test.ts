@@ -5,7 +5,7 @@ import { compareKeys, type Entry, type Key } from "../../src/domain/Entry.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import type { Scan } from "../../src/ports/StateStore.ts"
-import { RangeAt } from "../../src/store/RangeAt.ts"
+import { RangeAt } from "../../src/store/keys/RangeAt.ts"
 import { membershipOf } from "../../src/testing/world/Founding.ts"
 import { Machine } from "./Machine.ts"
 

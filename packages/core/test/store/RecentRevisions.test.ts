@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import type { Revision } from "../../src/domain/Position.ts"
-import { RecentRevisions } from "../../src/store/RecentRevisions.ts"
+import { RecentRevisions } from "../../src/store/keys/RecentRevisions.ts"
 
 it("a revision of a while ago is known within a second, for a minute", () => {
   const recent = new RecentRevisions()

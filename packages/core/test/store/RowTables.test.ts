@@ -5,7 +5,7 @@ import { allocate } from "../../src/domain/Bytes.ts"
 import type { LogIndex, SessionId } from "../../src/domain/Position.ts"
 import { putSessionKey, sessionKeyBytes, type SessionRow } from "../../src/domain/SessionRow.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
-import { type RowTable, RowTables, tableSpan } from "../../src/store/RowTables.ts"
+import { type RowTable, RowTables, tableSpan } from "../../src/store/tables/RowTables.ts"
 import { checkpoint } from "../../src/testing/laws/StateSamples.ts"
 
 /** Table 5: a byte under each id. */

@@ -6,9 +6,9 @@ import { emptyMembership } from "../../src/domain/Membership.ts"
 import { logStart, type Revision } from "../../src/domain/Position.ts"
 import type { HistoryEvent, Scan } from "../../src/ports/StateStore.ts"
 import { definitionOf } from "../../src/store/Commands.ts"
-import type { Applied, KeyValueView, StoreCounters } from "../../src/store/KeyValue.ts"
-import { RowTables } from "../../src/store/RowTables.ts"
-import { TokenChanges } from "../../src/store/TokenChanges.ts"
+import type { Applied, KeyValueView, StoreCounters } from "../../src/store/commands/KeyValue.ts"
+import { RowTables } from "../../src/store/tables/RowTables.ts"
+import { TokenChanges } from "../../src/store/tables/TokenChanges.ts"
 
 /** Executes a command on keys alone; the cluster has no members and no sessions, and every lease exists. */
 export const apply = (view: KeyValueView, counters: StoreCounters, command: Command): Applied => {

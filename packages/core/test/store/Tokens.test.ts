@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { SessionId } from "../../src/domain/Position.ts"
 import { maxTokens } from "../../src/domain/Token.ts"
-import { clientSessions } from "../../src/store/WriteSessions.ts"
+import { clientSessions } from "../../src/store/tables/WriteSessions.ts"
 import { sampleToken } from "../../src/testing/TokenLoad.ts"
 import { Machine } from "./Machine.ts"
 

@@ -11,7 +11,7 @@ import { stamp } from "../../src/formats/RecordCodec.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
 import { StateMachine } from "../../src/store/StateMachine.ts"
-import { clientResults, clientSessions, memberResults } from "../../src/store/WriteSessions.ts"
+import { clientResults, clientSessions, memberResults } from "../../src/store/tables/WriteSessions.ts"
 import { plain } from "../domain/Samples.ts"
 import { member, node } from "../raft/rules/Voters.ts"
 

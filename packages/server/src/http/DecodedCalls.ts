@@ -8,12 +8,12 @@ import { type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { type HttpApi, HttpApiBuilder, type HttpApiGroup } from "effect/http-api"
 import type { ServerResponse } from "node:http"
 import { routedServings } from "./access/OwnServing.ts"
-import { type Answer, problemAnswer } from "./Answer.ts"
-import { tooManyReplies } from "./Exchange.ts"
-import { pairsOf } from "./Head.ts"
-import type { DecodedRow } from "./routes/Route.ts"
-import { rowOf } from "./RouteTable.ts"
-import type { Serving } from "./Serving.ts"
+import { type Answer, problemAnswer } from "./protocol/Answer.ts"
+import { pairsOf } from "./protocol/Head.ts"
+import { rowOf } from "./routes/RouteTable.ts"
+import { tooManyReplies } from "./serving/Exchange.ts"
+import type { DecodedRow } from "./serving/Route.ts"
+import type { Serving } from "./serving/Serving.ts"
 
 /** An answer as Effect's server sends it. */
 export const toResponse = (answer: Answer): HttpServerResponse.HttpServerResponse => {

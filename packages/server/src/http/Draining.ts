@@ -2,8 +2,8 @@
 import { Effect } from "effect"
 import type { Server } from "node:http"
 import * as net from "node:net"
-import type { HttpListener } from "./HttpListener.ts"
-import type { Serving } from "./Serving.ts"
+import type { HttpListener } from "./listener/HttpListener.ts"
+import type { Serving } from "./serving/Serving.ts"
 
 /**
  * For this time, requests on open connections are answered with `Connection: close`. If the connections were closed

@@ -10,10 +10,10 @@ import { Effect, Option, Result, type Tracer } from "effect"
 import { Headers, HttpTraceContext } from "effect/http"
 import { HttpApi } from "effect/http-api"
 import type { IncomingMessage, ServerResponse } from "node:http"
-import type { Handler } from "./HttpListener.ts"
-import { splitTarget } from "./RequestTarget.ts"
-import { type Resource, resourceOf } from "./RouteTable.ts"
-import type { Serving, UnderSpan } from "./Serving.ts"
+import type { Handler } from "./listener/HttpListener.ts"
+import { splitTarget } from "./protocol/RequestTarget.ts"
+import { type Resource, resourceOf } from "./routes/RouteTable.ts"
+import type { Serving, UnderSpan } from "./serving/Serving.ts"
 
 /** The path patterns of the traced resources. Health checks, metrics and pages are not traced. */
 const tracedPaths = (): ReadonlyMap<Resource | undefined, string> => {

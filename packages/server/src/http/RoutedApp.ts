@@ -11,12 +11,12 @@ import {
   HttpServerResponse
 } from "effect/http"
 import { HttpApiError } from "effect/http-api"
-import { problemAnswer } from "./Answer.ts"
 import { layerHandlers, toResponse } from "./DecodedCalls.ts"
-import { splitTarget } from "./RequestTarget.ts"
-import { maxBodyOf } from "./routes/Route.ts"
-import { resourceOf } from "./RouteTable.ts"
-import type { Serving } from "./Serving.ts"
+import { problemAnswer } from "./protocol/Answer.ts"
+import { splitTarget } from "./protocol/RequestTarget.ts"
+import { resourceOf } from "./routes/RouteTable.ts"
+import { maxBodyOf } from "./serving/Route.ts"
+import type { Serving } from "./serving/Serving.ts"
 
 /** Paths are compared exactly: a trailing or doubled slash or another case makes another path. */
 const exactPaths = Layer.succeed(HttpRouter.RouterConfig, {

@@ -2,7 +2,7 @@
 import { AccessRole } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { resources } from "../../src/http/RouteTable.ts"
+import { resources } from "../../src/http/routes/RouteTable.ts"
 import { type Guarded, onGuarded } from "./Guarded.ts"
 import { type Sample, samples } from "./Samples.ts"
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import * as http from "node:http"
 import type * as net from "node:net"
-import { listed } from "../../src/cli/listed.ts"
+import { listed } from "../../src/cli/commands/listed.ts"
 
 const keys = Array.from({ length: 2500 }, (_, i) => `k${String(i).padStart(4, "0")}`)
 const entryOf = (key: string) => ({

@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Tracer } from "effect"
 import { TestConsole } from "effect/testing"
-import * as Logging from "../../src/cli/Logging.ts"
+import * as Logging from "../../src/cli/node/Logging.ts"
 
 const lineOf = (format: "text" | "json", log: Effect.Effect<void>): Effect.Effect<string> =>
   Effect.provide(log, Logging.layer({ level: "Info", format, node: { id: "n1" } })).pipe(

@@ -3,7 +3,7 @@ import type { NodeId, Term } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import { stripVTControlCharacters } from "node:util"
-import { memberTable, statusLines } from "../../src/cli/StatusView.ts"
+import { memberTable, statusLines } from "../../src/cli/commands/StatusView.ts"
 
 const memberOf = (n: number, over: Partial<MemberJson> = {}): MemberJson => ({
   id: `n${n}` as NodeId,

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Effect, Layer, Logger, Tracer } from "effect"
-import * as TraceExport from "../../src/cli/TraceExport.ts"
-import { type TraceFlags, traceSettings } from "../../src/cli/TraceSettings.ts"
+import * as TraceExport from "../../src/cli/node/TraceExport.ts"
+import { type TraceFlags, traceSettings } from "../../src/cli/node/TraceSettings.ts"
 import { startCollector } from "../process/Collector.ts"
 import { eventually, patience } from "../process/TestNode.ts"
 

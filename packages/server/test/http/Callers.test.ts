@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { HttpListener } from "../../src/http/HttpListener.ts"
+import { HttpListener } from "../../src/http/listener/HttpListener.ts"
 import { assertProblem, serving } from "./Harness.ts"
 import { open } from "./RawClient.ts"
 

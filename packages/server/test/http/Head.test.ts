@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http"
 import type { AddressInfo } from "node:net"
-import { type Answer, writeAnswer } from "../../src/http/Answer.ts"
-import { Heads, pairsOf } from "../../src/http/Head.ts"
+import { type Answer, writeAnswer } from "../../src/http/protocol/Answer.ts"
+import { Heads, pairsOf } from "../../src/http/protocol/Head.ts"
 import { open } from "./RawClient.ts"
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { ServerResponse } from "node:http"
-import { Outbox } from "../../src/http/Outbox.ts"
-import { Replies } from "../../src/http/Replies.ts"
+import { Outbox } from "../../src/http/protocol/Outbox.ts"
+import { Replies } from "../../src/http/protocol/Replies.ts"
 
 const turn = () => new Promise<void>((resolve) => void setImmediate(resolve))
 

@@ -1,7 +1,7 @@
 import { DistKv, DistKvLayer } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect, Queue, Stream } from "effect"
-import type { OpenAnswer, Piece, Sent } from "../../src/http/OpenAnswer.ts"
+import type { OpenAnswer, Piece, Sent } from "../../src/http/serving/OpenAnswer.ts"
 import { SentWatch } from "../../src/http/watches/SentWatch.ts"
 import { lines } from "../../src/http/watches/Writers.ts"
 

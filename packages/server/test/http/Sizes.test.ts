@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import { maxDroppedBytes } from "../../src/http/RequestBody.ts"
+import { maxDroppedBytes } from "../../src/http/protocol/RequestBody.ts"
 import { assertProblem, fetchText, serving, untilMetric } from "./Harness.ts"
 import { chunk, head, open } from "./RawClient.ts"
 

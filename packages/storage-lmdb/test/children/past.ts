@@ -5,9 +5,9 @@
 import { LogStore, StateStore } from "@distkv/core"
 import { Effect } from "effect"
 import { writeSync } from "node:fs"
-import type { DiskFunctions } from "../../src/Disk.ts"
-import { Disk, realDisk } from "../../src/Disk.ts"
 import { LmdbStorage } from "../../src/index.ts"
+import type { DiskFunctions } from "../../src/io/Disk.ts"
+import { Disk, realDisk } from "../../src/io/Disk.ts"
 import { noOps, someIdentity } from "../directories.ts"
 import { addStep, scriptAfter } from "../pastSteps.ts"
 

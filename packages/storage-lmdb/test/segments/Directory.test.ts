@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { cp, readdir, rename, rm } from "node:fs/promises"
 import { join } from "node:path"
-import { Disk } from "../../src/Disk.ts"
 import { LmdbStorage } from "../../src/index.ts"
+import { Disk } from "../../src/io/Disk.ts"
 import { hardState, noOps, openDirectory, otherIdentity, someIdentity, temporaryDirectory } from "../directories.ts"
 
 const inSegments = { log: "segments", segmentBytes: 65_536 } as const

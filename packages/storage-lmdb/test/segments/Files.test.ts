@@ -4,8 +4,8 @@ import { Effect } from "effect"
 import { open, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { vi } from "vitest"
-import { filesIn } from "../../src/segments/SegmentFiles.ts"
-import { SegmentLog } from "../../src/segments/SegmentLog.ts"
+import { filesIn } from "../../src/log/segments/SegmentFiles.ts"
+import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, someIdentity, temporaryDirectory } from "../directories.ts"
 
 const whole = Number.MAX_SAFE_INTEGER as LogIndex

@@ -1,7 +1,7 @@
 import type { LogIndex } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import type { SegmentFiles } from "../../src/segments/SegmentFiles.ts"
-import { SegmentLog } from "../../src/segments/SegmentLog.ts"
+import type { SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
+import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, someIdentity } from "../directories.ts"
 import { drawFrom, PowerDisk } from "./PowerDisk.ts"
 

@@ -4,7 +4,7 @@
  *
  * A failed write leaves the disk unchanged, but its data can be read until the power loss.
  */
-import type { SegmentFile, SegmentFiles } from "../../src/segments/SegmentFiles.ts"
+import type { SegmentFile, SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
 
 const sectorBytes = 512
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { SegmentLog } from "../../src/segments/SegmentLog.ts"
+import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, someIdentity } from "../directories.ts"
 import { drawFrom, PowerDisk } from "./PowerDisk.ts"
 

@@ -3,7 +3,7 @@
  * any other option is refused, because ignoring a restriction would widen access.
  */
 import { flawOfRights, type Rights } from "@distkv/core"
-import { type AuthorizedKey, type ParsedKeys, parseKeyFile } from "../AuthorizedKeys.ts"
+import { type AuthorizedKey, type ParsedKeys, parseKeyFile } from "../keys/AuthorizedKeys.ts"
 
 export const clientsFile = "authorized.clients"
 

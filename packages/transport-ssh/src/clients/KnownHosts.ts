@@ -1,7 +1,7 @@
 /** Checks a node's key against fingerprints, or against a file in OpenSSH's known_hosts format (see sshd(8)). */
 import type { HostPort } from "@distkv/core"
 import { createHmac } from "node:crypto"
-import { fingerprintOf } from "../AuthorizedKeys.ts"
+import { fingerprintOf } from "../keys/AuthorizedKeys.ts"
 
 /** Returns the reason to refuse the key that a host presents, or undefined. */
 export type HostCheck = (node: HostPort, blob: Buffer) => string | undefined

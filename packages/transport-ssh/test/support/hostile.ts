@@ -2,10 +2,10 @@
 import type { PeerIdentity, PeerMessage, PeerStanding } from "@distkv/core"
 import { Socket } from "node:net"
 import { Duplex } from "node:stream"
-import type { AuthorizedKey } from "../../src/AuthorizedKeys.ts"
-import { encodeHello } from "../../src/Hello.ts"
-import { PeerConnection } from "../../src/PeerConnection.ts"
-import { frameKind } from "../../src/SshWire.ts"
+import type { AuthorizedKey } from "../../src/keys/AuthorizedKeys.ts"
+import { encodeHello } from "../../src/wire/Hello.ts"
+import { PeerConnection } from "../../src/wire/PeerConnection.ts"
+import { frameKind } from "../../src/wire/SshWire.ts"
 import { type draws, frame, helloOf } from "./raw.ts"
 
 type Draw = ReturnType<typeof draws>

@@ -5,10 +5,10 @@ import { randomBytes } from "node:crypto"
 import { connect, createServer, type Server, type Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import ssh2, { type ClientChannel, type ConnectConfig, type Connection } from "ssh2"
-import { publicKeyOf } from "../../src/AuthorizedKeys.ts"
-import { encodeHello, type Hello } from "../../src/Hello.ts"
-import { makeEd25519 } from "../../src/OpenSshKey.ts"
-import { algorithms, controlSubsystem, frameKind, raftLane, sshUser } from "../../src/SshWire.ts"
+import { publicKeyOf } from "../../src/keys/AuthorizedKeys.ts"
+import { makeEd25519 } from "../../src/keys/OpenSshKey.ts"
+import { encodeHello, type Hello } from "../../src/wire/Hello.ts"
+import { algorithms, controlSubsystem, frameKind, raftLane, sshUser } from "../../src/wire/SshWire.ts"
 
 export const portOf = (address: Address | string): number => Number(address.split(":").at(-1))
 

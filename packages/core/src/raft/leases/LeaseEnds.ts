@@ -6,7 +6,7 @@
  * difference between the clocks of leader and holder.
  */
 import type { LeaseId } from "../../domain/Lease.ts"
-import type { Lease } from "../../store/Leases.ts"
+import type { Lease } from "../../store/tables/Leases.ts"
 import { Deadlines } from "../roles/Deadlines.ts"
 
 interface LeaseEnd {

@@ -14,8 +14,8 @@
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
-import { clockGrainMs } from "../../store/Attachment.ts"
-import type { Lease } from "../../store/Leases.ts"
+import { clockGrainMs } from "../../store/tables/Attachment.ts"
+import type { Lease } from "../../store/tables/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { Administer } from "../roles/NodeMessage.ts"

@@ -10,7 +10,7 @@
  * the present one: the old leader may have been slower, and have set keys by that slower clock.
  */
 import type { Term } from "../../domain/Position.ts"
-import type { ClockTime } from "../../store/Leases.ts"
+import type { ClockTime } from "../../store/tables/Leases.ts"
 
 /** The least difference between clocks that is allowed for, as a fraction. Quartz clocks differ by far less. */
 const leastDrift = 0.01

@@ -3,7 +3,7 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { Term } from "../../domain/Position.ts"
 import type { SnapshotHeader, SnapshotId } from "../../domain/Snapshot.ts"
 import type { StateMeta } from "../../ports/StateStore.ts"
-import type { RowTables } from "../../store/RowTables.ts"
+import type { RowTables } from "../../store/tables/RowTables.ts"
 
 export interface SnapshotTasks {
   /** The snapshot that can be read now, or null. */

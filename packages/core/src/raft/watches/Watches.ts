@@ -7,10 +7,10 @@
  */
 import { type Compacted, NoLeader, type Shutdown, type StorageFailed } from "../../DistKvError.ts"
 import type { Key } from "../../domain/Entry.ts"
+import type { KeyInterval } from "../../domain/KeyInterval.ts"
 import type { Revision } from "../../domain/Position.ts"
-import { IntervalIndex } from "../../store/IntervalIndex.ts"
-import type { KeyInterval } from "../../store/KeyInterval.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { IntervalIndex } from "./IntervalIndex.ts"
 import { SharedStream } from "./SharedStream.ts"
 import { Watcher } from "./Watcher.ts"
 

@@ -8,8 +8,8 @@ import { type CommandOf, maxDeleteRange } from "../../domain/Command.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Term } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { deleteKeys } from "../KeyValue.ts"
 import { type Definition, internal } from "./Definition.ts"
+import { deleteKeys } from "./KeyValue.ts"
 
 export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
   ...internal,

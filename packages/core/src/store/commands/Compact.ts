@@ -4,9 +4,9 @@ import type { CommandOf } from "../../domain/Command.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { nothing } from "../KeyValue.ts"
 import { cutTo } from "./CutHistory.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nothing } from "./KeyValue.ts"
 
 export const compact: Definition<CommandOf<"Compact">> = {
   ...ordinary,

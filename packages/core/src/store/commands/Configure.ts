@@ -6,8 +6,8 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { emptyMembership, hasFeature, Membership } from "../../domain/Membership.ts"
 import { type LogIndex, logStart, type Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { nothing, type StoreCounters } from "../KeyValue.ts"
 import { type Definition, internal } from "./Definition.ts"
+import { nothing, type StoreCounters } from "./KeyValue.ts"
 
 const membershipText = jsonText(Membership)
 

@@ -4,9 +4,9 @@ import type { CommandOf } from "../../domain/Command.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { historyBytesAt } from "../HistoryLimits.ts"
-import { type KeyValueView, nothing, type StoreCounters } from "../KeyValue.ts"
+import { historyBytesAt } from "../keys/HistoryLimits.ts"
 import { type Definition, internal } from "./Definition.ts"
+import { type KeyValueView, nothing, type StoreCounters } from "./KeyValue.ts"
 
 export const cutHistory: Definition<CommandOf<"CutHistory">> = {
   ...internal,

@@ -8,12 +8,12 @@ import type { Feature } from "../../domain/Features.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
-import type { KeyEnds } from "../KeyEnds.ts"
-import type { Applied, KeyValueView, StoreCounters } from "../KeyValue.ts"
-import type { Leases } from "../Leases.ts"
-import type { RowTables } from "../RowTables.ts"
-import type { TokenChanges } from "../TokenChanges.ts"
-import type { WriteSessions } from "../WriteSessions.ts"
+import type { KeyEnds } from "../tables/KeyExpiry.ts"
+import type { Leases } from "../tables/Leases.ts"
+import type { RowTables } from "../tables/RowTables.ts"
+import type { TokenChanges } from "../tables/TokenChanges.ts"
+import type { WriteSessions } from "../tables/WriteSessions.ts"
+import type { Applied, KeyValueView, StoreCounters } from "./KeyValue.ts"
 
 /** The replicated state beside the keys. */
 export interface ClusterState {

@@ -5,8 +5,8 @@ import type { Entry } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { compareFailed, deleteEvent, holds, nextRevision, nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { compareFailed, deleteEvent, holds, nextRevision, nothing } from "./KeyValue.ts"
 import { keyBytes, readKey } from "./Texts.ts"
 
 const guarded = 1

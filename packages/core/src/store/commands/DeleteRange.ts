@@ -12,8 +12,8 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import type { Scan } from "../../ports/StateStore.ts"
-import { deleteEvent, nextRevision, nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { deleteEvent, nextRevision, nothing } from "./KeyValue.ts"
 import { boundBytes, keyBytes, readBound, readKey } from "./Texts.ts"
 
 const prefixForm = 0

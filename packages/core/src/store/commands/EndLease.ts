@@ -4,8 +4,8 @@ import type { CommandOf } from "../../domain/Command.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { deleteKeys, nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { deleteKeys, nothing } from "./KeyValue.ts"
 
 const hasExpired = 1
 

@@ -5,8 +5,8 @@ import type { CommandOf } from "../../domain/Command.ts"
 import { type LeaseId, LeaseOwner, maxTtlMs } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nothing } from "./KeyValue.ts"
 
 const isOwner = Schema.is(LeaseOwner)
 

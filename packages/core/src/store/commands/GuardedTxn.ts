@@ -1,6 +1,6 @@
 /**
  * A transaction: if all guards hold, it executes the operations of one branch, else those of the other, all at one
- * revision. `store/TxnRun.ts` executes it.
+ * revision. `store/commands/TxnRun.ts` executes it.
  *
  * Payload: numbers of guards u8, of operations of the first branch u8, of the second u8, flags u8 (1 sets a key with a
  * time to live), then all of them as in `TxnParts.ts`.
@@ -11,10 +11,10 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { conflictIn, isAttachingSet, isTimedSet, type TxnOperation } from "../../domain/Txn.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { deleteEvent, nextRevision, nothing, putEvent } from "../KeyValue.ts"
-import { runOnView } from "../TxnRun.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { deleteEvent, nextRevision, nothing, putEvent } from "./KeyValue.ts"
 import { partBytes, partOfGuard, partOfOperation, putPart, readGuard, readOperation } from "./TxnParts.ts"
+import { runOnView } from "./TxnRun.ts"
 
 type GuardedTxn = CommandOf<"GuardedTxn">
 

@@ -6,8 +6,8 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { after } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { putSized, readSized, sizedBytes } from "../../formats/TokenCodec.ts"
-import { nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nothing } from "./KeyValue.ts"
 
 const isOwner = Schema.is(LeaseOwner)
 

@@ -13,8 +13,8 @@ import { findMember } from "../../domain/Membership.ts"
 import { after } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nothing } from "./KeyValue.ts"
 
 const clientForm = 0
 const memberForm = 1

@@ -12,7 +12,8 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
-import { type Attachment, attachmentOf, detached } from "../Attachment.ts"
+import { type Attachment, attachmentOf, detached } from "../tables/Attachment.ts"
+import { type ClusterState, type Definition, ordinary } from "./Definition.ts"
 import {
   type Applied,
   compareFailed,
@@ -22,8 +23,7 @@ import {
   nothing,
   putEvent,
   type StoreCounters
-} from "../KeyValue.ts"
-import { type ClusterState, type Definition, ordinary } from "./Definition.ts"
+} from "./KeyValue.ts"
 import { keyBytes, readKey } from "./Texts.ts"
 
 type Put = CommandOf<"Put">

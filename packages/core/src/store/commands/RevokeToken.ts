@@ -4,8 +4,8 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { isTokenName } from "../../domain/Token.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { putSized, readSized, sizedBytes } from "../../formats/TokenCodec.ts"
-import { nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nothing } from "./KeyValue.ts"
 
 export const revokeToken: Definition<CommandOf<"RevokeToken">> = {
   ...ordinary,

@@ -4,8 +4,8 @@
  */
 import type { CommandOf } from "../../domain/Command.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { nothing } from "../KeyValue.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nothing } from "./KeyValue.ts"
 
 const command: CommandOf<"Seal"> = { _tag: "Seal" }
 

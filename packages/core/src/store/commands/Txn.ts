@@ -9,9 +9,9 @@ import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { detached } from "../Attachment.ts"
-import { nextRevision, nothing, putEvent } from "../KeyValue.ts"
+import { detached } from "../tables/Attachment.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { nextRevision, nothing, putEvent } from "./KeyValue.ts"
 import { keyBytes, readKey } from "./Texts.ts"
 
 export const txn: Definition<CommandOf<"Txn">> = {

@@ -2,7 +2,7 @@
 import type { Entry, Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { Scan } from "../../ports/StateStore.ts"
-import { RangeAt } from "../../store/RangeAt.ts"
+import { RangeAt } from "../../store/keys/RangeAt.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import type { StoredEntry } from "../clients/StoredEntries.ts"
 import { StoreMoments } from "../clients/StoreMoments.ts"

@@ -2,7 +2,7 @@
 import { Effect, Exit } from "effect"
 import type { DistKv, EntryChange, ReadEntry } from "../../DistKv.ts"
 import type { Entry } from "../../domain/Entry.ts"
-import { modifyOver } from "../../node/Modify.ts"
+import { modifyOver } from "../../recipes/Modify.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { tagOf } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"

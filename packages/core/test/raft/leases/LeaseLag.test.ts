@@ -1,7 +1,7 @@
 /** Leases and timed keys while a node's state is behind its log, or its clock behind its state. */
 import { assert, describe, it, vi } from "@effect/vitest"
 import type { Key } from "../../../src/domain/Entry.ts"
-import { withTime } from "../../../src/node/TimeLeft.ts"
+import { withTime } from "../../../src/service/TimeLeft.ts"
 import { accepted, append } from "../PeerMessages.ts"
 import { term } from "../rules/Logs.ts"
 import { allowed, heartbeat, type Leading, leading, lease, ttl, withLease } from "./Leading.ts"

@@ -1,7 +1,7 @@
 /** Reports of nodes about themselves and their cluster. */
 import { assert, describe, it } from "@effect/vitest"
 import type { Address } from "../../../src/domain/Identity.ts"
-import { readiness, statusOf } from "../../../src/node/NodeStatus.ts"
+import { readiness, statusOf } from "../../../src/service/NodeStatus.ts"
 import { put } from "../Entries.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
 import { accepted, append, peer, rejected } from "../PeerMessages.ts"

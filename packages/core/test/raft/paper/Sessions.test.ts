@@ -5,7 +5,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { Command, Outcome } from "../../../src/domain/Command.ts"
 import type { Key } from "../../../src/domain/Entry.ts"
-import { clientResults, clientSessions } from "../../../src/store/WriteSessions.ts"
+import { clientResults, clientSessions } from "../../../src/store/tables/WriteSessions.ts"
 import { plain } from "../../domain/Samples.ts"
 import { Machine, type Place } from "../../store/Machine.ts"
 

@@ -4,8 +4,8 @@ import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect, Layer, Result } from "effect"
 import { spawn } from "node:child_process"
 import { failed } from "../ExitStatus.ts"
+import { replacementOf } from "../node/replacing.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
-import { replacementOf } from "../replacing.ts"
 import { checkThere } from "./directories.ts"
 
 interface Flags {

@@ -2,9 +2,9 @@
 import type { Need, ReadError } from "@distkv/core"
 import { Effect, Result } from "effect"
 import type { IncomingMessage } from "node:http"
-import { timeoutOf } from "../Parameters.ts"
-import type { Query } from "../RequestTarget.ts"
-import type { Route } from "../routes/Route.ts"
+import { timeoutOf } from "../protocol/Parameters.ts"
+import type { Query } from "../protocol/RequestTarget.ts"
+import type { Route } from "../serving/Route.ts"
 import type { Gate } from "./Gate.ts"
 
 const defaultTimeoutMs = 5000

@@ -1,8 +1,8 @@
 /** The server as the routes of one caller see it: its `kv` does only what the caller may do. */
 import { accessOf, restrict, Unauthorized } from "@distkv/core"
-import { hotCalls } from "../HotCalls.ts"
-import type { Serving } from "../Serving.ts"
-import type { Caller } from "./Caller.ts"
+import type { Caller } from "../serving/Caller.ts"
+import { hotCalls } from "../serving/HotCalls.ts"
+import type { Serving } from "../serving/Serving.ts"
 
 /** `owner` names the credential in the leases and sessions that it opens. */
 export type ServingFor = (caller: Caller, owner: string) => Serving | Unauthorized

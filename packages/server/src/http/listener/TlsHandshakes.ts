@@ -3,7 +3,7 @@ import { problemOf } from "@distkv/client/contract"
 import { InvalidRequest } from "@distkv/core"
 import type { Socket } from "node:net"
 import { createServer } from "node:tls"
-import { answerAndClose } from "../BrokenRequest.ts"
+import { answerAndClose } from "../protocol/BrokenRequest.ts"
 import type { ServedCertificate } from "./ServedCertificate.ts"
 
 /** The first byte of a TLS connection (RFC 8446 §5.1). */

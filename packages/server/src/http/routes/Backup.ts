@@ -1,10 +1,10 @@
 /** `GET /v1/snapshot`: a consistent copy of the store, as a stream in the format of snapshots. */
 import { Overloaded } from "@distkv/core"
 import { Result } from "effect"
-import { refuseStream } from "../OpenAnswer.ts"
-import { checkNames, timeoutOf } from "../Parameters.ts"
-import { sendStream } from "../StreamedAnswer.ts"
-import type { Rows, Serve } from "./Route.ts"
+import { checkNames, timeoutOf } from "../protocol/Parameters.ts"
+import { refuseStream } from "../serving/OpenAnswer.ts"
+import type { Rows, Serve } from "../serving/Route.ts"
+import { sendStream } from "../serving/StreamedAnswer.ts"
 
 /** The limit for concurrent copies, each of which is a file as large as the store. */
 const copiesMost = 2

@@ -3,9 +3,9 @@ import type { ClusterJson, EncryptionJson, MemberJson } from "@distkv/client/con
 import { clusterStatus, type DistKvError, type Member, type MemberStatus, type Status } from "@distkv/core"
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
-import { jsonAnswer } from "../Answer.ts"
-import type { Serving } from "../Serving.ts"
-import type { Rows } from "./Route.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import type { Rows } from "../serving/Route.ts"
+import type { Serving } from "../serving/Serving.ts"
 
 /** The fingerprint of a public key, in the format of OpenSSH. */
 const fingerprintOf = (publicKey: string): string =>

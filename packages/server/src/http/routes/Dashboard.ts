@@ -2,10 +2,10 @@
 import { defect, problemOf } from "@distkv/client/contract"
 import { accessOf, type NodeMetrics } from "@distkv/core"
 import { Effect } from "effect"
-import { type Answer, jsonAnswer, noCache, problemAnswer } from "../Answer.ts"
-import { bucketBounds } from "../RequestMetrics.ts"
-import type { Serving } from "../Serving.ts"
-import type { RawRow, Serve } from "./Route.ts"
+import { bucketBounds } from "../metrics/RequestMetrics.ts"
+import { type Answer, jsonAnswer, noCache, problemAnswer } from "../protocol/Answer.ts"
+import type { RawRow, Serve } from "../serving/Route.ts"
+import type { Serving } from "../serving/Serving.ts"
 
 /** The page cannot use `/metrics`: a scrape restarts the measurement of the event loop, and JSON has no durations. */
 export interface Counters {
@@ -43,7 +43,7 @@ const leaseOwners = ({ caller: { rights }, kv, view }: Serving): Effect.Effect<A
   })
 
 const load = async (): Promise<Answer> => {
-  const { html, policy } = await (await import("../DashboardPage.ts")).loadPage()
+  const { html, policy } = await (await import("./DashboardPage.ts")).loadPage()
   return {
     status: 200,
     headers: `Content-Type: text/html; charset=utf-8\r\nContent-Security-Policy: ${policy}\r\n` +

@@ -1,9 +1,9 @@
 /** The OpenAPI document, and the page that displays it. */
-import { type Answer, noCache } from "../Answer.ts"
-import { openApiDocument } from "../OpenApiDocument.ts"
-import type { Resource } from "../RouteTable.ts"
+import { type Answer, noCache } from "../protocol/Answer.ts"
+import type { RawRow } from "../serving/Route.ts"
 import { docsPage, docsPolicy, docsScript, docsStyle } from "./DocsPage.ts"
-import type { RawRow } from "./Route.ts"
+import { openApiDocument } from "./OpenApiDocument.ts"
+import type { Resource } from "./RouteTable.ts"
 
 /** A page that is made when it is first asked for. */
 const page = (contentType: string, make: () => string): RawRow => {

@@ -2,14 +2,14 @@
 import { ElectionJson, parseTimeoutText, watchFailedText } from "@distkv/client/contract"
 import { type ElectedLeader, InvalidRequest, type ServiceError } from "@distkv/core"
 import { Effect, Option, Result, Schema, Stream } from "effect"
-import { noCache } from "../Answer.ts"
-import { wantsEvents } from "../Negotiation.ts"
-import { refuseStream } from "../OpenAnswer.ts"
-import { checkNames } from "../Parameters.ts"
-import type { Query } from "../RequestTarget.ts"
-import { sendStream } from "../StreamedAnswer.ts"
+import { noCache } from "../protocol/Answer.ts"
+import { wantsEvents } from "../protocol/Negotiation.ts"
+import { checkNames } from "../protocol/Parameters.ts"
+import type { Query } from "../protocol/RequestTarget.ts"
+import { refuseStream } from "../serving/OpenAnswer.ts"
+import type { Rows, Serve } from "../serving/Route.ts"
+import { sendStream } from "../serving/StreamedAnswer.ts"
 import { defaultWaitMs, leave, queuesOf, refuseWatch, whenGranted } from "./Queueing.ts"
-import type { Rows, Serve } from "./Route.ts"
 
 const encode = Schema.encodeSync(Schema.fromJsonString(ElectionJson))
 const leaderText = (leader: Option.Option<ElectedLeader>): string => encode({ leader: Option.getOrNull(leader) })

@@ -1,11 +1,11 @@
 /** `/v1/kv/{key}` and `/v1/kv?key=`, served without a router or promise, and mostly without a fiber. */
 import type { DeleteResult, ReadEntry, SetResult } from "@distkv/core"
 import { Result } from "effect"
-import * as EntryCalls from "../EntryCalls.ts"
-import { parseEntryRequest } from "../EntryRequest.ts"
-import { Exchange } from "../Exchange.ts"
-import { checkKey, parseKey } from "../RequestTarget.ts"
-import type { Rows, Serve } from "./Route.ts"
+import { checkKey, parseKey } from "../protocol/RequestTarget.ts"
+import { Exchange } from "../serving/Exchange.ts"
+import type { Rows, Serve } from "../serving/Route.ts"
+import * as EntryCalls from "./EntryCalls.ts"
+import { parseEntryRequest } from "./EntryRequest.ts"
 import { setMany } from "./SetMany.ts"
 
 const prefix = "/v1/kv/"

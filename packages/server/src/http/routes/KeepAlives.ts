@@ -2,10 +2,10 @@
 import { leaseIdOf, parseKeepAlive } from "@distkv/client/contract"
 import { InvalidRequest } from "@distkv/core"
 import { Effect, Result } from "effect"
-import { jsonAnswer } from "../Answer.ts"
-import { Exchange } from "../Exchange.ts"
-import { callOptionsOf } from "../Parameters.ts"
-import type { RawRow } from "./Route.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import { callOptionsOf } from "../protocol/Parameters.ts"
+import { Exchange } from "../serving/Exchange.ts"
+import type { RawRow } from "../serving/Route.ts"
 
 const noLease = new InvalidRequest({ message: "a lease must be a whole number from 1 to 2^53 - 1" })
 

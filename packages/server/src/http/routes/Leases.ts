@@ -1,9 +1,9 @@
 /** `/v1/leases`: leases, with which the keys attached to them end. */
 import type { Lease } from "@distkv/core"
 import { Effect } from "effect"
-import { jsonAnswer } from "../Answer.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import type { Rows } from "../serving/Route.ts"
 import { keepLeaseAlive, keepLeasesAlive } from "./KeepAlives.ts"
-import type { Rows } from "./Route.ts"
 
 const leaseText = ({ id, ttl }: Lease): string => `{"id":"${id}","ttl":${ttl}}`
 

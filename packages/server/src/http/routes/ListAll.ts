@@ -2,12 +2,12 @@
 import { entryText } from "@distkv/client/contract"
 import { copyRange, type EntriesOptions, InvalidRequest, Overloaded, type Revision } from "@distkv/core"
 import { Effect, Result, Stream } from "effect"
-import { refuseStream } from "../OpenAnswer.ts"
-import { booleanOf, checkNames, consistencyOf, integerOf, timeoutOf } from "../Parameters.ts"
-import type { Query } from "../RequestTarget.ts"
-import type { Serving } from "../Serving.ts"
-import { sendStream } from "../StreamedAnswer.ts"
-import type { Serve } from "./Route.ts"
+import { booleanOf, checkNames, consistencyOf, integerOf, timeoutOf } from "../protocol/Parameters.ts"
+import type { Query } from "../protocol/RequestTarget.ts"
+import { refuseStream } from "../serving/OpenAnswer.ts"
+import type { Serve } from "../serving/Route.ts"
+import type { Serving } from "../serving/Serving.ts"
+import { sendStream } from "../serving/StreamedAnswer.ts"
 
 /** The limit for concurrent lists. Each holds at most a page of entries in memory. */
 const listsMost = 64

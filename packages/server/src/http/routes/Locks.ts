@@ -1,9 +1,9 @@
 /** `/v1/locks`: locks and semaphores on the caller's lease. */
 import { LockQueueJson } from "@distkv/client/contract"
 import { Effect, Schema } from "effect"
-import { jsonAnswer } from "../Answer.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import type { Rows } from "../serving/Route.ts"
 import { defaultWaitMs, leave, queuesOf, whenGranted } from "./Queueing.ts"
-import type { Rows } from "./Route.ts"
 
 const queueText = Schema.encodeSync(Schema.fromJsonString(LockQueueJson))
 

@@ -1,10 +1,10 @@
 /** Health checks and metrics. */
 import { Effect } from "effect"
-import { type Answer, jsonAnswer, noCache } from "../Answer.ts"
-import * as Health from "../Health.ts"
-import { wantsJson } from "../Negotiation.ts"
-import * as Prometheus from "../Prometheus.ts"
-import type { Rows } from "./Route.ts"
+import * as Prometheus from "../metrics/Prometheus.ts"
+import { type Answer, jsonAnswer, noCache } from "../protocol/Answer.ts"
+import { wantsJson } from "../protocol/Negotiation.ts"
+import type { Rows } from "../serving/Route.ts"
+import * as Health from "./Health.ts"
 
 const plain = (body: string, contentType = "text/plain; charset=utf-8"): Answer => ({
   status: 200,

@@ -9,13 +9,13 @@ import {
   type WriteOptions
 } from "@distkv/core"
 import { Effect, Result } from "effect"
-import { type Answer, jsonAnswer, noCache } from "../Answer.ts"
-import { Exchange } from "../Exchange.ts"
-import type { HeaderLines } from "../Head.ts"
-import type { NodeView } from "../NodeView.ts"
-import { writeOptionsOf } from "../Parameters.ts"
-import { parseKey } from "../RequestTarget.ts"
-import type { RawRow, Rows, Serve } from "./Route.ts"
+import { type Answer, jsonAnswer, noCache } from "../protocol/Answer.ts"
+import type { HeaderLines } from "../protocol/Head.ts"
+import { writeOptionsOf } from "../protocol/Parameters.ts"
+import { parseKey } from "../protocol/RequestTarget.ts"
+import { Exchange } from "../serving/Exchange.ts"
+import type { NodeView } from "../serving/NodeView.ts"
+import type { RawRow, Rows, Serve } from "../serving/Route.ts"
 
 type Service = typeof DistKv.Service
 

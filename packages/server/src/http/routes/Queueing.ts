@@ -11,8 +11,8 @@ import {
   Shutdown
 } from "@distkv/core"
 import { Effect, Schema } from "effect"
-import { type Answer, jsonAnswer } from "../Answer.ts"
-import type { Serving } from "../Serving.ts"
+import { type Answer, jsonAnswer } from "../protocol/Answer.ts"
+import type { Serving } from "../serving/Serving.ts"
 import { watchesMost } from "./Watches.ts"
 
 export const defaultWaitMs = 10_000

@@ -8,10 +8,10 @@ import {
   type ServiceError
 } from "@distkv/core"
 import { Effect } from "effect"
-import { type Answer, jsonAnswer } from "../Answer.ts"
-import type { Serving } from "../Serving.ts"
+import { type Answer, jsonAnswer } from "../protocol/Answer.ts"
+import type { Rows } from "../serving/Route.ts"
+import type { Serving } from "../serving/Serving.ts"
 import { listAll } from "./ListAll.ts"
-import type { Rows } from "./Route.ts"
 
 const list = ({ kv, view }: Serving, options: ListOptions & AtRevision): Effect.Effect<Answer, ServiceError> =>
   options.prefix !== undefined && (options.from !== undefined || options.to !== undefined)

@@ -1,7 +1,7 @@
 import { outcomeText } from "@distkv/client/contract"
 import { Effect } from "effect"
-import { jsonAnswer } from "../Answer.ts"
-import type { Rows } from "./Route.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import type { Rows } from "../serving/Route.ts"
 
 export const sessions: Rows<"sessions"> = {
   openSession: {

@@ -2,10 +2,10 @@
 import { SetManyJson } from "@distkv/client/contract"
 import { InvalidRequest } from "@distkv/core"
 import { Effect, Result, Schema } from "effect"
-import { jsonAnswer } from "../Answer.ts"
-import { Exchange } from "../Exchange.ts"
-import { writeOptionsOf } from "../Parameters.ts"
-import type { RawRow, Serve } from "./Route.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import { writeOptionsOf } from "../protocol/Parameters.ts"
+import { Exchange } from "../serving/Exchange.ts"
+import type { RawRow, Serve } from "../serving/Route.ts"
 
 const decode = Schema.decodeUnknownEffect(Schema.fromJsonString(SetManyJson), { onExcessProperty: "error" })
 

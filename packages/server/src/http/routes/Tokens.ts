@@ -3,9 +3,9 @@ import { tokenJson } from "@distkv/client/contract"
 import { type Access, accessOf, InvalidRequest, NotFound } from "@distkv/core"
 import { Effect } from "effect"
 import { hashOf, newSecret } from "../access/Secrets.ts"
-import type { Answer } from "../Answer.ts"
-import type { Serving } from "../Serving.ts"
-import type { Rows } from "./Route.ts"
+import type { Answer } from "../protocol/Answer.ts"
+import type { Rows } from "../serving/Route.ts"
+import type { Serving } from "../serving/Serving.ts"
 
 const tokensOf = ({ kv }: Serving): Effect.Effect<Access["tokens"], NotFound> => {
   const access = accessOf(kv)

@@ -2,10 +2,10 @@
 import { parseTxn, txnResultText } from "@distkv/client/contract"
 import { InvalidRequest, type Txn, type TxnResult } from "@distkv/core"
 import { Result } from "effect"
-import { jsonAnswer } from "../Answer.ts"
-import { Exchange, tooManyReplies } from "../Exchange.ts"
-import { writeOptionsOf } from "../Parameters.ts"
-import type { Rows, Serve } from "./Route.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
+import { writeOptionsOf } from "../protocol/Parameters.ts"
+import { Exchange, tooManyReplies } from "../serving/Exchange.ts"
+import type { Rows, Serve } from "../serving/Route.ts"
 
 const strict = new TextDecoder("utf-8", { fatal: true })
 

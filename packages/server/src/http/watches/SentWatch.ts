@@ -13,8 +13,8 @@ import {
   type WatchMessage
 } from "@distkv/core"
 import { Effect, Exit, Scope, type Semaphore, Stream } from "effect"
-import type { OpenAnswer, Sent } from "../OpenAnswer.ts"
-import type { Serving } from "../Serving.ts"
+import type { OpenAnswer, Sent } from "../serving/OpenAnswer.ts"
+import type { Serving } from "../serving/Serving.ts"
 import type { Asked, Writer } from "./Writers.ts"
 
 /** The watches of one stream read the present entries of 64 keys or 8 ranges at once. Each takes memory, or a file. */

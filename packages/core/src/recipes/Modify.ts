@@ -1,0 +1,67 @@
+/**
+ * `DistKv.modify`, built on the service's own `get`, `set` and `delete`, so that nodes and remote clients share it.
+ *
+ * One fiber works on each key that has calls. It applies the waiting calls to the entry in memory, one after the other,
+ * and writes the result with a guard on the entry that it started from. Calls that arrive during a write share the next
+ * one.
+ */
+import { type Clock, Deferred, Effect } from "effect"
+import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.ts"
+import { type CompareFailed, InvalidRequest, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
+import type { Entry, Key } from "../domain/Entry.ts"
+import { invalid, keyOf, timeoutOf } from "../requests/Checks.ts"
+import { writeOptions } from "../service/Writes.ts"
+import { KeyWork, type ModifyCall, type StoreCalls, unserved } from "./ModifyQueue.ts"
+
+/** The keys that have calls at present. */
+export type KeysAtWork = Map<Key, KeyWork>
+
+/** Makes `modify` for a service. `valueBytes` is the limit for values. */
+export const modifyOver = (
+  calls: StoreCalls,
+  valueBytes: number,
+  atWork: KeysAtWork = new Map()
+): DistKv["Service"]["modify"] => {
+  /** Queues the call, and starts a fiber for its key if there is none. */
+  const enter = (key: Key, call: ModifyCall, clock: Clock.Clock): Effect.Effect<unknown> =>
+    Effect.uninterruptible(Effect.suspend(() => {
+      const present = atWork.get(key)
+      if (present !== undefined) {
+        present.add(call)
+        return Effect.void
+      }
+      const work = new KeyWork(calls, key, valueBytes, clock)
+      work.add(call)
+      atWork.set(key, work)
+      // Its calls belong to several callers, so it does not end with the one that started it.
+      return Effect.forkDetach(work.run(() => void atWork.delete(key)))
+    }))
+
+  return <A>(
+    key: string,
+    f: (entry: Entry | null) => readonly [result: A, change: EntryChange],
+    options?: CallOptions
+  ) => {
+    const checkedKey = keyOf(key)
+    if (checkedKey instanceof InvalidRequest) return Effect.fail(checkedKey)
+    if (typeof f !== "function") return Effect.fail(invalid("modify needs a function"))
+    const timeout = timeoutOf(writeOptions.call, options)
+    if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
+    return Effect.clockWith((clock) => {
+      const deadline = Number(clock.monotonicTimeNanosUnsafe()) / 1e6 + timeout
+      const answer = Deferred.makeUnsafe<ModifyResult<unknown>, Exclude<WriteError, CompareFailed> | LeaseNotFound>()
+      const call: ModifyCall = { f, deadline, answer, isTaken: false, isOver: false }
+      // Once the call is taken, the store's own calls end in time, and tell what happened.
+      const untilLate = Effect.flatMap(Effect.sleep(timeout), () => {
+        if (call.isTaken) return Effect.never
+        // From now on, it must not be taken.
+        call.isOver = true
+        return Effect.fail(unserved())
+      })
+      return Effect.ensuring(
+        Effect.andThen(enter(checkedKey, call, clock), Effect.raceFirst(Deferred.await(answer), untilLate)),
+        Effect.sync(() => void (call.isOver = true))
+      ) as Effect.Effect<ModifyResult<A>, Exclude<WriteError, CompareFailed> | LeaseNotFound>
+    })
+  }
+}

@@ -1,0 +1,141 @@
+/** What the functions of `modify` calls make of an entry, in memory. Calls that follow each other can share a write. */
+import { Exit, Result } from "effect"
+import type { AttachOptions, EntryChange, LeaseOption } from "../DistKv.ts"
+import { InvalidRequest } from "../DistKvError.ts"
+import type { Entry, Key } from "../domain/Entry.ts"
+import { type LeaseId, withTtl } from "../domain/Lease.ts"
+import { millisOf } from "../domain/Milliseconds.ts"
+import type { Revision } from "../domain/Position.ts"
+import { owned } from "../requests/Answers.ts"
+import { attachedOf, attachNames } from "../requests/AttachChecks.ts"
+import { type Checked, invalid, isObject } from "../requests/Checks.ts"
+import { valueOf } from "../service/Writes.ts"
+
+export type Modifier = (entry: Entry | null) => readonly [result: unknown, change: EntryChange]
+
+/** A new value, and what the key is attached to. */
+export interface NewValue {
+  readonly value: Uint8Array
+  readonly attached: AttachOptions & LeaseOption
+}
+
+/** A new value, a deletion, or null for no change. */
+type Change = NewValue | "delete" | null
+
+/** What one call decided about the entry that it was shown. */
+export interface Decision<Call> {
+  readonly call: Call
+  readonly change: Change
+  /** The result of the call if the decision holds. */
+  readonly exit: Exit.Exit<unknown, InvalidRequest>
+}
+
+export interface SharedChange<Call> {
+  /** The decisions of the first calls, as many as can share a write. */
+  readonly decisions: ReadonlyArray<Decision<Call>>
+  /** What has to be written for them. */
+  readonly change: Change
+}
+
+/** The calls that share a write may have values of this many bytes together, so that other fibers do not wait long. */
+const maxSharedBytes = 4 * 1024 * 1024
+/** Counted for each call. */
+const callBytes = 1024
+/** A larger value is written before the next call sees it, because a remote node may refuse it. */
+const maxPassedBytes = 64 * 1024
+
+/**
+ * True if only `next` has to be written. A delete is written alone, because an entry that is created again starts with
+ * a new `createRevision` and version 1. A lease must reach the store, which alone knows whether it exists.
+ */
+const canReplace = (next: NonNullable<Change>, before: NonNullable<Change>): boolean =>
+  next !== "delete" && before !== "delete" &&
+  (before.attached.lease === undefined || before.attached.lease === next.attached.lease)
+
+/** Calls the functions one after the other, each with the entry that the one before left. */
+export const changeTogether = <Call extends { readonly f: Modifier }>(
+  calls: ReadonlyArray<Call>,
+  key: Key,
+  stored: Entry | null,
+  valueBytes: number
+): SharedChange<Call> => {
+  const decisions: Array<Decision<Call>> = []
+  let entry = stored
+  let change: Change = null
+  let bytes = 0
+  for (const call of calls) {
+    bytes += callBytes + (entry?.value.length ?? 0)
+    if (decisions.length > 0 && bytes > maxSharedBytes) break
+    const decision = decide(call, entry, valueBytes)
+    const next = decision.change
+    if (next !== null && change !== null && !canReplace(next, change)) break
+    decisions.push(decision)
+    if (next === null) continue
+    change = next === "delete" ? next : { value: next.value, attached: attachedAfter(change, next.attached) }
+    if (change !== "delete" && change.value.length > maxPassedBytes) break
+    entry = change === "delete" ? null : entryAfter(key, stored, change)
+  }
+  return { decisions, change }
+}
+
+/** What the key is attached to after a change that follows on `before`. It may keep what that one has set. */
+const attachedAfter = (before: Change, attached: NewValue["attached"]): NewValue["attached"] =>
+  attached.keepLease === true && before !== null && before !== "delete" ? before.attached : attached
+
+/** The entry after its value is set. Until the change is committed, it has no revision, which is shown as 0. */
+export const entryAfter = (
+  key: Key,
+  stored: Entry | null,
+  { attached, value }: NewValue,
+  revision: Revision = 0 as Revision
+): Entry =>
+  withTtl<Entry>(
+    {
+      key,
+      value,
+      createRevision: stored?.createRevision ?? revision,
+      modRevision: revision,
+      version: (stored?.version ?? 0) + 1,
+      leaseId: attached.keepLease === true ? stored?.leaseId ?? null : (attached.lease ?? null) as LeaseId | null
+    },
+    attached.keepLease === true
+      ? stored?.ttl
+      : attached.ttl === undefined
+      ? undefined
+      : Math.ceil(millisOf(attached.ttl))
+  )
+
+/** A function that throws, or returns something else than a change, changes nothing. */
+const decide = <Call extends { readonly f: Modifier }>(
+  call: Call,
+  entry: Entry | null,
+  valueBytes: number
+): Decision<Call> => {
+  const decided = Result.try(() => {
+    const returned: unknown = call.f(entry === null ? null : owned(entry))
+    if (!Array.isArray(returned) || returned.length !== 2) return invalid("f must return [result, change]")
+    const change = changeOf(returned[1], valueBytes)
+    return change instanceof InvalidRequest ? change : { result: returned[0] as unknown, change }
+  })
+  if (Result.isFailure(decided)) return { call, change: null, exit: Exit.die(decided.failure) }
+  const { success } = decided
+  if (success instanceof InvalidRequest) return { call, change: null, exit: Exit.fail(success) }
+  const change = entry === null && success.change === "delete" ? null : success.change
+  return { call, change, exit: Exit.succeed(success.result) }
+}
+
+const changeNames: ReadonlySet<string> = new Set(["value", ...attachNames])
+
+const changeOf = (change: unknown, valueBytes: number): Checked<Change> => {
+  if (change === null || change === "delete") return change
+  if (!isObject(change) || !("value" in change)) return invalid('a change must be { value }, "delete" or null')
+  for (const name in change) {
+    if (!changeNames.has(name)) return invalid(`unknown property ${JSON.stringify(name)} of a change`)
+  }
+  const { value: given, ...attached } = change as { readonly value: Uint8Array | string } & NewValue["attached"]
+  const value = valueOf(given, valueBytes)
+  if (value instanceof InvalidRequest) return value
+  const checked = attachedOf(attached)
+  // The caller may write to its array later. The `slice` of a Buffer would not copy it.
+  return checked instanceof InvalidRequest ? checked : { value: new Uint8Array(value), attached }
+}

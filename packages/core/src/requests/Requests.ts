@@ -1,0 +1,119 @@
+/** Checks of reads and of options. Clients that check calls before they send them use this module too. */
+import type {
+  AtRevision,
+  CallOptions,
+  ChangeOptions,
+  Consistency,
+  EntriesOptions,
+  JoinOptions,
+  ListOptions,
+  ReadOptions
+} from "../DistKv.ts"
+import { InvalidRequest } from "../DistKvError.ts"
+import type { Key } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
+import type { Page } from "../service/Pages.ts"
+import { writeOptions } from "../service/Writes.ts"
+import { boundOf, callNames, type Checked, flagOf, invalid, keyOf, revisionOf, timeoutOf } from "./Checks.ts"
+
+export { compactCommand, deleteCommand, deleteRangeCommand, setCommand, setManyCommand } from "../service/Writes.ts"
+export { isAttaching } from "./AttachChecks.ts"
+export { keyOf, leaseOf, ttlOf } from "./Checks.ts"
+export { grantOf } from "./GrantChecks.ts"
+export { keyPlaceOf, placeOf } from "./SessionChecks.ts"
+export { type CheckedWatch, watchOf } from "./WatchChecks.ts"
+
+const defaultLimit = 1000
+const maxLimit = 10_000
+/** The most keys of one `getMany`. */
+const maxKeys = 128
+
+const readNames = [...callNames, "consistency", "minRevision", "atRevision"] as const satisfies ReadonlyArray<
+  keyof (ReadOptions & AtRevision)
+>
+const rangeNames = [
+  ...readNames,
+  "prefix",
+  "from",
+  "to",
+  "after",
+  "keysOnly",
+  "reverse"
+] as const satisfies ReadonlyArray<keyof EntriesOptions>
+const optionNames = {
+  ...writeOptions,
+  change: new Set<string>([...callNames, "force"] satisfies ReadonlyArray<keyof ChangeOptions>),
+  read: new Set<string>(readNames),
+  list: new Set<string>([...rangeNames, "limit", "count"] satisfies ReadonlyArray<keyof (ListOptions & AtRevision)>),
+  entries: new Set<string>(rangeNames),
+  join: new Set<string>([...callNames, "learner"] satisfies ReadonlyArray<keyof JoinOptions>)
+}
+
+/** The time until a call's deadline in milliseconds. Refuses options that the call does not have. */
+export const deadlineOf = (call: keyof typeof optionNames, options: CallOptions | undefined): Checked<number> =>
+  timeoutOf(optionNames[call], options)
+
+/** The requirements of a read. */
+export interface ReadDemand {
+  readonly consistency: Consistency
+  readonly minRevision: Revision
+  /** The read returns many entries, so it always waits for its turn. */
+  readonly isPage: boolean
+}
+
+export const demandOf = (options: ReadOptions | undefined, isPage = false): Checked<ReadDemand> => {
+  const consistency = options?.consistency ?? "linearizable"
+  if (consistency !== "linearizable" && consistency !== "lease" && consistency !== "stale") {
+    return invalid("consistency must be linearizable, lease or stale")
+  }
+  const minRevision = revisionOf("minRevision", options?.minRevision, 0)
+  if (minRevision instanceof InvalidRequest) return minRevision
+  return { consistency, minRevision: minRevision ?? (0 as Revision), isPage }
+}
+
+/** The revision that a read asks for; null for the present one. */
+export const atOf = (options: AtRevision | undefined): Checked<Revision | null> =>
+  revisionOf("atRevision", options?.atRevision, 0)
+
+export const keysOf = (keys: ReadonlyArray<string>): Checked<ReadonlyArray<Key>> => {
+  if (!Array.isArray(keys) || keys.length === 0 || keys.length > maxKeys) {
+    return invalid(`one call reads 1 to ${maxKeys} keys`)
+  }
+  const checked: Array<Key> = []
+  for (const key of keys) {
+    const one = keyOf(key)
+    if (one instanceof InvalidRequest) return one
+    checked.push(one)
+  }
+  return checked
+}
+
+export const pageOf = (options: ListOptions | undefined): Checked<Page> => {
+  const limit = options?.limit ?? defaultLimit
+  if (!Number.isInteger(limit) || limit < 1 || limit > maxLimit) {
+    return invalid(`limit must be a whole number from 1 to ${maxLimit}`)
+  }
+  if (options?.prefix !== undefined && (options.from !== undefined || options.to !== undefined)) {
+    return invalid("a list takes either a prefix, or from and to")
+  }
+  const prefix = boundOf("prefix", options?.prefix)
+  if (prefix instanceof InvalidRequest) return prefix
+  const from = boundOf("from", options?.from)
+  if (from instanceof InvalidRequest) return from
+  const to = boundOf("to", options?.to)
+  if (to instanceof InvalidRequest) return to
+  const after = boundOf("after", options?.after)
+  if (after instanceof InvalidRequest) return after
+  const reverse = flagOf("reverse", options?.reverse)
+  if (typeof reverse !== "boolean") return reverse
+  const keysOnly = flagOf("keysOnly", options?.keysOnly)
+  if (typeof keysOnly !== "boolean") return keysOnly
+  const count = flagOf("count", options?.count)
+  if (typeof count !== "boolean") return count
+  return {
+    scan: { from, to, prefix: prefix === "" ? null : prefix, reverse, keysOnly },
+    after,
+    limit,
+    count
+  }
+}

@@ -1,0 +1,180 @@
+/** Checks the arguments of `txn`, and makes its command. */
+import { InvalidRequest } from "../DistKvError.ts"
+import { type CommandOf, maxTxnOperations } from "../domain/Command.ts"
+import type { Revision } from "../domain/Position.ts"
+import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
+import { deleteRangeCommand, valueOf } from "../service/Writes.ts"
+import type { Guard, Op, Txn, TxnListOptions } from "../Txn.ts"
+import { attachedSetOf, attachNames, isAttaching } from "./AttachChecks.ts"
+import { type Checked, flagOf, invalid, isObject, keyOf, revisionOf } from "./Checks.ts"
+import { atOf, pageOf } from "./Requests.ts"
+
+type Fields = Readonly<Record<string, unknown>>
+
+const ranges = ["prefix", "from", "to", "all"]
+
+/** The names of the options of each operation. */
+const optionNames: Readonly<Record<string, ReadonlySet<string>>> = {
+  set: new Set(["key", "value", "previous", "keepValue", ...attachNames]),
+  delete: new Set(["key", "previous"]),
+  deleteRange: new Set([...ranges, "limit"]),
+  get: new Set(["key", "atRevision"]),
+  list: new Set(
+    [
+      "prefix",
+      "from",
+      "to",
+      "after",
+      "limit",
+      "keysOnly",
+      "reverse",
+      "count",
+      "atRevision"
+    ] satisfies ReadonlyArray<keyof TxnListOptions>
+  )
+}
+
+const guardNames = new Set(["key", "target", "op", "operand"])
+const rangeNames = new Set(ranges)
+const txnNames = new Set(["if", "then", "else"])
+
+/** The first flaw of an object's shape: it must have only these fields. */
+const flawOf = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
+  if (!isObject(value)) return invalid(`${what} must be an object`)
+  const unknown = Object.keys(value).find((name) => !names.has(name))
+  return unknown === undefined ? null : invalid(`${what} has the unknown option ${JSON.stringify(unknown)}`)
+}
+
+const isComparison = (value: unknown): value is Comparison => Comparison.literals.includes(value as Comparison)
+const isNumberTarget = (value: unknown): value is GuardedNumber =>
+  GuardedNumber.literals.includes(value as GuardedNumber)
+
+const guardOf = (guard: Guard): Checked<TxnGuard> => {
+  if (isObject(guard) && "empty" in guard) {
+    const flaw = flawOf("a guard", guard, new Set(["empty"])) ?? flawOf("the range of a guard", guard.empty, rangeNames)
+    if (flaw !== null) return flaw
+    const command = deleteRangeCommand(guard.empty)
+    if (command instanceof InvalidRequest) return invalid(command.message.replace("a range delete", "an empty guard"))
+    return command._tag === "DeleteRange" ? { _tag: "Empty", range: command.range } : invalid("a guard has no range")
+  }
+  const flaw = flawOf("a guard", guard, guardNames)
+  if (flaw !== null) return flaw
+  const key = keyOf(guard.key)
+  if (key instanceof InvalidRequest) return key
+  const { op: comparison } = guard
+  if (!isComparison(comparison)) return invalid("the op of a guard must be =, !=, < or >")
+  if (guard.target === "value") {
+    const operand = valueOf(guard.operand, Number.MAX_SAFE_INTEGER)
+    return operand instanceof InvalidRequest ? operand : { _tag: "Value", key, comparison, operand }
+  }
+  const { target } = guard
+  if (!isNumberTarget(target)) {
+    return invalid("the target of a guard must be version, createRevision, modRevision, lease or value")
+  }
+  const operand = revisionOf("the operand of a guard", guard.operand, 0)
+  if (operand instanceof InvalidRequest) return operand
+  return operand === null ? invalid("a guard needs an operand") : { _tag: "Number", key, target, comparison, operand }
+}
+
+const operationOf = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
+  const names = isObject(op) ? Object.keys(op) : []
+  const name = names[0] ?? ""
+  const known = Object.hasOwn(optionNames, name) ? optionNames[name] : undefined
+  if (names.length !== 1 || known === undefined) {
+    return invalid("an operation must be one of: set, delete, deleteRange, get, list")
+  }
+  const options: unknown = (op as unknown as Fields)[name]
+  const flaw = flawOf(`the operation ${name}`, options, known)
+  if (flaw !== null) return flaw
+  if ("deleteRange" in op) {
+    const command = deleteRangeCommand(op.deleteRange)
+    if (command instanceof InvalidRequest) return command
+    return command._tag === "DeleteRange"
+      ? { _tag: "DeleteRange", range: command.range, limit: command.limit ?? null }
+      : invalid("a range delete needs a range")
+  }
+  if ("list" in op) return listOf(op.list)
+  return keyedOf(op, maxValueBytes)
+}
+
+const listOf = (options: TxnListOptions): Checked<TxnOperation> => {
+  const page = pageOf(options)
+  if (page instanceof InvalidRequest) return page
+  const at = atOf(options)
+  if (at instanceof InvalidRequest) return at
+  const { after, count, limit, scan } = page
+  const { from, keysOnly, prefix, reverse, to } = scan
+  const checkedPrefix = prefix === null ? null : keyOf(prefix)
+  if (checkedPrefix instanceof InvalidRequest) return checkedPrefix
+  return { _tag: "List", prefix: checkedPrefix, from, to, after, reverse, keysOnly, count, limit, at }
+}
+
+const keyedOf = (
+  op: Exclude<Op, { readonly deleteRange: unknown } | { readonly list: unknown }>,
+  maxValueBytes: number
+): Checked<TxnOperation> => {
+  const key = keyOf("set" in op ? op.set.key : "delete" in op ? op.delete.key : op.get.key)
+  if (key instanceof InvalidRequest) return key
+  if ("get" in op) {
+    const at = atOf(op.get)
+    return at instanceof InvalidRequest ? at : { _tag: "Get", key, at }
+  }
+  const previous = flagOf("previous", "set" in op ? op.set.previous : op.delete.previous)
+  if (previous instanceof InvalidRequest) return previous
+  if ("delete" in op) return { _tag: "Delete", key, previous }
+  const value = valueOf(op.set.value, maxValueBytes)
+  if (value instanceof InvalidRequest) return value
+  const set = { _tag: "Set", key, value, previous, leaseId: null } as const
+  if (!isAttaching(op.set)) return set
+  const attached = attachedSetOf(op.set, value)
+  return attached instanceof InvalidRequest ? attached : { ...set, ...attached }
+}
+
+/** Checks each part of a list, and says which one is refused. */
+const allOf = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, check: (part: A) => Checked<B>) => {
+  if (given === undefined) return []
+  if (!Array.isArray(given)) return invalid(`${name} must be an array`)
+  if (given.length > maxTxnOperations) {
+    return invalid(
+      `${name} has ${given.length} ${name === "if" ? "guards" : "operations"}, and the limit is ${maxTxnOperations}: ` +
+        "use fewer, or several txns"
+    )
+  }
+  const all: Array<B> = []
+  for (const [i, part] of given.entries()) {
+    const checked = check(part)
+    if (checked instanceof InvalidRequest) {
+      const message = `${name}[${i}]: ${checked.message}`
+      return new InvalidRequest({ message, ...(checked.tooLarge === true && { tooLarge: true }) })
+    }
+    all.push(checked)
+  }
+  return all
+}
+
+export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"GuardedTxn">> => {
+  const flaw = flawOf("a txn", txn, txnNames)
+  if (flaw !== null) return flaw
+  const guards = allOf("if", txn.if, guardOf)
+  if (guards instanceof InvalidRequest) return guards
+  const whenHeld = allOf("then", txn.then, operationOf(maxValueBytes))
+  if (whenHeld instanceof InvalidRequest) return whenHeld
+  const otherwise = allOf("else", txn.else, operationOf(maxValueBytes))
+  if (otherwise instanceof InvalidRequest) return otherwise
+  for (const [name, branch] of [["then", whenHeld], ["else", otherwise]] as const) {
+    const key = conflictIn(branch)
+    if (key !== null) {
+      return invalid(
+        `${name} sets ${JSON.stringify(key)} twice, or both sets and deletes it, perhaps as part of a range: ` +
+          "change each key only once"
+      )
+    }
+  }
+  return { _tag: "GuardedTxn", guards, whenHeld, otherwise }
+}
+
+/** The first revision after `revision` that the txn reads. */
+export const futureIn = ({ otherwise, whenHeld }: CommandOf<"GuardedTxn">, revision: Revision): Revision =>
+  [...whenHeld, ...otherwise].flatMap((operation) =>
+    "at" in operation && operation.at !== null && operation.at > revision ? [operation.at] : []
+  )[0] ?? revision

@@ -1,0 +1,219 @@
+/** Serves callers: their requests become messages to the role fiber, and settled requests become results. */
+import { Effect, Exit, Result } from "effect"
+import type { Done } from "../DirectCalls.ts"
+import type { Consistency } from "../DistKv.ts"
+import {
+  InvalidRequest,
+  isStorageFailed,
+  NoLeader,
+  Overloaded,
+  type ReadError,
+  Shutdown,
+  StorageFailed,
+  type WriteError
+} from "../DistKvError.ts"
+import type { Command, Outcome } from "../domain/Command.ts"
+import type { Feature } from "../domain/Features.ts"
+import { refusalText } from "../domain/Identity.ts"
+import { maxCommandBytes } from "../domain/LogEntry.ts"
+import type { LogIndex } from "../domain/Position.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import { type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
+import { holdsLease } from "../raft/reads/VoteWithholding.ts"
+import type { Admission } from "../raft/roles/Admission.ts"
+import { pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
+import type { Checked } from "../requests/Checks.ts"
+import { demandOf, type ReadDemand } from "../requests/Requests.ts"
+import type { Place } from "../requests/SessionChecks.ts"
+import { encodeCommand, missingFeature } from "../store/Commands.ts"
+import { type CallCounters } from "./NodeStatus.ts"
+import { explained } from "./NotJoined.ts"
+import { ending, traceCall } from "./TracedCalls.ts"
+
+/**
+ * Reads this node's state. Null if the read is not finished: it is called again in a later turn, so that a long read
+ * does not hold up the node.
+ */
+export type Look<A, E> = (consistency: Consistency) => Exit.Exit<A, E> | null
+
+/** The pause that callers are advised to make when a queue is full. */
+const retryAfterMs = 100
+
+export class Calls {
+  readonly counters: CallCounters = { proposals: 0, proposalsFailed: 0, reads: 0, overloaded: 0 }
+  private readonly node: RaftNode
+  private readonly admission: Admission
+
+  constructor(node: RaftNode) {
+    this.node = node
+    this.admission = node.state.parts.admission
+  }
+
+  private now(): number {
+    return this.node.state.parts.clock()
+  }
+
+  /** Proposes a command and waits for its outcome. */
+  write<A, E = never>(
+    command: Checked<Command>,
+    timeout: Checked<number>,
+    resultOf: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
+    place: Checked<Place | null> = null
+  ): Effect.Effect<A, WriteError | E> {
+    return Effect.callback<A, WriteError | E>((resume) => this.beginWrite(command, timeout, resultOf, place, resume))
+  }
+
+  /** Proposes a command; `answer` gets its outcome. */
+  beginWrite<A, E = never>(
+    command: Checked<Command>,
+    timeout: Checked<number>,
+    resultOf: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
+    place: Checked<Place | null>,
+    answer: Done<A, WriteError | E>
+  ): void {
+    if (command instanceof InvalidRequest) return answer(Exit.fail(command))
+    const trace = traceCall(this.node.state.id, "distkv.write", "distkv.command", command._tag)
+    const done = trace === null ? answer : ending(trace, answer)
+    if (timeout instanceof InvalidRequest) return done(Exit.fail(timeout))
+    const refusal = this.refuseWrite()
+    if (refusal !== null) return done(Exit.fail(refusal))
+    if (place instanceof InvalidRequest) return done(Exit.fail(place))
+    const feature = missingFeature(command, this.node.state.membership)
+    if (feature !== null) return done(Exit.fail(unsupportedYet(feature)))
+    const record = encodeCommand(command, place?.session, place?.sequence)
+    if (record.length > maxCommandBytes) {
+      const message = `the command is larger than ${maxCommandBytes} bytes; send fewer or smaller values`
+      return done(Exit.fail(new InvalidRequest({ message, tooLarge: true })))
+    }
+    this.admission.writes++
+    this.admission.writeBytes += record.length
+    this.counters.proposals++
+    const settle = (settlement: WriteSettlement) => {
+      this.admission.writes--
+      this.admission.writeBytes -= record.length
+      const exit = settlement._tag === "Applied"
+        ? resultOf(settlement.outcome, record)
+        : Exit.fail(explained(this.node.state, failureOf(settlement)))
+      if (Exit.isFailure(exit)) this.counters.proposalsFailed++
+      done(exit)
+    }
+    const write = pendingWrite({ record, deadline: this.now() + timeout, origin: null, hops: 0, settle }, trace)
+    this.node.offer({ _tag: "Propose", write })
+  }
+
+  /** Waits until this node's state may serve a read, then reads it. */
+  read<A, E>(
+    demand: Checked<ReadDemand>,
+    timeout: Checked<number>,
+    look: Look<A, E>
+  ): Effect.Effect<A, E | ReadError> {
+    return Effect.callback<A, E | ReadError>((resume) => {
+      if (demand instanceof InvalidRequest) return resume(Exit.fail(demand))
+      const trace = traceCall(this.node.state.id, "distkv.read", "distkv.consistency", demand.consistency)
+      this.beginRead(demand, timeout, look, trace === null ? resume : ending<A, E | ReadError>(trace, resume))
+    })
+  }
+
+  /** Reads once this node's state may serve the read; `done` gets the result. */
+  beginRead<A, E>(
+    demand: Checked<ReadDemand>,
+    timeout: Checked<number>,
+    look: Look<A, E>,
+    done: Done<A, E | ReadError>
+  ): void {
+    if (demand instanceof InvalidRequest) return done(Exit.fail(demand))
+    if (timeout instanceof InvalidRequest) return done(Exit.fail(timeout))
+    const refusal = this.refuseRead(demand.consistency === "stale")
+    if (refusal !== null) return done(Exit.fail(refusal))
+    this.counters.reads++
+    const { state } = this.node
+    const { consistency } = demand
+    const stale = consistency === "stale"
+    const onLease = consistency === "lease" && holdsLease(state, this.now())
+    // Below `linearizable`, a state that is fresh enough can be read at once. While a snapshot replaces the state, the
+    // store may already show the new one.
+    if (
+      consistency !== "linearizable" && demand.minRevision <= state.machine.revision && !demand.isPage &&
+      !state.machine.isReplacing && (stale || onLease)
+    ) {
+      const exit = this.lookNow(() => look(consistency))
+      if (exit !== null) return done(exit)
+    }
+    this.admission.reads++
+    const deadline = this.now() + timeout
+    let begun = false
+    const read: PendingRead = {
+      deadline,
+      minRevision: demand.minRevision,
+      readIndex: null,
+      settled: false,
+      local: stale || onLease,
+      settle: (settlement: ReadSettlement) => {
+        this.admission.reads--
+        if (settlement !== null) return done(Exit.fail(explained(state, settlement)))
+        // The read has waited for its turn, and the lease may have ended.
+        if (onLease && !begun && !holdsLease(state, this.now())) {
+          const left = Math.max(1, deadline - this.now())
+          return this.beginRead({ ...demand, consistency: "linearizable" }, left, look, done)
+        }
+        const exit = this.lookNow(() => look(stale || onLease ? consistency : "linearizable"))
+        if (exit !== null) return done(exit)
+        begun = true
+        this.admission.reads++
+        state.reads.again(read, settle)
+      }
+    }
+    const { settle } = read
+    this.node.offer({ _tag: "Read", read })
+  }
+
+  /** The index up to which this node has applied at least what was acknowledged before the call. */
+  applied(timeout: Checked<number>): Effect.Effect<LogIndex, ReadError> {
+    return this.read(demandOf({}), timeout, () => Exit.succeed(this.node.state.machine.applied))
+  }
+
+  private lookNow<A, E>(look: () => Exit.Exit<A, E> | null): Exit.Exit<A, E | StorageFailed> | null {
+    const seen = Result.try(look)
+    if (Result.isSuccess(seen)) return seen.success
+    const { failure: cause } = seen
+    const failure = isStorageFailed(cause)
+      ? cause
+      : new StorageFailed({ message: "the stored state could not be read", cause })
+    this.node.fail(failure)
+    return Exit.fail(failure)
+  }
+
+  private refuseWrite(): NoLeader | Overloaded | Shutdown | StorageFailed | null {
+    const refusal = this.refusal()
+    if (refusal !== null) return refusal
+    return this.admission.takesWrite ? null : this.overloaded("writes")
+  }
+
+  private refuseRead(stale: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {
+    const refusal = this.refusal()
+    // A refused node still serves stale reads.
+    if (refusal !== null && !(stale && refusal._tag === "NoLeader")) return refusal
+    return this.admission.takesRead ? null : this.overloaded("reads")
+  }
+
+  private refusal(): Shutdown | StorageFailed | NoLeader | null {
+    const { refused } = this.node.state.ownMembership
+    return this.node.refusal() ?? (this.node.isClosing() ? new Shutdown() : null) ??
+      (refused === null ? null : new NoLeader({ message: refusalText[refused] }))
+  }
+
+  private overloaded(what: string): Overloaded {
+    this.counters.overloaded++
+    return new Overloaded({ message: `this node has too many ${what} in progress; try again later`, retryAfterMs })
+  }
+}
+
+const failureOf = (settlement: Exclude<WriteSettlement, { readonly _tag: "Applied" }>): WriteError =>
+  settlement._tag === "Failed"
+    ? settlement.error
+    : new StorageFailed({ message: "a write of this node was answered like a forwarded one" })
+
+const unsupportedYet = (feature: Feature) =>
+  new InvalidRequest({
+    message: `this call needs every member to run a version that supports it (${feature}); nothing was changed`
+  })

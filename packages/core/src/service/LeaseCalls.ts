@@ -1,0 +1,116 @@
+/** The calls for leases. */
+import { Duration, Effect, Exit } from "effect"
+import type { DirectCalls } from "../DirectCalls.ts"
+import type { CallOptions, DistKv } from "../DistKv.ts"
+import { InvalidRequest, LeaseExists, LeaseNotFound } from "../DistKvError.ts"
+import type { Command } from "../domain/Command.ts"
+import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import { LeaseQuestions, unanswered } from "../recipes/KeepAliveBatch.ts"
+import { answered, refusedOutcome } from "../requests/Answers.ts"
+import { leaseOf, timeoutOf } from "../requests/Checks.ts"
+import { grantOf } from "../requests/GrantChecks.ts"
+import { demandOf } from "../requests/Requests.ts"
+import { ask } from "./Administration.ts"
+import type { Calls } from "./Calls.ts"
+import { whenAllKnow } from "./FeatureWait.ts"
+import { type ResultOf, writeOptions } from "./Writes.ts"
+
+type Leases = DistKv["Service"]["leases"]
+
+/** A shorter lease could end while a new leader is elected. */
+const leastTimeouts = 1.5
+
+/** Questions to the leader, which alone knows how long leases last. Each keeps its lease alive if it `renews`. */
+export const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
+  new LeaseQuestions({
+    sleep: (ms) => node.clock.sleep(Duration.millis(ms)),
+    now: node.state.parts.clock,
+    patience: node.state.parts.electionTimeout,
+    ask: (leases, timeoutMs) =>
+      ask(node, { _tag: "LeaseTimes", leases, renews }, timeoutMs).pipe(
+        Effect.mapError((error) => node.refusal() ?? (error._tag === "NoLeader" ? error : unanswered())),
+        Effect.flatMap((result) =>
+          result._tag === "LeaseTimes"
+            ? Effect.succeed(result.times)
+            : Effect.fail(result._tag === "Failed" && result.error._tag === "NoLeader" ? result.error : unanswered())
+        )
+      )
+  })
+
+export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCalls["keepAlive"] => (ids, options) =>
+  ids.length > maxLeasesAtOnce
+    ? Effect.fail(new InvalidRequest({ message: `one call keeps at most ${maxLeasesAtOnce} leases alive` }))
+    : Effect.flatMap(
+      whenAllKnow(node, "leases", timeoutOf(writeOptions.call, options)),
+      (left) => renewals.askAll(ids, left)
+    )
+
+export const leasesOf = (
+  node: RaftNode,
+  calls: Calls,
+  renewals: LeaseQuestions,
+  owner: string | null = null
+): Leases => {
+  const { machine, parts } = node.state
+  const questions = questionsOf(node, false)
+  const knowing = (options: CallOptions | undefined) =>
+    whenAllKnow(node, "leases", timeoutOf(writeOptions.call, options))
+  const write = <A, E>(command: Command, options: CallOptions | undefined, resultOf: ResultOf<A, E>) =>
+    Effect.flatMap(knowing(options), (left) => calls.write(command, left, resultOf))
+  const drawId = () => 1 + Math.floor(parts.random() * Number.MAX_SAFE_INTEGER) as LeaseId
+
+  return {
+    grant: (lease, options) =>
+      Effect.suspend(() => {
+        const checked = grantOf(lease)
+        if (checked instanceof InvalidRequest) return Effect.fail(checked)
+        const id = checked.id ?? drawId()
+        const ttl = Math.max(checked.ttl, Math.ceil(leastTimeouts * parts.electionTimeout))
+        return write({ _tag: "GrantLease", lease: id, ttl, owner }, options, (outcome, record) =>
+          outcome._tag === "Done"
+            ? Exit.succeed({ id, ttl })
+            : outcome._tag === "LeaseExists"
+            ? Exit.fail(new LeaseExists({ lease: id }))
+            : refusedOutcome(outcome, record))
+      }),
+    keepAlive: (given, options) => {
+      const id = leaseOf(given)
+      if (id instanceof InvalidRequest) return Effect.fail(id)
+      return Effect.map(Effect.flatMap(knowing(options), (left) => renewals.ask(id, left)), (ttl) => ({ ttl }))
+    },
+    revoke: (given, options) => {
+      const id = leaseOf(given)
+      if (id instanceof InvalidRequest) return Effect.fail(id)
+      return write(
+        { _tag: "EndLease", lease: id, expired: false },
+        options,
+        (outcome, record) =>
+          outcome._tag === "Deleted"
+            ? Exit.succeed({ revision: outcome.revision, deleted: outcome.deleted })
+            : outcome._tag === "LeaseNotFound"
+            ? Exit.fail(answered(() => new LeaseNotFound({ lease: id })))
+            : refusedOutcome(outcome, record)
+      )
+    },
+    get: Effect.fnUntraced(function*(given, options) {
+      const id = leaseOf(given)
+      if (id instanceof InvalidRequest) return yield* id
+      const deadline = parts.clock() + (yield* knowing(options))
+      const left = () => Math.max(1, deadline - parts.clock())
+      const { keys, ttl } = yield* calls.read(demandOf({}), left(), () => {
+        const lease = machine.leases.find(id)
+        if (lease === undefined) return Exit.fail(answered(() => new LeaseNotFound({ lease: id })))
+        return Exit.succeed({ ttl: lease.ttl, keys: machine.ends.keysOf(id) })
+      })
+      return { id, ttl, remainingMs: yield* questions.ask(id, left()), keys }
+    }),
+    list: (options) =>
+      Effect.flatMap(
+        knowing(options),
+        (left) =>
+          calls.read(demandOf({}), left, () =>
+            Exit.succeed(Array.from(machine.leases.values(), ({ id, ttl }) => ({ id, ttl }))))
+      )
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * Reads that may take several turns: reads of the past, of many keys, and counts.
+ *
+ * All parts of such a read see one revision. A read of the present takes the revision of its first turn. If that one
+ * can no longer be read, because the history was cut or a snapshot was installed, it starts again.
+ */
+import { Exit } from "effect"
+import type { ListResult, ManyResult, ReadEntry } from "../DistKv.ts"
+import { Compacted, InvalidRequest, KeyNotFound } from "../DistKvError.ts"
+import { utf8Length } from "../domain/Bytes.ts"
+import type { Entry, Key } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
+import type { Scan } from "../ports/StateStore.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+import { answered, futureRevision, owned } from "../requests/Answers.ts"
+import type { ReadDemand } from "../requests/Requests.ts"
+import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
+import { RangeAt } from "../store/keys/RangeAt.ts"
+import type { Look } from "./Calls.ts"
+import { listPage, type Page } from "./Pages.ts"
+import { withTime } from "./TimeLeft.ts"
+
+/** The most bytes of the values that `getMany` returns. */
+const manyBytes = 16 * 1024 * 1024
+
+type Refused = Compacted | InvalidRequest
+
+/**
+ * The demand of a read at revision `at`. The past is the same on all nodes, so a revision that this node has reached is
+ * read at once. Otherwise a stale read waits for it, and others find out whether it exists.
+ */
+export const demandAt = ({ machine }: NodeState, demand: ReadDemand, at: Revision): ReadDemand =>
+  at <= machine.revision
+    ? { ...demand, consistency: "stale" }
+    : demand.consistency === "stale"
+    ? { ...demand, minRevision: Math.max(at, demand.minRevision) as Revision }
+    : demand
+
+/** Why the revision cannot be read here; null if it can. */
+const refusalAt = ({ machine }: NodeState, at: Revision): Refused | null => {
+  const { readableFrom, revision } = machine
+  if (at < readableFrom) return answered(() => new Compacted({ compactRevision: readableFrom }))
+  return at <= revision ? null : futureRevision(at, revision)
+}
+
+/** Work up to which a read continues in this turn, so that several reads can take turns. */
+export const workOf = ({ machine, parts }: NodeState): number => machine.work + parts.turnWork / 4
+
+/** Turns' worth of work that a count may do at once if the past cannot be read: it begins again with each change. */
+const countTurns = 4
+
+/** The same for a count. */
+const countWorkOf = (node: NodeState): number =>
+  node.machine.hasPast ? workOf(node) : node.machine.work + countTurns * node.parts.turnWork
+
+/** Adds the work of a look to the bytes that reads may take in one turn. */
+export const measured = <A, E>(node: NodeState, look: Look<A, E>): Look<A, E> => (consistency) => {
+  const before = node.machine.work
+  const exit = look(consistency)
+  node.reads.looked(node.machine.work - before)
+  return exit
+}
+
+/** One key as of revision `at`. */
+export const entryLook = (
+  node: NodeState,
+  key: Key,
+  at: Revision
+): Look<ReadEntry, KeyNotFound | Refused> => {
+  let from: Revision | undefined
+  return measured<ReadEntry, KeyNotFound | Refused>(node, (consistency) => {
+    const refusal = refusalAt(node, at)
+    if (refusal !== null) return Exit.fail(refusal)
+    const found = find(node, key, at, from, workOf(node))
+    if (typeof found === "number") {
+      from = found
+      return null
+    }
+    return found === null
+      ? Exit.fail(answered(() => new KeyNotFound({ key, revision: at, consistency })))
+      : Exit.succeed({ ...owned(withTime(node, found)), revision: at, consistency })
+  })
+}
+
+/** Returns a revision if the search has to go on from there in a later turn. */
+const find = (
+  { machine }: NodeState,
+  key: Key,
+  at: Revision,
+  from: Revision | undefined,
+  most: number
+): Entry | null | Revision => {
+  let found = machine.entryAt(key, at, false, from)
+  while (typeof found === "number" && machine.work < most) found = machine.entryAt(key, at, false, found)
+  return found
+}
+
+/** Several keys at one revision: at `at`, or at the present one. */
+export const manyLook = (
+  node: NodeState,
+  keys: ReadonlyArray<Key>,
+  at: Revision | null
+): Look<ManyResult, Refused> => {
+  const { machine } = node
+  let revision = at
+  let entries: Array<Entry | null> = []
+  let bytes = 0
+  let from: Revision | undefined
+  return measured(node, (consistency) => {
+    if (revision === null || (at === null && revision < machine.readableFrom)) {
+      revision = machine.revision
+      entries = []
+      bytes = 0
+      from = undefined
+    }
+    const refusal = refusalAt(node, revision)
+    if (refusal !== null) return Exit.fail(refusal)
+    // Without the past, only the present revision can be read, so all keys are read in this turn.
+    const most = machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY
+    while (entries.length < keys.length) {
+      const found = find(node, keys[entries.length]!, revision, from, most)
+      from = typeof found === "number" ? found : undefined
+      if (typeof found === "number") return null
+      bytes += found?.value.length ?? 0
+      if (bytes > manyBytes) return Exit.fail(tooMuch)
+      entries.push(found === null ? null : owned(withTime(node, found)))
+      if (machine.work >= most && entries.length < keys.length) return null
+    }
+    return Exit.succeed({ entries, revision, consistency })
+  })
+}
+
+const tooMuch = new InvalidRequest({
+  message: `one call reads at most ${manyBytes} bytes of values; read fewer keys at once`,
+  tooLarge: true
+})
+
+/** A page at revision `at`, or at the present one, with the number of entries in the whole range if `page.count`. */
+export const pageLook = (
+  node: NodeState,
+  page: Page,
+  at: Revision | null
+): Look<ListResult, Refused> => {
+  const { machine } = node
+  let read: PageAt | null = null
+  let result: ListResult | null = null
+  let count: CountAt | null = null
+  return measured(node, (consistency) => {
+    if (at === null && result !== null && result.revision < machine.readableFrom) {
+      result = null
+      count = null
+    }
+    const refusal = refusalAt(node, at ?? result?.revision ?? machine.revision)
+    if (refusal !== null) return Exit.fail(refusal)
+    const most = machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY
+    if (result === null) {
+      if (at === null) result = listPage(node, page, consistency)
+      else {
+        read ??= new PageAt(node, page, at)
+        if (!read.goOn(most)) return null
+        result = {
+          entries: read.entries.map((entry) => withTime(node, entry)),
+          more: read.more,
+          revision: at,
+          consistency
+        }
+      }
+    }
+    if (!page.count) return Exit.succeed(result)
+    count ??= new CountAt(node, page.scan, result.revision)
+    return count.goOn(countWorkOf(node)) ? Exit.succeed({ ...result, count: count.entries }) : null
+  })
+}
+
+/** A page of the past. */
+class PageAt {
+  readonly entries: Array<Entry> = []
+  more = false
+  private readonly page: Page
+  private readonly range: RangeAt
+  private bytes = 0
+
+  constructor({ machine }: NodeState, page: Page, at: Revision) {
+    this.page = page
+    this.range = new RangeAt(machine, narrowed(page), at)
+  }
+
+  /** Reads on until the machine's work reaches `most`. Returns true if the page is complete. */
+  goOn(most: number): boolean {
+    return this.range.take(most, this.take) !== "later"
+  }
+
+  /** Takes an entry, unless the page is full. */
+  private readonly take = (entry: Entry): boolean => {
+    const { entries, page } = this
+    if (entry.key === page.after) return true
+    const weight = utf8Length(entry.key) + entry.value.length
+    if (entries.length === page.limit || (entries.length > 0 && this.bytes + weight > pageBytes)) {
+      this.more = true
+      return false
+    }
+    this.bytes += weight
+    entries.push(owned(entry))
+    return true
+  }
+}
+
+/** The number of entries of a range at one revision. */
+class CountAt {
+  entries = 0
+  /** Null if the number is known without reading the range. */
+  private readonly range: RangeAt | null
+
+  constructor({ machine }: NodeState, scan: Scan, at: Revision) {
+    const isWhole = at === machine.revision && scan.prefix === null && scan.from === null && scan.to === null
+    this.range = isWhole ? null : new RangeAt(machine, { ...scan, reverse: false, keysOnly: true }, at)
+    if (isWhole) this.entries = machine.counters.keys
+  }
+
+  goOn(most: number): boolean {
+    return this.range === null || this.range.take(most, this.take) === "done"
+  }
+
+  private readonly take = (): boolean => {
+    this.entries++
+    return true
+  }
+}

@@ -1,0 +1,158 @@
+/** A node's status and metrics, read from its state between two turns. They need no quorum. */
+import type { Effect } from "effect"
+import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
+import type { StoreMetrics } from "../DistKvStatus.ts"
+import type { Address } from "../domain/Identity.ts"
+import { findMember } from "../domain/Membership.ts"
+import type { LogIndex } from "../domain/Position.ts"
+import type { Checkpointer } from "../node/Checkpointer.ts"
+import type { Committer } from "../node/Committer.ts"
+import type { SnapshotCounters } from "../node/SnapshotCounters.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+
+const roleName = (node: NodeState): RoleName => {
+  if (node.role === "Leader") return "leader"
+  if (node.role === "Candidate") return "candidate"
+  const own = findMember(node.membership, node.id)
+  return own === undefined || own.standing === "voter" ? "follower" : "learner"
+}
+
+export const readiness = (node: NodeState, failed: boolean, closing: boolean): Readiness => {
+  const { backlog, commit, machine: { applied }, parts } = node
+  const now = parts.clock()
+  return {
+    leader: node.role === "Leader" ||
+      (node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout),
+    applied: node.receiving.progress === null && backlog.isWithin(parts.electionTimeout, commit, applied, now),
+    storage: !failed && !node.diskSpace.isFull,
+    open: !closing,
+    member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id)
+  }
+}
+
+/** The members, with the data from `report`; if it is null, only with what this node knows itself. */
+export const memberStatuses = (
+  node: NodeState,
+  report = node.leadership?.report() ?? null
+): ReadonlyArray<MemberStatus> => {
+  const reports = new Map(report?.members.map((one) => [one.id, one]))
+  const reached = new Set(node.parts.transport.links().filter((link) => link.connected).map((link) => link.id))
+  const own = node.receiving.progress
+  return node.membership.members.map((member) => {
+    const isOwn = member.id === node.id
+    const connected = isOwn || reached.has(member.id)
+    const known = reports.get(member.id)
+    return {
+      ...member,
+      connected,
+      healthy: known !== undefined ? known.healthy : node.leader === null && !connected ? false : null,
+      lastContactMs: known?.lastContactMs ?? null,
+      match: known?.match ?? null,
+      lag: known?.lag ?? null,
+      version: known?.version ?? (isOwn ? node.parts.version : null),
+      missingKeys: known?.missingKeys ?? null,
+      rolledBack: known?.rolledBack ?? null,
+      snapshot: (isOwn ? own : null) ?? known?.snapshot ?? null
+    }
+  })
+}
+
+export const statusOf = (
+  node: NodeState,
+  address: Address,
+  failed: boolean,
+  closing: boolean,
+  report = node.leadership?.report() ?? null
+): Status => ({
+  clusterId: node.clusterId,
+  nodeId: node.id,
+  publicKey: node.parts.publicKey,
+  address,
+  role: roleName(node),
+  term: node.term,
+  leader: node.leader,
+  commit: Math.max(node.commit, node.backlog.committed) as LogIndex,
+  applied: node.machine.applied,
+  revision: node.machine.revision,
+  failureTolerance: report?.failureTolerance ?? null,
+  members: memberStatuses(node, report),
+  ready: readiness(node, failed, closing),
+  refused: node.ownMembership.refused,
+  snapshot: node.receiving.progress
+})
+
+/** See `DirectCalls.nextChange`. */
+export const nextChange = (node: NodeState): Effect.Effect<void> => {
+  const { clusterId, diskSpace: { isFull }, leader, ownMembership: { refused }, term } = node
+  return node.conditions.until(() =>
+    node.leader !== leader || node.term !== term || node.clusterId !== clusterId ||
+    node.diskSpace.isFull !== isFull || node.ownMembership.refused !== refused
+  )
+}
+
+/** Counters that the node's callers keep. */
+export interface CallCounters {
+  proposals: number
+  proposalsFailed: number
+  reads: number
+  overloaded: number
+}
+
+const storeMetricsOf = ({ applying: { counts }, machine, watches }: NodeState): StoreMetrics => ({
+  watches: watches.count,
+  leases: machine.leases.count,
+  leasesExpired: counts.leasesExpired,
+  ttlKeys: machine.ends.timedCount,
+  ttlKeysExpired: counts.ttlKeysExpired,
+  txnsSucceeded: counts.txnsSucceeded,
+  txnsFailed: counts.txnsFailed,
+  compactRevision: machine.counters.compactRevision,
+  historyBytes: machine.counters.historyBytes - machine.counters.historyCutBytes
+})
+
+export const metricsOf = (
+  node: NodeState,
+  committer: Committer,
+  checkpointer: Checkpointer,
+  snapshots: Readonly<SnapshotCounters>,
+  calls: CallCounters
+): NodeMetrics => ({
+  electionsStarted: node.counters.elections,
+  leaderChanges: node.counters.leaderChanges,
+  preVotesRejected: node.counters.preVotesRejected,
+  leaderPauses: node.counters.pauses,
+  disagreements: node.counters.disagreements,
+  proposalsPending: node.writes.count,
+  proposals: calls.proposals,
+  proposalsFailed: calls.proposalsFailed,
+  readsPending: node.reads.count,
+  reads: calls.reads,
+  readRounds: node.counters.readRounds,
+  forwarded: node.counters.forwarded,
+  retried: node.counters.retried,
+  sessions: node.machine.sessions.count,
+  overloaded: calls.overloaded,
+  peerMessagesDropped: node.parts.admission.dropped,
+  peerWritesRefused: node.parts.admission.shed,
+  logCommits: committer.counters.commits,
+  logCommitSeconds: committer.counters.seconds,
+  logBytes: committer.counters.bytes,
+  logEntries: node.log.last - node.log.first + 1,
+  checkpoints: checkpointer.counters.count,
+  checkpointSeconds: checkpointer.counters.seconds,
+  overlayBytes: node.machine.dirtyBytes,
+  snapshotsBuilt: snapshots.built,
+  snapshotBuildSeconds: snapshots.buildSeconds,
+  snapshotSentBytes: snapshots.sentBytes,
+  snapshotReceivedBytes: snapshots.receivedBytes,
+  snapshotsInstalled: snapshots.installed,
+  snapshotInstallSeconds: snapshots.installSeconds,
+  snapshotsFailed: snapshots.failed,
+  snapshotLastIndex: snapshots.lastIndex,
+  snapshotBuilding: snapshots.building,
+  snapshotReceiving: snapshots.receiving,
+  keys: node.machine.counters.keys,
+  diskAvailableBytes: node.diskSpace.left,
+  store: storeMetricsOf(node),
+  peers: node.parts.transport.traffic()
+})

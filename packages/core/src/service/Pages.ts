@@ -1,0 +1,42 @@
+/** Pages of the present entries, read in one turn. */
+import type { Consistency, ListResult } from "../DistKv.ts"
+import { utf8Length } from "../domain/Bytes.ts"
+import type { Entry } from "../domain/Entry.ts"
+import type { Scan } from "../ports/StateStore.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+import { owned } from "../requests/Answers.ts"
+import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
+import { withTime } from "./TimeLeft.ts"
+
+/** The bounds of a page. */
+export interface Page {
+  readonly scan: Scan
+  readonly after: string | null
+  readonly limit: number
+  /** Count the entries of the whole range too. */
+  readonly count: boolean
+}
+
+/** The work of reading a row of a page, and of passing a change that is in no checkpoint yet, in bytes copied. */
+const rowWeight = 512
+const changeWeight = 16
+
+export const listPage = (state: NodeState, page: Page, consistency: Consistency): ListResult => {
+  const { machine, reads } = state
+  const isTimed = machine.ends.timedCount > 0
+  const entries: Array<Entry> = []
+  let bytes = 0
+  let more = false
+  for (const entry of machine.scan(narrowed(page))) {
+    if (entry.key === page.after) continue
+    const weight = utf8Length(entry.key) + entry.value.length
+    if (entries.length === page.limit || (entries.length > 0 && bytes + weight > pageBytes)) {
+      more = true
+      break
+    }
+    bytes += weight
+    entries.push(owned(isTimed ? withTime(state, entry) : entry))
+  }
+  reads.looked(bytes + rowWeight * entries.length + changeWeight * machine.changes)
+  return { entries, more, revision: machine.revision, consistency }
+}

@@ -1,0 +1,122 @@
+/** The calls that read entries. */
+import { Effect, Exit, type Scope } from "effect"
+import type { AtRevision, DistKv, EntriesOptions, ListOptions, ListResult, ReadEntry } from "../DistKv.ts"
+import { type Compacted, InvalidRequest, KeyNotFound, type ReadError } from "../DistKvError.ts"
+import type { Key } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import type { RangeCopy } from "../RangeCopy.ts"
+import { answered } from "../requests/Answers.ts"
+import { type Checked, keyOf } from "../requests/Checks.ts"
+import { atOf, deadlineOf, demandOf, keysOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
+import type { Calls, Look } from "./Calls.ts"
+import { copyOf } from "./Entries.ts"
+import { whenAllKnow } from "./FeatureWait.ts"
+import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
+import { listPage, type Page } from "./Pages.ts"
+import { withTime } from "./TimeLeft.ts"
+
+/** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
+export const lookUp = (
+  state: RaftNode["state"],
+  key: Key,
+  consistency: ReadEntry["consistency"],
+  isCopied = false
+): Exit.Exit<ReadEntry, KeyNotFound> => {
+  const { machine, reads } = state
+  const { revision } = machine
+  const entry = machine.get(key)
+  if (entry === undefined) return Exit.fail(answered(() => new KeyNotFound({ key, revision, consistency })))
+  // Every read runs this, and naming the fields is faster than a spread.
+  const { createRevision, leaseId, modRevision, version } = entry
+  const value = isCopied ? new Uint8Array(entry.value) : entry.value
+  reads.looked(value.length)
+  const found = { key, value, createRevision, modRevision, version, leaseId, revision, consistency }
+  return Exit.succeed(machine.ends.timedCount === 0 ? found : withTime(state, found))
+}
+
+/** Reads at revision `at`, or at the present one. `begin` makes the state of one run. */
+const readAt = <A, E>(
+  node: RaftNode,
+  calls: Calls,
+  demand: Checked<ReadDemand>,
+  timeout: Checked<number>,
+  at: Checked<Revision | null>,
+  begin: () => Look<A, E>
+): Effect.Effect<A, E | ReadError> => {
+  if (at instanceof InvalidRequest) return Effect.fail(at)
+  if (demand instanceof InvalidRequest) return Effect.fail(demand)
+  if (at === null) return Effect.suspend(() => calls.read(demand, timeout, begin()))
+  return Effect.flatMap(whenAllKnow(node, "past", timeout), (left) => {
+    const look = begin()
+    // A read that needs no leader because the past is fixed is as good as a linearizable one.
+    const shown = demand.consistency === "stale" ? "stale" : "linearizable"
+    return calls.read(demandAt(node.state, demand, at), left, () => look(shown))
+  })
+}
+
+type Reads = Pick<DistKv["Service"], "get" | "getMany" | "list">
+
+export const readsOf = (node: RaftNode, calls: Calls): Reads => {
+  const { state } = node
+  const get = (key: string, options?: Parameters<Reads["get"]>[1] & AtRevision) => {
+    const checked = keyOf(key)
+    if (checked instanceof InvalidRequest) return Effect.fail(checked)
+    const demand = demandOf(options)
+    const timeout = deadlineOf("read", options)
+    return options?.atRevision === undefined
+      ? calls.read(demand, timeout, (consistency) => lookUp(state, checked, consistency, true))
+      : readAt(
+        node,
+        calls,
+        demand,
+        timeout,
+        atOf(options),
+        () => entryLook(state, checked, options.atRevision as Revision)
+      )
+  }
+  const list = (options?: ListOptions & AtRevision): Effect.Effect<ListResult, ReadError | Compacted> => {
+    const page = pageOf(options)
+    if (page instanceof InvalidRequest) return Effect.fail(page)
+    const timeout = deadlineOf("list", options)
+    const demand = demandOf(options, true)
+    const at = atOf(options)
+    return at === null && !page.count
+      ? calls.read(demand, timeout, (consistency) => Exit.succeed(listPage(state, page, consistency)))
+      : readAt(node, calls, demand, timeout, at, () => pageLook(state, page, at as Revision | null))
+  }
+  return {
+    // Without `atRevision`, these do not fail with `Compacted`: a read of the present starts again.
+    get: get as Reads["get"],
+    list: list as Reads["list"],
+    getMany: (keys, options) => {
+      const checked = keysOf(keys)
+      if (checked instanceof InvalidRequest) return Effect.fail(checked)
+      const at = atOf(options)
+      const demand = demandOf(options, true)
+      const timeout = deadlineOf("read", options)
+      return readAt(node, calls, demand, timeout, at, () => manyLook(state, checked, at as Revision | null))
+    }
+  }
+}
+
+/** Copies ranges, for `entries`. */
+export const copiesOf =
+  (node: RaftNode, calls: Calls) =>
+  (options: EntriesOptions): Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope> => {
+    const timeout = deadlineOf("entries", options)
+    const demand = demandOf(options, true)
+    const readPage = (page: Page, at: Revision | null) =>
+      readAt(node, calls, demand, timeout, at, () => {
+        const look = pageLook(node.state, page, at)
+        return (consistency) => {
+          const exit = look(consistency)
+          return exit === null ? null : Exit.map(exit, (result) => ({ result, applied: node.state.machine.applied }))
+        }
+      })
+    const at = atOf(options)
+    const page = pageOf(options)
+    if (at instanceof InvalidRequest) return Effect.fail(at)
+    if (page instanceof InvalidRequest) return Effect.fail(page)
+    return copyOf(node, { ...page, limit: node.entriesPage }, timeout, at, readPage)
+  }

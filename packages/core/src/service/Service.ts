@@ -1,0 +1,120 @@
+/** The `DistKv` service over a running node. */
+import { Effect, Exit } from "effect"
+import { withClusterStatus } from "../ClusterStatus.ts"
+import { type DirectCalls, withDirectCalls } from "../DirectCalls.ts"
+import type { DistKv } from "../DistKv.ts"
+import { InvalidRequest, type Shutdown } from "../DistKvError.ts"
+import type { ClusterReport } from "../domain/MemberReport.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import { entriesOf, withCopies } from "../RangeCopy.ts"
+import { leaseOver } from "../recipes/HeldLease.ts"
+import { modifyOver } from "../recipes/Modify.ts"
+import { withRecipes } from "../recipes/Recipes.ts"
+import { keyOf } from "../requests/Checks.ts"
+import { deadlineOf, demandOf } from "../requests/Requests.ts"
+import { placeOf } from "../requests/SessionChecks.ts"
+import { addAccess } from "./access/Access.ts"
+import * as Administration from "./Administration.ts"
+import { backup } from "./Backup.ts"
+import { Calls } from "./Calls.ts"
+import { LeaderReports } from "./LeaderReports.ts"
+import { keepAllAlive, leasesOf, questionsOf } from "./LeaseCalls.ts"
+import { memberStatuses, metricsOf, nextChange, statusOf } from "./NodeStatus.ts"
+import { copiesOf, lookUp, readsOf } from "./Reads.ts"
+import { directTxnOf, txnOver } from "./Txns.ts"
+import { feedsOf } from "./WatchFeeds.ts"
+import { watchOver } from "./Watching.ts"
+import { deleteCommand, deleteResultOf, setCommand, setResultOf, writesOf } from "./Writes.ts"
+
+/** Reads a node's state unless it is closed. A node that has failed still answers. */
+const whileOpen = (node: RaftNode) => <A>(look: () => A): Effect.Effect<A, Shutdown> =>
+  Effect.suspend(() => {
+    const refusal = node.refusal()
+    return refusal?._tag === "Shutdown" ? Effect.fail(refusal) : Effect.succeed(look())
+  })
+
+/** The same for servers with thousands of calls a second. `get` returns the value itself, not a copy. */
+const directCallsOf = (
+  node: RaftNode,
+  calls: Calls,
+  valueBytes: number,
+  others: Pick<DirectCalls, "feed" | "keepAlive" | "txn" | "watch">
+): DirectCalls => ({
+  ...others,
+  get: (key, options, done) => {
+    const checked = keyOf(key)
+    if (checked instanceof InvalidRequest) return done(Exit.fail(checked))
+    calls.beginRead(
+      demandOf(options),
+      deadlineOf("read", options),
+      (consistency) => lookUp(node.state, checked, consistency),
+      done
+    )
+  },
+  set: (key, value, options, done) =>
+    calls.beginWrite(
+      setCommand(key, value, options, valueBytes),
+      deadlineOf("set", options),
+      setResultOf(options),
+      placeOf(options),
+      done
+    ),
+  delete: (key, options, done) =>
+    calls.beginWrite(
+      deleteCommand(key, options),
+      deadlineOf("delete", options),
+      deleteResultOf(options),
+      placeOf(options),
+      done
+    ),
+  summary: () => {
+    const { clusterId, id, leader, machine, term } = node.state
+    return { nodeId: id, clusterId, term, leader, revision: machine.revision }
+  },
+  nextChange: () => nextChange(node.state)
+})
+
+/** Makes the service of a running node. */
+export const make = (node: RaftNode): DistKv["Service"] => {
+  const calls = new Calls(node)
+  const { state } = node
+  const { valueBytes } = state.parts.limits
+  const alive = whileOpen(node)
+  const status = (report?: ClusterReport | null) =>
+    statusOf(state, node.address, node.refusal() !== null, node.isClosing(), report)
+  const entryCalls = { ...readsOf(node, calls), ...writesOf(node, calls, valueBytes) }
+  const renewals = questionsOf(node, true)
+  const leases = leasesOf(node, calls, renewals)
+  const txn = directTxnOf(node, calls, valueBytes)
+  const copy = copiesOf(node, calls)
+  const watchReads = { copy, getMany: entryCalls.getMany }
+  const service = withRecipes({
+    ...entryCalls,
+    entries: entriesOf(copy),
+    watch: watchOver(feedsOf(node, watchReads, false)),
+    modify: modifyOver(entryCalls, valueBytes),
+    leases,
+    lease: leaseOver(leases),
+    txn: txnOver(txn),
+    status: alive(() => status()),
+    metrics: alive(() => metricsOf(state, node.committer, node.checkpointer, node.snapshots.counters, calls.counters)),
+    join: (address, options) => Administration.join(node, address, options),
+    members: {
+      list: alive(() => memberStatuses(state)),
+      ...Administration.memberCalls(node)
+    },
+    transferLeadership: (to, options) => Administration.transfer(node, to, options),
+    snapshot: (options) => {
+      const timeout = deadlineOf("call", options)
+      return backup(node, timeout, calls.applied(timeout))
+    },
+    stopped: node.stopped
+  })
+  withCopies(service, copy)
+  addAccess(service, node, calls, renewals)
+  const reports = new LeaderReports(node)
+  withClusterStatus(service, Effect.flatMap(reports.latest, (report) => alive(() => status(report))))
+  const feed = feedsOf(node, watchReads, true)
+  const others = { txn, keepAlive: keepAllAlive(node, renewals), feed, watch: watchOver(feed) }
+  return withDirectCalls(service, directCallsOf(node, calls, valueBytes, others))
+}

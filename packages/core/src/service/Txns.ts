@@ -1,0 +1,293 @@
+/**
+ * `DistKv.txn`. A txn that only reads is a read, and costs no log entry.
+ *
+ * The outcome of a txn has the responses only on a node that has just applied it, and only if no earlier revision is
+ * read. Otherwise, the node executes the branch again on the revision before the txn, without changing anything. So a
+ * txn that is repeated in a session gets the first answer.
+ */
+import { Effect, Exit } from "effect"
+import type { DirectCalls } from "../DirectCalls.ts"
+import type { DistKv, WriteOptions } from "../DistKv.ts"
+import {
+  Compacted,
+  CompareFailed,
+  InvalidRequest,
+  LeaseNotFound,
+  OutcomeUnknown,
+  type ReadError,
+  SessionExpired,
+  type WriteError
+} from "../DistKvError.ts"
+import type { CommandOf, Outcome } from "../domain/Command.ts"
+import type { Entry } from "../domain/Entry.ts"
+import { maxLeaseKeys } from "../domain/Lease.ts"
+import type { Revision } from "../domain/Position.ts"
+import { isAttachingSet, isRead, maxTxnBytes, type TxnOperation, type TxnResponse } from "../domain/Txn.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+import { answered, futureRevision, owned, refusedOutcome } from "../requests/Answers.ts"
+import { timeoutOf } from "../requests/Checks.ts"
+import type { ReadDemand } from "../requests/Requests.ts"
+import { type Place, placeOf } from "../requests/SessionChecks.ts"
+import { futureIn, txnCommand } from "../requests/TxnChecks.ts"
+import { missingFeature } from "../store/Commands.ts"
+import { type Executed, type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
+import type { Txn, TxnResult } from "../Txn.ts"
+import type { Calls, Look } from "./Calls.ts"
+import { whenAllKnow } from "./FeatureWait.ts"
+import { measured, workOf } from "./LongReads.ts"
+import { withTime } from "./TimeLeft.ts"
+import { writeOptions } from "./Writes.ts"
+
+type Command = CommandOf<"GuardedTxn">
+type Refusal = Exclude<FinishedTxn["end"], Executed>
+type Refused = Compacted | CompareFailed | InvalidRequest | LeaseNotFound
+
+/** What is known of a txn that was executed: its branch, and the revision before it. */
+interface Known {
+  readonly succeeded: boolean
+  readonly at: Revision
+}
+
+interface Seen {
+  readonly end: FinishedTxn["end"]
+  readonly revision: Revision
+}
+
+const linearizable: ReadDemand = { consistency: "linearizable", minRevision: 0 as Revision, isPage: true }
+
+/** Executes a txn without changing anything: at the present revision, or again if it is `known`. */
+const txnLook = (node: NodeState, txn: Command, known?: Known): Look<Seen, Compacted> => {
+  const { machine } = node
+  let run: TxnRun | null = null
+  let readableFrom = 0 as Revision
+  return measured<Seen, Compacted>(node, () => {
+    // If the history was cut meanwhile, it begins again.
+    if (run === null || readableFrom !== machine.readableFrom) {
+      const { revision } = machine
+      readableFrom = machine.readableFrom
+      run = new TxnRun(machine, txn, { at: revision, ...known, revision, readableFrom, tables: null })
+    }
+    if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))
+    const finished = run.goOn(machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY)
+    return finished === null ? null : Exit.succeed({ end: finished.end, revision: run.at })
+  })
+}
+
+const refusedTxn = (outcome: Refusal, command: Command): Refused => {
+  switch (outcome._tag) {
+    case "Compacted":
+      return answered(() => new Compacted({ compactRevision: outcome.compactRevision }))
+    case "Future":
+      return futureRevision(futureIn(command, outcome.revision), outcome.revision)
+    case "TxnRefused":
+      return refusedSet(outcome, command)
+    case "TooManyEntries":
+      return outcome.limit === maxTxnBytes
+        ? new InvalidRequest({
+          message: `a txn returns and keeps values of at most ${maxTxnBytes} bytes, so nothing was changed; ` +
+            "use several txns",
+          tooLarge: true
+        })
+        : new InvalidRequest({
+          message: `a txn reads, counts and deletes at most ${outcome.limit} entries in all, so nothing was changed; ` +
+            "use limits, or several txns"
+        })
+  }
+}
+
+/** The errors of `set`. */
+const refusedSet = (
+  { flaw, place, revision, succeeded }: Extract<Refusal, { readonly _tag: "TxnRefused" }>,
+  { otherwise, whenHeld }: Command
+): Refused => {
+  const set = (succeeded ? whenHeld : otherwise)[place]
+  if (flaw === "LeaseNotFound" && set?._tag === "Set" && set.leaseId !== null) {
+    const lease = set.leaseId
+    return answered(() => new LeaseNotFound({ lease }))
+  }
+  return flaw === "CompareFailed"
+    ? answered(() => new CompareFailed({ current: null, revision }))
+    : new InvalidRequest({
+      message: `${succeeded ? "then" : "else"}[${place}]: a lease holds at most ${maxLeaseKeys} keys, so nothing was ` +
+        "changed"
+    })
+}
+
+/** Copies the values, which belong to the node. */
+const copied = (response: TxnResponse, copy: (entry: Entry) => Entry): TxnResponse => {
+  if (response === null) return null
+  if ("value" in response) return copy(response)
+  if ("entries" in response) return { ...response, entries: response.entries.map(copy) }
+  return "previous" in response && response.previous ? { ...response, previous: copy(response.previous) } : response
+}
+
+const resultOf = (
+  node: NodeState,
+  succeeded: boolean,
+  revision: Revision,
+  responses: ReadonlyArray<TxnResponse>
+): TxnResult => {
+  const isTimed = node.machine.ends.timedCount > 0
+  const copy = (entry: Entry): Entry => owned(isTimed ? withTime(node, entry) : entry)
+  return { succeeded, revision, responses: responses.map((response) => copied(response, copy)) }
+}
+
+const readsPast = (operation: TxnOperation): boolean => "at" in operation && operation.at !== null
+
+type TxnDone = Extract<Outcome, { readonly _tag: "TxnDone" }> & {
+  readonly responses?: ReadonlyArray<TxnResponse> | null
+}
+
+type Resume = Parameters<DirectCalls["txn"]>[2]
+
+class TxnCall {
+  private readonly node: RaftNode
+  private readonly calls: Calls
+  private readonly command: Command
+  private readonly place: Place | null
+  /** On the node's clock. */
+  private readonly deadline: number
+
+  constructor(node: RaftNode, calls: Calls, command: Command, place: Place | null, timeout: number) {
+    this.node = node
+    this.calls = calls
+    this.command = command
+    this.place = place
+    this.deadline = node.state.parts.clock() + timeout
+  }
+
+  private get left(): number {
+    return Math.max(1, this.deadline - this.node.state.parts.clock())
+  }
+
+  /** Begins the call. Most txns that write need no preparation, and so no fiber. */
+  begin(resume: Resume): void {
+    const { command, node: { state: { membership } } } = this
+    const { otherwise, whenHeld } = command
+    if (whenHeld.every(isRead) && otherwise.every(isRead)) return resume(this.read())
+    if (missingFeature(command, membership) === null && !whenHeld.some(readsPast) && !otherwise.some(readsPast)) {
+      return this.write(resume)
+    }
+    resume(Effect.andThen(this.prepare(), Effect.callback<TxnResult, WriteError | Refused>((next) => this.write(next))))
+  }
+
+  /** Executes a txn that only reads. */
+  private read(): Effect.Effect<TxnResult, ReadError | Refused> {
+    const { calls, command, node } = this
+    return Effect.flatMap(
+      Effect.suspend(() => calls.read(linearizable, this.left, txnLook(node.state, command))),
+      ({ end, revision }) =>
+        end._tag === "Executed"
+          ? Effect.succeed(resultOf(node.state, end.succeeded, revision, end.responses ?? []))
+          : Effect.fail(refusedTxn(end, command))
+    )
+  }
+
+  private prepare(): Effect.Effect<void, ReadError> {
+    return Effect.gen({ self: this }, function*() {
+      const { command, node } = this
+      yield* whenAllKnow(node, "txn", this.left)
+      if ([...command.whenHeld, ...command.otherwise].some(isAttachingSet)) {
+        yield* whenAllKnow(node, "leases", this.left)
+      }
+      yield* this.checkPast(command.whenHeld)
+      yield* this.checkPast(command.otherwise)
+    })
+  }
+
+  private write(resume: Resume): void {
+    const { calls, command, node: { state }, place } = this
+    calls.beginWrite<TxnDone, Refused>(
+      command,
+      this.left,
+      (outcome, record) => {
+        switch (outcome._tag) {
+          case "TxnDone":
+            return Exit.succeed(outcome)
+          case "TooManyEntries":
+          case "Compacted":
+          case "Future":
+          case "TxnRefused":
+            return Exit.fail(refusedTxn(outcome, command))
+          default:
+            return refusedOutcome(outcome, record)
+        }
+      },
+      place,
+      (exit) => {
+        if (Exit.isFailure(exit)) return resume(Exit.failCause(exit.cause))
+        const { responses, revision, succeeded } = exit.value
+        resume(
+          responses
+            ? Exit.succeed(resultOf(state, succeeded, revision, responses))
+            : Effect.map(this.again(exit.value), (found) => resultOf(state, succeeded, revision, found))
+        )
+      }
+    )
+  }
+
+  /**
+   * Checks the size of the entries that a branch reads at earlier revisions. They do not change any more, and once the
+   * txn is executed, it is too late to refuse it.
+   */
+  private checkPast(branch: ReadonlyArray<TxnOperation>): Effect.Effect<void, ReadError> {
+    const whenHeld = branch.filter(readsPast)
+    if (whenHeld.length === 0) return Effect.void
+    const command: Command = { _tag: "GuardedTxn", guards: [], whenHeld, otherwise: [] }
+    return this.calls.read(linearizable, this.left, txnLook(this.node.state, command)).pipe(
+      Effect.flatMap(({ end }) => {
+        const refusal = end._tag === "TooManyEntries" ? refusedTxn(end, command) : null
+        return refusal?._tag === "InvalidRequest" ? Effect.fail(refusal) : Effect.void
+      }),
+      // If this branch is taken, the txn fails with the same error.
+      Effect.catchTag("Compacted", () => Effect.void)
+    )
+  }
+
+  /** The responses of a txn that was executed before. */
+  private again(
+    { deleted, revision, succeeded }: TxnDone
+  ): Effect.Effect<ReadonlyArray<TxnResponse>, OutcomeUnknown | SessionExpired> {
+    const { calls, command, node } = this
+    const branch = succeeded ? command.whenHeld : command.otherwise
+    if (branch.length === 0) return Effect.succeed([])
+    const hasChanged = deleted > 0 || branch.some(({ _tag }) => _tag === "Set")
+    const known: Known = { succeeded, at: (hasChanged ? revision - 1 : revision) as Revision }
+    const demand: ReadDemand = { consistency: "stale", minRevision: revision, isPage: true }
+    return calls.read(demand, this.left, txnLook(node.state, command, known)).pipe(
+      Effect.flatMap(({ end }) =>
+        end._tag === "Executed" ? Effect.succeed(end.responses ?? []) : Effect.fail(refusedTxn(end, command))
+      ),
+      Effect.mapError((error) => this.lost(revision, error))
+    )
+  }
+
+  /** The txn was executed, but its responses cannot be read. */
+  private lost(revision: Revision, error: ReadError | Refused): OutcomeUnknown | SessionExpired {
+    const message = `the txn was executed at revision ${revision}, but its responses are lost: ${error.message}`
+    if (this.place === null) return new OutcomeUnknown({ message })
+    const place = { session: `${this.place.session}`, sequence: `${this.place.sequence}` }
+    return error._tag === "Compacted"
+      ? new SessionExpired({ message, ...place })
+      : new OutcomeUnknown({ message, ...place })
+  }
+}
+
+export const directTxnOf =
+  (node: RaftNode, calls: Calls, valueBytes: number): DirectCalls["txn"] => (given, options, resume) => {
+    const command = txnCommand(given, valueBytes)
+    if (command instanceof InvalidRequest) return resume(Exit.fail(command))
+    const timeout = timeoutOf(writeOptions.write, options)
+    if (timeout instanceof InvalidRequest) return resume(Exit.fail(timeout))
+    const place = placeOf(options)
+    if (place instanceof InvalidRequest) return resume(Exit.fail(place))
+    new TxnCall(node, calls, command, place, timeout).begin(resume)
+  }
+
+/** The responses are those of the operations, which the types follow. */
+export const txnOver = (direct: DirectCalls["txn"]): DistKv["Service"]["txn"] =>
+  ((given: Txn, options?: WriteOptions) =>
+    Effect.callback<TxnResult, WriteError | Refused>((resume) => direct(given, options, resume))) as DistKv["Service"][
+      "txn"
+    ]

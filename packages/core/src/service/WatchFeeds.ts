@@ -1,0 +1,157 @@
+/** The watches of a running node: how they begin, and how a consumer gets their changes. */
+import { Effect, type Scope, Stream } from "effect"
+import type { DirectCalls, ServedWatch, WatchFeed } from "../DirectCalls.ts"
+import type { DistKv, EntriesOptions, WatchMessage } from "../DistKv.ts"
+import { Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
+import type { Revision } from "../domain/Position.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import type { Watcher } from "../raft/watches/Watcher.ts"
+import type { RangeCopy } from "../RangeCopy.ts"
+import { answered } from "../requests/Answers.ts"
+import { type CheckedWatch, watchOf } from "../requests/WatchChecks.ts"
+import { whenAllKnow } from "./FeatureWait.ts"
+
+type WatchError = Compacted | ReadError
+type Messages = readonly [WatchMessage, ...Array<WatchMessage>]
+
+/** The calls that read the present entries. */
+interface Reads {
+  readonly getMany: DistKv["Service"]["getMany"]
+  readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, WatchError, Scope.Scope>
+}
+
+interface Source {
+  readonly node: RaftNode
+  readonly reads: Reads
+  readonly isRemote: boolean
+}
+
+/** Waits for a leader, or for the upgrade of the last member, as long as other calls do. */
+const patienceMs = 5000
+
+/** `isRemote` is true for a consumer that can go on at another node: its watch ends if this one has no leader. */
+export const feedsOf = (node: RaftNode, reads: Reads, isRemote: boolean): DirectCalls["feed"] => {
+  const source = { node, reads, isRemote }
+  return (range, options, served = {}) => {
+    const watch = watchOf(range, options)
+    return watch instanceof InvalidRequest ? watch : new Feed(source, watch, served)
+  }
+}
+
+class Feed implements WatchFeed {
+  private readonly source: Source
+  private readonly watch: CheckedWatch
+  private readonly served: ServedWatch
+  /** Null until the watch has begun. */
+  private watcher: Watcher | null = null
+  private isClosed = false
+
+  constructor(source: Source, watch: CheckedWatch, served: ServedWatch) {
+    this.source = source
+    this.watch = watch
+    this.served = served
+  }
+
+  get progressMs(): number | null {
+    return this.watch.progressMs
+  }
+
+  begin(): Stream.Stream<WatchMessage, WatchError> {
+    const { source, served, watch } = this
+    let revision = 0 as Revision
+    const present = Effect.flatMap(prepare(source, watch, served.timeout ?? patienceMs), (copy) => {
+      revision = copy?.revision ?? source.node.state.machine.revision
+      const failure = this.open(watch.sinceRevision ?? (revision + 1) as Revision)
+      return failure === null ? Effect.succeed(copy === null ? Stream.empty : pagesOf(copy)) : Effect.fail(failure)
+    })
+    // The scope of the copy ends with its pages. The watch may go on for days, and must not keep the file.
+    return Stream.concat(Stream.unwrap(present), Stream.sync((): WatchMessage => ({ _tag: "Started", revision })))
+  }
+
+  ask(notify: () => void): void {
+    if (!this.isClosed) this.source.node.state.watches.ask(this.watcher!, notify)
+  }
+
+  withdraw(): void {
+    this.watcher!.notify = null
+  }
+
+  take(): Messages | WatchError {
+    const [first, ...others] = this.watcher!.takeChanges()
+    return first === undefined ? this.source.node.state.watches.failureOf(this.watcher!)! : [first, ...others]
+  }
+
+  progress(): WatchMessage | null {
+    const { node } = this.source
+    const revision = hasContact(node) ? node.state.watches.deliveredUpTo(this.watcher!) : null
+    return revision === null ? null : { _tag: "Progress", revision }
+  }
+
+  close(): void {
+    this.isClosed = true
+    if (this.watcher !== null) this.source.node.state.watches.close(this.watcher)
+  }
+
+  private open(since: Revision): WatchError | null {
+    const { isRemote, node } = this.source
+    const { machine: { counters: { compactRevision } }, watches } = node.state
+    if (since <= compactRevision) return answered(() => new Compacted({ compactRevision }))
+    const { interval, previous, wanted } = this.watch
+    const { stream } = this.served
+    if (!this.isClosed) this.watcher = watches.open({ interval, wanted, previous, since, isRemote, stream })
+    return null
+  }
+}
+
+/** Waits until the watch can begin. Returns the present entries if it asks for them. */
+const prepare = Effect.fnUntraced(function*(
+  { node, reads }: Source,
+  watch: CheckedWatch,
+  timeout: number
+): Effect.fn.Return<RangeCopy | null, WatchError, Scope.Scope> {
+  const refusal = node.refusal()
+  if (refusal !== null) return yield* refusal
+  let left = timeout
+  if (watch.previous) {
+    // Before all members keep the past, events lack the entries that they replaced.
+    left = yield* whenAllKnow(node, "past", timeout)
+    if (!node.state.machine.hasPast) return yield* keepsNoPast
+  }
+  return watch.initial ? yield* presentOf(reads, watch, left) : null
+})
+
+const keepsNoPast = new InvalidRequest({
+  message: "the storage of this node cannot read replaced entries, so a watch here has no previous ones"
+})
+
+/** The entries as of one revision. */
+const presentOf = (
+  { copy, getMany }: Reads,
+  { present }: CheckedWatch,
+  timeout: number
+): Effect.Effect<RangeCopy, WatchError, Scope.Scope> =>
+  typeof present !== "string"
+    ? copy({ ...present, timeout })
+    : Effect.map(getMany([present], { timeout }), ({ entries, revision }) => ({
+      revision,
+      entries: Stream.fromIterable(entries.filter((entry) => entry !== null))
+    }))
+
+/** There is always a page, so that a consumer knows that the range is empty. */
+const pagesOf = ({ entries, revision }: RangeCopy): Stream.Stream<WatchMessage, WatchError> => {
+  let isEmpty = true
+  const pages = Stream.mapArray(entries, (some): Messages => {
+    isEmpty = false
+    return [{ _tag: "Present", revision, entries: some }]
+  })
+  return Stream.concat(
+    pages,
+    Stream.suspend(() =>
+      isEmpty ? Stream.make<[WatchMessage]>({ _tag: "Present", revision, entries: [] }) : Stream.empty
+    )
+  )
+}
+
+/** True if this node leads, or has heard from its leader less than an election timeout ago. */
+const hasContact = ({ state: { election, leader, parts, role } }: RaftNode): boolean =>
+  role === "Leader" || (leader !== null && parts.clock() - election.leaderContactAt < parts.electionTimeout)

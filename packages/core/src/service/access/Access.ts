@@ -1,0 +1,37 @@
+/** What a server needs from its node to decide who may call. Calls inside the node's own process need no rights. */
+import type { DistKv } from "../../DistKv.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import type { RaftNode } from "../../node/RaftNode.ts"
+import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
+import type { Calls } from "../Calls.ts"
+import { KnownTokens } from "./KnownTokens.ts"
+import { Ownership } from "./Ownership.ts"
+import { type TokenCalls, tokenCallsOf } from "./TokenCalls.ts"
+
+export interface Access {
+  readonly tokens: TokenCalls
+  readonly known: KnownTokens
+  /** The leases and sessions of the credential with this id. */
+  readonly ownership: (owner: string) => Ownership
+  /** The name of the token, or the fingerprint of the SSH key, that owns a lease. Null if none does any more. */
+  readonly ownerName: (lease: LeaseId) => string | null
+}
+
+/** A property, so that a copy like `{ ...kv, get }` has it too, and its server still asks for tokens. */
+const key = Symbol.for("@distkv/core/Access")
+
+/** Undefined for a service that does not belong to a node. */
+export const accessOf = (service: DistKv["Service"]): Access | undefined => Reflect.get(service, key)
+
+export const addAccess = (service: DistKv["Service"], node: RaftNode, calls: Calls, renewals: LeaseQuestions): void => {
+  const access: Access = {
+    tokens: tokenCallsOf(node, calls),
+    known: new KnownTokens(node.state, calls),
+    ownership: (owner) => new Ownership(node, calls, renewals, owner),
+    ownerName: (lease) => {
+      const owner = node.state.machine.leases.find(lease)?.owner ?? null
+      return owner === null || owner.startsWith("SHA256:") ? owner : access.known.find(owner)?.name ?? null
+    }
+  }
+  Reflect.set(service, key, access)
+}

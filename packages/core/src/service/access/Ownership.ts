@@ -1,0 +1,146 @@
+/** The leases and write sessions of one credential. To it, those of others do not exist. */
+import { Effect, Exit } from "effect"
+import type { DirectCalls } from "../../DirectCalls.ts"
+import type { CallOptions, DistKv, IdempotencyKey, Leases, WriteOptions } from "../../DistKv.ts"
+import { InvalidRequest, LeaseNotFound, type ReadError, type ServiceError, SessionExpired } from "../../DistKvError.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import { isMemberSession } from "../../domain/Position.ts"
+import type { RaftNode } from "../../node/RaftNode.ts"
+import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
+import { refusedOutcome } from "../../requests/Answers.ts"
+import { leaseOf } from "../../requests/Checks.ts"
+import { deadlineOf, demandOf } from "../../requests/Requests.ts"
+import { keyPlaceOf } from "../../requests/SessionChecks.ts"
+import type { Calls } from "../Calls.ts"
+import { whenAllKnow } from "../FeatureWait.ts"
+import { keepAllAlive, leasesOf } from "../LeaseCalls.ts"
+import { forbidden } from "./Reach.ts"
+
+/** The most writes with an unknown outcome that are remembered. */
+const unknownMost = 1024
+
+/** The options for the call that follows a check: with the rest of the timeout. */
+type Passed<O, E> = Effect.Effect<O, E | ReadError>
+
+export class Ownership {
+  readonly leases: Leases
+  private readonly node: RaftNode
+  private readonly calls: Calls
+  private readonly renew: DirectCalls["keepAlive"]
+  private readonly owner: string
+  /** The places in this node's own session that an `OutcomeUnknown` has named to the owner. */
+  private readonly unknown = new Set<string>()
+
+  constructor(node: RaftNode, calls: Calls, renewals: LeaseQuestions, owner: string) {
+    this.node = node
+    this.calls = calls
+    this.owner = owner
+    this.renew = keepAllAlive(node, renewals)
+    const all = leasesOf(node, calls, renewals, owner)
+    // Callers can choose ids, so a lease in an old state may by now be another's.
+    const own = (id: number, options: CallOptions = {}) => this.check(options, () => this.denyLease(id))
+    this.leases = {
+      grant: all.grant,
+      keepAlive: (id, options) =>
+        Effect.suspend(() =>
+          this.ownerOf(id) === owner
+            ? all.keepAlive(id, options)
+            : Effect.flatMap(own(id, options), (rest) => all.keepAlive(id, rest))
+        ),
+      revoke: (id, options) => Effect.flatMap(own(id, options), (rest) => all.revoke(id, rest)),
+      get: (id, options) => Effect.flatMap(own(id, options), (rest) => all.get(id, rest)),
+      list: (options) => Effect.map(all.list(options), (found) => found.filter(({ id }) => this.ownerOf(id) === owner))
+    }
+  }
+
+  readonly keepAllAlive: DirectCalls["keepAlive"] = (ids, options = {}) => {
+    const isOwn = (id: LeaseId): boolean => this.ownerOf(id) === this.owner
+    if (ids.every(isOwn)) return this.renew(ids, options)
+    return Effect.flatMap(this.check<CallOptions, never>(options, () => null), (rest) => {
+      const own = ids.filter(isOwn)
+      return Effect.map(own.length === 0 ? Effect.succeed([]) : this.renew(own, rest), (ttls) => {
+        const byId = new Map(own.map((id, place) => [id, ttls[place]]))
+        return ids.map((id) => byId.get(id) ?? null)
+      })
+    })
+  }
+
+  readonly openSession: DistKv["Service"]["openSession"] = (options) =>
+    Effect.flatMap(
+      whenAllKnow(this.node, "tokens", deadlineOf("call", options)),
+      (left) =>
+        this.calls.write({ _tag: "OpenOwnedSession", owner: this.owner }, left, (outcome, record) =>
+          outcome._tag === "SessionOpened"
+            ? Exit.succeed({ session: `${outcome.session}` })
+            : refusedOutcome(outcome, record))
+    )
+
+  /** True if this node knows already that the session is the owner's. That never changes. */
+  hasSession({ session }: IdempotencyKey): boolean {
+    const place = keyPlaceOf({ session, sequence: 1 })
+    const { sessionOwners } = this.node.state.machine.tables
+    return !(place instanceof InvalidRequest) && sessionOwners.find(place.session) === this.owner
+  }
+
+  /** Fails if the write has a session that is not the owner's. */
+  checkSession<O extends WriteOptions>(options: O): Passed<O, SessionExpired> {
+    const key = options.idempotencyKey
+    if (key === undefined || this.hasSession(key)) return Effect.succeed(options)
+    const place = keyPlaceOf(key)
+    if (place instanceof InvalidRequest) return Effect.fail(place)
+    if (isMemberSession(place.session)) {
+      return this.unknown.has(`${place.session}:${place.sequence}`) ? Effect.succeed(options) : Effect.fail(
+        forbidden("this session is a member's: ask the node that named it, or use a session of your own")
+      )
+    }
+    const message = "the session has expired, or was opened with other credentials; this call changed nothing"
+    return this.check(options, () =>
+      this.hasSession(key)
+        ? null
+        : new SessionExpired({ message, session: `${place.session}`, sequence: `${place.sequence}` }))
+  }
+
+  /**
+   * Fails if a write names the lease of another. A lease that has ended is left to the store: the write may be a
+   * repeated one, or in a branch that is not taken.
+   */
+  checkLeases<O extends CallOptions>(ids: ReadonlyArray<number>, options: O): Passed<O, LeaseNotFound> {
+    if (ids.every((id) => this.ownerOf(id) === this.owner)) return Effect.succeed(options)
+    return this.check(options, () => {
+      const foreign = ids.find((id) => this.ownerOf(id) !== undefined && this.ownerOf(id) !== this.owner)
+      return foreign === undefined ? null : this.denyLease(foreign)
+    })
+  }
+
+  /** Notes the failure of one of the owner's writes, so that it may ask for the outcome. */
+  noteFailure(error: ServiceError): void {
+    if (error._tag !== "OutcomeUnknown" || error.session === undefined) return
+    if (this.unknown.size >= unknownMost) this.unknown.delete(this.unknown.values().next().value!)
+    this.unknown.add(`${error.session}:${error.sequence}`)
+  }
+
+  private ownerOf(id: number): string | null | undefined {
+    return this.node.state.machine.leases.find(id as LeaseId)?.owner
+  }
+
+  private denyLease(id: number): LeaseNotFound | InvalidRequest | null {
+    const lease = leaseOf(id)
+    if (lease instanceof InvalidRequest) return lease
+    return this.ownerOf(lease) === this.owner ? null : new LeaseNotFound({ lease })
+  }
+
+  /** Runs `deny` as a linearizable read. */
+  private check<O extends CallOptions, E>(options: O, deny: () => E | null): Passed<O, E> {
+    return Effect.suspend((): Passed<O, E> => {
+      const { clock } = this.node.state.parts
+      const timeout = deadlineOf("call", { timeout: options.timeout })
+      if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
+      const deadline = clock() + timeout
+      return this.calls.read(demandOf({}), timeout, (): Exit.Exit<O, E> => {
+        const denial = deny()
+        const left = Math.max(1, Math.floor(deadline - clock()))
+        return denial === null ? Exit.succeed({ ...options, timeout: left }) : Exit.fail(denial)
+      })
+    })
+  }
+}

@@ -1,0 +1,170 @@
+/**
+ * `DistKv` for a caller with the role `read` or `write`. A server gives its routes this service, so they need no checks
+ * of their own. Each member is written out: a new call does not compile until its rights are decided here.
+ */
+import { Cause, Effect, Exit, Option, Stream } from "effect"
+import { clusterStatus, withClusterStatus } from "../../ClusterStatus.ts"
+import { type DirectCalls, directCalls, type Done, withDirectCalls } from "../../DirectCalls.ts"
+import type { DistKv, EntriesOptions, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
+import type { InvalidRequest, ServiceError, WriteError } from "../../DistKvError.ts"
+import type { Rights } from "../../domain/Rights.ts"
+import { copyRange, entriesOf, withCopies } from "../../RangeCopy.ts"
+import { leaseOver } from "../../recipes/HeldLease.ts"
+import { modifyOver } from "../../recipes/Modify.ts"
+import { withRecipes } from "../../recipes/Recipes.ts"
+import type { Txn } from "../../Txn.ts"
+import type { Ownership } from "./Ownership.ts"
+import { type Denial, denyAny, denyKey, denyRange, denyRole, denyTxn, forbidden, operationsOf } from "./Reach.ts"
+
+type Service = DistKv["Service"]
+
+const unless = <A, E, R>(denial: Denial, call: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | InvalidRequest, R> =>
+  denial === null ? Effect.suspend(call) : Effect.fail(denial)
+
+const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyKey(rights, key)
+
+const watchOf = (watch: DirectCalls["watch"], rights: Rights): DirectCalls["watch"] => (range, options, served) => {
+  const denial = denyRange(rights, range)
+  return denial === null ? watch(range, options, served) : Stream.fail(denial)
+}
+
+const leasesIn = (txn: Txn): ReadonlyArray<number> =>
+  operationsOf(txn).flatMap((op) => "set" in op ? op.set.lease ?? [] : [])
+
+const noted = <A, E extends ServiceError>(own: Ownership, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  Effect.tapError(write, (error) => Effect.sync(() => own.noteFailure(error)))
+
+type Writes = Pick<Service, "set" | "setMany" | "delete" | "deleteRange" | "txn" | "openSession" | "outcome">
+
+const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
+  const readOnly = denyRole(rights, "write")
+  const write = <O extends WriteOptions, A, E extends ServiceError>(
+    denial: Denial,
+    options: O,
+    call: (options: O) => Effect.Effect<A, E>
+  ) => unless(denial, () => noted(own, Effect.flatMap(own.checkSession(options), call)))
+  return {
+    set:
+      ((key: string, value: Uint8Array | string, options: SetOptions & LeaseOption = {}) =>
+        write(denyWrite(rights, key), options, (checked) => {
+          const leases = options.lease === undefined ? [] : [options.lease]
+          return Effect.flatMap(own.checkLeases(leases, checked), (rest) => kv.set(key, value, rest))
+        })) as Service["set"],
+    setMany: (entries, options = {}) =>
+      write(denyAny(entries, ([key]) => denyWrite(rights, key)), options, (rest) => kv.setMany(entries, rest)),
+    delete: (key, options = {}) => write(denyWrite(rights, key), options, (rest) => kv.delete(key, rest)),
+    deleteRange: (options) => write(readOnly ?? denyRange(rights, options), options, kv.deleteRange),
+    txn: (txn, options = {}) =>
+      write(
+        denyTxn(rights, txn),
+        options,
+        (checked) => Effect.flatMap(own.checkLeases(leasesIn(txn), checked), (rest) => kv.txn(txn, rest))
+      ),
+    openSession: (options) => unless(readOnly, () => own.openSession(options)),
+    outcome: (session, sequence, options) =>
+      write(
+        readOnly,
+        { ...options, idempotencyKey: { session, sequence } },
+        ({ timeout }) => kv.outcome(session, sequence, { timeout })
+      )
+  }
+}
+
+const leasesOf = (rights: Rights, { leases }: Ownership): Leases => {
+  const readOnly = denyRole(rights, "write")
+  return {
+    grant: (lease, options) => unless(readOnly, () => leases.grant(lease, options)),
+    keepAlive: (id, options) => unless(readOnly, () => leases.keepAlive(id, options)),
+    revoke: (id, options) => unless(readOnly, () => leases.revoke(id, options)),
+    // An admin can attach any key to the lease.
+    get: (id, options) =>
+      Effect.filterOrFail(
+        leases.get(id, options),
+        ({ keys }) => keys.every((key) => denyKey(rights, key) === null),
+        () => forbidden(`the lease has keys that are not within a prefix of ${rights.name}`)
+      ),
+    list: leases.list
+  }
+}
+
+const directOf = (direct: DirectCalls, restricted: Service, rights: Rights, own: Ownership): DirectCalls => {
+  const noting = <A>(done: Done<A, WriteError>): Done<A, WriteError> => (exit) => {
+    if (Exit.isFailure(exit)) {
+      const error = Cause.findErrorOption(exit.cause)
+      if (Option.isSome(error)) own.noteFailure(error.value)
+    }
+    done(exit)
+  }
+  const accepts = (options: (WriteOptions & LeaseOption) | undefined): boolean =>
+    options?.lease === undefined && (options?.idempotencyKey === undefined || own.hasSession(options.idempotencyKey))
+  const deny = (key: string, options: WriteOptions | undefined): Denial =>
+    accepts(options) ? denyWrite(rights, key) : forbidden("a direct call cannot check this session or lease")
+  return {
+    accepts,
+    get: (key, options, done) => {
+      const denial = denyKey(rights, key)
+      return denial === null ? direct.get(key, options, done) : done(Exit.fail(denial))
+    },
+    set: (key, value, options, done) => {
+      const denial = deny(key, options)
+      return denial === null ? direct.set(key, value, options, noting(done)) : done(Exit.fail(denial))
+    },
+    delete: (key, options, done) => {
+      const denial = deny(key, options)
+      return denial === null ? direct.delete(key, options, noting(done)) : done(Exit.fail(denial))
+    },
+    txn: (txn, options, resume) =>
+      accepts(options) && leasesIn(txn).length === 0 && denyTxn(rights, txn) === null
+        ? direct.txn(
+          txn,
+          options,
+          (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : noted(own, rest))
+        )
+        : resume(restricted.txn(txn, options)),
+    keepAlive: (ids, options) => unless(denyRole(rights, "write"), () => own.keepAllAlive(ids, options)),
+    watch: watchOf(direct.watch, rights),
+    feed: (range, options, served) => denyRange(rights, range) ?? direct.feed(range, options, served),
+    summary: direct.summary,
+    nextChange: direct.nextChange
+  }
+}
+
+/** Calls that the rights do not allow fail with an `InvalidRequest` that is `denied`. */
+export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes: number): Service => {
+  const noAdmin = () => Effect.fail(forbidden("this call needs the role admin"))
+  const reads: Pick<Service, "get" | "getMany" | "list"> = {
+    get: (key, options) => unless(denyKey(rights, key), () => kv.get(key, options)),
+    getMany: (keys, options) => unless(denyAny(keys, (key) => denyKey(rights, key)), () => kv.getMany(keys, options)),
+    list: (options) => unless(denyRange(rights, options ?? {}), () => kv.list(options))
+  }
+  const entryCalls = { ...reads, ...writesOf(kv, rights, own) }
+  const leases = leasesOf(rights, own)
+  const copy = (options: EntriesOptions) => unless(denyRange(rights, options), () => copyRange(kv, options))
+  const service = withRecipes({
+    ...entryCalls,
+    entries: entriesOf(copy),
+    watch: watchOf(kv.watch, rights),
+    modify: modifyOver(entryCalls, valueBytes),
+    leases,
+    lease: leaseOver(leases),
+    status: kv.status,
+    metrics: kv.metrics,
+    stopped: kv.stopped,
+    compact: noAdmin,
+    join: noAdmin,
+    members: {
+      list: kv.members.list,
+      add: noAdmin,
+      remove: noAdmin,
+      promote: noAdmin,
+      demote: noAdmin,
+      updateAddress: noAdmin
+    },
+    transferLeadership: noAdmin,
+    snapshot: () => Stream.fromEffect(noAdmin())
+  })
+  withCopies(service, copy)
+  withClusterStatus(service, clusterStatus(kv))
+  const direct = directCalls(kv)
+  return direct === undefined ? service : withDirectCalls(service, directOf(direct, service, rights, own))
+}

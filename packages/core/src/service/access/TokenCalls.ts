@@ -1,0 +1,94 @@
+/** Creates, lists and revokes tokens. A change returns when it holds on all live members. */
+import { Duration, Effect, Exit } from "effect"
+import type { CallOptions } from "../../DistKv.ts"
+import { InvalidRequest, NotFound, type ReadError, type WriteError } from "../../DistKvError.ts"
+import type { Command } from "../../domain/Command.ts"
+import type { NodeId } from "../../domain/Identity.ts"
+import type { MemberReport } from "../../domain/MemberReport.ts"
+import { flawOfRights, type Rights } from "../../domain/Rights.ts"
+import { isToken, isTokenName, maxTokens, type Token, tokenNameRule } from "../../domain/Token.ts"
+import type { RaftNode } from "../../node/RaftNode.ts"
+import { refusedOutcome } from "../../requests/Answers.ts"
+import { invalid } from "../../requests/Checks.ts"
+import { deadlineOf, demandOf } from "../../requests/Requests.ts"
+import type { Calls } from "../Calls.ts"
+import { whenAllKnow } from "../FeatureWait.ts"
+import { LeaderReports } from "../LeaderReports.ts"
+import type { ResultOf } from "../Writes.ts"
+
+interface TokenChange {
+  /** The members that may not have the change yet, because they are down, cut off or too slow. */
+  readonly unconfirmed: ReadonlyArray<NodeId>
+}
+
+export interface TokenCalls {
+  readonly create: (
+    token: Omit<Token, "prefixes"> & Rights,
+    options?: CallOptions
+  ) => Effect.Effect<TokenChange, WriteError>
+  readonly revoke: (name: string, options?: CallOptions) => Effect.Effect<TokenChange, WriteError | NotFound>
+  readonly list: (options?: CallOptions) => Effect.Effect<ReadonlyArray<Token>, ReadError>
+}
+
+const lookEvery = Duration.millis(10)
+
+/** Waits until all live members have what this node has applied in their logs. `KnownTokens` does the rest there. */
+const spread = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Effect.fn.Return<TokenChange> {
+  const { machine: { applied }, membership, parts: { clock, electionTimeout } } = node.state
+  const reports = new LeaderReports(node)
+  const missing = new Set(membership.members.map(({ id }) => id))
+  const isLive = ({ healthy, lastContactMs }: MemberReport): boolean =>
+    healthy !== false || (lastContactMs !== null && lastContactMs < 2 * electionTimeout)
+  while (missing.size > 0 && clock() < deadline && node.refusal() === null) {
+    const report = yield* reports.latest
+    if (report !== null && report.commit >= applied) {
+      for (const { id, match } of report.members) if (match >= applied) missing.delete(id)
+      if (!report.members.some((member) => missing.has(member.id) && isLive(member))) break
+    }
+    yield* node.clock.sleep(lookEvery)
+  }
+  return { unconfirmed: [...missing] }
+})
+
+const created = (name: string): ResultOf<void> => (outcome, record) => {
+  switch (outcome._tag) {
+    case "Done":
+      return Exit.void
+    case "CompareFailed": {
+      const message = `a token named ${name} exists already: choose another name, or revoke it first`
+      return Exit.fail(new InvalidRequest({ message, reused: true }))
+    }
+    case "TooManyEntries":
+      return Exit.fail(invalid(`a cluster has at most ${maxTokens} tokens: revoke some first`))
+    default:
+      return refusedOutcome(outcome, record)
+  }
+}
+
+const revoked = (name: string): ResultOf<void, NotFound> => (outcome, record) => {
+  if (outcome._tag !== "Deleted") return refusedOutcome(outcome, record)
+  return outcome.deleted > 0 ? Exit.void : Exit.fail(new NotFound({ message: `there is no token named ${name}` }))
+}
+
+const badName = `the name of a token must have ${tokenNameRule}`
+
+export const tokenCallsOf = (node: RaftNode, calls: Calls): TokenCalls => {
+  const { machine, parts } = node.state
+  const change = <E>(command: Command, options: CallOptions | undefined, resultOf: ResultOf<void, E>) =>
+    Effect.flatMap(
+      whenAllKnow(node, "tokens", deadlineOf("call", options)),
+      (left) => Effect.andThen(calls.write(command, left, resultOf), spread(node, parts.clock() + left))
+    )
+  return {
+    create: (token, options) => {
+      const flaw = isTokenName(token.name) ? flawOfRights(token) : badName
+      return flaw === null && isToken(token)
+        ? change({ _tag: "CreateToken", token }, options, created(token.name))
+        : Effect.fail(invalid(flaw ?? "a token must have a SHA-256 hash, and end before the year 10000"))
+    },
+    revoke: (name, options) =>
+      isTokenName(name) ? change({ _tag: "RevokeToken", name }, options, revoked(name)) : Effect.fail(invalid(badName)),
+    list: (options) =>
+      calls.read(demandOf({}), deadlineOf("call", options), () => Exit.succeed(machine.tables.tokens.all()))
+  }
+}

@@ -1,0 +1,299 @@
+/**
+ * Executes a txn on the state as of one revision, over as many turns as that takes. It changes nothing: the caller does
+ * that with `changes`, or only reads the answers.
+ *
+ * All replicas must judge a txn alike, but not all of them can read the past. So when a txn is applied, its reads of
+ * earlier revisions are only checked, and the node that answers the caller reads them.
+ *
+ * Invariant: a txn that is applied depends on the log alone. Its reads, counts and deletes are within `maxTxnEntries`
+ * and `maxTxnBytes`, or it is refused.
+ */
+import { compareBytes, utf8Length } from "../../domain/Bytes.ts"
+import type { CommandOf, Outcome } from "../../domain/Command.ts"
+import type { Entry } from "../../domain/Entry.ts"
+import type { Revision } from "../../domain/Position.ts"
+import {
+  type Comparison,
+  maxTxnBytes,
+  maxTxnEntries,
+  type SetFlaw,
+  type TxnGuard,
+  type TxnListResponse,
+  type TxnOperation,
+  type TxnOperationOf,
+  type TxnResponse
+} from "../../domain/Txn.ts"
+import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
+import { narrowed, pageBytes } from "../keys/PageBounds.ts"
+import { candidatesOf } from "../keys/PastReads.ts"
+import type { RangeSource } from "../keys/RangeAt.ts"
+import type { LeaseTables } from "../tables/Attachment.ts"
+import { rangeOf } from "./DeleteRange.ts"
+import type { KeyValueView, StoreCounters } from "./KeyValue.ts"
+import { type KeyChange, TxnView } from "./TxnView.ts"
+
+type Txn = CommandOf<"GuardedTxn">
+type Refusal = Extract<Outcome, { readonly _tag: "TooManyEntries" | "Compacted" | "Future" | "TxnRefused" }>
+
+export interface Executed {
+  readonly _tag: "Executed"
+  readonly succeeded: boolean
+  readonly deleted: number
+  /** Null if the branch reads earlier revisions, which is not done when it is applied. */
+  readonly responses: ReadonlyArray<TxnResponse> | null
+}
+
+export interface FinishedTxn {
+  readonly end: Executed | Refusal
+  readonly changes: ReadonlyArray<KeyChange>
+}
+
+/** How to execute a txn. */
+export interface TxnMode {
+  /** The revision before the txn. */
+  readonly at: Revision
+  /** The present revision, and the lowest one that can be read. */
+  readonly revision: Revision
+  readonly readableFrom: Revision
+  /** The branch, if the txn was executed before and only its answer is missing. It is within the limits. */
+  readonly succeeded?: boolean
+  /** The leases, if the txn is applied. Null if only its answer is missing; then it also reads earlier revisions. */
+  readonly tables: LeaseTables | null
+}
+
+export class TxnRun {
+  readonly at: Revision
+  private readonly view: TxnView
+  private readonly source: RangeSource
+  private readonly txn: Txn
+  private readonly mode: TxnMode
+  private readonly steps: Generator<void, Executed | Refusal>
+  private end: Executed | Refusal | null = null
+  /** The limit of `entries`. */
+  private readonly most: number
+  /** The entries that were returned, counted or deleted. */
+  private entries = 0
+  private bytes = 0
+  private deleted = 0
+  /** Why the last `set` cannot be done. */
+  private flaw: SetFlaw | null = null
+
+  constructor(source: RangeSource, txn: Txn, mode: TxnMode) {
+    this.at = mode.at
+    this.source = source
+    this.txn = txn
+    this.mode = mode
+    this.view = new TxnView(source, mode.at, mode.tables)
+    this.most = mode.succeeded === undefined ? maxTxnEntries : Number.POSITIVE_INFINITY
+    this.steps = this.execute()
+  }
+
+  /** Continues until the source's `work` has reached `most`. Returns the result once there is one. */
+  goOn(most: number): FinishedTxn | null {
+    this.view.most = most
+    if (this.end === null) {
+      const { done, value } = this.steps.next()
+      if (done !== true) return null
+      this.end = value
+    }
+    return { end: this.end, changes: [...this.view.changes.values()] }
+  }
+
+  private *execute(): Generator<void, Executed | Refusal> {
+    const succeeded = this.mode.succeeded ?? (yield* this.allHold())
+    const responses: Array<TxnResponse> = []
+    let isComplete = true
+    for (const [place, operation] of (succeeded ? this.txn.whenHeld : this.txn.otherwise).entries()) {
+      const at = "at" in operation ? operation.at : null
+      const refusal = at === null ? null : this.refusalAt(at)
+      if (refusal !== null) return refusal
+      if (at !== null && this.mode.tables !== null) isComplete = false
+      else responses.push(yield* this.perform(operation))
+      const { flaw } = this
+      if (flaw !== null) return { _tag: "TxnRefused", revision: this.mode.revision, succeeded, place, flaw }
+      if (this.entries > this.most) return this.excess(maxTxnEntries)
+      if (this.bytes > maxTxnBytes && this.mode.succeeded === undefined) return this.excess(maxTxnBytes)
+      if (this.source.work >= this.view.most) yield
+    }
+    return { _tag: "Executed", succeeded, deleted: this.deleted, responses: isComplete ? responses : null }
+  }
+
+  private refusalAt(at: Revision): Refusal | null {
+    const { readableFrom, revision } = this.mode
+    if (at > revision) return { _tag: "Future", revision }
+    return at < readableFrom ? { _tag: "Compacted", revision, compactRevision: readableFrom } : null
+  }
+
+  private excess(limit: number): Refusal {
+    return { _tag: "TooManyEntries", revision: this.mode.revision, limit }
+  }
+
+  private *allHold(): Generator<void, boolean> {
+    for (const guard of this.txn.guards) {
+      if (!(yield* this.holds(guard))) return false
+      if (this.source.work >= this.view.most) yield
+    }
+    return true
+  }
+
+  private *holds(guard: TxnGuard): Generator<void, boolean> {
+    switch (guard._tag) {
+      case "Number": {
+        const entry = yield* this.view.metadata(guard.key)
+        return compares(numberIn(entry, guard.target) - guard.operand, guard.comparison)
+      }
+      case "Value": {
+        const entry = yield* this.view.before(guard.key, false)
+        return entry !== null && compares(compareBytes(entry.value, guard.operand), guard.comparison)
+      }
+      case "Empty": {
+        let isEmpty = true
+        yield* this.view.entries(rangeOf(guard.range), () => isEmpty = false)
+        return isEmpty
+      }
+    }
+  }
+
+  private *perform(operation: TxnOperation): Generator<void, TxnResponse> {
+    const { view } = this
+    switch (operation._tag) {
+      case "Set":
+        return yield* this.set(operation)
+      case "Delete": {
+        const { key, previous } = operation
+        const entry = previous ? this.returned(yield* view.get(key)) : undefined
+        const before = view.changes.has(key) ? null : yield* view.metadata(key)
+        if (before !== null) {
+          if (!previous) this.entries++
+          this.delete([before])
+        }
+        return entry === undefined ? { deleted: before !== null } : { deleted: before !== null, previous: entry }
+      }
+      case "DeleteRange":
+        return yield* this.deleteRange(operation)
+      case "Get":
+        return this.returned(
+          operation.at === null
+            ? yield* view.get(operation.key)
+            : yield* view.before(operation.key, false, operation.at)
+        )
+      case "List":
+        return yield* this.list(operation)
+    }
+  }
+
+  private *set(operation: TxnOperationOf<"Set">): Generator<void, TxnResponse> {
+    const { view } = this
+    const { keepValue, key, previous } = operation
+    // A value that is kept is written again, so it counts like one that is returned.
+    const replaced = previous || keepValue === true ? this.returned(yield* view.before(key, false)) : null
+    const before = yield* view.metadata(key)
+    const attachment = view.attachmentOf(operation, before)
+    if (typeof attachment === "string") {
+      this.flaw = attachment
+      return null
+    }
+    view.set(key, keepValue === true && replaced !== null ? replaced.value : operation.value, before, attachment)
+    return previous ? { created: before === null, previous: replaced } : { created: before === null }
+  }
+
+  /** Counts an entry that is returned. */
+  private returned(entry: Entry | null): Entry | null {
+    if (entry !== null) {
+      this.entries++
+      this.bytes += weightOf(entry)
+    }
+    return entry
+  }
+
+  private delete(entries: ReadonlyArray<StoredMetadata>): void {
+    this.deleted += entries.length
+    this.view.delete(entries)
+  }
+
+  private *deleteRange({ limit, range }: TxnOperationOf<"DeleteRange">): Generator<void, TxnResponse> {
+    const scan = rangeOf(range)
+    const doomed: Array<Entry> = []
+    let more = false
+    yield* this.view.entries(scan, (entry) => {
+      more = doomed.length === limit
+      if (more) return false
+      doomed.push(entry)
+      return ++this.entries <= this.most
+    })
+    this.delete(doomed)
+    this.view.cleared(more ? { ...scan, to: `${doomed.at(-1)!.key}\0` } : scan)
+    return limit === null ? { deleted: doomed.length } : { deleted: doomed.length, more }
+  }
+
+  private *list(operation: TxnOperationOf<"List">): Generator<void, TxnListResponse> {
+    const { after, at, count, from, keysOnly, limit, prefix, reverse, to } = operation
+    const scan: Scan = { from, to, prefix, reverse, keysOnly }
+    const entries: Array<Entry> = []
+    let bytes = 0
+    let more = false
+    yield* this.within(narrowed({ after, scan }), at, (entry) => {
+      if (entry.key === after) return true
+      const weight = weightOf(entry)
+      more = entries.length === limit || (entries.length > 0 && bytes + weight > pageBytes)
+      if (more) return false
+      bytes += weight
+      entries.push(entry)
+      return this.entries + entries.length <= this.most
+    })
+    this.bytes += bytes
+    if (!count) {
+      this.entries += entries.length
+      return { entries, more }
+    }
+    let counted = 0
+    yield* this.within({ ...scan, reverse: false, keysOnly: true }, at, () => {
+      counted++
+      return this.entries + counted <= this.most
+    })
+    // The page is a part of what was counted.
+    this.entries += counted
+    return { entries, more, count: counted }
+  }
+
+  private within(scan: Scan, at: Revision | null, each: (entry: Entry) => boolean): Generator<void, void> {
+    return at === null ? this.view.entries(scan, each) : this.view.entriesAt(scan, at, each)
+  }
+}
+
+const weightOf = ({ key, value }: Entry): number => utf8Length(key) + value.length
+
+const numberIn = (entry: StoredMetadata | null, target: "version" | "createRevision" | "modRevision" | "lease") =>
+  entry === null ? 0 : target === "lease" ? entry.leaseId ?? 0 : entry[target]
+
+/** `order` is negative, zero or positive, as the entry's side is below, equal to or above the operand. */
+const compares = (order: number, comparison: Comparison): boolean => {
+  switch (comparison) {
+    case "=":
+      return order === 0
+    case "!=":
+      return order !== 0
+    case "<":
+      return order < 0
+    case ">":
+      return order > 0
+  }
+}
+
+/** Executes a txn in one step, on any view of the present state. */
+export const runOnView = (
+  view: KeyValueView,
+  { compactRevision, revision }: StoreCounters,
+  txn: Txn,
+  tables: LeaseTables
+): FinishedTxn => {
+  const source: RangeSource = {
+    work: 0,
+    order: () => true,
+    metadata: view.metadata,
+    entryAt: (key) => view.get(key) ?? null,
+    candidates: (scan) => candidatesOf(view.scan(scan))
+  }
+  const mode = { at: revision, revision, readableFrom: compactRevision, tables }
+  return new TxnRun(source, txn, mode).goOn(Number.POSITIVE_INFINITY)!
+}

@@ -1,0 +1,154 @@
+/**
+ * The changes of one layer in the order of their keys, so that the cost of a scan depends on its range, and not on
+ * everything that changed since the last checkpoint.
+ *
+ * Only scans sort the changes, in runs of a fixed length: each change is sorted once, and writes cost the same with or
+ * without scans.
+ */
+import { compareKeys, type Key } from "../../domain/Entry.ts"
+import type { Scan } from "../../ports/StateStore.ts"
+import type { EventList } from "./EventList.ts"
+
+/** Events in one run. */
+const runEvents = 1024
+
+/** Places of events within the bounds of a scan, in the order of their keys: from `from` on, and before `to`. */
+export interface Run {
+  readonly places: Uint32Array
+  readonly from: number
+  readonly to: number
+}
+
+export class KeyOrder {
+  private readonly events: EventList
+  private readonly runs: Array<Uint32Array> = []
+
+  constructor(events: EventList) {
+    this.events = events
+  }
+
+  /** The events within a scan's bounds that are the last of their keys, as runs; it may hold some that are not. */
+  within(scan: Scan): ReadonlyArray<Run> {
+    const { events, runs } = this
+    while (this.sortNext());
+    const found: Array<Run> = []
+    for (const places of runs) {
+      const from = this.firstBeyond(places, scan, -1)
+      const to = this.firstBeyond(places, scan, 0)
+      if (from < to) found.push({ places, from, to })
+    }
+    const rest = this.sorted(runs.length * runEvents, events.length, scan)
+    if (rest.length > 0) found.push({ places: rest, from: 0, to: rest.length })
+    return found
+  }
+
+  /** Sorts one more run; false if there are not enough events for it yet. */
+  sortNext(): boolean {
+    const from = this.runs.length * runEvents
+    if (from + runEvents > this.events.length) return false
+    this.runs.push(this.sorted(from, from + runEvents, null))
+    return true
+  }
+
+  /** The last events of their keys among these, or those of them within a scan's bounds, in order. */
+  private sorted(from: number, to: number, scan: Scan | null): Uint32Array {
+    const { events } = this
+    const places: Array<number> = []
+    for (let i = from; i < to; i++) {
+      if (events.isLast(i) && (scan === null || sideOf(scan, events.keyAt(i)) === 0)) places.push(i)
+    }
+    return Uint32Array.from(places.sort((a, b) => compareKeys(events.keyAt(a), events.keyAt(b))))
+  }
+
+  /** The first place in a run whose key is beyond `side`. */
+  private firstBeyond(places: Uint32Array, scan: Scan, side: number): number {
+    let low = 0
+    let high = places.length
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (sideOf(scan, this.events.keyAt(places[middle]!)) > side) high = middle
+      else low = middle + 1
+    }
+    return low
+  }
+}
+
+/** Negative for a key before the bounds of a scan, zero within, positive after them. */
+export const sideOf = ({ from, prefix, to }: Scan, key: Key): number => {
+  if (from !== null && compareKeys(key, from) < 0) return -1
+  if (to !== null && compareKeys(key, to) >= 0) return 1
+  if (prefix === null || key.startsWith(prefix)) return 0
+  return compareKeys(key, prefix) < 0 ? -1 : 1
+}
+
+/** A layer of changes, as far as scans need it. */
+export interface OrderedLayer {
+  readonly events: EventList
+  readonly order: KeyOrder
+}
+
+/** The position of a scan in one run. */
+interface Cursor<Layer> {
+  readonly layer: Layer
+  readonly places: Uint32Array
+  at: number
+  readonly end: number
+  key: Key
+}
+
+/** The changes of several layers within a scan's bounds, in its direction: each is looked for when it is asked for. */
+export class ChangesInOrder<Layer extends OrderedLayer> {
+  private readonly step: number
+  /** A heap, the next change first. */
+  private readonly heap: Array<Cursor<Layer>> = []
+  key = "" as Key
+  layer!: Layer
+
+  constructor(layers: ReadonlyArray<Layer>, scan: Scan) {
+    this.step = scan.reverse ? -1 : 1
+    for (const layer of layers) {
+      for (const { from, places, to } of layer.order.within(scan)) {
+        const [at, end] = scan.reverse ? [to - 1, from - 1] : [from, to]
+        this.heap.push({ layer, places, at, end, key: layer.events.keyAt(places[at]!) })
+      }
+    }
+    for (let i = (this.heap.length >> 1) - 1; i >= 0; i--) this.sink(i)
+  }
+
+  /** Moves to the next change, which `key` and `layer` then describe; false if there is none. */
+  next(): boolean {
+    const { heap, step } = this
+    for (let top = heap[0]; top !== undefined; top = heap[0]) {
+      const { key, layer, places } = top
+      const isLast = layer.events.isLast(places[top.at]!)
+      top.at += step
+      if (top.at !== top.end) top.key = layer.events.keyAt(places[top.at]!)
+      else {
+        const last = heap.pop()!
+        if (heap.length > 0) heap[0] = last
+      }
+      this.sink(0)
+      if (!isLast) continue
+      this.key = key
+      this.layer = layer
+      return true
+    }
+    return false
+  }
+
+  private sink(from: number): void {
+    const { heap, step } = this
+    const moved = heap[from]
+    if (moved === undefined) return
+    let place = from
+    while (true) {
+      let child = 2 * place + 1
+      if (child >= heap.length) break
+      if (child + 1 < heap.length && compareKeys(heap[child + 1]!.key, heap[child]!.key) * step < 0) child++
+      if (compareKeys(heap[child]!.key, moved.key) * step >= 0) break
+      heap[place] = heap[child]!
+      place = child
+    }
+    heap[place] = moved
+  }
+}

@@ -1,0 +1,13 @@
+/** The bounds of pages of entries. */
+import { compareKeys } from "../../domain/Entry.ts"
+import type { Scan } from "../../ports/StateStore.ts"
+
+/** The most bytes of keys and values in a page. */
+export const pageBytes: number = 4 * 1024 * 1024
+
+/** Begins a scan after the previous page; `after` itself is skipped by the reader. */
+export const narrowed = ({ after, scan }: { readonly after: string | null; readonly scan: Scan }): Scan => {
+  if (after === null) return scan
+  if (scan.reverse) return scan.to === null || compareKeys(after, scan.to) < 0 ? { ...scan, to: after } : scan
+  return scan.from === null || compareKeys(after, scan.from) > 0 ? { ...scan, from: after } : scan
+}

@@ -1,0 +1,69 @@
+/**
+ * What a set attaches its key to: a lease, a time to live, or nothing. A key is attached to one of them at most, and a
+ * set without these options detaches it.
+ */
+import { type LeaseId, maxLeaseKeys } from "../../domain/Lease.ts"
+import { hasFeature, type Membership } from "../../domain/Membership.ts"
+import type { SetFlaw } from "../../domain/Txn.ts"
+import type { StoredMetadata } from "../../ports/StateStore.ts"
+import type { KeyEnds, KeyTime } from "./KeyExpiry.ts"
+import type { Leases } from "./Leases.ts"
+
+export interface Attachment {
+  readonly leaseId: LeaseId | null
+  readonly time?: KeyTime | undefined
+  /** The time to live for the entry itself, so that its events and its past have it. */
+  readonly ttl?: number | undefined
+}
+
+/** The options of a set that concern the end of its key. Callers may give one; of several, the last one counts. */
+export interface AttachmentOptions {
+  readonly leaseId: LeaseId | null
+  readonly keepLease?: true | undefined
+  readonly ttl?: number | undefined
+  readonly keepValue?: true | undefined
+}
+
+/** The leases, and the keys that end by themselves. */
+export interface LeaseTables {
+  readonly leases: Leases
+  readonly ends: KeyEnds
+  readonly membership: Membership
+}
+
+export const detached: Attachment = { leaseId: null }
+
+/**
+ * Before it logs a set with a time to live, a leader makes sure that the store's clock is at most this many
+ * milliseconds behind. They are added to the time, so that no key ends early.
+ */
+export const clockGrainMs = 100
+
+const timed = (time: KeyTime, membership: Membership): Attachment => ({
+  leaseId: null,
+  time,
+  ttl: hasFeature(membership, "entryTtls") ? time.ttl : undefined
+})
+
+/**
+ * The attachment of a key that is set now, or why the set cannot be done. `attached` is the number of keys that the
+ * same command has added to the lease so far.
+ */
+export const attachmentOf = (
+  { keepLease, keepValue, leaseId, ttl }: AttachmentOptions,
+  current: StoredMetadata | null,
+  { ends, leases, membership }: LeaseTables,
+  attached = 0
+): Attachment | SetFlaw => {
+  if (current === null && (keepLease === true || keepValue === true)) return "CompareFailed"
+  if (ttl !== undefined) return timed({ ttl, until: leases.clock.ms + clockGrainMs + ttl }, membership)
+  if (keepLease === true) {
+    const time = current === null ? undefined : ends.timeOf(current.key, current.modRevision)
+    return time === undefined ? { leaseId: current?.leaseId ?? null } : timed(time, membership)
+  }
+  if (leaseId === null) return detached
+  if (leases.find(leaseId) === undefined) return "LeaseNotFound"
+  return ends.countOf(leaseId) + attached < maxLeaseKeys || current?.leaseId === leaseId
+    ? { leaseId }
+    : "TooManyEntries"
+}

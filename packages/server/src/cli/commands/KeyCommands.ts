@@ -1,0 +1,96 @@
+/** `init` and `keys`: manage a node's own key and its trusted keys. They need no running node. */
+import { Effect } from "effect"
+import { Argument, Command } from "effect/cli"
+import { failed } from "../ExitStatus.ts"
+import { choice, dataDir, Json, orUndefined } from "../Flags.ts"
+import { inertText, noteLine, printJson, printLine, table } from "../Output.ts"
+
+const loadKeys = Effect.map(Effect.promise(() => import("@distkv/transport-ssh")), ({ Keys }) => Keys)
+
+/** These commands write nothing to a cluster, so a file that cannot be used never leaves an unknown outcome. */
+const onFiles = <A, E extends { readonly _tag: string; readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
+  Effect.mapError(effect, (error) => error._tag === "StorageFailed" ? failed(error.message) : error)
+
+/** Tells people who set up a cluster by hand which line to copy, and where to. */
+export const whatToCopy = (dataDir: string, line: string): ReadonlyArray<string> => [
+  "This node's public key. Add this line to the authorized.keys of every other node in the cluster:",
+  line,
+  `Add the other nodes' public keys to ${dataDir}/authorized.keys (distkv keys authorize FILE --data-dir ${dataDir}).`
+]
+
+export const initCommand = Command.make("init", {
+  dataDir,
+  keyType: choice("key-type", ["ed25519", "rsa"], "The type of key to create (default: ed25519)").pipe(
+    orUndefined
+  )
+}, ({ dataDir, keyType }) =>
+  Effect.gen(function*() {
+    const keys = yield* loadKeys
+    const { created, key } = yield* onFiles(keys.init(dataDir, { keyType }))
+    if (yield* Json) {
+      return yield* printJson({ created, publicKey: key.publicKey, fingerprint: key.fingerprint, file: key.file })
+    }
+    yield* noteLine(
+      created ? `created ${key.file} (${key.fingerprint})` : `${key.file} already exists (${key.fingerprint})`
+    )
+    const [what, line, others] = whatToCopy(dataDir, key.line)
+    yield* noteLine(what!)
+    yield* printLine(line!)
+    yield* noteLine(others!)
+  })).pipe(Command.withDescription("Create a node's key pair, and show which keys to exchange with the other nodes"))
+
+const show = Command.make("show", { dataDir }, ({ dataDir }) =>
+  Effect.gen(function*() {
+    const keys = yield* loadKeys
+    const key = yield* onFiles(keys.show(dataDir))
+    yield* (yield* Json)
+      ? printJson({ publicKey: key.publicKey, fingerprint: key.fingerprint, file: key.file })
+      : printLine(key.line)
+  })).pipe(Command.withDescription("Print the node's public key, as a line for the authorized.keys of other nodes"))
+
+const list = Command.make("list", { dataDir }, ({ dataDir }) =>
+  Effect.gen(function*() {
+    const keys = yield* loadKeys
+    const trusted = yield* onFiles(keys.list(dataDir))
+    if (yield* Json) return yield* printJson(trusted)
+    for (const line of trusted.refused) yield* noteLine(`${line.file}, line ${line.line} is ignored: ${line.reason}`)
+    const rows = trusted.keys.map((key) => [
+      key.fingerprint,
+      key.type,
+      key.own ? "this node" : inertText(key.comment),
+      `${key.file}:${key.line}`
+    ])
+    for (const line of table([["FINGERPRINT", "TYPE", "COMMENT", "WHERE"], ...rows])) yield* printLine(line)
+  })).pipe(Command.withDescription("List the keys that the node trusts"))
+
+const authorize = Command.make("authorize", {
+  dataDir,
+  file: Argument.String("file").pipe(Argument.withDescription("A file with public keys, or the key itself"))
+}, ({ dataDir, file }) =>
+  Effect.gen(function*() {
+    const keys = yield* loadKeys
+    const { added, known } = yield* onFiles(keys.authorize(dataDir, file))
+    if (yield* Json) return yield* printJson({ added, known })
+    for (const key of added) yield* printLine(`authorized ${key.fingerprint} ${inertText(key.comment)}`.trimEnd())
+    for (const key of known) yield* printLine(`${key.fingerprint} is already authorized (${key.file}:${key.line})`)
+  })).pipe(Command.withDescription("Trust the public keys in a file; a running node needs no restart"))
+
+const revoke = Command.make("revoke", {
+  dataDir,
+  fingerprint: Argument.String("fingerprint").pipe(
+    Argument.withDescription("The key's fingerprint, SHA256:…, as shown by keys list")
+  )
+}, ({ dataDir, fingerprint }) =>
+  Effect.gen(function*() {
+    const keys = yield* loadKeys
+    const removed = yield* onFiles(keys.revoke(dataDir, fingerprint))
+    if (yield* Json) return yield* printJson({ removed })
+    for (const key of removed) yield* printLine(`revoked ${key.fingerprint} (${key.file}:${key.line})`)
+  })).pipe(
+    Command.withDescription("Stop trusting a key; a running node closes the connections that use it")
+  )
+
+export const keysCommand = Command.make("keys").pipe(
+  Command.withDescription("Show and edit a node's keys"),
+  Command.withSubcommands([show, list, authorize, revoke])
+)

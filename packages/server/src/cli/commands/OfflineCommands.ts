@@ -1,0 +1,89 @@
+/** `backup`, `restore`, `verify` and `recover`: commands for data outside a running cluster. */
+import { SettingText } from "@distkv/core"
+import { Effect } from "effect"
+import { Argument, Command, Flag } from "effect/cli"
+import { misused } from "../ExitStatus.ts"
+import { dataDir, endpoints, Json, orUndefined, timeoutWith, toggle, valued } from "../Flags.ts"
+import { unlessStopped } from "../Signals.ts"
+
+const file = Argument.String("file").pipe(Argument.withDescription("The backup file"))
+
+const target = Argument.String("file").pipe(
+  Argument.withDescription("The file to write the backup to, or - for standard output")
+)
+
+const markFile = orUndefined(
+  valued("mark-file", SettingText.file, "The node's mark file (default: mark in the data directory)")
+)
+
+export const backupCommand = Command.make(
+  "backup",
+  {
+    endpoints,
+    timeout: timeoutWith("How long the node may take to begin the copy, up to 60s (default: 5s)"),
+    file: target
+  },
+  (flags) =>
+    Effect.gen(function*() {
+      const { backup } = yield* Effect.promise(() => import("../offline/backup.ts"))
+      yield* unlessStopped(backup({ ...flags, json: yield* Json }))
+    })
+).pipe(Command.withDescription("Write a consistent copy of the whole store to a file"))
+
+export const restoreCommand = Command.make("restore", {
+  dataDir,
+  nodeId: orUndefined(
+    valued("node-id", SettingText.nodeId, "The id of the new cluster's first node (default: a random id)")
+  ),
+  raft: valued(
+    "raft",
+    SettingText.ownAddress,
+    "The address at which other nodes will reach that node (default: 127.0.0.1:12000)"
+  ).pipe(
+    Flag.withDefault("127.0.0.1:12000")
+  ),
+  noTokens: toggle("no-tokens", "Leave out the access tokens of the backup"),
+  file
+}, (flags) =>
+  Effect.gen(function*() {
+    const { restore } = yield* Effect.promise(() => import("../offline/restore.ts"))
+    yield* unlessStopped(restore({ ...flags, json: yield* Json }))
+  })).pipe(
+    Command.withDescription("Create the first node of a new cluster from a backup; requires a directory without data"),
+    Command.withExamples([
+      {
+        command: "distkv restore monday.backup --data-dir n1",
+        description: "Then run distkv start --data-dir n1, and add the other nodes with empty directories"
+      }
+    ])
+  )
+
+export const verifyCommand = Command.make("verify", { dataDir, markFile }, (flags) =>
+  Effect.gen(function*() {
+    const { verify } = yield* Effect.promise(() => import("../offline/verify.ts"))
+    yield* unlessStopped(verify({ ...flags, json: yield* Json }))
+  })).pipe(Command.withDescription("Check every record in the data directory of a stopped node"))
+
+export const recoverCommand = Command.make("recover", {
+  dataDir,
+  markFile,
+  forceNewCluster: toggle(
+    "force-new-cluster",
+    "Confirm that the old cluster is abandoned, and create a new one from this node's data"
+  ),
+  timeout: timeoutWith("Has no effect; kept for compatibility")
+}, (flags) =>
+  Effect.gen(function*() {
+    if (!flags.forceNewCluster) {
+      return yield* misused(
+        "recover permanently abandons the old cluster, including all writes that this node has not received: to " +
+          "confirm, add --force-new-cluster"
+      )
+    }
+    const { recover } = yield* Effect.promise(() => import("../offline/recover.ts"))
+    yield* unlessStopped(recover({ ...flags, json: yield* Json }))
+  })).pipe(
+    Command.withDescription(
+      "Create a new cluster from this node's data, after the quorum of the old one is permanently lost"
+    )
+  )

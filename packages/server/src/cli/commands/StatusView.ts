@@ -1,0 +1,106 @@
+/** The status of a cluster as text for a terminal. */
+import type { ClusterJson, MemberJson } from "@distkv/client/contract"
+import { snapshotText } from "@distkv/core"
+import { styled, table } from "../Output.ts"
+
+const orDash = (value: string | number | null): string => value === null ? "-" : String(value)
+
+/** Neither the leader nor the contacted node is in contact with the member. */
+const isUnreachable = (member: MemberJson): boolean => member.connected === false && member.healthy !== true
+
+/** The members, one per row. Unknown values are dashes. */
+export const memberTable = (cluster: Pick<ClusterJson, "members">): ReadonlyArray<string> =>
+  table([
+    ["MEMBER", "ROLE", "VOTER", "HEALTHY", "LAG", "CONTACT", "RAFT", "HTTP", "VERSION", "MISSING KEYS"],
+    ...cluster.members.map((member) => [
+      member.id,
+      isUnreachable(member) ? "unreachable" : member.role,
+      member.voter ? "yes" : "no",
+      isUnreachable(member) ? "NO" : member.healthy === null ? "-" : member.healthy ? "yes" : "NO",
+      orDash(member.lag),
+      member.lastContactMs === null ? "-" : `${Math.round(member.lastContactMs)}ms`,
+      member.address,
+      orDash(member.http),
+      orDash(member.version),
+      member.missingKeys === null || member.missingKeys.length === 0 ? "-" : member.missingKeys.join(",")
+    ])
+  ])
+
+const votersOf = ({ members }: ClusterJson): ReadonlyArray<MemberJson> => members.filter((member) => member.voter)
+
+const majorityOf = (cluster: ClusterJson): number => Math.floor(votersOf(cluster).length / 2) + 1
+
+const reachedBy = (cluster: ClusterJson): number =>
+  votersOf(cluster).filter((member) => member.connected !== false).length
+
+/** True if the contacted node has no leader, and reaches too few voters to elect one. */
+const hasLostQuorum = (cluster: ClusterJson): boolean =>
+  cluster.failureTolerance === null && cluster.refused === undefined && cluster.members.length > 0 &&
+  reachedBy(cluster) < majorityOf(cluster)
+
+const tolerance = (cluster: ClusterJson): string => {
+  const voters = votersOf(cluster).length
+  if (hasLostQuorum(cluster)) {
+    return styled("red", `lost: only ${reachedBy(cluster)} of ${voters} voters can be reached`)
+  }
+  if (cluster.failureTolerance !== null) return `${cluster.failureTolerance} of ${voters} voters may fail`
+  return `${voters} voters; how many may fail is unknown, because ${
+    cluster.leader === null ? "there is no known leader" : "the leader did not answer"
+  }`
+}
+
+/** If the cluster accepts no writes, the reason and the remedy come first. */
+const alarm = (cluster: ClusterJson): ReadonlyArray<string> => {
+  if (!hasLostQuorum(cluster)) return []
+  const missing = votersOf(cluster).filter((member) => member.connected === false)
+  return [
+    styled(
+      "red",
+      `QUORUM LOST: ${cluster.nodeId} can reach only ${reachedBy(cluster)} of ${
+        votersOf(cluster).length
+      } voters, but ` +
+        `${majorityOf(cluster)} are needed. Writes fail, and so do all reads except stale ones.`
+    ),
+    `Unreachable: ${missing.map(({ address, id }) => `${id} (${address})`).join(", ")}`,
+    "Restart these nodes, or repair the network between them and this node. No acknowledged write is lost.",
+    "Only if most voters are permanently lost: run distkv recover --force-new-cluster on the most up-to-date node.",
+    ""
+  ]
+}
+
+const refusals = {
+  removed: "permanently removed from the cluster",
+  rolledBack: "its directory is an older copy: remove the node, then join as a new one"
+} as const
+
+/** The members that are receiving a snapshot, including the contacted node. */
+const snapshots = (cluster: ClusterJson): ReadonlyArray<string> => {
+  const others = cluster.members.filter((member) => member.id !== cluster.nodeId && member.snapshot !== undefined)
+  return [
+    ...(cluster.snapshot === undefined
+      ? []
+      : [
+        `snapshot  ${
+          styled(
+            "yellow",
+            `being received: ${snapshotText(cluster.snapshot)}; this node is not ready until it is installed`
+          )
+        }`
+      ]),
+    ...others.map((member) => `snapshot  for ${member.id}: ${snapshotText(member.snapshot!)}`)
+  ]
+}
+
+/** The status of the contacted node, its cluster and the members. */
+export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
+  ...alarm(cluster),
+  `cluster   ${cluster.clusterId ?? "none yet: this node has not joined one"}`,
+  `node      ${styled("bold", cluster.nodeId)} (${cluster.refused === "removed" ? "removed" : cluster.role})`,
+  ...(cluster.refused === undefined ? [] : [`refused   ${styled("red", refusals[cluster.refused])}`]),
+  `leader    ${
+    cluster.leader === null ? styled("red", "none known") : styled("green", cluster.leader)
+  }, term ${cluster.term}`,
+  `log       committed ${cluster.commit}, applied ${cluster.applied}`,
+  ...snapshots(cluster),
+  ...(cluster.members.length === 0 ? [] : [`quorum    ${tolerance(cluster)}`, "", ...memberTable(cluster)])
+]

@@ -1,0 +1,64 @@
+/** Reading a range of any size, or its beginning. */
+import type { ClientError, DistKvClient } from "@distkv/client"
+import type { EntriesOptions, Entry, ServiceError } from "@distkv/core"
+import { Effect, Option, Stream } from "effect"
+import { clientOptions, connect } from "../Connection.ts"
+import type { EndpointFlags } from "../Flags.ts"
+
+/** The number of entries per request. */
+const pageEntries = 1000
+
+type Store = typeof DistKvClient.Service
+type Entries = Stream.Stream<Entry, ClientError | ServiceError>
+
+/** The first entries of a range, or all of them, at one revision. */
+export const listed = Effect.fnUntraced(function*(
+  endpoints: EndpointFlags,
+  range: EntriesOptions,
+  limit: number | undefined
+) {
+  const store = yield* connect(endpoints)
+  if (limit !== undefined) return inPages(store, range, limit)
+  const { readRange } = yield* Effect.promise(() => import("@distkv/client"))
+  let hasBegun = false
+  return readRange(yield* clientOptions(endpoints), range).pipe(
+    Stream.map((entry) => {
+      hasBegun = true
+      return entry
+    }),
+    // Nodes of the first release only send pages. The pages begin at the first entry, so it must not be printed yet.
+    Stream.catchTag(
+      "InvalidRequest",
+      (refusal): Entries => hasBegun ? Stream.fail(refusal) : inPages(store, range, Number.POSITIVE_INFINITY)
+    )
+  )
+})
+
+interface Position {
+  readonly after?: string | undefined
+  /** The revision of the first page; null if the cluster cannot read the past. */
+  readonly atRevision?: number | null | undefined
+  readonly left: number
+}
+
+/**
+ * All pages have the revision of the first one. As long as a member runs the first release, each page shows the entries
+ * as they are when it is read.
+ */
+const inPages = (store: Store, range: EntriesOptions, limit: number): Entries =>
+  Stream.paginate({ left: limit }, ({ after, atRevision, left }: Position) =>
+    Effect.gen(function*() {
+      const options = { ...range, ...(after === undefined ? {} : { after }), limit: Math.min(left, pageEntries) }
+      const same = typeof atRevision === "number"
+        ? yield* store.list({ ...options, atRevision }).pipe(
+          Effect.catchTags({ InvalidRequest: () => Effect.succeed(null), DeadlineExceeded: () => Effect.succeed(null) })
+        )
+        : null
+      const { entries, more, revision } = same ?? (yield* store.list(options))
+      const rest = {
+        after: entries.at(-1)?.key,
+        atRevision: same !== null || atRevision === undefined ? revision : null,
+        left: left - entries.length
+      }
+      return [entries, more && rest.left > 0 ? Option.some(rest) : Option.none()] as const
+    }))

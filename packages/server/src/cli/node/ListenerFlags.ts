@@ -1,0 +1,38 @@
+/** The flags of `start` for TLS, the advertised URL and the limits of HTTP. */
+import { type HostPort, SettingText } from "@distkv/core"
+import { Effect } from "effect"
+import type { Command } from "effect/cli"
+import { flawOfExposure } from "../../http/listener/Exposure.ts"
+import { httpLimits } from "../../HttpSettings.ts"
+import type { ServerOptions } from "../../ServerConfig.ts"
+import { type CommandFailed, misused } from "../ExitStatus.ts"
+import { flagsOf, orUndefined, toggle, valued } from "../Flags.ts"
+
+export const listenerFlags = {
+  certFile: orUndefined(
+    valued("tls-cert", SettingText.file, "Serve HTTPS with this certificate chain, in PEM; reloaded when it changes")
+  ),
+  keyFile: orUndefined(valued("tls-key", SettingText.file, "The private key of --tls-cert, in PEM")),
+  insecureHttp: toggle("insecure-http", "Serve other machines without TLS, because a proxy terminates it"),
+  advertiseHttp: orUndefined(valued(
+    "advertise-http",
+    // The scheme of HOST:PORT depends on the other flags.
+    {
+      ...SettingText.httpAddress,
+      parse: (text) => SettingText.httpAddress.parse(text) === undefined ? undefined : text.trim()
+    },
+    "The URL at which clients reach this node (default: from --http, or for all interfaces, from --advertise)"
+  )),
+  httpLimits: flagsOf(httpLimits)
+}
+
+/** The server's options from these flags. */
+export const listenerOptions = Effect.fnUntraced(function*(
+  { host }: HostPort,
+  { certFile, keyFile, ...options }: Command.Command.Config.Infer<typeof listenerFlags>
+): Effect.fn.Return<Pick<ServerOptions, "tls" | "insecureHttp" | "advertiseHttp" | "httpLimits">, CommandFailed> {
+  const tls = certFile === undefined || keyFile === undefined ? undefined : { certFile, keyFile }
+  if (tls === undefined && certFile !== keyFile) return yield* misused("--tls-cert and --tls-key must be used together")
+  const flaw = flawOfExposure({ host, tls, insecure: options.insecureHttp, advertise: options.advertiseHttp })
+  return flaw === undefined ? { ...options, tls } : yield* misused(flaw)
+})

@@ -1,0 +1,52 @@
+/** The file with the addresses of this process's node. It exists only while the node runs. */
+import type { Status } from "@distkv/core"
+import { removeFile, replaceFile } from "@distkv/files"
+import { LmdbStorage } from "@distkv/storage-lmdb"
+import { Effect, type Scope } from "effect"
+import { existsSync } from "node:fs"
+import { type CommandFailed, failed } from "../ExitStatus.ts"
+
+export interface Ready {
+  readonly raft: string
+  readonly http: string
+  readonly nodeId: string
+  readonly pid: number
+}
+
+/** The addresses of this process's node. `http` is a URL. */
+export const readyOf = (status: Status, http: string): Ready => ({
+  raft: status.address,
+  http,
+  nodeId: status.nodeId,
+  pid: process.pid
+})
+
+const on = (doing: string, file: string, run: () => Promise<void>): Effect.Effect<void, CommandFailed> =>
+  Effect.tryPromise({
+    try: run,
+    catch: (cause) => failed(`cannot ${doing} ${file}: ${cause instanceof Error ? cause.message : String(cause)}`)
+  })
+
+const remove = (file: string): Effect.Effect<void, CommandFailed> => on("remove", file, () => removeFile(file))
+
+/**
+ * Removes the file of a run that was killed, since programs would take it for this run's. Fails if a node runs in the
+ * data directory: then the file can be that node's.
+ */
+export const clearReadyFile = Effect.fnUntraced(function*(
+  file: string,
+  dataDir: string
+): Effect.fn.Return<void, CommandFailed, Scope.Scope> {
+  if (!existsSync(file)) return
+  if (existsSync(dataDir)) {
+    yield* Effect.mapError(LmdbStorage.lockDirectory(dataDir), (error) => failed(error.message))
+  }
+  yield* remove(file)
+}, Effect.scoped)
+
+/** Writes the file in one step, so that no reader sees a part of it. It is removed when the scope closes. */
+export const writeReadyFile = (file: string, ready: Ready): Effect.Effect<void, CommandFailed, Scope.Scope> =>
+  Effect.acquireRelease(
+    on("write", file, () => replaceFile(file, `${JSON.stringify(ready)}\n`)),
+    () => Effect.catch(remove(file), (error) => Effect.logWarning(error.message))
+  )

@@ -1,0 +1,144 @@
+/** Where a node sends its traces: the flags of `start`, and OpenTelemetry's variables. Flags take precedence. */
+import { SettingText } from "@distkv/core"
+import { Config, Effect, Result } from "effect"
+import type { Command } from "effect/cli"
+import { orUndefined, valued } from "../Flags.ts"
+
+const collectorUrl: SettingText.Notation<string> = {
+  metavar: "url",
+  expected: "an http or https URL without user and password, such as http://127.0.0.1:4318",
+  parse: (text) => {
+    const url = URL.parse(text)
+    return url !== null && /^https?:$/.test(url.protocol) && url.username + url.password === "" ? url.href : undefined
+  }
+}
+
+const ratio = SettingText.restricted(SettingText.number, "a number from 0 to 1", (value) => value >= 0 && value <= 1)
+const positive = SettingText.restricted(
+  SettingText.whole,
+  "a whole number from 1 to 2147483647",
+  (value) => value >= 1 && value < 2 ** 31
+)
+
+const pairs: SettingText.Notation<Readonly<Record<string, string>>> = {
+  metavar: "pairs",
+  expected: "NAME=VALUE pairs, percent-encoded and separated by commas",
+  parse: (text) => {
+    const found: Array<readonly [string, string]> = []
+    for (const pair of text.split(",").filter((part) => part.trim() !== "")) {
+      const [, name, encoded = ""] = /^\s*([^=\s]+)\s*=(.*)$/s.exec(pair) ?? []
+      const value = Result.try(() => decodeURIComponent(encoded.trim()))
+      if (name === undefined || Result.isFailure(value)) return undefined
+      found.push([name, value.success])
+    }
+    return Object.fromEntries(found)
+  }
+}
+
+const headers = SettingText.restricted(
+  pairs,
+  `HTTP headers as ${pairs.expected}`,
+  (given) => Result.isSuccess(Result.try(() => new Headers(given)))
+)
+
+const samplers = SettingText.oneOf(
+  "always_on",
+  "always_off",
+  "traceidratio",
+  "parentbased_always_on",
+  "parentbased_always_off",
+  "parentbased_traceidratio"
+)
+
+const defaultRatio = 0.01
+
+export const traceFlags = {
+  endpoint: orUndefined(valued(
+    "otlp-endpoint",
+    collectorUrl,
+    "Send traces to the OTLP/HTTP collector at this base URL (default: OTEL_EXPORTER_OTLP_ENDPOINT, or no tracing)"
+  )),
+  ratio: orUndefined(valued(
+    "trace-sample",
+    ratio,
+    `The fraction of requests to trace, unless their traceparent header decides (default: ${defaultRatio})`
+  ))
+}
+export type TraceFlags = Command.Command.Config.Infer<typeof traceFlags>
+
+export interface TraceSettings {
+  readonly url: string
+  readonly protocol: "http/protobuf" | "http/json"
+  readonly headers: Readonly<Record<string, string>> | undefined
+  readonly compression: "gzip" | "none" | undefined
+  readonly timeoutMs: number
+  readonly resource: { readonly serviceName: string; readonly attributes: Readonly<Record<string, string>> }
+  readonly sampler: { readonly ratio: number; readonly parentBased: boolean }
+  /** In milliseconds. */
+  readonly exportInterval: number
+  readonly maxBatchSize: number
+  readonly maxQueueSize: number
+}
+
+/** Reads the first of these variables that is set. The failure does not repeat the value, which may be a secret. */
+const variable = Effect.fnUntraced(function*<A>(
+  { expected, parse }: SettingText.Notation<A>,
+  ...names: ReadonlyArray<string>
+): Effect.fn.Return<A | undefined, string> {
+  for (const name of names) {
+    const text = yield* Effect.mapError(Config.withDefault(Config.String(name), ""), () => `${name} cannot be read`)
+    if (text.trim() !== "") return parse(text) ?? (yield* Effect.fail(`${name} must be ${expected}`))
+  }
+  return undefined
+})
+
+const exporterVariable = <A>(notation: SettingText.Notation<A>, name: string): Effect.Effect<A | undefined, string> =>
+  variable(notation, `OTEL_EXPORTER_OTLP_TRACES_${name}`, `OTEL_EXPORTER_OTLP_${name}`)
+
+const tracesUrl = (base: string): string => {
+  const url = new URL(base)
+  url.pathname = `${url.pathname.replace(/\/$/, "")}/v1/traces`
+  return url.href
+}
+
+const urlOf = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<string | undefined, string> {
+  if (flags.endpoint !== undefined) return tracesUrl(flags.endpoint)
+  if ((yield* variable(SettingText.toggle, "OTEL_SDK_DISABLED")) === true) return undefined
+  if ((yield* variable(SettingText.oneOf("otlp", "none"), "OTEL_TRACES_EXPORTER")) === "none") return undefined
+  const whole = yield* variable(collectorUrl, "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")
+  if (whole !== undefined) return whole
+  const base = yield* variable(collectorUrl, "OTEL_EXPORTER_OTLP_ENDPOINT")
+  return base === undefined ? undefined : tracesUrl(base)
+})
+
+const samplerOf = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<TraceSettings["sampler"], string> {
+  if (flags.ratio !== undefined) return { ratio: flags.ratio, parentBased: true }
+  const name = yield* variable(samplers, "OTEL_TRACES_SAMPLER")
+  const parentBased = name?.startsWith("parentbased_") ?? true
+  if (name?.includes("always_") === true) return { ratio: name.endsWith("_on") ? 1 : 0, parentBased }
+  const given = yield* variable(ratio, "OTEL_TRACES_SAMPLER_ARG")
+  return { ratio: given ?? (name === undefined ? defaultRatio : 1), parentBased }
+})
+
+/** The settings, or null if tracing is off. Fails with a message if a variable is invalid. */
+export const traceSettings = Effect.fnUntraced(function*(
+  flags: TraceFlags
+): Effect.fn.Return<TraceSettings | null, string> {
+  const url = yield* urlOf(flags)
+  if (url === undefined) return null
+  const attributes = (yield* variable(pairs, "OTEL_RESOURCE_ATTRIBUTES")) ?? {}
+  const serviceName = (yield* variable(SettingText.text, "OTEL_SERVICE_NAME")) ?? attributes["service.name"] ?? "distkv"
+  return {
+    url,
+    protocol: (yield* exporterVariable(SettingText.oneOf("http/protobuf", "http/json"), "PROTOCOL")) ?? "http/protobuf",
+    headers: yield* exporterVariable(headers, "HEADERS"),
+    compression: yield* exporterVariable(SettingText.oneOf("gzip", "none"), "COMPRESSION"),
+    timeoutMs: (yield* exporterVariable(positive, "TIMEOUT")) ?? 10_000,
+    resource: { serviceName, attributes },
+    sampler: yield* samplerOf(flags),
+    exportInterval: (yield* variable(positive, "OTEL_BSP_SCHEDULE_DELAY")) ?? 1000,
+    // A batch is encoded in one step, during which the node does nothing else.
+    maxBatchSize: (yield* variable(positive, "OTEL_BSP_MAX_EXPORT_BATCH_SIZE")) ?? 128,
+    maxQueueSize: (yield* variable(positive, "OTEL_BSP_MAX_QUEUE_SIZE")) ?? 2048
+  }
+})

@@ -1,0 +1,131 @@
+/** Runs one node: creates its keys, builds its layers, joins a cluster, and waits for its end. */
+import { checkSettings, DistKv, joinOneOf, type SettingsInput, type Status } from "@distkv/core"
+import { Keys, SshTransport } from "@distkv/transport-ssh"
+import { Context, Duration, Effect, Layer } from "effect"
+import * as fs from "node:fs"
+import * as path from "node:path"
+import { HttpServer } from "../../http/HttpServer.ts"
+import { HttpListener } from "../../http/listener/HttpListener.ts"
+import * as ServerLayer from "../../ServerLayer.ts"
+import { whatToCopy } from "../commands/KeyCommands.ts"
+import type { StartFlags } from "../commands/NodeCommands.ts"
+import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
+import { noteLine, outliveReaders, printJson, printLine, styled } from "../Output.ts"
+import { onHangup, outliveHangup, untilStopped } from "../Signals.ts"
+import { configured } from "./Configured.ts"
+import { listenerOptions } from "./ListenerFlags.ts"
+import * as Logging from "./Logging.ts"
+import { narrate } from "./narrate.ts"
+import { clearReadyFile, readyOf, writeReadyFile } from "./ReadyFile.ts"
+import { tellHowToReplace } from "./replacing.ts"
+import * as TraceExport from "./TraceExport.ts"
+
+const poll = Duration.millis(20)
+
+/** The pause between two attempts to join. */
+const joinPause = Duration.millis(500)
+
+/** This process has no write of its own in progress, so its failures leave no outcome unknown. */
+const asFailure = (error: { readonly message: string }): CommandFailed => failed(error.message)
+
+/** How a new node starts. `DISTKV_START` means what `--bootstrap` or `--join` would. */
+const startOf = (flags: StartFlags, configured: SettingsInput["start"]): NonNullable<SettingsInput["start"]> =>
+  flags.bootstrap ? "bootstrap" : flags.join === undefined ? configured ?? "await" : { join: flags.join }
+
+/** Refuses settings that cannot work, and a second cluster, before any file is changed. */
+const check = Effect.fnUntraced(function*(
+  flags: StartFlags,
+  settings: SettingsInput
+): Effect.fn.Return<void, CommandFailed> {
+  yield* Effect.mapError(checkSettings(settings), (error) => misused(error.message))
+  if (flags.bootstrap && fs.existsSync(path.join(flags.dataDir, "identity.json"))) {
+    return yield* failed(
+      `${flags.dataDir} already belongs to a node: start it without --bootstrap, which would create a second cluster`
+    )
+  }
+})
+
+const makeKeys = Effect.fnUntraced(function*(dataDir: string): Effect.fn.Return<void, CommandFailed> {
+  const { created, key } = yield* Effect.mapError(Keys.init(dataDir), asFailure)
+  if (created) { for (const line of whatToCopy(dataDir, key.line)) yield* noteLine(line) }
+})
+
+/** Waits until the node is ready, or until the cluster permanently refuses it, and returns its status. */
+const whenSettled = Effect.gen(function*() {
+  const kv = yield* DistKv
+  while (true) {
+    const status = yield* kv.status
+    if (status.refused !== null) return status
+    if (status.clusterId !== null && Object.values(status.ready).every(Boolean)) return status
+    yield* Effect.sleep(poll)
+  }
+})
+
+const sayReady = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
+  flags.json
+    ? printJson({ ...readyOf(status, http), role: status.role, term: String(status.term) })
+    : printLine(
+      `${styled("green", "ready")}: node ${styled("bold", status.nodeId)} is ${status.role} in term ${status.term}` +
+        `, raft ${status.address}, http ${http}, pid ${process.pid}`
+    )
+
+/** The log already tells people about a refused node. */
+const sayRefused = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
+  flags.json ? printJson({ ...readyOf(status, http), refused: status.refused }) : Effect.void
+
+const enterCluster = Effect.fnUntraced(function*(flags: StartFlags, start: SettingsInput["start"], http: string) {
+  const kv = yield* DistKv
+  if (typeof start === "object") yield* Effect.mapError(joinOneOf(kv, start.join, joinPause), asFailure)
+  const status = yield* Effect.mapError(whenSettled, asFailure)
+  yield* (status.refused === null ? sayReady : sayRefused)(flags, status, http)
+})
+
+const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.LoggedNode) {
+  const { settings: { start: configuredStart, ...settings }, storage, transport } = yield* configured
+  const start = startOf(flags, configuredStart)
+  const options = {
+    dataDir: flags.dataDir,
+    trustLoopback: flags.trustLoopback,
+    rateLimit: flags.rateLimit,
+    raft: flags.raft,
+    http: flags.http,
+    ...(yield* listenerOptions(flags.http, flags.listener)),
+    // `enterCluster` joins instead of the node, since this process ends if it is refused.
+    settings: { ...settings, ...flags.settings, start: typeof start === "object" ? { join: [] } : start },
+    transport: { ...transport, ...flags.transport },
+    storage: { ...storage, ...flags.storage }
+  }
+  yield* outliveReaders
+  // A SIGHUP before the keys are loaded needs no action, as they are about to be read.
+  yield* outliveHangup
+  if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
+  yield* check(flags, options.settings)
+  yield* makeKeys(flags.dataDir)
+  const telling = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
+    effect.pipe(
+      Effect.tapError((error) => tellHowToReplace(error, flags.dataDir, flags.storage.markFile)),
+      Effect.mapError(asFailure)
+    )
+  const context = yield* telling(
+    Layer.build(Layer.provide(ServerLayer.layer(options), TraceExport.layer(flags.traces)))
+  )
+  const kv = Context.get(context, DistKv)
+  logged.id = (yield* Effect.mapError(kv.status, asFailure)).nodeId
+  const http = Context.get(context, HttpServer).url
+  if (flags.readyFile !== undefined) {
+    yield* writeReadyFile(flags.readyFile, readyOf(yield* Effect.mapError(kv.status, asFailure), http))
+  }
+  yield* onHangup(Context.get(context, SshTransport).reload)
+  yield* onHangup(Context.get(context, HttpListener).reload)
+  // Once the node is closed, `stopped` tells the reason.
+  const narrating = Effect.catchTag(narrate, "Shutdown", () => Effect.never)
+  const work = Effect.all([enterCluster(flags, start, http), narrating], { concurrency: "unbounded" })
+  yield* Effect.raceFirst(Effect.provideContext(work, context), telling(kv.stopped))
+}, Effect.scoped)
+
+/** Runs a node until it gets a stop signal, is permanently refused, or its storage fails. */
+export const start = (flags: StartFlags) => {
+  const node: Logging.LoggedNode = { id: flags.settings.nodeId ?? undefined }
+  const logging = Logging.layer({ level: flags.logLevel, format: flags.logFormat, node })
+  return Effect.provide(untilStopped(serve(flags, node)), logging)
+}

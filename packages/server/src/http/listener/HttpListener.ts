@@ -1,0 +1,209 @@
+/**
+ * The listening socket. It exists before the node, so that the node knows its HTTP address even if the system chose the
+ * port. Until a server takes over, every request is answered with 503.
+ */
+import { problemOf } from "@distkv/client/contract"
+import { InvalidRequest, NoLeader } from "@distkv/core"
+import { Context, Effect, Layer, type Scope } from "effect"
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
+import type { Socket } from "node:net"
+import type { Duplex } from "node:stream"
+import { noCache, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
+import { answerBroken } from "../protocol/BrokenRequest.ts"
+import { grantRights } from "./ConnectionRights.ts"
+import { Connections } from "./Connections.ts"
+import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
+import { Pipelines } from "./Pipelines.ts"
+import { ServedCertificate } from "./ServedCertificate.ts"
+import { checkMillis } from "./Times.ts"
+import { tlsHandshakes } from "./TlsHandshakes.ts"
+
+/** Handles a request. `expectsContinue` is true if the client waits for `100 Continue` before it sends the body. */
+export type Handler = (request: IncomingMessage, response: ServerResponse, expectsContinue: boolean) => void
+
+export interface HttpListenerOptions extends Exposure {
+  /** The port, or 0 to choose a free one. Default: 11000. */
+  readonly port?: number | undefined
+  /** The time in which the head of a request must arrive, in milliseconds. Default: 10,000. */
+  readonly headersTimeoutMs?: number | undefined
+  /** The time in which a whole request must arrive, in milliseconds. Default: 30,000. */
+  readonly requestTimeoutMs?: number | undefined
+  /** The time after which an idle connection is closed, in milliseconds. Default: 15,000. */
+  readonly idleTimeoutMs?: number | undefined
+  /**
+   * The time after which a connection without any traffic is closed, in milliseconds. It does not apply while a copy of
+   * the store is built. Default: 75,000, because no other call lasts longer than 60 s.
+   */
+  readonly silenceTimeoutMs?: number | undefined
+  /** The maximum number of connections. Further ones are closed immediately. Default: 8,192. */
+  readonly maxConnections?: number | undefined
+  /** The same for one IP address, or for one SSH key. Default: 0, which means no separate limit. */
+  readonly maxConnectionsPerClient?: number | undefined
+  /** The target and the headers of a request must be smaller than this, in bytes. Default: 16 KiB. */
+  readonly maxHeaderBytes?: number | undefined
+}
+
+export class HttpListener extends Context.Service<HttpListener, {
+  readonly host: string
+  readonly port: number
+  /** The URL for clients, like `http://127.0.0.1:11000`. */
+  readonly url: string
+  readonly server: Server
+  readonly connections: Connections
+  /** The state of TLS; null for plain HTTP. */
+  readonly tls: Readonly<Pick<ServedCertificate, "expiresAtMs" | "failedReloads" | "failedHandshakes">> | null
+  /** Reads the certificate again, as on SIGHUP. */
+  readonly reload: Effect.Effect<void>
+  /** Serves a connection through SSH, with the rights of its key and the limits of all connections. */
+  readonly tunnel: (socket: Duplex, client: Parameters<typeof grantRights>[1]) => void
+  /** Passes all requests to `handler` until the scope closes. */
+  readonly serve: (handler: Handler) => Effect.Effect<void, never, Scope.Scope>
+}>()("@distkv/server/HttpListener") {
+  /** Listens. Fails if the address is in use or needs TLS, or if the certificate cannot be used. */
+  static readonly layer = (options: HttpListenerOptions = {}): Layer.Layer<HttpListener, InvalidRequest> =>
+    Layer.effect(HttpListener, listen(options))
+}
+
+const plainText = `Content-Type: text/plain; charset=utf-8\r\n${noCache}`
+
+const starting: Handler = ({ url }, response) => {
+  // The process is alive even if its node takes long to recover, and must not be restarted for that.
+  if (url === "/livez") return writeAnswer(response, { status: 200, headers: plainText, body: "ok\n" }, true)
+  writeAnswer(response, problemAnswer(problemOf(new NoLeader({ message: "the node is starting" }))), true)
+}
+
+const newServer = (options: HttpListenerOptions): Server => {
+  const headersTimeout = options.headersTimeoutMs ?? 10_000
+  const requestTimeout = Math.max(options.requestTimeoutMs ?? 30_000, headersTimeout)
+  const server = createServer({
+    headersTimeout,
+    requestTimeout,
+    keepAliveTimeout: options.idleTimeoutMs ?? 15_000,
+    connectionsCheckingInterval: Math.max(50, Math.min(1000, headersTimeout / 4)),
+    maxHeaderSize: options.maxHeaderBytes,
+    noDelay: true,
+    // `Callers` checks it, and answers with a failure as the contract defines it.
+    requireHostHeader: false
+  })
+  server.timeout = options.silenceTimeoutMs ?? 75_000
+  return server
+}
+
+/** Refused connections are logged at most this often, in milliseconds. */
+const dropLogMs = 10_000
+
+/** Puts the limits and TLS between the listening socket and the HTTP parser. Tunnels reach the same parser. */
+const admitting = (
+  server: Server,
+  options: HttpListenerOptions,
+  tls: ServedCertificate | null,
+  warn: (message: string) => void
+): Pick<HttpListener["Service"], "connections" | "tunnel"> => {
+  let quietUntilMs = 0
+  const connections = new Connections(options.maxConnections ?? 8192, options.maxConnectionsPerClient ?? 0, (why) => {
+    server.emit("drop")
+    if (performance.now() < quietUntilMs) return
+    quietUntilMs = performance.now() + dropLogMs
+    warn(`refusing HTTP connections: ${why}`)
+  })
+  const parsers = server.listeners("connection")
+  const parse = (socket: Duplex) => parsers.forEach((parser) => void parser.call(server, socket))
+  const begin = tls === null ? parse : tlsHandshakes(tls, server.headersTimeout, parse)
+  server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+    if (connections.admit(socket, socket.remoteAddress ?? "")) begin(socket)
+  })
+  return {
+    connections,
+    tunnel: (socket, client) => {
+      if (!server.listening) return void socket.destroy()
+      grantRights(socket, client)
+      if (connections.admit(socket, client.id)) parse(socket)
+    }
+  }
+}
+
+const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
+  const host = options.host ?? "127.0.0.1"
+  const flaw = flawOfExposure(options)
+  if (flaw !== undefined) return yield* new InvalidRequest({ message: flaw })
+  const port = options.port ?? 11_000
+  if (!Number.isInteger(port) || port < 0 || port > 65_535) {
+    return yield* new InvalidRequest({ message: `an HTTP port must be from 0 to 65535, not ${port}` })
+  }
+  const { headersTimeoutMs, idleTimeoutMs, requestTimeoutMs } = options
+  yield* checkMillis({ headersTimeoutMs, idleTimeoutMs, requestTimeoutMs })
+  const tls = options.tls === undefined ? null : yield* ServedCertificate.load(options.tls)
+  const server = newServer(options)
+  const run = Effect.runForkWith(yield* Effect.context())
+  const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
+  const { connections, tunnel } = admitting(server, options, tls, (message) => void run(Effect.logWarning(message)))
+  let handler = starting
+  const pipelines = new Pipelines()
+  server.on("request", (request, response) => pipelines.admit(response) && handler(request, response, false))
+  server.on("checkContinue", (request, response) => pipelines.admit(response) && handler(request, response, true))
+  server.on("checkExpectation", (_request, response) => {
+    if (!pipelines.admit(response)) return
+    const error = new InvalidRequest({ message: "the only supported Expect header is 100-continue" })
+    writeAnswer(response, problemAnswer(problemOf(error, 417)), true)
+  })
+  server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => answerBroken(error, socket))
+  yield* Effect.acquireRelease(
+    bind(server, host.replace(/^\[(.*)\]$/, "$1"), port, warn),
+    () => close(server, connections)
+  )
+  const address = server.address()
+  const bound = typeof address === "object" && address !== null
+    ? { host: address.address, port: address.port }
+    : { host, port }
+  const url = urlOf(options, bound)
+  if (tls !== null) yield* Effect.forkScoped(tls.follow(hostOf(url)))
+  return HttpListener.of({
+    ...bound,
+    url,
+    connections,
+    tunnel,
+    tls,
+    reload: tls?.reload(hostOf(url)) ?? Effect.void,
+    server,
+    serve: (next) =>
+      Effect.acquireRelease(
+        Effect.sync(() => {
+          handler = next
+        }),
+        () =>
+          Effect.sync(() => {
+            handler = starting
+          })
+      )
+  })
+})
+
+const bind = (
+  server: Server,
+  host: string,
+  port: number,
+  onLater: (error: Error) => void
+): Effect.Effect<void, InvalidRequest> =>
+  Effect.callback((resume) => {
+    const onError = (error: NodeJS.ErrnoException) =>
+      resume(Effect.fail(
+        new InvalidRequest({
+          message: error.code === "EADDRINUSE"
+            ? `cannot serve HTTP on ${host}:${port}: the port is in use by another program`
+            : `cannot serve HTTP on ${host}:${port}: ${error.message}`
+        })
+      ))
+    server.once("error", onError)
+    server.listen({ host, port, backlog: 1024 }, () => {
+      server.off("error", onError)
+      // Accepting can fail later, for example without free descriptors. This loses the connection, but not the server.
+      server.on("error", onLater)
+      resume(Effect.void)
+    })
+  })
+
+const close = (server: Server, connections: Connections): Effect.Effect<void> =>
+  Effect.callback((resume) => {
+    server.close(() => resume(Effect.void))
+    connections.destroy()
+  })

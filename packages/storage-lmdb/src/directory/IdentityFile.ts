@@ -1,0 +1,66 @@
+/** The file `identity.json`, which says to which node the directory belongs. */
+import type { Identity } from "@distkv/core"
+import { Identity as IdentitySchema, untrustedData } from "@distkv/core"
+import { readFileIfPresent, replaceFile } from "@distkv/files"
+import { Schema } from "effect"
+import { crc32 } from "node:zlib"
+import { newerFormat, reasonOf } from "../io/Failure.ts"
+
+export const identityFormat = 1
+
+const Content = Schema.Struct({
+  format: Schema.Literal(identityFormat),
+  ...IdentitySchema.fields,
+  /** CRC-32 of the identity's own JSON, so that a flipped bit does not turn it into another node's. */
+  checksum: Schema.Int
+})
+
+const Versioned = Schema.fromJsonString(Schema.Struct({ format: Schema.Int }))
+const decodeVersion = Schema.decodeUnknownSync(Versioned)
+const decode = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(Content)))
+
+/** The fields in a fixed order, for the checksum. */
+const plain = ({ clusterId, founding, incarnation, nodeId, raftPort, refused }: Identity): Identity => ({
+  nodeId,
+  incarnation,
+  clusterId,
+  founding,
+  raftPort,
+  // Absent if the node was never refused, as in files written before refusals existed.
+  ...(refused === undefined ? {} : { refused })
+})
+
+const checksumOf = (identity: Identity): number => crc32(JSON.stringify(plain(identity)))
+
+/**
+ * Reads the identity; null if there is no file. Rejects with `StorageFailed` if the file is damaged or has a newer
+ * format.
+ */
+export const readIdentity = async (path: string): Promise<Identity | null> => {
+  const bytes = await readFileIfPresent(path)
+  if (bytes === null) return null
+  const text = bytes.toString("utf8")
+  const damaged = (why: string) =>
+    untrustedData(`the identity file ${path} is damaged: ${why}. Restore it if you have a copy`)
+  let format: number
+  try {
+    format = decodeVersion(text).format
+  } catch (cause) {
+    throw damaged(reasonOf(cause))
+  }
+  if (format > identityFormat) throw newerFormat(path, format, identityFormat)
+  let content: typeof Content.Type
+  try {
+    content = decode(text)
+  } catch (cause) {
+    throw damaged(reasonOf(cause))
+  }
+  if (content.checksum !== checksumOf(content)) throw damaged("its checksum is wrong")
+  return plain(content)
+}
+
+/** Resolves when the identity is durable. */
+export const writeIdentity = (path: string, identity: Identity): Promise<void> => {
+  const content = { format: identityFormat, ...plain(identity), checksum: checksumOf(identity) }
+  return replaceFile(path, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
+}

@@ -1,0 +1,133 @@
+/** Connects to another node: TCP, then SSH with a check of the host key, then the lanes. */
+import type { HostPort } from "@distkv/core"
+import { connect } from "node:net"
+import ssh2, { type ClientErrorExtensions } from "ssh2"
+import { maxUnauthenticatedBytes, sourceOf } from "../accepting/LoginLimiter.ts"
+import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
+import type { Purpose } from "../wire/Hello.ts"
+import { filterMessages } from "../wire/MessageFilter.ts"
+import { useFastCipher } from "../wire/PacketCipher.ts"
+import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
+import { algorithms, bulkLane, controlSubsystem, raftLane, sshIdent, sshUser } from "../wire/SshWire.ts"
+
+export interface DialRequest {
+  readonly target: HostPort
+  readonly privateKey: string
+  /** This node's public key with its comment, for messages that say what to add to a file. */
+  readonly ownLine: string
+  readonly purpose: Purpose
+  /** Timeout for the first answer, in milliseconds. The system resends a lost first packet only after a second. */
+  readonly connectTimeoutMs: number
+  /** Timeout from the first answer until authentication, in milliseconds. */
+  readonly timeoutMs: number
+  /** Returns the trusted key that the host presented, or the reason to reject it. Called at each key exchange. */
+  readonly verify: (blob: Buffer) => AuthorizedKey | string
+  readonly events: ConnectionEvents
+  /** A host has answered at this address, but has not proved its identity yet. */
+  readonly found?: (source: string) => void
+  /** The connection is authenticated, and its lanes are being opened. */
+  readonly connected: (connection: PeerConnection) => void
+  /** The attempt has failed. */
+  readonly failed: (reason: string) => void
+}
+
+/** A clearer message for a failed handshake, if ssh2's message does not explain it. */
+const explain = (error: Error & ClientErrorExtensions, ownLine: string): string =>
+  error.level === "client-authentication"
+    ? `it does not accept this node's key; add this line to its authorized.keys: ${ownLine}`
+    : error.message
+
+const openLanes = (client: ssh2.Client, connection: PeerConnection, purpose: Purpose): void => {
+  const opened = (name: "raft" | "control") => (error: Error | undefined, channel: ssh2.ClientChannel) => {
+    if (error === undefined) connection.attach(name, channel)
+    else connection.close(`its ${name} channel did not open: ${error.message}`)
+  }
+  try {
+    if (purpose === "link") {
+      client.forwardOut("raft", 0, raftLane.host, raftLane.port, opened("raft"))
+      // The link works without this lane, which older versions do not have.
+      client.forwardOut("bulk", 0, bulkLane.host, bulkLane.port, (error, channel) => {
+        if (error === undefined) connection.attach("bulk", channel)
+      })
+    }
+    client.subsys(controlSubsystem, opened("control"))
+  } catch (cause) {
+    // ssh2 throws if the connection has just been lost.
+    connection.close(cause instanceof Error ? cause.message : String(cause))
+  }
+}
+
+/**
+ * Dials once, and later calls either `connected` or `failed`. The returned function cancels the attempt without calling
+ * either.
+ */
+export const dial = (request: DialRequest): () => void => {
+  const client = new ssh2.Client()
+  const socket = connect({ host: request.target.host, port: request.target.port, noDelay: true })
+  let done = false
+  let key: AuthorizedKey | null = null
+  let refusal: string | null = null
+  let connection: PeerConnection | null = null
+  const settle = (then: () => void): void => {
+    if (done) return
+    done = true
+    clearTimeout(timer)
+    socket.off("data", count)
+    then()
+  }
+  const fail = (reason: string) =>
+    settle(() => {
+      socket.destroy()
+      request.failed(reason)
+    })
+  let receivedBytes = 0
+  const count = (chunk: Buffer) => {
+    receivedBytes += chunk.length
+    if (receivedBytes > maxUnauthenticatedBytes) fail("it sent more data than a handshake needs")
+  }
+  const failAfter = (ms: number) => setTimeout(() => fail(`it did not answer within ${ms} ms`), ms)
+  let timer = failAfter(request.connectTimeoutMs)
+  socket.once("connect", () => {
+    clearTimeout(timer)
+    if (!done) timer = failAfter(request.timeoutMs)
+    request.found?.(sourceOf(socket))
+  })
+  // These listeners stay for the connection's lifetime, because ssh2 may report several errors, even late ones.
+  socket.on("error", (error) => fail(error.message))
+  client.on("error", (error) => {
+    fail(refusal ?? explain(error, request.ownLine))
+    connection?.destroy(refusal ?? error.message)
+  })
+  client.on("close", () => fail(refusal ?? "it closed the connection during the handshake"))
+  client.on("handshake", () => useFastCipher(client))
+  client.on("ready", () =>
+    settle(() => {
+      const end = { socket, end: () => void client.end(), rekey: null }
+      if (key === null) return request.failed("its host key was never checked")
+      connection = new PeerConnection(end, key, request.purpose, request.events)
+      request.connected(connection)
+      openLanes(client, connection, request.purpose)
+    }))
+  client.connect({
+    sock: socket,
+    username: sshUser,
+    privateKey: request.privateKey,
+    algorithms,
+    ident: sshIdent,
+    readyTimeout: 0,
+    authHandler: ["publickey"],
+    hostVerifier: (blob: Buffer): boolean => {
+      const verdict = request.verify(blob)
+      if (typeof verdict === "string") refusal = verdict
+      else key = verdict
+      return typeof verdict !== "string"
+    }
+  })
+  filterMessages(client, () => true)
+  // Attached only after ssh2 has paused the socket: bytes that arrived before ssh2 listens would be lost.
+  socket.on("data", count)
+  return () =>
+    settle(() => {
+      socket.destroy()
+    })
+}

@@ -1,0 +1,109 @@
+/** The connections that a node opens itself: to members, and for single requests. */
+import {
+  type Address,
+  type AdminCommand,
+  type AdminResult,
+  findMember,
+  type HostPort,
+  InvalidRequest,
+  type NodeId,
+  type NoLeader,
+  splitHostPort
+} from "@distkv/core"
+import { Effect } from "effect"
+import { type AuthorizedKey, fingerprintOf } from "../keys/AuthorizedKeys.ts"
+import type { OwnKey } from "../keys/OwnKey.ts"
+import type { TrustedKeys } from "../keys/TrustedKeys.ts"
+import type { SshSettings } from "../SshSettings.ts"
+import { dial } from "./Dialer.ts"
+import type { Links } from "./Links.ts"
+import { call } from "./RemoteCall.ts"
+
+export interface Dialling {
+  readonly settings: SshSettings
+  readonly key: OwnKey
+  readonly trusted: TrustedKeys
+}
+
+/** The trusted key that a host presented, or the reason to reject it. */
+const verifyHost = (parts: Dialling, blob: Buffer): AuthorizedKey | string => {
+  parts.trusted.refresh()
+  const key = parts.trusted.find(blob)
+  if (key?.publicKey === parts.key.publicKey) return "it is this node itself, or a node with a copy of its key"
+  return key ?? `its key ${fingerprintOf(blob)} is not in this node's ${parts.trusted.path}` +
+      (parts.settings.trust === "members" ? ", and no member has it" : "")
+}
+
+/** Sends a request to the node at an address. */
+export const ask = (
+  parts: Dialling,
+  links: Links,
+  address: Address,
+  command: AdminCommand,
+  remainingMs: number
+): Effect.Effect<AdminResult, NoLeader | InvalidRequest> =>
+  Effect.flatMap(targetOf(address), (target) =>
+    call({
+      address,
+      target,
+      command,
+      remainingMs,
+      privateKey: parts.key.privateKey,
+      ownLine: parts.key.line,
+      verify: (blob) => verifyHost(parts, blob),
+      events: links.events,
+      adopt: (connection) => links.adopt(connection)
+    }))
+
+export const targetOf = (address: Address): Effect.Effect<HostPort, InvalidRequest> => {
+  const target = splitHostPort(address)
+  return target === undefined
+    ? Effect.fail(
+      new InvalidRequest({
+        message: `an address must be HOST:PORT, such as 127.0.0.1:12000, not ${JSON.stringify(address)}`
+      })
+    )
+    : Effect.succeed(target)
+}
+
+/** Dials a member at its address in the membership, and accepts only the member's key. */
+export const reach = (parts: Dialling, links: Links, id: NodeId, done: (reached: boolean) => void): () => void => {
+  const member = findMember(links.membership, id)
+  const target = member === undefined ? undefined : splitHostPort(member.address)
+  const failed = (reason: string) => {
+    links.unreached(id, reason)
+    done(false)
+  }
+  const failSoon = (reason: string) => {
+    const timer = setTimeout(() => failed(reason), 0)
+    return () => clearTimeout(timer)
+  }
+  if (member === undefined || target === undefined) return failSoon("its address is not of the form HOST:PORT")
+  parts.trusted.refresh()
+  if (!parts.trusted.has(member.publicKey)) {
+    return failSoon(
+      `its key is not in this node's ${parts.trusted.path}; add this line there: ${member.publicKey}`
+    )
+  }
+  return dial({
+    target,
+    privateKey: parts.key.privateKey,
+    ownLine: parts.key.line,
+    purpose: "link",
+    connectTimeoutMs: Math.max(250, parts.settings.electionTimeoutMs),
+    timeoutMs: Math.max(2000, 2 * parts.settings.electionTimeoutMs),
+    verify: (blob) => {
+      const key = verifyHost(parts, blob)
+      return typeof key === "string" || key.publicKey === member.publicKey
+        ? key
+        : `it has the key ${key.fingerprint}, which is not the key of ${id}`
+    },
+    events: links.events,
+    found: (source) => links.addresses.foundAt(id, source),
+    connected: (connection) => {
+      done(true)
+      links.adopt(connection)
+    },
+    failed
+  })
+}

@@ -1,6 +1,7 @@
 // Which module of the repository may import which: the arrows point one way, answers come back as data.
 //
-//   domain → formats → ports → store → raft → node → DistKvLayer → server
+//   domain → formats → ports → store → raft → node → service → DistKvLayer → server
+//                            requests → recipes ↗
 //
 // A module is a folder or a file at the top of a package's `src`, and `raft/rules`.
 import { dirname, join, posix, sep } from "node:path"
@@ -46,8 +47,8 @@ export const arrows = {
   ],
   "core/DistKvLeases": [...vocabulary, "core/DistKv"],
   "core/DistKvRecipes": [...vocabulary, "core/Txn"],
-  "core/requests": [...contracts, "core/service"],
-  "core/recipes": [...contracts, "core/requests", "core/service"],
+  "core/requests": contracts,
+  "core/recipes": [...contracts, "core/requests"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],

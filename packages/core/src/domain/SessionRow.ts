@@ -1,7 +1,7 @@
 /**
  * A row in which state stores and snapshots keep a part of the replicated state: of a write session, or of another
- * table of `store/tables/RowTables.ts`, which describes the keys. A row begins with its key: two numbers up to 2^53 - 1, eight
- * bytes each and big-endian, so that rows are ordered by their bytes.
+ * table of `store/tables/RowTables.ts`, which describes the keys. A row begins with its key: two numbers up to
+ * 2^53 - 1, eight bytes each and big-endian, so that rows are ordered by their bytes.
  */
 import { allocate, copyOf, putU32 } from "./Bytes.ts"
 import type { SessionId } from "./Position.ts"

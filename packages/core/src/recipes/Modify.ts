@@ -10,7 +10,7 @@ import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.t
 import { type CompareFailed, InvalidRequest, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { invalid, keyOf, timeoutOf } from "../requests/Checks.ts"
-import { writeOptions } from "../service/Writes.ts"
+import { writeOptions } from "../requests/WriteChecks.ts"
 import { KeyWork, type ModifyCall, type StoreCalls, unserved } from "./ModifyQueue.ts"
 
 /** The keys that have calls at present. */

@@ -9,7 +9,7 @@ import type { Revision } from "../domain/Position.ts"
 import { owned } from "../requests/Answers.ts"
 import { attachedOf, attachNames } from "../requests/AttachChecks.ts"
 import { type Checked, invalid, isObject } from "../requests/Checks.ts"
-import { valueOf } from "../service/Writes.ts"
+import { valueOf } from "../requests/WriteChecks.ts"
 
 export type Modifier = (entry: Entry | null) => readonly [result: unknown, change: EntryChange]
 

@@ -12,16 +12,16 @@ import type {
 import { InvalidRequest } from "../DistKvError.ts"
 import type { Key } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
-import type { Page } from "../service/Pages.ts"
-import { writeOptions } from "../service/Writes.ts"
 import { boundOf, callNames, type Checked, flagOf, invalid, keyOf, revisionOf, timeoutOf } from "./Checks.ts"
+import type { Page } from "./Page.ts"
+import { writeOptions } from "./WriteChecks.ts"
 
-export { compactCommand, deleteCommand, deleteRangeCommand, setCommand, setManyCommand } from "../service/Writes.ts"
 export { isAttaching } from "./AttachChecks.ts"
 export { keyOf, leaseOf, ttlOf } from "./Checks.ts"
 export { grantOf } from "./GrantChecks.ts"
 export { keyPlaceOf, placeOf } from "./SessionChecks.ts"
 export { type CheckedWatch, watchOf } from "./WatchChecks.ts"
+export { compactCommand, deleteCommand, deleteRangeCommand, setCommand, setManyCommand } from "./WriteChecks.ts"
 
 const defaultLimit = 1000
 const maxLimit = 10_000

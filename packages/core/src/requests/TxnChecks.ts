@@ -3,11 +3,11 @@ import { InvalidRequest } from "../DistKvError.ts"
 import { type CommandOf, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
-import { deleteRangeCommand, valueOf } from "../service/Writes.ts"
 import type { Guard, Op, Txn, TxnListOptions } from "../Txn.ts"
 import { attachedSetOf, attachNames, isAttaching } from "./AttachChecks.ts"
 import { type Checked, flagOf, invalid, isObject, keyOf, revisionOf } from "./Checks.ts"
 import { atOf, pageOf } from "./Requests.ts"
+import { deleteRangeCommand, valueOf } from "./WriteChecks.ts"
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -9,8 +9,8 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import type { EntryCopy, PastStore, Scan } from "../ports/StateStore.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
 import type { Checked } from "../requests/Checks.ts"
+import type { Page } from "../requests/Page.ts"
 import { alive, bytesOf, checkpointWith, copying } from "./Backup.ts"
-import type { Page } from "./Pages.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */

@@ -11,10 +11,11 @@ import { answered, refusedOutcome } from "../requests/Answers.ts"
 import { leaseOf, timeoutOf } from "../requests/Checks.ts"
 import { grantOf } from "../requests/GrantChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
+import { writeOptions } from "../requests/WriteChecks.ts"
 import { ask } from "./Administration.ts"
 import type { Calls } from "./Calls.ts"
 import { whenAllKnow } from "./FeatureWait.ts"
-import { type ResultOf, writeOptions } from "./Writes.ts"
+import type { ResultOf } from "./Writes.ts"
 
 type Leases = DistKv["Service"]["leases"]
 

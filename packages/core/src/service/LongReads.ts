@@ -13,11 +13,12 @@ import type { Revision } from "../domain/Position.ts"
 import type { Scan } from "../ports/StateStore.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { answered, futureRevision, owned } from "../requests/Answers.ts"
+import type { Page } from "../requests/Page.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
 import { RangeAt } from "../store/keys/RangeAt.ts"
 import type { Look } from "./Calls.ts"
-import { listPage, type Page } from "./Pages.ts"
+import { listPage } from "./Pages.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** The most bytes of the values that `getMany` returns. */

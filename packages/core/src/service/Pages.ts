@@ -2,20 +2,11 @@
 import type { Consistency, ListResult } from "../DistKv.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry } from "../domain/Entry.ts"
-import type { Scan } from "../ports/StateStore.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { owned } from "../requests/Answers.ts"
+import type { Page } from "../requests/Page.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
 import { withTime } from "./TimeLeft.ts"
-
-/** The bounds of a page. */
-export interface Page {
-  readonly scan: Scan
-  readonly after: string | null
-  readonly limit: number
-  /** Count the entries of the whole range too. */
-  readonly count: boolean
-}
 
 /** The work of reading a row of a page, and of passing a change that is in no checkpoint yet, in bytes copied. */
 const rowWeight = 512

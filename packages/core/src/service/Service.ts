@@ -13,6 +13,7 @@ import { withRecipes } from "../recipes/Recipes.ts"
 import { keyOf } from "../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../requests/Requests.ts"
 import { placeOf } from "../requests/SessionChecks.ts"
+import { deleteCommand, setCommand } from "../requests/WriteChecks.ts"
 import { addAccess } from "./access/Access.ts"
 import * as Administration from "./Administration.ts"
 import { backup } from "./Backup.ts"
@@ -24,7 +25,7 @@ import { copiesOf, lookUp, readsOf } from "./Reads.ts"
 import { directTxnOf, txnOver } from "./Txns.ts"
 import { feedsOf } from "./WatchFeeds.ts"
 import { watchOver } from "./Watching.ts"
-import { deleteCommand, deleteResultOf, setCommand, setResultOf, writesOf } from "./Writes.ts"
+import { deleteResultOf, setResultOf, writesOf } from "./Writes.ts"
 
 /** Reads a node's state unless it is closed. A node that has failed still answers. */
 const whileOpen = (node: RaftNode) => <A>(look: () => A): Effect.Effect<A, Shutdown> =>

@@ -30,6 +30,7 @@ import { timeoutOf } from "../requests/Checks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { futureIn, txnCommand } from "../requests/TxnChecks.ts"
+import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
 import { type Executed, type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
@@ -37,7 +38,6 @@ import type { Calls, Look } from "./Calls.ts"
 import { whenAllKnow } from "./FeatureWait.ts"
 import { measured, workOf } from "./LongReads.ts"
 import { withTime } from "./TimeLeft.ts"
-import { writeOptions } from "./Writes.ts"
 
 type Command = CommandOf<"GuardedTxn">
 type Refusal = Exclude<FinishedTxn["end"], Executed>

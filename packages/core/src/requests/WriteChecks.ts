@@ -1,0 +1,129 @@
+/** Checks the arguments of writes, and turns them into commands. */
+import type { DeleteOptions, DeleteRangeOptions, LeaseOption, SetOptions } from "../DistKv.ts"
+import { InvalidRequest } from "../DistKvError.ts"
+import { type Command, type KeyRange, maxDeleteRange, maxTxnOperations } from "../domain/Command.ts"
+import type { Key } from "../domain/Entry.ts"
+import { attachedSetOf, attachNames, isAttaching } from "./AttachChecks.ts"
+import { boundOf, callNames, type Checked, flagOf, invalid, isObject, keyOf, revisionOf, writeNames } from "./Checks.ts"
+
+export const writeOptions = {
+  call: new Set<string>(callNames),
+  write: new Set<string>(writeNames),
+  set: new Set<string>(
+    [...writeNames, ...attachNames, "ifRevision", "previous", "keepValue"] satisfies ReadonlyArray<
+      keyof (SetOptions & LeaseOption)
+    >
+  ),
+  delete: new Set<string>([...writeNames, "ifRevision", "previous"] satisfies ReadonlyArray<keyof DeleteOptions>),
+  deleteRange: new Set<string>(
+    [...writeNames, "prefix", "from", "to", "all", "limit"] satisfies ReadonlyArray<keyof DeleteRangeOptions>
+  )
+}
+
+const encoder = new TextEncoder()
+
+export const valueOf = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> => {
+  // Encoding would replace half a surrogate pair by U+FFFD, and so store a different value.
+  if (typeof value === "string" && !value.isWellFormed()) return invalid("a text value must be a well-formed string")
+  const bytes = typeof value === "string" ? encoder.encode(value) : value
+  if (!(bytes instanceof Uint8Array)) return invalid("a value must be a Uint8Array or a string")
+  return bytes.length <= maxBytes
+    ? bytes
+    : new InvalidRequest({
+      message: `the value has ${bytes.length} bytes, and the limit is ${maxBytes}`,
+      tooLarge: true
+    })
+}
+
+export const setCommand = (
+  key: string,
+  value: Uint8Array | string,
+  options: (SetOptions & LeaseOption) | undefined,
+  maxBytes: number
+): Checked<Command> => {
+  const checkedKey = keyOf(key)
+  if (typeof checkedKey !== "string") return checkedKey
+  const bytes = valueOf(value, maxBytes)
+  if (bytes instanceof InvalidRequest) return bytes
+  const ifRevision = revisionOf("ifRevision", options?.ifRevision, 0)
+  if (ifRevision instanceof InvalidRequest) return ifRevision
+  const previous = flagOf("previous", options?.previous)
+  if (typeof previous !== "boolean") return previous
+  const put = { _tag: "Put", key: checkedKey, value: bytes, ifRevision, previous, leaseId: null } as const
+  if (!isAttaching(options)) return put
+  const attached = attachedSetOf(options!, bytes)
+  return attached instanceof InvalidRequest ? attached : { ...put, ...attached }
+}
+
+export const setManyCommand = (
+  entries: ReadonlyArray<readonly [string, Uint8Array | string]>,
+  maxBytes: number
+): Checked<Command> => {
+  // Unlike `every`, `findIndex` also looks at holes.
+  if (!Array.isArray(entries) || entries.findIndex((entry) => !Array.isArray(entry) || entry.length !== 2) >= 0) {
+    return invalid("entries must be an array of [key, value] pairs")
+  }
+  if (entries.length === 0 || entries.length > maxTxnOperations) {
+    return invalid(`one call sets 1 to ${maxTxnOperations} keys, not ${entries.length}`)
+  }
+  const puts: Array<{ readonly key: Key; readonly value: Uint8Array }> = []
+  const seen = new Set<string>()
+  for (const [key, value] of entries) {
+    const checkedKey = keyOf(key)
+    if (typeof checkedKey !== "string") return checkedKey
+    if (seen.has(key)) return invalid(`one call cannot set the same key twice: ${JSON.stringify(key)}`)
+    seen.add(key)
+    const bytes = valueOf(value, maxBytes)
+    if (bytes instanceof InvalidRequest) return bytes
+    puts.push({ key: checkedKey, value: bytes })
+  }
+  return { _tag: "Txn", puts }
+}
+
+export const deleteCommand = (key: string, options: DeleteOptions | undefined): Checked<Command> => {
+  const checkedKey = keyOf(key)
+  if (typeof checkedKey !== "string") return checkedKey
+  const ifRevision = revisionOf("ifRevision", options?.ifRevision, 1)
+  if (ifRevision instanceof InvalidRequest) return ifRevision
+  const previous = flagOf("previous", options?.previous)
+  if (typeof previous !== "boolean") return previous
+  return { _tag: "Delete", key: checkedKey, ifRevision, ...(previous && { previous }) }
+}
+
+export const compactCommand = (revision: number): Checked<Command> => {
+  const checked = revisionOf("revision", revision, 0)
+  if (checked === null) return invalid("a revision is needed")
+  return checked instanceof InvalidRequest ? checked : { _tag: "Compact", revision: checked }
+}
+
+export const deleteRangeCommand = (options: DeleteRangeOptions): Checked<Command> => {
+  if (!isObject(options)) return invalid("a range delete needs exactly one of: a prefix, from and/or to, all")
+  const given = [
+    options.prefix !== undefined,
+    options.from !== undefined || options.to !== undefined,
+    options.all !== undefined
+  ].filter(Boolean).length
+  if (given !== 1) return invalid("a range delete needs exactly one of: a prefix, from and/or to, all")
+  const range = rangeOf(options)
+  if (range instanceof InvalidRequest) return range
+  const { limit } = options
+  if (limit === undefined) return { _tag: "DeleteRange", range }
+  return Number.isInteger(limit) && limit >= 1 && limit <= maxDeleteRange
+    ? { _tag: "DeleteRange", range, limit }
+    : invalid(`limit must be a whole number from 1 to ${maxDeleteRange}`)
+}
+
+const rangeOf = (options: DeleteRangeOptions): Checked<KeyRange> => {
+  if (options.all !== undefined) return options.all === true ? { _tag: "All" } : invalid("all must be true")
+  if (options.prefix !== undefined) {
+    const prefix = keyOf(options.prefix)
+    return typeof prefix === "string"
+      ? { _tag: "Prefix", prefix }
+      : invalid("prefix must be a well-formed string of 1 to 1024 UTF-8 bytes")
+  }
+  const from = boundOf("from", options.from)
+  if (from instanceof InvalidRequest) return from
+  const to = boundOf("to", options.to)
+  if (to instanceof InvalidRequest) return to
+  return { _tag: "Between", from, to }
+}

@@ -66,14 +66,16 @@ export const arrows = {
   "core/service": machinery,
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": core,
+  "core/internal": core,
   "core/testing": core,
   files: [],
-  "transport-ssh": ["@distkv/core", "@distkv/files"],
-  "storage-lmdb": ["@distkv/core", "@distkv/files"],
-  client: ["@distkv/core"],
-  effect: ["@distkv/core"],
+  "transport-ssh": ["@distkv/core", "@distkv/core/internal", "@distkv/files"],
+  "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files"],
+  client: ["@distkv/core", "@distkv/core/internal"],
+  effect: ["@distkv/core", "@distkv/core/internal"],
   server: [
     "@distkv/core",
+    "@distkv/core/internal",
     "@distkv/files",
     "@distkv/transport-ssh",
     "@distkv/transport-ssh/settings",
@@ -107,6 +109,7 @@ export const typesOnly = { "core/store": ["core/ports"] }
 export const doorsForTests = ["@distkv/core/testing"]
 export const doors = [
   "@distkv/core",
+  "@distkv/core/internal",
   "@distkv/effect",
   "@distkv/files",
   "@distkv/transport-ssh",

@@ -32,7 +32,7 @@ import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
 /** The program's version, which other nodes and operators can see. */
-export const version = "0.1.0"
+export const version = "0.3.0"
 
 export interface RaftNode extends Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
   readonly state: NodeState

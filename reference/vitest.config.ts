@@ -1,0 +1,10 @@
+import { defineConfig } from "vitest/config"
+
+export default defineConfig({
+  test: {
+    name: "reference",
+    include: ["*.test.ts"],
+    testTimeout: 120_000,
+    maxWorkers: 2
+  }
+})

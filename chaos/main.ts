@@ -1,16 +1,16 @@
 /** `npm run chaos -- [NAME] …`: what real processes are put through, by name. */
 import { access } from "./access/access.ts"
 import { limits } from "./access/limits.ts"
-import { failover } from "./failover.ts"
-import { floods } from "./flood.ts"
-import { frames } from "./frames.ts"
-import { hostile } from "./hostile.ts"
-import { install } from "./install.ts"
-import { locks } from "./locks.ts"
-import { mixed } from "./mixed.ts"
-import { UsageError } from "./Site.ts"
-import { stability } from "./stability.ts"
-import { transfers } from "./transfer.ts"
+import { failover } from "./commands/failover.ts"
+import { floods } from "./commands/flood.ts"
+import { frames } from "./commands/frames.ts"
+import { hostile } from "./commands/hostile.ts"
+import { install } from "./commands/install.ts"
+import { locks } from "./commands/locks.ts"
+import { mixed } from "./commands/mixed.ts"
+import { stability } from "./commands/stability.ts"
+import { transfers } from "./commands/transfer.ts"
+import { UsageError } from "./run/Options.ts"
 
 const commands = new Map([
   ["mixed", mixed],

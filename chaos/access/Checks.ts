@@ -1,5 +1,5 @@
 /** Prints each step of a run with its result, and collects those that differ from what is expected. */
-import { conclude, type Figure } from "../Report.ts"
+import { conclude, type Figure } from "../run/Report.ts"
 
 export class Checks {
   readonly problems: Array<string> = []

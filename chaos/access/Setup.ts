@@ -4,9 +4,9 @@ import { Effect } from "effect"
 import type { ChildProcess } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import { type Command, isAlive, start } from "../Processes.ts"
-import { system } from "../Resources.ts"
-import { until } from "../Waiting.ts"
+import { type Command, isAlive, start } from "../run/Processes.ts"
+import { system } from "../run/Resources.ts"
+import { until } from "../run/Waiting.ts"
 
 export const distkv: Command = [
   process.execPath,

@@ -1,0 +1,60 @@
+import { assert, describe, it } from "vitest"
+import type { Call, SeenRevision } from "../clients/Protocol.ts"
+import { Watched } from "./WatchAudit.ts"
+
+const set = (revision: number, value = `v${revision}`): SeenRevision => ({
+  revision,
+  at: 0,
+  changes: [{ key: "k", value }]
+})
+
+const write = (revision: number, value = `v${revision}`): Call => ({
+  client: "1-1",
+  node: 1,
+  called: 0,
+  returned: 1,
+  input: { op: "set", key: "k", value, ifRevision: null },
+  outcome: { _tag: "Answered", output: { _tag: "Set", revision, created: false, previous: undefined } }
+})
+
+const seen = (...nodes: ReadonlyArray<ReadonlyArray<SeenRevision>>): Watched => {
+  const watched = new Watched()
+  nodes.forEach((revisions, index) => watched.see(`n${index + 1}`, { after: 4, revisions }))
+  return watched
+}
+
+describe("what watchers saw", () => {
+  it("is in order when every watcher saw every write", () => {
+    const watched = seen([set(5), set(6)], [set(5), set(6)])
+    assert.deepStrictEqual(watched.check([write(3), write(5), write(6)]), [])
+    assert.strictEqual(watched.revisions, 2)
+  })
+
+  it("may not have a gap, or a revision twice", () => {
+    assert.deepStrictEqual(seen([set(5), set(7)]).check([]), ["the watcher of n1 saw revision 7 after 5"])
+    assert.deepStrictEqual(seen([set(5), set(5)]).check([]), ["the watcher of n1 saw revision 5 after 5"])
+  })
+
+  it("may not differ between nodes", () => {
+    assert.lengthOf(seen([set(5)], [set(5, "other")]).check([]), 1)
+  })
+
+  it("has every acknowledged write", () => {
+    assert.lengthOf(seen([set(5, "other")]).check([write(5)]), 1)
+    assert.lengthOf(seen([set(5)]).check([write(6)]), 1)
+  })
+
+  it("tells of a key that expired before its holder had to give up", () => {
+    const expiry = (revision: number, at: number): SeenRevision => ({
+      revision,
+      at,
+      changes: [{ key: "held/1/1", value: null, expired: true }]
+    })
+    const watched = seen([expiry(5, 7000)], [expiry(5, 2000)])
+    watched.leases.hold({ key: "held/1/1", until: 2000 })
+    assert.deepStrictEqual(watched.leases.check(), [])
+    assert.strictEqual(watched.leases.revisions, 1)
+    watched.leases.hold({ key: "held/1/1", until: 4500 })
+    assert.deepStrictEqual(watched.leases.check(), ["held/1/1 expired 2.5 ms before its holder had to give up"])
+  })
+})

@@ -1,11 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
-import { DistKv } from "distkv"
+import { DistKv, DistKvLayer } from "distkv"
+import { HttpServer } from "distkv/server"
 import { Duration, Effect } from "effect"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
 import { fileURLToPath } from "node:url"
+import { fruits } from "./keys.ts"
 import { store, visit } from "./main.ts"
+import { server } from "./server.ts"
 import { threeNodes } from "./threeNodes.ts"
 
 const temporaryDirectory = Effect.acquireRelease(
@@ -16,9 +19,37 @@ const temporaryDirectory = Effect.acquireRelease(
 const textOf = (file: string): string => fs.readFileSync(fileURLToPath(new URL(file, import.meta.url)), "utf8")
 
 describe("distkv inside a service", () => {
-  it("the README shows the example as it is", () => {
-    assert.include(textOf("../../README.md"), `\`\`\`ts\n${textOf("./main.ts")}\`\`\`\n`)
+  it.each([
+    ["README.md", "main.ts"],
+    ["docs/CALLS.md", "keys.ts"],
+    ["docs/GUIDE.md", "server.ts"]
+  ])("%s shows %s as it is", (page, file) => {
+    assert.include(textOf(`../../${page}`), `\`\`\`ts\n${textOf(`./${file}`)}\`\`\`\n`)
   })
+
+  it.live("the fruits are listed in two pages, and then deleted", () =>
+    Effect.gen(function*() {
+      const { deleted, page, rest } = yield* fruits
+      assert.deepStrictEqual(
+        [page, rest].map(({ entries, more }) => [entries.map(({ key }) => key), more]),
+        [[["fruit/apple", "fruit/fig"], true], [["fruit/pear"], false]]
+      )
+      assert.strictEqual(deleted, 2)
+      assert.isEmpty((yield* (yield* DistKv).list()).entries)
+    }).pipe(Effect.provide(DistKvLayer.memory)))
+
+  it.live("the server has the program's entries, a status and a backup", () =>
+    Effect.gen(function*() {
+      const program = Effect.gen(function*() {
+        const { url } = yield* HttpServer
+        const get = (route: string) => Effect.promise(async () => (await fetch(url + route)).text())
+        yield* visit
+        assert.strictEqual(yield* get("/v1/kv/visits"), "1")
+        assert.lengthOf(JSON.parse(yield* get("/v1/cluster")).members, 1)
+        assert.include(yield* get("/v1/snapshot"), "visits")
+      })
+      yield* Effect.provide(program, server(yield* temporaryDirectory, 0, 0))
+    }), 30_000)
 
   it.live("the example counts, and goes on counting when it is started again", () =>
     Effect.gen(function*() {

@@ -10,14 +10,15 @@ export const store = (directory: string) =>
     Layer.provide([SshTransport.layer({ dataDir: directory }), LmdbStorage.layer({ directory })])
   )
 
-/** Increments a counter that all nodes share. If another node changes it in between, this one tries again. */
+/** Increments a counter that all nodes share, atomically. */
 export const visit = Effect.gen(function*() {
   const kv = yield* DistKv
-  const last = yield* kv.get("visits").pipe(Effect.catchTag("KeyNotFound", () => Effect.succeed(undefined)))
-  const count = last === undefined ? 1 : Number(new TextDecoder().decode(last.value)) + 1
-  yield* kv.set("visits", String(count), { ifRevision: last?.modRevision ?? 0 })
-  return count
-}).pipe(Effect.retry({ while: (error) => error._tag === "CompareFailed" }))
+  const { result } = yield* kv.modify("visits", (entry) => {
+    const count = entry === null ? 1 : Number(new TextDecoder().decode(entry.value)) + 1
+    return [count, { value: String(count) }]
+  })
+  return result
+})
 
 if (import.meta.main) {
   const program = Effect.flatMap(visit, (count) => Console.log(`visit ${count}`))

@@ -25,10 +25,11 @@ const on = <A, E, R>(node: number, effect: Effect.Effect<A, E, R>) =>
 const everywhere = <A, E, R>(times: number, effect: Effect.Effect<A, E, R>) =>
   Effect.all(Arr.makeBy(times, (node) => on(node, effect)), { concurrency: "unbounded" })
 
-it("the guide's snippets are the files of this folder", () => {
-  const snippets = [...read("../../docs/MIGRATING.md").matchAll(/^```\w*\n(.*?)^```$/gms)].map(([, code]) => code)
+it("the guide shows each file of this folder as it is, or links to it", () => {
+  const guide = read("../../docs/MIGRATING.md")
+  const snippets = [...guide.matchAll(/^```\w*\n(.*?)^```$/gms)].map(([, code]) => code)
   const files = fs.readdirSync(import.meta.dirname).filter((name) => !name.endsWith(".test.ts"))
-  assert.sameMembers(snippets, files.map(read))
+  assert.sameMembers(snippets, files.filter((name) => !guide.includes(`examples/migrating/${name})`)).map(read))
 })
 
 const joined = Effect.tap(threeNodes, Effect.forEach((kv) => kv.list({ timeout: "60 seconds" })))

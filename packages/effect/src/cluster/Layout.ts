@@ -1,4 +1,17 @@
-/** The keys of a cluster. `docs/WORKFLOWS.md` lists their values. */
+/**
+ * The keys of a cluster below its prefix, and their values:
+ *
+ *     runner/<address>, machine/<n>                  a runner and its machine id, on its member lease
+ *     last-machine                                   the last machine id given
+ *     lock/<group>:<shard>                           the owner's address, on its lock lease
+ *     message/<id>/request, …/state, …/reply/<n>     a request, its state and its replies, as JSON
+ *     todo/<shard>/<due>/<id>                        empty; exists until the request is done
+ *     done/<hash of type>/<time>/<id>                empty; exists from then on
+ *     primary/<primary key>                          the request's id
+ *     address/<hash of entity>/<id>                  the request's tag
+ *
+ * Each change of a request is one txn, guarded by the revision of its state.
+ */
 import { escape, hash, segment, sortable, unescape } from "../internal/Keys.ts"
 
 export interface EntityName {

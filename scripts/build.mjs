@@ -6,11 +6,11 @@
  * packages are linked here.
  */
 import { execFileSync } from "node:child_process"
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { dirname, join, relative, sep } from "node:path"
 import { readArguments } from "./arguments.mjs"
 import { pageModule } from "./dashboard.mjs"
-import { manifestIn, packages, root } from "./published.mjs"
+import { manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
 
 readArguments("npm run build", {})
 
@@ -28,19 +28,21 @@ const linkPackages = () => {
 /** Where a module of one of the packages lies in the root's `dist`. @param {string} specifier */
 const placeOf = (specifier) => {
   const found = packages.find(({ manifest: { name } }) => specifier === name || specifier.startsWith(`${name}/`))
-  const target = found?.manifest.publishConfig?.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
-  if (found === undefined || target == null) throw new Error(`${specifier} leads to no entry point of a package`)
-  return join(dist, found.folder, relative("dist", target.default))
+  const source = found?.manifest.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
+  if (found === undefined || typeof source !== "string") {
+    throw new Error(`${specifier} leads to no entry point of a package`)
+  }
+  return join(dist, found.folder, relative("dist", toTarget(source).default))
 }
 
-/** In one package the parts find each other by relative paths. @param {string} file */
-const relink = (file) => {
-  const text = readFileSync(file, "utf8")
-  const linked = text.replace(/(\bfrom |\bimport |\bimport\()"(@distkv\/[^"]+)"/g, (_, before, specifier) => {
-    const path = relative(dirname(file), placeOf(specifier)).split(sep).join("/")
-    return `${before}"${path.startsWith(".") ? path : `./${path}`}"`
-  })
-  if (linked !== text) writeFileSync(file, linked)
+/**
+ * In one package the parts find each other by relative paths.
+ * @param {string} specifier
+ * @param {string} file
+ */
+const toRelative = (specifier, file) => {
+  const path = relative(dirname(file), placeOf(specifier)).split(sep).join("/")
+  return path.startsWith(".") ? path : `./${path}`
 }
 
 /** The program is in the bundle, so its modules need not be there once more. @param {string} path */
@@ -51,9 +53,7 @@ const assemble = () => {
     cpSync(join(path, "dist"), join(dist, folder), { recursive: true, filter: isPublished })
     if (existsSync(join(path, "bin"))) cpSync(join(path, "bin"), join(dist, folder, "bin"), { recursive: true })
   }
-  for (const file of readdirSync(dist, { recursive: true, encoding: "utf8" })) {
-    if (/\.(js|d\.ts)$/.test(file)) relink(join(dist, file))
-  }
+  replaceImports(dist, toRelative)
 }
 
 /** `distkv` needs what the packages in it need, in the same versions. */

@@ -1,13 +1,14 @@
 /**
  * Makes `npm pack` and `npm publish` right in the folder of a package: `prepack` puts the published manifest in the
- * place of the repository's, `postpack` puts that back. `npm run pack` does without, since it packs copies.
+ * place of the repository's and gives internal entry points their private names, `postpack` undoes both.
+ * `npm run pack` does without, since it packs copies.
  *
  *   node ../../scripts/manifest.mjs publish|restore
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { endWithUsage } from "./arguments.mjs"
-import { manifestIn, publishedManifest } from "./published.mjs"
+import { fromPrivate, manifestIn, publishedManifest, replaceImports, toPrivate } from "./published.mjs"
 
 const directory = process.cwd()
 const manifest = join(directory, "package.json")
@@ -15,7 +16,9 @@ const manifest = join(directory, "package.json")
 const kept = join(directory, "dist", "package.json.kept")
 
 const restore = () => {
-  if (existsSync(kept)) renameSync(kept, manifest)
+  if (!existsSync(kept)) return
+  replaceImports(join(directory, "dist"), fromPrivate)
+  renameSync(kept, manifest)
 }
 
 const publish = () => {
@@ -28,6 +31,7 @@ const publish = () => {
   const published = `${JSON.stringify(publishedManifest(manifestIn(directory)), null, 2)}\n`
   writeFileSync(kept, text)
   writeFileSync(manifest, published)
+  replaceImports(join(directory, "dist"), toPrivate)
 }
 
 const [step, ...others] = process.argv.slice(2)

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { readArguments } from "./arguments.mjs"
-import { manifestIn, packages, publishedManifest, root } from "./published.mjs"
+import { manifestIn, packages, publishedManifest, replaceImports, root, toPrivate } from "./published.mjs"
 
 const { to = "packed" } = readArguments("npm run pack -- [--to DIRECTORY]", { to: { type: "string" } })
 const target = resolve(root, to)
@@ -20,6 +20,7 @@ const pack = (name, path, manifest) => {
   for (const part of readdirSync(path).filter((one) => parts.test(one))) {
     cpSync(join(path, part), join(copy, part), { recursive: true })
   }
+  replaceImports(join(copy, "dist"), toPrivate)
   writeFileSync(join(copy, "package.json"), `${JSON.stringify(publishedManifest(manifest), null, 2)}\n`)
   const args = ["pack", copy, "--ignore-scripts", "--silent", "--pack-destination", target]
   execFileSync("npm", args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], shell: onWindows })

@@ -1,5 +1,5 @@
 // What many simulated runs added up to.
-import { addCounts, missingFrom } from "@distkv/core/testing"
+import { addCounts, missingFrom } from "@distkv/core/internal/testing"
 import { performance } from "node:perf_hooks"
 
 /** @typedef {import("../packages/core/src/testing/Simulation.ts").SimReport} SimReport */

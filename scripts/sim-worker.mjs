@@ -1,5 +1,5 @@
 // Runs the simulations that scripts/sim.mjs hands out, one after the other.
-import { planOf, simulatePlan } from "@distkv/core/testing"
+import { planOf, simulatePlan } from "@distkv/core/internal/testing"
 import { parentPort } from "node:worker_threads"
 
 parentPort?.on("message", (/** @type {{ token: string, events?: number }} */ task) => {

@@ -65,13 +65,15 @@ export const arrows = {
   "core/node": replica,
   "core/service": machinery,
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
-  "core/index": core,
+  "core/index": [...core, "core/deprecated"],
+  "core/deprecated": ["core/internal"],
+  "core/contract": [...contracts, "core/requests", "core/recipes"],
   "core/internal": core,
   "core/testing": core,
   files: [],
   "transport-ssh": ["@distkv/core", "@distkv/core/internal", "@distkv/files"],
   "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files"],
-  client: ["@distkv/core", "@distkv/core/internal"],
+  client: ["@distkv/core", "@distkv/core/internal", "@distkv/core/internal/contract"],
   effect: ["@distkv/core", "@distkv/core/internal"],
   server: [
     "@distkv/core",
@@ -85,6 +87,7 @@ export const arrows = {
     "@distkv/client/api",
     "@distkv/client/connections",
     "@distkv/client/contract",
+    "@distkv/client/internal",
     "@distkv/client/store-copy"
   ],
   // The entry points of the package that users install, which has all that is published.
@@ -106,10 +109,11 @@ export const arrows = {
 export const typesOnly = { "core/store": ["core/ports"] }
 
 /** Only code that is never published may import these. */
-export const doorsForTests = ["@distkv/core/testing"]
+export const doorsForTests = ["@distkv/core/testing", "@distkv/core/internal/testing"]
 export const doors = [
   "@distkv/core",
   "@distkv/core/internal",
+  "@distkv/core/internal/contract",
   "@distkv/effect",
   "@distkv/files",
   "@distkv/transport-ssh",
@@ -120,6 +124,7 @@ export const doors = [
   "@distkv/client/api",
   "@distkv/client/connections",
   "@distkv/client/contract",
+  "@distkv/client/internal",
   "@distkv/client/store-copy",
   "@distkv/server",
   "@distkv/server/client"

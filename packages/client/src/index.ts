@@ -3,8 +3,40 @@
  * of the interface, `RemoteDistKv` provides the service `DistKv`.
  */
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"
-export * from "./contract/Wire.ts"
-export * from "./DistKvClient.ts"
+export {
+  AddMemberJson,
+  AddressJson,
+  ClusterJson,
+  CompactedJson,
+  CompactJson,
+  CurrentJson,
+  DeleteJson,
+  DeleteRangeJson,
+  EncryptionJson,
+  EntryJson,
+  LeaseText,
+  ListedJson,
+  ListJson,
+  LogIndexText,
+  MemberChangedJson,
+  MemberJson,
+  OutcomeJson,
+  ReadinessJson,
+  RemovedJson,
+  RevisionJson,
+  RevisionText,
+  RoleJson,
+  SessionJson,
+  SetJson,
+  SetManyJson,
+  TermText,
+  toEntry,
+  toOutcome,
+  TransferJson,
+  TransferredJson
+} from "./contract/Wire.ts"
+export * from "./deprecated/index.ts"
+export { type ClientError, DistKvClient } from "./DistKvClient.ts"
 export { Unreachable } from "./Endpoints.ts"
 export type { LeaseClient } from "./LeaseCalls.ts"
 export * as RemoteDistKv from "./RemoteDistKv.ts"

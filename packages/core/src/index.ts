@@ -1,86 +1,225 @@
-/** The public interface, and the only module that other packages import. */
-export { clusterStatus } from "./ClusterStatus.ts"
+/** `@distkv/core`: the public interface. Names that only our own packages need belong in `internal.ts`. */
+export * from "./deprecated.ts"
 export {
-  type DirectCalls,
-  directCalls,
-  type Done,
-  type NodeSummary,
-  type ServedWatch,
-  type WatchFeed
-} from "./DirectCalls.ts"
-export * from "./DistKv.ts"
-export * from "./DistKvConfig.ts"
-export * from "./DistKvError.ts"
-export * from "./DistKvLayer.ts"
-export * from "./DistKvSettings.ts"
+  type AddMember,
+  type AtRevision,
+  type AttachOptions,
+  type CallOptions,
+  type ChangeOptions,
+  type Consistency,
+  type DeleteOptions,
+  type DeleteRangeOptions,
+  type DeleteRangeResult,
+  type DeleteResult,
+  DistKv,
+  type EntriesOptions,
+  type EntryChange,
+  type IdempotencyKey,
+  type IfLeased,
+  type IfPast,
+  type JoinOptions,
+  type LeaseOption,
+  type ListOptions,
+  type ListResult,
+  type ManyResult,
+  type ModifyResult,
+  type RangeOptions,
+  type ReadEntry,
+  type ReadInfo,
+  type ReadOptions,
+  type SetOptions,
+  type SetResult,
+  type WriteOptions,
+  type WriteOutcome
+} from "./DistKv.ts"
+export { settingsConfig } from "./DistKvConfig.ts"
 export {
-  Command,
-  commandKind,
-  type CommandOf,
-  KeyRange,
-  maxDeleteRange,
-  maxTxnOperations,
-  Outcome,
-  SessionOwner
-} from "./domain/Command.ts"
-export * from "./domain/Entry.ts"
+  AlreadyOpened,
+  type Applied,
+  type ClusterError,
+  Compacted,
+  CompareFailed,
+  DeadlineExceeded,
+  DistKvError,
+  Forbidden,
+  InvalidRequest,
+  isStorageFailed,
+  KeyNotFound,
+  LeaseExists,
+  LeaseNotFound,
+  LockLost,
+  LockTimeout,
+  MembershipRejected,
+  NoLeader,
+  NotFound,
+  OutcomeUnknown,
+  Overloaded,
+  type ReadError,
+  type ServiceError,
+  SessionExpired,
+  Shutdown,
+  type StartError,
+  StorageFailed,
+  StorageFull,
+  Unauthorized,
+  type WriteError
+} from "./DistKvError.ts"
+export { checkSettings, DistKvLayer } from "./DistKvLayer.ts"
+export type { GrantOptions, HeldLease, HoldLease, Lease, Leases, LeaseState } from "./DistKvLeases.ts"
+export type {
+  Contender,
+  ElectedLeader,
+  Election,
+  Guarded,
+  HoldOptions,
+  InvalidValue,
+  Leadership,
+  Live,
+  LiveMap,
+  LiveMapState,
+  LiveOptions,
+  LiveStatus,
+  LiveValue,
+  LiveValueState,
+  Lock,
+  LockError,
+  LockOptions,
+  Recipes,
+  TryLockOptions,
+  WaitOptions,
+  WhileLeaderOptions
+} from "./DistKvRecipes.ts"
+export { defaultLimits, defaultSettings, Limits, Settings, type SettingsInput, Start } from "./DistKvSettings.ts"
+export type { MemberStatus, NodeMetrics, Readiness, RoleName, Status, StoreMetrics } from "./DistKvStatus.ts"
+export type { Changes, ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
+export { maxDeleteRange, maxTxnOperations, Outcome, SessionOwner } from "./domain/Command.ts"
+export {
+  compareKeys,
+  Entry,
+  type EntryMetadata,
+  isKey,
+  Key,
+  maxKeyBytes,
+  withoutValue,
+  withOwnValue
+} from "./domain/Entry.ts"
 export { ownFeatures } from "./domain/Features.ts"
-export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"
+export type { EventPage, HistoryEvent, HistoryPlace, PreviousEntry } from "./domain/HistoryEvent.ts"
 export {
-  formatHostPort,
-  type HostPort,
-  isLoopback,
-  parseEndpoint,
-  parseHostPort,
-  parseReachable,
-  splitHostPort
-} from "./domain/HostPort.ts"
-export { httpStatusOf } from "./domain/HttpStatus.ts"
-export * from "./domain/Identity.ts"
-export * from "./domain/Lease.ts"
-export * from "./domain/LogEntry.ts"
-export { SnapshotProgress, snapshotText } from "./domain/MemberReport.ts"
-export * from "./domain/Membership.ts"
-export { maxTimerMs, millisOf } from "./domain/Milliseconds.ts"
-export * from "./domain/PeerDirectory.ts"
-export * from "./domain/PeerMessage.ts"
-export * from "./domain/Position.ts"
-export * from "./domain/Rights.ts"
-export * from "./domain/Role.ts"
-export * from "./domain/SessionRow.ts"
-export * as SettingText from "./domain/SettingText.ts"
-export * from "./domain/Snapshot.ts"
-export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
-export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
-export * from "./formats/PeerCodec.ts"
-export * from "./formats/RecordCodec.ts"
-export * from "./formats/SnapshotReader.ts"
-export * from "./formats/SnapshotWriter.ts"
-export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
-export * as Offline from "./node/Offline.ts"
+  Address,
+  ClusterId,
+  HttpAddress,
+  Identity,
+  Incarnation,
+  NodeId,
+  PublicKey,
+  Refusal
+} from "./domain/Identity.ts"
+export { LeaseId, maxLeaseKeys, maxTtlMs } from "./domain/Lease.ts"
+export type { LogEntry } from "./domain/LogEntry.ts"
+export { SnapshotProgress } from "./domain/MemberReport.ts"
+export { emptyMembership, Member, Membership, Standing, Tombstone } from "./domain/Membership.ts"
+export {
+  directoryOf,
+  envelopeOf,
+  firstCallId,
+  type Introduction,
+  judgePeer,
+  maySay,
+  type PeerIdentity,
+  type PeerStanding,
+  removedNotice
+} from "./domain/PeerDirectory.ts"
+export {
+  AdminCommand,
+  AdminResult,
+  type AppendRequest,
+  type Envelope,
+  ForwardResult,
+  laneOf,
+  Link,
+  type PeerMessage,
+  type PeerMessageOf
+} from "./domain/PeerMessage.ts"
+export {
+  after,
+  before,
+  isMemberSession,
+  LogId,
+  LogIndex,
+  logStart,
+  Revision,
+  SessionId,
+  Term
+} from "./domain/Position.ts"
+export { AccessRole, maxPrefixes, type Rights } from "./domain/Rights.ts"
+export { type SessionRow, SessionRowMap } from "./domain/SessionRow.ts"
+export { isSameSnapshot, MalformedSnapshot, SnapshotHeader, SnapshotId, type SnapshotRow } from "./domain/Snapshot.ts"
+export type {
+  Comparison,
+  TxnDeleteRangeResponse,
+  TxnDeleteResponse,
+  TxnListResponse,
+  TxnResponse,
+  TxnSetResponse
+} from "./domain/Txn.ts"
+export { maxMessageBytes } from "./formats/MessageLayout.ts"
+export { decodeMessage, encodedSize, encodeMessage, MalformedMessage, SharedEncoding } from "./formats/PeerCodec.ts"
+export { entryAt, flawOfRecord, readRecord } from "./formats/RecordCodec.ts"
+export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.ts"
+export { SnapshotWriter } from "./formats/SnapshotWriter.ts"
 export { version } from "./node/RaftNode.ts"
-export * from "./ports/LogStore.ts"
+export {
+  flawOfWrite,
+  type HardState,
+  initialHardState,
+  type LogSize,
+  LogStore,
+  type LogWrite,
+  type RecoveredLog,
+  type TermRun
+} from "./ports/LogStore.ts"
 export * as MemoryLogStore from "./ports/MemoryLogStore.ts"
 export * as MemoryStateStore from "./ports/MemoryStateStore.ts"
 export * as MemoryTransport from "./ports/MemoryTransport.ts"
-export * from "./ports/StateStore.ts"
-export * from "./ports/Transport.ts"
-export * from "./raft/roles/Observer.ts"
-export { copyRange, type RangeCopy } from "./RangeCopy.ts"
-export { leaseOver } from "./recipes/HeldLease.ts"
-export { joinOneOf } from "./recipes/Joining.ts"
-export { LeaseQuestions } from "./recipes/KeepAliveBatch.ts"
-export { type LeasedQueues, leasedQueues } from "./recipes/LeasedQueues.ts"
-export { modifyOver } from "./recipes/Modify.ts"
-export { withRecipes } from "./recipes/Recipes.ts"
-export { pauseAfter } from "./recipes/Store.ts"
-export * as Requests from "./requests/Requests.ts"
-export { txnCommand } from "./requests/TxnChecks.ts"
-export { type Access, accessOf } from "./service/access/Access.ts"
-export type { Need } from "./service/access/KnownTokens.ts"
-export { denyRange, denyRole } from "./service/access/Reach.ts"
-export { restrict } from "./service/access/Restricted.ts"
-export * as Setting from "./Setting.ts"
-export { Spans } from "./Spans.ts"
-export { entryOf, fieldsOf } from "./store/Commands.ts"
-export * from "./Txn.ts"
+export {
+  type Checkpoint,
+  type DeletedKey,
+  type EntryCopy,
+  headerOfState,
+  type HistoryEvents,
+  type IncomingSnapshot,
+  metaOfSnapshot,
+  type PastEvent,
+  type PastStore,
+  type Scan,
+  type SnapshotContent,
+  SnapshotUnwritten,
+  type StateMeta,
+  StateStore,
+  type StoredMetadata,
+  type StoredSnapshot,
+  withoutHistory
+} from "./ports/StateStore.ts"
+export { type DurableClaim, type OpenTransport, type PeerTraffic, type Timing, Transport } from "./ports/Transport.ts"
+export {
+  type DeleteOp,
+  type DeleteRangeOp,
+  type GetOp,
+  Guard,
+  type Guards,
+  type ListOp,
+  Op,
+  type Ops,
+  type ResponseOf,
+  type Responses,
+  type SetOp,
+  type Txn,
+  type TxnDeleteOptions,
+  type TxnDeleteRangeOptions,
+  type TxnGetOptions,
+  type TxnListOptions,
+  type TxnRange,
+  type TxnResult,
+  type TxnSetOptions
+} from "./Txn.ts"

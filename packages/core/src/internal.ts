@@ -1,2 +1,98 @@
-/** For distkv's own packages. Nothing here is part of the public interface. */
-export { directCalls } from "./DirectCalls.ts"
+/** `@distkv/core/internal`: for distkv's own packages, and closed to users. */
+export { clusterStatus } from "./ClusterStatus.ts"
+export {
+  type DirectCalls,
+  directCalls,
+  type Done,
+  type NodeSummary,
+  type ServedWatch,
+  type WatchFeed
+} from "./DirectCalls.ts"
+export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
+export { flawOfTiming, limitSettings, nodeSettings } from "./DistKvSettings.ts"
+export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
+export { isBound, keyRule, maxBoundBytes } from "./domain/Entry.ts"
+export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"
+export {
+  formatHostPort,
+  type HostPort,
+  isLoopback,
+  parseEndpoint,
+  parseHostPort,
+  parseReachable,
+  splitHostPort
+} from "./domain/HostPort.ts"
+export { httpStatusOf } from "./domain/HttpStatus.ts"
+export { refusalText } from "./domain/Identity.ts"
+export { LeaseOwner, maxLeasesAtOnce, Ttl, withTtl } from "./domain/Lease.ts"
+export {
+  LogEntryFields,
+  maxCommandBytes,
+  recordHeaderBytes,
+  recordVersion,
+  sequenceAt,
+  sessionAt,
+  unacknowledgedAt
+} from "./domain/LogEntry.ts"
+export { snapshotText } from "./domain/MemberReport.ts"
+export { findMember, hasFeature, voterIds } from "./domain/Membership.ts"
+export { maxTimerMs, millisOf } from "./domain/Milliseconds.ts"
+export { maxCallMs, PeerMessageFields } from "./domain/PeerMessage.ts"
+export { flawOfRights, hasRole } from "./domain/Rights.ts"
+export type { Role } from "./domain/Role.ts"
+export { putSessionKey, sessionKey, sessionKeyBytes, swapped } from "./domain/SessionRow.ts"
+export * as SettingText from "./domain/SettingText.ts"
+export {
+  beginsAsSnapshot,
+  carriesReplaced,
+  chunkHeaderBytes,
+  chunkKind,
+  deletionBefore,
+  eventEntryLeased,
+  eventExpired,
+  eventHasBefore,
+  eventHasEntry,
+  eventHasPrevious,
+  eventHasReplaced,
+  eventPreviousLeased,
+  headerText,
+  maxChunkBytes,
+  maxRowBytes,
+  pastOf,
+  pastSnapshotVersion,
+  rowLeased,
+  snapshotVersion,
+  trailerBytes
+} from "./domain/Snapshot.ts"
+export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
+export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
+export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"
+export {
+  checksumOf,
+  digestOf,
+  sequenceOf,
+  sessionOf,
+  stamp,
+  unacknowledgedOf,
+  unstamped
+} from "./formats/RecordCodec.ts"
+export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
+export * as Offline from "./node/Offline.ts"
+export { type FollowerView, type NodeObserver, type NodeView, Observer } from "./raft/roles/Observer.ts"
+export { copyRange, type RangeCopy } from "./RangeCopy.ts"
+export { leaseOver } from "./recipes/HeldLease.ts"
+export { joinOneOf } from "./recipes/Joining.ts"
+export { LeaseQuestions } from "./recipes/KeepAliveBatch.ts"
+export { type LeasedQueues, leasedQueues } from "./recipes/LeasedQueues.ts"
+export { modifyOver } from "./recipes/Modify.ts"
+export { withRecipes } from "./recipes/Recipes.ts"
+export { pauseAfter } from "./recipes/Store.ts"
+export * as Requests from "./requests/Requests.ts"
+export { txnCommand } from "./requests/TxnChecks.ts"
+export { type Access, accessOf } from "./service/access/Access.ts"
+export type { Need } from "./service/access/KnownTokens.ts"
+export { denyRange, denyRole } from "./service/access/Reach.ts"
+export { restrict } from "./service/access/Restricted.ts"
+export * as Setting from "./Setting.ts"
+export { Spans } from "./Spans.ts"
+export { entryOf, fieldsOf } from "./store/Commands.ts"

@@ -6,23 +6,33 @@
  * simulated world, driven step by step. The other exports are their parts, and the laws that every implementation of a
  * port must satisfy.
  */
-export { StateMachine } from "../store/StateMachine.ts"
-export * from "./clients/AppendModel.ts"
-export * from "./clients/EntryModel.ts"
-export * from "./clients/Linearizability.ts"
-export * from "./Coverage.ts"
-export * from "./laws/DistKvLaws.ts"
-export * from "./laws/LogStoreLaws.ts"
-export { PastScript } from "./laws/PastScript.ts"
+export {
+  checkLinearizable,
+  type CheckOptions,
+  type Model,
+  type Operation,
+  type Verdict
+} from "./clients/Linearizability.ts"
+export * from "./deprecated.ts"
+export { distKvLaws } from "./laws/DistKvLaws.ts"
+export { laterStateLaws } from "./laws/LaterStateLaws.ts"
+export type { LogStoreHarness, LogStoreLaw } from "./laws/LogSamples.ts"
+export { logStoreLaws } from "./laws/LogStoreLaws.ts"
 export { statePastLaws } from "./laws/StatePastLaws.ts"
-export * from "./laws/StateStoreLaws.ts"
-export * from "./laws/TransportLaws.ts"
-export * as TransportStation from "./laws/TransportStation.ts"
-export * from "./SimPlan.ts"
-export * from "./simulate.ts"
-export * from "./Simulation.ts"
-export * from "./SimulationFailed.ts"
+export type { StateStoreHarness, StateStoreLaw } from "./laws/StateSamples.ts"
+export { stateStoreLaws } from "./laws/StateStoreLaws.ts"
+export { type TransportLaw, transportLaws } from "./laws/TransportLaws.ts"
+export type { TransportHarness } from "./laws/TransportStation.ts"
+export { type FaultClass, faultClasses } from "./SimPlan.ts"
+export { commonFaults, type Property, simulate, type SimulateOptions } from "./simulate.ts"
+export { SimulationFailed } from "./SimulationFailed.ts"
 export { addressOf } from "./world/Founding.ts"
-export * from "./world/NetworkFaults.ts"
+export {
+  calmNetwork,
+  type NetworkCounts,
+  type NetworkFaults,
+  type Packet,
+  type PacketFate
+} from "./world/NetworkFaults.ts"
 export { makePrng, type Prng } from "./world/Prng.ts"
-export * from "./world/SimCluster.ts"
+export { defaultSimSettings, SimCluster, type SimClusterOptions } from "./world/SimCluster.ts"

@@ -1,0 +1,83 @@
+/**
+ * `@distkv/core/internal/contract`: all that the client needs of core, and closed to users. It has the service's type,
+ * the errors, the checks of arguments and the recipes, and loads neither Raft nor the store.
+ */
+export {
+  type AddMember,
+  type AtRevision,
+  type CallOptions,
+  type ChangeOptions,
+  type Consistency,
+  type DeleteOptions,
+  type DeleteRangeOptions,
+  type DeleteRangeResult,
+  type DeleteResult,
+  DistKv,
+  type EntriesOptions,
+  type IdempotencyKey,
+  type IfLeased,
+  type IfPast,
+  type LeaseOption,
+  type ListOptions,
+  type ListResult,
+  type ManyResult,
+  type ReadEntry,
+  type ReadOptions,
+  type SetOptions,
+  type SetResult,
+  type WriteOptions,
+  type WriteOutcome
+} from "./DistKv.ts"
+export {
+  type AlreadyOpened,
+  type ClusterError,
+  Compacted,
+  CompareFailed,
+  DeadlineExceeded,
+  DistKvError,
+  Forbidden,
+  InvalidRequest,
+  KeyNotFound,
+  LeaseExists,
+  LeaseNotFound,
+  LockLost,
+  LockTimeout,
+  MembershipRejected,
+  NoLeader,
+  NotFound,
+  OutcomeUnknown,
+  Overloaded,
+  type ReadError,
+  type ServiceError,
+  SessionExpired,
+  Shutdown,
+  StorageFailed,
+  StorageFull,
+  Unauthorized,
+  type WriteError
+} from "./DistKvError.ts"
+export type { GrantOptions, Lease, LeaseState } from "./DistKvLeases.ts"
+export type { MemberStatus, NodeMetrics, Status } from "./DistKvStatus.ts"
+export type { ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
+export { maxTxnOperations } from "./domain/Command.ts"
+export { Entry, isKey, Key, keyRule } from "./domain/Entry.ts"
+export { type HostPort, parseEndpoint, parseHostPort } from "./domain/HostPort.ts"
+export { httpStatusOf } from "./domain/HttpStatus.ts"
+export { Address, ClusterId, Incarnation, NodeId, PublicKey, Refusal } from "./domain/Identity.ts"
+export { LeaseId, maxLeasesAtOnce, Ttl } from "./domain/Lease.ts"
+export { SnapshotProgress } from "./domain/MemberReport.ts"
+export { Member, Standing } from "./domain/Membership.ts"
+export { millisOf } from "./domain/Milliseconds.ts"
+export { LogIndex, Revision, Term } from "./domain/Position.ts"
+export { AccessRole, type Rights } from "./domain/Rights.ts"
+export * as SettingText from "./domain/SettingText.ts"
+export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
+export type { Comparison, TxnResponse } from "./domain/Txn.ts"
+export { leaseOver } from "./recipes/HeldLease.ts"
+export { LeaseQuestions } from "./recipes/KeepAliveBatch.ts"
+export { modifyOver } from "./recipes/Modify.ts"
+export { withRecipes } from "./recipes/Recipes.ts"
+export * as Requests from "./requests/Requests.ts"
+export { txnCommand } from "./requests/TxnChecks.ts"
+export { Spans } from "./Spans.ts"
+export { Guard, type Guards, Op, type Ops, type SetOp, type Txn, type TxnResult } from "./Txn.ts"

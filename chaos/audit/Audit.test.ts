@@ -1,5 +1,5 @@
 /** The audit of what clients saw is worth what it would notice: each of these histories is one that must not be. */
-import type { EntryInput, EntryOutput } from "@distkv/core/testing"
+import type { EntryInput, EntryOutput } from "@distkv/core/internal/testing"
 import { assert, describe, it } from "vitest"
 import type { Call } from "../clients/Protocol.ts"
 import { audit, type FinalState } from "./Audit.ts"

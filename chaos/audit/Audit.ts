@@ -1,5 +1,6 @@
 /** What a history of real clients must satisfy: nothing acknowledged is lost or doubled, and it is in order. */
-import { checkLinearizable, entryModel, type EntryOutput, type ShownEntry } from "@distkv/core/testing"
+import { entryModel, type EntryOutput, type ShownEntry } from "@distkv/core/internal/testing"
+import { checkLinearizable } from "@distkv/core/testing"
 import type { Call } from "../clients/Protocol.ts"
 import type { Cluster } from "../cluster/Cluster.ts"
 import { nowMicros, until, Violation } from "../run/Waiting.ts"

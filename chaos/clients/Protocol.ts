@@ -1,5 +1,5 @@
 /** What a run and its clients' processes say to each other, and what clients note. */
-import type { EntryInput, EntryOutput } from "@distkv/core/testing"
+import type { EntryInput, EntryOutput } from "@distkv/core/internal/testing"
 
 /** One call of a client: times are monotonic microseconds, common to all processes of the machine. */
 export interface Call {

@@ -4,7 +4,7 @@
  *
  * Every value is written once in a run, so that a value read tells which write it is of.
  */
-import type { EntryInput, EntryOutput, ShownEntry } from "@distkv/core/testing"
+import type { EntryInput, EntryOutput, ShownEntry } from "@distkv/core/internal/testing"
 import { makePrng, type Prng } from "@distkv/core/testing"
 import { Agent } from "node:http"
 import { setTimeout as sleep } from "node:timers/promises"

@@ -6,7 +6,7 @@ import {
   InvalidRequest,
   Requests,
   type Revision
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Effect, Schema } from "effect"
 import {
   AddMemberJson,

@@ -33,7 +33,7 @@ import {
   type TxnResult,
   type WriteOptions,
   type WriteOutcome
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Context, Effect, Layer, Schema } from "effect"
 import { clusterCalls } from "./ClusterCalls.ts"
 import type { ClientOptions } from "./connections/ClientOptions.ts"

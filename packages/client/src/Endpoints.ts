@@ -4,7 +4,13 @@
  * The next endpoint is asked only if the call certainly took no effect at the previous one. A write whose reply was
  * lost is sent again only if it has an idempotency key.
  */
-import { DeadlineExceeded, Forbidden, InvalidRequest, OutcomeUnknown, type ServiceError } from "@distkv/core"
+import {
+  DeadlineExceeded,
+  Forbidden,
+  InvalidRequest,
+  OutcomeUnknown,
+  type ServiceError
+} from "@distkv/core/internal/contract"
 import { Clock, Duration, Effect, Result, Schema } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"

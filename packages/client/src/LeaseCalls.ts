@@ -10,7 +10,7 @@ import {
   type LeaseState,
   Requests,
   type Revision
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Duration, Effect, Schema } from "effect"
 import {
   GrantJson,

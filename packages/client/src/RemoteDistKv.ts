@@ -22,7 +22,7 @@ import {
   txnCommand,
   withRecipes,
   type WriteOptions
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Clock, Deferred, Duration, Effect, Layer, Schema, type Scope, Stream } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { idempotencyHeaders } from "./contract/Idempotency.ts"

@@ -10,7 +10,7 @@ import {
   type ServiceError,
   Shutdown,
   type WriteError
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import type { Unreachable } from "./Endpoints.ts"
 
 type Failure = ServiceError | Unreachable

@@ -6,7 +6,7 @@ import {
   LeaseQuestions,
   Requests,
   type ServiceError
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { type Clock, Effect } from "effect"
 import type { Unreachable } from "./Endpoints.ts"
 import type { LeaseClient } from "./LeaseCalls.ts"

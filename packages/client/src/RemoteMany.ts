@@ -11,7 +11,7 @@ import {
   Op,
   type ReadError,
   type ReadOptions
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Clock, Duration, Effect } from "effect"
 import type { DistKvClient } from "./DistKvClient.ts"
 import { asGetError, asReadError, orCompacted } from "./RemoteErrors.ts"

@@ -1,5 +1,12 @@
 /** Reads of whole ranges over HTTP: a stream of lines, which goes on at another node if the connection is lost. */
-import { type DistKv, type EntriesOptions, type Entry, InvalidRequest, Requests, type ServiceError } from "@distkv/core"
+import {
+  type DistKv,
+  type EntriesOptions,
+  type Entry,
+  InvalidRequest,
+  Requests,
+  type ServiceError
+} from "@distkv/core/internal/contract"
 import { Duration, Effect, Schema, Stream } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"

@@ -1,5 +1,5 @@
 /** Converts the reply of `/v1/cluster` to the status that `DistKv` returns. */
-import { type MemberStatus, Shutdown, type Status } from "@distkv/core"
+import { type MemberStatus, Shutdown, type Status } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { ClusterJson, MemberJson } from "./contract/Wire.ts"
 

@@ -14,7 +14,7 @@ import {
   type WatchMessage,
   type WatchOptions,
   type WatchRange
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Duration, Effect, Schema, Stream } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"

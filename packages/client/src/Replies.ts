@@ -1,5 +1,5 @@
 /** Writes request targets and decodes replies, for all calls over HTTP. */
-import { type IdempotencyKey, OutcomeUnknown } from "@distkv/core"
+import { type IdempotencyKey, OutcomeUnknown } from "@distkv/core/internal/contract"
 import { Effect, Schema } from "effect"
 import type { ClientError } from "./DistKvClient.ts"
 import { type Kind, Unreachable } from "./Endpoints.ts"

@@ -1,5 +1,5 @@
 /** Requests a copy of the store or of a range, and waits for it as long as the node is alive. */
-import { Forbidden, type ServiceError } from "@distkv/core"
+import { Forbidden, type ServiceError } from "@distkv/core/internal/contract"
 import { Clock, Duration, Effect, type Scope } from "effect"
 import type * as http from "node:http"
 import { text } from "node:stream/consumers"

@@ -7,7 +7,7 @@ import {
   type ServiceError,
   tokenNameRule,
   Unauthorized
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Effect, Redacted, type Schema } from "effect"
 import { CallerJson, CreatedTokenJson, RevokedTokenJson, type TokenJson, TokensJson } from "./contract/TokenWire.ts"
 import type { Endpoints, Unreachable } from "./Endpoints.ts"

@@ -1,5 +1,5 @@
 /** Continues the caller's trace on the nodes. Without a tracer, requests are sent as they are. */
-import { Spans } from "@distkv/core"
+import { Spans } from "@distkv/core/internal/contract"
 import { Cause, Context, Effect, Exit, Fiber, Tracer } from "effect"
 
 /** The `traceparent` header for the span of the running fiber. Empty if there is none, or if tracing is off. */

@@ -1,5 +1,5 @@
 /** `DistKv.txn` over HTTP. */
-import type { Op, ServiceError, Txn, TxnResult, WriteOptions } from "@distkv/core"
+import type { Op, ServiceError, Txn, TxnResult, WriteOptions } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import { idempotencyHeaders } from "./contract/Idempotency.ts"
 import { toTxnResult, TxnResultJson, txnText } from "./contract/TxnWire.ts"

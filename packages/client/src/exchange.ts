@@ -1,5 +1,5 @@
 /** One HTTP request to one endpoint. If it fails, the error says whether the request may have been sent. */
-import { Forbidden } from "@distkv/core"
+import { Forbidden } from "@distkv/core/internal/contract"
 import { Duration, Effect } from "effect"
 import type { IncomingMessage } from "node:http"
 import { buffer } from "node:stream/consumers"

@@ -1,5 +1,6 @@
 /** Helpers for tests in which each build of an adapter's Layer stands for one process. */
-import { Compacted, DistKv, Revision, withRecipes } from "@distkv/core"
+import { Compacted, DistKv, Revision } from "@distkv/core"
+import { withRecipes } from "@distkv/core/internal"
 import { type Context, Deferred, Effect, Exit, Layer, Scope, Stream } from "effect"
 import type { Store } from "./Stores.ts"
 

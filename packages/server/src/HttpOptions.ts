@@ -1,5 +1,6 @@
 /** The options of the HTTP listener and server, from those of a node. */
-import { InvalidRequest, parseHostPort, Setting } from "@distkv/core"
+import { InvalidRequest } from "@distkv/core"
+import { parseHostPort, Setting } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { HttpServerOptions } from "./http/HttpServer.ts"
 import type { HttpListenerOptions } from "./http/listener/HttpListener.ts"

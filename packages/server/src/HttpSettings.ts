@@ -1,5 +1,5 @@
 /** The limits of the HTTP interface. They apply to plain, TLS and tunnelled connections alike. */
-import { Setting } from "@distkv/core"
+import { Setting } from "@distkv/core/internal"
 import type { Duration } from "effect"
 
 const MiB = 1024 * 1024

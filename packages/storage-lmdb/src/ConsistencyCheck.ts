@@ -1,6 +1,6 @@
 /** Checks that the files of a data directory belong together. Each check throws `StorageFailed`. */
-import type { Identity } from "@distkv/core"
-import { logStart, StorageFailed, untrustedData } from "@distkv/core"
+import { type Identity, logStart, StorageFailed } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import type { MarkFile } from "./directory/MarkFile.ts"
 import type { MetaRows } from "./lmdb/MetaRows.ts"
 import type { LmdbState } from "./LmdbState.ts"

@@ -1,5 +1,6 @@
 /** The settings of the stores of one node. */
-import { defaultDataDir, InvalidRequest, maxTimerMs, readSettings, Setting, SettingText } from "@distkv/core"
+import { InvalidRequest } from "@distkv/core"
+import { defaultDataDir, maxTimerMs, readSettings, Setting, SettingText } from "@distkv/core/internal"
 import { type Config, Effect, Schema } from "effect"
 import { join, resolve } from "node:path"
 import type { DirectoryLock } from "./directory/DirectoryLock.ts"

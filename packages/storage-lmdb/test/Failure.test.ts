@@ -1,4 +1,5 @@
-import { isToBeReplaced, StorageFailed, untrustedData } from "@distkv/core"
+import { StorageFailed } from "@distkv/core"
+import { isToBeReplaced, untrustedData } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { stat } from "node:fs/promises"

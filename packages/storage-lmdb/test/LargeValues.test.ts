@@ -1,7 +1,15 @@
 /** Each large value is stored once, for as long as its key has it or the history contains it. */
-import type { Command, Entry, Key, LogIndex, Revision, StateStore, Term } from "@distkv/core"
-import { entryOf, ownFeatures } from "@distkv/core"
-import { PastScript, StateMachine } from "@distkv/core/testing"
+import {
+  type Entry,
+  type Key,
+  type LogIndex,
+  ownFeatures,
+  type Revision,
+  type StateStore,
+  type Term
+} from "@distkv/core"
+import { type Command, entryOf } from "@distkv/core/internal"
+import { PastScript, StateMachine } from "@distkv/core/internal/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { open } from "lmdb"

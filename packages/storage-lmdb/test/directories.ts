@@ -1,6 +1,20 @@
 /** Temporary data directories, which are removed with the test's scope. */
-import type { Checkpoint, HardState, Identity, Key, LogEntry, LogIndex, Revision, Term } from "@distkv/core"
-import { emptyMembership, entryOf, Incarnation, LogStore, NodeId, StateStore } from "@distkv/core"
+import {
+  type Checkpoint,
+  emptyMembership,
+  type HardState,
+  type Identity,
+  Incarnation,
+  type Key,
+  type LogEntry,
+  type LogIndex,
+  LogStore,
+  NodeId,
+  type Revision,
+  StateStore,
+  type Term
+} from "@distkv/core"
+import { entryOf } from "@distkv/core/internal"
 import { Context, Effect, Layer } from "effect"
 import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"

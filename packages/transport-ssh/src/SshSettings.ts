@@ -1,19 +1,16 @@
 /** The settings of the SSH transport of one node. All but the directory have defaults. */
+import { defaultSettings, InvalidRequest, type Rights, type Timing } from "@distkv/core"
 import {
   defaultDataDir,
-  defaultSettings,
   flawOfTiming,
   type HostPort,
-  InvalidRequest,
   maxTimerMs,
   nodeSettings,
   parseHostPort,
   readSettings,
-  type Rights,
   Setting,
-  SettingText,
-  type Timing
-} from "@distkv/core"
+  SettingText
+} from "@distkv/core/internal"
 import { type Config, Effect, Schema } from "effect"
 import type { Duplex } from "node:stream"
 import type { NewKeyType } from "./keys/OwnKey.ts"

@@ -5,15 +5,13 @@
 import {
   type Address,
   type Envelope,
-  formatHostPort,
-  type HostPort,
   type Identity,
-  maxTimerMs,
   type OpenTransport,
   type StartError,
   StorageFailed,
   Transport
 } from "@distkv/core"
+import { formatHostPort, type HostPort, maxTimerMs } from "@distkv/core/internal"
 import { type Config, Context, Effect, Layer, Queue, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { Acceptor } from "./accepting/Acceptor.ts"

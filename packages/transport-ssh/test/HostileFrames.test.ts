@@ -17,7 +17,8 @@ import {
   type PeerIdentity,
   type Term
 } from "@distkv/core"
-import { SimCluster, TransportStation } from "@distkv/core/testing"
+import { TransportStation } from "@distkv/core/internal/testing"
+import { SimCluster } from "@distkv/core/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { setImmediate } from "node:timers/promises"

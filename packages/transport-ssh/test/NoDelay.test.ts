@@ -1,5 +1,5 @@
 /** Both ends of a connection switch Nagle's algorithm off. */
-import { TransportStation } from "@distkv/core/testing"
+import { TransportStation } from "@distkv/core/internal/testing"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as net from "node:net"

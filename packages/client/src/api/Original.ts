@@ -1,5 +1,5 @@
 /** `/key`, as in the original library's example application. */
-import { maxTxnOperations } from "@distkv/core"
+import { maxTxnOperations } from "@distkv/core/internal/contract"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 import { idempotency, problem, readFailures, timeout, writeFailures } from "./Fields.ts"

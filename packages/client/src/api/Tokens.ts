@@ -1,5 +1,5 @@
 /** `/v1/tokens` and `/v1/whoami`: who may call. */
-import { TokenName } from "@distkv/core"
+import { TokenName } from "@distkv/core/internal/contract"
 import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
 import { CallerJson, CreatedTokenJson, NewTokenJson, RevokedTokenJson, TokensJson } from "../contract/TokenWire.ts"
 import { problem, readFailures, timeout, writeFailures } from "./Fields.ts"

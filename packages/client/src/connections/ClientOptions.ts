@@ -1,5 +1,5 @@
 /** The options of a client: where the nodes are, and how each side proves its identity. */
-import type { HostPort } from "@distkv/core"
+import type { HostPort } from "@distkv/core/internal/contract"
 import type { Redacted } from "effect"
 
 export interface ClientOptions {

@@ -1,5 +1,5 @@
 /** One node as a client sees it: its URL, the connections to it, and the credentials for it. */
-import { type HostPort, InvalidRequest, parseHostPort } from "@distkv/core"
+import { type HostPort, InvalidRequest, parseHostPort } from "@distkv/core/internal/contract"
 import { Redacted, Result } from "effect"
 import { readFileSync } from "node:fs"
 import * as http from "node:http"

@@ -3,7 +3,7 @@
  *
  * `POST /v1/sessions` opens a session. Only writes of entries accept the header; other calls refuse it.
  */
-import { type IdempotencyKey, InvalidRequest } from "@distkv/core"
+import { type IdempotencyKey, InvalidRequest } from "@distkv/core/internal/contract"
 import { Result } from "effect"
 
 export const idempotencyHeader = "idempotency-key"

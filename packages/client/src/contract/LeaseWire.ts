@@ -1,5 +1,5 @@
 /** The JSON shapes of leases. Ids are decimal strings, and times are numbers of milliseconds. Inputs accept both. */
-import { InvalidRequest, LeaseId, maxLeasesAtOnce, SettingText, Ttl } from "@distkv/core"
+import { InvalidRequest, LeaseId, maxLeasesAtOnce, SettingText, Ttl } from "@distkv/core/internal/contract"
 import { Duration, Predicate, Result, Schema, SchemaTransformation } from "effect"
 import { LeaseText, RevisionText } from "./Wire.ts"
 

@@ -1,5 +1,5 @@
 /** The JSON shapes of locks and elections. Leases and tokens are decimal strings, and values are base64. */
-import { SettingText } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal/contract"
 import { Duration, Schema, SchemaTransformation } from "effect"
 import { LeaseInput } from "./LeaseWire.ts"
 import { maxTimeoutMs } from "./Timeout.ts"

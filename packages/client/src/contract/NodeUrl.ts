@@ -1,5 +1,5 @@
 /** The addresses at which clients reach a node. */
-import { parseEndpoint, parseHostPort } from "@distkv/core"
+import { parseEndpoint, parseHostPort } from "@distkv/core/internal/contract"
 
 const defaultSshPort = 12_000
 

@@ -3,7 +3,7 @@
  * and operations on single keys without options. For these it returns what `TxnJson` decodes. Everything else,
  * including every mistake, is left to the Schema.
  */
-import { type Guard, isKey, type Op, type Txn } from "@distkv/core"
+import { type Guard, isKey, type Op, type Txn } from "@distkv/core/internal/contract"
 import { Predicate, Result } from "effect"
 
 const hasFields = (json: unknown, count: number): json is Readonly<Record<string, unknown>> =>

@@ -24,7 +24,7 @@ import {
   Shutdown,
   StorageFailed,
   StorageFull
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Option, Schema } from "effect"
 import { CurrentJson, entryFrom, entryText, LeaseText, maxCurrentValueBytes, RevisionText } from "./Wire.ts"
 

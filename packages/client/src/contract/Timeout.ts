@@ -1,5 +1,5 @@
 /** Durations in requests: the deadline of a call, and the interval of progress. */
-import { InvalidRequest } from "@distkv/core"
+import { InvalidRequest } from "@distkv/core/internal/contract"
 import { Result } from "effect"
 
 /** The longest deadline of a call, in milliseconds. */

@@ -1,5 +1,5 @@
 /** The JSON shapes of tokens. Times are written as in RFC 3339. */
-import { AccessRole, NodeId, type Rights, type Token, TokenName } from "@distkv/core"
+import { AccessRole, NodeId, type Rights, type Token, TokenName } from "@distkv/core/internal/contract"
 import { Schema } from "effect"
 
 /** `Date.parse` alone would accept local times, and the 30th of February. */

@@ -12,7 +12,7 @@ import {
   type Txn,
   type TxnResponse,
   type TxnResult
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Result, Schema } from "effect"
 import { LeaseInput, TtlInput } from "./LeaseWire.ts"
 import { parsePlainTxn } from "./PlainTxn.ts"

@@ -1,6 +1,13 @@
 /** The messages of watches as JSON: one object for each, as a line or as the data of an event. */
-import type { Entry, ReplacedEntry, ServiceError, WatchEvent, WatchMessage } from "@distkv/core"
-import { Key, Revision } from "@distkv/core"
+import {
+  type Entry,
+  Key,
+  type ReplacedEntry,
+  Revision,
+  type ServiceError,
+  type WatchEvent,
+  type WatchMessage
+} from "@distkv/core/internal/contract"
 import { Schema } from "effect"
 import { errorOf, ProblemJson, problemOf } from "./Problem.ts"
 import { CurrentJson, entryFrom, EntryJson, entryText, RevisionText, toEntry } from "./Wire.ts"

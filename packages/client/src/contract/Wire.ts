@@ -20,7 +20,7 @@ import {
   Standing,
   Term,
   type WriteOutcome
-} from "@distkv/core"
+} from "@distkv/core/internal/contract"
 import { Schema, SchemaTransformation } from "effect"
 
 const digits = Schema.String.check(

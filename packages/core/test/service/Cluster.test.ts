@@ -2,7 +2,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Schedule, Scope } from "effect"
 import {
-  clusterStatus,
   DistKv,
   DistKvLayer,
   MemoryLogStore,
@@ -10,6 +9,7 @@ import {
   MemoryTransport,
   type SettingsInput
 } from "../../src/index.ts"
+import { clusterStatus } from "../../src/internal.ts"
 
 const addressOf = (id: string): string => `${id}.memory:1`
 const keyOf = (id: string): string => `memory ${addressOf(id)}`

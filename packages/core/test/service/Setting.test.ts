@@ -1,14 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Duration, Effect, Result, Schema } from "effect"
-import {
-  checkSettings,
-  defaultSettings,
-  limitSettings,
-  nodeSettings,
-  readSettings,
-  Setting,
-  type SettingsInput
-} from "../../src/index.ts"
+import { checkSettings, defaultSettings, type SettingsInput } from "../../src/index.ts"
+import { limitSettings, nodeSettings, readSettings, Setting } from "../../src/internal.ts"
 
 describe("a setting", () => {
   const table = {

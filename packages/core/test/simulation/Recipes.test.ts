@@ -1,7 +1,8 @@
 /** What recipes cost, and what they do when replies, history or the leader are lost. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, Scope, Stream } from "effect"
-import { DistKv, OutcomeUnknown, withRecipes } from "../../src/index.ts"
+import { DistKv, OutcomeUnknown } from "../../src/index.ts"
+import { withRecipes } from "../../src/internal.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { followersOf, leaderOf, set, tagOf } from "./calls.ts"
 

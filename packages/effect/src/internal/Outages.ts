@@ -1,5 +1,6 @@
 /** Background work that outlasts outages of the cluster. */
-import { type DistKv, pauseAfter, type ServiceError, type WatchMessage, type WatchRange } from "@distkv/core"
+import type { DistKv, ServiceError, WatchMessage, WatchRange } from "@distkv/core"
+import { pauseAfter } from "@distkv/core/internal"
 import { Effect, Stream } from "effect"
 
 /**

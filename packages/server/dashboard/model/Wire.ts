@@ -1,5 +1,5 @@
 /** The JSON of the HTTP interface. Only its types are imported, so that the page stays small. */
-import type * as Contract from "@distkv/client/contract"
+import type * as Contract from "@distkv/client/internal"
 
 export type { Counters, LeaseOwners } from "../../src/http/routes/Dashboard.ts"
 

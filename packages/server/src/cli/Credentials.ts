@@ -1,5 +1,5 @@
 /** Finds the token of a command. Flags come before environment variables. No message shows a secret. */
-import { environmentName } from "@distkv/core"
+import { environmentName } from "@distkv/core/internal"
 import { Config, Effect, Option, Redacted } from "effect"
 import { createReadStream, existsSync } from "node:fs"
 import { join } from "node:path"

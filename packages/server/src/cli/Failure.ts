@@ -1,7 +1,7 @@
 /** Reports failures on standard error: a line for people, or a JSON object for programs. */
-import { problemOf } from "@distkv/client/contract"
+import { problemOf } from "@distkv/client/internal"
 import type { ServiceError } from "@distkv/core"
-import { environmentName, SettingText } from "@distkv/core"
+import { environmentName, SettingText } from "@distkv/core/internal"
 import { Cause, Config, Effect, Option } from "effect"
 import { CliError } from "effect/cli"
 import { ExitStatus, PartlyDone, statusOf } from "./ExitStatus.ts"

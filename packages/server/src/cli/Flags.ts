@@ -5,8 +5,8 @@
  * All values are read by the notations of `SettingText`. So a flag, its variable and the `Config` of an application
  * that embeds a node mean the same.
  */
-import { parseNodeUrl } from "@distkv/client/contract"
-import { defaultDataDir, environmentName, type Setting, SettingText } from "@distkv/core"
+import { parseNodeUrl } from "@distkv/client/internal"
+import { defaultDataDir, environmentName, type Setting, SettingText } from "@distkv/core/internal"
 import { Config, Duration, Effect, Option, String } from "effect"
 import { CliError, type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
 

@@ -1,6 +1,6 @@
 /** Runs the calls of the rows whose requests Effect's router decodes. */
 import { DistKvApi } from "@distkv/client/api"
-import { codeOf, defect, problemOf } from "@distkv/client/contract"
+import { codeOf, defect, problemOf } from "@distkv/client/internal"
 import type { ServiceError } from "@distkv/core"
 import { toIncomingMessage, toServerResponse } from "@effect/platform-node/NodeHttpServerRequest"
 import { Cause, Effect, Exit, identity, Layer } from "effect"

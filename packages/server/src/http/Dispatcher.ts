@@ -1,5 +1,5 @@
 /** Passes each request to its route, unless the caller's rights, the route table or the server's state refuse it. */
-import { codeOf, defect, idempotencyHeader, maxTimeoutMs, problemOf } from "@distkv/client/contract"
+import { codeOf, defect, idempotencyHeader, maxTimeoutMs, problemOf } from "@distkv/client/internal"
 import { InvalidRequest, NotFound, Overloaded, type ServiceError, Shutdown, Unauthorized } from "@distkv/core"
 import { Effect, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"

@@ -1,7 +1,7 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
-import { maxTimeoutMs } from "@distkv/client/contract"
-import type { EncryptionJson } from "@distkv/client/contract"
-import { DistKv, type InvalidRequest, maxTimerMs, Spans } from "@distkv/core"
+import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
+import { DistKv, type InvalidRequest } from "@distkv/core"
+import { maxTimerMs, Spans } from "@distkv/core/internal"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Context, type Duration, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"

@@ -5,7 +5,7 @@
  * Spans name the route, never the path, query or headers, which contain keys and credentials.
  */
 import { DistKvApi } from "@distkv/client/api"
-import { directCalls, type Spans } from "@distkv/core"
+import { directCalls, type Spans } from "@distkv/core/internal"
 import { Effect, Option, Result, type Tracer } from "effect"
 import { Headers, HttpTraceContext } from "effect/http"
 import { HttpApi } from "effect/http-api"

@@ -1,5 +1,5 @@
 /** Effect's router, which serves the routes that are not hot, with its failures as those of the interface. */
-import { defect, type Problem, problemOf } from "@distkv/client/contract"
+import { defect, type Problem, problemOf } from "@distkv/client/internal"
 import { InvalidRequest, NotFound } from "@distkv/core"
 import { ByteSize, Cause, Effect, Layer, Option, Result } from "effect"
 import {

@@ -1,4 +1,4 @@
-import { parseHostPort } from "@distkv/core"
+import { parseHostPort } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fs from "node:fs"

@@ -1,4 +1,4 @@
-import { ClusterJson, type MemberJson } from "@distkv/client/contract"
+import { ClusterJson, type MemberJson } from "@distkv/client/internal"
 import type { NodeId, Term } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"

@@ -1,4 +1,4 @@
-import { environmentName } from "@distkv/core"
+import { environmentName } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Console, Effect } from "effect"
 import { Completions } from "effect/cli"

@@ -1,4 +1,4 @@
-import { errorOf, problemOf } from "@distkv/client/contract"
+import { errorOf, problemOf } from "@distkv/client/internal"
 import {
   Compacted,
   CompareFailed,

@@ -11,12 +11,10 @@ import {
   KeyNotFound,
   type LeaseId,
   LeaseNotFound,
-  leaseOver,
   type LogIndex,
   type Member,
   MembershipRejected,
   type MemberStatus,
-  modifyOver,
   type NodeId,
   type NodeMetrics,
   NotFound,
@@ -25,9 +23,9 @@ import {
   type Revision,
   SessionExpired,
   type Status,
-  type Term,
-  withRecipes
+  type Term
 } from "@distkv/core"
+import { leaseOver, modifyOver, withRecipes } from "@distkv/core/internal"
 import { Effect, Layer, Stream } from "effect"
 
 type Service = typeof DistKv.Service

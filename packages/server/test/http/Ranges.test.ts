@@ -1,4 +1,4 @@
-import { ListJson } from "@distkv/client/contract"
+import { ListJson } from "@distkv/client/internal"
 import { type DeleteRangeOptions, type ListOptions } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"

@@ -1,5 +1,6 @@
 /** A real node in this process, with a client's key, and raw connections to it. */
-import { DistKv, parseHostPort } from "@distkv/core"
+import { DistKv } from "@distkv/core"
+import { parseHostPort } from "@distkv/core/internal"
 import { Keys, SshTransport, SshTunnels } from "@distkv/transport-ssh"
 import { Context, Effect, Layer, Logger } from "effect"
 import * as fs from "node:fs"

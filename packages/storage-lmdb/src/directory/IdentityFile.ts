@@ -1,6 +1,6 @@
 /** The file `identity.json`, which says to which node the directory belongs. */
-import type { Identity } from "@distkv/core"
-import { Identity as IdentitySchema, untrustedData } from "@distkv/core"
+import { type Identity, Identity as IdentitySchema } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { readFileIfPresent, replaceFile } from "@distkv/files"
 import { Schema } from "effect"
 import { crc32 } from "node:zlib"

@@ -22,8 +22,8 @@
  * | 144 | 8 | bytes of the state's file |
  * | 152 | 4 | CRC-32 of bytes 0 to 152 |
  */
-import type { HardState, Incarnation, LogIndex, NodeId, Term } from "@distkv/core"
-import { StorageFailed, untrustedData } from "@distkv/core"
+import { type HardState, type Incarnation, type LogIndex, type NodeId, StorageFailed, type Term } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { readFileIfPresent, replaceFile } from "@distkv/files"
 import type { FileHandle } from "node:fs/promises"
 import { open } from "node:fs/promises"

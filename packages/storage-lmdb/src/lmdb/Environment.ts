@@ -6,7 +6,8 @@
  * of LMDB's threads, so it does not block the event loop. It would commit a partial batch if its body threw, so
  * everything is encoded and checked beforehand.
  */
-import { type StorageFailed, untrustedData } from "@distkv/core"
+import type { StorageFailed } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
 import type { Database, RootDatabase, Transaction } from "lmdb"

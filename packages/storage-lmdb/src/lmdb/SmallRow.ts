@@ -8,7 +8,7 @@
  * | 1 | … | JSON |
  * | end - 4 | 4 | CRC-32, little-endian, of the row's name in UTF-8 and everything before |
  */
-import { untrustedData } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { Schema } from "effect"
 import { crc32 } from "node:zlib"
 import { reasonOf } from "../io/Failure.ts"

@@ -1,8 +1,8 @@
 /**
  * The sub-database `log`: one row per entry. The key is the index as u64 big-endian, the value is the unchanged record.
  */
-import type { LogEntry, LogIndex, Term, TermRun } from "@distkv/core"
-import { entryAt, flawOfRecord, untrustedData } from "@distkv/core"
+import { entryAt, flawOfRecord, type LogEntry, type LogIndex, type Term, type TermRun } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { reading } from "../io/Failure.ts"
 import type { Batch, Environment, Rows } from "../lmdb/Environment.ts"
 

@@ -4,19 +4,17 @@
  * blocks for as long as 256 values of a megabyte take would lose its leadership.
  */
 import {
-  carriesReplaced,
   type ClusterId,
   headerOfState,
   type Key,
-  pastSnapshotVersion,
   type SnapshotContent,
   type SnapshotHeader,
   type SnapshotId,
-  snapshotVersion,
   SnapshotWriter,
   type StateMeta,
   withoutHistory
 } from "@distkv/core"
+import { carriesReplaced, pastSnapshotVersion, snapshotVersion } from "@distkv/core/internal"
 import type { Transaction } from "lmdb"
 import { Turns } from "../io/Turns.ts"
 import type { PastMeta } from "../lmdb/MetaRows.ts"

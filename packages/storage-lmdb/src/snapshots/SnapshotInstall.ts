@@ -3,17 +3,14 @@
  * state can run in between.
  */
 import {
-  hasFeature,
   type HistoryEvent,
   type Key,
-  linkReach,
-  pastOf,
   type Revision,
   type SnapshotHeader,
   SnapshotReader,
-  type SnapshotRow,
-  snapshotVersion
+  type SnapshotRow
 } from "@distkv/core"
+import { hasFeature, linkReach, pastOf, snapshotVersion } from "@distkv/core/internal"
 import { Turns } from "../io/Turns.ts"
 import { Batch } from "../lmdb/Environment.ts"
 import type { PastMeta } from "../lmdb/MetaRows.ts"

@@ -6,7 +6,7 @@
  * the key's row, before this checkpoint changes it.
  */
 import type { Checkpoint, HistoryEvent, Key, Revision, StateMeta } from "@distkv/core"
-import { hasFeature, untrustedData } from "@distkv/core"
+import { hasFeature, untrustedData } from "@distkv/core/internal"
 import { reading } from "../io/Failure.ts"
 import { Turns } from "../io/Turns.ts"
 import { Batch } from "../lmdb/Environment.ts"

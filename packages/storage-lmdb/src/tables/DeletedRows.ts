@@ -3,7 +3,7 @@
  * entry; a row is the revision of the deletion (u64) and the CRC-32 of the key and that, both little-endian.
  */
 import type { Key, Revision } from "@distkv/core"
-import { untrustedData } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { getU64, putU64 } from "../io/U64.ts"
 import type { Batch, Rows } from "../lmdb/Environment.ts"

@@ -1,6 +1,6 @@
 /** Reads one block of the history; the layout is in `HistoryBlocks.ts`. */
 import type { Entry, HistoryEvent, Key, PreviousEntry, Revision, StorageFailed } from "@distkv/core"
-import { getEnd, noEnd, untrustedData } from "@distkv/core"
+import { getEnd, noEnd, untrustedData } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { getU64 } from "../io/U64.ts"
 import {

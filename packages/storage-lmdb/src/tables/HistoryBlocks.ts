@@ -25,8 +25,8 @@
  * the key was deleted because its time was over. Then a replaced value that is kept inline: its length u32 and the
  * value; or in `large`: its length u32 and, unless the event that set it has that, its CRC-32 u32.
  */
-import { hasEnd, putEnd } from "@distkv/core"
 import type { Entry, HistoryEvent, PreviousEntry, Revision } from "@distkv/core"
+import { hasEnd, putEnd } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { putU64 } from "../io/U64.ts"
 

@@ -1,6 +1,6 @@
 /** Finds events in the blocks of the history, and keeps the blocks that were read last. */
 import type { EventPage, HistoryEvent, HistoryPlace, Key, Revision } from "@distkv/core"
-import { placeAfter } from "@distkv/core"
+import { placeAfter } from "@distkv/core/internal"
 import type { RangeOptions, Transaction } from "lmdb"
 import { HistoryBlock, revisionOfBlock } from "./HistoryBlock.ts"
 import { blockKey } from "./HistoryBlocks.ts"

@@ -7,7 +7,8 @@
  *
  * Invariant: if an event above the compact revision has a link, the event that it refers to is stored.
  */
-import { linkReach, type Revision } from "@distkv/core"
+import type { Revision } from "@distkv/core"
+import { linkReach } from "@distkv/core/internal"
 import type { LinkWindow, PastMeta } from "../lmdb/MetaRows.ts"
 
 /** The most bytes of events from the beginning of one revision to that of a later one which refers to it. */

@@ -5,7 +5,7 @@
  * and goes back from event to event: each one says what it replaced.
  */
 import type { DeletedKey, Entry, Key, PreviousEntry, Revision, Scan } from "@distkv/core"
-import { untrustedData } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { reading } from "../io/Failure.ts"
 import type { PastMeta } from "../lmdb/MetaRows.ts"
 import { rangeOfScan } from "../lmdb/ScanRange.ts"

@@ -8,7 +8,7 @@
  * | end - 4 | 4 | CRC-32 of everything before, little-endian |
  */
 import type { SessionRow } from "@distkv/core"
-import { sessionKey, sessionKeyBytes, untrustedData } from "@distkv/core"
+import { sessionKey, sessionKeyBytes, untrustedData } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import type { Batch, Rows } from "../lmdb/Environment.ts"
 

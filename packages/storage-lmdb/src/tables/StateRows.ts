@@ -17,7 +17,7 @@
  * | end - 4 | 4 | CRC-32 of the key and everything before |
  */
 import type { Entry, Key, Revision } from "@distkv/core"
-import { getEnd, hasEnd, putEnd, untrustedData } from "@distkv/core"
+import { getEnd, hasEnd, putEnd, untrustedData } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { getU64, putU64 } from "../io/U64.ts"
 import { kept, type Replaced } from "./HistoryBlocks.ts"

@@ -1,6 +1,6 @@
 /** A model of the log's expected content under power losses. */
 import type { HardState, LogEntry, LogId, LogIndex, Term } from "@distkv/core"
-import { entryOf } from "@distkv/core"
+import { entryOf } from "@distkv/core/internal"
 import type { Step } from "../../src/log/segments/Frame.ts"
 import type { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState } from "../directories.ts"

@@ -1,7 +1,8 @@
 /**
  * Accepts connections: limits unauthenticated ones, runs the SSH server, and opens channels for authenticated peers.
  */
-import { InvalidRequest, isLoopback, type StorageFailed } from "@distkv/core"
+import { InvalidRequest, type StorageFailed } from "@distkv/core"
+import { isLoopback } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { createServer, type Server as NetServer, type Socket } from "node:net"
 import type { Duplex } from "node:stream"

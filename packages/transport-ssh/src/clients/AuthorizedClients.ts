@@ -2,7 +2,8 @@
  * The lines of `authorized.clients`: OpenSSH's authorized_keys format with the options `role` and `prefix`. A line with
  * any other option is refused, because ignoring a restriction would widen access.
  */
-import { flawOfRights, type Rights } from "@distkv/core"
+import type { Rights } from "@distkv/core"
+import { flawOfRights } from "@distkv/core/internal"
 import { type AuthorizedKey, type ParsedKeys, parseKeyFile } from "../keys/AuthorizedKeys.ts"
 
 export const clientsFile = "authorized.clients"

@@ -1,5 +1,6 @@
 /** A client's SSH connection to one node. It carries any number of HTTP connections, and ends with the last one. */
-import { Forbidden, type HostPort } from "@distkv/core"
+import { Forbidden } from "@distkv/core"
+import type { HostPort } from "@distkv/core/internal"
 import { connect, type Socket } from "node:net"
 import ssh2, { type AnyAuthMethod } from "ssh2"
 import { filterMessages } from "../wire/MessageFilter.ts"

@@ -11,7 +11,6 @@ import {
   encodeMessage,
   type Envelope,
   envelopeOf,
-  findMember,
   firstCallId,
   type Introduction,
   judgePeer,
@@ -27,6 +26,7 @@ import {
   type PeerTraffic,
   SharedEncoding
 } from "@distkv/core"
+import { findMember } from "@distkv/core/internal"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
 import { type SshSettings, tickMsOf } from "../SshSettings.ts"

@@ -5,7 +5,8 @@
  * observed addresses are kept, even without a connection: members need them to reconnect while many other clients try
  * to connect.
  */
-import { type Member, type NodeId, splitHostPort } from "@distkv/core"
+import type { Member, NodeId } from "@distkv/core"
+import { splitHostPort } from "@distkv/core/internal"
 
 export class MemberAddresses {
   private named: ReadonlySet<string> = new Set()

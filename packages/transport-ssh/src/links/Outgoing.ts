@@ -3,13 +3,11 @@ import {
   type Address,
   type AdminCommand,
   type AdminResult,
-  findMember,
-  type HostPort,
   InvalidRequest,
   type NodeId,
-  type NoLeader,
-  splitHostPort
+  type NoLeader
 } from "@distkv/core"
+import { findMember, type HostPort, splitHostPort } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { type AuthorizedKey, fingerprintOf } from "../keys/AuthorizedKeys.ts"
 import type { OwnKey } from "../keys/OwnKey.ts"

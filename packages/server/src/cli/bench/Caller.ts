@@ -1,6 +1,5 @@
 /** One client's connection to one node. It waits for each reply before the next call. */
-import { type Endpoint, requestTo } from "@distkv/client/connections"
-import { errorOf } from "@distkv/client/contract"
+import { type Endpoint, errorOf, requestTo } from "@distkv/client/internal"
 import { Effect } from "effect"
 import type { Agent, IncomingMessage } from "node:http"
 

@@ -1,7 +1,6 @@
 /** Loads a running cluster with closed-loop clients, and measures throughput and latency. */
 import { type ClientError, DistKvClient } from "@distkv/client"
-import { endpointsOf } from "@distkv/client/connections"
-import type { EncryptionJson } from "@distkv/client/contract"
+import { type EncryptionJson, endpointsOf } from "@distkv/client/internal"
 import { Clock, Duration, Effect, Fiber, Ref, Schedule, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { clientOptions, connect } from "../Connection.ts"

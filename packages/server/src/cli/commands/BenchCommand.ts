@@ -1,5 +1,5 @@
 /** `bench`: measures a running cluster. The code of the benchmark is loaded only when it runs. */
-import { SettingText } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Duration, Effect } from "effect"
 import { Command, Flag } from "effect/cli"
 import { misused } from "../ExitStatus.ts"

@@ -1,6 +1,6 @@
 /** `status`, `member` and `transfer`: commands about the cluster, sent to any node over HTTP. */
-import { ClusterJson, type MemberChangedJson } from "@distkv/client/contract"
-import { SettingText } from "@distkv/core"
+import { ClusterJson, type MemberChangedJson } from "@distkv/client/internal"
+import { SettingText } from "@distkv/core/internal"
 import { type Duration, Effect, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"

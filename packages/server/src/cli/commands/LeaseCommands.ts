@@ -1,5 +1,6 @@
 /** `lease`: commands on leases, sent to any node over HTTP. */
-import { type LeaseId, LeaseNotFound, SettingText } from "@distkv/core"
+import { type LeaseId, LeaseNotFound } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Duration, Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
 import { connect } from "../Connection.ts"

@@ -1,5 +1,6 @@
 /** `lock` and `elect`: run a command on one machine at a time. */
-import { DistKv, type ServiceError, SettingText } from "@distkv/core"
+import { DistKv, type ServiceError } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Context, Deferred, Effect, Layer, Logger, type Scope } from "effect"
 import { Argument, Command } from "effect/cli"
 import { clientOptions } from "../Connection.ts"

@@ -1,5 +1,5 @@
 /** `start` and `demo`: the commands that run nodes. Their code is loaded only when they run. */
-import { flawOfTiming, type HostPort, isLoopback, nodeSettings, SettingText } from "@distkv/core"
+import { flawOfTiming, type HostPort, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/settings"
 import { sshSettings } from "@distkv/transport-ssh/settings"
 import { Effect } from "effect"

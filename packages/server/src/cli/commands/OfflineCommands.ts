@@ -1,5 +1,5 @@
 /** `backup`, `restore`, `verify` and `recover`: commands for data outside a running cluster. */
-import { SettingText } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { misused } from "../ExitStatus.ts"

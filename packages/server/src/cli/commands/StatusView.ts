@@ -1,6 +1,6 @@
 /** The status of a cluster as text for a terminal. */
-import type { ClusterJson, MemberJson } from "@distkv/client/contract"
-import { snapshotText } from "@distkv/core"
+import type { ClusterJson, MemberJson } from "@distkv/client/internal"
+import { snapshotText } from "@distkv/core/internal"
 import { styled, table } from "../Output.ts"
 
 const orDash = (value: string | number | null): string => value === null ? "-" : String(value)

@@ -1,5 +1,6 @@
 /** `get`, `set`, `delete`, `list` and `compact`: commands on the store, sent to any node over HTTP. */
-import { type Entry, SettingText } from "@distkv/core"
+import type { Entry } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Effect, Option, Stream } from "effect"
 import { Argument, Command } from "effect/cli"
 import { connect } from "../Connection.ts"

@@ -1,6 +1,7 @@
 /** `token`: commands on access tokens, sent to any node over HTTP. */
-import { isTimeText, type TokenJson } from "@distkv/client/contract"
-import { AccessRole, isTokenName, SettingText, tokenNameRule } from "@distkv/core"
+import { isTimeText, type TokenJson } from "@distkv/client/internal"
+import { AccessRole } from "@distkv/core"
+import { isTokenName, SettingText, tokenNameRule } from "@distkv/core/internal"
 import { Duration, Effect, Option, Redacted } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { connect } from "../Connection.ts"

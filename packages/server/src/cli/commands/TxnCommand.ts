@@ -1,5 +1,5 @@
 /** `txn`: executes the transaction in a file. */
-import { parseTxn, txnResultText } from "@distkv/client/contract"
+import { parseTxn, txnResultText } from "@distkv/client/internal"
 import type { Op, TxnResponse } from "@distkv/core"
 import { Effect } from "effect"
 import { Argument, Command } from "effect/cli"

@@ -1,5 +1,5 @@
 /** `watch`: prints changes as they happen. */
-import { watchText } from "@distkv/client/contract"
+import { watchText } from "@distkv/client/internal"
 import type { Entry, WatchMessage } from "@distkv/core"
 import { Effect, Stream } from "effect"
 import { Argument, Command } from "effect/cli"

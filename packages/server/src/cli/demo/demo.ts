@@ -1,5 +1,5 @@
 /** `demo`: a whole cluster on this machine, with a process per node, real SSH and real storage. */
-import { refusalText } from "@distkv/core"
+import { refusalText } from "@distkv/core/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { Duration, Effect, Fiber } from "effect"
 import * as fs from "node:fs"

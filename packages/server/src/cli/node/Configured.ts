@@ -1,5 +1,5 @@
 /** The settings of `distkv start` that have an environment variable and no flag. */
-import { limitSettings, nodeSettings, readSettings, type Setting } from "@distkv/core"
+import { limitSettings, nodeSettings, readSettings, type Setting } from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/settings"
 import { sshSettings } from "@distkv/transport-ssh/settings"
 import { Effect, Record } from "effect"

@@ -1,5 +1,5 @@
 /** Where a node sends its traces: the flags of `start`, and OpenTelemetry's variables. Flags take precedence. */
-import { SettingText } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Config, Effect, Result } from "effect"
 import type { Command } from "effect/cli"
 import { orUndefined, valued } from "../Flags.ts"

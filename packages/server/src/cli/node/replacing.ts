@@ -1,5 +1,6 @@
 /** The commands that replace a node whose data cannot be trusted, in order and ready to copy. */
-import { isToBeReplaced, StorageFailed } from "@distkv/core"
+import { StorageFailed } from "@distkv/core"
+import { isToBeReplaced } from "@distkv/core/internal"
 import { Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"

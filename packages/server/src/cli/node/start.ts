@@ -1,5 +1,6 @@
 /** Runs one node: creates its keys, builds its layers, joins a cluster, and waits for its end. */
-import { checkSettings, DistKv, joinOneOf, type SettingsInput, type Status } from "@distkv/core"
+import { checkSettings, DistKv, type SettingsInput, type Status } from "@distkv/core"
+import { joinOneOf } from "@distkv/core/internal"
 import { Keys, SshTransport } from "@distkv/transport-ssh"
 import { Context, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"

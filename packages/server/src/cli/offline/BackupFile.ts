@@ -1,5 +1,5 @@
 /** Reads a backup file in pieces. The error for any other file tells what it seems to be. */
-import { beginsAsSnapshot } from "@distkv/core"
+import { beginsAsSnapshot } from "@distkv/core/internal"
 import { Effect, type Scope } from "effect"
 import { type FileHandle, open } from "node:fs/promises"
 import { type CommandFailed, failed } from "../ExitStatus.ts"

@@ -1,6 +1,5 @@
 /** Writes a snapshot from a node to a file. After a failure, the file is unchanged. */
-import { endpointsOf } from "@distkv/client/connections"
-import { askForCopy, reasonOf } from "@distkv/client/store-copy"
+import { askForCopy, endpointsOf, reasonOf } from "@distkv/client/internal"
 import { MalformedSnapshot, SnapshotReader } from "@distkv/core"
 import { openPending, type PendingFile } from "@distkv/files"
 import { Duration, Effect } from "effect"

@@ -1,5 +1,6 @@
 /** Makes a new cluster of one node from its own data, after its old cluster has permanently lost its quorum. */
-import { formatHostPort, type Member, Offline, splitHostPort } from "@distkv/core"
+import type { Member } from "@distkv/core"
+import { formatHostPort, Offline, splitHostPort } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect, Layer } from "effect"
 import { connect } from "node:net"

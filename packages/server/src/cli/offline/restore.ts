@@ -1,6 +1,7 @@
 /** Creates the first node of a new cluster from a backup. */
-import { tokenJson } from "@distkv/client/contract"
-import { type Address, type NodeId, Offline } from "@distkv/core"
+import { tokenJson } from "@distkv/client/internal"
+import type { Address, NodeId } from "@distkv/core"
+import { Offline } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"

@@ -1,5 +1,5 @@
 /** Checks a data directory, record by record. */
-import { isToBeReplaced, Offline } from "@distkv/core"
+import { isToBeReplaced, Offline } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect, Layer, Result } from "effect"
 import { spawn } from "node:child_process"

@@ -1,5 +1,5 @@
 /** Checks a certificate chain and its private key for the usual mistakes, which OpenSSL reports obscurely or never. */
-import { certificatesIn, pemText } from "@distkv/client/connections"
+import { certificatesIn, pemText } from "@distkv/client/internal"
 import { Result } from "effect"
 import { constants, createPrivateKey, type KeyObject, type X509Certificate } from "node:crypto"
 import { isIP } from "node:net"

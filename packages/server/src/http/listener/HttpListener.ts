@@ -2,7 +2,7 @@
  * The listening socket. It exists before the node, so that the node knows its HTTP address even if the system chose the
  * port. Until a server takes over, every request is answered with 503.
  */
-import { problemOf } from "@distkv/client/contract"
+import { problemOf } from "@distkv/client/internal"
 import { InvalidRequest, NoLeader } from "@distkv/core"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"

@@ -1,5 +1,6 @@
 /** Checks the time settings of a server. A timer with too long a delay would fire immediately. */
-import { InvalidRequest, maxTimerMs, millisOf } from "@distkv/core"
+import { InvalidRequest } from "@distkv/core"
+import { maxTimerMs, millisOf } from "@distkv/core/internal"
 import { type Duration, Effect } from "effect"
 
 /** Checks a duration and converts it to milliseconds. */

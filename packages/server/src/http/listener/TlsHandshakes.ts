@@ -1,5 +1,5 @@
 /** Turns accepted sockets into TLS connections. A client that speaks plain HTTP is told to use `https://`. */
-import { problemOf } from "@distkv/client/contract"
+import { problemOf } from "@distkv/client/internal"
 import { InvalidRequest } from "@distkv/core"
 import type { Socket } from "node:net"
 import { createServer } from "node:tls"

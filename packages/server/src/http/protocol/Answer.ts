@@ -1,5 +1,5 @@
 /** Answers as data, and how they are written. */
-import { type Problem, problemType, retryAfterSeconds } from "@distkv/client/contract"
+import { type Problem, problemType, retryAfterSeconds } from "@distkv/client/internal"
 import type { ServerResponse } from "node:http"
 import { type HeaderLines, type Heads, pairsOf } from "./Head.ts"
 

@@ -1,5 +1,5 @@
 /** Answers input that is not a valid request, such as a malformed or slow one, and closes the connection. */
-import { type Problem, problemOf, problemType, titleOf } from "@distkv/client/contract"
+import { type Problem, problemOf, problemType, titleOf } from "@distkv/client/internal"
 import { InvalidRequest } from "@distkv/core"
 import type { ServerResponse } from "node:http"
 import type { Socket } from "node:net"

@@ -1,5 +1,5 @@
 /** Parses the query parameters that several calls have, and refuses unknown ones. */
-import { idempotencyHeader, parseIdempotencyKey, parseTimeoutText } from "@distkv/client/contract"
+import { idempotencyHeader, parseIdempotencyKey, parseTimeoutText } from "@distkv/client/internal"
 import { type CallOptions, type Consistency, InvalidRequest, type WriteOptions } from "@distkv/core"
 import { Result } from "effect"
 import type { IncomingMessage } from "node:http"

@@ -1,6 +1,7 @@
 /** `/v1/cluster`: a node's view of its cluster, and changes of the membership. */
-import type { ClusterJson, EncryptionJson, MemberJson } from "@distkv/client/contract"
-import { clusterStatus, type DistKvError, type Member, type MemberStatus, type Status } from "@distkv/core"
+import type { ClusterJson, EncryptionJson, MemberJson } from "@distkv/client/internal"
+import type { DistKvError, Member, MemberStatus, Status } from "@distkv/core"
+import { clusterStatus } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
 import { jsonAnswer } from "../protocol/Answer.ts"

@@ -1,6 +1,7 @@
 /** The dashboard's page, and the data that only it needs. */
-import { defect, problemOf } from "@distkv/client/contract"
-import { accessOf, type NodeMetrics } from "@distkv/core"
+import { defect, problemOf } from "@distkv/client/internal"
+import type { NodeMetrics } from "@distkv/core"
+import { accessOf } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { bucketBounds } from "../metrics/RequestMetrics.ts"
 import { type Answer, jsonAnswer, noCache, problemAnswer } from "../protocol/Answer.ts"

@@ -1,5 +1,5 @@
 /** `/v1/elections`: candidacies on the caller's lease, and the leader as JSON or as an event stream. */
-import { ElectionJson, parseTimeoutText, watchFailedText } from "@distkv/client/contract"
+import { ElectionJson, parseTimeoutText, watchFailedText } from "@distkv/client/internal"
 import { type ElectedLeader, InvalidRequest, type ServiceError } from "@distkv/core"
 import { Effect, Option, Result, Schema, Stream } from "effect"
 import { noCache } from "../protocol/Answer.ts"

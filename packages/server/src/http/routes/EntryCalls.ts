@@ -1,5 +1,5 @@
 /** Encodes the results of calls for single entries, and writes on conditions that take more than one call. */
-import { entryText, maxTimeoutMs, problemOf } from "@distkv/client/contract"
+import { entryText, maxTimeoutMs, problemOf } from "@distkv/client/internal"
 import {
   CompareFailed,
   DeadlineExceeded,

@@ -1,14 +1,14 @@
 /** Parses requests for single entries into calls of the service. */
-import { idempotencyHeader, parseIdempotencyKey } from "@distkv/client/contract"
+import { idempotencyHeader, parseIdempotencyKey } from "@distkv/client/internal"
 import {
   type AtRevision,
   type DeleteOptions,
   InvalidRequest,
   type LeaseOption,
   type ReadOptions,
-  type SetOptions,
-  SettingText
+  type SetOptions
 } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Result } from "effect"
 import type { IncomingHttpHeaders } from "node:http"
 import { wantsJson } from "../protocol/Negotiation.ts"

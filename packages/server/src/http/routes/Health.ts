@@ -1,5 +1,5 @@
 /** The health checks `/livez` and `/readyz`. */
-import { snapshotText } from "@distkv/core"
+import { snapshotText } from "@distkv/core/internal"
 import { Effect, Result } from "effect"
 import type { Serving } from "../serving/Serving.ts"
 

@@ -1,5 +1,5 @@
 /** The routes that keep leases alive. They read the request themselves, because holders call them all the time. */
-import { leaseIdOf, parseKeepAlive } from "@distkv/client/contract"
+import { leaseIdOf, parseKeepAlive } from "@distkv/client/internal"
 import { InvalidRequest } from "@distkv/core"
 import { Effect, Result } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"

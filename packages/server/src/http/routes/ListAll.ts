@@ -1,6 +1,7 @@
 /** `GET /v1/kv` as `application/x-ndjson`: all entries of a range at one revision, one per line. */
-import { entryText } from "@distkv/client/contract"
-import { copyRange, type EntriesOptions, InvalidRequest, Overloaded, type Revision } from "@distkv/core"
+import { entryText } from "@distkv/client/internal"
+import { type EntriesOptions, InvalidRequest, Overloaded, type Revision } from "@distkv/core"
+import { copyRange } from "@distkv/core/internal"
 import { Effect, Result, Stream } from "effect"
 import { booleanOf, checkNames, consistencyOf, integerOf, timeoutOf } from "../protocol/Parameters.ts"
 import type { Query } from "../protocol/RequestTarget.ts"

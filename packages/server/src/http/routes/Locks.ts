@@ -1,5 +1,5 @@
 /** `/v1/locks`: locks and semaphores on the caller's lease. */
-import { LockQueueJson } from "@distkv/client/contract"
+import { LockQueueJson } from "@distkv/client/internal"
 import { Effect, Schema } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"

@@ -1,15 +1,7 @@
 /** The parts that the routes of locks and elections share. */
-import { ContenderJson, LeftQueueJson } from "@distkv/client/contract"
-import {
-  type Contender,
-  directCalls,
-  type LeasedQueues,
-  leasedQueues,
-  type LeaseId,
-  Overloaded,
-  type ServiceError,
-  Shutdown
-} from "@distkv/core"
+import { ContenderJson, LeftQueueJson } from "@distkv/client/internal"
+import { type Contender, type LeaseId, Overloaded, type ServiceError, Shutdown } from "@distkv/core"
+import { directCalls, type LeasedQueues, leasedQueues } from "@distkv/core/internal"
 import { Effect, Schema } from "effect"
 import { type Answer, jsonAnswer } from "../protocol/Answer.ts"
 import type { Serving } from "../serving/Serving.ts"

@@ -1,5 +1,5 @@
 /** `/v1/kv`: listing and deleting ranges. */
-import { entryText, idempotencyHeader, parseIdempotencyKey } from "@distkv/client/contract"
+import { entryText, idempotencyHeader, parseIdempotencyKey } from "@distkv/client/internal"
 import {
   type AtRevision,
   type DeleteRangeOptions,

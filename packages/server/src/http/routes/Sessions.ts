@@ -1,4 +1,4 @@
-import { outcomeText } from "@distkv/client/contract"
+import { outcomeText } from "@distkv/client/internal"
 import { Effect } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"

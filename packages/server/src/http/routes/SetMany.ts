@@ -1,5 +1,5 @@
 /** `PUT /v1/kv` sets several keys at one revision. Its values are base64, so they can be any bytes. */
-import { SetManyJson } from "@distkv/client/contract"
+import { SetManyJson } from "@distkv/client/internal"
 import { InvalidRequest } from "@distkv/core"
 import { Effect, Result, Schema } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"

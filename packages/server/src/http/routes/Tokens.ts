@@ -1,6 +1,7 @@
 /** `/v1/tokens` and `/v1/whoami`. */
-import { tokenJson } from "@distkv/client/contract"
-import { type Access, accessOf, InvalidRequest, NotFound } from "@distkv/core"
+import { tokenJson } from "@distkv/client/internal"
+import { InvalidRequest, NotFound } from "@distkv/core"
+import { type Access, accessOf } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { hashOf, newSecret } from "../access/Secrets.ts"
 import type { Answer } from "../protocol/Answer.ts"

@@ -1,5 +1,5 @@
 /** `/v1/txn`: transactions. It reads the request itself, because compare-and-set loops call it often. */
-import { parseTxn, txnResultText } from "@distkv/client/contract"
+import { parseTxn, txnResultText } from "@distkv/client/internal"
 import { InvalidRequest, type Txn, type TxnResult } from "@distkv/core"
 import { Result } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"

@@ -1,6 +1,7 @@
 /** `/v1/watch`: changes as an event stream or as lines of JSON, of one watch or of many. */
-import { parseProgressText, WatchManyJson } from "@distkv/client/contract"
-import { denyRange, InvalidRequest, Overloaded, Requests, type ServiceError } from "@distkv/core"
+import { parseProgressText, WatchManyJson } from "@distkv/client/internal"
+import { InvalidRequest, Overloaded, type ServiceError } from "@distkv/core"
+import { denyRange, Requests } from "@distkv/core/internal"
 import { Result, Schema } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { wantsLines } from "../protocol/Negotiation.ts"

@@ -5,8 +5,9 @@
  * A page in the operator's browser can reach the loopback address too: through a host name that resolves to it (then
  * `Host` is foreign), or from another origin (then `Origin` or `Sec-Fetch-Site` says so).
  */
-import type { Via } from "@distkv/client/contract"
-import { Forbidden, InvalidRequest, isLoopback } from "@distkv/core"
+import type { Via } from "@distkv/client/internal"
+import { Forbidden, InvalidRequest } from "@distkv/core"
+import { isLoopback } from "@distkv/core/internal"
 import type { IncomingMessage } from "node:http"
 
 /** The host of `host[:port]`, normalized. Undefined if the text has another form. */

@@ -1,6 +1,7 @@
 /** One request that does not go through Effect's router, from its arrival to its answer. */
-import { codeOf, defect, problemOf } from "@distkv/client/contract"
-import { type Done, type KeyNotFound, Overloaded, type ServiceError, Shutdown } from "@distkv/core"
+import { codeOf, defect, problemOf } from "@distkv/client/internal"
+import { type KeyNotFound, Overloaded, type ServiceError, Shutdown } from "@distkv/core"
+import type { Done } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { type Answer, problemAnswer } from "../protocol/Answer.ts"

@@ -1,28 +1,26 @@
 /** The calls of the hot routes. An embedded node serves them without a fiber; any other `DistKv` needs one per call. */
-import {
-  type AtRevision,
-  type CallOptions,
-  type Compacted,
-  type DeleteOptions,
-  type DeleteResult,
-  directCalls,
-  type DistKv,
-  type Done,
-  type KeyNotFound,
-  type LeaseId,
-  type LeaseNotFound,
-  type LeaseOption,
-  type ReadEntry,
-  type ReadError,
-  type ReadOptions,
-  Requests,
-  type SetOptions,
-  type SetResult,
-  type Txn,
-  type TxnResult,
-  type WriteError,
-  type WriteOptions
+import type {
+  AtRevision,
+  CallOptions,
+  Compacted,
+  DeleteOptions,
+  DeleteResult,
+  DistKv,
+  KeyNotFound,
+  LeaseId,
+  LeaseNotFound,
+  LeaseOption,
+  ReadEntry,
+  ReadError,
+  ReadOptions,
+  SetOptions,
+  SetResult,
+  Txn,
+  TxnResult,
+  WriteError,
+  WriteOptions
 } from "@distkv/core"
+import { directCalls, type Done, Requests } from "@distkv/core/internal"
 import { Effect, Exit } from "effect"
 import type { Serving } from "./Serving.ts"
 

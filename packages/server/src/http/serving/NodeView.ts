@@ -1,5 +1,6 @@
 /** The headers that describe the node, in every reply. */
-import { directCalls, type DistKv, type NodeSummary, type Revision, type ServiceError } from "@distkv/core"
+import type { DistKv, Revision, ServiceError } from "@distkv/core"
+import { directCalls, type NodeSummary } from "@distkv/core/internal"
 import { Exit } from "effect"
 import type { HeaderLines } from "../protocol/Head.ts"
 import type { Serving } from "./Serving.ts"

@@ -2,7 +2,7 @@
  * An answer whose length is not known before it ends. The head is sent with the first piece; until then, a failure gets
  * a normal answer. A later failure closes the connection, so the end of the content must show that it is complete.
  */
-import { codeOf, problemOf } from "@distkv/client/contract"
+import { codeOf, problemOf } from "@distkv/client/internal"
 import { type ServiceError, Shutdown } from "@distkv/core"
 import { Cause, Effect, type Exit, Option } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"

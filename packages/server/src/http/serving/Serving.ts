@@ -1,5 +1,5 @@
 /** The state that the parts of a server share. Routes get their caller's view of it: see `access/OwnServing.ts`. */
-import type { EncryptionJson } from "@distkv/client/contract"
+import type { EncryptionJson } from "@distkv/client/internal"
 import type { DistKv } from "@distkv/core"
 import type { Effect, Fiber } from "effect"
 import type { ProcessSample } from "../metrics/Prometheus.ts"

@@ -4,14 +4,8 @@
  *
  * A service that wraps a node's has no feeds. Its watches stay in their fibers.
  */
-import {
-  directCalls,
-  InvalidRequest,
-  type ServedWatch,
-  type ServiceError,
-  type WatchFeed,
-  type WatchMessage
-} from "@distkv/core"
+import { InvalidRequest, type ServiceError, type WatchMessage } from "@distkv/core"
+import { directCalls, type ServedWatch, type WatchFeed } from "@distkv/core/internal"
 import { Effect, Exit, Scope, type Semaphore, Stream } from "effect"
 import type { OpenAnswer, Sent } from "../serving/OpenAnswer.ts"
 import type { Serving } from "../serving/Serving.ts"

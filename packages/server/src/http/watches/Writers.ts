@@ -1,5 +1,5 @@
 /** The two forms of a stream of watches: events for browsers, and lines of JSON. */
-import { typeOf, watchFailedText, watchText } from "@distkv/client/contract"
+import { typeOf, watchFailedText, watchText } from "@distkv/client/internal"
 import type { ServiceError, WatchMessage, WatchOptions, WatchRange } from "@distkv/core"
 
 /** A watch that a client has asked for. */

@@ -8,8 +8,17 @@
  *
  * Reads may overlap with steps. Steps must not overlap each other: the caller runs one at a time.
  */
-import type { HardState, Incarnation, LogEntry, LogId, LogIndex, LogSize, TermRun } from "@distkv/core"
-import { StorageFailed, untrustedData } from "@distkv/core"
+import {
+  type HardState,
+  type Incarnation,
+  type LogEntry,
+  type LogId,
+  type LogIndex,
+  type LogSize,
+  StorageFailed,
+  type TermRun
+} from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { frameSize, putFrame, readEntries, readHead, type Step } from "./Frame.ts"
 import type { OpenSegment } from "./OpenSegment.ts"
 import { encodeHead, newHead, segmentHeadBytes, segmentName } from "./Segment.ts"

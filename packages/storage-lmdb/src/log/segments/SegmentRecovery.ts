@@ -8,8 +8,8 @@
  * A complete last frame may be in the system's cache only: after a failed write its pages count as written, and the
  * system would never write them again. So the last frame is rewritten before it is reported.
  */
-import type { HardState, Incarnation, Term } from "@distkv/core"
-import { logStart, untrustedData } from "@distkv/core"
+import { type HardState, type Incarnation, logStart, type Term } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { newerFormat } from "../../io/Failure.ts"
 import { type FrameHead, frameVersion, laterFrame, readEntries, readHead } from "./Frame.ts"
 import type { OpenSegment } from "./OpenSegment.ts"

@@ -64,6 +64,7 @@ import { txnOver } from "./TxnCalls.ts"
 export type ClientError = DistKvError | Unreachable
 
 // The key names the package that exported this class first. A copy of that version then finds the same service.
+/** The service of a client: the calls of the HTTP interface, with failover between endpoints. */
 export class DistKvClient extends Context.Service<DistKvClient, {
   readonly get: <At extends number | undefined = undefined>(
     key: string,

@@ -14,6 +14,7 @@ import type { Endpoints, Unreachable } from "./Endpoints.ts"
 import type { Call } from "./exchange.ts"
 import { decodeBody, withQuery } from "./Replies.ts"
 
+/** The name and rights of an access token to create. */
 export interface NewToken {
   readonly name: string
   readonly role: AccessRole
@@ -22,6 +23,7 @@ export interface NewToken {
   readonly expiresAt?: Date | undefined
 }
 
+/** A new access token, with its secret. */
 export interface CreatedToken extends Omit<typeof CreatedTokenJson.Type, "token"> {
   /** The secret. It cannot be read again. */
   readonly token: Redacted.Redacted

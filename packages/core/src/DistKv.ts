@@ -47,6 +47,7 @@ export interface CallOptions {
   readonly timeout?: Duration.Input | undefined
 }
 
+/** The options of all reads. */
 export interface ReadOptions extends CallOptions {
   readonly consistency?: Consistency | undefined
   /** Wait until this node's state has at least this revision. */
@@ -118,6 +119,7 @@ export type WriteOutcome =
   /** It was not executed and never will be. */
   | { readonly _tag: "NotApplied"; readonly revision: Revision }
 
+/** The options of `set`. */
 export interface SetOptions extends WriteOptions, AttachOptions {
   /** Set the key only if its `modRevision` is this one (compare-and-set). 0 means that the key must not exist. */
   readonly ifRevision?: number | undefined
@@ -147,6 +149,7 @@ export interface LeaseOption<Id extends number | undefined = number | undefined>
 /** `LeaseNotFound`, for calls that name a lease. */
 export type IfLeased<Id> = [Id] extends [undefined] ? never : LeaseNotFound
 
+/** The result of `set`. `created` is true if the key did not exist. */
 export interface SetResult {
   readonly revision: Revision
   readonly created: boolean
@@ -154,6 +157,7 @@ export interface SetResult {
   readonly previous?: Entry | null | undefined
 }
 
+/** The options of `delete`. */
 export interface DeleteOptions extends WriteOptions {
   /** Delete the key only if its `modRevision` is this one, at least 1. */
   readonly ifRevision?: number | undefined
@@ -161,6 +165,7 @@ export interface DeleteOptions extends WriteOptions {
   readonly previous?: boolean | undefined
 }
 
+/** The result of `delete`. `deleted` is false if the key did not exist. */
 export interface DeleteResult {
   readonly revision: Revision
   readonly deleted: boolean
@@ -174,6 +179,7 @@ export type EntryChange =
   | "delete"
   | null
 
+/** The result of `modify`. */
 export interface ModifyResult<A> {
   readonly result: A
   /** The store's revision at which the call took effect. Calls that share a commit have the same one. */
@@ -199,6 +205,7 @@ export interface RangeOptions extends ReadOptions {
   readonly reverse?: boolean | undefined
 }
 
+/** The options of `list`. */
 export interface ListOptions extends RangeOptions {
   /** The maximum number of entries. Default: 1,000; maximum: 10,000. */
   readonly limit?: number | undefined
@@ -214,6 +221,7 @@ export interface ListResult extends ReadInfo {
   readonly count?: number | undefined
 }
 
+/** The options of `entries`. */
 export interface EntriesOptions extends RangeOptions, AtRevision {}
 
 /** Selects keys by exactly one of: `prefix` (not empty), `from` and/or `to`, `all`. */
@@ -226,6 +234,7 @@ export interface DeleteRangeOptions extends WriteOptions {
   readonly limit?: number | undefined
 }
 
+/** The result of `deleteRange`. `deleted` counts the entries. */
 export interface DeleteRangeResult {
   readonly revision: Revision
   readonly deleted: number
@@ -233,11 +242,13 @@ export interface DeleteRangeResult {
   readonly more?: boolean
 }
 
+/** The options of `join`. */
 export interface JoinOptions extends CallOptions {
   /** Remain a learner, which receives all entries but does not vote. */
   readonly learner?: boolean | undefined
 }
 
+/** A node to add to the cluster. */
 export interface AddMember {
   readonly id: string
   readonly address: string
@@ -245,11 +256,13 @@ export interface AddMember {
   readonly learner?: boolean | undefined
 }
 
+/** The options of a change of the membership. */
 export interface ChangeOptions extends CallOptions {
   /** Make the change even if it leaves no live quorum, or if the learner is not ready. Default: false. */
   readonly force?: boolean | undefined
 }
 
+/** The store as a service. `DistKvLayer` provides it with an embedded node, `RemoteDistKv` with a remote cluster. */
 export class DistKv extends Context.Service<DistKv, {
   readonly get: <At extends number | undefined = undefined>(
     key: string,

@@ -5,6 +5,7 @@ import type { LeaseExists, LeaseNotFound, ReadError, WriteError } from "./DistKv
 import type { LeaseId } from "./domain/Lease.ts"
 import type { Revision } from "./domain/Position.ts"
 
+/** The lease to grant. */
 export interface GrantOptions {
   /** The lease ends if it is not kept alive for this long, up to ten years. At least 1.5 election timeouts. */
   readonly ttl: Duration.Input
@@ -19,6 +20,7 @@ export interface Lease {
   readonly ttl: number
 }
 
+/** A lease with its remaining time and its keys. */
 export interface LeaseState extends Lease {
   /** The lease ends after this time unless it is kept alive. */
   readonly remainingMs: number
@@ -26,6 +28,7 @@ export interface LeaseState extends Lease {
   readonly keys: ReadonlyArray<string>
 }
 
+/** A lease that is kept alive until its scope closes. */
 export interface HeldLease extends Lease {
   /**
    * Completes when the lease may have ended: when it could not be kept alive in time, or does not exist any more. It
@@ -34,6 +37,7 @@ export interface HeldLease extends Lease {
   readonly lost: Effect.Effect<void>
 }
 
+/** The calls for leases. */
 export interface Leases {
   readonly grant: (lease: GrantOptions, options?: CallOptions) => Effect.Effect<Lease, WriteError | LeaseExists>
   /** Gives the lease its whole time to live again. */

@@ -8,6 +8,7 @@ import type { Guard } from "./Txn.ts"
 /** The errors of taking a lock or a leadership. After any of them, the caller does not hold it. */
 export type LockError = Exclude<WriteError, CompareFailed> | LockLost
 
+/** The options that locks and elections share. */
 export interface HoldOptions {
   /** A holder that dies blocks the others for this long. Default: 30 s. */
   readonly ttl?: Duration.Input | undefined
@@ -15,16 +16,19 @@ export interface HoldOptions {
   readonly timeout?: Duration.Input | undefined
 }
 
+/** The limit on waiting for a lock or for leadership. */
 export interface WaitOptions {
   /** Leave the queue after this time, and fail with `LockTimeout`. Default: no limit. */
   readonly wait?: Duration.Input | undefined
 }
 
+/** The options of `tryLock`. */
 export interface TryLockOptions extends HoldOptions {
   /** The most holders at a time. If callers disagree, no holder's limit is exceeded. Default: 1. */
   readonly permits?: number | undefined
 }
 
+/** The options of `lock`. */
 export interface LockOptions extends TryLockOptions, WaitOptions {}
 
 /** A holder or waiter of a lock, or a candidate of an election. */
@@ -36,6 +40,7 @@ export interface Contender {
   readonly token: Revision
 }
 
+/** A lock that is held. */
 export interface Lock extends Contender {
   /** The time to live in force, in milliseconds. */
   readonly ttl: number
@@ -50,10 +55,12 @@ export interface Lock extends Contender {
   readonly release: Effect.Effect<void>
 }
 
+/** The leader of an election, with the value that it has published. */
 export interface ElectedLeader extends Contender {
   readonly value: Uint8Array
 }
 
+/** The leadership that a candidate has won. */
 export interface Leadership extends Omit<Lock, "release"> {
   /** Changes the value that observers see, without a new election. */
   readonly proclaim: (value: Uint8Array | string) => Effect.Effect<void, LockError>
@@ -61,6 +68,7 @@ export interface Leadership extends Omit<Lock, "release"> {
   readonly resign: Effect.Effect<void>
 }
 
+/** One named election, to take part in or to observe. */
 export interface Election {
   /** Waits until this candidate leads. It leads until it resigns or the scope closes. */
   readonly campaign: (
@@ -75,6 +83,7 @@ export interface Election {
   readonly resign: Effect.Effect<void>
 }
 
+/** The options of `whileLeader`. */
 export interface WhileLeaderOptions extends HoldOptions {
   /** The value that observers see. Default: empty. */
   readonly value?: Uint8Array | string | undefined
@@ -83,6 +92,7 @@ export interface WhileLeaderOptions extends HoldOptions {
 /** An effect, or a function that makes one from the fencing token. */
 export type Guarded<Held, A, E, R> = ((token: Revision, held: Held) => Effect.Effect<A, E, R>) | Effect.Effect<A, E, R>
 
+/** The options of a live value or map. */
 export interface LiveOptions {
   /** `json` parses the stored text before the Schema decodes it; `text` passes it as a string. Default: `json`. */
   readonly format?: "json" | "text" | undefined
@@ -96,6 +106,7 @@ export interface InvalidValue {
   readonly message: string
 }
 
+/** The freshness of a local copy. */
 export interface LiveStatus {
   /** The copy includes all changes up to this revision. */
   readonly revision: Revision
@@ -103,6 +114,7 @@ export interface LiveStatus {
   readonly hasLeader: boolean
 }
 
+/** The state of a `LiveValue` at one revision. */
 export interface LiveValueState<A> extends LiveStatus {
   /** The last value that decoded. None if the key is absent, or none of its values has decoded. */
   readonly value: Option.Option<A>
@@ -110,6 +122,7 @@ export interface LiveValueState<A> extends LiveStatus {
   readonly invalid: Option.Option<InvalidValue>
 }
 
+/** The state of a `LiveMap` at one revision. */
 export interface LiveMapState<A> extends LiveStatus {
   /** The last value that decoded, by full key. */
   readonly values: ReadonlyMap<string, A>
@@ -117,20 +130,24 @@ export interface LiveMapState<A> extends LiveStatus {
   readonly invalid: ReadonlyMap<string, InvalidValue>
 }
 
+/** A local copy that a watch keeps up to date. */
 export interface Live<State> {
   readonly state: Effect.Effect<State>
   /** The current state, then each new one; a slow consumer skips to the latest. It ends when the scope closes. */
   readonly changes: Stream.Stream<State, ReadError>
 }
 
+/** A decoded local copy of one key. */
 export interface LiveValue<A> extends Live<LiveValueState<A>> {
   readonly get: Effect.Effect<Option.Option<A>>
 }
 
+/** A decoded local copy of the keys below a prefix. */
 export interface LiveMap<A> extends Live<LiveMapState<A>> {
   readonly get: (key: string) => Effect.Effect<Option.Option<A>>
 }
 
+/** The calls of `DistKv` for locks, elections and live values. */
 export interface Recipes {
   /** Waits for the lock, first come, first served, and holds it until the scope closes. */
   readonly lock: (name: string, options?: LockOptions) => Effect.Effect<Lock, LockError | LockTimeout, Scope.Scope>

@@ -72,6 +72,7 @@ export const Limits: Schema.Struct<Setting.Fields<typeof limitSettings>> = Schem
 )
 export type Limits = typeof Limits.Type
 
+/** The limits of a node that is given none. */
 export const defaultLimits: Limits = Setting.defaultsOf(limitSettings)
 
 export const nodeSettings = {
@@ -162,11 +163,13 @@ export const flawOfTiming = (
     `${names.heartbeat}, ${durationText(least)}: otherwise one lost packet looks like a failed node`
 }
 
+/** The complete, checked settings of a node. `SettingsInput` is the form in which they are given. */
 export const Settings: Schema.Struct<Setting.Fields<typeof nodeSettings> & { readonly limits: typeof Limits }> = Schema
   .Struct({ ...Setting.fieldsOf(nodeSettings), limits: Limits })
   .check(Schema.makeFilter((settings) => flawOfTiming(settings) ?? true))
 export type Settings = typeof Settings.Type
 
+/** The settings of a node that is given none. */
 export const defaultSettings: Settings = { ...Setting.defaultsOf(nodeSettings), limits: defaultLimits }
 
 /** The settings that a caller may set; see `Settings`. Durations can have any form that Effect accepts. */

@@ -14,6 +14,7 @@ export interface WatchRange {
   readonly all?: true | undefined
 }
 
+/** The options of `watch`. */
 export interface WatchOptions {
   /** Deliver the changes from this revision on, which may be in the past or in the future. Default: all new ones. */
   readonly sinceRevision?: number | undefined
@@ -48,6 +49,7 @@ export interface Changes {
   readonly events: ReadonlyArray<WatchEvent>
 }
 
+/** An element of the stream of `watch`. */
 export type WatchMessage =
   /** With the option `initial`: the next entries, in key order. All of these messages have the same revision. */
   | { readonly _tag: "Present"; readonly revision: Revision; readonly entries: ReadonlyArray<Entry> }

@@ -65,16 +65,19 @@ export const Guard = {
 /** The options of `DistKv.set` that apply to a txn. */
 export interface TxnSetOptions extends AttachOptions, LeaseOption, Pick<SetOptions, "previous" | "keepValue"> {}
 
+/** The options of `Op.delete`. */
 export interface TxnDeleteOptions {
   /** Return the entry that was deleted. */
   readonly previous?: boolean | undefined
 }
 
+/** The options of `Op.deleteRange`. */
 export interface TxnDeleteRangeOptions extends TxnRange {
   /** Delete at most this many entries, 1 to 10,000, from the first one on. */
   readonly limit?: number | undefined
 }
 
+/** The options of `Op.get`. */
 export interface TxnGetOptions {
   /** The revision to read, as long as the history is kept. */
   readonly atRevision?: number | undefined
@@ -92,18 +95,23 @@ export interface TxnListOptions extends TxnGetOptions {
   readonly count?: boolean | undefined
 }
 
+/** Sets a key in a transaction. `Op.set` creates it. */
 export interface SetOp {
   readonly set: { readonly key: string; readonly value: Uint8Array | string } & TxnSetOptions
 }
+/** Deletes a key in a transaction. `Op.delete` creates it. */
 export interface DeleteOp {
   readonly delete: { readonly key: string } & TxnDeleteOptions
 }
+/** Deletes a range in a transaction. `Op.deleteRange` creates it. */
 export interface DeleteRangeOp {
   readonly deleteRange: TxnDeleteRangeOptions
 }
+/** Reads a key in a transaction. `Op.get` creates it. */
 export interface GetOp {
   readonly get: { readonly key: string } & TxnGetOptions
 }
+/** Reads a range in a transaction. `Op.list` creates it. */
 export interface ListOp {
   readonly list: TxnListOptions
 }
@@ -122,7 +130,9 @@ export const Op = {
   list: (options: TxnListOptions = {}): ListOp => ({ list: options })
 }
 
+/** The operations of one branch of a transaction, in order. */
 export type Ops = ReadonlyArray<Op>
+/** The conditions of a transaction. It succeeds if all of them hold. */
 export type Guards = ReadonlyArray<Guard>
 
 /** If all guards hold, the operations of `then` are executed, otherwise those of `else`. */

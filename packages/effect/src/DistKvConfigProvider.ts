@@ -6,6 +6,7 @@ import { DistKv, type LiveMap, type LiveMapState, type ReadError } from "@distkv
 import { type Config, ConfigProvider, Effect, type Layer, Schema, type Scope, Stream } from "effect"
 import type { PrefixOption } from "./internal/Keys.ts"
 
+/** The options of the provider. */
 export interface Options extends PrefixOption {
   /** By default, an empty value counts as missing, as in Effect's own providers. */
   readonly preserveEmptyStrings?: boolean | undefined

@@ -12,6 +12,7 @@ import { queueAt } from "./internal/queue/Layout.ts"
 import { offer } from "./internal/queue/Offer.ts"
 import { makeTake } from "./internal/queue/Take.ts"
 
+/** The options of the queues' store. */
 export interface Options extends PrefixOption {
   /** The elements of a lost process are delivered again after this time. Handlers may run longer. Default: 30 s. */
   readonly leaseTtl?: Duration.Input | undefined

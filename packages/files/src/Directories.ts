@@ -58,6 +58,7 @@ export const syncDirectory = (directory: string): Promise<void> => run(syncing(d
  */
 export const makeDirectory = (directory: string, mode = 0o700): Promise<void> => run(making(directory, mode))
 
+/** The blocking form of `makeDirectory`. */
 export const makeDirectorySync = (directory: string, mode = 0o700): void => runSync(making(directory, mode))
 
 /** Rejects if the path is not a directory. */

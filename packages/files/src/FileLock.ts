@@ -14,6 +14,7 @@ import { codeOf, isUnsupported } from "./Cause.ts"
 import { run, runSync, type Steps } from "./Steps.ts"
 import { targetOf } from "./Target.ts"
 
+/** A lock that this process holds. */
 export interface FileLock {
   /** Has no effect if called again. */
   readonly release: () => void

@@ -69,5 +69,6 @@ export const createFile = (
   options: CreateOptions = {}
 ): Promise<boolean> => run(creating(path, content, options))
 
+/** The blocking form of `createFile`. */
 export const createFileSync = (path: string, content: string | Uint8Array, options: CreateOptions = {}): boolean =>
   runSync(creating(path, content, options))

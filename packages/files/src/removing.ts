@@ -30,4 +30,5 @@ export const removeFile = (path: string): Promise<void> => run(removing(path))
  */
 export const removeLeftovers = (path: string): Promise<void> => run(clearing(path))
 
+/** The blocking form of `removeLeftovers`. */
 export const removeLeftoversSync = (path: string): void => runSync(clearing(path))

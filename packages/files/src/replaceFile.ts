@@ -11,6 +11,7 @@ import { Replacement } from "./Replacement.ts"
 import { run, runSync, type Steps } from "./Steps.ts"
 import { targetOf } from "./Target.ts"
 
+/** The options for replacing a file. */
 export interface ReplaceOptions {
   /** The permissions of a new file, less the umask; default 0o666. An existing file keeps its own, and its owner. */
   readonly mode?: number | undefined

@@ -46,4 +46,5 @@ export const httpLimits = {
   })
 }
 
+/** The limits of the HTTP interface. Each has a default. */
 export type HttpLimits = Setting.Inputs<typeof httpLimits>

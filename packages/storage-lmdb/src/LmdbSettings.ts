@@ -54,6 +54,7 @@ const codeSettings = {
 
 const settingsTable = { ...lmdbSettings, ...codeSettings }
 
+/** The options of `LmdbStorage.layer`. */
 export interface LmdbSettings extends Setting.Inputs<typeof settingsTable> {
   /** The data directory. It is created if it does not exist, readable by its owner only. */
   readonly directory: string

@@ -51,6 +51,7 @@ interface Parts extends Dialling {
   readonly open: Set<{ readonly links: Links; readonly acceptor: Acceptor }>
 }
 
+/** The controls of the SSH transport. Its Layers also provide the `Transport` of a node. */
 export class SshTransport extends Context.Service<SshTransport, {
   /** Reads the files of trusted keys again, as on SIGHUP. Connections of revoked keys are closed. */
   readonly reload: Effect.Effect<void>

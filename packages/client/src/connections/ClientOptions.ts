@@ -2,6 +2,7 @@
 import type { HostPort } from "@distkv/core/internal/contract"
 import type { Redacted } from "effect"
 
+/** The options of `DistKvClient` and `RemoteDistKv`. */
 export interface ClientOptions {
   /**
    * URLs of nodes, like `http://127.0.0.1:11000`, `https://kv1:11000` or `ssh://kv1:12000`. If one cannot be reached,

@@ -68,20 +68,24 @@ export const SetManyJson = Schema.Struct({
   entries: Schema.Array(Schema.Struct({ key: Key, value: Schema.Uint8ArrayFromBase64 }))
 })
 
+/** A response that has only a revision. */
 export const RevisionJson = Schema.Struct({ revision: RevisionText })
 
+/** The response to setting a key. */
 export const SetJson = Schema.Struct({
   revision: RevisionText,
   created: Schema.Boolean,
   previous: Schema.optionalKey(Schema.NullOr(EntryJson))
 })
 
+/** The response to deleting a key. */
 export const DeleteJson = Schema.Struct({
   revision: RevisionText,
   deleted: Schema.Boolean,
   previous: Schema.optionalKey(Schema.NullOr(EntryJson))
 })
 
+/** One page of a range. */
 export const ListJson = Schema.Struct({
   revision: RevisionText,
   entries: Schema.Array(EntryJson),
@@ -93,6 +97,7 @@ export const ListJson = Schema.Struct({
 /** The last line of a list as `application/x-ndjson`. Without it, the list is incomplete. */
 export const ListedJson = Schema.Struct({ revision: RevisionText, count: Schema.Int })
 
+/** The response to deleting a range. */
 export const DeleteRangeJson = Schema.Struct({
   revision: RevisionText,
   deleted: Schema.Int,
@@ -122,6 +127,7 @@ export const outcomeText = (outcome: WriteOutcome): string => {
   return JSON.stringify({ outcome: name, revision: String(revision), ...rest })
 }
 
+/** Converts a decoded `OutcomeJson` to the result of `DistKv.outcome`. */
 export const toOutcome = (json: OutcomeJson): WriteOutcome => {
   const { created, deleted, outcome, reason, revision, session, succeeded } = json
   switch (outcome) {
@@ -141,6 +147,7 @@ export const toOutcome = (json: OutcomeJson): WriteOutcome => {
   }
 }
 
+/** The role of a node in its cluster. */
 export const RoleJson = Schema.Literals(["leader", "follower", "candidate", "learner"])
 
 /** A member. Fields that only the leader knows are null if there is no leader or it does not answer in time. */
@@ -174,6 +181,7 @@ export type MemberJson = typeof MemberJson.Type
 export const EncryptionJson = Schema.Literals(["native", "JavaScript"])
 export type EncryptionJson = typeof EncryptionJson.Type
 
+/** The conditions of a node's readiness. It is ready if all are true. */
 export const ReadinessJson = Schema.Struct({
   leader: Schema.Boolean,
   applied: Schema.Boolean,
@@ -228,18 +236,22 @@ export const MemberChangedJson = Schema.Struct({
 })
 export type MemberChangedJson = typeof MemberChangedJson.Type
 
+/** The response to removing a member. */
 export const RemovedJson = Schema.Struct({ id: NodeId })
 
 /** The address of a member, as `host:port`. */
 export const AddressJson = Schema.Struct({ address: Schema.String })
 
+/** The request to transfer leadership. Without `to`, the leader chooses its successor. */
 export const TransferJson = Schema.Struct({ to: Schema.optionalKey(Schema.String) })
 
 /** The last revision whose history is dropped. */
 export const CompactJson = Schema.Struct({ revision: Schema.Union([RevisionText, Revision]) })
 
+/** The response to compacting the history. */
 export const CompactedJson = Schema.Struct({ compactRevision: RevisionText })
 
+/** The response to transferring leadership: the new leader and its term. */
 export const TransferredJson = Schema.Struct({ leader: NodeId, term: TermText })
 
 /** Encodes an entry as JSON text. It does not use the Schema, because pages contain thousands of entries. */

@@ -55,6 +55,7 @@ export const AdminCommand = Schema.TaggedUnion({
 })
 export type AdminCommand = typeof AdminCommand.Type
 
+/** The answer to an `AdminCommand`. */
 export const AdminResult = Schema.TaggedUnion({
   /** `members` are all members, so that the new one knows its peers before it receives the log. */
   Admitted: { member: Member, clusterId: ClusterId, members: Schema.optionalKey(Schema.Array(Member)) },
@@ -195,7 +196,9 @@ export interface AppendRequest {
   readonly entries: ReadonlyArray<LogEntry>
 }
 
+/** Any message between two nodes. */
 export type PeerMessage = Plain | AppendRequest
+/** The message with this tag. */
 export type PeerMessageOf<Tag extends PeerMessage["_tag"]> = Extract<PeerMessage, { readonly _tag: Tag }>
 
 /**

@@ -6,6 +6,7 @@ import { isKey } from "./Entry.ts"
 export const AccessRole = Schema.Literals(["read", "write", "admin"])
 export type AccessRole = typeof AccessRole.Type
 
+/** A caller's role, and the keys to which it applies. */
 export interface Rights {
   /** The caller's name, for people. */
   readonly name: string
@@ -14,6 +15,7 @@ export interface Rights {
   readonly prefixes: ReadonlyArray<string>
 }
 
+/** The maximum number of prefixes in a caller's rights. */
 export const maxPrefixes = 32
 
 /** True if `role` includes `needed`. */

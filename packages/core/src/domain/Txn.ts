@@ -14,6 +14,7 @@ export const maxTxnBytes = 16 * 1024 * 1024
 /** The most entries of one list. */
 export const maxListed = 10_000
 
+/** The operator of a guard. */
 export const Comparison = Schema.Literals(["=", "!=", "<", ">"])
 export type Comparison = typeof Comparison.Type
 

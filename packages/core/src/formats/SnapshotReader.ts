@@ -38,6 +38,7 @@ const flaw = (message: string): never => {
   throw new MalformedSnapshot(message)
 }
 
+/** Decodes and checks the bytes of a snapshot, and passes its content to a `SnapshotHandler`. */
 export class SnapshotReader {
   private readonly handler: SnapshotHandler
   private header: SnapshotHeader | null = null

@@ -30,6 +30,7 @@ import { hasEnd, putEnd } from "./EntryEnd.ts"
 
 const lengthBytes = 4
 
+/** Encodes the rows of a snapshot as chunks of bytes. */
 export class SnapshotWriter {
   private readonly header: SnapshotHeader
   private readonly version: number

@@ -27,6 +27,7 @@ export const defaultBufferBytes = 16 * 1024 * 1024
 /** Calls that may wait for this node's answer at once; the oldest is forgotten beyond it. */
 const maxCallers = 1024
 
+/** The options of one node's transport in memory. */
 export interface MemoryTransportOptions {
   /** The address of this node. Default: the next free one of the network. */
   readonly address?: string | undefined

@@ -193,6 +193,7 @@ export interface PastStore {
   readonly copy: (scan: Scan) => Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope>
 }
 
+/** The port to a node's checkpointed state. `stateStoreLaws` tests an implementation. */
 export class StateStore extends Context.Service<StateStore, {
   /** Reads the position of the state; null if there has been no checkpoint. */
   readonly recover: Effect.Effect<StateMeta | null, StorageFailed>

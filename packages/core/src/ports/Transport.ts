@@ -88,6 +88,7 @@ export interface OpenTransport {
   ) => Effect.Effect<PeerIdentity, NoLeader | InvalidRequest | MembershipRejected>
 }
 
+/** The port to the other nodes. `transportLaws` tests an implementation. */
 export class Transport extends Context.Service<Transport, {
   /** This node's own public key. */
   readonly publicKey: PublicKey

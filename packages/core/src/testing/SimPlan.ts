@@ -10,6 +10,7 @@ import type { Workload } from "./clients/SimClient.ts"
 import { calmNetwork, type NetworkFaults } from "./world/NetworkFaults.ts"
 import { makePrng, type Prng } from "./world/Prng.ts"
 
+/** The names of all kinds of faults that a simulation can inject. */
 export const faultClasses = [
   "drop",
   "dropType",
@@ -69,6 +70,7 @@ export const faultClasses = [
   "slowNode",
   "bandwidth"
 ] as const
+/** A kind of fault that a simulation can inject. */
 export type FaultClass = (typeof faultClasses)[number]
 
 /** The parts of a plan that a user can set; the others are random. */

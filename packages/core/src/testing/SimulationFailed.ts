@@ -1,6 +1,7 @@
 /** Thrown if a simulated run violates an invariant or does not finish. */
 import type { Violation } from "./world/SimWorld.ts"
 
+/** The error of a simulated run that violated an invariant or did not finish. */
 export class SimulationFailed extends Error {
   override readonly name = "SimulationFailed"
   readonly violation: Violation

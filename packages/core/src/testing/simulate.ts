@@ -40,6 +40,7 @@ export interface Property<Service> {
   readonly verify: (service: Service, node: string) => Effect.Effect<unknown, unknown>
 }
 
+/** The options of `simulate`. */
 export interface SimulateOptions<Id, Service> {
   /** Number of seeds (default: 20). */
   readonly seeds?: number | undefined

@@ -5,6 +5,7 @@ import * as ShardingConfig from "effect/cluster/ShardingConfig"
 import type { PrefixOption } from "../internal/Keys.ts"
 import { type Layout, layoutOf } from "./Layout.ts"
 
+/** The options of the cluster's Layers. */
 export interface ClusterOptions extends PrefixOption {
   /**
    * The same as for `NodeClusterSocket.layer`. Other settings come from the `ShardingConfig` service if there is one,

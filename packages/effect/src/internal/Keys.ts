@@ -1,6 +1,7 @@
 /** How names and numbers become segments of keys. Segments are separated by `/`. */
 import { createHash } from "node:crypto"
 
+/** The option that keeps a Layer's keys apart from all others. */
 export interface PrefixOption {
   /** What all keys of this Layer begin with, such as `"shop/cluster/"`. Each Layer has its own default. */
   readonly prefix?: string | undefined

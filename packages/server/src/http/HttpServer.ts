@@ -40,6 +40,7 @@ export interface HttpServerOptions extends GateOptions {
   readonly encryption?: EncryptionJson | undefined
 }
 
+/** The running HTTP interface of a node. Its Layers serve the `DistKv` that they are given. */
 export class HttpServer extends Context.Service<HttpServer, {
   readonly host: string
   readonly port: number

@@ -10,6 +10,7 @@ import { readKey } from "../keys/OwnKey.ts"
 import { byFingerprints, byKnownHosts, type HostCheck } from "./KnownHosts.ts"
 import { type Login, TunnelConnection, username } from "./TunnelConnection.ts"
 
+/** The options of `SshTunnels.make`. */
 export interface Options {
   /** The path of the private key. Default: `id_ed25519`, `id_ecdsa` and `id_rsa` in `~/.ssh`, and the agent's keys. */
   readonly keyFile?: string | undefined

@@ -46,6 +46,7 @@ export interface RefusedLine extends RejectedLine {
   readonly file: string
 }
 
+/** The options of `Keys.init`. */
 export interface InitOptions {
   /** The type of a newly created key. Default: `ed25519`. */
   readonly keyType?: NewKeyType | undefined

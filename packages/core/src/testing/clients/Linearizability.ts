@@ -46,6 +46,7 @@ export interface Model<State, Input, Output> {
   ) => ReadonlyArray<ReadonlyArray<Operation<Input, Output>>>
 }
 
+/** The result of `checkLinearizable`. */
 export type Verdict<Input, Output> =
   | { readonly _tag: "Linearizable" }
   /** `longest` is the longest valid order that was found, and `stuck` the operations that do not fit into it. */
@@ -57,6 +58,7 @@ export type Verdict<Input, Output> =
   /** The search was aborted, so nothing is proved. */
   | { readonly _tag: "Unknown"; readonly steps: number }
 
+/** The options of `checkLinearizable`. */
 export interface CheckOptions {
   /** Maximum number of search steps over all parts (default: 20 million). */
   readonly maxSteps?: number | undefined

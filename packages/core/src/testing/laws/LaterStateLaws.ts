@@ -32,6 +32,7 @@ const readPages = (store: Store, place: HistoryPlace, most: number, wanted: (key
     return found
   })
 
+/** The tests for the optional parts of a `StateStore`, which were added after version 0.1.0. */
 export const laterStateLaws: ReadonlyArray<StateStoreLaw> = [
   law(
     "the event of one key is found among all events of its revision",

@@ -11,7 +11,9 @@ import type { StoreHarness, StoreLaw } from "./StoreLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
 type Store = LogStore["Service"]
+/** Gives the laws access to the `LogStore` under test. */
 export type LogStoreHarness = StoreHarness<Store, LogIndex>
+/** One named test of a `LogStore`. */
 export type LogStoreLaw = StoreLaw<Store, LogIndex>
 
 export const at = (index: number) => index as LogIndex

@@ -11,7 +11,9 @@ import type { StoreHarness, StoreLaw } from "./StoreLaw.ts"
 import { reading } from "./StoreLaw.ts"
 
 export type Store = StateStore["Service"]
+/** Gives the laws access to the `StateStore` under test. */
 export type StateStoreHarness = StoreHarness<Store, Key>
+/** One named test of a `StateStore`. */
 export type StateStoreLaw = StoreLaw<Store, Key>
 
 export const membership: Membership = {

@@ -393,4 +393,5 @@ const asking: ReadonlyArray<TransportLaw> = [
   )
 ]
 
+/** The tests that every `Transport` must pass. */
 export const transportLaws: ReadonlyArray<TransportLaw> = [...carrying, ...admitting, ...asking]

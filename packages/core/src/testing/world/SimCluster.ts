@@ -32,6 +32,7 @@ import { SimNetwork } from "./SimNetwork.ts"
 import { type AppLayer, SimNode } from "./SimNode.ts"
 import { SimWorld } from "./SimWorld.ts"
 
+/** The options of a `SimCluster`. */
 export interface SimClusterOptions<App = never> {
   /** Default: 1. */
   readonly seed?: number | undefined
@@ -68,8 +69,10 @@ export interface SimClusterOptions<App = never> {
   readonly replay?: string | undefined
 }
 
+/** The timing of simulated nodes, unless their settings give another. */
 export const defaultSimSettings = { electionTimeout: "300 millis", heartbeat: "60 millis" } as const
 
+/** A simulated cluster that a test drives step by step. */
 export class SimCluster<App = never> {
   readonly world: SimWorld
   readonly network: SimNetwork

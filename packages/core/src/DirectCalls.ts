@@ -5,10 +5,12 @@
  */
 import type { Effect, Exit, Stream } from "effect"
 import type {
+  AtRevision,
   CallOptions,
   DeleteOptions,
   DeleteResult,
   DistKv,
+  IfPast,
   ReadEntry,
   ReadOptions,
   SetOptions,
@@ -36,7 +38,7 @@ export interface NodeSummary {
   readonly revision: Revision
 }
 
-/** What a server adds to a watch. */
+/** The options that a server adds to a watch. */
 export interface ServedWatch {
   /** The time limit for its beginning, in milliseconds. */
   readonly timeout?: number | undefined
@@ -62,11 +64,16 @@ export interface WatchFeed {
   close(): void
 }
 
+/** Unlike those of `DistKv`, calls with a callback fail at once if an option needs a member to be upgraded. */
 export interface DirectCalls {
   /** If it returns false, a write with these options must go through the service. */
   readonly accepts?: (options: DeleteOptions | SetOptions) => boolean
   /** The caller must not change the entry's value, which belongs to the node. */
-  readonly get: (key: string, options: ReadOptions | undefined, done: Done<ReadEntry, KeyNotFound | ReadError>) => void
+  readonly get: <At extends number | undefined = undefined>(
+    key: string,
+    options: (ReadOptions & AtRevision<At>) | undefined,
+    done: Done<ReadEntry, KeyNotFound | ReadError | IfPast<At>>
+  ) => void
   readonly set: (
     key: string,
     value: Uint8Array | string,
@@ -103,15 +110,4 @@ export interface DirectCalls {
    * or free again, or the cluster refuses this node.
    */
   readonly nextChange: () => Effect.Effect<void>
-}
-
-const known = new WeakMap<DistKv["Service"], DirectCalls>()
-
-/** The direct calls of a node's own service; undefined for any other service. */
-export const directCalls = (service: DistKv["Service"]): DirectCalls | undefined => known.get(service)
-
-/** Adds direct calls to a service. */
-export const withDirectCalls = (service: DistKv["Service"], calls: DirectCalls): DistKv["Service"] => {
-  known.set(service, calls)
-  return service
 }

@@ -1,13 +1,5 @@
 /** `@distkv/core/internal`: for distkv's own packages, and closed to users. */
-export { clusterStatus } from "./ClusterStatus.ts"
-export {
-  type DirectCalls,
-  directCalls,
-  type Done,
-  type NodeSummary,
-  type ServedWatch,
-  type WatchFeed
-} from "./DirectCalls.ts"
+export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
 export { flawOfTiming, limitSettings, nodeSettings } from "./DistKvSettings.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
@@ -79,7 +71,7 @@ export {
 export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
 export * as Offline from "./node/Offline.ts"
 export { type FollowerView, type NodeObserver, type NodeView, Observer } from "./raft/roles/Observer.ts"
-export { copyRange, type RangeCopy } from "./RangeCopy.ts"
+export { type RangeCopy } from "./RangeCopy.ts"
 export { leaseOver } from "./recipes/HeldLease.ts"
 export { joinOneOf } from "./recipes/Joining.ts"
 export { LeaseQuestions } from "./recipes/KeepAliveBatch.ts"
@@ -93,6 +85,9 @@ export { type Access, accessOf } from "./service/access/Access.ts"
 export type { Need } from "./service/access/KnownTokens.ts"
 export { denyRange, denyRole } from "./service/access/Reach.ts"
 export { restrict } from "./service/access/Restricted.ts"
+export { type Backend, backendFor } from "./service/backend/Backend.ts"
+export { type Cancel, inFiber, type Run } from "./service/backend/Callbacks.ts"
+export { clusterStatus, copyRange, directCalls } from "./service/backend/PublicParts.ts"
 export * as Setting from "./Setting.ts"
 export { Spans } from "./Spans.ts"
 export { entryOf, fieldsOf } from "./store/Commands.ts"

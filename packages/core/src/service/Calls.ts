@@ -213,7 +213,7 @@ const failureOf = (settlement: Exclude<WriteSettlement, { readonly _tag: "Applie
     ? settlement.error
     : new StorageFailed({ message: "a write of this node was answered like a forwarded one" })
 
-const unsupportedYet = (feature: Feature) =>
+export const unsupportedYet = (feature: Feature): InvalidRequest =>
   new InvalidRequest({
     message: `this call needs every member to run a version that supports it (${feature}); nothing was changed`
   })

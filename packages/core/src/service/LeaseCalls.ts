@@ -8,7 +8,7 @@ import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { LeaseQuestions, unanswered } from "../recipes/KeepAliveBatch.ts"
 import { answered, refusedOutcome } from "../requests/Answers.ts"
-import { leaseOf, timeoutOf } from "../requests/Checks.ts"
+import { type Checked, invalid, leaseOf, timeoutOf } from "../requests/Checks.ts"
 import { grantOf } from "../requests/GrantChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
@@ -39,13 +39,18 @@ export const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
       )
   })
 
+/** Checks the arguments of a keep-alive for many leases, and returns its timeout. */
+export const checkKeepAlives = (ids: ReadonlyArray<LeaseId>, options: CallOptions | undefined): Checked<number> => {
+  if (ids.length > maxLeasesAtOnce) return invalid(`one call keeps at most ${maxLeasesAtOnce} leases alive`)
+  for (const id of ids) {
+    const checked = leaseOf(id)
+    if (checked instanceof InvalidRequest) return checked
+  }
+  return timeoutOf(writeOptions.call, options)
+}
+
 export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCalls["keepAlive"] => (ids, options) =>
-  ids.length > maxLeasesAtOnce
-    ? Effect.fail(new InvalidRequest({ message: `one call keeps at most ${maxLeasesAtOnce} leases alive` }))
-    : Effect.flatMap(
-      whenAllKnow(node, "leases", timeoutOf(writeOptions.call, options)),
-      (left) => renewals.askAll(ids, left)
-    )
+  Effect.flatMap(whenAllKnow(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
 
 export const leasesOf = (
   node: RaftNode,

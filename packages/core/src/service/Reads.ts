@@ -1,8 +1,10 @@
 /** The calls that read entries. */
 import { Effect, Exit, type Scope } from "effect"
-import type { AtRevision, DistKv, EntriesOptions, ListOptions, ListResult, ReadEntry } from "../DistKv.ts"
+import type { DirectCalls, Done } from "../DirectCalls.ts"
+import type { AtRevision, DistKv, EntriesOptions, ListOptions, ListResult, ReadEntry, ReadOptions } from "../DistKv.ts"
 import { type Compacted, InvalidRequest, KeyNotFound, type ReadError } from "../DistKvError.ts"
 import type { Key } from "../domain/Entry.ts"
+import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
@@ -10,7 +12,7 @@ import { answered } from "../requests/Answers.ts"
 import { type Checked, keyOf } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { atOf, deadlineOf, demandOf, keysOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
-import type { Calls, Look } from "./Calls.ts"
+import { type Calls, type Look, unsupportedYet } from "./Calls.ts"
 import { copyOf } from "./Entries.ts"
 import { whenAllKnow } from "./FeatureWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
@@ -18,7 +20,7 @@ import { listPage } from "./Pages.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
-export const lookUp = (
+const lookUp = (
   state: RaftNode["state"],
   key: Key,
   consistency: ReadEntry["consistency"],
@@ -48,12 +50,43 @@ const readAt = <A, E>(
   if (at instanceof InvalidRequest) return Effect.fail(at)
   if (demand instanceof InvalidRequest) return Effect.fail(demand)
   if (at === null) return Effect.suspend(() => calls.read(demand, timeout, begin()))
-  return Effect.flatMap(whenAllKnow(node, "past", timeout), (left) => {
-    const look = begin()
-    // A read that needs no leader because the past is fixed is as good as a linearizable one.
-    const shown = demand.consistency === "stale" ? "stale" : "linearizable"
-    return calls.read(demandAt(node.state, demand, at), left, () => look(shown))
-  })
+  return Effect.flatMap(
+    whenAllKnow(node, "past", timeout),
+    (left) => calls.read(demandAt(node.state, demand, at), left, lookInPast(demand, begin()))
+  )
+}
+
+/** The past does not change, so reading it without the leader is as good as a linearizable read. */
+const lookInPast = <A, E>({ consistency }: ReadDemand, look: Look<A, E>): Look<A, E> => () =>
+  look(consistency === "stale" ? "stale" : "linearizable")
+
+/** `get` with a callback. It returns a present value itself, not a copy. */
+export const makeDirectGet = (node: RaftNode, calls: Calls): DirectCalls["get"] => {
+  const { state } = node
+  type Answer = Done<ReadEntry, KeyNotFound | ReadError | Compacted>
+  const getPast = (key: Key, options: ReadOptions & AtRevision, done: Answer): void => {
+    const at = atOf(options)
+    const demand = demandOf(options)
+    if (at instanceof InvalidRequest) return done(Exit.fail(at))
+    if (demand instanceof InvalidRequest) return done(Exit.fail(demand))
+    if (!hasFeature(state.membership, "past")) return done(Exit.fail(unsupportedYet("past")))
+    const look = lookInPast(demand, entryLook(state, key, at!))
+    calls.beginRead<ReadEntry, KeyNotFound | Compacted | InvalidRequest>(
+      demandAt(state, demand, at!),
+      deadlineOf("read", options),
+      look,
+      done
+    )
+  }
+  const get = (key: string, options: (ReadOptions & AtRevision) | undefined, done: Answer): void => {
+    const checked = keyOf(key)
+    if (checked instanceof InvalidRequest) return done(Exit.fail(checked))
+    if (options?.atRevision !== undefined) return getPast(checked, options, done)
+    const timeout = deadlineOf("read", options)
+    calls.beginRead(demandOf(options), timeout, (consistency) => lookUp(state, checked, consistency), done)
+  }
+  // Only a read of the past fails with `Compacted`.
+  return get as DirectCalls["get"]
 }
 
 type Reads = Pick<DistKv["Service"], "get" | "getMany" | "list">

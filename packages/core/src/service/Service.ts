@@ -1,27 +1,24 @@
 /** The `DistKv` service over a running node. */
-import { Effect, Exit } from "effect"
-import { withClusterStatus } from "../ClusterStatus.ts"
-import { type DirectCalls, withDirectCalls } from "../DirectCalls.ts"
+import { Effect, Stream } from "effect"
 import type { DistKv } from "../DistKv.ts"
-import { InvalidRequest, type Shutdown } from "../DistKvError.ts"
+import type { Shutdown } from "../DistKvError.ts"
 import type { ClusterReport } from "../domain/MemberReport.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { entriesOf, withCopies } from "../RangeCopy.ts"
 import { leaseOver } from "../recipes/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
-import { keyOf } from "../requests/Checks.ts"
-import { deadlineOf, demandOf } from "../requests/Requests.ts"
+import { deadlineOf } from "../requests/Requests.ts"
 import { placeOf } from "../requests/SessionChecks.ts"
 import { deleteCommand, setCommand } from "../requests/WriteChecks.ts"
 import { addAccess } from "./access/Access.ts"
 import * as Administration from "./Administration.ts"
+import { type NodeCalls, type ServerCalls, withNodeCalls } from "./backend/NodeCalls.ts"
 import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
 import { LeaderReports } from "./LeaderReports.ts"
 import { keepAllAlive, leasesOf, questionsOf } from "./LeaseCalls.ts"
 import { memberStatuses, metricsOf, nextChange, statusOf } from "./NodeStatus.ts"
-import { copiesOf, lookUp, readsOf } from "./Reads.ts"
+import { copiesOf, makeDirectGet, readsOf } from "./Reads.ts"
 import { directTxnOf, txnOver } from "./Txns.ts"
 import { feedsOf } from "./WatchFeeds.ts"
 import { watchOver } from "./Watching.ts"
@@ -34,24 +31,14 @@ const whileOpen = (node: RaftNode) => <A>(look: () => A): Effect.Effect<A, Shutd
     return refusal?._tag === "Shutdown" ? Effect.fail(refusal) : Effect.succeed(look())
   })
 
-/** The same for servers with thousands of calls a second. `get` returns the value itself, not a copy. */
-const directCallsOf = (
+const makeNodeCalls = (
   node: RaftNode,
   calls: Calls,
   valueBytes: number,
-  others: Pick<DirectCalls, "feed" | "keepAlive" | "txn" | "watch">
-): DirectCalls => ({
+  others: ServerCalls & Pick<NodeCalls, "txn">
+): NodeCalls => ({
   ...others,
-  get: (key, options, done) => {
-    const checked = keyOf(key)
-    if (checked instanceof InvalidRequest) return done(Exit.fail(checked))
-    calls.beginRead(
-      demandOf(options),
-      deadlineOf("read", options),
-      (consistency) => lookUp(node.state, checked, consistency),
-      done
-    )
-  },
+  get: makeDirectGet(node, calls),
   set: (key, value, options, done) =>
     calls.beginWrite(
       setCommand(key, value, options, valueBytes),
@@ -91,7 +78,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const watchReads = { copy, getMany: entryCalls.getMany }
   const service = withRecipes({
     ...entryCalls,
-    entries: entriesOf(copy),
+    entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),
     watch: watchOver(feedsOf(node, watchReads, false)),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
@@ -111,11 +98,15 @@ export const make = (node: RaftNode): DistKv["Service"] => {
     },
     stopped: node.stopped
   })
-  withCopies(service, copy)
   addAccess(service, node, calls, renewals)
-  const reports = new LeaderReports(node)
-  withClusterStatus(service, Effect.flatMap(reports.latest, (report) => alive(() => status(report))))
   const feed = feedsOf(node, watchReads, true)
-  const others = { txn, keepAlive: keepAllAlive(node, renewals), feed, watch: watchOver(feed) }
-  return withDirectCalls(service, directCallsOf(node, calls, valueBytes, others))
+  const nodeCalls = makeNodeCalls(node, calls, valueBytes, {
+    txn,
+    keepAlive: keepAllAlive(node, renewals),
+    feed,
+    watch: watchOver(feed),
+    copy,
+    status: Effect.flatMap(new LeaderReports(node).latest, (report) => alive(() => status(report)))
+  })
+  return withNodeCalls(service, nodeCalls)
 }

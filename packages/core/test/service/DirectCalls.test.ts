@@ -10,6 +10,7 @@ import {
   DistKvLayer,
   type ReadEntry,
   type ReadOptions,
+  type ServiceError,
   type SetOptions,
   type SetResult
 } from "../../src/index.ts"
@@ -65,6 +66,21 @@ it.live("direct calls do what the service's calls do, and are refused alike", ()
     closed.get("a", { consistency: "stale" }, note)
     assert.deepStrictEqual(exits, ["Shutdown", "Shutdown"])
   }))
+
+it.live("a direct get reads the revision that it names", () =>
+  Effect.gen(function*() {
+    const kv = yield* DistKv
+    const get = (atRevision: number) =>
+      Effect.callback<ReadEntry, ServiceError>((resume) => directCalls(kv)!.get("a", { atRevision }, resume))
+    const first = yield* kv.set("a", "1")
+    const second = yield* kv.set("a", "2")
+    assert.deepStrictEqual(yield* get(first.revision), yield* kv.get("a", { atRevision: first.revision }))
+    assert.strictEqual((yield* Effect.flip(get(first.revision - 1)))._tag, "KeyNotFound")
+    assert.strictEqual((yield* Effect.flip(get(second.revision + 1)))._tag, "InvalidRequest")
+    assert.strictEqual((yield* Effect.flip(get(0.5)))._tag, "InvalidRequest")
+    yield* kv.compact(second.revision)
+    assert.strictEqual((yield* Effect.flip(get(first.revision)))._tag, "Compacted")
+  }).pipe(Effect.provide(DistKvLayer.memory)))
 
 it.live("a service that wraps a node's has no direct calls to go past it", () =>
   DistKv.use((kv) => Effect.sync(() => assert.isUndefined(directCalls({ ...kv })))).pipe(

@@ -1,8 +1,8 @@
 /** Fibers that wait for a change of an idle node. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { directCalls } from "../../src/DirectCalls.ts"
 import { DistKv } from "../../src/DistKv.ts"
+import { directCalls } from "../../src/service/backend/PublicParts.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { followersOf, leaderOf, set } from "./calls.ts"
 

@@ -15,6 +15,8 @@ export interface Access {
   readonly ownership: (owner: string) => Ownership
   /** The name of the token, or the fingerprint of the SSH key, that owns a lease. Null if none does any more. */
   readonly ownerName: (lease: LeaseId) => string | null
+  /** The node's limit for the size of a value. */
+  readonly maxValueBytes: number
 }
 
 /** A property, so that a copy like `{ ...kv, get }` has it too, and its server still asks for tokens. */
@@ -26,6 +28,7 @@ export const accessOf = (service: DistKv["Service"]): Access | undefined => Refl
 export const addAccess = (service: DistKv["Service"], node: RaftNode, calls: Calls, renewals: LeaseQuestions): void => {
   const access: Access = {
     tokens: tokenCallsOf(node, calls),
+    maxValueBytes: node.state.parts.limits.valueBytes,
     known: new KnownTokens(node.state, calls),
     ownership: (owner) => new Ownership(node, calls, renewals, owner),
     ownerName: (lease) => {

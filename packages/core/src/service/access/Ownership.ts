@@ -13,7 +13,7 @@ import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
 import { whenAllKnow } from "../FeatureWait.ts"
-import { keepAllAlive, leasesOf } from "../LeaseCalls.ts"
+import { checkKeepAlives, keepAllAlive, leasesOf } from "../LeaseCalls.ts"
 import { forbidden } from "./Reach.ts"
 
 /** The most writes with an unknown outcome that are remembered. */
@@ -56,6 +56,8 @@ export class Ownership {
   readonly keepAllAlive: DirectCalls["keepAlive"] = (ids, options = {}) => {
     const isOwn = (id: LeaseId): boolean => this.ownerOf(id) === this.owner
     if (ids.every(isOwn)) return this.renew(ids, options)
+    const timeout = checkKeepAlives(ids, options)
+    if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
     return Effect.flatMap(this.check<CallOptions, never>(options, () => null), (rest) => {
       const own = ids.filter(isOwn)
       return Effect.map(own.length === 0 ? Effect.succeed([]) : this.renew(own, rest), (ttls) => {
@@ -76,8 +78,8 @@ export class Ownership {
     )
 
   /** True if this node knows already that the session is the owner's. That never changes. */
-  hasSession({ session }: IdempotencyKey): boolean {
-    const place = keyPlaceOf({ session, sequence: 1 })
+  hasSession(key: IdempotencyKey): boolean {
+    const place = keyPlaceOf({ ...key, sequence: 1 })
     const { sessionOwners } = this.node.state.machine.tables
     return !(place instanceof InvalidRequest) && sessionOwners.find(place.session) === this.owner
   }

@@ -4,6 +4,7 @@ import { compareKeys } from "../../domain/Entry.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type AccessRole, hasRole, type Rights } from "../../domain/Rights.ts"
 import { answered } from "../../requests/Answers.ts"
+import { invalid } from "../../requests/Checks.ts"
 import type { Op, Txn } from "../../Txn.ts"
 
 /** Keys as calls name them. Without any field, it stands for all keys. */
@@ -32,6 +33,8 @@ export const denyKey = (rights: Rights, key: string): Denial => {
   return rights.prefixes.length === 0 ? null : outside(rights, `the key ${JSON.stringify(key)}`)
 }
 
+export const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyKey(rights, key)
+
 /** If keys are named in several ways at once, each of them must be inside. */
 const isInside = (allowed: string, { all, from, key, prefix, to }: Selection): boolean => {
   const starts = [key, prefix, from].filter((start) => start !== undefined)
@@ -52,8 +55,10 @@ export const denyAny = <A>(items: ReadonlyArray<A>, deny: (item: A) => Denial): 
 const denyOperation = (rights: Rights, op: Op): Denial => {
   if ("get" in op) return denyKey(rights, op.get.key)
   if ("list" in op) return denyRange(rights, op.list)
-  return denyRole(rights, "write") ??
-    ("deleteRange" in op ? denyRange(rights, op.deleteRange) : denyKey(rights, ("set" in op ? op.set : op.delete).key))
+  if ("set" in op) return denyWrite(rights, op.set.key)
+  if ("delete" in op) return denyWrite(rights, op.delete.key)
+  if ("deleteRange" in op) return denyRole(rights, "write") ?? denyRange(rights, op.deleteRange)
+  return invalid("an operation must be one of: get, list, set, delete, deleteRange")
 }
 
 export const operationsOf = (txn: Txn): ReadonlyArray<Op> => [...txn.then ?? [], ...txn.else ?? []]

@@ -3,25 +3,32 @@
  * of their own. Each member is written out: a new call does not compile until its rights are decided here.
  */
 import { Cause, Effect, Exit, Option, Stream } from "effect"
-import { clusterStatus, withClusterStatus } from "../../ClusterStatus.ts"
-import { type DirectCalls, directCalls, type Done, withDirectCalls } from "../../DirectCalls.ts"
-import type { DistKv, EntriesOptions, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
+import type { DirectCalls, Done } from "../../DirectCalls.ts"
+import type { DistKv, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
 import type { InvalidRequest, ServiceError, WriteError } from "../../DistKvError.ts"
 import type { Rights } from "../../domain/Rights.ts"
-import { copyRange, entriesOf, withCopies } from "../../RangeCopy.ts"
 import { leaseOver } from "../../recipes/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import type { Txn } from "../../Txn.ts"
+import { findNodeCalls, type NodeCalls, withNodeCalls } from "../backend/NodeCalls.ts"
 import type { Ownership } from "./Ownership.ts"
-import { type Denial, denyAny, denyKey, denyRange, denyRole, denyTxn, forbidden, operationsOf } from "./Reach.ts"
+import {
+  type Denial,
+  denyAny,
+  denyKey,
+  denyRange,
+  denyRole,
+  denyTxn,
+  denyWrite,
+  forbidden,
+  operationsOf
+} from "./Reach.ts"
 
 type Service = DistKv["Service"]
 
 const unless = <A, E, R>(denial: Denial, call: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | InvalidRequest, R> =>
   denial === null ? Effect.suspend(call) : Effect.fail(denial)
-
-const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyKey(rights, key)
 
 const watchOf = (watch: DirectCalls["watch"], rights: Rights): DirectCalls["watch"] => (range, options, served) => {
   const denial = denyRange(rights, range)
@@ -65,7 +72,7 @@ const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
       write(
         readOnly,
         { ...options, idempotencyKey: { session, sequence } },
-        ({ timeout }) => kv.outcome(session, sequence, { timeout })
+        ({ timeout }) => kv.outcome(session, sequence, { ...options, timeout })
       )
   }
 }
@@ -87,7 +94,7 @@ const leasesOf = (rights: Rights, { leases }: Ownership): Leases => {
   }
 }
 
-const directOf = (direct: DirectCalls, restricted: Service, rights: Rights, own: Ownership): DirectCalls => {
+const restrictNodeCalls = (direct: NodeCalls, restricted: Service, rights: Rights, own: Ownership): NodeCalls => {
   const noting = <A>(done: Done<A, WriteError>): Done<A, WriteError> => (exit) => {
     if (Exit.isFailure(exit)) {
       const error = Cause.findErrorOption(exit.cause)
@@ -124,6 +131,8 @@ const directOf = (direct: DirectCalls, restricted: Service, rights: Rights, own:
     keepAlive: (ids, options) => unless(denyRole(rights, "write"), () => own.keepAllAlive(ids, options)),
     watch: watchOf(direct.watch, rights),
     feed: (range, options, served) => denyRange(rights, range) ?? direct.feed(range, options, served),
+    copy: (options) => unless(denyRange(rights, options), () => direct.copy(options)),
+    status: direct.status,
     summary: direct.summary,
     nextChange: direct.nextChange
   }
@@ -139,10 +148,10 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
   }
   const entryCalls = { ...reads, ...writesOf(kv, rights, own) }
   const leases = leasesOf(rights, own)
-  const copy = (options: EntriesOptions) => unless(denyRange(rights, options), () => copyRange(kv, options))
   const service = withRecipes({
     ...entryCalls,
-    entries: entriesOf(copy),
+    entries: (options) =>
+      Stream.unwrap(unless(denyRange(rights, options ?? {}), () => Effect.succeed(kv.entries(options)))),
     watch: watchOf(kv.watch, rights),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
@@ -163,8 +172,6 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
     transferLeadership: noAdmin,
     snapshot: () => Stream.fromEffect(noAdmin())
   })
-  withCopies(service, copy)
-  withClusterStatus(service, clusterStatus(kv))
-  const direct = directCalls(kv)
-  return direct === undefined ? service : withDirectCalls(service, directOf(direct, service, rights, own))
+  const direct = findNodeCalls(kv)
+  return direct === undefined ? service : withNodeCalls(service, restrictNodeCalls(direct, service, rights, own))
 }

@@ -1,0 +1,95 @@
+/**
+ * Everything that a server needs from a `DistKv` service, whatever its protocol.
+ *
+ * A node's own service answers the most frequent calls without a fiber. Any other service, such as `{ ...kv, get }`,
+ * gets every call through its own members, and keeps the tokens of the node that it was copied from.
+ */
+import { type Effect, Exit } from "effect"
+import type { NodeSummary } from "../../DirectCalls.ts"
+import type { DistKv } from "../../DistKv.ts"
+import type { Rights } from "../../domain/Rights.ts"
+import { isAttaching } from "../../requests/AttachChecks.ts"
+import { type Access, accessOf } from "../access/Access.ts"
+import { restrict } from "../access/Restricted.ts"
+import { type Callbacks, callInFibers, type Cancel, inFiber, type Run } from "./Callbacks.ts"
+import { fallbackCalls, pollStatus } from "./Fallback.ts"
+import { findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
+
+type Service = DistKv["Service"]
+
+export interface Backend extends Callbacks, ServerCalls {
+  /** All calls as Effects. */
+  readonly kv: Service
+  /** The node's latest known state. Null until a service that is not a node's own has reported its first status. */
+  readonly summary: () => NodeSummary | null
+  /** See `DirectCalls.nextChange`. */
+  readonly nextChange: () => Effect.Effect<void>
+  /** The cluster's tokens. Undefined if the service has no node, and in a restricted backend. */
+  readonly access: Access | undefined
+  /**
+   * The backend of a caller with these rights; for an admin, this one. `owner` identifies the caller's credential in
+   * its leases and sessions. Undefined if other rights cannot be enforced, because there is no `access`.
+   */
+  readonly restrict: (rights: Rights, owner: string) => Backend | undefined
+  /** The same backend, but each callback call runs in a fiber that `run` forks, for example under a span. */
+  readonly withFibers: (run: Run) => Backend
+}
+
+/** `run` forks the calls that need a fiber. */
+export const backendFor = (kv: Service, run: Run): Backend =>
+  assemble(kv, run, findNodeCalls(kv) ?? pollStatus(kv, run))
+
+const assemble = (kv: Service, run: Run, view: Pick<Backend, "summary" | "nextChange">): Backend => {
+  const own = findNodeCalls(kv)
+  const { copy, feed, keepAlive, status, watch } = own ?? fallbackCalls(kv)
+  const access = accessOf(kv)
+  const backend: Backend = {
+    ...(own === undefined ? callInFibers(kv, run) : callDirectly(own, callInFibers(kv, run), run)),
+    kv,
+    keepAlive,
+    feed,
+    watch,
+    copy,
+    status,
+    summary: view.summary,
+    nextChange: view.nextChange,
+    access,
+    restrict: (rights, owner) => {
+      if (rights.role === "admin" && rights.prefixes.length === 0) return backend
+      return access && assemble(restrict(kv, rights, access.ownership(owner), access.maxValueBytes), run, view)
+    },
+    withFibers: (other) => ({ ...backend, ...callInFibers(kv, other) })
+  }
+  return backend
+}
+
+/** A call needs a fiber if it may have to wait for the upgrade of a member, or for a check of its lease or session. */
+const callDirectly = (own: NodeCalls, inFibers: Callbacks, run: Run): Callbacks => ({
+  get: (key, options, done) => {
+    if (options?.atRevision !== undefined) return inFibers.get(key, options, done)
+    own.get(key, options, done)
+    return null
+  },
+  set: (key, value, options, done) => {
+    if (isAttaching(options) || (options !== undefined && own.accepts?.(options) === false)) {
+      return inFibers.set(key, value, options, done)
+    }
+    own.set(key, value, options, done)
+    return null
+  },
+  delete: (key, options, done) => {
+    if (options?.previous === true || (options !== undefined && own.accepts?.(options) === false)) {
+      return inFibers.delete(key, options, done)
+    }
+    own.delete(key, options, done)
+    return null
+  },
+  txn: (txn, options, done) => {
+    let cancel: Cancel = null
+    own.txn(txn, options, (rest) => {
+      if (Exit.isExit(rest)) done(rest as Parameters<typeof done>[0])
+      else cancel = inFiber(run, () => rest, done)
+    })
+    return cancel
+  }
+})

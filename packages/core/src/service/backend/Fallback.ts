@@ -1,0 +1,83 @@
+/** The parts of a backend for a service that is not a node's own. They use only the members of `DistKv`. */
+import { Duration, Effect, Exit, Fiber } from "effect"
+import type { NodeSummary } from "../../DirectCalls.ts"
+import type { DistKv, Status } from "../../DistKv.ts"
+import { InvalidRequest } from "../../DistKvError.ts"
+import { checkKeepAlives } from "../LeaseCalls.ts"
+import { watchOver } from "../Watching.ts"
+import type { Run } from "./Callbacks.ts"
+import type { ServerCalls } from "./NodeCalls.ts"
+import { StreamFeed } from "./StreamFeed.ts"
+
+type Service = DistKv["Service"]
+
+export const fallbackCalls = (kv: Service): ServerCalls => {
+  const feed: ServerCalls["feed"] = (range, options, served) =>
+    new StreamFeed(() => kv.watch(range, options), served?.timeout)
+  return {
+    feed,
+    watch: watchOver(feed),
+    keepAlive: (ids, options) => {
+      const timeout = checkKeepAlives(ids, options)
+      if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
+      return Effect.forEach(ids, (id) =>
+        kv.leases.keepAlive(id, options).pipe(
+          Effect.map(({ ttl }) => ttl),
+          Effect.catchTag("LeaseNotFound", () => Effect.succeed(null))
+        ), { concurrency: "unbounded" })
+    },
+    // The entries are read from the history, which must be kept until the end of the copy.
+    copy: (options) =>
+      Effect.map(kv.list({ ...options, limit: 1 }), ({ revision }) => ({
+        revision,
+        entries: kv.entries({ ...options, atRevision: revision })
+      })),
+    status: kv.status
+  }
+}
+
+const pollInterval = Duration.millis(100)
+
+/** The fields that `nextChange` compares. */
+const describe = (exit: Exit.Exit<Status, unknown>): string => {
+  if (Exit.isFailure(exit)) return "closed"
+  const { clusterId, leader, ready, refused, term } = exit.value
+  return JSON.stringify([clusterId, term, leader, ready.storage, refused])
+}
+
+interface PolledStatus {
+  readonly summary: () => NodeSummary | null
+  readonly nextChange: () => Effect.Effect<void>
+}
+
+/** `summary` asks for the status at most once per turn of the event loop, and returns the latest answer. */
+export const pollStatus = (kv: Service, run: Run): PolledStatus => {
+  let latest: NodeSummary | null = null
+  let isFresh = false
+  const refresh = Effect.gen(function*() {
+    const exit = yield* Effect.exit(kv.status)
+    if (Exit.isSuccess(exit)) {
+      const { clusterId, leader, nodeId, revision, term } = exit.value
+      latest = { nodeId, clusterId, term, leader, revision }
+    }
+    yield* Effect.yieldNow
+    isFresh = false
+  })
+  const state = Effect.map(Effect.exit(kv.status), describe)
+  return {
+    summary: () => {
+      if (!isFresh) {
+        isFresh = true
+        run(refresh)
+      }
+      return latest
+    },
+    nextChange: () => {
+      const atCall = run(state)
+      return Effect.gen(function*() {
+        const before = yield* Fiber.join(atCall)
+        while ((yield* state) === before) yield* Effect.sleep(pollInterval)
+      })
+    }
+  }
+}

@@ -1,0 +1,26 @@
+/** The calls that a node offers to servers beside its `DistKv` service. */
+import type { Effect, Scope } from "effect"
+import type { DirectCalls } from "../../DirectCalls.ts"
+import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
+import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
+import type { RangeCopy } from "../../RangeCopy.ts"
+
+/** The calls of a backend that return an Effect, a stream or a feed. */
+export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "watch"> {
+  /** `DistKv.entries` together with the revision of the entries. */
+  readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope>
+  /** `DistKv.status` with the fields that only the leader knows, if the leader answers within a short time. */
+  readonly status: Effect.Effect<Status, Shutdown>
+}
+
+export interface NodeCalls extends DirectCalls, ServerCalls {}
+
+/** Keyed by identity: a service that wraps a node's must not have these calls, because they would bypass it. */
+const registered = new WeakMap<DistKv["Service"], NodeCalls>()
+
+export const findNodeCalls = (service: DistKv["Service"]): NodeCalls | undefined => registered.get(service)
+
+export const withNodeCalls = (service: DistKv["Service"], calls: NodeCalls): DistKv["Service"] => {
+  registered.set(service, calls)
+  return service
+}

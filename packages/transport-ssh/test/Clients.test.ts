@@ -88,10 +88,29 @@ describe("a client's connection", () => {
       assert.isFalse(yield* survives(1_000_000))
     }))
 
+  it.live("learns that a tunnel was closed, also while its window is full", () =>
+    Effect.gen(function*() {
+      const { client, tunnels } = yield* connected()
+      const windowBytes = 2 * 1024 * 1024
+      Reflect.set(Reflect.get(client, "_protocol") as object, "channelWindowAdjust", () => undefined)
+      let received = 0
+      let isClosed = false
+      const channel = yield* forward(client)
+      channel?.on("data", (piece: Buffer) => (received += piece.length)).on("close", () => (isClosed = true))
+      tunnels[0]?.write(Buffer.alloc(2 * windowBytes))
+      yield* settled(() => received === windowBytes)
+      // Each refusal follows everything that the node has sent before.
+      yield* forward(client, "http", 81)
+      tunnels[0]?.destroy()
+      yield* forward(client, "http", 81)
+      yield* settled(() => isClosed)
+      assert.isTrue(isClosed)
+    }))
+
   it.live("is closed if it asks for packets without room for data", () =>
     Effect.gen(function*() {
       const { client, node, tunnels } = yield* connected()
-      sayInProtocol(client, "directTcpip", 7, 1000, 0, { srcIP: "", srcPort: 0, dstIP: "http", dstPort: 80 })
+      sayInProtocol(client, "directTcpip", 7, 1000, 1, { srcIP: "", srcPort: 0, dstIP: "http", dstPort: 80 })
       yield* settled(() => node.ssh.stats().refusedChannels + tunnels.length > 0)
       assert.include(node.logged.join(), "refused packets of a few bytes")
       assert.isEmpty(tunnels)

@@ -40,7 +40,6 @@ describe("a host that a node dials", () => {
         const protocol: object = Reflect.get(connection, "_protocol")
         const confirm: unknown = Reflect.get(protocol, "channelOpenConfirm")
         if (typeof confirm !== "function") return assert.fail("ssh2 has changed")
-        // With a packet size of zero, ssh2 would never finish writing the first hello.
         Reflect.set(protocol, "channelOpenConfirm", (remote: number, local: number, window: number) =>
           Reflect.apply(confirm, protocol, [remote, local, window, 1]))
         connection.on("tcpip", (accept) =>

@@ -300,7 +300,7 @@ describe("peers that violate the protocol", () => {
       assert.strictEqual(station.heard.length, 1)
       const tiny = yield* authenticate(port, key)
       const target = { srcIP: "raft", srcPort: 0, dstIP: "raft", dstPort: 1 }
-      sayInProtocol(tiny.client, "directTcpip", 7, 1024 * 1024, 0, target)
+      sayInProtocol(tiny.client, "directTcpip", 7, 1024 * 1024, 1, target)
       yield* settled(() => tiny.closed())
       assert.isTrue(tiny.closed())
       yield* settled(() => node.ssh.stats().connections === 0)

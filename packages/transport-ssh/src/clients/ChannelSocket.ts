@@ -3,6 +3,7 @@
  * end only when the other side agrees, and accepts writes after its connection is lost.
  */
 import { Duplex } from "node:stream"
+import type { Channel } from "ssh2"
 import type { Carrier } from "./Carrier.ts"
 
 /** The bytes that all tunnels of a node have received and that HTTP has not read yet. */
@@ -19,7 +20,7 @@ const overheadBytes = 256
 const sliceBytes = 32 * 1024
 
 export class ChannelSocket extends Duplex {
-  private readonly channel: Duplex
+  private readonly channel: Channel
   private readonly carrier: Carrier
   private readonly backlog: Backlog | null
   private unread: Array<Uint8Array | null> = []
@@ -38,7 +39,7 @@ export class ChannelSocket extends Duplex {
    * paused channel, and more if the sender ignores its window. So a node counts unread bytes, and closes the tunnel at
    * a limit.
    */
-  constructor(channel: Duplex, carrier: Carrier, backlog: Backlog | null) {
+  constructor(channel: Channel, carrier: Carrier, backlog: Backlog | null) {
     super({ allowHalfOpen: false, readableHighWaterMark: 0 })
     this.channel = channel
     this.carrier = carrier
@@ -117,6 +118,8 @@ export class ChannelSocket extends Duplex {
     this.endWrite()
     this.unread = []
     this.count(-this.unreadBytes)
+    // `destroy` alone would wait until the peer has taken the last slice, which it may never do.
+    this.channel.close()
     // ssh2 releases a channel only after all its data was read.
     this.channel.resume().destroy()
     done(error)

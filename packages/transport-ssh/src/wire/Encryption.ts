@@ -1,12 +1,20 @@
-/** Tells which of ssh2's implementations encrypts: its native addon if that was built, otherwise JavaScript. */
+/** The cryptography that ssh2 can use in this process. Only its internal modules report that. */
 import { createRequire } from "node:module"
 
 const load = createRequire(import.meta.url)
-// ssh2 has no public way to check for the addon; this internal module exports the result.
-const found: unknown = load("ssh2/lib/protocol/crypto.js")
 
-/** JavaScript needs several times as much processor time per packet. Both speak the same protocol. */
-export const encryption: "native" | "JavaScript" =
-  typeof found === "object" && found !== null && "bindingAvailable" in found && found.bindingAvailable === true
-    ? "native"
-    : "JavaScript"
+const exportsTrue = (module: string, name: string): boolean => {
+  const found: unknown = load(`ssh2/lib/protocol/${module}`)
+  return typeof found === "object" && found !== null && Reflect.get(found, name) === true
+}
+
+/**
+ * ssh2 encrypts in its native addon if that was built. JavaScript needs several times as much processor time per
+ * packet. Both speak the same protocol.
+ */
+export const encryption: "native" | "JavaScript" = exportsTrue("crypto.js", "bindingAvailable")
+  ? "native"
+  : "JavaScript"
+
+/** True if Node has ML-KEM, as it does from version 24.7 on. */
+export const hasPostQuantumExchange: boolean = exportsTrue("constants.js", "mlkem768x25519Supported")

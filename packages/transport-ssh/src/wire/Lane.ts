@@ -10,7 +10,7 @@ import { maxHelloBytes } from "./SshWire.ts"
 /** The maximum size of an ssh2 packet, in bytes. */
 const packetBytes = 32 * 1024
 
-/** If a peer announces smaller packets, even of zero bytes, ssh2 may send forever without progress. */
+/** If a peer announces smaller packets, ssh2 would send thousands of them for one message. */
 const minPacketBytes = 1024
 
 /** True if the peer accepts packets of a useful size, which ssh2 exposes only internally. */

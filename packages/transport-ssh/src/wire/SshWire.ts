@@ -1,6 +1,7 @@
 /** Constants of the SSH protocol between nodes: names, algorithms, sizes. */
 import { maxMessageBytes } from "@distkv/core"
-import type { Algorithms } from "ssh2"
+import type { Algorithms, KexAlgorithm } from "ssh2"
+import { hasPostQuantumExchange } from "./Encryption.ts"
 
 /** The user name of all nodes. They are identified by their keys. */
 export const sshUser = "raft"
@@ -20,12 +21,15 @@ export const httpLane = { host: "http", port: 80 } as const
 /** Control requests use this subsystem, which is also available to `ssh -s`. */
 export const controlSubsystem = "distkv-control"
 
+/** ML-KEM combined with X25519. ssh2's type declarations do not list it. */
+const postQuantumExchange = "mlkem768x25519-sha256" as KexAlgorithm
+
 /**
  * The only accepted algorithms. GCM prevents the Terrapin attack and needs no MAC; its packet counter does not wrap
  * within a session. RSA keys sign with SHA-2. The MACs are never used, but ssh2 needs a list.
  */
 export const algorithms: Algorithms = {
-  kex: ["curve25519-sha256", "curve25519-sha256@libssh.org"],
+  kex: [...hasPostQuantumExchange ? [postQuantumExchange] : [], "curve25519-sha256", "curve25519-sha256@libssh.org"],
   serverHostKey: ["ssh-ed25519", "ecdsa-sha2-nistp256", "rsa-sha2-512", "rsa-sha2-256"],
   cipher: ["aes128-gcm@openssh.com", "aes256-gcm@openssh.com"],
   hmac: ["hmac-sha2-256-etm@openssh.com", "hmac-sha2-512-etm@openssh.com"],

@@ -1,2 +1,2 @@
-/** The settings of the stores, without the stores: a program that only reads them need not load LMDB. */
-export { lmdbSettings } from "./LmdbSettings.ts"
+/** `@distkv/storage-lmdb/settings`: internal, and kept for the programs that use it. No name is added. */
+export { /** @deprecated Internal to distkv. */ lmdbSettings } from "./internal.ts"

@@ -1,2 +1,2 @@
-/** The settings of the transport, without the transport: a program that only reads them need not load SSH. */
-export { sshSettings } from "./SshSettings.ts"
+/** `@distkv/transport-ssh/settings`: internal, and kept for the programs that use it. No name is added. */
+export { /** @deprecated Internal to distkv. */ sshSettings } from "./internal.ts"

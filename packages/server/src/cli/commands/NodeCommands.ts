@@ -1,7 +1,7 @@
 /** `start` and `demo`: the commands that run nodes. Their code is loaded only when they run. */
 import { flawOfTiming, type HostPort, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
-import { lmdbSettings } from "@distkv/storage-lmdb/settings"
-import { sshSettings } from "@distkv/transport-ssh/settings"
+import { lmdbSettings } from "@distkv/storage-lmdb/internal"
+import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
 import { type CommandFailed, misused } from "../ExitStatus.ts"

@@ -1,7 +1,7 @@
 /** The settings of `distkv start` that have an environment variable and no flag. */
 import { limitSettings, nodeSettings, readSettings, type Setting } from "@distkv/core/internal"
-import { lmdbSettings } from "@distkv/storage-lmdb/settings"
-import { sshSettings } from "@distkv/transport-ssh/settings"
+import { lmdbSettings } from "@distkv/storage-lmdb/internal"
+import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect, Record } from "effect"
 import type { ServerOptions } from "../../ServerConfig.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"

@@ -32,11 +32,11 @@ import { deleteOne } from "./commands/Delete.ts"
 import { deleteRange } from "./commands/DeleteRange.ts"
 import { endLease } from "./commands/EndLease.ts"
 import { grantLease } from "./commands/GrantLease.ts"
-import { guardedTxn, isTimedTxn } from "./commands/GuardedTxn.ts"
+import { guardedTxn } from "./commands/GuardedTxn.ts"
 import { noOp } from "./commands/NoOp.ts"
 import { openOwnedSession } from "./commands/OpenOwnedSession.ts"
 import { openSession } from "./commands/OpenSession.ts"
-import { isTimedPut, put } from "./commands/Put.ts"
+import { put } from "./commands/Put.ts"
 import { revokeToken } from "./commands/RevokeToken.ts"
 import { seal } from "./commands/Seal.ts"
 import { txn } from "./commands/Txn.ts"
@@ -138,10 +138,10 @@ export const freesSpace = (record: Uint8Array): boolean => {
 }
 
 /** True if the command of a valid record needs the present time of the store's clock. */
-export const needsClock = (record: Uint8Array): boolean => {
-  const kind = kindOf(record)
-  return kind === commandKind.Put ? isTimedPut(record) : kind === commandKind.GuardedTxn && isTimedTxn(record)
-}
+export const needsClock = (record: Uint8Array): boolean => byKind[kindOf(record)]!.needsClock(record)
+
+/** True if commands of this kind have a `prepare` step. */
+export const needsPreparing = (kind: number): boolean => byKind[kind]?.prepare !== undefined
 
 /** The feature because of which a command must not enter the log yet; null if all members have what it needs. */
 export const missingFeature = (command: Command, membership: Membership): Feature | null => {

@@ -8,7 +8,7 @@
  * read sees all of them.
  */
 import { StorageFailed } from "../DistKvError.ts"
-import { type Command, commandKind, type Outcome } from "../domain/Command.ts"
+import type { Command, Outcome } from "../domain/Command.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { withoutValue } from "../domain/Entry.ts"
 import type { LogEntry } from "../domain/LogEntry.ts"
@@ -18,12 +18,10 @@ import type { LogId, LogIndex, Revision, SessionId } from "../domain/Position.ts
 import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateMeta, StateStore, StoredMetadata } from "../ports/StateStore.ts"
-import { definitionOf } from "./Commands.ts"
+import { definitionOf, needsPreparing } from "./Commands.ts"
 import type { ClusterState } from "./commands/Definition.ts"
 import { type Change, emptyCounters, type KeyValueView, type StoreCounters } from "./commands/KeyValue.ts"
-import { LeaseSearch } from "./commands/LeaseSearch.ts"
-import { type Prepared, PreparedTxn } from "./commands/Prepared.ts"
-import { RangeSearch } from "./commands/RangeSearch.ts"
+import type { Prepared, PreparedSource } from "./commands/Prepared.ts"
 import { EarlyCommands } from "./EarlyCommands.ts"
 import { digestedReply, note, recall } from "./ExactlyOnce.ts"
 import { HistoryPages } from "./HistoryPages.ts"
@@ -32,7 +30,7 @@ import { Overlay } from "./keys/Overlay.ts"
 import { type Candidate, candidatesOf, PastReads } from "./keys/PastReads.ts"
 import { commandWork } from "./keys/Work.ts"
 import { StateDigest } from "./StateDigest.ts"
-import type { KeyEnds } from "./tables/KeyExpiry.ts"
+import type { KeyExpiry } from "./tables/KeyExpiry.ts"
 import type { Leases } from "./tables/Leases.ts"
 import { RowTables } from "./tables/RowTables.ts"
 import { TokenChanges } from "./tables/TokenChanges.ts"
@@ -53,7 +51,14 @@ const tablesIn = (store: StateStore["Service"]): RowTables => {
 const isAttached = ({ entry, time }: Change): boolean =>
   time !== undefined || (entry !== null && entry.leaseId !== null)
 
-export class StateMachine implements KeyValueView, ClusterState {
+/** The entry that is applied next, if its preparation has begun. */
+interface NextEntry {
+  readonly index: LogIndex
+  readonly command: Command
+  readonly prepared: Prepared | undefined
+}
+
+export class StateMachine implements KeyValueView, ClusterState, PreparedSource {
   readonly counters: StoreCounters = emptyCounters()
   readonly digest = new StateDigest()
   readonly early = new EarlyCommands()
@@ -71,8 +76,7 @@ export class StateMachine implements KeyValueView, ClusterState {
   private frozenIndex = logStart.index
   private savedIndex = logStart.index
   private replacing = false
-  /** What was prepared of the entry that is applied next. */
-  private prepared: Prepared | null = null
+  private next: NextEntry | null = null
 
   /** Begins with the state of the last checkpoint; `meta` is null if there is none. Throws `StorageFailed`. */
   constructor(store: StateStore["Service"], meta: StateMeta | null, tokenChanges = new TokenChanges()) {
@@ -96,7 +100,7 @@ export class StateMachine implements KeyValueView, ClusterState {
   }
 
   /** The keys that end with a lease or after a time. */
-  get ends(): KeyEnds {
+  get ends(): KeyExpiry {
     return this.tables.ends
   }
 
@@ -168,22 +172,14 @@ export class StateMachine implements KeyValueView, ClusterState {
    * may be applied now.
    */
   prepare(entry: LogEntry, most: number): boolean {
-    const { kind } = entry
-    if (kind !== commandKind.DeleteRange && kind !== commandKind.GuardedTxn && kind !== commandKind.EndLease) {
-      return true
-    }
-    if (this.prepared?.index !== entry.index) {
+    if (this.next?.index !== entry.index) {
+      if (!needsPreparing(entry.kind)) return true
       const command = this.early.take(entry)
-      this.prepared = command._tag === "DeleteRange"
-        ? new RangeSearch(this.overlay, entry.index, command.range)
-        : command._tag === "GuardedTxn"
-        ? new PreparedTxn(this, this.counters, entry.index, command)
-        : command._tag === "EndLease"
-        ? new LeaseSearch(this.overlay, entry.index, this.ends.keysOf(command.lease))
-        : null
+      this.next = { index: entry.index, command, prepared: definitionOf(command).prepare?.(command, this) }
     }
-    this.prepared?.goOn(most)
-    return this.prepared?.isDone !== false
+    const { prepared } = this.next
+    prepared?.goOn(most)
+    return prepared?.isDone !== false
   }
 
   /** Applies the entry after the last applied one. */
@@ -192,10 +188,10 @@ export class StateMachine implements KeyValueView, ClusterState {
       throw new Error(`entry ${entry.index} was to be applied after ${this.appliedIndex}`)
     }
     this.overlay.work += commandWork
-    const command = (this.prepared?.index === entry.index ? this.prepared.command : null) ?? this.early.take(entry)
+    const command = this.next?.index === entry.index ? this.next.command : this.early.take(entry)
     const session = sessionOf(entry.record)
     const outcome = session === 0 ? this.execute(command, entry.index) : this.executeOnce(session, command, entry)
-    this.prepared = null
+    this.next = null
     this.appliedTerm = entry.term
     this.appliedIndex = entry.index
     const answered = session === 0 ? 0 : digestedReply(outcome)
@@ -226,8 +222,8 @@ export class StateMachine implements KeyValueView, ClusterState {
 
   /** The state as a command sees it, with what was prepared for it. */
   private viewFor(index: LogIndex): KeyValueView {
-    const { prepared } = this
-    return prepared?.index === index && prepared.isDone ? prepared.shown(this) : this
+    const { next } = this
+    return next?.index === index && next.prepared?.isDone === true ? next.prepared.shown(this) : this
   }
 
   /**
@@ -334,7 +330,7 @@ export class StateMachine implements KeyValueView, ClusterState {
       throw new Error(`a snapshot of ${meta.applied.index} was to replace a state of ${this.appliedIndex}`)
     }
     this.replacing = false
-    this.prepared = null
+    this.next = null
     this.overlay.clear()
     this.tables = tables ?? tablesIn(this.store)
     this.begin(meta)

@@ -4,8 +4,9 @@ import type { Key } from "../../src/domain/Entry.ts"
 import type { LogIndex, Term } from "../../src/domain/Position.ts"
 import { stamp } from "../../src/formats/RecordCodec.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
+import { rowWork } from "../../src/store/keys/Work.ts"
 import { makePrng } from "../../src/testing/world/Prng.ts"
-import { Machine } from "./Machine.ts"
+import { applyInParts, Machine } from "./Machine.ts"
 
 const value = new Uint8Array(1)
 
@@ -42,6 +43,15 @@ describe("a range delete", () => {
     assert.deepStrictEqual<unknown>(outcome, { _tag: "Deleted", revision: keys + 1, deleted: keys / 2 })
     assert.deepStrictEqual([...inner.scan(everything)], [...whole.inner.scan(everything)])
     assert.deepStrictEqual(inner.counters, whole.inner.counters)
+  })
+
+  it("with a limit reads only one entry more than it deletes", () => {
+    const machine = filled(3000)
+    machine.inner.order(Number.POSITIVE_INFINITY)
+    const before = machine.inner.work
+    const { outcome } = applyInParts(machine, { _tag: "DeleteRange", range: { _tag: "All" }, limit: 2 }, 100_000)
+    assert.deepStrictEqual<unknown>(outcome, { _tag: "DeletedFirst", revision: 3001, deleted: 2 })
+    assert.isBelow(machine.inner.work - before, 20 * rowWork)
   })
 })
 

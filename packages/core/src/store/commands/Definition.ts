@@ -8,12 +8,13 @@ import type { Feature } from "../../domain/Features.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
-import type { KeyEnds } from "../tables/KeyExpiry.ts"
+import type { KeyExpiry } from "../tables/KeyExpiry.ts"
 import type { Leases } from "../tables/Leases.ts"
 import type { RowTables } from "../tables/RowTables.ts"
 import type { TokenChanges } from "../tables/TokenChanges.ts"
 import type { WriteSessions } from "../tables/WriteSessions.ts"
 import type { Applied, KeyValueView, StoreCounters } from "./KeyValue.ts"
+import type { Prepared, PreparedSource } from "./Prepared.ts"
 
 /** The replicated state beside the keys. */
 export interface ClusterState {
@@ -22,7 +23,7 @@ export interface ClusterState {
   readonly membership: Membership
   readonly sessions: WriteSessions
   readonly leases: Leases
-  readonly ends: KeyEnds
+  readonly ends: KeyExpiry
   readonly tables: Pick<RowTables, "tokens" | "sessionOwners">
   readonly tokenChanges: TokenChanges
   readonly configure: (membership: Membership) => void
@@ -37,6 +38,8 @@ export interface Definition<C extends Command> {
   encode(command: C): Uint8Array
   /** Reads the payload. The result is ignored if the reader has found a flaw. */
   read(reader: ByteReader): Command
+  /** Begins the work that may take several turns. `apply` must give the same result without it. */
+  prepare?(command: C, source: PreparedSource): Prepared
   /** Executes the command. Values in the result may be views of the log record. */
   apply(view: KeyValueView, counters: StoreCounters, command: C, cluster: ClusterState): Applied
   /** True if a node may forward the command for its clients. `session` is 0 outside a session. */
@@ -54,6 +57,8 @@ export interface Definition<C extends Command> {
   keyOf(command: C): Key | null
   /** True if the command may change one of the keys that `isOne` selects. In doubt it is true. */
   mayChange(command: C, isOne: (key: Key) => boolean): boolean
+  /** True if the leader must log the time of the store's clock first. It reads the record without decoding it. */
+  needsClock(record: Uint8Array): boolean
   /** True if the command is accepted when disk space is low. */
   readonly freesSpace: boolean
   /** The same for a kind of command of which only some are accepted. */
@@ -66,6 +71,7 @@ export const ordinary = {
   featureOf: (): Feature | null => null,
   keyOf: (): Key | null => null,
   mayChange: (): boolean => false,
+  needsClock: (): boolean => false,
   freesSpace: false
 }
 

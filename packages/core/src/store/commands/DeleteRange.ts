@@ -14,6 +14,7 @@ import { newRecord } from "../../formats/RecordHeader.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { deleteEvent, nextRevision, nothing } from "./KeyValue.ts"
+import { RangeSearch } from "./RangeSearch.ts"
 import { boundBytes, keyBytes, readBound, readKey } from "./Texts.ts"
 
 const prefixForm = 0
@@ -86,6 +87,8 @@ export const deleteRange: Definition<CommandOf<"DeleteRange">> = {
     if (limit === 0 || limit > maxDeleteRange) reader.reject("not a limit")
     return { _tag: "DeleteRange", range: readRange(reader, form, flags), limit }
   },
+
+  prepare: ({ limit, range }, source) => new RangeSearch(source, rangeOf(range), limit ?? maxDeleteRange),
 
   apply: (view, counters, { limit, range }) => {
     const doomed: Array<Entry> = []

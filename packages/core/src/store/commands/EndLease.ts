@@ -6,6 +6,7 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { deleteKeys, nothing } from "./KeyValue.ts"
+import { LeaseSearch } from "./LeaseSearch.ts"
 
 const hasExpired = 1
 
@@ -23,6 +24,8 @@ export const endLease: Definition<CommandOf<"EndLease">> = {
     if (lease === 0) reader.reject("not a lease")
     return { _tag: "EndLease", lease, expired: reader.flags(hasExpired) !== 0 }
   },
+
+  prepare: ({ lease }, source) => new LeaseSearch(source, source.ends.keysOf(lease)),
 
   apply: (view, counters, { expired, lease }, { ends, leases }) => {
     if (leases.find(lease) === undefined) return nothing({ _tag: "LeaseNotFound", revision: counters.revision })

@@ -13,6 +13,7 @@ import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { deleteEvent, nextRevision, nothing, putEvent } from "./KeyValue.ts"
+import { PreparedTxn } from "./PreparedTxn.ts"
 import { partBytes, partOfGuard, partOfOperation, putPart, readGuard, readOperation } from "./TxnParts.ts"
 import { runOnView } from "./TxnRun.ts"
 
@@ -24,9 +25,6 @@ const timed = 1
 
 const flagsOf = ({ otherwise, whenHeld }: GuardedTxn): number =>
   whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0
-
-/** True if the record can set a key with a time to live, which needs the store's clock. */
-export const isTimedTxn = (record: Uint8Array): boolean => (record[flagsAt]! & timed) !== 0
 
 export const guardedTxn: Definition<GuardedTxn> = {
   ...ordinary,
@@ -60,6 +58,8 @@ export const guardedTxn: Definition<GuardedTxn> = {
     return command
   },
 
+  prepare: (command, source) => new PreparedTxn(source, command),
+
   apply: (view, counters, command, cluster) => {
     const { changes, end } = view.txn ?? runOnView(view, counters, command, cluster)
     if (end._tag !== "Executed") return nothing(end)
@@ -81,6 +81,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
   otherFeatureOf: ({ otherwise, whenHeld }) =>
     whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet) ? "leases" : null,
   mayChange: ({ otherwise, whenHeld }, isOne) => whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
+  needsClock: (record) => (record[flagsAt]! & timed) !== 0,
   freesSpaceWith: ({ otherwise, whenHeld }) => [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")
 }
 

@@ -3,21 +3,16 @@
  * between. The overlay has room for them, so the deletion finds them there.
  */
 import type { Key } from "../../domain/Entry.ts"
-import type { LogIndex } from "../../domain/Position.ts"
-import type { Overlay } from "../keys/Overlay.ts"
 import type { KeyValueView } from "./KeyValue.ts"
-import type { Prepared } from "./Prepared.ts"
+import type { Prepared, PreparedSource } from "./Prepared.ts"
 
 export class LeaseSearch implements Prepared {
-  /** The place in the log of the command that ends the lease. */
-  readonly index: LogIndex
-  private readonly overlay: Overlay
+  private readonly source: PreparedSource
   private readonly keys: ReadonlyArray<Key>
   private next = 0
 
-  constructor(overlay: Overlay, index: LogIndex, keys: ReadonlyArray<Key>) {
-    this.overlay = overlay
-    this.index = index
+  constructor(source: PreparedSource, keys: ReadonlyArray<Key>) {
+    this.source = source
     this.keys = keys
   }
 
@@ -31,8 +26,8 @@ export class LeaseSearch implements Prepared {
     return view
   }
 
-  /** Continues until the overlay's `work` has reached `most`, or all keys were read. */
+  /** Continues until the source's `work` has reached `most`, or all keys were read. */
   goOn(most: number): void {
-    while (!this.isDone && this.overlay.work < most) this.overlay.metadata(this.keys[this.next++]!)
+    while (!this.isDone && this.source.work < most) this.source.metadata(this.keys[this.next++]!)
   }
 }

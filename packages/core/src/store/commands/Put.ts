@@ -41,9 +41,6 @@ const attachedFlags = ({ keepLease, keepValue, leaseId, ttl }: Put): number =>
   (leaseId === null ? 0 : leased) | (ttl === undefined ? 0 : timed) | (keepLease === true ? keepsLease : 0) |
   (keepValue === true ? keepsValue : 0)
 
-/** True if the record sets a key with a time to live, which needs the store's clock. */
-export const isTimedPut = (record: Uint8Array): boolean => (record[recordHeaderBytes]! & timed) !== 0
-
 /** Calls `test` with the bytes of the key in the record of a put, without decoding the record. */
 export const testPutKey = (
   record: Uint8Array,
@@ -109,7 +106,8 @@ export const put: Definition<Put> = {
   isForwardable: ({ value }, maxValueBytes) => value.length <= maxValueBytes,
   featureOf: (command) => attachedFlags(command) === 0 ? null : "leases",
   keyOf: ({ key }) => key,
-  mayChange: ({ key }, isOne) => isOne(key)
+  mayChange: ({ key }, isOne) => isOne(key),
+  needsClock: (record) => (record[recordHeaderBytes]! & timed) !== 0
 }
 
 const set = (

@@ -2,27 +2,23 @@
  * Finds the entries of a range delete in parts, because ten thousand rows are too many for one turn. No command is
  * applied in between, so all parts are of one state, even if a checkpoint succeeds meanwhile.
  */
-import { type KeyRange, maxDeleteRange } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
-import type { LogIndex } from "../../domain/Position.ts"
 import type { Scan } from "../../ports/StateStore.ts"
-import type { Overlay } from "../keys/Overlay.ts"
-import { rangeOf } from "./DeleteRange.ts"
 import type { KeyValueView } from "./KeyValue.ts"
-import type { Prepared } from "./Prepared.ts"
+import type { Prepared, PreparedSource } from "./Prepared.ts"
 
 export class RangeSearch implements Prepared {
-  readonly index: LogIndex
-  /** In order of their keys, and at most one more than may be deleted. */
-  readonly found: Array<Entry> = []
-  private readonly overlay: Overlay
+  /** In key order. It has at most one entry more than the limit, which shows that the range has more. */
+  private readonly found: Array<Entry> = []
+  private readonly source: PreparedSource
+  private readonly limit: number
   private scan: Scan
   private done = false
 
-  constructor(overlay: Overlay, index: LogIndex, range: KeyRange) {
-    this.overlay = overlay
-    this.index = index
-    this.scan = rangeOf(range)
+  constructor(source: PreparedSource, scan: Scan, limit: number) {
+    this.source = source
+    this.scan = scan
+    this.limit = limit
   }
 
   /** True if all entries were found. */
@@ -35,14 +31,14 @@ export class RangeSearch implements Prepared {
     return { eventAt, get, metadata, scan: () => this.found }
   }
 
-  /** Continues until the overlay's `work` has reached `most`, or all entries were found. */
+  /** Continues until the source's `work` has reached `most`, or all entries were found. */
   goOn(most: number): void {
-    const { found, overlay } = this
-    if (this.done || !overlay.order(most)) return
-    for (const entry of overlay.scan(this.scan)) {
+    const { found, source } = this
+    if (this.done || !source.order(most)) return
+    for (const entry of source.scan(this.scan)) {
       found.push(entry)
-      if (found.length > maxDeleteRange) break
-      if (overlay.work < most) continue
+      if (found.length > this.limit) break
+      if (source.work < most) continue
       // The lowest key after that of the entry.
       this.scan = { ...this.scan, from: `${entry.key}\0` }
       return

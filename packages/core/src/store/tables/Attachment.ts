@@ -6,7 +6,7 @@ import { type LeaseId, maxLeaseKeys } from "../../domain/Lease.ts"
 import { hasFeature, type Membership } from "../../domain/Membership.ts"
 import type { SetFlaw } from "../../domain/Txn.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
-import type { KeyEnds, KeyTime } from "./KeyExpiry.ts"
+import type { KeyExpiry, KeyTime } from "./KeyExpiry.ts"
 import type { Leases } from "./Leases.ts"
 
 export interface Attachment {
@@ -27,7 +27,7 @@ export interface AttachmentOptions {
 /** The leases, and the keys that end by themselves. */
 export interface LeaseTables {
   readonly leases: Leases
-  readonly ends: KeyEnds
+  readonly ends: KeyExpiry
   readonly membership: Membership
 }
 

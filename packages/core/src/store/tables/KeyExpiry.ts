@@ -29,7 +29,7 @@ export interface KeyTime {
 }
 
 /** One key. */
-class KeyEnd implements Timed {
+class ExpiringKey implements Timed {
   readonly key: Key
   readonly revision: Revision
   readonly position: number
@@ -48,10 +48,10 @@ class KeyEnd implements Timed {
   }
 }
 
-const sessionOf = ({ revision }: KeyEnd): SessionId => revision as number as SessionId
-const blockOf = ({ position }: KeyEnd): number => firstBlock + position
+const sessionOf = ({ revision }: ExpiringKey): SessionId => revision as number as SessionId
+const blockOf = ({ position }: ExpiringKey): number => firstBlock + position
 
-const encode = (end: KeyEnd): Uint8Array => {
+const encode = (end: ExpiringKey): Uint8Array => {
   const length = utf8Length(end.key)
   const bytes = allocate(sessionKeyBytes + 25 + length)
   let at = putSessionKey(bytes, sessionOf(end), blockOf(end))
@@ -67,15 +67,15 @@ const encode = (end: KeyEnd): Uint8Array => {
 export const isOfTimedKey = (row: Uint8Array): boolean =>
   Math.floor(numberIn(row, 8) / tableSpan) === 2 && getU64(row, sessionKeyBytes + 1) === 0
 
-const none: ReadonlySet<KeyEnd> = new Set()
+const none: ReadonlySet<ExpiringKey> = new Set()
 
-export class KeyEnds implements RowTable {
-  private readonly all = new Map<Key, KeyEnd>()
-  private readonly leased = new Map<LeaseId, Set<KeyEnd>>()
-  private readonly timed = new TimeQueue<KeyEnd>()
+export class KeyExpiry implements RowTable {
+  private readonly all = new Map<Key, ExpiringKey>()
+  private readonly leased = new Map<LeaseId, Set<ExpiringKey>>()
+  private readonly timed = new TimeQueue<ExpiringKey>()
   private readonly fingerprint: Fingerprint
   /** The rows of keys that are in no checkpoint yet. They are made one by one, so that a checkpoint begins quickly. */
-  private readonly fresh = new Map<KeyEnd, SessionRow>()
+  private readonly fresh = new Map<ExpiringKey, SessionRow>()
   private gone: Array<SessionRow> = []
 
   constructor(fingerprint: Fingerprint) {
@@ -118,7 +118,7 @@ export class KeyEnds implements RowTable {
 
   /** The first `most` keys whose time is over at `now`, in order. They stay until their deletion is noted. */
   due(now: number, most: number): ReadonlyArray<Key> {
-    const found: Array<KeyEnd> = []
+    const found: Array<ExpiringKey> = []
     while (found.length < most && this.nextEnd <= now) {
       const end = this.timed.first!
       this.timed.remove(end)
@@ -134,7 +134,7 @@ export class KeyEnds implements RowTable {
     if (before !== undefined) this.remove(before)
     const leaseId = entry?.leaseId ?? null
     if (leaseId === null && time === undefined) return
-    const end = new KeyEnd(key, revision, position, leaseId, time)
+    const end = new ExpiringKey(key, revision, position, leaseId, time)
     this.fingerprint.add(revision, position, leaseId ?? 0, end.until)
     this.fresh.set(end, { session: sessionOf(end), block: blockOf(end), bytes: encode(end) })
     this.keep(end)
@@ -163,14 +163,14 @@ export class KeyEnds implements RowTable {
     if (!isKey(key)) reader.reject("not a key")
     if (reader.flaw !== null) return reader.flaw
     const leaseId = lease === 0 ? null : lease as LeaseId
-    const end = new KeyEnd(key as Key, numberIn(row, 0) as Revision, numberIn(row, 8) - firstBlock, leaseId, time)
+    const end = new ExpiringKey(key as Key, numberIn(row, 0) as Revision, numberIn(row, 8) - firstBlock, leaseId, time)
     this.keep(end)
     return null
   }
 
   loaded(): void {}
 
-  private keep(end: KeyEnd): void {
+  private keep(end: ExpiringKey): void {
     const { key, leaseId } = end
     this.all.set(key, end)
     if (leaseId === null) return this.timed.add(end)
@@ -179,7 +179,7 @@ export class KeyEnds implements RowTable {
     else others.add(end)
   }
 
-  private remove(end: KeyEnd): void {
+  private remove(end: ExpiringKey): void {
     const { key, leaseId, position, revision } = end
     this.all.delete(key)
     this.fingerprint.add(revision, position)

@@ -2,7 +2,7 @@
  * The leases of the replicated state, and the store's clock: table 1.
  *
  * A lease itself does not say when it ends. That is the business of the leader, which knows of the keep-alives
- * (`raft/leases/LeaseKeeper.ts`). The keys of a lease are in `KeyEnds.ts`.
+ * (`raft/leases/LeaseKeeper.ts`). The keys of a lease are in `KeyExpiry.ts`.
  *
  * Each lease has a row under its id, and the clock has one under 0. After the key of `domain/SessionRow.ts`, integers
  * little-endian:

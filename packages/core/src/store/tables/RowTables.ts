@@ -12,7 +12,7 @@
  */
 import { sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import { Fingerprint } from "./Fingerprint.ts"
-import { KeyEnds } from "./KeyExpiry.ts"
+import { KeyExpiry } from "./KeyExpiry.ts"
 import { Leases } from "./Leases.ts"
 import { SessionOwners } from "./SessionOwners.ts"
 import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
@@ -27,7 +27,7 @@ export class RowTables {
   /** The changes of the other tables that are in no digest yet. */
   readonly fingerprint = new Fingerprint()
   readonly leases = new Leases(this.fingerprint)
-  readonly ends = new KeyEnds(this.fingerprint)
+  readonly ends = new KeyExpiry(this.fingerprint)
   readonly tokens = new Tokens(this.fingerprint)
   readonly sessionOwners = new SessionOwners(this.sessions, this.fingerprint)
   /** Each at the place of its number. */

@@ -10,8 +10,8 @@ const MiB = 1024 * 1024
 /** Settings that `distkv start` has too, as flags and as environment variables. */
 export const lmdbSettings = {
   /**
-   * The path of the mark file, which records how far the node's data has come. Default: `mark` in the data directory.
-   * On another volume it also detects that the whole directory was replaced by an older copy.
+   * The path of the mark file, which records the node's term, vote and log position. Default: `mark` in the data
+   * directory. On another volume it also detects that the whole directory was replaced by an older copy.
    */
   markFile: Setting.define({
     value: Schema.NullOr(Schema.String),
@@ -85,7 +85,7 @@ export interface Resolved extends Setting.InMilliseconds<Setting.Values<typeof s
   readonly markFile: string
 }
 
-/** Checkpoints and the log need this much after growth has ended. With less, the node itself would fill the disk. */
+/** Checkpoints and the log need this much once new writes are refused. With less, the node could fill the disk. */
 const leastReserveBytes = 64 * MiB
 
 export const resolveSettings = Effect.fnUntraced(

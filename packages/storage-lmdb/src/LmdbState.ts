@@ -27,7 +27,7 @@ import { MalformedSnapshot, metaOfSnapshot, SnapshotUnwritten, StorageFailed } f
 import { Effect, type Scope } from "effect"
 import type { RangeOptions, Transaction } from "lmdb"
 import type { FailStop } from "./io/Failure.ts"
-import { cancellable, reading, reasonOf, Repeated, Sequence, started } from "./io/Failure.ts"
+import { cancellable, describeCause, reading, Repeated, Sequence, started } from "./io/Failure.ts"
 import type { Environment } from "./lmdb/Environment.ts"
 import { Batch } from "./lmdb/Environment.ts"
 import type { MetaRows, Owner, PastMeta } from "./lmdb/MetaRows.ts"
@@ -197,7 +197,7 @@ export class LmdbState {
           (cause) =>
             cause instanceof MalformedSnapshot || cause instanceof StorageFailed
               ? cause
-              : new SnapshotUnwritten({ message: `a snapshot cannot be prepared: ${reasonOf(cause)}`, cause })
+              : new SnapshotUnwritten({ message: `a snapshot cannot be prepared: ${describeCause(cause)}`, cause })
         ),
         install: started("a snapshot cannot be installed", () => this.install(prepared))
       }
@@ -247,7 +247,7 @@ export class LmdbState {
         ? history.firstFrom(Math.max(revision, compactRevision + 1) as Revision)
         : revision <= compactRevision
         ? undefined
-        : history.eventOf(revision, Buffer.from(key)))
+        : history.findEvent(revision, Buffer.from(key)))
   }
 
   eventsUnsafe(place: HistoryPlace, most: number, wanted: (key: Key) => boolean): EventPage {
@@ -322,7 +322,7 @@ export class LmdbState {
     return tables
   }
 
-  /** Removes more of what a cut of the history has left. Returns true if nothing is left. */
+  /** Removes the next batch of rows that a cut of the history has made obsolete. Returns true if none are left. */
   private async sweep(): Promise<boolean> {
     const { pastMeta: past, position, tables } = this
     if (past === null || position === null) return true

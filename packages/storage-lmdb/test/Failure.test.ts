@@ -5,7 +5,7 @@ import { Effect, Exit } from "effect"
 import { stat } from "node:fs/promises"
 import { statfs } from "node:fs/promises"
 import type { DiskFunctions } from "../src/io/Disk.ts"
-import { Disk, freeBytesOf, realDisk } from "../src/io/Disk.ts"
+import { computeFreeBytes, Disk, realDisk } from "../src/io/Disk.ts"
 import { FailStop, storageFailed } from "../src/io/Failure.ts"
 import { aCheckpoint, hardState, noOps, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 
@@ -179,8 +179,8 @@ describe("the failure that stops a node", () => {
 
 describe("the space left", () => {
   it("is counted in the volume's blocks, which may be smaller than its transfer size", () => {
-    assert.strictEqual(freeBytesOf({ bavail: 10, bsize: 2 ** 20, frsize: 4096 }), 40_960)
-    assert.strictEqual(freeBytesOf({ bavail: 10, bsize: 4096 }), 40_960)
+    assert.strictEqual(computeFreeBytes({ bavail: 10, bsize: 2 ** 20, frsize: 4096 }), 40_960)
+    assert.strictEqual(computeFreeBytes({ bavail: 10, bsize: 4096 }), 40_960)
   })
 
   it.live("keeps a reserve large enough for a checkpoint, even if a smaller one is configured", () =>

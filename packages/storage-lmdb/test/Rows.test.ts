@@ -115,7 +115,7 @@ describe("a block of the history", () => {
   const nothing = () => undefined
   const findEventUnsafe = (key: Buffer, bytes: Buffer, revision: Revision, findValue: FindValue) => {
     const block = new HistoryBlock(key, bytes)
-    const place = block.placeOf(revision)
+    const place = block.seekRevision(revision)
     return place < block.length ? block.event(place, findValue) : undefined
   }
 

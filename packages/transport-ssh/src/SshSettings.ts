@@ -116,8 +116,8 @@ export interface SshSettings extends Setting.InMilliseconds<Setting.Values<typeo
 
 const isWildcard = (host: string): boolean => ["", "*", "0.0.0.0", "::", "0:0:0:0:0:0:0:0"].includes(host)
 
-/** The first flaw that no single setting has. */
-const flawOf = (settings: SshSettings): string | undefined => {
+/** The first problem that the checks of single settings do not find. */
+const findFlaw = (settings: SshSettings): string | undefined => {
   const { advertise, dataDir, electionTimeoutMs: electionTimeout, heartbeatMs: heartbeat, host, port } = settings
   if (dataDir === "") return "the path of the data directory is empty"
   if (!Number.isSafeInteger(port) || port < 0 || port > 65_535) return `port must be from 0 to 65535, not ${port}`
@@ -150,13 +150,13 @@ export const resolveSettings = Effect.fnUntraced(function*(
     advertise,
     onTunnel: options.onTunnel
   }
-  const flaw = flawOf(settings)
+  const flaw = findFlaw(settings)
   return flaw === undefined ? settings : yield* invalid(flaw)
 })
 
 /**
- * The settings with the node's own times, unless the options have times of their own. `difference` tells how those
- * differ from the node's: with them, connections are closed too early, or a dead peer is noticed too late.
+ * Applies the node's election timeout and heartbeat, unless the options set their own. `difference` describes a
+ * mismatch, which closes connections too early or detects a dead peer too late.
  */
 export const withTiming = (
   settings: SshSettings,
@@ -178,5 +178,5 @@ export const withTiming = (
 }
 
 /** How often connections are checked, in milliseconds. An idle link gets a ping with every second check. */
-export const tickMsOf = (timing: { readonly electionTimeoutMs: number; readonly heartbeatMs: number }): number =>
+export const computeTickMs = (timing: { readonly electionTimeoutMs: number; readonly heartbeatMs: number }): number =>
   Math.max(timing.heartbeatMs / 2, timing.electionTimeoutMs / 10)

@@ -20,9 +20,9 @@ import { prepare } from "./keys/Keys.ts"
 import { TrustedKeys } from "./keys/TrustedKeys.ts"
 import { identify } from "./links/Identify.ts"
 import { Links } from "./links/Links.ts"
-import { ask, type Dialling, reach, targetOf } from "./links/Outgoing.ts"
+import { ask, type Dialling, parseTarget, reach } from "./links/Outgoing.ts"
 import { type Log, SshCounters } from "./SshLog.ts"
-import { optionsConfig, resolveSettings, type SshTransportOptions, tickMsOf, withTiming } from "./SshSettings.ts"
+import { computeTickMs, optionsConfig, resolveSettings, type SshTransportOptions, withTiming } from "./SshSettings.ts"
 import { encryption } from "./wire/Encryption.ts"
 
 export type { SshTransportOptions, Trust } from "./SshSettings.ts"
@@ -133,7 +133,9 @@ const writers = {
   error: Effect.logError
 } as const
 
-/** Repeats a check until the scope closes. An idle process pays less than half as much as for a sleeping fiber. */
+/**
+ * Repeats a check until the scope closes. In an idle process, this costs less than half as much as a sleeping fiber.
+ */
 const every = (ms: number, check: () => void): Effect.Effect<unknown, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => setInterval(check, Math.min(ms, maxTimerMs))),
@@ -196,7 +198,7 @@ const openTransport = Effect.fnUntraced(function*(
   const port = yield* acceptor.listen(ports)
   parts.open.add(entry)
   log("info", `listening for peers on port ${port}, SSH in ${encryption === "native" ? "native code" : encryption}`)
-  yield* every(tickMsOf(settings), () => links.tick())
+  yield* every(computeTickMs(settings), () => links.tick())
   const wanted: HostPort = settings.advertise ?? { host: settings.host, port }
   return {
     address: formatHostPort(wanted.port === 0 ? { ...wanted, port } : wanted) as Address,
@@ -211,7 +213,7 @@ const openTransport = Effect.fnUntraced(function*(
     features: (id) => links.features(id),
     call: (address, command, remainingMs) => ask(parts, links, address, command, remainingMs),
     identify: (address, publicKey, remainingMs) =>
-      Effect.flatMap(targetOf(address), (target) =>
+      Effect.flatMap(parseTarget(address), (target) =>
         identify({
           address,
           target,

@@ -7,7 +7,7 @@ import { type FileLock, tryLock } from "@distkv/files"
 import type { Scope } from "effect"
 import { Effect } from "effect"
 import { join } from "node:path"
-import { reasonOf } from "../io/Failure.ts"
+import { describeCause } from "../io/Failure.ts"
 
 /** A directory's lock, which can outlive its scope. */
 export interface DirectoryLock {
@@ -21,7 +21,7 @@ const take = Effect.fnUntraced(function*(
   const lock = yield* Effect.try({
     try: () => tryLock(join(directory, "lock")),
     catch: (cause) =>
-      new StorageFailed({ message: `the directory ${directory} cannot be locked: ${reasonOf(cause)}`, cause })
+      new StorageFailed({ message: `the directory ${directory} cannot be locked: ${describeCause(cause)}`, cause })
   })
   return lock === null ? yield* new AlreadyOpened({ directory }) : lock
 })

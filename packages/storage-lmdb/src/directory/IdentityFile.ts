@@ -1,10 +1,10 @@
-/** The file `identity.json`, which says to which node the directory belongs. */
+/** The file `identity.json`, which names the node that owns the directory. */
 import { type Identity, Identity as IdentitySchema } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
 import { readFileIfPresent, replaceFile } from "@distkv/files"
 import { Schema } from "effect"
 import { crc32 } from "node:zlib"
-import { newerFormat, reasonOf } from "../io/Failure.ts"
+import { describeCause, newerFormat } from "../io/Failure.ts"
 
 export const identityFormat = 1
 
@@ -30,7 +30,7 @@ const plain = ({ clusterId, founding, incarnation, nodeId, raftPort, refused }: 
   ...(refused === undefined ? {} : { refused })
 })
 
-const checksumOf = (identity: Identity): number => crc32(JSON.stringify(plain(identity)))
+const computeChecksum = (identity: Identity): number => crc32(JSON.stringify(plain(identity)))
 
 /**
  * Reads the identity; null if there is no file. Rejects with `StorageFailed` if the file is damaged or has a newer
@@ -46,21 +46,21 @@ export const readIdentity = async (path: string): Promise<Identity | null> => {
   try {
     format = decodeVersion(text).format
   } catch (cause) {
-    throw damaged(reasonOf(cause))
+    throw damaged(describeCause(cause))
   }
   if (format > identityFormat) throw newerFormat(path, format, identityFormat)
   let content: typeof Content.Type
   try {
     content = decode(text)
   } catch (cause) {
-    throw damaged(reasonOf(cause))
+    throw damaged(describeCause(cause))
   }
-  if (content.checksum !== checksumOf(content)) throw damaged("its checksum is wrong")
+  if (content.checksum !== computeChecksum(content)) throw damaged("its checksum is wrong")
   return plain(content)
 }
 
 /** Resolves when the identity is durable. */
 export const writeIdentity = (path: string, identity: Identity): Promise<void> => {
-  const content = { format: identityFormat, ...plain(identity), checksum: checksumOf(identity) }
+  const content = { format: identityFormat, ...plain(identity), checksum: computeChecksum(identity) }
   return replaceFile(path, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
 }

@@ -126,7 +126,7 @@ export class MarkFile {
     this.latest = { sequence: 2, mark }
   }
 
-  /** Resolves when the mark is durable. Call it once at a time. */
+  /** Resolves when the mark is durable. Calls must not overlap. */
   async write(mark: Mark): Promise<void> {
     const sequence = (this.latest?.sequence ?? 0) + 1
     this.file ??= await open(this.path, "r+")

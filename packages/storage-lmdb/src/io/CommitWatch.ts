@@ -1,7 +1,7 @@
 /** Watches commits: the first one that fails or hangs stops the store permanently. */
 import { StorageFailed } from "@distkv/core"
 import type { FailStop } from "./Failure.ts"
-import { reasonOf } from "./Failure.ts"
+import { describeCause } from "./Failure.ts"
 
 /**
  * Number of checks within a commit's timeout. A single timer would fire immediately after the process had been
@@ -29,7 +29,7 @@ export const watched = async (
   } catch (cause) {
     if (cause instanceof StorageFailed) throw cause
     const reason = await reasonOfCommit(cause)
-    throw failStop.fail(`a commit to the ${name} failed: ${reasonOf(reason)}`, reason)
+    throw failStop.fail(`a commit to the ${name} failed: ${describeCause(reason)}`, reason)
   } finally {
     clearInterval(timer)
   }

@@ -19,13 +19,13 @@ export const synchronousWritesFlush = (): boolean => process.platform !== "darwi
  * Free blocks are counted in units of `frsize`. `bsize` is the preferred transfer size, which on virtiofs and some FUSE
  * volumes is hundreds of times larger. Older releases of Node 24 report `bsize` only.
  */
-export const freeBytesOf = (
+export const computeFreeBytes = (
   { bavail, bsize, frsize = bsize }: { readonly bavail: number; readonly bsize: number; readonly frsize?: number }
 ): number => bavail * frsize
 
 export const realDisk: DiskFunctions = {
   commit: (run) => run(),
-  freeBytes: async (directory) => freeBytesOf(await statfs(directory))
+  freeBytes: async (directory) => computeFreeBytes(await statfs(directory))
 }
 
 export const Disk = Context.Reference<DiskFunctions>("@distkv/storage-lmdb/Disk", { defaultValue: () => realDisk })

@@ -4,7 +4,7 @@ import { isToBeReplaced, untrustedData } from "@distkv/core/internal"
 import { Effect } from "effect"
 
 /** The message of a thrown value. */
-export const reasonOf = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
+export const describeCause = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
 
 /** LMDB's errors for pages that contradict each other. */
 const damaged = /^MDB_(?:CORRUPTED|PAGE_NOTFOUND|INVALID)\b/
@@ -12,7 +12,7 @@ const damaged = /^MDB_(?:CORRUPTED|PAGE_NOTFOUND|INVALID)\b/
 /** Returns a `StorageFailed` unchanged, and wraps any other error with the operation that failed. */
 export const storageFailed = (doing: string, cause: unknown): StorageFailed => {
   if (cause instanceof StorageFailed) return cause
-  const reason = reasonOf(cause)
+  const reason = describeCause(cause)
   const message = `${doing}: ${reason}`
   return damaged.test(reason) ? untrustedData(message, cause) : new StorageFailed({ message, cause })
 }
@@ -126,7 +126,7 @@ export class Repeated {
     this.next()
   }
 
-  /** The task is not started any more. One that has begun goes on. */
+  /** Stops repeating. A run in progress continues. */
   stop(): void {
     this.isStopped = true
   }

@@ -38,7 +38,7 @@ const mapBytes = 2 ** 36
 const pageBytes = 4096
 
 /** Number of pages in a sub-database, from LMDB's statistics. */
-const pagesOf = (rows: Rows): number => {
+const countPages = (rows: Rows): number => {
   const { overflowPages = 0, treeLeafPageCount = 0 }: { overflowPages?: number; treeLeafPageCount?: number } = rows
     .getStats()
   return overflowPages + treeLeafPageCount
@@ -66,7 +66,7 @@ export class Batch {
 
   /** Removes all rows of a sub-database. */
   clear(rows: Rows): void {
-    this.pages += pagesOf(rows)
+    this.pages += countPages(rows)
     this.steps.push(rows, null, null)
   }
 

@@ -11,7 +11,7 @@
  * 136, last page u64 at 144, transaction u64 at 152.
  */
 import { closeSync, fstatSync, fsyncSync, ftruncateSync, openSync, readSync } from "node:fs"
-import { reasonOf } from "../io/Failure.ts"
+import { describeCause } from "../io/Failure.ts"
 
 const metaBytes = 160
 const magic = 0xbeef_c0de
@@ -38,21 +38,21 @@ export const prepareLmdbFile = (path: string, leastBytes: number): string | null
   try {
     file = openSync(path, "r+")
   } catch (cause) {
-    return cause instanceof Error && "code" in cause && cause.code === "ENOENT" ? null : reasonOf(cause)
+    return cause instanceof Error && "code" in cause && cause.code === "ENOENT" ? null : describeCause(cause)
   }
   try {
-    const flaw = flawOf(file, leastBytes)
+    const flaw = findFlaw(file, leastBytes)
     // The mark will record this size, and a killed process may have left it in the cache only.
     if (flaw === null) fsyncSync(file)
     return flaw
   } catch (cause) {
-    return reasonOf(cause)
+    return describeCause(cause)
   } finally {
     closeSync(file)
   }
 }
 
-const flawOf = (file: number, leastBytes: number): string | null => {
+const findFlaw = (file: number, leastBytes: number): string | null => {
   const stat = fstatSync(file)
   if (!stat.isFile()) return "it is not a regular file"
   if (stat.size < leastBytes) {

@@ -46,7 +46,7 @@ export const baseRow: SmallRow<LogId> = smallRow("base", LogId)
 /** The last entry of the snapshot that was installed last. */
 export const installedRow: SmallRow<LogId> = smallRow("installed", LogId)
 
-/** The recent events to which the next ones may have links (`Links.ts`). */
+/** The recent events that new events may link to (`Links.ts`). */
 export interface LinkWindow {
   /** Links of earlier events may span any number of bytes: they came from a snapshot, or an older program. */
   readonly from: Revision
@@ -60,7 +60,7 @@ export interface PastMeta {
   readonly since: Revision
   /** The highest revision that created a key again while its deletion was kept; 0 if there is none. */
   readonly lastRebirth: Revision
-  /** The bytes that all events took, those that were cut included. */
+  /** The total size of all events, including those that were cut. */
   readonly bytes: number
   /** The rows that only events up to this revision needed are gone, except for blocks of the history. */
   readonly swept: Revision

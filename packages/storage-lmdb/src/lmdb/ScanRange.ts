@@ -22,7 +22,7 @@ const bound = (text: string): Buffer => Buffer.from(text).subarray(0, boundBytes
 
 /** The options for `getRange`, or null if the range is empty. */
 export const rangeOfScan = (scan: Scan): RangeOptions | null => {
-  const interval = intervalOf(scan)
+  const interval = encodeInterval(scan)
   if (interval === null) return null
   const { end, start } = interval
   if (!scan.reverse) return { ...(start === null ? {} : { start }), ...(end === null ? {} : { end }) }
@@ -35,7 +35,7 @@ export const rangeOfScan = (scan: Scan): RangeOptions | null => {
   }
 }
 
-const intervalOf = ({ from, prefix, to }: Scan): Interval | null => {
+const encodeInterval = ({ from, prefix, to }: Scan): Interval | null => {
   let start = from === null || from === "" ? null : bound(from)
   let end = to === null ? null : bound(to)
   if (prefix !== null && prefix !== "") {

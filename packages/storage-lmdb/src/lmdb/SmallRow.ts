@@ -11,7 +11,7 @@
 import { untrustedData } from "@distkv/core/internal"
 import { Schema } from "effect"
 import { crc32 } from "node:zlib"
-import { reasonOf } from "../io/Failure.ts"
+import { describeCause } from "../io/Failure.ts"
 
 const rowVersion = 1
 
@@ -48,7 +48,7 @@ export const smallRow = <A, Encoded>(name: string, schema: Schema.Codec<A, Encod
       try {
         return decode(row.toString("utf8", 1, end))
       } catch (cause) {
-        throw damaged(reasonOf(cause))
+        throw damaged(describeCause(cause))
       }
     }
   }

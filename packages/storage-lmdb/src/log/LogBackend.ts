@@ -34,6 +34,6 @@ export interface LogBackend {
   readonly compact: (to: LogIndex) => Promise<void>
   /** Reads retained entries: at least one, and otherwise at most `maxBytes`. */
   readonly read: (from: LogIndex, to: LogIndex, maxBytes: number) => Promise<ReadonlyArray<LogEntry>>
-  /** The durable size of the log's file, in bytes; 0 if it says nothing about missing data. */
+  /** The durable size of the log's file, in bytes; 0 if the size cannot reveal missing data. */
   readonly bytes: number
 }

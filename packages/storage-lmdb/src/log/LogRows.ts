@@ -10,13 +10,13 @@ const keyBytes = 8
 const twoTo32 = 2 ** 32
 
 /** Encodes an index as a key, into `into` if given. */
-const keyOf = (index: number, into: Buffer = Buffer.allocUnsafe(keyBytes)): Buffer => {
+const encodeIndex = (index: number, into: Buffer = Buffer.allocUnsafe(keyBytes)): Buffer => {
   into.writeUInt32BE(Math.floor(index / twoTo32), 0)
   into.writeUInt32BE(index >>> 0, 4)
   return into
 }
 
-const indexOf = (key: Buffer): number => key.readUInt32BE(0) * twoTo32 + key.readUInt32BE(4)
+const decodeIndex = (key: Buffer): number => key.readUInt32BE(0) * twoTo32 + key.readUInt32BE(4)
 
 export class LogRows {
   private readonly rows: Rows
@@ -43,7 +43,7 @@ export class LogRows {
 
   /** Reads and checks the entry at an index within the log. Throws `StorageFailed`. */
   entryUnsafe(index: number): LogEntry {
-    const found = reading("the log cannot be read", () => this.rows.getBinaryFast(keyOf(index, this.scratch)))
+    const found = reading("the log cannot be read", () => this.rows.getBinaryFast(encodeIndex(index, this.scratch)))
     if (found === undefined) throw damaged(`entry ${index} is missing`)
     // LMDB reuses this buffer for its next read. The copy is a plain array; a small one shares a slab.
     const slab = Buffer.allocUnsafe(found.length)
@@ -71,13 +71,13 @@ export class LogRows {
 
   put(batch: Batch, entries: ReadonlyArray<LogEntry>): void {
     for (const { index, record } of entries) {
-      batch.put(this.rows, keyOf(index), Buffer.from(record.buffer, record.byteOffset, record.length))
+      batch.put(this.rows, encodeIndex(index), Buffer.from(record.buffer, record.byteOffset, record.length))
     }
   }
 
   /** Removes the entries from `from` to `to`. */
   remove(batch: Batch, from: number, to: number): void {
-    for (let index = from; index <= to; index++) batch.remove(this.rows, keyOf(index))
+    for (let index = from; index <= to; index++) batch.remove(this.rows, encodeIndex(index))
   }
 
   /** Removes all entries. */
@@ -85,7 +85,7 @@ export class LogRows {
     batch.clear(this.rows)
   }
 
-  /** The last index up to `last` with this term, which `index` has. */
+  /** The last index up to `last` that has the same term as `index`. */
   private endOfTermUnsafe(index: number, last: number, term: Term): number {
     let low = index
     let step = 1
@@ -106,7 +106,7 @@ export class LogRows {
   private endUnsafe(reverse: boolean): number | null {
     for (const key of this.rows.getKeys({ reverse, limit: 1 })) {
       if (key.length !== keyBytes) throw damaged(`it has a key of ${key.length} bytes`)
-      return indexOf(key)
+      return decodeIndex(key)
     }
     return null
   }

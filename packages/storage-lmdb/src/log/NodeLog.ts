@@ -19,7 +19,7 @@ import { after, flawOfWrite, initialHardState, StorageFailed } from "@distkv/cor
 import { writeIdentity } from "../directory/IdentityFile.ts"
 import type { Mark, MarkFile } from "../directory/MarkFile.ts"
 import type { FailStop } from "../io/Failure.ts"
-import { reasonOf, Sequence } from "../io/Failure.ts"
+import { describeCause, Sequence } from "../io/Failure.ts"
 import type { LogBackend, LogStep } from "./LogBackend.ts"
 
 export interface LogParts {
@@ -157,7 +157,7 @@ export class NodeLog {
     await this.marks.run(() =>
       this.runOrStop(
         `the mark ${mark.path} cannot be written`,
-        () => mark.create(this.markOf(identity.incarnation, initialHardState, 0 as LogIndex))
+        () => mark.create(this.makeMark(identity.incarnation, initialHardState, 0 as LogIndex))
       )
     )
   }
@@ -175,11 +175,11 @@ export class NodeLog {
     if (before === null) throw this.parts.failStop.fail(`the mark ${mark.path} is missing`)
     await this.runOrStop(
       `the mark ${mark.path} cannot be written`,
-      () => mark.write(this.markOf(before.incarnation, hardState, floor))
+      () => mark.write(this.makeMark(before.incarnation, hardState, floor))
     )
   }
 
-  private markOf(incarnation: Incarnation, hardState: HardState, floor: LogIndex): Mark {
+  private makeMark(incarnation: Incarnation, hardState: HardState, floor: LogIndex): Mark {
     const { backend, stateBytes } = this.parts
     return { incarnation, hardState, floor, logBytes: backend.bytes, stateBytes: stateBytes() }
   }
@@ -189,7 +189,7 @@ export class NodeLog {
     try {
       return await run()
     } catch (cause) {
-      throw this.parts.failStop.fail(`${message}: ${reasonOf(cause)}`, cause)
+      throw this.parts.failStop.fail(`${message}: ${describeCause(cause)}`, cause)
     }
   }
 

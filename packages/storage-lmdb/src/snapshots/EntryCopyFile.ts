@@ -8,8 +8,8 @@
  * | 4 | length of the row |
  * | … | the key and the row |
  *
- * The file is read behind the writer, so the first entries are there at once. A copy ends where the disk's reserve
- * begins, because the log and the state need the rest.
+ * The file is read while it is written, so the first entries are available at once. A copy fails if it reaches the
+ * disk's reserve, because the log and the state need the rest.
  */
 import type { Entry, Key, Scan } from "@distkv/core"
 import type { RangeOptions } from "lmdb"
@@ -21,16 +21,16 @@ import type { View } from "./SnapshotBuild.ts"
 import type { SnapshotFile } from "./SnapshotFile.ts"
 
 const lengthBytes = 8
-/** A piece of the file has no more than this, except for its last entry. */
+/** The maximum size of a piece of the file, without its last entry. */
 const pieceBytes = 256 * 1024
 
-/** The free space is looked at again once this part of it may have been used. */
+/** Free space is checked again once this fraction of it may have been used. */
 const partsOfSpace = 8
 
-/** The disk space for all copies together: if each looked for itself, many could fill the disk between two looks. */
+/** The disk budget of all copies. With separate budgets, they could fill the disk between two checks. */
 export class CopySpace {
   private readonly spaceLeft: () => Promise<number>
-  /** The bytes that may be written before the next look at the free space. */
+  /** The bytes that may be written before free space is checked again. */
   private allowance = 0
 
   /** `spaceLeft` returns the free bytes above the disk's reserve. */
@@ -38,7 +38,7 @@ export class CopySpace {
     this.spaceLeft = spaceLeft
   }
 
-  /** Looks at the free space again before the next write, because other files may have grown. */
+  /** Checks free space again before the next write, because other files may have grown. */
   renew(): void {
     this.allowance = 0
   }
@@ -59,7 +59,7 @@ export interface CopyOptions {
   readonly space: CopySpace
   /** Copies that share it take turns, piece by piece. */
   readonly steps: Sequence
-  /** True if the store is closing. The copy then fails, because its reader would take it for complete. */
+  /** True if the store is closing. The copy then fails, so that a partial copy does not appear complete. */
   readonly isClosing: () => boolean
   /** Called when the view is no longer needed. */
   readonly release: () => void

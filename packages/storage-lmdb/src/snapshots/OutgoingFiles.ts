@@ -10,7 +10,7 @@ import {
   type StoredSnapshot
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
-import { cancellable, reasonOf, Sequence } from "../io/Failure.ts"
+import { cancellable, describeCause, Sequence } from "../io/Failure.ts"
 import { CopySpace, EntryCopyFile } from "./EntryCopyFile.ts"
 import { buildSnapshot, type View } from "./SnapshotBuild.ts"
 import { onFile, SnapshotFile } from "./SnapshotFile.ts"
@@ -18,16 +18,16 @@ import { onFile, SnapshotFile } from "./SnapshotFile.ts"
 const doing = "the state cannot be read"
 
 /**
- * The most commits that are viewed at once. Each takes one of LMDB's 126 readers. Without a free one, every read of the
- * node would fail.
+ * Maximum number of commits with open views. Each takes one of LMDB's 126 readers. Without a free one, every read of
+ * the node would fail.
  */
 const maxViewedCommits = 64
 
-/** So many copies write a piece at once. With hundreds, each turn of the event loop would take a second. */
+/** Maximum number of concurrent writers. With hundreds, each turn of the event loop would take a second. */
 const copyLanes = 4
 
 const unwritten = (what: string) => (cause: unknown): SnapshotUnwritten | StorageFailed =>
-  cause instanceof StorageFailed ? cause : new SnapshotUnwritten({ message: `${what}: ${reasonOf(cause)}`, cause })
+  cause instanceof StorageFailed ? cause : new SnapshotUnwritten({ message: `${what}: ${describeCause(cause)}`, cause })
 
 /** A view of the state; its position is null if there was no checkpoint. */
 export type StateView = View & { readonly meta: StateMeta | null }
@@ -89,7 +89,7 @@ export class OutgoingFiles {
     return Effect.gen({ self: this }, function*() {
       const file = yield* SnapshotFile.make(this.directory, `outgoing-${++this.built}`)
       const build = async (wasCancelled: () => boolean) => {
-        // A node builds one snapshot at a time for its followers, which must not wait for its clients.
+        // Snapshots for followers are built one at a time, and must not wait for the copies of clients.
         const view = await this.open(content === "whole" ? Infinity : maxViewedCommits)
         const isCancelled = () => wasCancelled() || this.isClosing
         try {

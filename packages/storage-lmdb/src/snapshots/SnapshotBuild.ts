@@ -57,7 +57,7 @@ export const buildSnapshot = async (
     (chunk) => chunks.push(chunk),
     past === null ? snapshotVersion : pastSnapshotVersion
   )
-  const work: Work = { view, writer, turns: new Turns(), header, past: past === null ? null : rowsOf(view) }
+  const work: Work = { view, writer, turns: new Turns(), header, past: past === null ? null : openPastRows(view) }
   const write = async () => {
     if (isCancelled()) throw new Error("it is no longer needed")
     const full = chunks
@@ -87,7 +87,7 @@ interface Work {
   readonly past: PastRows | null
 }
 
-const rowsOf = ({ tables, transaction }: View): PastRows => {
+const openPastRows = ({ tables, transaction }: View): PastRows => {
   const view = { transaction }
   return new PastRows(tables, () => view)
 }
@@ -111,7 +111,7 @@ const addEventsUnsafe = (
   for (const { key, value } of tables.history.getRange({ ...startAfter(after), transaction })) {
     let bytes = value.length
     const block = new HistoryBlock(key, value)
-    for (let index = block.placeOf(header.compactRevision + 1); index < block.length; index++) {
+    for (let index = block.seekRevision(header.compactRevision + 1); index < block.length; index++) {
       const event = block.event(index, findValue)
       const before = block.before(index)
       const replaced = past === null || event.previous === null || !carriesReplaced(header, event)

@@ -6,7 +6,7 @@ import { SnapshotUnwritten } from "@distkv/core"
 import { Effect, type Scope } from "effect"
 import { type FileHandle, open, readdir, unlink } from "node:fs/promises"
 import { join } from "node:path"
-import { reasonOf } from "../io/Failure.ts"
+import { describeCause } from "../io/Failure.ts"
 
 const suffix = ".snapshot"
 const ownerOnly = 0o600
@@ -20,7 +20,7 @@ export const removeSnapshotFiles = async (directory: string): Promise<void> => {
 export const onFile = <A>(doing: string, run: () => Promise<A>): Effect.Effect<A, SnapshotUnwritten> =>
   Effect.tryPromise({
     try: run,
-    catch: (cause) => new SnapshotUnwritten({ message: `${doing}: ${reasonOf(cause)}`, cause })
+    catch: (cause) => new SnapshotUnwritten({ message: `${doing}: ${describeCause(cause)}`, cause })
   })
 
 export class SnapshotFile {

@@ -28,15 +28,15 @@ const pieceBytes = 64 * 1024
 const commitRows = 2000
 const commitBytes = 1024 * 1024
 
-/** What was read from a snapshot. */
+/** The metadata read from a snapshot. */
 export interface Filled {
   readonly header: SnapshotHeader
   /** Null without a readable past. */
   readonly past: PastMeta | null
 }
 
-/** The number of lengths from which on old ones are dropped. */
-const lengthsMost = 65_536
+/** Old lengths are dropped once this many are stored. */
+const maxLengths = 65_536
 
 /**
  * The lengths of the large values that events set. A snapshot has each value once: an event that replaced one a little
@@ -44,7 +44,7 @@ const lengthsMost = 65_536
  */
 class LargeLengths {
   private readonly lengths = new Map<Key, { readonly revision: Revision; readonly length: number }>()
-  private most = lengthsMost
+  private most = maxLengths
 
   note({ entry, key, revision }: HistoryEvent): void {
     const { lengths } = this
@@ -55,7 +55,7 @@ class LargeLengths {
     lengths.set(key, { revision, length: entry.value.length })
     if (lengths.size <= this.most) return
     for (const [old, set] of lengths) if (revision - set.revision > linkReach) lengths.delete(old)
-    this.most = Math.max(lengthsMost, 2 * lengths.size)
+    this.most = Math.max(maxLengths, 2 * lengths.size)
   }
 
   /** The length of the key's last value; 0 for a small one. */
@@ -87,7 +87,7 @@ class Installation {
 
   begin(header: SnapshotHeader, version: number): void {
     if (!hasFeature(header.membership, "past")) return
-    // The events of version 1 do not have what they replaced.
+    // Events of version 1 lack the replaced value.
     const since = version === snapshotVersion ? header.revision : pastOf(header)
     const { batch, tables } = this
     this.writer = new StateWriter(tables, batch, 0)

@@ -41,7 +41,7 @@ export class CheckpointBatch {
   /** Null if the state has no readable past. */
   private readonly past: PastWriter | null
   private readonly links: Links
-  /** What was removed of a cut history; null without a readable past. */
+  /** The progress of the history's sweep; null without a readable past. */
   swept: Swept | null = null
 
   /** `checkpoint` must not change until the batch is committed. */
@@ -76,7 +76,7 @@ export class CheckpointBatch {
     return past === null ? null : { ...past.past, ...this.links.meta, swept: this.swept!.swept }
   }
 
-  /** The history without a readable past, as the first release writes it. */
+  /** The history without a readable past, as version 0.1.0 writes it. */
   private async addEvents(): Promise<void> {
     const { batch, checkpoint: { history, meta: { compactRevision } }, tables, turns, writer } = this
     removeBlocks(tables, batch, compactRevision)
@@ -118,7 +118,7 @@ export class CheckpointBatch {
     const stored = this.storedValue(past, key, modRevision)
     if (stored !== null) return isLinked ? linkTo(stored.length) : stored
     // An earlier event of this checkpoint set the value.
-    const entry = eventOf(this.checkpoint.history, modRevision, key)?.entry
+    const entry = findEvent(this.checkpoint.history, modRevision, key)?.entry
     if (entry === undefined || entry === null) {
       throw untrustedData(`the value of key ${JSON.stringify(key)} that revision ${revision} replaced is missing`)
     }
@@ -161,7 +161,7 @@ export class CheckpointBatch {
 }
 
 /** The event of a key at exactly this revision. */
-const eventOf = (history: Checkpoint["history"], revision: Revision, key: Key): HistoryEvent | undefined => {
+const findEvent = (history: Checkpoint["history"], revision: Revision, key: Key): HistoryEvent | undefined => {
   let low = 0
   let high = history.length
   while (low < high) {

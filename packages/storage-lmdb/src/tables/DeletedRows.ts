@@ -31,7 +31,7 @@ export const deletedRevisionUnsafe = (
 /** Collects the changes of the table, so that each key is written once. */
 export class DeletedRows {
   private readonly rows: Rows
-  /** False if the table had no rows, so that most checkpoints need not look there. */
+  /** False if the table had no rows, so that most checkpoints can skip the lookup. */
   private hadRows: boolean
   private changes = new Map<Key, Revision | null>()
 
@@ -45,7 +45,7 @@ export class DeletedRows {
     return this.hadRows || this.changes.size > 0
   }
 
-  /** The number of changes that are in no batch yet. */
+  /** The number of changes not yet added to a batch. */
   get size(): number {
     return this.changes.size
   }
@@ -66,7 +66,7 @@ export class DeletedRows {
     else this.changes.delete(key)
   }
 
-  /** Adds the changes to a batch. The table must have them before the next use. */
+  /** Adds the changes to a batch. Commit it before the next use. */
   flush(batch: Batch): void {
     for (const [key, revision] of this.changes) {
       const keyBytes = Buffer.from(key)

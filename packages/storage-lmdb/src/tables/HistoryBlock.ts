@@ -10,6 +10,7 @@ import {
   elsewhereLarge,
   entryHeaderBytes,
   entryLeased,
+  estimateEventBytes,
   eventHeaderBytes,
   firstVersion,
   hasBefore,
@@ -24,8 +25,7 @@ import {
   pastVersion,
   previousLeased,
   type Replaced,
-  sizeOfReplaced,
-  weightOf
+  sizeOfReplaced
 } from "./HistoryBlocks.ts"
 import { copyValueUnsafe, type FindValue } from "./LargeValues.ts"
 
@@ -74,14 +74,14 @@ export class HistoryBlock {
 
   /** The place of the first event at or after this revision and position; `length` if there is none. */
   placeFrom(revision: number, position: number): number {
-    let at = this.placeOf(revision)
+    let at = this.seekRevision(revision)
     // The events of a revision have their positions in order.
     while (at < this.length && this.revisionAt(at) === revision && this.positionAt(at) < position) at++
     return at
   }
 
   /** The place of the first event with at least this revision; `length` if there is none. */
-  placeOf(revision: number): number {
+  seekRevision(revision: number): number {
     let low = 0
     let high = this.length
     while (low < high) {
@@ -94,12 +94,12 @@ export class HistoryBlock {
 
   /** The place of a key's event at exactly this revision; -1 if there is none. */
   find(revision: Revision, keyBytes: Uint8Array): number {
-    const end = this.placeOf(revision + 1)
-    for (let i = this.placeOf(revision); i < end; i++) if (this.hasKey(i, keyBytes)) return i
+    const end = this.seekRevision(revision + 1)
+    for (let i = this.seekRevision(revision); i < end; i++) if (this.hasKey(i, keyBytes)) return i
     return -1
   }
 
-  /** Keys of one revision mostly differ at their ends. Looking there costs far less than a call of `compare`. */
+  /** Keys of one revision mostly differ at their ends. Checking those is much cheaper than `compare`. */
   private hasKey(index: number, keyBytes: Uint8Array): boolean {
     const at = this.offsets[index]!
     let i = keyBytes.length - 1
@@ -118,7 +118,7 @@ export class HistoryBlock {
     return this.bytes.subarray(at + eventHeaderBytes, at + eventHeaderBytes + this.keyLength(at))
   }
 
-  /** The event as the first release knows it. Throws `StorageFailed` if its value is damaged. */
+  /** The event with the fields of version 0.1.0. Throws `StorageFailed` if its value is damaged. */
   event(index: number, findValue: FindValue): HistoryEvent {
     const at = this.offsets[index]!
     const event: HistoryEvent = {
@@ -196,7 +196,7 @@ export class HistoryBlock {
     return how === kept.large || how === kept.elsewhereLarge
   }
 
-  /** The bytes that all events before this one took; 0 without the past. */
+  /** The total size of all earlier events; 0 without the past. */
   bytesBefore(index: number): number {
     if (!this.hasPast) return 0
     let sum = getU64(this.bytes, blockHeaderBytes)
@@ -205,7 +205,7 @@ export class HistoryBlock {
       const valueLength = this.isDeletion(i)
         ? 0
         : this.bytes.readUInt32LE(at + eventHeaderBytes + this.keyLength(at) + metadataBytes)
-      sum += weightOf(this.keyLength(at), valueLength, this.replacedLength(at))
+      sum += estimateEventBytes(this.keyLength(at), valueLength, this.replacedLength(at))
     }
     return sum
   }

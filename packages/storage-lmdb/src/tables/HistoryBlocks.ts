@@ -11,7 +11,7 @@
  * | 4 | 1 | block version |
  * | 5 | 3 | zero |
  * | 8 | 4 | number of events |
- * | 12 | 8 | only in version 2: the bytes that all events before this block took, as `weightOf` counts them |
+ * | 12 | 8 | only in version 2: the bytes that all events before this block took, as `estimateEventBytes` counts them |
  * | 12 or 20 | … | the events, in order |
  *
  * An event: revision u64, position u32, historyBytes u64, flags u8 (1: has an entry, 2: it has a lease, 4: has a
@@ -21,9 +21,9 @@
  * A time to live takes the place and the flag of a lease, with the top bit set.
  *
  * Version 2 has the readable past, and is written once the membership has the feature `past`. Bits 0 and 1 of its flags
- * of the past are one of `kept`; with bit 2, the revision of the key's last deletion follows as u64; bit 3 says that
- * the key was deleted because its time was over. Then a replaced value that is kept inline: its length u32 and the
- * value; or in `large`: its length u32 and, unless the event that set it has that, its CRC-32 u32.
+ * of the past are one of `kept`; with bit 2, the revision of the key's last deletion follows as u64; bit 3 means that
+ * the key expired. Then a replaced value that is kept inline: its length u32 and the value; or in `large`: its length
+ * u32 and, unless the event that set it has that, its CRC-32 u32.
  */
 import type { Entry, HistoryEvent, PreviousEntry, Revision } from "@distkv/core"
 import { hasEnd, putEnd } from "@distkv/core/internal"
@@ -63,7 +63,7 @@ export const kept = {
 } as const
 export const keptMask = 3
 export const hasBefore = 4
-/** The key was deleted because its time was over. */
+/** The key expired. */
 export const isExpired = 8
 
 /** The value that an event replaced, as its block keeps it. */
@@ -81,14 +81,14 @@ const nothing = new Uint8Array(0)
 export const elsewhere: Replaced = { kept: kept.elsewhere, value: nothing, length: 0, checksum: 0 }
 export const elsewhereLarge = (length: number): Replaced => ({ ...elsewhere, kept: kept.elsewhereLarge, length })
 
-/** The bytes that an event takes for its overhead. */
+/** The overhead of an event, in bytes. */
 const overheadBytes = 100
 
 /**
- * About how many bytes an event takes on disk. A large value counts where it was set and where it was replaced, because
- * it stays until both events are cut.
+ * The approximate size of an event on disk. A large value counts where it was set and where it was replaced, because it
+ * stays until both events are cut.
  */
-export const weightOf = (keyLength: number, valueLength: number, replacedLength: number): number =>
+export const estimateEventBytes = (keyLength: number, valueLength: number, replacedLength: number): number =>
   keyLength + valueLength + replacedLength + overheadBytes
 
 /** The key of a block that begins with this event. Keys sort in the order of events. */
@@ -125,7 +125,7 @@ export class BlockWriter {
   private readonly emit: (key: Buffer, block: Buffer) => void
   private readonly version: number
   private readonly headerBytes: number
-  /** The bytes that all events took so far, as `weightOf` counts them. */
+  /** The total size of all events so far, as `estimateEventBytes` counts them. */
   bytes: number
   private bytesBefore = 0
   private first: HistoryEvent | null = null
@@ -163,7 +163,7 @@ export class BlockWriter {
     const valueLength = event.entry?.value.length ?? 0
     if (checksum !== null) this.largeBytes += valueLength
     if (replaced.kept === kept.large || replaced.kept === kept.elsewhereLarge) this.largeBytes += replaced.length
-    this.bytes += weightOf(keyLength, valueLength, replaced.length)
+    this.bytes += estimateEventBytes(keyLength, valueLength, replaced.length)
     const end = encodeEvent(this.block, this.end, event, checksum, keyLength)
     if (this.version !== firstVersion) {
       this.block[this.end + 21] = replaced.kept | (before === undefined ? 0 : hasBefore) |

@@ -7,7 +7,7 @@ import { blockKey } from "./HistoryBlocks.ts"
 import type { FindValue } from "./LargeValues.ts"
 import type { StateTables } from "./StateTables.ts"
 
-/** Checked blocks that are kept. */
+/** Number of verified blocks in the cache. */
 const keptBlocks = 8
 
 /** The place of an event. */
@@ -18,12 +18,12 @@ export interface Place {
 
 export type ViewOptions = { readonly transaction: Transaction } | undefined
 
-/** A block never changes, so the kept ones stay valid for as long as the tables are those of the present state. */
+/** A block never changes, so cached blocks stay valid while the tables hold the current state. */
 export class HistoryReader {
   private readonly tables: StateTables
   private readonly view: () => ViewOptions
   private readonly findValue: FindValue
-  /** The block used last comes last. */
+  /** Ordered from least to most recently used. */
   private readonly blocks: Array<HistoryBlock> = []
   /** The blocks that begin within one revision, for a revision of many events. */
   private spread: { readonly revision: Revision; readonly keys: ReadonlyArray<Buffer> } | null = null
@@ -45,7 +45,7 @@ export class HistoryReader {
       const [key] = this.keys(range)
       if (key === undefined) continue
       const block = this.read(key)
-      const place = block.placeOf(revision)
+      const place = block.seekRevision(revision)
       if (place < block.length) return block.event(place, this.findValue)
     }
     return undefined
@@ -78,7 +78,7 @@ export class HistoryReader {
   }
 
   /** The event of one key at exactly this revision. */
-  eventOf(revision: Revision, keyBytes: Buffer): HistoryEvent | undefined {
+  findEvent(revision: Revision, keyBytes: Buffer): HistoryEvent | undefined {
     const found = this.find(revision, keyBytes)
     return found?.block.event(found.index, this.findValue)
   }
@@ -114,7 +114,7 @@ export class HistoryReader {
       const blockOf = new Map<string, Buffer>()
       for (const key of this.blocksWithin(revision)) {
         const block = this.read(key)
-        const end = block.placeOf(revision + 1)
+        const end = block.seekRevision(revision + 1)
         for (let i = 0; i < end; i++) blockOf.set(block.keyAt(i).toString("latin1"), key)
       }
       this.unordered = { revision, blockOf }
@@ -122,13 +122,13 @@ export class HistoryReader {
     return this.findIn(this.unordered.blockOf.get(keyBytes.toString("latin1")), revision, keyBytes)
   }
 
-  /** The bytes that the events up to a revision took; 0 if the blocks do not tell. */
+  /** The total size of the events up to a revision; 0 if the blocks do not record it. */
   bytesUpTo(revision: Revision): number {
     const start = blockKey(revision + 1, 0)
     const [key = this.keys({ start, limit: 1 })[0]] = this.keys({ start, reverse: true, limit: 1 })
     if (key === undefined) return 0
     const block = this.read(key)
-    return block.bytesBefore(block.placeOf(revision + 1))
+    return block.bytesBefore(block.seekRevision(revision + 1))
   }
 
   /** The keys of blocks, as `getKeys` returns them. */

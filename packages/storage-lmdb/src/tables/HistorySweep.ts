@@ -1,9 +1,9 @@
 /**
- * Removes what a cut of the history leaves: large values that the cut events replaced, the rows of deleted keys, and
- * the blocks of the events.
+ * Removes the rows that a cut of the history makes obsolete: large values that the cut events replaced, the rows of
+ * deleted keys, and the blocks of the events.
  *
  * Passing a change to LMDB takes microseconds of the event loop, and a cut can leave a million rows. So one batch
- * removes a limited number of them, and later ones go on. Nobody sees the difference: reads begin at the compact
+ * removes a limited number of them, and later batches continue. Reads are not affected: they begin at the compact
  * revision, and need none of these rows.
  */
 import type { Key, Revision } from "@distkv/core"
@@ -22,7 +22,7 @@ import type { StateTables } from "./StateTables.ts"
 
 const doing = "the history cannot be read"
 
-/** About how many rows one batch removes. */
+/** Approximate number of rows that one batch removes. */
 export const sweptAtOnce = 4096
 
 /**
@@ -60,7 +60,7 @@ export class HistorySweep {
     this.turns = turns
   }
 
-  /** Adds the next removals to the batch. `past` is that before the batch. */
+  /** Adds the next removals to the batch. `past` is the metadata before the batch. */
   async run(past: PastMeta, compactRevision: Revision): Promise<Swept> {
     const swept = await this.sweepEvents(past.swept, past.since, compactRevision)
     const history = new HistoryReader(this.tables, () => undefined)
@@ -70,7 +70,7 @@ export class HistorySweep {
     return { swept, isDone: swept === compactRevision && areBlocksGone, isWithinReach }
   }
 
-  /** Returns the revision up to which the events need no row any more. */
+  /** Returns the revision up to which all obsolete rows are removed. */
   private async sweepEvents(before: Revision, since: Revision, compactRevision: Revision): Promise<Revision> {
     if (before >= compactRevision || (!this.tables.hasLarge && !this.deleted.mayHave)) return compactRevision
     const from = before + 1
@@ -90,8 +90,8 @@ export class HistorySweep {
 
   private sweepBlock(block: HistoryBlock, from: number, since: Revision, compactRevision: Revision): void {
     const { batch, deleted, tables } = this
-    const end = block.placeOf(compactRevision + 1)
-    for (let i = block.placeOf(from); i < end; i++) {
+    const end = block.seekRevision(compactRevision + 1)
+    for (let i = block.seekRevision(from); i < end; i++) {
       const revision = block.revisionAt(i)
       if (block.isDeletion(i) && deleted.mayHave) {
         const key = block.keyAt(i).toString() as Key

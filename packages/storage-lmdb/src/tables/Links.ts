@@ -1,6 +1,6 @@
 /**
  * Links: an event does not copy the value that it replaced if the event that set it is near. So the history keeps the
- * events just below the compact revision, and this file says how many.
+ * events just below the compact revision, and this file computes how many.
  *
  * Near means at most `linkReach` revisions and `linkBytes` bytes earlier. Revisions alone are no limit on disk, since
  * one of them can have 128 values.
@@ -11,10 +11,10 @@ import type { Revision } from "@distkv/core"
 import { linkReach } from "@distkv/core/internal"
 import type { LinkWindow, PastMeta } from "../lmdb/MetaRows.ts"
 
-/** The most bytes of events from the beginning of one revision to that of a later one which refers to it. */
+/** The maximum distance of a link, in bytes of events between the starts of the two revisions. */
 export const linkBytes: number = 16 * 1024 * 1024
 
-/** The least bytes between two marks of the window. */
+/** The minimum distance between two marks of the window, in bytes. */
 const markBytes = linkBytes / 16
 
 /** Decides which events may have links, while they are written. */

@@ -1,8 +1,8 @@
 /**
  * Reads of the past: the entry that a key had at an earlier revision.
  *
- * The search begins at the first change of the key after that revision that it can name without reading the history,
- * and goes back from event to event: each one says what it replaced.
+ * The search begins at the key's earliest later change that is known without reading the history. It then follows the
+ * events backwards, since each one refers to the entry that it replaced.
  */
 import type { DeletedKey, Entry, Key, PreviousEntry, Revision, Scan } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
@@ -24,7 +24,7 @@ export class PastRows {
   private readonly tables: StateTables
   private readonly view: () => ViewOptions
   private readonly findValue: FindValue
-  /** The last result of `bytesAfter`. A leader asks the same with each heartbeat. */
+  /** The last result of `bytesAfter`. The leader repeats the call with each heartbeat. */
   private measured: { readonly past: PastMeta; readonly revision: Revision; readonly bytes: number } | null = null
 
   constructor(tables: StateTables, view: () => ViewOptions) {
@@ -93,11 +93,11 @@ export class PastRows {
     if (replaced.kept === kept.large) {
       return block.large(keyBytes, modRevision, replaced.length, replaced.checksum, this.findValue)
     }
-    return this.entryOf(keyBytes, modRevision).value
+    return this.readEntry(keyBytes, modRevision).value
   }
 
   /** The entry that an event of the history set. */
-  private entryOf(keyBytes: Buffer, revision: Revision): Entry {
+  private readEntry(keyBytes: Buffer, revision: Revision): Entry {
     const found = this.history.find(revision, keyBytes)
     return found?.block.entry(found.index, this.findValue) ?? missing(keyBytes, revision)
   }

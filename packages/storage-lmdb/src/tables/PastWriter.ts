@@ -21,7 +21,7 @@ export class PastWriter {
   private readonly floor: number
   private lastRebirth: Revision
 
-  /** `past` is that before the events; `writer` must have been made with its `bytes`. */
+  /** `past` is the metadata before the events; `writer` must have been created with `past.bytes`. */
   constructor(tables: StateTables, writer: StateWriter, past: PastMeta, compactRevision: Revision) {
     this.writer = writer
     this.deleted = new DeletedRows(tables.deleted, tables.hasDeleted)

@@ -100,7 +100,7 @@ export const decodeRowUnsafe = (
   const value = findValue === null
     ? noValue
     : (flags & (large | largeByKey)) === 0
-    ? copyOf(row, valueAt)
+    ? copyToSlab(row, valueAt)
     : largeValueUnsafe(key, bytes, findValue, keyBytes, (flags & large) === 0 ? null : modRevision)
   const entry: Entry = { key, value, createRevision, modRevision, version, leaseId: null }
   return attached === null ? entry : { ...entry, ...attached }
@@ -122,7 +122,7 @@ export const replacedInRow = (row: Buffer, length: number): Replaced | null => {
   return (row[1]! & large) === 0
     ? {
       kept: kept.inline,
-      value: copyOf(new Uint8Array(row.buffer, row.byteOffset, length - checksumBytes), valueAt),
+      value: copyToSlab(new Uint8Array(row.buffer, row.byteOffset, length - checksumBytes), valueAt),
       length: valueLength,
       checksum: 0
     }
@@ -145,7 +145,7 @@ const largeValueUnsafe = (
 }
 
 /** A copy of the bytes from `from` on, in a shared slab: a buffer of its own costs ten times as much. */
-const copyOf = (bytes: Uint8Array, from: number): Uint8Array => {
+const copyToSlab = (bytes: Uint8Array, from: number): Uint8Array => {
   const copy = Buffer.allocUnsafe(bytes.length - from)
   copy.set(bytes.subarray(from))
   return new Uint8Array(copy.buffer, copy.byteOffset, copy.length)

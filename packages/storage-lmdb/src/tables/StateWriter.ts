@@ -32,7 +32,7 @@ export class StateWriter {
     this.arena.row(entry, this.putLarge(entry), (key, row) => this.tables.put(this.batch, key, row))
   }
 
-  /** The bytes that all events take, those before this writer included. */
+  /** The total size of all events, including those written before this writer was created. */
   get historyBytes(): number {
     return this.blocks.bytes
   }

@@ -25,7 +25,7 @@ const onDisk = async () => {
   return { append, log, state }
 }
 
-const reasonOf = (failed: Promise<unknown>) => failed.then(() => "no failure", (cause: Error) => cause.message)
+const describeCause = (failed: Promise<unknown>) => failed.then(() => "no failure", (cause: Error) => cause.message)
 
 describe("a log whose next segment could not be created", () => {
   it("creates it when it is needed, if there is space by then", async () => {
@@ -46,7 +46,7 @@ describe("a log whose next segment could not be created", () => {
       state.code = code
       while (state.refused === 0) await append(1)
       state.code = later
-      assert.strictEqual(await reasonOf(append(60)), `${code}: no file`)
+      assert.strictEqual(await describeCause(append(60)), `${code}: no file`)
       await log.close()
     }
   })

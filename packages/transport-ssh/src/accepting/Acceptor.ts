@@ -17,7 +17,7 @@ import { useFastCipher } from "../wire/PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import { algorithms, bulkLane, controlSubsystem, type LaneName, raftLane, sshIdent, sshUser } from "../wire/SshWire.ts"
 import { authenticate } from "./Authentication.ts"
-import { LoginLimiter, type LoginLimiterEvents, type LoginLimits, sourceOf } from "./LoginLimiter.ts"
+import { LoginLimiter, type LoginLimiterEvents, type LoginLimits, sourceAddress } from "./LoginLimiter.ts"
 
 export interface AcceptorSettings extends LoginLimits {
   readonly host: string
@@ -159,7 +159,7 @@ export class Acceptor {
       find: (blob, user) => this.find(blob, user),
       rejected: () => {
         this.counters.failedAuthentications++
-        this.log("info", `authentication from ${sourceOf(socket)} failed`)
+        this.log("info", `authentication from ${sourceAddress(socket)} failed`)
       },
       cut,
       proved: (key) => (proved = key)
@@ -185,7 +185,7 @@ export class Acceptor {
     })
   }
 
-  /** Nodes have one user name. Clients may use any, since the key alone decides what a connection is. */
+  /** Nodes have one user name. Clients may use any, since the key alone distinguishes clients from nodes. */
   private find(blob: Uint8Array, user: string): AuthorizedKey | undefined {
     const node = this.events.find(blob)
     if (node !== undefined) return user === sshUser ? node : undefined

@@ -42,7 +42,7 @@ interface Unauthenticated {
 }
 
 /** The remote address, in the same form for IPv4 peers on IPv4 and on IPv6 sockets. */
-export const sourceOf = (socket: Socket): string => (socket.remoteAddress ?? "unknown").replace(/^::ffff:/, "")
+export const sourceAddress = (socket: Socket): string => (socket.remoteAddress ?? "unknown").replace(/^::ffff:/, "")
 
 export class LoginLimiter {
   private readonly settings: LoginLimits
@@ -73,7 +73,7 @@ export class LoginLimiter {
     // SSH attaches its own listener later. Until then, an unhandled error event would end the process.
     socket.on("error", () => undefined)
     this.counters.accepted++
-    const source = sourceOf(socket)
+    const source = sourceAddress(socket)
     if (!this.hasRoom(source)) {
       this.counters.turnedAway++
       socket.destroy()

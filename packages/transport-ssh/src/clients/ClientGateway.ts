@@ -7,7 +7,7 @@ import { Equal } from "effect"
 import type { Socket } from "node:net"
 import * as path from "node:path"
 import type { Connection } from "ssh2"
-import { sourceOf } from "../accepting/LoginLimiter.ts"
+import { sourceAddress } from "../accepting/LoginLimiter.ts"
 import { findKey } from "../keys/AuthorizedKeys.ts"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
 import { WatchedKeyFile } from "../keys/WatchedKeyFile.ts"
@@ -59,7 +59,7 @@ export class ClientGateway {
     }
   }
 
-  /** The client's key with this wire form. The key of a node is never one. */
+  /** The client's key with this wire form. A node's key never counts as a client's. */
   find(blob: Uint8Array): ClientKey | undefined {
     return this.nodeKeys.find(blob) === undefined ? findKey(this.file.keys, blob) : undefined
   }
@@ -95,7 +95,7 @@ export class ClientGateway {
       socket.destroy()
     }
     const client = { key, close }
-    const who = `the client ${key.fingerprint} at ${sourceOf(socket)}`
+    const who = `the client ${key.fingerprint} at ${sourceAddress(socket)}`
     if (this.clients.size >= this.settings.maxClients) {
       this.counters.turnedAway++
       this.log("warn", `refused ${who}: ${this.clients.size} clients are connected (--ssh-max-clients)`)

@@ -5,7 +5,7 @@ import { Effect, Result } from "effect"
 import { homedir } from "node:os"
 import * as path from "node:path"
 import { readFile } from "../keys/KeyFiles.ts"
-import { textOf, unreadableEncoding } from "../keys/KeyText.ts"
+import { decodeText, unreadableEncoding } from "../keys/KeyText.ts"
 import { readKey } from "../keys/OwnKey.ts"
 import { byFingerprints, byKnownHosts, type HostCheck } from "./KnownHosts.ts"
 import { type Login, TunnelConnection, username } from "./TunnelConnection.ts"
@@ -39,7 +39,7 @@ const keyAt = (file: string): Effect.Effect<Login["keys"], InvalidRequest> =>
       key === null ? [] : [{ name: `the key ${file}`, method: { type: "publickey", username, key: key.privateKey } }]
   })
 
-const keysOf = Effect.fnUntraced(function*(
+const loadKeys = Effect.fnUntraced(function*(
   { agent = process.env["SSH_AUTH_SOCK"] ?? "", keyFile }: Options
 ): Effect.fn.Return<Login["keys"], InvalidRequest> {
   if (keyFile !== undefined) {
@@ -59,7 +59,7 @@ const keysOf = Effect.fnUntraced(function*(
     invalid(`there is no SSH agent, and no key in ${inHome("")}: give one with --ssh-key (keyFile in code)`)
 })
 
-const hostCheckOf = Effect.fnUntraced(function*(
+const makeHostCheck = Effect.fnUntraced(function*(
   { hostKeys, knownHostsFile }: Options
 ): Effect.fn.Return<HostCheck, InvalidRequest> {
   if (hostKeys !== undefined) {
@@ -74,7 +74,7 @@ const hostCheckOf = Effect.fnUntraced(function*(
   }
   const unreadable = unreadableEncoding(content)
   return unreadable === null
-    ? byKnownHosts(file, textOf(content))
+    ? byKnownHosts(file, decodeText(content))
     : yield* invalid(`cannot read ${file}: ${unreadable}`)
 })
 
@@ -83,7 +83,7 @@ const hostCheckOf = Effect.fnUntraced(function*(
  * node whose key is not known is never accepted.
  */
 export const make = Effect.fnUntraced(function*(options: Options = {}): Effect.fn.Return<SshTunnels, InvalidRequest> {
-  const login: Login = { keys: yield* keysOf(options), checkHost: yield* hostCheckOf(options) }
+  const login: Login = { keys: yield* loadKeys(options), checkHost: yield* makeHostCheck(options) }
   const connections = new Map<string, TunnelConnection>()
   return {
     open: (node) => {

@@ -8,7 +8,7 @@
 import type { PublicKey } from "@distkv/core"
 import { createHash, timingSafeEqual } from "node:crypto"
 import ssh2 from "ssh2"
-import { linesOf, textOf, unreadableEncoding } from "./KeyText.ts"
+import { decodeText, splitLines, unreadableEncoding } from "./KeyText.ts"
 
 /** The key types that a node may have. RSA keys need at least 2,048 bits and sign with SHA-2. */
 export const keyTypes = ["ssh-ed25519", "ecdsa-sha2-nistp256", "ssh-rsa"] as const
@@ -49,17 +49,17 @@ export interface ParsedKeys<Key = AuthorizedKey> {
   readonly rejected: ReadonlyArray<RejectedLine>
 }
 
-const digestOf = (blob: Uint8Array): Buffer => createHash("sha256").update(blob).digest()
+const hashKey = (blob: Uint8Array): Buffer => createHash("sha256").update(blob).digest()
 
 /** The fingerprint of a key's wire form, as `ssh-keygen -l` writes it. */
 export const fingerprintOf = (blob: Uint8Array): string =>
-  `SHA256:${digestOf(blob).toString("base64").replace(/=+$/, "")}`
+  `SHA256:${hashKey(blob).toString("base64").replace(/=+$/, "")}`
 
 /** The wire form of a key given as `type base64`. */
 export const blobOf = (publicKey: string): Buffer => Buffer.from(publicKey.split(" ")[1] ?? "", "base64")
 
 /** Writes a key's wire form as `type base64`. */
-export const publicKeyOf = (type: string, blob: Uint8Array): PublicKey =>
+export const encodePublicKey = (type: string, blob: Uint8Array): PublicKey =>
   `${type} ${Buffer.from(blob).toString("base64")}` as PublicKey
 
 const isKeyType = (type: string): type is KeyType => keyTypes.some((known) => known === type)
@@ -105,11 +105,11 @@ const parseKeyLine = (text: string, line: number): AuthorizedKey | string => {
   }
   return {
     type,
-    publicKey: publicKeyOf(type, blob),
+    publicKey: encodePublicKey(type, blob),
     fingerprint: fingerprintOf(blob),
     comment: comment.trim(),
     line,
-    digest: digestOf(blob),
+    digest: hashKey(blob),
     parsed
   }
 }
@@ -138,7 +138,7 @@ const withoutOptions: WithOptions<AuthorizedKey> = (key, options) => {
  * with a byte order mark, which another program may then have appended to the file.
  */
 const trimmed = (line: Uint8Array): string =>
-  textOf(line).replace(/^\uFEFF/, "").replace(/^[ \t]+/, "").replace(/[ \t\r\n]+$/, "")
+  decodeText(line).replace(/^\uFEFF/, "").replace(/^[ \t]+/, "").replace(/[ \t\r\n]+$/, "")
 
 const keyAfterReturn =
   "the key after the carriage return is ignored, since only a line feed ends a line; use line feeds"
@@ -157,7 +157,7 @@ export const parseKeyFile = <Key extends AuthorizedKey>(
   if (unreadable !== null) return { keys: [], rejected: [{ line: 1, reason: unreadable }] }
   const keys = new Map<PublicKey, Key>()
   const rejected: Array<RejectedLine> = []
-  linesOf(bytes).forEach((raw, index) => {
+  splitLines(bytes).forEach((raw, index) => {
     const line = trimmed(raw)
     if (/\r[ \t]*(ssh-|ecdsa-|role=|prefix=)/.test(line)) rejected.push({ line: index + 1, reason: keyAfterReturn })
     if (line === "" || line.startsWith("#")) return
@@ -171,7 +171,7 @@ export const parseKeyFile = <Key extends AuthorizedKey>(
 
 /** The key with this wire form. Compares all keys in constant time. */
 export const findKey = <Key extends AuthorizedKey>(keys: ReadonlyArray<Key>, blob: Uint8Array): Key | undefined => {
-  const digest = digestOf(blob)
+  const digest = hashKey(blob)
   let found: Key | undefined
   for (const key of keys) if (timingSafeEqual(key.digest, digest)) found = key
   return found

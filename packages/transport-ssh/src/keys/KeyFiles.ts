@@ -51,7 +51,7 @@ export const replaceFile = (file: string, content: Uint8Array): Effect.Effect<vo
   attempt("write", file, () => files.replaceFileSync(file, content, { mode: 0o644 }))
 
 /** Takes the lock on a file, synchronously if it is free. */
-const lockOf = Effect.fnUntraced(function*(file: string): Effect.fn.Return<files.FileLock, StorageFailed> {
+const acquireLock = Effect.fnUntraced(function*(file: string): Effect.fn.Return<files.FileLock, StorageFailed> {
   const lock = yield* attempt("change", file, () => files.tryLockFile(file))
   return lock ?? (yield* Effect.tryPromise({ try: () => files.lockFile(file), catch: failed("change", file) }))
 })
@@ -61,7 +61,7 @@ const lockOf = Effect.fnUntraced(function*(file: string): Effect.fn.Return<files
  */
 export const whileLocked = <A, E>(file: string, edit: Effect.Effect<A, E>): Effect.Effect<A, E | StorageFailed> =>
   Effect.acquireUseRelease(
-    lockOf(file),
+    acquireLock(file),
     () => Effect.andThen(attempt("change", file, () => files.removeLeftoversSync(file)), edit),
     (lock) => Effect.sync(lock.release)
   )

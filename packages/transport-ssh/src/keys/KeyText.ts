@@ -7,7 +7,7 @@ import { isUtf8 } from "node:buffer"
 const lineFeed = 0x0a
 
 /** The file's lines, including their line feeds. */
-export const linesOf = (file: Uint8Array): ReadonlyArray<Buffer> => {
+export const splitLines = (file: Uint8Array): ReadonlyArray<Buffer> => {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
   const lines: Array<Buffer> = []
   for (let from = 0; from < bytes.length;) {
@@ -20,7 +20,7 @@ export const linesOf = (file: Uint8Array): ReadonlyArray<Buffer> => {
 }
 
 /** Decodes text for reading only: older encodings with one byte per character are read as Latin-1. */
-export const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString(isUtf8(bytes) ? "utf8" : "latin1")
+export const decodeText = (bytes: Uint8Array): string => Buffer.from(bytes).toString(isUtf8(bytes) ? "utf8" : "latin1")
 
 /**
  * The first bytes of a text in encodings with several bytes per character: a byte order mark, or a first character in

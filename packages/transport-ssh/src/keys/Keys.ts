@@ -1,7 +1,7 @@
 /**
  * The keys in a data directory: a node's own pair, and the public keys that it trusts.
  *
- * A key in `authorized.keys` or in `authenticated.key` (the name in the original's documentation) is trusted. All of
+ * A key in `authorized.keys` or in `authenticated.key` (the name in the Go library's documentation) is trusted. All of
  * this works without a running node; a running one notices changes by itself.
  */
 import { InvalidRequest, NotFound, type PublicKey, type StorageFailed } from "@distkv/core"
@@ -11,7 +11,7 @@ import * as path from "node:path"
 import { type AuthorizedKey, keyTypes, parseAuthorizedKeys, type RejectedLine } from "./AuthorizedKeys.ts"
 import { foreignPublicKey } from "./ForeignKeys.ts"
 import { createFile, readFile, replaceFile, whileLocked } from "./KeyFiles.ts"
-import { linesOf, unreadableEncoding } from "./KeyText.ts"
+import { splitLines, unreadableEncoding } from "./KeyText.ts"
 import { ensureOwnKey, findOwnKey, type NewKeyType, type OwnKey } from "./OwnKey.ts"
 
 /** The files that are read, in this order; `authorize` writes into the first. */
@@ -137,7 +137,7 @@ const readSource = Effect.fnUntraced(function*(
 })
 
 /** A comment can have control characters that other programs read as the end of a line. */
-const lineOf = ({ comment, publicKey }: AuthorizedKey): string =>
+const formatLine = ({ comment, publicKey }: AuthorizedKey): string =>
   `${publicKey} ${comment.replace(/\p{Cc}+/gu, " ")}`.trim()
 
 /**
@@ -162,7 +162,7 @@ const add = Effect.fnUntraced(function*(dataDir: string, file: string, keys: Rea
   const unreadable = unreadableEncoding(content)
   if (unreadable !== null) return yield* invalid(`cannot add a key to ${file}: ${unreadable}`)
   const isCut = content.length > 0 && content.at(-1) !== 0x0a
-  const lines = fresh.map((key) => `${lineOf(key)}\n`).join("")
+  const lines = fresh.map((key) => `${formatLine(key)}\n`).join("")
   yield* replaceFile(file, Buffer.concat([content, Buffer.from(isCut ? `\n${lines}` : lines)]))
   const after = yield* list(dataDir)
   return { added: after.keys.filter((key) => fresh.some((one) => one.publicKey === key.publicKey)), known }
@@ -194,7 +194,7 @@ export const revoke = Effect.fnUntraced(function*(
 
 /** Removes the lines of a key; every other line keeps its bytes. */
 const remove = Effect.fnUntraced(function*(file: string, publicKey: PublicKey) {
-  const lines = linesOf((yield* readFile(file)) ?? Buffer.alloc(0))
+  const lines = splitLines((yield* readFile(file)) ?? Buffer.alloc(0))
   const kept = lines.filter((line) => !parseAuthorizedKeys(line).keys.some((key) => key.publicKey === publicKey))
   if (kept.length < lines.length) yield* replaceFile(file, Buffer.concat(kept))
 })

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import type { Stats } from "node:fs"
 import * as path from "node:path"
 import ssh2 from "ssh2"
-import { type KeyType, keyTypes, parseAuthorizedKeys, publicKeyOf } from "./AuthorizedKeys.ts"
+import { encodePublicKey, type KeyType, keyTypes, parseAuthorizedKeys } from "./AuthorizedKeys.ts"
 import { cleanPem, fromPkcs8, unreadablePrivateKey } from "./ForeignKeys.ts"
 import { createFile, makeDirectory, readFile, rightsOf } from "./KeyFiles.ts"
 import { unreadableEncoding } from "./KeyText.ts"
@@ -31,7 +31,7 @@ export interface OwnKey {
 const invalid = (message: string) => new InvalidRequest({ message })
 
 /**
- * Checks permissions as OpenSSH does: only those of the user's own keys. Another user's key is readable by intention,
+ * Checks permissions as OpenSSH does: only those of the user's own keys. Another user's key is readable on purpose,
  * such as a mounted secret that the process's group may read. Windows has no permission bits to check.
  */
 const checkMode = (file: string, { mode, uid }: Stats): Effect.Effect<void, InvalidRequest> =>
@@ -57,7 +57,7 @@ const parsePrivate = (file: string, content: Buffer, comment: string, ifEncrypte
   const type = keyTypes.find((known) => known === parsed.type)
   if (type === undefined) return `keys of type ${parsed.type} are not supported`
   const name = parsed.comment === "" ? comment : parsed.comment
-  const line = `${publicKeyOf(type, parsed.getPublicSSH())} ${name}`.trim()
+  const line = `${encodePublicKey(type, parsed.getPublicSSH())} ${name}`.trim()
   const { keys: [key], rejected: [refusal] } = parseAuthorizedKeys(line)
   if (key === undefined) return refusal?.reason ?? "its public half cannot be read"
   return { type, publicKey: key.publicKey, line, fingerprint: key.fingerprint, file, privateKey: text }

@@ -2,7 +2,7 @@
 import type { HostPort } from "@distkv/core/internal"
 import { connect } from "node:net"
 import ssh2, { type ClientErrorExtensions } from "ssh2"
-import { maxUnauthenticatedBytes, sourceOf } from "../accepting/LoginLimiter.ts"
+import { maxUnauthenticatedBytes, sourceAddress } from "../accepting/LoginLimiter.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import type { Purpose } from "../wire/Hello.ts"
 import { filterMessages } from "../wire/MessageFilter.ts"
@@ -90,7 +90,7 @@ export const dial = (request: DialRequest): () => void => {
   socket.once("connect", () => {
     clearTimeout(timer)
     if (!done) timer = failAfter(request.timeoutMs)
-    request.found?.(sourceOf(socket))
+    request.found?.(sourceAddress(socket))
   })
   // These listeners stay for the connection's lifetime, because ssh2 may report several errors, even late ones.
   socket.on("error", (error) => fail(error.message))

@@ -29,7 +29,7 @@ import {
 import { findMember } from "@distkv/core/internal"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
-import { type SshSettings, tickMsOf } from "../SshSettings.ts"
+import { computeTickMs, type SshSettings } from "../SshSettings.ts"
 import { type Hello, type Purpose, wireVersion } from "../wire/Hello.ts"
 import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import { maxFrameBytes } from "../wire/SshWire.ts"
@@ -114,7 +114,7 @@ export class Links {
 
   send(to: NodeId, message: PeerMessage): boolean {
     if (message._tag === "AdminReply" && message.id >= firstCallId) return this.answer(message)
-    const peer = this.peerOf(to)
+    const peer = this.ensurePeer(to)
     const body = this.encoding.encode(message)
     const lane = laneOf(message)
     if (peer.link === null || !this.hasRoom(peer.link, body) || !peer.link.hasLane(lane)) {
@@ -142,8 +142,8 @@ export class Links {
     if (this.closing) return
     for (const member of membership.members) {
       if (member.id === this.identity.nodeId) continue
-      const peer = this.peerOf(member.id)
-      peer.dialer ??= this.dialerOf(peer)
+      const peer = this.ensurePeer(member.id)
+      peer.dialer ??= this.makeDialer(peer)
       peer.dialer.kick()
     }
     for (const peer of this.peers.values()) {
@@ -233,13 +233,13 @@ export class Links {
     connection.close("its key is no longer trusted")
   }
 
-  /** Called every `tickMsOf`. Sends pings, closes silent and expired connections, and renews session keys. */
+  /** Called every `computeTickMs`. Sends pings, closes silent and expired connections, and renews session keys. */
   tick(): void {
     const now = performance.now()
     const { electionTimeoutMs, loginGraceMs, rekeyAfterMs, rekeyBytes } = this.settings
-    const tickMs = tickMsOf(this.settings)
-    // While this process is stalled, its peers' messages wait in the sockets. So a late tick counts hardly more than
-    // one in time, and silence means that a peer missed several heartbeats while this process could receive them.
+    const tickMs = computeTickMs(this.settings)
+    // While this process is stalled, its peers' messages wait in the sockets. So a late tick counts as little more than
+    // a normal one, and silence means that a peer missed several heartbeats while this process could receive them.
     const elapsed = Math.min(now - this.tickedAt, tickMs * 1.5)
     this.tickedAt = now
     for (const connection of [...this.connections]) {
@@ -281,7 +281,7 @@ export class Links {
     return judgePeer(this.identity, this.membership, peer)
   }
 
-  private peerOf(id: NodeId): Peer {
+  private ensurePeer(id: NodeId): Peer {
     const known = this.peers.get(id)
     if (known !== undefined) return known
     const peer: Peer = {
@@ -297,7 +297,7 @@ export class Links {
     return peer
   }
 
-  private dialerOf(peer: Peer): MemberDialer {
+  private makeDialer(peer: Peer): MemberDialer {
     const { electionTimeoutMs, heartbeatMs } = this.settings
     // The smaller id dials first, because its connection would be preferred anyway.
     const firstMs = this.identity.nodeId < peer.id ? 1 : 2 * heartbeatMs
@@ -310,7 +310,7 @@ export class Links {
 
   private established(connection: PeerConnection): void {
     if (connection.purpose === "call" || connection.peer === null) return
-    const peer = this.peerOf(connection.peer.nodeId)
+    const peer = this.ensurePeer(connection.peer.nodeId)
     if (!connection.dialled) this.addresses.cameFrom(peer.id, connection.source)
     const old = peer.link
     if (old !== null && !this.replaces(connection, old)) {
@@ -365,7 +365,7 @@ export class Links {
 
   private malformed(connection: PeerConnection, flaw: string): void {
     this.counters.malformedFrames++
-    this.log("warn", `${nameOf(connection)} violated the protocol; closing its connection: ${flaw}`)
+    this.log("warn", `${describePeer(connection)} violated the protocol; closing its connection: ${flaw}`)
   }
 
   private refused(connection: PeerConnection, reason: string): void {
@@ -373,7 +373,7 @@ export class Links {
     // A repeated reason is logged at debug level.
     const known = this.refusals.get(connection.key.publicKey) === reason
     this.refusals.set(connection.key.publicKey, reason)
-    this.log(known ? "debug" : "warn", `refused ${nameOf(connection)}: ${reason}`)
+    this.log(known ? "debug" : "warn", `refused ${describePeer(connection)}: ${reason}`)
   }
 
   private closed(connection: PeerConnection, reason: string): void {
@@ -390,7 +390,7 @@ export class Links {
   }
 }
 
-const nameOf = (connection: PeerConnection): string =>
+const describePeer = (connection: PeerConnection): string =>
   connection.peer === null
     ? `a peer with the key ${connection.key.fingerprint}`
     : `${connection.peer.nodeId} (${connection.key.fingerprint})`

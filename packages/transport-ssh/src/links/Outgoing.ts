@@ -40,7 +40,7 @@ export const ask = (
   command: AdminCommand,
   remainingMs: number
 ): Effect.Effect<AdminResult, NoLeader | InvalidRequest> =>
-  Effect.flatMap(targetOf(address), (target) =>
+  Effect.flatMap(parseTarget(address), (target) =>
     call({
       address,
       target,
@@ -53,7 +53,7 @@ export const ask = (
       adopt: (connection) => links.adopt(connection)
     }))
 
-export const targetOf = (address: Address): Effect.Effect<HostPort, InvalidRequest> => {
+export const parseTarget = (address: Address): Effect.Effect<HostPort, InvalidRequest> => {
   const target = splitHostPort(address)
   return target === undefined
     ? Effect.fail(

@@ -124,7 +124,7 @@ export const mayFollow = (first: Hello, next: Hello): boolean =>
  * The hello that counts after `next` has arrived; null if the identity has changed. Lanes are not ordered among each
  * other, so a hello without a cluster id may be an earlier one, unless its own lane has already carried the id.
  */
-export const latestOf = (known: Hello | null, next: Hello, laneHasClusterId: boolean): Hello | null => {
+export const pickLatestHello = (known: Hello | null, next: Hello, laneHasClusterId: boolean): Hello | null => {
   if (known === null || mayFollow(known, next)) return next
   return !laneHasClusterId && mayFollow(next, known) ? known : null
 }

@@ -17,9 +17,9 @@ import {
 } from "@distkv/core"
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
-import { sourceOf } from "../accepting/LoginLimiter.ts"
+import { sourceAddress } from "../accepting/LoginLimiter.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
-import { decodeHello, encodeHello, type Hello, latestOf, type Purpose } from "./Hello.ts"
+import { decodeHello, encodeHello, type Hello, pickLatestHello, type Purpose } from "./Hello.ts"
 import { Lane, takesPackets } from "./Lane.ts"
 import { frameKind, type LaneName, maxFrameBytes } from "./SshWire.ts"
 
@@ -89,7 +89,7 @@ export class PeerConnection {
   }
 
   get source(): string {
-    return sourceOf(this.end.socket)
+    return sourceAddress(this.end.socket)
   }
 
   hasLane(name: LaneName): boolean {
@@ -178,7 +178,7 @@ export class PeerConnection {
     lane?.push(frameKind.message, encodeMessage(removedNotice))
   }
 
-  /** Starts a new key exchange if the last one was longer ago, or more bytes ago, than these limits. True if it did. */
+  /** Starts a new key exchange if the time or the bytes since the last one exceed these limits. True if it did. */
   rekeyIfDue(afterMs: number, afterBytes: number): boolean {
     const { socket } = this.end
     const now = performance.now()
@@ -247,7 +247,7 @@ export class PeerConnection {
   private takeHello(name: LaneName, body: Uint8Array): void {
     const sent = decodeHello(body)
     if (typeof sent === "string") return this.fault(sent)
-    const hello = latestOf(this.hello, sent, this.lanes[name].hasClusterId)
+    const hello = pickLatestHello(this.hello, sent, this.lanes[name].hasClusterId)
     if (hello === null) return this.fault("its identity has changed")
     this.lanes[name].hasClusterId = sent.clusterId !== null
     this.hello = hello

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto"
 import { connect, createServer, type Server, type Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import ssh2, { type ClientChannel, type ConnectConfig, type Connection } from "ssh2"
-import { publicKeyOf } from "../../src/keys/AuthorizedKeys.ts"
+import { encodePublicKey } from "../../src/keys/AuthorizedKeys.ts"
 import { makeEd25519 } from "../../src/keys/OpenSshKey.ts"
 import { encodeHello, type Hello } from "../../src/wire/Hello.ts"
 import { algorithms, controlSubsystem, frameKind, raftLane, sshUser } from "../../src/wire/SshWire.ts"
@@ -21,7 +21,7 @@ export interface TestKey {
 export const keyFrom = (pem: string): TestKey => {
   const parsed = ssh2.utils.parseKey(pem)
   if (parsed instanceof Error) throw parsed
-  return { pem, publicKey: publicKeyOf(parsed.type, parsed.getPublicSSH()) }
+  return { pem, publicKey: encodePublicKey(parsed.type, parsed.getPublicSSH()) }
 }
 
 export const makeKey = (): TestKey => keyFrom(makeEd25519("test"))

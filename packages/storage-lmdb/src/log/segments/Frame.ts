@@ -142,7 +142,7 @@ const frameAfter = (bytes: Buffer, from: number): number => {
   return -1
 }
 
-/** More records than any step has: the limit on uncommitted entries also bounds a step. */
+/** An upper bound for the records of a step: the limit on uncommitted entries also bounds a step. */
 const maxRecords = 2 ** 24
 
 /** The header of the frame at `at`, the version of a newer format, or null if the header or table is incomplete. */

@@ -85,7 +85,7 @@ export class SegmentBackend implements LogBackend {
     return this.log.read(from, to, maxBytes)
   }
 
-  /** Segments are created and removed, so their size says nothing; missing data shows in their frames. */
+  /** Segments are created and removed, so missing data is detected by their frames, not their size. */
   get bytes(): number {
     return 0
   }

@@ -106,7 +106,7 @@ export class SegmentLog {
     await this.write({ hardState, base: null, reset: false, entries: [] })
   }
 
-  /** Resolves when the step is durable. Call it once at a time, and never again after a failure. */
+  /** Resolves when the step is durable. Calls must not overlap, or follow a failure. */
   async write(step: Step): Promise<void> {
     const { owner } = this
     if (owner === null) throw new StorageFailed({ message: "the log has no owner yet; nothing was written" })

@@ -44,6 +44,7 @@ export {
   Forbidden,
   InvalidRequest,
   isStorageFailed,
+  isToBeReplaced,
   KeyNotFound,
   LeaseExists,
   LeaseNotFound,
@@ -105,6 +106,7 @@ export {
 } from "./domain/Entry.ts"
 export { ownFeatures } from "./domain/Features.ts"
 export type { EventPage, HistoryEvent, HistoryPlace, PreviousEntry } from "./domain/HistoryEvent.ts"
+export type { HostPort } from "./domain/HostPort.ts"
 export {
   Address,
   ClusterId,

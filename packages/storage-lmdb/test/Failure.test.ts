@@ -1,5 +1,5 @@
-import { StorageFailed } from "@distkv/core"
-import { isToBeReplaced, untrustedData } from "@distkv/core/internal"
+import { isToBeReplaced, StorageFailed } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { stat } from "node:fs/promises"

@@ -1,9 +1,8 @@
 /** The settings of the SSH transport of one node. All but the directory have defaults. */
-import { defaultSettings, InvalidRequest, type Rights, type Timing } from "@distkv/core"
+import { defaultSettings, type HostPort, InvalidRequest, type Rights, type Timing } from "@distkv/core"
 import {
   defaultDataDir,
   flawOfTiming,
-  type HostPort,
   maxTimerMs,
   nodeSettings,
   parseHostPort,

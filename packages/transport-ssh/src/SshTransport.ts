@@ -5,13 +5,14 @@
 import {
   type Address,
   type Envelope,
+  type HostPort,
   type Identity,
   type OpenTransport,
   type StartError,
   StorageFailed,
   Transport
 } from "@distkv/core"
-import { formatHostPort, type HostPort, maxTimerMs } from "@distkv/core/internal"
+import { formatHostPort, maxTimerMs } from "@distkv/core/internal"
 import { type Config, Context, Effect, Layer, Queue, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { Acceptor } from "./accepting/Acceptor.ts"

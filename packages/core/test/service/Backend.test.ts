@@ -3,7 +3,6 @@ import { Deferred, Effect, Exit, Fiber, Stream } from "effect"
 import {
   DistKv,
   DistKvLayer,
-  type Done,
   InvalidRequest,
   type LeaseId,
   type Revision,
@@ -12,7 +11,7 @@ import {
   type Term,
   type WatchMessage
 } from "../../src/index.ts"
-import { type Backend, backendFor, type Run } from "../../src/internal.ts"
+import { type Backend, backendFor, type Done, type Run } from "../../src/internal.ts"
 
 type Service = DistKv["Service"]
 

@@ -3,8 +3,6 @@ import { Effect, Exit, Option } from "effect"
 import {
   type DeleteOptions,
   type DeleteResult,
-  type DirectCalls,
-  directCalls,
   DistKv,
   type DistKvError,
   DistKvLayer,
@@ -14,6 +12,7 @@ import {
   type SetOptions,
   type SetResult
 } from "../../src/index.ts"
+import { type DirectCalls, directCalls } from "../../src/internal.ts"
 
 /** Direct calls as effects of what they are told. */
 const toldBy = (direct: DirectCalls) => ({

@@ -1,6 +1,6 @@
 /** This package's errors are all `StorageFailed`. After the first failed commit, every further write fails. */
-import { StorageFailed } from "@distkv/core"
-import { isToBeReplaced, untrustedData } from "@distkv/core/internal"
+import { isToBeReplaced, StorageFailed } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { Effect } from "effect"
 
 /** The message of a thrown value. */

@@ -1,5 +1,5 @@
 /** Checks a node's key against fingerprints, or against a file in OpenSSH's known_hosts format (see sshd(8)). */
-import type { HostPort } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
 import { createHmac } from "node:crypto"
 import { fingerprintOf } from "../keys/AuthorizedKeys.ts"
 

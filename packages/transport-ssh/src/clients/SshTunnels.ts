@@ -1,6 +1,6 @@
 /** Lets a client use `ssh://` endpoints: `DistKvClient.make({ endpoints, ssh: yield* SshTunnels.make() })`. */
-import { InvalidRequest } from "@distkv/core"
-import { formatHostPort, type HostPort } from "@distkv/core/internal"
+import { type HostPort, InvalidRequest } from "@distkv/core"
+import { formatHostPort } from "@distkv/core/internal"
 import { Effect, Result } from "effect"
 import { homedir } from "node:os"
 import * as path from "node:path"

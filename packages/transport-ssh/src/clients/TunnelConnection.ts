@@ -1,6 +1,5 @@
 /** A client's SSH connection to one node. It carries any number of HTTP connections, and ends with the last one. */
-import { Forbidden } from "@distkv/core"
-import type { HostPort } from "@distkv/core/internal"
+import { Forbidden, type HostPort } from "@distkv/core"
 import { connect, type Socket } from "node:net"
 import ssh2, { type AnyAuthMethod } from "ssh2"
 import { filterMessages } from "../wire/MessageFilter.ts"

@@ -1,5 +1,5 @@
 /** Connects to another node: TCP, then SSH with a check of the host key, then the lanes. */
-import type { HostPort } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
 import { connect } from "node:net"
 import ssh2, { type ClientErrorExtensions } from "ssh2"
 import { maxUnauthenticatedBytes, sourceAddress } from "../accepting/LoginLimiter.ts"

@@ -1,6 +1,12 @@
 /** Asks the node at an address for its identity. Its hello contains that, so no request is sent. */
-import { type Address, MembershipRejected, NoLeader, type PeerIdentity, type PublicKey } from "@distkv/core"
-import type { HostPort } from "@distkv/core/internal"
+import {
+  type Address,
+  type HostPort,
+  MembershipRejected,
+  NoLeader,
+  type PeerIdentity,
+  type PublicKey
+} from "@distkv/core"
 import { Effect } from "effect"
 import { type AuthorizedKey, findKey, fingerprintOf, parseAuthorizedKeys } from "../keys/AuthorizedKeys.ts"
 import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"

@@ -3,11 +3,12 @@ import {
   type Address,
   type AdminCommand,
   type AdminResult,
+  type HostPort,
   InvalidRequest,
   type NodeId,
   type NoLeader
 } from "@distkv/core"
-import { findMember, type HostPort, splitHostPort } from "@distkv/core/internal"
+import { findMember, splitHostPort } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { type AuthorizedKey, fingerprintOf } from "../keys/AuthorizedKeys.ts"
 import type { OwnKey } from "../keys/OwnKey.ts"

@@ -4,10 +4,10 @@ import {
   type AdminCommand,
   type AdminResult,
   encodeMessage,
+  type HostPort,
   NoLeader,
   OutcomeUnknown
 } from "@distkv/core"
-import type { HostPort } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"

@@ -1,5 +1,6 @@
 /** `start` and `demo`: the commands that run nodes. Their code is loaded only when they run. */
-import { flawOfTiming, type HostPort, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
+import { flawOfTiming, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect } from "effect"

@@ -3,7 +3,8 @@
  *
  * The nodes know each other by their SSH addresses, so these never change. HTTP addresses may differ between runs.
  */
-import { formatHostPort, type HostPort, parseHostPort } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
+import { formatHostPort, parseHostPort } from "@distkv/core/internal"
 import { makeDirectory, readFileIfPresent, replaceFile } from "@distkv/files"
 import { Effect, Schema } from "effect"
 import * as path from "node:path"

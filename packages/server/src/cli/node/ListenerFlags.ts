@@ -1,5 +1,6 @@
 /** The flags of `start` for TLS, the advertised URL and the limits of HTTP. */
-import { type HostPort, SettingText } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
+import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { Command } from "effect/cli"
 import { flawOfExposure } from "../../http/listener/Exposure.ts"

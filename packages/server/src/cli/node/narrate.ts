@@ -1,5 +1,6 @@
 /** Log lines for operators about changes of a node's role in its cluster. */
-import { directCalls, DistKv, refusalText, type Shutdown, type Status } from "@distkv/core"
+import { DistKv, type Shutdown, type Status } from "@distkv/core"
+import { directCalls, refusalText } from "@distkv/core/internal"
 import { Duration, Effect } from "effect"
 
 /** How often the members are checked. The node reports other changes itself. */

@@ -1,6 +1,5 @@
 /** The commands that replace a node whose data cannot be trusted, in order and ready to copy. */
-import { StorageFailed } from "@distkv/core"
-import { isToBeReplaced } from "@distkv/core/internal"
+import { isToBeReplaced, StorageFailed } from "@distkv/core"
 import { Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"

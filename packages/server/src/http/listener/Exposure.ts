@@ -1,5 +1,6 @@
 /** The addresses on which HTTP may be served, and the URL that a node tells others. */
-import { formatHostPort, type HostPort, isLoopback, parseEndpoint } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
+import { formatHostPort, isLoopback, parseEndpoint } from "@distkv/core/internal"
 import { hostname } from "node:os"
 import type { TlsFiles } from "../../ServerConfig.ts"
 

@@ -4,7 +4,9 @@
  */
 export { certificatesIn, pemText } from "./connections/Certificates.ts"
 export { type Endpoint, endpointsOf, requestTo } from "./connections/Endpoint.ts"
+export * from "./contract/Bodies.ts"
 export * from "./contract/Idempotency.ts"
+export * from "./contract/JsonScan.ts"
 export * from "./contract/LeaseWire.ts"
 export * from "./contract/LockWire.ts"
 export * from "./contract/NodeUrl.ts"

@@ -2,11 +2,13 @@
 import type { Txn } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Predicate, Schema } from "effect"
-import { parsePlainTxn } from "../src/contract/PlainTxn.ts"
+import { decodePlainTxn } from "../src/contract/PlainTxn.ts"
 import { TxnJson, txnText } from "../src/contract/TxnWire.ts"
 
 const bySchema = Schema.decodeUnknownSync(Schema.fromJsonString(TxnJson), { onExcessProperty: "error" })
 const textOf = (txn: Txn): string => txnText({ if: [], then: [], else: [], ...txn })
+
+const parsePlainTxn = (text: string): Txn | null => text === "" ? null : decodePlainTxn(JSON.parse(text))
 
 const plain = {
   if: [

@@ -1,14 +1,19 @@
 /** The JSON shapes of leases. Ids are decimal strings, and times are numbers of milliseconds. Inputs accept both. */
 import { InvalidRequest, LeaseId, maxLeasesAtOnce, SettingText, Ttl } from "@distkv/core/internal/contract"
 import { Duration, Predicate, Result, Schema, SchemaTransformation } from "effect"
+import { parseJson } from "./JsonScan.ts"
 import { LeaseText, RevisionText } from "./Wire.ts"
 
 export const LeaseInput = Schema.Union([LeaseText, LeaseId])
 
+/** Parsing takes time for each character. */
+const maxTtlText = 100
+
 /** A time to live like `30s`, or a number of milliseconds. */
 const TtlText = Schema.String.check(
   Schema.makeFilter((text: string) =>
-    SettingText.duration.parse(text) !== undefined || "ttl must be a duration like 500ms, 30s or 1h"
+    (text.length <= maxTtlText && SettingText.duration.parse(text) !== undefined) ||
+    "ttl must be a duration like 500ms, 30s or 1h"
   )
 ).pipe(
   Schema.decodeTo(
@@ -52,7 +57,9 @@ const invalid = (message: string) => Result.fail(new InvalidRequest({ message })
 
 /** Decodes `KeepAliveJson` without the schema, which would cost more than keeping the leases alive. */
 export const parseKeepAlive = (text: string): Result.Result<ReadonlyArray<LeaseId>, InvalidRequest> => {
-  const json = Result.getOrNull(Result.try((): unknown => JSON.parse(text)))
+  const parsed = parseJson(text)
+  if (Result.isFailure(parsed)) return Result.fail(parsed.failure)
+  const json = parsed.success
   if (!Predicate.hasProperty(json, "ids") || !Array.isArray(json.ids) || Object.keys(json).length > 1) {
     return invalid('the body must be JSON like {"ids":["7","8"]}, without other fields')
   }

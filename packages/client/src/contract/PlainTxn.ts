@@ -4,7 +4,7 @@
  * including every mistake, is left to the Schema.
  */
 import { type Guard, isKey, type Op, type Txn } from "@distkv/core/internal/contract"
-import { Predicate, Result } from "effect"
+import { Predicate } from "effect"
 
 const hasFields = (json: unknown, count: number): json is Readonly<Record<string, unknown>> =>
   Predicate.isObject(json) && Object.keys(json).length === count
@@ -54,9 +54,8 @@ const allOf = <A>(json: unknown, decode: (part: unknown) => A | null): ReadonlyA
   return parts.every(Predicate.isNotNull) ? parts : null
 }
 
-/** The transaction in this JSON text; null if it takes the Schema to decode or refuse it. */
-export const parsePlainTxn = (text: string): Txn | null => {
-  const json = Result.getOrNull(Result.try((): unknown => JSON.parse(text)))
+/** The transaction in this parsed JSON; null if it takes the Schema to decode or refuse it. */
+export const decodePlainTxn = (json: unknown): Txn | null => {
   if (!Predicate.isObject(json)) return null
   for (const name in json) if (name !== "if" && name !== "then" && name !== "else") return null
   const guards = allOf(json["if"], guardOf)

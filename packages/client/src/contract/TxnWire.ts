@@ -5,6 +5,7 @@ import {
   type Guard,
   InvalidRequest,
   Key,
+  maxTxnOperations,
   millisOf,
   type Op,
   Revision,
@@ -13,9 +14,10 @@ import {
   type TxnResponse,
   type TxnResult
 } from "@distkv/core/internal/contract"
-import { Result, Schema } from "effect"
+import { Predicate, Result, Schema } from "effect"
+import { parseJson } from "./JsonScan.ts"
 import { LeaseInput, TtlInput } from "./LeaseWire.ts"
-import { parsePlainTxn } from "./PlainTxn.ts"
+import { decodePlainTxn } from "./PlainTxn.ts"
 import { EntryJson, entryText, RevisionText, toEntry } from "./Wire.ts"
 
 const ComparisonText = Schema.Literals(["=", "!=", "<", ">"] satisfies ReadonlyArray<Comparison>)
@@ -80,7 +82,7 @@ export const TxnJson = Schema.Struct({
   else: Schema.optionalKey(Schema.Array(OpJson))
 })
 
-const decode = Schema.decodeUnknownResult(Schema.fromJsonString(TxnJson), { onExcessProperty: "error" })
+const decode = Schema.decodeUnknownResult(TxnJson, { onExcessProperty: "error" })
 
 /**
  * The first flaw and its place. A guard or an operation has a flaw for each kind that it is not, so the deepest place
@@ -94,15 +96,29 @@ const flawIn = (message: string): string => {
   return flaws.toSorted((a, b) => b.depth - a.depth)[0]?.said ?? message
 }
 
-/** Decodes a transaction. An error names the first flaw and its place. */
-export const parseTxn = (text: string): Result.Result<Txn, InvalidRequest> => {
-  const plain = parsePlainTxn(text)
+const refuse = (flaw: string): InvalidRequest => new InvalidRequest({ message: `not a transaction: ${flaw}` })
+
+/** Checks the counts first, because the Schema would decode every element. */
+const decodeTxn = (json: unknown): Result.Result<Txn, InvalidRequest> => {
+  for (const name of ["if", "then", "else"]) {
+    const parts = Predicate.hasProperty(json, name) ? json[name] : undefined
+    if (Array.isArray(parts) && parts.length > maxTxnOperations) {
+      const count = `${parts.length} ${name === "if" ? "guards" : "operations"}`
+      return Result.fail(
+        refuse(`${name} has ${count}, and the limit is ${maxTxnOperations}: use fewer, or several txns`)
+      )
+    }
+  }
+  const plain = decodePlainTxn(json)
   return plain !== null
     ? Result.succeed(plain)
-    : Result.mapError(
-      decode(text),
-      ({ message }) => new InvalidRequest({ message: `not a transaction: ${flawIn(message)}` })
-    )
+    : Result.mapError(decode(json), ({ message }) => refuse(flawIn(message)))
+}
+
+/** Decodes a transaction. An error names the first flaw and its place. */
+export const parseTxn = (text: string): Result.Result<Txn, InvalidRequest> => {
+  const json = parseJson(text)
+  return Result.isFailure(json) ? Result.fail(refuse(json.failure.message)) : decodeTxn(json.success)
 }
 
 const previous = { previous: Schema.optionalKey(Schema.NullOr(EntryJson)) }

@@ -83,5 +83,7 @@ try {
 } catch {
   process.exit(1) // the command has said why
 }
-writeFileSync(join(root, "packages", "server", "dist", "http", "DashboardPage.js"), await pageModule())
+const page = join(root, "packages", "server", "dist", "http", "routes", "DashboardPage.js")
+if (!existsSync(page)) throw new Error(`${page} was not built, so the dashboard cannot be put in its place`)
+writeFileSync(page, await pageModule())
 assemble()

@@ -7,7 +7,7 @@ import { LeaseId, LeaseOwner, Ttl } from "./Lease.ts"
 import { Membership } from "./Membership.ts"
 import { Revision, SessionId, Term } from "./Position.ts"
 import { Token, TokenName } from "./Token.ts"
-import { maxTxnEntries, SetFlaw, TxnGuard, TxnOperation } from "./Txn.ts"
+import { maxTxnEntries, PastReadSizes, SetFlaw, TxnGuard, TxnOperation } from "./Txn.ts"
 
 export { KeyRange, maxDeleteRange }
 
@@ -39,7 +39,7 @@ export type SessionOwner = typeof SessionOwner.Type
  *   With a `limit` it deletes the first ones in key order.
  * - `Txn`: several puts at one revision, no key twice.
  * - `GuardedTxn`: executes the operations of one of two branches at one revision: those of `whenHeld` if all guards
- *   hold. No key is set twice, nor both set and deleted.
+ *   hold. No key is set twice, nor both set and deleted. `pastReads` counts against the limits of the branch.
  * - `CutHistory`: drops the events of all revisions up to and including `revision`.
  * - `Compact`: the same for a caller, who is told if the revision does not exist or is already dropped.
  * - `Configure`: a config entry (thesis §4.1). The first one whose members all have `past` begins the readable past.
@@ -85,7 +85,8 @@ export const Command = Schema.TaggedUnion({
   GuardedTxn: {
     guards: Schema.Array(TxnGuard).check(Schema.isMaxLength(maxTxnOperations)),
     whenHeld: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
-    otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations))
+    otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
+    pastReads: Schema.optionalKey(PastReadSizes)
   },
   CutHistory: { revision: Revision },
   Configure: { membership: Membership },

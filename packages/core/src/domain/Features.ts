@@ -43,7 +43,13 @@ export const feature = {
   /** Forwarded writes name the span that they belong to (`trace` in `ForwardRequest`). */
   traces: 8192,
   /** Entries hold their time to live, in rows, events, snapshots and replies (`formats/EntryEnd.ts`). */
-  entryTtls: 16384
+  entryTtls: 16384,
+  /** The record of a txn has the sizes of its reads of the past, which count against its limits when it is applied. */
+  measuredTxns: 32_768,
+  /** Copies of a command are also answered from the past, after the event that set their entry was cut. */
+  pastAnswers: 65_536,
+  /** A new session replaces one of the credential that has the most, not the least recently used one of all. */
+  sessionShares: 131_072
 } as const
 
 /**

@@ -14,10 +14,15 @@ export const TokenName = Schema.String.check(
 /** Milliseconds since 1970, up to the end of the year 9999. */
 const Time = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 253_402_300_799_999 }))
 
+const hashPattern = /^[0-9a-f]{64}$/
+
+/** True if the id of a credential is a token's hash, and not a key's fingerprint. */
+export const isTokenHash = (credential: string): boolean => hashPattern.test(credential)
+
 export const Token = Schema.Struct({
   name: TokenName,
   /** The SHA-256 of the secret, in hexadecimal. */
-  hash: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/)),
+  hash: Schema.String.check(Schema.isPattern(hashPattern)),
   role: AccessRole,
   prefixes: Schema.Array(Key).check(Schema.isMaxLength(maxPrefixes)),
   createdAt: Time,

@@ -66,6 +66,19 @@ export const TxnOperation = Schema.TaggedUnion({
 export type TxnOperation = typeof TxnOperation.Type
 export type TxnOperationOf<Tag extends TxnOperation["_tag"]> = Extract<TxnOperation, { readonly _tag: Tag }>
 
+const count = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 2 ** 32 - 1 }))
+
+/** An amount that counts against `maxTxnEntries` and `maxTxnBytes`. */
+const TxnSize = Schema.Struct({ entries: count, bytes: count })
+export type TxnSize = typeof TxnSize.Type
+
+/**
+ * The sizes of each branch's reads of the past, measured by the node that proposed the txn. That node could read the
+ * revisions `from` to `to`. A read of another revision was not measured, so it refuses its branch.
+ */
+export const PastReadSizes = Schema.Struct({ from: Revision, to: Revision, whenHeld: TxnSize, otherwise: TxnSize })
+export type PastReadSizes = typeof PastReadSizes.Type
+
 /** The response to a `set`. `previous` is there if it was asked for, and null if the key did not exist. */
 export interface TxnSetResponse {
   readonly created: boolean
@@ -115,6 +128,9 @@ export const isTimedSet = (operation: TxnOperation): boolean => operation._tag =
 
 /** True if the operation changes nothing, whatever the state. */
 export const isRead = ({ _tag }: TxnOperation): boolean => _tag === "Get" || _tag === "List"
+
+/** True if the operation names the revision that it reads. */
+export const readsPast = (operation: TxnOperation): boolean => "at" in operation && operation.at !== null
 
 /**
  * The first key that the operations of a branch set twice, or both set and delete; null if there is none. They may

@@ -4,6 +4,8 @@
  * The outcome of a txn has the responses only on a node that has just applied it, and only if no earlier revision is
  * read. Otherwise, the node executes the branch again on the revision before the txn, without changing anything. So a
  * txn that is repeated in a session gets the first answer.
+ *
+ * Reads of earlier revisions are measured before the txn is proposed (`store/commands/PastReadSizes.ts`).
  */
 import { Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
@@ -21,8 +23,17 @@ import {
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { maxLeaseKeys } from "../domain/Lease.ts"
+import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
-import { isAttachingSet, isRead, maxTxnBytes, type TxnOperation, type TxnResponse } from "../domain/Txn.ts"
+import {
+  isAttachingSet,
+  isRead,
+  maxTxnBytes,
+  maxTxnEntries,
+  type PastReadSizes,
+  readsPast,
+  type TxnResponse
+} from "../domain/Txn.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { answered, futureRevision, owned, refusedOutcome } from "../requests/Answers.ts"
@@ -32,6 +43,7 @@ import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { futureIn, txnCommand } from "../requests/TxnChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
+import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type Executed, type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
@@ -74,25 +86,45 @@ const txnLook = (node: NodeState, txn: Command, known?: Known): Look<Seen, Compa
   })
 }
 
+/** Measures the reads of the past of a txn. */
+const sizesLook = (node: NodeState, txn: Command): Look<PastReadSizes, never> => {
+  const { machine } = node
+  let measure: ReturnType<typeof measurePastReads> | null = null
+  let readableFrom = 0 as Revision
+  return measured<PastReadSizes, never>(node, () => {
+    if (measure === null || readableFrom !== machine.readableFrom) {
+      readableFrom = machine.readableFrom
+      measure = measurePastReads(machine, txn, readableFrom, machine.revision)
+    }
+    const sizes = measure(machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY)
+    return sizes === null ? null : Exit.succeed(sizes)
+  })
+}
+
+const tooLarge = (limit: number): InvalidRequest =>
+  limit === maxTxnBytes
+    ? new InvalidRequest({
+      message: `a txn returns and keeps values of at most ${maxTxnBytes} bytes, so nothing was changed; ` +
+        "use several txns",
+      tooLarge: true
+    })
+    : new InvalidRequest({
+      message: `a txn reads, counts and deletes at most ${limit} entries in all, so nothing was changed; ` +
+        "use limits, or several txns"
+    })
+
 const refusedTxn = (outcome: Refusal, command: Command): Refused => {
   switch (outcome._tag) {
     case "Compacted":
       return answered(() => new Compacted({ compactRevision: outcome.compactRevision }))
-    case "Future":
-      return futureRevision(futureIn(command, outcome.revision), outcome.revision)
+    case "Future": {
+      const known = Math.min(outcome.revision, command.pastReads?.to ?? outcome.revision) as Revision
+      return futureRevision(futureIn(command, known), known)
+    }
     case "TxnRefused":
       return refusedSet(outcome, command)
     case "TooManyEntries":
-      return outcome.limit === maxTxnBytes
-        ? new InvalidRequest({
-          message: `a txn returns and keeps values of at most ${maxTxnBytes} bytes, so nothing was changed; ` +
-            "use several txns",
-          tooLarge: true
-        })
-        : new InvalidRequest({
-          message: `a txn reads, counts and deletes at most ${outcome.limit} entries in all, so nothing was changed; ` +
-            "use limits, or several txns"
-        })
+      return tooLarge(outcome.limit)
   }
 }
 
@@ -133,8 +165,6 @@ const resultOf = (
   return { succeeded, revision, responses: responses.map((response) => copied(response, copy)) }
 }
 
-const readsPast = (operation: TxnOperation): boolean => "at" in operation && operation.at !== null
-
 type TxnDone = Extract<Outcome, { readonly _tag: "TxnDone" }> & {
   readonly responses?: ReadonlyArray<TxnResponse> | null
 }
@@ -167,9 +197,12 @@ class TxnCall {
     const { otherwise, whenHeld } = command
     if (whenHeld.every(isRead) && otherwise.every(isRead)) return resume(this.read())
     if (missingFeature(command, membership) === null && !whenHeld.some(readsPast) && !otherwise.some(readsPast)) {
-      return this.write(resume)
+      return this.write(command, resume)
     }
-    resume(Effect.andThen(this.prepare(), Effect.callback<TxnResult, WriteError | Refused>((next) => this.write(next))))
+    resume(Effect.flatMap(
+      this.prepare(),
+      (prepared) => Effect.callback<TxnResult, WriteError | Refused>((next) => this.write(prepared, next))
+    ))
   }
 
   /** Executes a txn that only reads. */
@@ -184,20 +217,27 @@ class TxnCall {
     )
   }
 
-  private prepare(): Effect.Effect<void, ReadError> {
+  /** Returns the command to propose. */
+  private prepare(): Effect.Effect<Command, ReadError> {
     return Effect.gen({ self: this }, function*() {
-      const { command, node } = this
+      const { calls, command, node } = this
+      const operations = [...command.whenHeld, ...command.otherwise]
       yield* whenAllKnow(node, "txn", this.left)
-      if ([...command.whenHeld, ...command.otherwise].some(isAttachingSet)) {
-        yield* whenAllKnow(node, "leases", this.left)
+      if (operations.some(isAttachingSet)) yield* whenAllKnow(node, "leases", this.left)
+      if (!operations.some(readsPast)) return command
+      const pastReads = yield* calls.read(linearizable, this.left, sizesLook(node.state, command))
+      if (hasFeature(node.state.membership, "measuredTxns")) return { ...command, pastReads }
+      // Older members would not count these reads, so both branches must be within the limits now.
+      for (const { bytes, entries } of [pastReads.whenHeld, pastReads.otherwise]) {
+        if (entries > maxTxnEntries) return yield* tooLarge(maxTxnEntries)
+        if (bytes > maxTxnBytes) return yield* tooLarge(maxTxnBytes)
       }
-      yield* this.checkPast(command.whenHeld)
-      yield* this.checkPast(command.otherwise)
+      return command
     })
   }
 
-  private write(resume: Resume): void {
-    const { calls, command, node: { state }, place } = this
+  private write(command: Command, resume: Resume): void {
+    const { calls, node: { state }, place } = this
     calls.beginWrite<TxnDone, Refused>(
       command,
       this.left,
@@ -227,24 +267,6 @@ class TxnCall {
     )
   }
 
-  /**
-   * Checks the size of the entries that a branch reads at earlier revisions. They do not change any more, and once the
-   * txn is executed, it is too late to refuse it.
-   */
-  private checkPast(branch: ReadonlyArray<TxnOperation>): Effect.Effect<void, ReadError> {
-    const whenHeld = branch.filter(readsPast)
-    if (whenHeld.length === 0) return Effect.void
-    const command: Command = { _tag: "GuardedTxn", guards: [], whenHeld, otherwise: [] }
-    return this.calls.read(linearizable, this.left, txnLook(this.node.state, command)).pipe(
-      Effect.flatMap(({ end }) => {
-        const refusal = end._tag === "TooManyEntries" ? refusedTxn(end, command) : null
-        return refusal?._tag === "InvalidRequest" ? Effect.fail(refusal) : Effect.void
-      }),
-      // If this branch is taken, the txn fails with the same error.
-      Effect.catchTag("Compacted", () => Effect.void)
-    )
-  }
-
   /** The responses of a txn that was executed before. */
   private again(
     { deleted, revision, succeeded }: TxnDone
@@ -265,7 +287,8 @@ class TxnCall {
 
   /** The txn was executed, but its responses cannot be read. */
   private lost(revision: Revision, error: ReadError | Refused): OutcomeUnknown | SessionExpired {
-    const message = `the txn was executed at revision ${revision}, but its responses are lost: ${error.message}`
+    const reason = error._tag === "InvalidRequest" ? "they are too large" : error.message
+    const message = `the txn was executed at revision ${revision}, but its responses are lost: ${reason}`
     if (this.place === null) return new OutcomeUnknown({ message })
     const place = { session: `${this.place.session}`, sequence: `${this.place.sequence}` }
     return error._tag === "Compacted"

@@ -18,12 +18,13 @@ import type { LogId, LogIndex, Revision, SessionId } from "../domain/Position.ts
 import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateMeta, StateStore, StoredMetadata } from "../ports/StateStore.ts"
+import { AnswerSearch } from "./AnswerSearch.ts"
 import { definitionOf, needsPreparing } from "./Commands.ts"
 import type { ClusterState } from "./commands/Definition.ts"
 import { type Change, emptyCounters, type KeyValueView, type StoreCounters } from "./commands/KeyValue.ts"
 import type { Prepared, PreparedSource } from "./commands/Prepared.ts"
 import { EarlyCommands } from "./EarlyCommands.ts"
-import { digestedReply, note, recall } from "./ExactlyOnce.ts"
+import { digestedReply, isCopy, note, prepareCopy, recall } from "./ExactlyOnce.ts"
 import { HistoryPages } from "./HistoryPages.ts"
 import { historyBytesAt } from "./keys/HistoryLimits.ts"
 import { Overlay } from "./keys/Overlay.ts"
@@ -173,9 +174,13 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
    */
   prepare(entry: LogEntry, most: number): boolean {
     if (this.next?.index !== entry.index) {
-      if (!needsPreparing(entry.kind)) return true
+      const isAnswered = isCopy(this.sessions, entry.record)
+      if (!isAnswered && !needsPreparing(entry.kind)) return true
       const command = this.early.take(entry)
-      this.next = { index: entry.index, command, prepared: definitionOf(command).prepare?.(command, this) }
+      const prepared = isAnswered
+        ? prepareCopy(this, entry.record, command)
+        : definitionOf(command).prepare?.(command, this)
+      this.next = { index: entry.index, command, prepared }
     }
     const { prepared } = this.next
     prepared?.goOn(most)
@@ -230,10 +235,9 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
    * Executes a command unless its session knows it: a copy changes nothing, and gets the first answer (thesis §6.3).
    */
   private executeOnce(session: SessionId, command: Command, { index, record }: LogEntry): Outcome {
-    const { compactRevision, revision } = this.counters
-    const findsAll = hasFeature(this.committedMembership, "answers")
-    const attempt = { session, index, record, command, revision, compactRevision, findsAll }
-    const known = recall(this.sessions, this, attempt)
+    const search = this.next?.prepared instanceof AnswerSearch ? this.next.prepared : undefined
+    const attempt = { session, index, record, command, revision: this.revision, search }
+    const known = recall(this, attempt)
     if (known !== null) return known
     const outcome = this.execute(command, index)
     note(this.sessions, attempt, outcome)

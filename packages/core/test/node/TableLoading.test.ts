@@ -17,7 +17,7 @@ describe("the tables of a snapshot", () => {
   it.effect("are read in parts, between which others have their turn", () =>
     Effect.gen(function*() {
       const sessions = new WriteSessions()
-      const ids = Array.from({ length: count }, (_, i) => sessions.open((i + 1) as LogIndex, null))
+      const ids = Array.from({ length: count }, (_, i) => sessions.openClient((i + 1) as LogIndex, null, null))
       const store = yield* storeWith(sessions)
       let turns = 0
       yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sync(() => turns++), Effect.yieldNow)))

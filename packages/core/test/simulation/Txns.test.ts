@@ -6,7 +6,7 @@ import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { LeaseId } from "../../src/domain/Lease.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Guard, Op } from "../../src/Txn.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
+import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "./calls.ts"
 
 const commits = Effect.flatMap(DistKv, (kv) => Effect.map(kv.status, ({ commit }) => commit))
 
@@ -75,6 +75,49 @@ describe("a txn", () => {
       assert.deepInclude(cluster.call(id, missing), { _tag: "LeaseNotFound", lease: 7 as LeaseId })
     }
     assert.strictEqual(tagOf(cluster.exit(leader, get("b"))), "KeyNotFound")
+  })
+
+  /** Sends a txn whose first read names the revision that another write reaches between its check and its entry. */
+  const overtaken = (features: number) => {
+    const cluster = SimCluster.make({ nodes: 3, features })
+    const leader = leaderOf(cluster)
+    const [follower] = followersOf(cluster)
+    const { revision } = cluster.call(follower, set("large", "x".repeat(1024 * 1024)))
+    const reads = Array.from({ length: 40 }, () => Op.get("large", { atRevision: revision }))
+    const then = [Op.set("done", ""), Op.get("tick", { atRevision: revision + 1 }), ...reads]
+    let isHeld = true
+    const packets = record(cluster, ({ message }) => isHeld && message._tag === "ForwardRequest")
+    const call = cluster.fork(follower, DistKv.use((kv) => Effect.flip(kv.txn({ then }, { timeout: 30_000 }))))
+    cluster.until("the proposal", () => sentBy(packets, follower, "ForwardRequest").length > 0)
+    cluster.call(leader, set("tick", ""))
+    isHeld = false
+    cluster.until("the answer", () => call.pollUnsafe() !== undefined)
+    const error = Effect.runSync(call.pollUnsafe()!)
+    return { error, revision, done: tagOf(cluster.exit(leader, get("done"))) }
+  }
+
+  it("is refused if a revision that it reads is reached only after its reads were measured", () => {
+    const { done, error, revision } = overtaken(ownFeatures)
+    assert.deepStrictEqual([error._tag, done], ["InvalidRequest", "KeyNotFound"])
+    assert.include(error.message, `revision ${revision + 1} is in the future`)
+  })
+
+  it("beyond its limits is executed like an older member does, but its responses are not read", () => {
+    const { done, error } = overtaken(ownFeatures & ~feature.measuredTxns)
+    assert.deepStrictEqual([error._tag, done], ["OutcomeUnknown", "success"])
+    assert.include(error.message, "they are too large")
+  })
+
+  it("is checked before it is proposed until all members count its reads of the past", () => {
+    const cluster = SimCluster.make({ nodes: 3, features: ownFeatures & ~feature.measuredTxns })
+    const leader = leaderOf(cluster)
+    const { revision } = cluster.call(leader, set("large", "x".repeat(1024 * 1024)))
+    const reading = (length: number) =>
+      DistKv.use((kv) =>
+        kv.txn({ then: [Op.set("a", ""), ...Array.from({ length }, () => Op.get("large", { atRevision: revision }))] })
+      )
+    assert.strictEqual(tagOf(cluster.exit(leader, reading(16))), "InvalidRequest")
+    assert.strictEqual(cluster.call(leader, reading(15)).revision, revision + 1)
   })
 
   it("says that its outcome is unknown if the leader is cut off, and happens once at most", () => {

@@ -48,7 +48,7 @@ describe("the tables of a state", () => {
     const store = MemoryStateStore.make(state)
     const ledger = new Ledger()
     const tables = new RowTables([ledger])
-    const session = tables.sessions.open(7 as LogIndex, null)
+    const session = tables.sessions.openClient(7 as LogIndex, null, null)
     const found = tables.sessions.find(session)!
     // The highest sequence that a client may use has the highest block.
     tables.sessions.add(found, highest, 1, 5, 6, 0)

@@ -3,7 +3,13 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import type { CommandOf, Outcome } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
-import type { TxnOperation, TxnResponse } from "../../src/domain/Txn.ts"
+import {
+  maxTxnBytes,
+  maxTxnEntries,
+  type PastReadSizes,
+  type TxnOperation,
+  type TxnResponse
+} from "../../src/domain/Txn.ts"
 import { txnCommand } from "../../src/requests/TxnChecks.ts"
 import { encodeCommand, freesSpace } from "../../src/store/Commands.ts"
 import { TxnRun } from "../../src/store/commands/TxnRun.ts"
@@ -111,5 +117,34 @@ describe("a txn", () => {
     assert.deepStrictEqual<unknown>(machine.apply(at(3)), { _tag: "Future", revision: 2 })
     const done = { _tag: "TxnDone", revision: 3, succeeded: true, deleted: 0, responses: null }
     assert.deepStrictEqual<unknown>(machine.apply(at(2)), done)
+  })
+
+  it("adds the measured reads of the past to its own, and refuses those that were not measured", () => {
+    const machine = filled(300)
+    const key = "k00000" as Key
+    const none = { entries: 0, bytes: 0 }
+    const apply = (sizes: Partial<PastReadSizes>): unknown =>
+      machine.apply({
+        ...txnOf([{ _tag: "Get", key, at: 2 as Revision }, { _tag: "Delete", key, previous: true }]),
+        pastReads: { from: 0 as Revision, to: 3 as Revision, whenHeld: none, otherwise: none, ...sizes }
+      })
+    const excess = { _tag: "TooManyEntries", revision: 3 }
+    const full = { entries: maxTxnEntries, bytes: maxTxnBytes }
+    assert.deepStrictEqual(apply({ whenHeld: { ...full, bytes: 0 } }), { ...excess, limit: maxTxnEntries })
+    assert.deepStrictEqual(apply({ whenHeld: { ...full, entries: 0 } }), { ...excess, limit: maxTxnBytes })
+    assert.deepStrictEqual(apply({ to: 1 as Revision }), { _tag: "Future", revision: 3 })
+    assert.deepStrictEqual(apply({ from: 3 as Revision }), { _tag: "Compacted", revision: 3, compactRevision: 3 })
+    const fitting = { entries: maxTxnEntries - 1, bytes: maxTxnBytes - key.length - 1 }
+    assert.deepInclude(apply({ whenHeld: fitting, otherwise: full }), { _tag: "TxnDone", revision: 4 })
+  })
+
+  it("is the same to its session, however its reads of the past were measured", () => {
+    const machine = filled(100)
+    const place = { session: machine.openSession(), sequence: 1 }
+    const txn = txnOf([{ _tag: "Delete", key: "k00000" as Key, previous: false }])
+    machine.apply(txn, place)
+    const size = { entries: 1, bytes: 1 }
+    const pastReads = { from: 0 as Revision, to: 2 as Revision, whenHeld: size, otherwise: size }
+    assert.deepInclude(machine.apply({ ...txn, pastReads }, place), { _tag: "TxnDone", deleted: 1 })
   })
 })

@@ -38,6 +38,8 @@ export interface Definition<C extends Command> {
   encode(command: C): Uint8Array
   /** Reads the payload. The result is ignored if the reader has found a flaw. */
   read(reader: ByteReader): Command
+  /** The length of a part at the end of the record that the proposing node adds. It may differ between copies. */
+  addedBytes?(command: C): number
   /** Begins the work that may take several turns. `apply` must give the same result without it. */
   prepare?(command: C, source: PreparedSource): Prepared
   /** Executes the command. Values in the result may be views of the log record. */

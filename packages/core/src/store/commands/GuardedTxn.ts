@@ -3,7 +3,8 @@
  * revision. `store/commands/TxnRun.ts` executes it.
  *
  * Payload: numbers of guards u8, of operations of the first branch u8, of the second u8, flags u8 (1 sets a key with a
- * time to live), then all of them as in `TxnParts.ts`.
+ * time to live), then all of them as in `TxnParts.ts`. The sizes of its reads of the past may follow
+ * (`PastReadSizes.ts`).
  */
 import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
@@ -13,6 +14,7 @@ import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { deleteEvent, nextRevision, nothing, putEvent } from "./KeyValue.ts"
+import { putSizes, readSizes, sizesBytes } from "./PastReadSizes.ts"
 import { PreparedTxn } from "./PreparedTxn.ts"
 import { partBytes, partOfGuard, partOfOperation, putPart, readGuard, readOperation } from "./TxnParts.ts"
 import { runOnView } from "./TxnRun.ts"
@@ -26,21 +28,24 @@ const timed = 1
 const flagsOf = ({ otherwise, whenHeld }: GuardedTxn): number =>
   whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0
 
+const addedBytes = ({ pastReads }: GuardedTxn): number => pastReads === undefined ? 0 : sizesBytes
+
 export const guardedTxn: Definition<GuardedTxn> = {
   ...ordinary,
 
   encode: (command) => {
-    const { guards, otherwise, whenHeld } = command
+    const { guards, otherwise, pastReads, whenHeld } = command
     const counts = [guards.length, whenHeld.length, otherwise.length]
     if (Math.max(...counts) > maxTxnOperations) {
       throw new RangeError(`more than ${maxTxnOperations} guards or operations`)
     }
     const parts = [...guards.map(partOfGuard), ...whenHeld.map(partOfOperation), ...otherwise.map(partOfOperation)]
-    const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), countsBytes))
+    const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), countsBytes + addedBytes(command)))
     record.set(counts, recordHeaderBytes)
     record[flagsAt] = flagsOf(command)
     let at = recordHeaderBytes + countsBytes
     for (const part of parts) at = putPart(record, at, part)
+    if (pastReads !== undefined) putSizes(record, at, pastReads)
     return record
   },
 
@@ -55,8 +60,10 @@ export const guardedTxn: Definition<GuardedTxn> = {
       otherwise: readAll(reader, counts[2], readOperation)
     }
     if (flags !== flagsOf(command)) reader.reject("flags that do not fit the operations")
-    return command
+    return reader.left === sizesBytes ? { ...command, pastReads: readSizes(reader) } : command
   },
+
+  addedBytes,
 
   prepare: (command, source) => new PreparedTxn(source, command),
 
@@ -77,7 +84,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
   isForwardable: ({ otherwise, whenHeld }, maxValueBytes) =>
     [whenHeld, otherwise].every((branch) => conflictIn(branch) === null && branch.every(fits(maxValueBytes))),
 
-  featureOf: () => "txn",
+  featureOf: ({ pastReads }) => pastReads === undefined ? "txn" : "measuredTxns",
   otherFeatureOf: ({ otherwise, whenHeld }) =>
     whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet) ? "leases" : null,
   mayChange: ({ otherwise, whenHeld }, isOne) => whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),

@@ -3,11 +3,11 @@ import { Schema } from "effect"
 import type { CommandOf } from "../../domain/Command.ts"
 import { LeaseOwner } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { after } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { putSized, readSized, sizedBytes } from "../../formats/TokenCodec.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { nothing } from "./KeyValue.ts"
+import { openClientSession } from "./OpenSession.ts"
 
 const isOwner = Schema.is(LeaseOwner)
 
@@ -26,9 +26,9 @@ export const openOwnedSession: Definition<CommandOf<"OpenOwnedSession">> = {
     return { _tag: "OpenOwnedSession", owner }
   },
 
-  apply: (_view, { revision }, { owner }, { applied, sessions, tables }) => {
-    const session = sessions.open(after(applied), null)
-    tables.sessionOwners.add(session, owner)
+  apply: (_view, { revision }, { owner }, cluster) => {
+    const session = openClientSession(cluster, owner)
+    cluster.tables.sessionOwners.add(session, owner)
     return nothing({ _tag: "SessionOpened", revision, session })
   },
 

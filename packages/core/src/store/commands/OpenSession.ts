@@ -9,11 +9,11 @@ import { putText, putU16, putU64, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, SessionOwner } from "../../domain/Command.ts"
 import { NodeId } from "../../domain/Identity.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { findMember } from "../../domain/Membership.ts"
-import { after } from "../../domain/Position.ts"
+import { findMember, hasFeature } from "../../domain/Membership.ts"
+import { after, type SessionId } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
-import { type Definition, ordinary } from "./Definition.ts"
+import { type ClusterState, type Definition, ordinary } from "./Definition.ts"
 import { nothing } from "./KeyValue.ts"
 
 const clientForm = 0
@@ -33,6 +33,17 @@ const readOwner = (reader: ByteReader): SessionOwner | null => {
   return { member: member as NodeId, run }
 }
 
+/** Opens a client's session by the entry that is being applied. */
+export const openClientSession = (
+  { applied, membership, sessions, tables }: ClusterState,
+  credential: string | null
+): SessionId =>
+  sessions.openClient(
+    after(applied),
+    credential,
+    hasFeature(membership, "sessionShares") ? tables.tokens.isRevoked : null
+  )
+
 export const openSession: Definition<CommandOf<"OpenSession">> = {
   ...ordinary,
 
@@ -50,10 +61,12 @@ export const openSession: Definition<CommandOf<"OpenSession">> = {
 
   read: (reader) => ({ _tag: "OpenSession", owner: readOwner(reader) }),
 
-  apply: (_view, { revision }, { owner }, { applied, membership, sessions }) =>
-    nothing(
-      owner !== null && findMember(membership, owner.member) === undefined
-        ? { _tag: "SessionExpired", revision }
-        : { _tag: "SessionOpened", revision, session: sessions.open(after(applied), owner) }
-    )
+  apply: (_view, { revision }, { owner }, cluster) => {
+    const { applied, membership, sessions } = cluster
+    if (owner !== null && findMember(membership, owner.member) === undefined) {
+      return nothing({ _tag: "SessionExpired", revision })
+    }
+    const session = owner === null ? openClientSession(cluster, null) : sessions.openMember(after(applied), owner)
+    return nothing({ _tag: "SessionOpened", revision, session })
+  }
 }

@@ -3,10 +3,10 @@
  * that with `changes`, or only reads the answers.
  *
  * All replicas must judge a txn alike, but not all of them can read the past. So when a txn is applied, its reads of
- * earlier revisions are only checked, and the node that answers the caller reads them.
+ * earlier revisions are not done: their sizes are in the command, and the node that answers the caller reads them.
  *
  * Invariant: a txn that is applied depends on the log alone. Its reads, counts and deletes are within `maxTxnEntries`
- * and `maxTxnBytes`, or it is refused.
+ * and `maxTxnBytes`, or it is refused. Before the feature `measuredTxns`, this excludes its reads of earlier revisions.
  */
 import { compareBytes, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, Outcome } from "../../domain/Command.ts"
@@ -16,12 +16,14 @@ import {
   type Comparison,
   maxTxnBytes,
   maxTxnEntries,
+  type PastReadSizes,
   type SetFlaw,
   type TxnGuard,
   type TxnListResponse,
   type TxnOperation,
   type TxnOperationOf,
-  type TxnResponse
+  type TxnResponse,
+  type TxnSize
 } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
 import { narrowed, pageBytes } from "../keys/PageBounds.ts"
@@ -55,7 +57,7 @@ export interface TxnMode {
   /** The present revision, and the lowest one that can be read. */
   readonly revision: Revision
   readonly readableFrom: Revision
-  /** The branch, if the txn was executed before and only its answer is missing. It is within the limits. */
+  /** The branch, if the txn was executed before and only its answer is missing. */
   readonly succeeded?: boolean
   /** The leases, if the txn is applied. Null if only its answer is missing; then it also reads earlier revisions. */
   readonly tables: LeaseTables | null
@@ -69,8 +71,11 @@ export class TxnRun {
   private readonly mode: TxnMode
   private readonly steps: Generator<void, Executed | Refusal>
   private end: Executed | Refusal | null = null
-  /** The limit of `entries`. */
+  /** The limits of `entries` and `bytes`. */
   private readonly most: number
+  private readonly mostBytes: number
+  /** The sizes of the reads that this run leaves out. */
+  private readonly pastReads: PastReadSizes | undefined
   /** The entries that were returned, counted or deleted. */
   private entries = 0
   private bytes = 0
@@ -84,8 +89,17 @@ export class TxnRun {
     this.txn = txn
     this.mode = mode
     this.view = new TxnView(source, mode.at, mode.tables)
-    this.most = mode.succeeded === undefined ? maxTxnEntries : Number.POSITIVE_INFINITY
+    // A txn that was executed without `pastReads` had the limits once for the present, and once for the past.
+    const times = mode.succeeded === undefined ? 1 : 2
+    this.most = times * maxTxnEntries
+    this.mostBytes = times * maxTxnBytes
+    this.pastReads = mode.tables === null ? undefined : txn.pastReads
     this.steps = this.execute()
+  }
+
+  /** The amount counted so far. */
+  get size(): TxnSize {
+    return { entries: this.entries, bytes: this.bytes }
   }
 
   /** Continues until the source's `work` has reached `most`. Returns the result once there is one. */
@@ -101,6 +115,9 @@ export class TxnRun {
 
   private *execute(): Generator<void, Executed | Refusal> {
     const succeeded = this.mode.succeeded ?? (yield* this.allHold())
+    const past = succeeded ? this.pastReads?.whenHeld : this.pastReads?.otherwise
+    this.entries = past?.entries ?? 0
+    this.bytes = past?.bytes ?? 0
     const responses: Array<TxnResponse> = []
     let isComplete = true
     for (const [place, operation] of (succeeded ? this.txn.whenHeld : this.txn.otherwise).entries()) {
@@ -112,15 +129,16 @@ export class TxnRun {
       const { flaw } = this
       if (flaw !== null) return { _tag: "TxnRefused", revision: this.mode.revision, succeeded, place, flaw }
       if (this.entries > this.most) return this.excess(maxTxnEntries)
-      if (this.bytes > maxTxnBytes && this.mode.succeeded === undefined) return this.excess(maxTxnBytes)
+      if (this.bytes > this.mostBytes) return this.excess(maxTxnBytes)
       if (this.source.work >= this.view.most) yield
     }
     return { _tag: "Executed", succeeded, deleted: this.deleted, responses: isComplete ? responses : null }
   }
 
   private refusalAt(at: Revision): Refusal | null {
-    const { readableFrom, revision } = this.mode
-    if (at > revision) return { _tag: "Future", revision }
+    const { revision } = this.mode
+    const readableFrom = Math.max(this.mode.readableFrom, this.pastReads?.from ?? 0) as Revision
+    if (at > Math.min(revision, this.pastReads?.to ?? revision)) return { _tag: "Future", revision }
     return at < readableFrom ? { _tag: "Compacted", revision, compactRevision: readableFrom } : null
   }
 

@@ -51,7 +51,10 @@ export class SessionOwners implements RowTable {
   load(row: Uint8Array): string | null {
     const reader = new ByteReader(row, sessionKeyBytes)
     if (reader.u8() !== rowVersion) reader.reject("another version")
-    this.all.set(numberIn(row, 0) as SessionId, readSized(reader))
+    const session = numberIn(row, 0) as SessionId
+    const owner = readSized(reader)
+    this.all.set(session, owner)
+    this.sessions.loadCredential(session, owner)
     reader.end()
     return reader.flaw
   }

@@ -28,7 +28,7 @@ const headBytes = 50
 export interface SessionHead {
   readonly session: SessionId
   readonly owner: SessionOwner | null
-  /** The last entry that named the session. A new session replaces the least recently used one. */
+  /** The last entry that named the session. It decides which session a new one replaces. */
   readonly usedAt: LogIndex
   readonly floor: number
   readonly highest: number

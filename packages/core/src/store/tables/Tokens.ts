@@ -7,7 +7,7 @@
 import { allocate } from "../../domain/Bytes.ts"
 import type { SessionId } from "../../domain/Position.ts"
 import { putSessionKey, sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
-import type { Token } from "../../domain/Token.ts"
+import { isTokenHash, type Token } from "../../domain/Token.ts"
 import { ByteReader } from "../../formats/ByteReader.ts"
 import { putToken, readToken, tokenBytes } from "../../formats/TokenCodec.ts"
 import type { Fingerprint } from "./Fingerprint.ts"
@@ -34,6 +34,9 @@ export class Tokens implements RowTable {
   find(hash: string): Token | undefined {
     return this.byHash.get(hash)
   }
+
+  /** True if the credential was a token that no longer exists. */
+  readonly isRevoked = (credential: string): boolean => !this.byHash.has(credential) && isTokenHash(credential)
 
   /** The oldest first. */
   all(): ReadonlyArray<Token> {

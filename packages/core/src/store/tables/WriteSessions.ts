@@ -2,7 +2,7 @@
  * The write sessions of the replicated state machine (thesis §6.3). Each command of a session has a number, and a
  * command that is proposed several times is executed at most once: later copies get the answer of the first one.
  *
- * A client's session is issued by the store; when there are too many, a new one replaces the least recently used one.
+ * A client's session is issued by the store; when there are too many, a new one replaces another (`ClientSessions.ts`).
  * Each member has one session for the writes that it forwards, which ends when the member is removed or opens another
  * one.
  *
@@ -16,6 +16,7 @@ import type { SessionOwner } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex, SessionId } from "../../domain/Position.ts"
 import type { SessionRow } from "../../domain/SessionRow.ts"
+import { ClientSessions } from "./ClientSessions.ts"
 import type { RowTable } from "./RowTables.ts"
 import { blockOf, encodeBlock, encodeHead, readSessionRow } from "./SessionRows.ts"
 import { SessionWindow } from "./SessionWindow.ts"
@@ -31,6 +32,8 @@ export class Session {
   readonly id: SessionId
   readonly owner: SessionOwner | null
   readonly window: SessionWindow
+  /** The credential that opened a client's session, if any. It is stored in `SessionOwners.ts`. */
+  credential: string | null = null
   usedAt: LogIndex
   /** The range of sequences added since the last checkpoint. */
   changedFrom = Number.POSITIVE_INFINITY
@@ -51,8 +54,7 @@ export class Session {
 
 export class WriteSessions implements RowTable {
   private readonly all = new Map<SessionId, Session>()
-  /** Clients' sessions, the least recently used first. */
-  private readonly clients = new Map<SessionId, Session>()
+  private readonly clients = new ClientSessions<Session>()
   private readonly members = new Map<NodeId, Session>()
   private changed: Array<Session> = []
   private ended: Array<Session> = []
@@ -73,28 +75,37 @@ export class WriteSessions implements RowTable {
     return this.members.get(member)
   }
 
-  /** Opens a session by the entry at `index`. */
-  open(index: LogIndex, owner: SessionOwner | null): SessionId {
-    if (owner === null) {
-      if (this.clients.size >= clientSessions) this.end(this.clients.values().next().value!)
-    } else {
-      const present = this.members.get(owner.member)
-      if (present?.owner?.run === owner.run) return present.id
-      if (present !== undefined) this.end(present)
+  /**
+   * Opens a client's session by the entry at `index`. `isRevoked` is null until all members share the sessions between
+   * credentials: then the least recently used one makes room.
+   */
+  openClient(
+    index: LogIndex,
+    credential: string | null,
+    isRevoked: ((credential: string) => boolean) | null
+  ): SessionId {
+    const { clients } = this
+    if (clients.size >= clientSessions) {
+      this.end(isRevoked === null ? clients.findOldest() : clients.findSurplus(credential, isRevoked))
     }
-    const session = new Session((2 * index + (owner === null ? 0 : 1)) as SessionId, owner, index)
-    this.keep(session)
-    this.change(session)
-    return session.id
+    const session = new Session(2 * index as SessionId, null, index)
+    session.credential = credential
+    return this.begin(session)
+  }
+
+  /** Opens a member's session by the entry at `index`, unless this run of the member has one. */
+  openMember(index: LogIndex, owner: SessionOwner): SessionId {
+    const present = this.members.get(owner.member)
+    if (present?.owner?.run === owner.run) return present.id
+    if (present !== undefined) this.end(present)
+    return this.begin(new Session((2 * index + 1) as SessionId, owner, index))
   }
 
   /** Records that the entry at `index` names the session. */
   use(session: Session, index: LogIndex): void {
     session.usedAt = index
     this.change(session)
-    if (session.owner !== null) return
-    this.clients.delete(session.id)
-    this.clients.set(session.id, session)
+    if (session.owner === null) this.clients.touch(session)
   }
 
   /** Adds a result to a session that was just used. */
@@ -136,6 +147,12 @@ export class WriteSessions implements RowTable {
     )
   }
 
+  /** Takes the credential of a session whose head was loaded. The session may have ended. */
+  loadCredential(id: SessionId, credential: string): void {
+    const session = this.all.get(id)
+    if (session !== undefined) session.credential = credential
+  }
+
   /** All rows were taken. */
   loaded(): void {
     for (const session of [...this.all.values()].sort((a, b) => a.usedAt - b.usedAt)) {
@@ -144,16 +161,22 @@ export class WriteSessions implements RowTable {
     }
   }
 
+  private begin(session: Session): SessionId {
+    this.keep(session)
+    this.change(session)
+    return session.id
+  }
+
   private keep(session: Session): void {
     this.all.set(session.id, session)
-    if (session.owner === null) this.clients.set(session.id, session)
+    if (session.owner === null) this.clients.touch(session)
     else this.members.set(session.owner.member, session)
   }
 
   private end(session: Session): void {
     this.all.delete(session.id)
-    this.clients.delete(session.id)
-    if (session.owner !== null) this.members.delete(session.owner.member)
+    if (session.owner === null) this.clients.delete(session)
+    else this.members.delete(session.owner.member)
     this.lastFound = undefined
     this.ended.push(session)
   }

@@ -90,12 +90,13 @@ export class SequentialStore {
 
   private txn(command: CommandOf<"GuardedTxn">): boolean {
     const { compactRevision, entries, revision } = this
+    const { from, to } = command.pastReads ?? { from: 0, to: revision }
     const done = executeTxn(
       command,
       entries,
       revision,
       // What is read does not matter here, only whether it can be read.
-      (at) => at >= compactRevision && at <= revision ? entries : null,
+      (at) => at >= Math.max(compactRevision, from) && at <= Math.min(revision, to) ? entries : null,
       (lease) => this.leases.has(lease),
       (key) => this.ends.find((end) => end.key === key)?.lease ?? 0
     )

@@ -51,7 +51,8 @@ export const drawTxn = (random: Prng, keys: number, latest: number, nextMark: ()
   const read = (): Op =>
     random.pick([
       () => Op.get(key()),
-      () => Op.get(key(), random.chance(0.3) ? { atRevision: Math.max(1, latest - random.int(0, 20)) } : {}),
+      // Some of these revisions are reached while the txn is under way.
+      () => Op.get(key(), random.chance(0.3) ? { atRevision: Math.max(1, latest - random.int(-8, 20)) } : {}),
       () => Op.list({ prefix: "m/", limit: random.int(1, 5), reverse: random.chance(0.5), count: random.chance(0.5) })
     ])()
   const removal = (): Op =>

@@ -5,6 +5,7 @@
 import { getU32 } from "../../domain/Bytes.ts"
 import { entryIn, numberIn, type Outcome } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
+import { isLostAnswer } from "../../store/ExactlyOnce.ts"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 
@@ -34,6 +35,8 @@ export const stateMachineSafety = (world: GlobalView): Invariant => {
       if (entry.index > view.commit) {
         world.violate("I5", `${node.id} applies ${entry.index}, but only ${view.commit} are committed`)
       }
+      // A node that lacks a part of the past may be unable to repeat an answer that others can.
+      if (isLostAnswer(outcome) && view.machine.readableFrom > view.machine.counters.compactRevision) return
       const checksum = getU32(entry.record, 0)
       const text = outcomeText(outcome)
       const known = first[entry.index - 1]

@@ -15,6 +15,7 @@ import { leasesEnd } from "./LeasesEnd.ts"
 import { leaseTimes } from "./LeaseTimes.ts"
 import { loggedOnce } from "./LoggedOnce.ts"
 import { logMatching } from "./LogMatching.ts"
+import { measuredTxns } from "./MeasuredTxns.ts"
 import { membershipChange } from "./MembershipChange.ts"
 import { monotonic } from "./Monotonic.ts"
 import { oneVote } from "./OneVote.ts"
@@ -61,5 +62,6 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   pastReads,
   leaseTimes,
   leasesEnd,
-  wholeRevisions
+  wholeRevisions,
+  measuredTxns
 ]

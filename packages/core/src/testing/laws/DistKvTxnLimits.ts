@@ -84,10 +84,48 @@ const limitLaws: ReadonlyArray<DistKvLaw> = [
       const tooLarge = yield* Effect.flip(kv.txn({ then: [Op.set("b", ""), ...gets(16)] }))
       yield* expectEqual("over 16 MiB", tooLarge._tag, "InvalidRequest")
       yield* expectEqual("the store after it", keysOf((yield* kv.list({ keysOnly: true })).entries), ["a", "large"])
-    }))
+    })),
+  law(
+    "the reads of the past in a txn that writes count against its limits, in the branch taken",
+    (kv) =>
+      Effect.gen(function*() {
+        const { revision } = yield* kv.set("large", new Uint8Array(1024 * 1024))
+        const gets = (count: number, atRevision?: number): Ops =>
+          Array.from({ length: count }, () => Op.get("large", atRevision === undefined ? {} : { atRevision }))
+        const refused: Readonly<Record<string, Ops>> = {
+          "16 MiB of the past": gets(16, revision),
+          "8 MiB each of past and present": [...gets(8, revision), ...gets(8)],
+          "a future revision first": [...gets(1, revision + 100), ...gets(16, revision)]
+        }
+        for (const [name, reads] of Object.entries(refused)) {
+          const branch = [Op.set("refused", ""), ...reads]
+          yield* expectEqual(name, (yield* Effect.flip(kv.txn({ then: branch })))._tag, "InvalidRequest")
+          const other = yield* kv.txn({ then: [Op.set("a", ""), ...gets(1, revision)], else: branch })
+          yield* expectEqual(`${name}, in a branch not taken`, other.responses.length, 2)
+        }
+        yield* expectEqual("the store", keysOf((yield* kv.list({ keysOnly: true })).entries), ["a", "large"])
+      })
+  )
 ]
 
 const sessionLaws: ReadonlyArray<DistKvLaw> = [
+  law("a repeated write has the first answer while the entry in it can be read", (kv) =>
+    Effect.gen(function*() {
+      const { session } = yield* kv.openSession()
+      const { revision } = yield* kv.setMany([["a", "1"], ["b", "1"], ["c", "1"], ["d", "1"]])
+      yield* kv.compact(revision)
+      const place = (sequence: number) => ({ idempotencyKey: { session, sequence } })
+      const writes = Effect.all([
+        kv.set("a", "2", { previous: true, ...place(1) }),
+        kv.delete("b", { previous: true, ...place(2) }),
+        Effect.map(Effect.flip(kv.set("c", "2", { ifRevision: 0, ...place(3) })), (error) =>
+          error._tag === "CompareFailed" ? error.current?.value : error._tag),
+        kv.txn({ then: [Op.set("d", "2", { previous: true }), Op.get("a", { atRevision: revision })] }, place(4))
+      ])
+      const first = yield* writes
+      yield* kv.setMany([["a", "3"], ["b", "3"], ["c", "3"], ["d", "3"]])
+      yield* expectEqual("the second time", yield* writes, first)
+    })),
   law(
     "a repeated txn has the first answer as long as its history is kept, and its outcome longer",
     (kv, start) =>

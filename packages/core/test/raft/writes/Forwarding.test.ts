@@ -340,7 +340,7 @@ describe("a write that its leader has logged", () => {
 
   it("is refused if it uses another member's session", () => {
     const harness = new NodeHarness({ membership: cluster(3) }).lead([2])
-    const session = harness.node.machine.sessions.open(index(1), { member: id(3), run: 7 })
+    const session = harness.node.machine.sessions.openMember(index(1), { member: id(3), run: 7 })
     const request = (from: number, number: number, record: Uint8Array, hops = 1) =>
       peer(from, {
         _tag: "ForwardRequest",

@@ -2,7 +2,7 @@
  * Work on the stores of a stopped node: checking them, applying the rest of the log, and creating the first state of a
  * new cluster.
  */
-import { Effect, Result, type Scope } from "effect"
+import { Clock, Effect, Result, type Scope } from "effect"
 import { isStorageFailed, StorageFailed } from "../DistKvError.ts"
 import { compareBytes } from "../domain/Bytes.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
@@ -24,13 +24,13 @@ import {
 } from "../ports/StateStore.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { decodeCommand } from "../store/Commands.ts"
-import { SnapshotRenewal } from "../store/SnapshotRenewal.ts"
+import { isAheadOfClock, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import { RowTables } from "../store/tables/RowTables.ts"
 import { drawChance } from "./Identify.ts"
 import { recoverState } from "./Recovery.ts"
 
 /**
- * @deprecated The distance is drawn for each new cluster: `beginFrom` returns the revision that it begins with.
+ * @deprecated A new cluster begins at a revision from the wall clock, which `beginFrom` returns.
  */
 export const revisionGap = 2 ** 32
 
@@ -265,10 +265,13 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const stateStore = yield* StateStore
   yield* logStore.saveIdentity(identity)
   const membership = { ...founding(self), features: ownFeatures }
+  // oxlint-disable-next-line distkv/pure-core -- Only the wall clock orders restores that do not know of each other.
+  const nowMs = yield* Clock.currentTimeMillis
   const renewal = new SnapshotRenewal({
     ...options,
     clusterId: identity.clusterId,
     membership,
+    nowMs,
     chance: yield* drawChance
   })
   const incoming = yield* stateStore.receive
@@ -285,5 +288,11 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const { last, revision } = yield* incoming.prepare
   yield* incoming.install
   yield* logStore.write({ hardState: { term: last.term, votedFor: null }, reset: last, entries: [] })
+  if (isAheadOfClock(header, nowMs)) {
+    yield* Effect.logWarning(
+      `revision ${header.revision} is ahead of this machine's clock in microseconds, so the new cluster may start ` +
+        "below another one that was made from the same data: check the clock, and reset resources that keep fencing tokens"
+    )
+  }
   return { ...header, newRevision: revision, tokens: renewal.tokens }
 })

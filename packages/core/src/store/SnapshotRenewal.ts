@@ -2,25 +2,21 @@
  * Turns a snapshot into the beginning of a new cluster, for `restore` and forced recovery.
  *
  * Invariant: nothing from another cluster can be mistaken for something of the new one. The other cluster may be the
- * old one, which may still run, or one made from the same snapshot. So the cluster id is drawn at random, sessions are
- * dropped, and so are leases with the entries attached to them, and the history is cut at the new revision. Keys with a
- * time to live keep what is left of it. Revisions and log indexes (from which session ids derive)
- * continue at a distance that is drawn at random too, since two restores do not know of each other.
+ * old one, which may still run, or one made from the same snapshot. So the cluster id is random. Sessions, leases and
+ * the entries attached to leases are dropped, and the history is cut. Keys keep the rest of their time to live.
  *
- * These numbers only grow and end at 2^52, because a session id is twice an index and must be a safe integer. A
- * restored cluster may be restored from its own backup again and again. So the range of the distance shrinks with the
- * square of the numbers that are left: with a share x left, it is up to 2^49 x^2, and at least a sixteenth of that.
+ * Revisions and log indexes, from which session ids derive, continue at the wall clock in microseconds since 1970. No
+ * cluster writes a million times a second, so a later restore starts above everything that an earlier one has reached,
+ * and fencing tokens never fall. A random part of up to 0.1 s separates restores at the same time. Two clusters that
+ * were restored n seconds apart share no revision until the earlier one has written n million times.
  *
- * - The first restore draws from 2^49 distances. Two clusters of one backup that write a million times each have a
- *   common revision with a probability of 4 in 10^9, and the old cluster gets there after 2^45 writes.
- * - After n restores in a row, about 1 / (1 + n/15) of the numbers are left, and never less than 1 / (1 + n/7): after
- *   1,000 at least 3 * 10^13, which is nine years at 100,000 writes a second.
- * - A snapshot is refused once there are fewer than 2^32 distances to draw from: after some 5,000 restores in a row,
- *   and never before 2,500.
+ * The numbers end at 2^52, because a session id is twice an index and must be a safe integer. A wrong clock, or many
+ * restores by version 0.2.0, can put a snapshot ahead of the clock. Then the distance is a share of the remaining
+ * numbers. It still grows with the clock, but more slowly, and it allows thousands of such restores in a row.
  */
 import type { ClusterId } from "../domain/Identity.ts"
 import type { Membership } from "../domain/Membership.ts"
-import { after, type Revision } from "../domain/Position.ts"
+import type { LogIndex, Revision } from "../domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
 import type { Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
@@ -31,36 +27,50 @@ import { isOfToken, tokenIn } from "./tables/Tokens.ts"
 
 /** Revisions and log indexes end here. */
 const numbers = 2 ** 52
-/** The share of the numbers from which the first distance is drawn, … */
-const firstShare = 1 / 8
-/** … and the smallest distance, as a share of its range. */
-const leastShare = 1 / 16
-const fewestDistances = 2 ** 32
+/** A clock beyond the year 2103 is read as this, so that numbers remain. */
+const latestMicros = numbers * 15 / 16
+const randomMicros = 100_000
+/** For a snapshot that is ahead of the clock: the largest share of the numbers, and the smallest part of that. */
+const largestShare = 1 / 8
+const smallestPart = 1 / 16
+/** A snapshot is refused if the largest distance would be below this. */
+const fewestNumbers = 2 ** 32
 
-export interface NewCluster {
-  readonly clusterId: ClusterId
-  readonly membership: Membership
+/** The time of a restore. */
+export interface RestoreTime {
+  /** The wall clock, in milliseconds since 1970. */
+  readonly nowMs: number
   /** Drawn for this cluster only, evenly from 0 (inclusive) to 1 (exclusive). */
   readonly chance: number
+}
+
+export interface NewCluster extends RestoreTime {
+  readonly clusterId: ClusterId
+  readonly membership: Membership
   /** Leave out the access tokens. By default, they stay valid in the new cluster. */
   readonly dropTokens?: boolean | undefined
 }
 
-/**
- * The distance between the revision and log index of a snapshot and those of the new cluster. Throws
- * `MalformedSnapshot` if they are too high for another cluster.
- */
-export const distanceOf = ({ last, revision }: SnapshotHeader, chance: number): number => {
-  const left = numbers - Math.max(last.index, revision)
-  const most = left * (left / numbers) * firstShare
-  if (left < 0 || most < fewestDistances) {
+/** True if the snapshot's revision or log index is not below the clock. */
+export const isAheadOfClock = ({ last, revision }: SnapshotHeader, nowMs: number): boolean =>
+  Math.max(last.index, revision) >= Math.min(1000 * nowMs, latestMicros)
+
+/** The first revision and log index of the new cluster. Throws `MalformedSnapshot` if too few numbers are left. */
+export const chooseStart = (header: SnapshotHeader, { chance, nowMs }: RestoreTime): number => {
+  const micros = Math.min(Math.max(0, 1000 * nowMs), latestMicros) + randomMicros * chance
+  if (!isAheadOfClock(header, nowMs)) return Math.ceil(micros)
+  const { last, revision } = header
+  const reached = Math.max(last.index, revision)
+  const left = numbers - reached
+  const most = left * (left / numbers) * largestShare
+  if (left < 0 || most < fewestNumbers) {
     throw new MalformedSnapshot(
       `its revision ${revision} and log index ${last.index} are too high to start another cluster from: ` +
         "copy its entries into an empty cluster instead",
       { isDamaged: false }
     )
   }
-  return Math.floor(most * (leastShare + (1 - leastShare) * chance))
+  return reached + Math.floor(most * (smallestPart + (1 - smallestPart) * micros / numbers))
 }
 
 /** True for the rows of tables that a new cluster takes over: those of times to live. */
@@ -69,14 +79,14 @@ const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || isOfTime
 /** The header of the new cluster's snapshot. */
 export const renewedHeader = (
   { leased = 0, ...header }: SnapshotHeader,
-  { chance, clusterId, membership }: NewCluster
+  { clusterId, membership, ...time }: NewCluster
 ): SnapshotHeader => {
-  const distance = distanceOf(header, chance)
-  const revision = (header.revision + distance) as Revision
+  const start = chooseStart(header, time)
+  const revision = start as Revision
   return {
     ...header,
     clusterId,
-    last: { ...header.last, index: after(header.last.index, distance) },
+    last: { ...header.last, index: start as LogIndex },
     membership,
     revision,
     compactRevision: revision,

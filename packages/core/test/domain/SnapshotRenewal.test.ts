@@ -3,7 +3,7 @@ import type { ClusterId } from "../../src/domain/Identity.ts"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../../src/domain/Snapshot.ts"
-import { distanceOf, renewedHeader } from "../../src/store/SnapshotRenewal.ts"
+import { chooseStart, renewedHeader } from "../../src/store/SnapshotRenewal.ts"
 
 const clusterId = "e".repeat(32) as ClusterId
 
@@ -22,39 +22,73 @@ const headerAt = (revision: number): SnapshotHeader => ({
 
 const highestChance = 1 - 2 ** -52
 
-describe("the distance between a snapshot and the cluster that is made of it", () => {
-  it("is another one for another draw, and beyond what the old cluster reaches", () => {
-    const header = headerAt(1_000_000)
-    const distances = Array.from({ length: 1000 }, (_, i) => distanceOf(header, i / 1000))
-    for (const [i, distance] of distances.entries()) {
-      assert.isAbove(distance, 10 ** 13)
-      if (i > 0) assert.isAbove(distance - distances[i - 1]!, 10 ** 11, "a thousandth of the range")
+const today = Date.UTC(2027, 0, 1)
+const day = 86_400_000
+
+const restore = (header: SnapshotHeader, nowMs: number, chance: number): SnapshotHeader =>
+  renewedHeader(header, { clusterId, membership: emptyMembership, nowMs, chance })
+
+/** The snapshot of this cluster after so many writes. */
+const written = (header: SnapshotHeader, writes: number): SnapshotHeader => ({
+  ...header,
+  last: { ...header.last, index: header.last.index + 2 * writes as LogIndex },
+  revision: header.revision + writes as Revision
+})
+
+describe("the first revision of a restored cluster", () => {
+  it("is above all that an earlier restore has reached, whatever was drawn and whichever backup it had", () => {
+    for (const [seconds, writes] of [[0.2, 0], [1, 200_000], [86_400, 86_400 * 200_000]] as const) {
+      const earlier = written(restore(headerAt(1_000_000), today, highestChance), writes)
+      for (const backup of [headerAt(1_000_000), headerAt(7)]) {
+        const later = restore(backup, today + 1000 * seconds, 0)
+        assert.isAbove(later.revision, earlier.revision)
+        assert.isAbove(later.last.index, earlier.last.index, "session ids derive from the index")
+      }
     }
   })
 
-  it("is the same for revisions and for the log, after which sessions are named", () => {
-    const header = headerAt(7)
-    const { last, revision } = renewedHeader(header, { clusterId, membership: emptyMembership, chance: 0.3 })
-    assert.strictEqual(revision - header.revision, distanceOf(header, 0.3))
-    assert.strictEqual(last.index - header.last.index, distanceOf(header, 0.3))
+  it("is above every first restore by version 0.2.0", () => {
+    assert.isAbove(restore(headerAt(7), today, 0).revision, 7 + 2 ** 49)
   })
 
-  it("leaves numbers for nine years of writes after a thousand restores in a row, however they are drawn", () => {
+  it("differs between restores at the same time, also if the clock is wrong", () => {
+    for (const nowMs of [today, 0, -1, Date.UTC(2500, 0)]) {
+      const starts = Array.from({ length: 1000 }, (_, i) => chooseStart(headerAt(7), { nowMs, chance: i / 1000 }))
+      assert.strictEqual(new Set(starts).size, starts.length)
+      for (const start of starts) assert.isTrue(start > 14 && Number.isSafeInteger(2 * start + 10 ** 14), `${start}`)
+    }
+  })
+
+  it("rises for backups of restored clusters, without using up the numbers", () => {
     let header = headerAt(1_000_000)
     for (let i = 0; i < 1000; i++) {
-      const next = renewedHeader(header, { clusterId, membership: emptyMembership, chance: highestChance })
+      const [first, second] = [
+        restore(header, today + i * 2000, highestChance),
+        restore(header, today + i * 2000 + 1000, 0)
+      ]
+      assert.isAbove(first.revision, header.revision)
+      assert.isAbove(second.revision, written(first, 200_000).revision)
+      header = written(second, 200_000)
+    }
+    assert.isBelow(header.last.index, 1000 * (today + day))
+  })
+
+  it("rises for a backup that is ahead of the clock, a thousand times in a row", () => {
+    let header = restore(headerAt(7), today + 365 * day, 0)
+    assert.isAbove(restore(header, today + 1000, 0).revision, restore(header, today, highestChance).revision + 10_000)
+    for (let i = 0; i < 1000; i++) {
+      const next = restore(header, today, highestChance)
       assert.isAbove(next.revision, header.revision + 10 ** 9)
       header = next
     }
     const nineYears = 100_000 * 3600 * 24 * 365 * 9
     assert.isTrue(Number.isSafeInteger(2 * (header.last.index + nineYears) + 1), "the session of such an entry")
-    assert.isAbove(distanceOf(header, 0.5) - distanceOf(header, 0.4), 10 ** 9)
   })
 
-  it("is refused where too few numbers are left, with the remedy", () => {
+  it("is refused if too few numbers are left, with the remedy", () => {
     for (const revision of [2 ** 51 - 2 ** 41, 2 ** 51, Number.MAX_SAFE_INTEGER / 2]) {
       assert.throws(
-        () => distanceOf(headerAt(Math.floor(revision)), 0),
+        () => restore(headerAt(Math.floor(revision)), today, 0),
         MalformedSnapshot,
         /copy its entries into an empty cluster/u
       )

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { SecureRandom } from "effect/crypto"
+import { TestClock } from "effect/testing"
 import type { Command, CommandOf } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
 import type { ClusterId, Incarnation } from "../../src/domain/Identity.ts"
@@ -97,7 +98,7 @@ describe("a new cluster that begins with the state of another", () => {
       assert.deepStrictEqual(keys(), ["plain"])
     }).pipe(Effect.provide([MemoryLogStore.layer, MemoryStateStore.layer])))
 
-  it.effect("meets no other one that begins with the same copy", () =>
+  it.effect("starts higher if it begins later with the same copy, and elsewhere if at the same time", () =>
     Effect.gen(function*() {
       const old = new Machine()
       old.apply(put)
@@ -116,8 +117,12 @@ describe("a new cluster that begins with the state of another", () => {
             SecureRandom.make((size) => new Uint8Array(size).fill(byte))
           )
         )
-      const [one, two] = [yield* begin(7), yield* begin(8)]
-      assert.isAbove(two.revision - one.revision, 10 ** 11)
-      assert.isAbove(two.index - one.index, 10 ** 11)
+      yield* TestClock.setTime(Date.UTC(2027, 0, 1))
+      const [one, two] = [yield* begin(7), yield* begin(255)]
+      assert.isAbove(two.revision - one.revision, 10_000)
+      yield* TestClock.adjust("1 second")
+      const later = yield* begin(0)
+      assert.isAbove(later.revision - two.revision, 500_000)
+      assert.isAbove(later.index - two.index, 500_000)
     }))
 })

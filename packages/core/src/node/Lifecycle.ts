@@ -95,8 +95,12 @@ const close = Effect.fnUntraced(function*(
   const handedOver = yield* Deferred.make<void>()
   offer({ _tag: "Close", done: () => void Deferred.doneUnsafe(handedOver, Effect.void) })
   yield* Effect.timeoutOption(Deferred.await(handedOver), patience)
+  // A leader has just logged the store's clock. No caller waits for that entry.
+  const { last } = state.log
   const idle = Effect.gen(function*() {
-    while (!state.writes.isIdle) yield* Effect.sleep(Duration.millis(5))
+    while (!state.writes.isIdle || state.durable.index < Math.min(last, state.log.last)) {
+      yield* Effect.sleep(Duration.millis(5))
+    }
   })
   yield* Effect.timeoutOption(idle, patience)
   yield* Effect.catch(lastCheckpoint, (error) => Effect.logError(`the last checkpoint failed: ${error.message}`))

@@ -30,8 +30,11 @@ import { allowanceFor } from "./StoreClock.ts"
 const leasesAtOnce = 1000
 /** The most timed keys that one entry deletes. */
 const keysAtOnce = 2000
-/** While keys have a time to live, the clock is logged at least this often, in case all nodes restart. */
-const logEveryMs = 10_000
+/**
+ * While keys have a time to live, the clock is logged in case all nodes crash. The interval doubles from the shortest
+ * to the longest, so that short terms add up too.
+ */
+const logIntervalMs = { shortest: 1000, longest: 10_000 }
 
 /** A question about leases. */
 export type LeaseRequest = Administer & { readonly command: { readonly _tag: "LeaseTimes" } }
@@ -64,6 +67,8 @@ export class LeaseKeeper {
   private expiryIndex = 0 as LogIndex
   /** The last time in the log. */
   private loggedMs = Number.NEGATIVE_INFINITY
+  /** The store's time when this leader began. */
+  private beganMs = 0
 
   constructor(node: NodeState, log: LeaderLog, replication: Replication) {
     this.node = node
@@ -99,6 +104,11 @@ export class LeaseKeeper {
     const ms = this.clock
     if (ms - this.loggedMs >= clockGrainMs) this.advance(ms, 0)
     return true
+  }
+
+  /** The node closes. The time since the last entry would be lost if the other nodes close too. */
+  close(): void {
+    if (this.hasBegun && this.node.machine.ends.timedCount > 0) this.advance(this.clock, 0)
   }
 
   /** Decides what ends. All messages of the turn have been read. `mayEnd` is false during a transfer of leadership. */
@@ -206,6 +216,7 @@ export class LeaseKeeper {
     const { machine: { leases }, now, storeClock, term } = this.node
     this.hasBegun = true
     storeClock.lead(term, leases.clock, now)
+    this.beganMs = this.clock
     this.inherited = leases.values()
     leases.observer = {
       granted: (lease) => void this.ends.renew(lease, this.node.now),
@@ -250,7 +261,8 @@ export class LeaseKeeper {
     const { machine } = this.node
     if (machine.ends.timedCount === 0 || machine.applied < this.expiryIndex) return
     const ms = this.clock
-    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= logEveryMs) this.advance(ms, keysAtOnce)
+    const interval = Math.min(logIntervalMs.longest, Math.max(logIntervalMs.shortest, this.loggedMs - this.beganMs))
+    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, keysAtOnce)
   }
 
   private advance(ms: number, most: number): void {

@@ -90,6 +90,8 @@ export class Leader implements Leadership, RoleBehaviour {
         return this.reads.prune()
       case "Close":
         node.closing = true
+        // A target that was told to campaign must not fall behind this log. It has heard the time in heartbeats.
+        if (!this.transfer.isUnderWay) this.leases.close()
         return this.transfer.close(message.done)
       case "SnapshotBuilt":
       case "SnapshotRead":

@@ -139,6 +139,23 @@ describe("the store's clock", () => {
     assert.isBelow(harness.now - since, 1500)
   })
 
+  it("is logged soon after a term begins, and then more and more rarely", () => {
+    const harness = leading()
+    harness.set("a", { ttl: 100_000 })
+    const times = harness.settle().pass(40_000).logged("AdvanceClock").map(({ ms }) => ms)
+    const seconds = times.slice(1).map((ms, i) => Math.round((ms - times[i]!) / 1000))
+    assert.deepStrictEqual(seconds, [1, 1, 2, 5, 10, 10, 10])
+  })
+
+  it("is logged when the leader closes, if keys live by it", () => {
+    const close = { _tag: "Close", done: () => {} } as const
+    assert.isEmpty(leading().pass(500).deliver(close).logged("AdvanceClock"))
+    const harness = leading()
+    harness.set("a", { ttl: 100_000 })
+    const [first, last] = harness.settle().pass(500).deliver(close).logged("AdvanceClock")
+    assert.closeTo(last!.ms - first!.ms, 500, 10)
+  })
+
   it("deletes many keys that end together in bounded steps", () => {
     const harness = leading()
     for (let i = 0; i < 5000; i++) harness.set(`k${i}`, { ttl: 1000 })

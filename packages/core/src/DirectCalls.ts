@@ -44,6 +44,11 @@ export interface ServedWatch {
   readonly timeout?: number | undefined
   /** Watches with the same object share a consumer, and take turns. */
   readonly stream?: object | undefined
+  /**
+   * The last revision that the consumer has received earlier, such as a `Last-Event-ID`. The watch fails with
+   * `Compacted` if this cluster has not reached it.
+   */
+  readonly resumedAt?: number | undefined
 }
 
 /** A watch that needs no fiber while it waits. Read `begin` to its end, then call `ask` and `take` in turns. */

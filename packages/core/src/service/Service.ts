@@ -75,7 +75,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const leases = leasesOf(node, calls, renewals)
   const txn = directTxnOf(node, calls, valueBytes)
   const copy = copiesOf(node, calls)
-  const watchReads = { copy, getMany: entryCalls.getMany }
+  const watchReads = { copy, getMany: entryCalls.getMany, list: entryCalls.list }
   const service = withRecipes({
     ...entryCalls,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),

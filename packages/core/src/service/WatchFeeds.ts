@@ -1,7 +1,7 @@
 /** The watches of a running node: how they begin, and how a consumer gets their changes. */
 import { Effect, type Scope, Stream } from "effect"
 import type { DirectCalls, ServedWatch, WatchFeed } from "../DirectCalls.ts"
-import type { DistKv, EntriesOptions, WatchMessage } from "../DistKv.ts"
+import type { DistKv, EntriesOptions, WatchMessage, WatchRange } from "../DistKv.ts"
 import { Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
@@ -10,13 +10,13 @@ import type { RangeCopy } from "../RangeCopy.ts"
 import { answered } from "../requests/Answers.ts"
 import { type CheckedWatch, watchOf } from "../requests/WatchChecks.ts"
 import { whenAllKnow } from "./FeatureWait.ts"
+import { checkResumePoint } from "./ResumePoint.ts"
 
 type WatchError = Compacted | ReadError
 type Messages = readonly [WatchMessage, ...Array<WatchMessage>]
 
 /** The calls that read the present entries. */
-interface Reads {
-  readonly getMany: DistKv["Service"]["getMany"]
+interface Reads extends Pick<DistKv["Service"], "getMany" | "list"> {
   readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, WatchError, Scope.Scope>
 }
 
@@ -34,20 +34,22 @@ export const feedsOf = (node: RaftNode, reads: Reads, isRemote: boolean): Direct
   const source = { node, reads, isRemote }
   return (range, options, served = {}) => {
     const watch = watchOf(range, options)
-    return watch instanceof InvalidRequest ? watch : new Feed(source, watch, served)
+    return watch instanceof InvalidRequest ? watch : new Feed(source, range, watch, served)
   }
 }
 
 class Feed implements WatchFeed {
   private readonly source: Source
+  private readonly range: WatchRange
   private readonly watch: CheckedWatch
   private readonly served: ServedWatch
   /** Null until the watch has begun. */
   private watcher: Watcher | null = null
   private isClosed = false
 
-  constructor(source: Source, watch: CheckedWatch, served: ServedWatch) {
+  constructor(source: Source, range: WatchRange, watch: CheckedWatch, served: ServedWatch) {
     this.source = source
+    this.range = range
     this.watch = watch
     this.served = served
   }
@@ -57,9 +59,9 @@ class Feed implements WatchFeed {
   }
 
   begin(): Stream.Stream<WatchMessage, WatchError> {
-    const { source, served, watch } = this
+    const { range, source, served, watch } = this
     let revision = 0 as Revision
-    const present = Effect.flatMap(prepare(source, watch, served.timeout ?? patienceMs), (copy) => {
+    const present = Effect.flatMap(prepare(source, range, watch, served), (copy) => {
       revision = copy?.revision ?? source.node.state.machine.revision
       const failure = this.open(watch.sinceRevision ?? (revision + 1) as Revision)
       return failure === null ? Effect.succeed(copy === null ? Stream.empty : pagesOf(copy)) : Effect.fail(failure)
@@ -106,15 +108,22 @@ class Feed implements WatchFeed {
 /** Waits until the watch can begin. Returns the present entries if it asks for them. */
 const prepare = Effect.fnUntraced(function*(
   { node, reads }: Source,
+  range: WatchRange,
   watch: CheckedWatch,
-  timeout: number
+  { resumedAt = 0, timeout = patienceMs }: ServedWatch
 ): Effect.fn.Return<RangeCopy | null, WatchError, Scope.Scope> {
   const refusal = node.refusal()
   if (refusal !== null) return yield* refusal
   let left = timeout
+  if (resumedAt > node.state.machine.revision) {
+    const { clock } = node.state.parts
+    const deadline = clock() + timeout
+    yield* checkResumePoint(reads, range, { resumedAt, timeout })
+    left = Math.max(1, deadline - clock())
+  }
   if (watch.previous) {
     // Before all members keep the past, events lack the entries that they replaced.
-    left = yield* whenAllKnow(node, "past", timeout)
+    left = yield* whenAllKnow(node, "past", left)
     if (!node.state.machine.hasPast) return yield* keepsNoPast
   }
   return watch.initial ? yield* presentOf(reads, watch, left) : null

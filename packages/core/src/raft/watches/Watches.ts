@@ -126,10 +126,14 @@ export class Watches {
     return this.failures.get(watcher)
   }
 
-  /** The revision up to which everything was delivered; null if changes are about to be. */
+  /**
+   * The revision up to which everything was delivered; null if changes are about to be. It is never above this node's
+   * revision, even if the watch begins there.
+   */
   deliveredUpTo({ hasChanges, isIdle, isWithinRevision, place }: Watcher): Revision | null {
     if (hasChanges || isWithinRevision) return null
-    return Math.max(isIdle ? this.seen : 0, place.revision - 1) as Revision
+    const delivered = Math.max(isIdle ? this.seen : 0, place.revision - 1)
+    return Math.min(delivered, this.node.machine.revision) as Revision
   }
 
   /** Wakes watches for the events of this turn, and lets them read. */

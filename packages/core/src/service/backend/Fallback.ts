@@ -1,9 +1,10 @@
 /** The parts of a backend for a service that is not a node's own. They use only the members of `DistKv`. */
-import { Duration, Effect, Exit, Fiber } from "effect"
+import { Duration, Effect, Exit, Fiber, Stream } from "effect"
 import type { NodeSummary } from "../../DirectCalls.ts"
 import type { DistKv, Status } from "../../DistKv.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { checkKeepAlives } from "../LeaseCalls.ts"
+import { checkResumePoint } from "../ResumePoint.ts"
 import { watchOver } from "../Watching.ts"
 import type { Run } from "./Callbacks.ts"
 import type { ServerCalls } from "./NodeCalls.ts"
@@ -12,8 +13,11 @@ import { StreamFeed } from "./StreamFeed.ts"
 type Service = DistKv["Service"]
 
 export const fallbackCalls = (kv: Service): ServerCalls => {
-  const feed: ServerCalls["feed"] = (range, options, served) =>
-    new StreamFeed(() => kv.watch(range, options), served?.timeout)
+  const feed: ServerCalls["feed"] = (range, options, served = {}) =>
+    new StreamFeed(
+      () => Stream.unwrap(Effect.map(checkResumePoint(kv, range, served), () => kv.watch(range, options))),
+      served.timeout
+    )
   return {
     feed,
     watch: watchOver(feed),

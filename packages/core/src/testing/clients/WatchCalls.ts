@@ -120,6 +120,10 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
   )
   const watchOnce = Effect.suspend(() => {
     const check = new Check(parts, applied, place)
+    // A watch may begin at a revision that does not exist yet.
+    if (place.next === null && random.chance(0.15)) {
+      place.next = watches.modelOf(applied).moments.length + random.int(1, 20)
+    }
     const { next, prefix, previous } = place
     const begin = next === null ? { initial: random.chance(0.7) } : { sinceRevision: next }
     const progress = random.chance(0.5) ? 50 : undefined

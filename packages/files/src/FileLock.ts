@@ -8,7 +8,7 @@
  */
 import { closeSync, fchmodSync, fchownSync, openSync, statSync } from "node:fs"
 import { dirname } from "node:path"
-import { DatabaseSync } from "node:sqlite"
+import type * as Sqlite from "node:sqlite"
 import { setTimeout as pause } from "node:timers/promises"
 import { codeOf, isUnsupported } from "./Cause.ts"
 import { run, runSync, type Steps } from "./Steps.ts"
@@ -18,6 +18,17 @@ import { targetOf } from "./Target.ts"
 export interface FileLock {
   /** Has no effect if called again. */
   readonly release: () => void
+}
+
+/** Early versions of Node 24 warn that SQLite is experimental. Users did not choose it, and cannot act on it. */
+const loadSqlite = (): typeof Sqlite => {
+  const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!
+  process.emitWarning = () => undefined
+  try {
+    return process.getBuiltinModule("node:sqlite")
+  } finally {
+    Object.defineProperty(process, "emitWarning", emitWarning)
+  }
 }
 
 /** SQLite's result codes for a file that another connection has locked. */
@@ -55,7 +66,7 @@ const makeLockFile = (path: string): void => {
 /** Takes the lock on the empty file `path`, or returns null if it is held. The file is never removed. */
 export const tryLock = (path: string): FileLock | null => {
   makeLockFile(path)
-  const database = new DatabaseSync(path)
+  const database = new (loadSqlite().DatabaseSync)(path)
   try {
     // With its journal in memory, SQLite creates no second file.
     database.exec("PRAGMA journal_mode = MEMORY; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")

@@ -4,16 +4,7 @@
  * If that Node is too old for the program, it restarts on `node_modules/.bin/node` of this or an outer directory. An
  * installed package runs its bundle. A clone runs its bundle if that is newer than all sources, and the sources if not.
  *
- * Commands that run nodes get three V8 options:
- *
- * - A limit for the young generation of the heap. By default, it grows to 128 MiB on a large machine, although a node
- *   needs only 32 MiB and is no faster with more.
- * - One thread for V8's own work instead of four. When three nodes shared two processors, these threads kept nodes from
- *   running for up to 12 ms. With one thread, the 99th percentile of their writes is a fifth lower.
- * - No allocation directly in the old generation. V8 decides on that from a sample, and with many connections it may
- *   choose objects that refer to requests. Finished requests then survive, and a write costs a sixth more.
- *
- * They must be set before the heap exists, so the program is restarted in the same process.
+ * Commands that run nodes need the options of `tuning.mjs`, so for them the program is restarted in the same process.
  */
 import { spawn, spawnSync } from "node:child_process"
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs"
@@ -22,7 +13,12 @@ import { constants } from "node:os"
 import { dirname, join } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
 import { setFlagsFromString } from "node:v8"
-import { flawOfText } from "./encoding.mjs"
+import { findInheritedStdio } from "./descriptors.mjs"
+import { findInvalidText } from "./encoding.mjs"
+import { chooseBufferOption, chooseHeapOptions } from "./tuning.mjs"
+
+// Log rotation sends SIGUSR1. Without a handler, Node would open its debugger, which asks for no token.
+if (process.platform !== "win32") process.on("SIGUSR1", () => undefined)
 
 const neededVersion = [24, 2]
 const self = realpathSync(fileURLToPath(import.meta.url))
@@ -78,40 +74,17 @@ const entry = () => {
   return process.env["DISTKV_SOURCES"] === undefined && isFresh(bundle) ? bundle : sources
 }
 
-/** The names of the options that are already set for this process. */
 const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)]
-  .map((option) => option.split("=")[0].replaceAll("_", "-"))
-
-/**
- * V8 lets a small heap grow by so little that each checkpoint can cause a full garbage collection. With an initial
- * size, it lets the heap grow at least that far. A process with a limited heap is short of memory, and goes without.
- */
-const heapFloor = givenOptions.some((given) => /^--max-(old-space|heap)-size/.test(given))
-  ? []
-  : ["--initial-old-space-size=128"]
-
-const heapOptions = ["--max-semi-space-size=16", "--v8-pool-size=1", "--no-allocation-site-pretenuring", ...heapFloor]
-
-const missingOptions = () => heapOptions.filter((option) => !givenOptions.includes(option.split("=")[0]))
-
-/**
- * By default, V8 marks its whole heap after every 64 MiB of allocated buffers, even if they were released at once. With
- * large values, that took half of a node's processor time. With this option, buffers count as part of the heap. It is
- * set only on the Node version that is known to have it, because others would print a warning.
- */
-const weighBuffers = () => {
-  const option = "external-memory-accounted-in-global-limit"
-  if (Number.parseInt(process.versions.node, 10) !== neededVersion[0]) return
-  if (!givenOptions.some((given) => given.endsWith(option))) setFlagsFromString(`--${option}`)
-}
+const heapOptions = chooseHeapOptions(givenOptions, process.constrainedMemory?.())
 
 const command = process.argv.slice(2).find((argument) => !argument.startsWith("-"))
 const runsNodes = ["start", "demo"].includes(command)
+const runsCommand = ["lock", "elect"].includes(command) && process.argv.includes("--")
 
 /** Commands that only call a cluster. All others work on files. */
 const callsOnly = ["get", "set", "delete", "list", "compact", "status", "member", "transfer", "bench"].includes(command)
 
-const flaw = flawOfText(!callsOnly)
+const flaw = findInvalidText({ usesFiles: !callsOnly, runsCommand })
 if (flaw !== undefined) {
   const json = process.argv.includes("--json") || /^(true|yes|on|1|y)$/i.test(process.env["DISTKV_JSON"] ?? "")
   console.error(json ? JSON.stringify({ code: "Usage", message: flaw, applied: "no" }) : `distkv: ${flaw}`)
@@ -119,20 +92,47 @@ if (flaw !== undefined) {
 }
 
 /** True if this process needs the V8 options and can be replaced by one that has them. */
-const mayStartAnew = () =>
+const canRestart = () =>
   runsNodes && process.execve !== undefined && process.platform !== "win32" && process.channel === undefined
 
+/** Runs the program on another Node, passes signals on, and ends as the program does. */
+const runOn = (node) => {
+  const options = runsNodes ? heapOptions : []
+  const child = spawn(node, [...options, self, ...process.argv.slice(2)], {
+    stdio: findInheritedStdio()
+  })
+  const forwarded = [
+    "SIGINT",
+    "SIGTERM",
+    "SIGHUP",
+    "SIGQUIT",
+    ...process.platform === "win32" ? [] : ["SIGUSR1", "SIGUSR2"]
+  ]
+  for (const signal of forwarded) process.on(signal, () => child.kill(signal))
+  child.on("error", (error) => {
+    console.error(`distkv cannot run ${node}: ${error.message}`)
+    process.exit(1)
+  })
+  child.on("exit", (code, signal) => {
+    // A shell stops a script at Ctrl-C only if its child was ended by the signal.
+    if (signal === "SIGINT") process.removeAllListeners(signal).kill(process.pid, signal)
+    process.exit(code ?? 128 + (constants.signals[signal] ?? 0))
+  })
+}
+
 if (isNewEnough(process.versions.node)) {
-  const missing = missingOptions()
-  if (missing.length > 0 && mayStartAnew()) {
+  if (heapOptions.length > 0 && canRestart()) {
     try {
-      const options = [...process.execArgv, ...missing]
+      // The last option also covers the time before the handler above exists.
+      const options = [...process.execArgv, ...heapOptions, "--disable-sigusr1"]
       process.execve(process.execPath, [process.execPath, ...options, self, ...process.argv.slice(2)])
     } catch {
       // Replacing the process is not allowed here, so it runs without the options.
     }
   }
-  if (runsNodes) weighBuffers()
+  const bufferOption = runsNodes ? chooseBufferOption(givenOptions, process.versions.node) : undefined
+  if (bufferOption !== undefined) setFlagsFromString(bufferOption)
+  if (runsCommand) globalThis[Symbol.for("distkv.inheritedStdio")] = findInheritedStdio()
   module.enableCompileCache?.()
   await import(pathToFileURL(entry()).href)
 } else {
@@ -146,11 +146,5 @@ if (isNewEnough(process.versions.node)) {
     )
     process.exit(1)
   }
-  const child = spawn(node, [...heapOptions, self, ...process.argv.slice(2)], { stdio: "inherit" })
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]) process.on(signal, () => child.kill(signal))
-  child.on("error", (error) => {
-    console.error(`distkv cannot run ${node}: ${error.message}`)
-    process.exit(1)
-  })
-  child.on("exit", (code, signal) => process.exit(code ?? 128 + (constants.signals[signal] ?? 0)))
+  runOn(node)
 }

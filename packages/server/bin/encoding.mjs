@@ -10,6 +10,13 @@ import { readFileSync, statSync } from "node:fs"
 /** @param {string | undefined} text */
 const isSuspect = (text) => text !== undefined && text.includes("\ufffd")
 
+/**
+ * JSON leaves the control characters from U+007F to U+009F as they are.
+ * @param {string | undefined} text
+ */
+const quote = (text) =>
+  JSON.stringify(text).replaceAll(/\p{Cc}/gu, (character) => `\\u00${character.charCodeAt(0).toString(16)}`)
+
 /** @param {Uint8Array} bytes */
 const isText = (bytes) => {
   try {
@@ -50,20 +57,24 @@ const isElsewhere = () => {
 
 /**
  * Describes the first invalid text that this process was given; undefined if there is none.
- * @param {boolean} usesFiles True if the command works on files, whose names may be relative.
+ * @param {object} command
+ * @param {boolean} command.usesFiles True if it works on files, whose names may be relative.
+ * @param {boolean} command.runsCommand True if it passes all variables on to another program.
  */
-export const flawOfText = (usesFiles) => {
+export const findInvalidText = ({ runsCommand, usesFiles }) => {
   const given = process.argv.slice(2)
   if (given.some(isSuspect)) {
     const wrong = stringsIn("/proc/self/cmdline").slice(-given.length).findIndex((bytes) => !isText(bytes))
-    if (wrong !== -1) return `argument ${wrong + 1}, ${JSON.stringify(given[wrong])}, is not UTF-8`
+    if (wrong !== -1) return `argument ${wrong + 1}, ${quote(given[wrong])}, is not UTF-8`
   }
-  const names = Object.keys(process.env).filter((name) => name.startsWith("DISTKV_"))
+  const prefix = runsCommand ? "" : "DISTKV_"
+  const names = Object.keys(process.env).filter((name) => name.startsWith(prefix))
   if (names.some((name) => isSuspect(process.env[name]))) {
     const wrong = stringsIn("/proc/self/environ").find((bytes) =>
-      Buffer.from(bytes).toString("latin1").startsWith("DISTKV_") && !isText(bytes)
+      Buffer.from(bytes).toString("latin1").startsWith(prefix) && !isText(bytes)
     )
-    if (wrong !== undefined) return `the variable ${Buffer.from(wrong).toString("latin1").split("=")[0]} is not UTF-8`
+    const remedy = runsCommand ? ", so the command would get it changed: unset it, or set it inside the command" : ""
+    if (wrong !== undefined) return `the variable ${Buffer.from(wrong).toString().split("=")[0]} is not UTF-8${remedy}`
   }
   return usesFiles && isElsewhere()
     ? "the name of the current directory is not UTF-8: run distkv from another directory"

@@ -54,7 +54,7 @@ const nodeLayer = (
 
 const httpLayer = ({ dataDir, rateLimit, settings, trustLoopback }: ServerOptions, http: HttpOptions) =>
   Layer.unwrap(Effect.gen(function*() {
-    const operatorToken = yield* newOperatorToken(dataDir, (yield* HttpListener).url)
+    const operatorToken = yield* newOperatorToken(dataDir, yield* HttpListener)
     const maxValueBytes = settings?.limits?.valueBytes
     return HttpServer.layer({ ...http, encryption, maxValueBytes, operatorToken, rateLimit, trustLoopback })
   }))

@@ -83,15 +83,26 @@ const endpointOf = (
   return Result.succeed({ url, origin: { hostname, port, protocol }, headers, agent, newAgent })
 }
 
+/** Options that only the command line uses. */
+interface InternalOptions {
+  /** The endpoints that may receive the token. Default: all. */
+  readonly tokenEndpoints?: ReadonlyArray<string>
+}
+
 /** Checks the options. There must be at least one endpoint, and each must be `HOST:PORT` or a URL without a path. */
 export const endpointsOf = (
-  given: ClientOptions | ReadonlyArray<string>
+  given: ClientOptions & InternalOptions | ReadonlyArray<string>
 ): Result.Result<ReadonlyArray<Endpoint>, InvalidRequest> => {
-  const options = "endpoints" in given ? given : { endpoints: given }
+  const options: ClientOptions & InternalOptions = "endpoints" in given ? given : { endpoints: given }
   if (options.endpoints.length === 0) return invalid("at least one endpoint is needed")
   return Result.flatMap(
     Result.all([headersOf(options), trustOf(options)]),
-    ([headers, trust]) => Result.all(options.endpoints.map((text) => endpointOf(text, headers, trust, options.ssh)))
+    ([headers, trust]) =>
+      Result.all(
+        options.endpoints.map((text) =>
+          endpointOf(text, options.tokenEndpoints?.includes(text) === false ? {} : headers, trust, options.ssh)
+        )
+      )
   )
 }
 

@@ -1,7 +1,8 @@
 /** Completions for shells: `--completions bash` and so on. */
-import { Console, Effect, Option } from "effect"
+import { Effect, Option } from "effect"
 import { Completions, GlobalFlag } from "effect/cli"
 import { offers } from "./Flags.ts"
+import { printVerbatim } from "./Output.ts"
 
 /** Arguments that name files. A shell cannot complete the others: keys, ids and values. */
 const fileArguments = new Set(["file"])
@@ -24,7 +25,7 @@ export const CompletionsFlag: typeof GlobalFlag.Completions = GlobalFlag.Action(
     Option.match(shell, {
       onNone: () => Effect.void,
       onSome: (name) =>
-        Console.log(
+        printVerbatim(
           Completions.generate(command.name, name, withOffers(Completions.fromCommand(command, { builtIns })))
         )
     })

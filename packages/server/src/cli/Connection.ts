@@ -1,26 +1,50 @@
-/** The HTTP client, in a module of its own, so that only commands that need it load it. */
+/** Connects commands to nodes. The client is loaded only by the commands that need it. */
 import type { ClientOptions } from "@distkv/client"
+import { certificatesIn } from "@distkv/client/internal"
 import type { InvalidRequest } from "@distkv/core"
-import { Effect } from "effect"
-import { credentialsOf } from "./Credentials.ts"
-import type { CommandFailed } from "./ExitStatus.ts"
+import { Effect, Result } from "effect"
+import { createReadStream } from "node:fs"
+import { buffer } from "node:stream/consumers"
+import { type Credentials, findCredentials } from "./Credentials.ts"
+import { type CommandFailed, misused } from "./ExitStatus.ts"
 import { defaultUrls, type EndpointFlags } from "./Flags.ts"
+import { statFile } from "./streams/SameFile.ts"
+
+/** Several times the size of all public authorities. The file may be a device without an end. */
+const maxCaBytes = 4 * 1024 * 1024
 
 /** SSH is loaded only if an endpoint needs it. */
-const tunnelsOf = Effect.fnUntraced(function*({ ssh, urls }: EndpointFlags) {
+const makeTunnels = Effect.fnUntraced(function*({ ssh, urls }: EndpointFlags) {
   if (!urls.some((url) => url.startsWith("ssh:"))) return undefined
   const { SshTunnels } = yield* Effect.promise(() => import("@distkv/transport-ssh"))
   return yield* SshTunnels.make(ssh)
 })
 
-/** The options of a client, from the flags that all client commands share. */
-export const clientOptions = (flags: EndpointFlags): Effect.Effect<ClientOptions, CommandFailed | InvalidRequest> =>
-  Effect.zipWith(credentialsOf(flags), tunnelsOf(flags), ({ token, url }, ssh) => ({
+/** Each client reads its `caFile`, but a pipe such as `<(…)` can be read only once. */
+const readAuthorities = Effect.fnUntraced(function*(
+  caFile: string | undefined
+): Effect.fn.Return<Pick<ClientOptions, "ca" | "caFile">, CommandFailed> {
+  if (caFile === undefined || statFile(caFile)?.isFile() !== false) return { caFile }
+  const ca = yield* Effect.tryPromise({
+    try: () => buffer(createReadStream(caFile, { end: maxCaBytes })),
+    catch: (cause) => misused(`the CA file ${caFile} cannot be read: ${(cause as Error).message}`)
+  })
+  const certificates = certificatesIn(ca)
+  return Result.isSuccess(certificates) ? { ca } : yield* misused(`the CA file ${caFile} ${certificates.failure}`)
+})
+
+/** The options of a client, from the flags that all client commands share. Call it once: its files may be pipes. */
+export const clientOptions = Effect.fnUntraced(function*(
+  flags: EndpointFlags
+): Effect.fn.Return<ClientOptions & Pick<Credentials, "tokenEndpoints">, CommandFailed | InvalidRequest> {
+  const { url, ...credentials } = yield* findCredentials(flags)
+  return {
+    ...credentials,
+    ...(yield* readAuthorities(flags.caFile)),
     endpoints: url !== undefined && flags.urls === defaultUrls ? [url] : flags.urls,
-    token,
-    ssh,
-    caFile: flags.caFile
-  }))
+    ssh: yield* makeTunnels(flags)
+  }
+})
 
 /** A client of the nodes at these endpoints. */
 export const connect = Effect.fnUntraced(function*(flags: EndpointFlags) {

@@ -7,68 +7,88 @@ import { buffer } from "node:stream/consumers"
 import { operatorFiles } from "../OperatorFiles.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import type { EndpointFlags } from "./Flags.ts"
+import { reachesNode } from "./LocalNode.ts"
 
 export interface Credentials {
   readonly token?: Redacted.Redacted
-  /** The node for which the token is valid, if it is only one. */
+  /** The endpoints that may receive the token. Default: all. */
+  readonly tokenEndpoints?: ReadonlyArray<string>
+  /** The node to call if no endpoint is given. */
   readonly url?: string
 }
 
 type Found = Effect.Effect<Credentials, CommandFailed>
 
 /** Enough for any token. The file may be a device without an end. */
-const mostBytes = 4096
+const maxBytes = 4096
 
 /** PowerShell writes redirected output as UTF-16. */
-const encodingOf = ([first]: Buffer): string => first === 0xff ? "utf-16le" : first === 0xfe ? "utf-16be" : "utf-8"
+const detectEncoding = ([first]: Buffer): string => first === 0xff ? "utf-16le" : first === 0xfe ? "utf-16be" : "utf-8"
 
-/** A command may connect several times, but a pipe can be read only once. */
-const contents = new Map<string, Buffer>()
-
-const read = (file: string, remedy: string): Effect.Effect<string, CommandFailed> =>
+const readText = (file: string, remedy: string): Effect.Effect<string, CommandFailed> =>
   Effect.tryPromise({
     try: async () => {
-      const bytes = contents.get(file) ?? await buffer(createReadStream(file, { end: mostBytes }))
-      contents.set(file, bytes)
-      return new TextDecoder(encodingOf(bytes)).decode(bytes).trim()
+      const bytes = await buffer(createReadStream(file, { end: maxBytes }))
+      return new TextDecoder(detectEncoding(bytes)).decode(bytes).trim()
     },
     catch: (cause) => misused(`${file} cannot be read (${(cause as NodeJS.ErrnoException).code}): ${remedy}`)
   })
 
 const isToken = (text: string): boolean => /^dkv_\w{1,200}$/.test(text)
 
-const checked = (text: string, source: string): Found =>
+const parseToken = (text: string, source: string): Found =>
   isToken(text)
     ? Effect.succeed({ token: Redacted.make(text) })
     : Effect.fail(misused(`${source} must contain only a token, which begins with dkv_; see distkv token create`))
 
-const fromFile = (file: string, remedy = "name a file that contains a token"): Found =>
+const readToken = (file: string, remedy = "name a file that contains a token"): Found =>
   isToken(file) && !existsSync(file)
     ? Effect.fail(misused("--token-file takes the name of a file; to give the token itself, set DISTKV_TOKEN"))
-    : Effect.flatMap(read(file, remedy), (text) => checked(text, file))
+    : Effect.flatMap(readText(file, remedy), (text) => parseToken(text, file))
 
-const asOwner = "name the data directory of a running node, as the user that runs it"
+/** The remedy if the operator's files cannot be read. A node writes them only if it serves HTTP. */
+const operatorRemedy = (dataDir: string): string =>
+  existsSync(join(dataDir, "identity.json")) && !existsSync(join(dataDir, operatorFiles.url))
+    ? `the node in ${dataDir} has not served HTTP, which commands need. If a program embeds it, use ServerLayer ` +
+      "there, or call another member with --endpoint. If it is stopped, run distkv start"
+    : "name the data directory of a running node, as the user that runs it"
 
-const fromDirectory = (dataDir: string): Found => fromFile(join(dataDir, operatorFiles.token), asOwner)
+const readOperatorFile = (dataDir: string, file: keyof typeof operatorFiles): Effect.Effect<string, CommandFailed> =>
+  readText(join(dataDir, operatorFiles[file]), operatorRemedy(dataDir))
 
-const variable = (name: string): Effect.Effect<string | undefined, CommandFailed> =>
+const readOperatorToken = (dataDir: string): Found =>
+  readToken(join(dataDir, operatorFiles.token), operatorRemedy(dataDir))
+
+/** No flag asked for this token, so only the node that issued it may receive it. */
+const readBoundToken = Effect.fnUntraced(function*(
+  dataDir: string,
+  urls: ReadonlyArray<string>
+): Effect.fn.Return<Credentials, CommandFailed> {
+  const url = yield* readOperatorFile(dataDir, "url")
+  // Nodes before 0.3.0 do not write this file.
+  const listen = yield* Effect.orElseSucceed(readOperatorFile(dataDir, "listen"), () => undefined)
+  const tokenEndpoints = urls.filter((endpoint) => reachesNode(endpoint, { url, listen }))
+  return tokenEndpoints.length === 0 ? {} : { ...(yield* readOperatorToken(dataDir)), tokenEndpoints }
+})
+
+const readVariable = (name: string): Effect.Effect<string | undefined, CommandFailed> =>
   Config.option(Config.String(environmentName(name))).pipe(
     Effect.map(Option.getOrUndefined),
     Effect.mapError(() => misused(`${environmentName(name)} cannot be read`))
   )
 
-export const credentialsOf = Effect.fnUntraced(function*(
-  { dataDir, tokenFile }: EndpointFlags
+export const findCredentials = Effect.fnUntraced(function*(
+  { dataDir, tokenFile, urls }: EndpointFlags
 ): Effect.fn.Return<Credentials, CommandFailed> {
   if (dataDir !== undefined) {
-    const token = yield* tokenFile === undefined ? fromDirectory(dataDir) : fromFile(tokenFile)
-    return { ...token, url: yield* read(join(dataDir, operatorFiles.url), asOwner) }
+    const token = yield* tokenFile === undefined ? readOperatorToken(dataDir) : readToken(tokenFile)
+    return { ...token, url: yield* readOperatorFile(dataDir, "url") }
   }
-  const file = tokenFile ?? (yield* variable("token-file"))
-  if (file !== undefined) return yield* fromFile(file)
-  const text = yield* variable("token")
-  if (text !== undefined) return yield* checked(text.trim(), environmentName("token"))
+  const file = tokenFile ?? (yield* readVariable("token-file"))
+  if (file !== undefined) return yield* readToken(file)
+  const text = yield* readVariable("token")
+  if (text !== undefined) return yield* parseToken(text.trim(), environmentName("token"))
   // This variable may be set for `start` alone, so it need not lead to a token.
-  const directory = yield* variable("data-dir")
-  return directory === undefined ? {} : yield* Effect.orElseSucceed(fromDirectory(directory), () => ({}))
+  const directory = yield* readVariable("data-dir")
+  return directory === undefined ? {} : yield* Effect.orElseSucceed(readBoundToken(directory, urls), () => ({}))
 })

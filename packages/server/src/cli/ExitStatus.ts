@@ -37,6 +37,16 @@ export class PartlyDone extends Schema.TaggedError<PartlyDone>()("PartlyDone", {
   }
 }
 
+/** Output could not be written, for example to a full disk. The command itself may have taken effect. */
+export class OutputFailed extends Schema.TaggedError<OutputFailed>()("OutputFailed", {
+  stream: Schema.String,
+  reason: Schema.String
+}) {
+  override get message() {
+    return `cannot write to ${this.stream}: ${this.reason}. The output is incomplete, but any changes remain in effect`
+  }
+}
+
 /** The command failed, and had no effect. */
 export const failed = (message: string): CommandFailed => new CommandFailed({ message, status: ExitStatus.failed })
 

@@ -4,11 +4,12 @@ import type { ServiceError } from "@distkv/core"
 import { environmentName, SettingText } from "@distkv/core/internal"
 import { Cause, Config, Effect, Option } from "effect"
 import { CliError } from "effect/cli"
-import { ExitStatus, PartlyDone, statusOf } from "./ExitStatus.ts"
+import { ExitStatus, OutputFailed, PartlyDone, statusOf } from "./ExitStatus.ts"
+import { escapeControls } from "./streams/Escaping.ts"
 
 /** The JSON object. Errors of the service add their own fields. */
 export interface FailureJson {
-  /** The name of an error of the service or of the HTTP interface, or `Usage`, `Failed` or `Defect`. */
+  /** The name of an error of the service or of HTTP, or `Usage`, `Failed`, `OutputFailed` or `Defect`. */
   readonly code: string
   readonly message: string
   /** Tells whether the last call of the command took effect; null for reads. */
@@ -30,6 +31,7 @@ const fieldsOf = Effect.fnUntraced(function*(error: unknown): Effect.fn.Return<F
     return { ...(yield* fieldsOf(error.failure)), message: error.message, deleted: error.deleted }
   }
   const message = messageOf(error)
+  if (error instanceof OutputFailed) return { code: error._tag, message, applied: "unknown" }
   if (!isTagged(error) || error._tag === "CommandFailed" || CliError.isCliError(error)) {
     return statusOf(error) === ExitStatus.usage ? usageJson(message) : { code: "Failed", message, applied: "no" }
   }
@@ -46,9 +48,9 @@ export const failureJson = (cause: Cause.Cause<unknown>): Effect.Effect<FailureJ
 
 /** The cause of a failure, for people. Only a defect, which is a bug, has a stack trace. */
 export const failureLine = (cause: Cause.Cause<unknown>): string =>
-  Cause.hasDies(cause)
-    ? `distkv: this is a bug: ${Cause.pretty(cause)}`
-    : `distkv: ${messageOf(Cause.squash(cause))}`
+  escapeControls(
+    `distkv: ${Cause.hasDies(cause) ? `this is a bug: ${Cause.pretty(cause)}` : messageOf(Cause.squash(cause))}`
+  )
 
 /** Tells whether JSON was requested, even if the rest of the call is invalid. */
 export const wantsJson = (args: ReadonlyArray<string>): Effect.Effect<boolean> => {

@@ -1,14 +1,14 @@
 /**
- * Kinds of flags, and the flags that several commands share. Each flag has an environment variable, which its help
- * names.
+ * Kinds of flags, and the flags that several commands share. If a flag has an environment variable, its help names it.
  *
  * All values are read by the notations of `SettingText`. So a flag, its variable and the `Config` of an application
  * that embeds a node mean the same.
  */
 import { parseNodeUrl } from "@distkv/client/internal"
 import { defaultDataDir, environmentName, type Setting, SettingText } from "@distkv/core/internal"
-import { Config, Duration, Effect, Option, String } from "effect"
-import { CliError, type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
+import { Duration, Option, String } from "effect"
+import { type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
+import { readVariable, type VariableUse } from "./FlagVariables.ts"
 
 /** The completions for the values of flags, by the flags' names. */
 export const offers = new Map<string, Completions.FlagType>()
@@ -21,65 +21,65 @@ const offerOf = (notation: SettingText.Notation<unknown>): Completions.FlagType 
   return "words" in notation ? { _tag: "Choice", values: (notation as SettingText.Choice<string>).words } : undefined
 }
 
-/** The value of a flag's environment variable; a missing flag if there is none. */
-const fromEnvironment = <A>(name: string, { expected, parse }: SettingText.Notation<A>) =>
-  Effect.gen(function*(): Effect.fn.Return<A, CliError.CliError> {
-    const variable = environmentName(name)
-    const found = yield* Effect.mapError(
-      Config.option(Config.String(variable)),
-      (error) => new CliError.ValidationError({ message: `${variable} cannot be read: ${error.message}` })
-    )
-    if (Option.isNone(found)) return yield* new CliError.MissingOption({ option: name })
-    const value = parse(found.value)
-    return value ?? (yield* new CliError.ValidationError({
-      message: `Invalid value for ${variable}: ${JSON.stringify(found.value)}. Expected: ${expected}`
-    }))
-  })
-
-const withoutVariable = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
+/** A flag that reads only the command line. */
+const makeFlag = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
   const offer = offerOf(notation)
   if (offer !== undefined) offers.set(name, offer)
   return Flag.String(name).pipe(
-    Flag.withDescription(`${description} [env: ${environmentName(name)}]`),
+    Flag.withDescription(description),
     Flag.withMetavar(notation.metavar),
     Flag.filterMap((given) => Option.fromUndefinedOr(notation.parse(given)), () => notation.expected)
   )
 }
 
+const withVariableHint = (description: string, name: string, use: VariableUse, suffix = ""): string =>
+  use === "none" ? description : `${description} [env: ${environmentName(name)}${suffix}]`
+
 /** A flag whose value is written in `notation`. A flag that is on or off needs no value. */
-export const valued = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
-  const flag = Flag.withDefault(withoutVariable(name, notation, description), fromEnvironment(name, notation))
+export const valued = <A>(
+  name: string,
+  notation: SettingText.Notation<A>,
+  description: string,
+  use: VariableUse = "silent"
+): Flag.Flag<A> => {
+  const flag = Flag.withDefault(
+    makeFlag(name, notation, withVariableHint(description, name, use)),
+    readVariable(name, notation, use)
+  )
   // The argument after such a flag is never its value.
   return offerOf(notation)?._tag === "Boolean" ? Flag.withOptionalValue(flag, "true") : flag
 }
 
 /** A flag that is on or off, and off by default. */
-export const toggle = (name: string, description: string): Flag.Flag<boolean> =>
-  Flag.withDefault(valued(name, SettingText.toggle, description), false)
+export const toggle = (name: string, description: string, use?: VariableUse): Flag.Flag<boolean> =>
+  Flag.withDefault(valued(name, SettingText.toggle, description, use), false)
 
 /** A flag with a whole number of at least `minimum`; undefined if it is not given. */
-export const count = (name: string, minimum: number, description: string): Flag.Flag<number | undefined> =>
-  orUndefined(valued(name, SettingText.wholeFrom(minimum), description))
+export const count = (
+  name: string,
+  minimum: number,
+  description: string,
+  use?: VariableUse
+): Flag.Flag<number | undefined> => orUndefined(valued(name, SettingText.wholeFrom(minimum), description, use))
 
 /** A flag with one of several words. */
 export const choice = <const Word extends string>(
   name: string,
   words: ReadonlyArray<Word>,
-  description: string
-): Flag.Flag<Word> => valued(name, SettingText.oneOf(...words), description)
+  description: string,
+  use?: VariableUse
+): Flag.Flag<Word> => valued(name, SettingText.oneOf(...words), description, use)
 
 /** A flag that can be repeated. Its environment variable holds all values, separated by commas. */
 export const repeated = <A>(
   name: string,
   notation: SettingText.Notation<A>,
-  description: string
+  description: string,
+  use: VariableUse = "silent"
 ): Flag.Flag<ReadonlyArray<A>> =>
-  Flag.String(name).pipe(
-    Flag.withDescription(`${description}; repeatable [env: ${environmentName(name)}, comma-separated]`),
-    Flag.withMetavar(notation.metavar),
-    Flag.filterMap((given) => Option.fromUndefinedOr(notation.parse(given)), () => notation.expected),
+  makeFlag(name, notation, withVariableHint(`${description}; repeatable`, name, use, ", comma-separated")).pipe(
     Flag.atLeast(1),
-    Flag.withDefault(fromEnvironment(name, SettingText.listOf(notation)))
+    Flag.withDefault(readVariable(name, SettingText.listOf(notation), use))
   )
 
 /** Makes a flag optional; undefined if it is not given. */
@@ -121,7 +121,7 @@ export const defaultUrls: ReadonlyArray<string> = ["http://127.0.0.1:11000"]
 
 /** `Credentials.ts` reads the variables of these flags, because any flag comes before all of them. */
 const credential = (name: string, notation: SettingText.Notation<string>, description: string) =>
-  orUndefined(withoutVariable(name, notation, description))
+  orUndefined(makeFlag(name, notation, withVariableHint(description, name, "silent")))
 
 /** The nodes to contact, and how. If one cannot be reached, the next one is tried. */
 export const endpoints = {

@@ -1,69 +1,66 @@
 /** The output of the program. Results go to standard output, everything else to standard error. */
-import { Effect } from "effect"
+import { Deferred, Effect } from "effect"
 import { styleText } from "node:util"
+import { OutputFailed } from "./ExitStatus.ts"
+import { escapeControls, escapeExceptStyles } from "./streams/Escaping.ts"
+import { StandardStreams } from "./streams/OutputStream.ts"
+import { awaitReaderExit } from "./streams/ReaderExit.ts"
 
-type Style = Parameters<typeof styleText>[0]
+type Style = "bold" | "red" | "green" | "yellow" | "cyan"
 
 /** Colours `text` if the stream is a terminal that supports colours. */
 export const styled = (style: Style, text: string, stream: NodeJS.WritableStream = process.stdout): string =>
   styleText(style, text, { stream })
 
-const write = (stream: NodeJS.WriteStream, chunk: string | Uint8Array): Effect.Effect<void> =>
-  Effect.callback((resume) => {
-    // `endWithReaders` handles a reader that has closed the stream.
-    stream.write(chunk, () => resume(Effect.void))
+/** Prints text that comes from this program alone, such as the help. */
+export const printVerbatim = (text: string): Effect.Effect<void> =>
+  StandardStreams.use(({ stdout }) => stdout.write(`${text}\n`))
+
+/** Prints a line of a result. On a terminal, control characters are escaped. */
+export const printLine = (line: string): Effect.Effect<void> =>
+  StandardStreams.use(({ stdout }) => stdout.write(`${stdout.sink.isTerminal ? escapeExceptStyles(line) : line}\n`))
+
+/** Prints a value as one line of JSON. */
+export const printJson = (value: unknown): Effect.Effect<void> => printLine(JSON.stringify(value))
+
+/** Prints a stored value byte for byte. A terminal gets it as escaped text that ends with a line feed. */
+export const printValue = (bytes: Uint8Array): Effect.Effect<void> =>
+  StandardStreams.use(({ stdout }) => {
+    if (!stdout.sink.isTerminal) return stdout.write(bytes)
+    const text = escapeControls(new TextDecoder().decode(bytes))
+    return stdout.write(text.endsWith("\n") ? text : `${text}\n`)
   })
 
-/** True if the program ends once its output is no longer read. */
-let needsReaders = true
+/** Prints a message for people. Control characters are always escaped, because logs are read on terminals too. */
+export const noteLine = (line: string): Effect.Effect<void> =>
+  StandardStreams.use(({ stderr }) => stderr.write(`${escapeExceptStyles(line)}\n`))
 
-/** Ends the program once its output is no longer read, as in `distkv list | head`. */
-export const endWithReaders = (): void => {
-  const end = (error: NodeJS.ErrnoException) => {
-    if (needsReaders) process.exit(error.code === "EPIPE" ? 0 : 1)
-  }
-  for (const stream of [process.stdout, process.stderr]) stream.on("error", end)
-}
-
-/** From now on, the program continues without readers: a node serves its cluster even if its log is not read. */
-export const outliveReaders: Effect.Effect<void> = Effect.sync(() => {
-  needsReaders = false
+/** Fails if any output so far could not be written. */
+export const checkOutput: Effect.Effect<void, OutputFailed> = StandardStreams.use(({ stderr, stdout }) => {
+  const [stream, failure] = stdout.failure === undefined
+    ? ["standard error", stderr.failure]
+    : ["standard output", stdout.failure]
+  return failure === undefined ? Effect.void : Effect.fail(new OutputFailed({ stream, reason: failure.message }))
 })
 
-/** Prints bytes unchanged. */
-export const writeBytes = (bytes: Uint8Array): Effect.Effect<void> => write(process.stdout, bytes)
-
-/** Prints a line of a result. */
-export const printLine = (line: string): Effect.Effect<void> => write(process.stdout, `${line}\n`)
-
-/** Prints a line about the result, for people only. */
-export const noteLine = (line: string): Effect.Effect<void> => write(process.stderr, `${line}\n`)
+/** Runs a command that only prints, and interrupts it once its output is no longer read or cannot be written. */
+export const whileOutputIsOpen = <E, R>(command: Effect.Effect<void, E, R>): Effect.Effect<void, E, R> =>
+  StandardStreams.use(({ stdout }) =>
+    Effect.raceFirst(command, Effect.raceFirst(Deferred.await(stdout.closed), awaitReaderExit(stdout.sink.descriptor)))
+  )
 
 /**
  * Runs a long task that can show its progress. On a terminal, the progress is one line that is overwritten, and cleared
  * at the end. Otherwise nothing is shown.
  */
-export const showingProgress = <A, E, R>(
+export const withProgress = <A, E, R>(
   run: (show: (line: string) => void) => Effect.Effect<A, E, R>
-): Effect.Effect<A, E, R> => {
-  const { stderr } = process
-  const write = (line: string) => {
-    if (stderr.isTTY) stderr.write(`\r\u001b[K${line}`)
-  }
-  return Effect.ensuring(run(write), Effect.sync(() => write("")))
-}
-
-/** Prints a value as one line of JSON. */
-export const printJson = (value: unknown): Effect.Effect<void> => printLine(JSON.stringify(value))
-
-/** Control characters, the two line separators of Unicode, and the backslash that begins an escape. */
-const movesTheCursor = /[\p{Cc}\u2028\u2029\\]/gu
-
-/** Escapes control characters as JSON does, so that text can neither move the cursor nor break the line. */
-export const inertText = (text: string): string =>
-  text.replaceAll(movesTheCursor, (character) => {
-    const plain = JSON.stringify(character).slice(1, -1)
-    return plain === character ? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}` : plain
+): Effect.Effect<A, E, R> =>
+  StandardStreams.use(({ stderr: { sink } }) => {
+    const show = (line: string) => {
+      if (sink.isTerminal) sink.send(`\r\u001b[K${line}`, () => undefined)
+    }
+    return Effect.ensuring(run(show), Effect.sync(() => show("")))
   })
 
 /** Quotes a word for a shell, if necessary. */

@@ -1,7 +1,7 @@
 /** The whole command line, and the code that runs it. */
 import { version } from "@distkv/core"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Cause, Console, Effect, Exit, Layer } from "effect"
+import { Cause, Effect, Exit, Layer } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 import { benchCommand } from "./commands/BenchCommand.ts"
 import { memberCommand, statusCommand, transferCommand } from "./commands/ClusterCommands.ts"
@@ -16,9 +16,13 @@ import { txnCommand } from "./commands/TxnCommand.ts"
 import { watchCommand } from "./commands/WatchCommand.ts"
 import { CompletionsFlag } from "./Completions.ts"
 import { ExitStatus, statusOfExit } from "./ExitStatus.ts"
-import { failureJson, failureLine, usageJson, wantsJson } from "./Failure.ts"
+import { failureJson, failureLine, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
-import { endWithReaders } from "./Output.ts"
+import { VariableReporter } from "./FlagVariables.ts"
+import { checkOutput, noteLine } from "./Output.ts"
+import { handleSignalsAsInit } from "./Signals.ts"
+import { StandardStreams } from "./streams/OutputStream.ts"
+import { makePresenter } from "./Usage.ts"
 
 /** The root command with all its subcommands. */
 export const command = Command.make("distkv").pipe(
@@ -51,58 +55,53 @@ export const command = Command.make("distkv").pipe(
   Command.withGlobalFlags([Json])
 )
 
-/** An invalid call gets a short message on standard error instead of the whole help. */
-const presenter = (json: boolean): CliOutput.Presenter => ({
-  present: (event) => {
-    if (event._tag === "Version") return Console.log(event.version)
-    if (event._tag === "Help" && event.reason === "Requested") return CliOutput.defaultPresenter.present(event)
-    const called = event.commandPath.join(" ")
-    if (event._tag === "Help") {
-      return Console.error(
-        json
-          ? JSON.stringify(usageJson(`a subcommand is missing; for a list, run ${called} --help`))
-          : CliOutput.defaultFormatter({ colors: process.stderr.isTTY }).formatHelpDoc(event.helpDoc)
-      )
-    }
-    const messages = event.errors.map((error) => error.message)
-    return Console.error(
-      json
-        ? JSON.stringify(usageJson(messages.join("; ")))
-        : [...messages.map((message) => `distkv: ${message}`), `For usage, run: ${called} --help`].join("\n")
-    )
-  }
-})
-
 const services = (json: boolean) =>
   Layer.mergeAll(
     NodeServices.layer,
-    CliOutput.layerPresenter(presenter(json)),
+    CliOutput.layerPresenter(makePresenter(json)),
     // The program has no wizard, and only a node has a log level, so the other built-in flags are left out.
     CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, CompletionsFlag] })
   )
 
-/** Tells whether the parser or the help has already printed the error. */
-const isTold = (error: unknown): boolean => CliError.isCliError(error) && error._tag === "ShowHelp"
+/** True if the presenter has already printed the error. */
+const isPrinted = (error: unknown): boolean => CliError.isCliError(error) && error._tag === "ShowHelp"
+
+/** With `--json`, standard error has at most one object: the failure, or a notice. Either lists the variables. */
+const reportAsJson = Effect.fnUntraced(function*(
+  cause: Cause.Cause<unknown> | undefined,
+  variables: ReadonlyArray<string>
+): Effect.fn.Return<void> {
+  if (cause === undefined && variables.length === 0) return
+  const report = cause === undefined
+    ? { code: "Notice", message: `flags were taken from ${variables.join(", ")}` }
+    : yield* failureJson(cause)
+  yield* noteLine(JSON.stringify({ ...report, ...(variables.length > 0 && { variables }) }))
+})
 
 /** Runs the command line, reports a failure on standard error, and returns the exit status. */
 export const run = Effect.fnUntraced(function*(args: ReadonlyArray<string>): Effect.fn.Return<ExitStatus> {
   const json = yield* wantsJson(args)
-  const tell = (cause: Cause.Cause<unknown>) =>
-    json
-      ? Effect.flatMap(failureJson(cause), (failure) => Console.error(JSON.stringify(failure)))
-      : Console.error(failureLine(cause))
+  const variables: Array<string> = []
+  const collect = (variable: string) => Effect.sync(() => void variables.push(variable))
   const exit = yield* Command.runWith(command, { version })(args).pipe(
+    Effect.andThen(checkOutput),
     Effect.provide(services(json)),
-    Effect.tapCause((cause) =>
-      Cause.hasInterruptsOnly(cause) || isTold(Cause.squash(cause)) ? Effect.void : tell(cause)
-    ),
+    Effect.provideService(VariableReporter, json ? collect : yield* VariableReporter),
     Effect.exit
   )
+  const cause = Exit.isFailure(exit) ? exit.cause : undefined
+  if (cause !== undefined && (Cause.hasInterruptsOnly(cause) || isPrinted(Cause.squash(cause)))) {
+    return statusOfExit(exit)
+  }
+  if (json) yield* reportAsJson(cause, variables)
+  else if (cause !== undefined) yield* noteLine(failureLine(cause))
   return statusOfExit(exit)
 })
 
 /** Runs the command line and exits. */
 export const runMain = (args: ReadonlyArray<string>): void => {
-  endWithReaders()
+  handleSignalsAsInit()
+  // Node makes a pipe non-blocking when it opens the stream. That must not happen while a command of `lock` shares it.
+  StandardStreams.defaultValue()
   Effect.runFork(run(args)).addObserver((exit) => process.exit(Exit.isSuccess(exit) ? exit.value : ExitStatus.failed))
 }

@@ -11,6 +11,9 @@ import { constants } from "node:os"
 export const stopSignals = ["SIGINT", "SIGTERM"] as const
 type StopSignal = typeof stopSignals[number]
 
+/** The signals with which terminals and supervisors end a process. */
+export const endingSignals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const
+
 export const oneKeystrokeMs = 500
 
 /**
@@ -27,16 +30,43 @@ export const untilStopped = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.E
 export const unlessStopped = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<void, E, R> =>
   Effect.flatMap(
     Effect.raceFirst(Effect.as(program, undefined), stopSignal),
-    (signal) => signal === undefined ? Effect.void : Effect.sync(() => process.exit(statusAfter(signal)))
+    (signal) => signal === undefined ? Effect.void : Effect.sync(() => exitBySignal(signal))
   )
 
 export const statusAfter = (signal: NodeJS.Signals): number => 128 + constants.signals[signal]
+
+/**
+ * Ends the process after a signal, with status 128 + n. SIGINT is raised again instead: a shell reports that status,
+ * but stops a script at Ctrl-C only if its child was ended by the signal.
+ */
+export const exitBySignal = (signal: NodeJS.Signals): never => {
+  if (signal === "SIGINT" && process.platform !== "win32") {
+    // Node makes pipes blocking again only when it exits. Other programs share them.
+    for (const stream of [process.stdout, process.stderr]) (stream as BlockableStream)._handle?.setBlocking?.(true)
+    process.removeAllListeners(signal).kill(process.pid, signal)
+  }
+  return process.exit(statusAfter(signal))
+}
+
+interface BlockableStream {
+  readonly _handle?: { readonly setBlocking?: (isBlocking: boolean) => void }
+}
+
+/** Process 1, as in a container, gets only signals that it handles. This ends it unless the command has a handler. */
+export const handleSignalsAsInit = (): void => {
+  if (process.pid !== 1) return
+  for (const signal of endingSignals) {
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) process.exit(statusAfter(signal))
+    })
+  }
+}
 
 /** Handles signals: calls `first` for the first one, and ends the process at a later one. */
 export const insisting = (first: (signal: StopSignal) => void) => {
   let heard: "nothing" | "once" | "and may insist" = "nothing"
   return (signal: StopSignal): void => {
-    if (heard === "and may insist") process.exit(statusAfter(signal))
+    if (heard === "and may insist") exitBySignal(signal)
     if (heard === "once") return
     heard = "once"
     // Node handles signals between timers and immediates, so signals that waited for a busy process come before this.
@@ -53,7 +83,7 @@ const stopSignal: Effect.Effect<StopSignal> = Effect.callback((resume) => {
 })
 
 /** Keeps SIGHUP from ending the process while the scope is open. */
-export const outliveHangup: Effect.Effect<void, never, Scope.Scope> = Effect.asVoid(
+export const ignoreHangup: Effect.Effect<void, never, Scope.Scope> = Effect.asVoid(
   Effect.acquireRelease(
     Effect.sync(() => process.on("SIGHUP", nothing)),
     () => Effect.sync(() => process.off("SIGHUP", nothing))

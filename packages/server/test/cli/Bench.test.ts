@@ -1,34 +1,21 @@
 /** The parts of `distkv bench` that need no cluster. */
 import { assert, describe, it } from "@effect/vitest"
-import { Schema } from "effect"
-import { LatencyHistogram } from "../../src/cli/bench/LatencyHistogram.ts"
 import { progressLine } from "../../src/cli/bench/progressLine.ts"
 import { Tally } from "../../src/cli/bench/Tally.ts"
 
-const Micros = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 3_600_000_000 }))
-
 describe("the times of a benchmark", () => {
-  it.prop(
-    "every quantile is that of the sorted times, to 1.6 %, and never above the longest",
-    { times: Schema.NonEmptyArray(Micros) },
-    ({ times }) => {
-      const histogram = new LatencyHistogram()
-      for (const micros of times) histogram.add(micros / 1000)
-      const sorted = times.toSorted((a, b) => a - b)
-      for (const part of [0, 0.5, 0.9, 0.99, 0.999, 1]) {
-        const exact = sorted[Math.max(1, Math.ceil(part * sorted.length)) - 1]! / 1000
-        const told = histogram.quantile(part)
-        assert.isAtLeast(told, exact)
-        assert.isAtMost(told, exact * 1.016 + 1e-9)
-      }
-      assert.strictEqual(histogram.latency.max, sorted.at(-1)! / 1000)
-      assert.strictEqual(histogram.count, times.length)
-    },
-    { arbitrary: { runs: 300, size: 200, seed: 1 } }
-  )
+  it("are percentiles in milliseconds, from a call that took no time to one that took an hour", () => {
+    const tally = new Tally()
+    for (let ms = 0; ms < 1999; ms++) tally.succeeded(ms)
+    tally.succeeded(3_600_000)
+    const exact = { p50: 999, p90: 1799, p99: 1979, p999: 1997, max: 3_600_000 }
+    for (const [name, ms] of Object.entries(tally.json(1).latencyMs)) {
+      assert.closeTo(ms / exact[name as keyof typeof exact], 1, 0.002, name)
+    }
+  })
 
-  it("is 0 everywhere where nothing was counted", () => {
-    assert.deepStrictEqual(new LatencyHistogram().latency, { p50: 0, p90: 0, p99: 0, p999: 0, max: 0 })
+  it("are 0 if no call succeeded", () => {
+    assert.deepStrictEqual(new Tally().json(1).latencyMs, { p50: 0, p90: 0, p99: 0, p999: 0, max: 0 })
   })
 
   it("failures are counted by their code and are in no rate", () => {

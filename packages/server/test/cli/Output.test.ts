@@ -1,13 +1,20 @@
 import { assert, describe, it } from "@effect/vitest"
 import { PassThrough } from "node:stream"
 import { vi } from "vitest"
-import { inertText, styled, table } from "../../src/cli/Output.ts"
+import { styled, table } from "../../src/cli/Output.ts"
+import { escapeExceptStyles, escapeField } from "../../src/cli/streams/Escaping.ts"
 
 describe("what a terminal shows", () => {
   it("no key or value can move the cursor, break a line, or pass for an escape", () => {
-    assert.strictEqual(inertText("a\nb\t\u001b[31m\u0085\u2028"), "a\\nb\\t\\u001b[31m\\u0085\\u2028")
-    assert.strictEqual(inertText("\\n"), "\\\\n")
-    assert.strictEqual(inertText("größe 世界 🎈"), "größe 世界 🎈")
+    assert.strictEqual(escapeField("a\nb\t\u001b[31m\u0085\u2028"), "a\\nb\\t\\u001b[31m\\u0085\\u2028")
+    assert.strictEqual(escapeField("\\n"), "\\\\n")
+    assert.strictEqual(escapeField("größe 世界 🎈"), "größe 世界 🎈")
+  })
+
+  it("a line keeps the program's own styles, and no other control sequence", () => {
+    const styles = "\u001b[1mbold\u001b[22m\t\u001b[31mred\u001b[39m\n"
+    assert.strictEqual(escapeExceptStyles(styles), styles)
+    assert.strictEqual(escapeExceptStyles("\u001b[8m\u001b[2J\u009b31m\r"), "\\u001b[8m\\u001b[2J\\u009b31m\\r")
   })
 
   it("colours are for the stream that the text is written to", () => {

@@ -1,21 +1,7 @@
 import { environmentName } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { ConfigProvider, Console, Effect } from "effect"
-import { Completions } from "effect/cli"
-import { command, run } from "../../src/cli/Program.ts"
-
-interface Called {
-  readonly path: ReadonlyArray<string>
-  readonly descriptor: Completions.CommandDescriptor
-}
-
-/** Every command that does something itself. */
-const leaves = (descriptor: Completions.CommandDescriptor, path: ReadonlyArray<string> = []): ReadonlyArray<Called> =>
-  descriptor.subcommands.length === 0
-    ? [{ path, descriptor }]
-    : descriptor.subcommands.flatMap((sub) => leaves(sub, [...path, sub.name]))
-
-const commands = leaves(Completions.fromCommand(command))
+import { Effect } from "effect"
+import { commands, hasVariable, runInProcess } from "./InProcess.ts"
 
 /** Flags whose value is any text but the empty one, such as names of files. */
 const free = new Set([
@@ -45,19 +31,11 @@ const needed = {
   DISTKV_ENDPOINT: "http://127.0.0.1:1"
 }
 
-/** Runs the program in this process: only calls that end before their command begins. */
+/** Only for calls that end before their command begins. */
 const call = (args: ReadonlyArray<string>, env: Readonly<Record<string, string>>) =>
-  Effect.gen(function*() {
-    const lines: Array<string> = []
-    const console: Console.Console = Object.assign(Object.create(globalThis.console), {
-      log: (line: string) => lines.push(`to standard output: ${line}`),
-      error: (line: string) => lines.push(line)
-    })
-    const status = yield* run(args).pipe(
-      Effect.provideService(Console.Console, console),
-      Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env: { ...needed, ...env } }))
-    )
-    return { status, said: lines.join("\n") }
+  Effect.map(runInProcess(args, { env: { ...needed, ...env } }), ({ status, stderr, stdout }) => {
+    assert.strictEqual(stdout, "")
+    return { status, said: stderr }
   })
 
 /** A message for users: it names what is wrong and what would be right, and nothing of the program's inside. */
@@ -65,7 +43,7 @@ const assertPlain = (said: string, name: string, value: string, what: string) =>
   assert.include(said, name, what)
   assert.include(said, value === "" ? "Expected: " : JSON.stringify(value), what)
   assert.match(said, /Expected: \S/, what)
-  assert.notMatch(said, /Schema|Error|config"|RegExp|undefined|standard output|\n\s+at /, what)
+  assert.notMatch(said, /Schema|Error|config"|RegExp|undefined|\n\s+at /, what)
 }
 
 describe("a wrong value", () => {
@@ -75,7 +53,8 @@ describe("a wrong value", () => {
       for (const { descriptor, path } of commands) {
         const operands = descriptor.arguments.filter((argument) => argument.required)
           .map((argument) => argument.name === "ttl" ? "7s" : "7")
-        for (const { name } of descriptor.flags) {
+        for (const flag of descriptor.flags) {
+          const { name } = flag
           for (const value of free.has(name) || `${path[0]} ${name}` === "token prefix" ? [""] : ["", "?!"]) {
             const what = `${path.join(" ")} --${name}=${value}`
             const byFlag = yield* call([...path, `--${name}=${value}`, ...operands], {})
@@ -83,7 +62,7 @@ describe("a wrong value", () => {
             assert.strictEqual(byFlag.status, 2, what)
             assertPlain(byFlag.said, `--${name}`, value, what)
             // An empty variable counts as none.
-            if (value === "") continue
+            if (value === "" || !hasVariable(flag)) continue
             const variable = environmentName(name)
             const byVariable = yield* call([...path, ...operands], { [variable]: value })
             assert.strictEqual(byVariable.status, 2, `${variable}: ${what}`)

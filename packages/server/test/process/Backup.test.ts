@@ -195,7 +195,7 @@ describe("a command that is told to stop", () => {
       const removed = Effect.sync(() => fs.existsSync(unfinished) ? undefined : true)
       yield* eventually("the state is removed", patience, removed, program.stderr)
       yield* Effect.promise(() => pipe.close())
-      assert.strictEqual((yield* program.ended).status, 128 + 2)
+      assert.strictEqual((yield* program.ended).signal, "SIGINT")
     }), testLimitMs)
 })
 

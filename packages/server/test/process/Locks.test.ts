@@ -47,7 +47,7 @@ layer(node, { excludeTestServices: true })("lock and elect", (it) => {
         const waiter = yield* start("lock b -- echo ran")
         yield* eventually("it waits", patience, Effect.map(countOf("lock/b/"), (count) => count === 2 || undefined))
         yield* waiter.signal("SIGINT")
-        assert.include(yield* waiter.ended, { status: 130, stdout: "" })
+        assert.include(yield* waiter.ended, { signal: "SIGINT", stdout: "" })
         yield* holder.signal("SIGTERM")
         assert.include(yield* holder.ended, { status: 9, stdout: "started\n" })
         assert.strictEqual(yield* countOf("lock/b/"), 0)

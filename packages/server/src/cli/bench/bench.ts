@@ -1,9 +1,9 @@
 /** Loads a running cluster with closed-loop clients, and measures throughput and latency. */
-import { type ClientError, DistKvClient } from "@distkv/client"
+import { type ClientError, type ClientOptions, DistKvClient } from "@distkv/client"
 import { type EncryptionJson, endpointsOf } from "@distkv/client/internal"
 import { Clock, Duration, Effect, Fiber, Ref, Schedule, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
-import { clientOptions, connect } from "../Connection.ts"
+import { clientOptions } from "../Connection.ts"
 import { failed } from "../ExitStatus.ts"
 import type { EndpointFlags } from "../Flags.ts"
 import { noteLine, printJson, printLine, styled, table } from "../Output.ts"
@@ -98,11 +98,11 @@ const show = Effect.fnUntraced(function*(load: Load, counts: Counts, begins: num
   const line = () => {
     const elapsed = Math.max(1, load.nowMs() - begins)
     const tallies = [counts.writes, counts.reads]
-    const count = tallies.reduce((sum, { times }) => sum + times.count, 0)
+    const count = tallies.reduce((sum, { successes }) => sum + successes, 0)
     return progressLine({
       part: elapsed / totalMs,
       perSecond: 1000 * count / elapsed,
-      p99Ms: Math.max(...tallies.map(({ times }) => times.quantile(0.99))),
+      p99Ms: Math.max(...tallies.map((tally) => tally.percentileMs(99))),
       errors: tallies.reduce((sum, { failures }) => sum + failures, 0)
     })
   }
@@ -137,19 +137,21 @@ const heads = ["", "calls", "a second", "p50 ms", "p90", "p99", "p99.9", "max", 
 type Encryption = Readonly<Record<string, EncryptionJson | null>>
 
 /** Asks each node under load. Nodes that do not answer are left out: the results already show their failures. */
-const encryptionAt = Effect.fnUntraced(function*(flags: BenchFlags): Effect.fn.Return<Encryption> {
-  const asked = yield* Effect.forEach(
-    flags.endpoints.urls,
-    (endpoint) =>
-      connect({ ...flags.endpoints, urls: [endpoint] }).pipe(
-        Effect.andThen((node) => node.cluster({ timeout: flags.timeout })),
-        Effect.map(({ encryption = null, nodeId }) => [[nodeId, encryption] as const]),
-        Effect.orElseSucceed(() => [])
-      ),
-    { concurrency: 16 }
-  )
-  return Object.fromEntries(asked.flat())
-})
+const encryptionAt = Effect.fnUntraced(
+  function*(flags: BenchFlags, options: ClientOptions): Effect.fn.Return<Encryption> {
+    const asked = yield* Effect.forEach(
+      options.endpoints,
+      (endpoint) =>
+        DistKvClient.make({ ...options, endpoints: [endpoint] }).pipe(
+          Effect.andThen((node) => node.cluster({ timeout: flags.timeout })),
+          Effect.map(({ encryption = null, nodeId }) => [[nodeId, encryption] as const]),
+          Effect.orElseSucceed(() => [])
+        ),
+      { concurrency: 16 }
+    )
+    return Object.fromEntries(asked.flat())
+  }
+)
 
 /** A single name if all nodes have the same. */
 const encryptionLine = (encryption: Encryption): string => {
@@ -160,9 +162,10 @@ const encryptionLine = (encryption: Encryption): string => {
   return `SSH between the nodes: ${one ?? (each.length === 0 ? "unknown" : each.join(", "))}`
 }
 
-const report = Effect.fnUntraced(function*(flags: BenchFlags, counts: Counts, seconds: number) {
-  const encryption = yield* encryptionAt(flags)
-  const { clients, consistency, endpoints: { urls: endpoints }, json, keys, readRatio, valueSize } = flags
+const report = Effect.fnUntraced(function*(flags: BenchFlags, options: ClientOptions, counts: Counts, seconds: number) {
+  const encryption = yield* encryptionAt(flags, options)
+  const { endpoints } = options
+  const { clients, consistency, json, keys, readRatio, valueSize } = flags
   const writes = counts.writes.json(seconds)
   const reads = counts.reads.json(seconds)
   if (json) {
@@ -222,12 +225,8 @@ export const bench = Effect.fnUntraced(function*(flags: BenchFlags) {
   yield* runFor(load, counts, flags.duration, stopped)
   yield* Fiber.interrupt(shown)
   const seconds = (nowMs() - began) / 1000
-  yield* report(
-    { ...flags, endpoints: { ...flags.endpoints, urls: options.endpoints } },
-    counts,
-    Math.round(seconds * 1000) / 1000
-  )
-  const succeeded = counts.writes.times.count + counts.reads.times.count
+  yield* report(flags, options, counts, Math.round(seconds * 1000) / 1000)
+  const succeeded = counts.writes.successes + counts.reads.successes
   if (succeeded > 0) return
   const isInterrupted = yield* Ref.get(stopped)
   return yield* failed(isInterrupted ? "interrupted before anything was measured" : "no call succeeded")

@@ -52,13 +52,19 @@ const readPublicKey = (given: string): Effect.Effect<string, CommandFailed> =>
 const add = Command.make("add", {
   endpoints,
   timeout,
-  address: valued("address", SettingText.address, "The address at which other nodes reach the new member (required)"),
+  address: valued(
+    "address",
+    SettingText.address,
+    "The address at which other nodes reach the new member (required)",
+    "reported"
+  ),
   publicKey: valued(
     "public-key",
     SettingText.file,
-    "The new member's public key: its file id_ed25519.pub, or the key itself (required)"
+    "The new member's public key: its file id_ed25519.pub, or the key itself (required)",
+    "reported"
   ),
-  learner: toggle("learner", "Keep the new member as a learner, which does not vote"),
+  learner: toggle("learner", "Keep the new member as a learner, which does not vote", "reported"),
   id: Argument.String("id").pipe(Argument.withDescription("The new member's node id"))
 }, (flags) =>
   Effect.gen(function*() {
@@ -76,7 +82,7 @@ const add = Command.make("add", {
 const memberId = Argument.String("id").pipe(Argument.withDescription("The member's node id"))
 
 const forceText = "Make the change even if it leaves the cluster without a live quorum"
-const force = toggle("force", forceText)
+const force = toggle("force", forceText, "reported")
 
 const remove = Command.make("remove", { endpoints, timeout, force, id: memberId }, (flags) =>
   Effect.gen(function*() {
@@ -94,7 +100,7 @@ const sayStanding = (member: MemberChangedJson) =>
 const promote = Command.make("promote", {
   endpoints,
   timeout,
-  force: toggle("force", `${forceText}, or if the learner is not ready`),
+  force: toggle("force", `${forceText}, or if the learner is not ready`, "reported"),
   id: memberId
 }, (flags) =>
   Effect.gen(function*() {

@@ -3,7 +3,8 @@ import { Effect } from "effect"
 import { Argument, Command } from "effect/cli"
 import { failed } from "../ExitStatus.ts"
 import { choice, dataDir, Json, orUndefined } from "../Flags.ts"
-import { inertText, noteLine, printJson, printLine, table } from "../Output.ts"
+import { noteLine, printJson, printLine, table } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
 
 const loadKeys = Effect.map(Effect.promise(() => import("@distkv/transport-ssh")), ({ Keys }) => Keys)
 
@@ -20,7 +21,7 @@ export const whatToCopy = (dataDir: string, line: string): ReadonlyArray<string>
 
 export const initCommand = Command.make("init", {
   dataDir,
-  keyType: choice("key-type", ["ed25519", "rsa"], "The type of key to create (default: ed25519)").pipe(
+  keyType: choice("key-type", ["ed25519", "rsa"], "The type of key to create (default: ed25519)", "reported").pipe(
     orUndefined
   )
 }, ({ dataDir, keyType }) =>
@@ -57,7 +58,7 @@ const list = Command.make("list", { dataDir }, ({ dataDir }) =>
     const rows = trusted.keys.map((key) => [
       key.fingerprint,
       key.type,
-      key.own ? "this node" : inertText(key.comment),
+      key.own ? "this node" : escapeField(key.comment),
       `${key.file}:${key.line}`
     ])
     for (const line of table([["FINGERPRINT", "TYPE", "COMMENT", "WHERE"], ...rows])) yield* printLine(line)
@@ -71,7 +72,7 @@ const authorize = Command.make("authorize", {
     const keys = yield* loadKeys
     const { added, known } = yield* onFiles(keys.authorize(dataDir, file))
     if (yield* Json) return yield* printJson({ added, known })
-    for (const key of added) yield* printLine(`authorized ${key.fingerprint} ${inertText(key.comment)}`.trimEnd())
+    for (const key of added) yield* printLine(`authorized ${key.fingerprint} ${escapeField(key.comment)}`.trimEnd())
     for (const key of known) yield* printLine(`${key.fingerprint} is already authorized (${key.file}:${key.line})`)
   })).pipe(Command.withDescription("Trust the public keys in a file; a running node needs no restart"))
 

@@ -5,7 +5,8 @@ import { Duration, Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
 import { connect } from "../Connection.ts"
 import { count, endpoints, Json, timeout } from "../Flags.ts"
-import { inertText, printJson, printLine } from "../Output.ts"
+import { printJson, printLine } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
 
 const common = { endpoints, timeout }
 const id = SettingText.wholeFrom(1)
@@ -27,7 +28,7 @@ const timeText = (ms: number): string => SettingText.durationText(Duration.milli
 
 const grant = Command.make("grant", {
   ...common,
-  id: count("id", 1, "The id of the new lease (default: a random one)"),
+  id: count("id", 1, "The id of the new lease (default: a random one)", "reported"),
   ttl
 }, (flags) =>
   Effect.gen(function*() {
@@ -61,7 +62,7 @@ const show = Command.make("show", { ...common, lease }, (flags) =>
     const { id, keys, remainingMs, ttl } = yield* store.leases.get(flags.lease, { timeout: flags.timeout })
     if (yield* Json) return yield* printJson({ id: String(id), ttl, remainingMs, keys })
     yield* printLine(`ends in ${timeText(remainingMs)}, of ${timeText(ttl)}`)
-    for (const key of keys) yield* printLine(inertText(key))
+    for (const key of keys) yield* printLine(escapeField(key))
   })).pipe(Command.withDescription("Show how long a lease lasts, and its keys"))
 
 const list = Command.make("list", common, (flags) =>

@@ -5,10 +5,12 @@ import { Context, Deferred, Effect, Layer, Logger, type Scope } from "effect"
 import { Argument, Command } from "effect/cli"
 import { clientOptions } from "../Connection.ts"
 import { ExitStatus, misused } from "../ExitStatus.ts"
-import { count, type EndpointFlags, endpoints, Json, orUndefined, timeoutWith, valued } from "../Flags.ts"
-import { endingSignals, type Held, onSignals, runGuarded, whenLost } from "../lock/GuardedCommand.ts"
-import { outliveReaders, printJson, printLine } from "../Output.ts"
-import { statusAfter } from "../Signals.ts"
+import { count, type EndpointFlags, endpoints, Json, orUndefined, timeoutWith, toggle, valued } from "../Flags.ts"
+import { type Ending, type GuardedCommand, type Held, onSignals, runGuarded, whenLost } from "../lock/GuardedCommand.ts"
+import { isBelowNohup } from "../lock/Inheritance.ts"
+import { checkOutput, printJson, printLine } from "../Output.ts"
+import { endingSignals, exitBySignal, ignoreHangup } from "../Signals.ts"
+import { escapeControls } from "../streams/Escaping.ts"
 
 const common = {
   endpoints,
@@ -22,8 +24,12 @@ const common = {
       SettingText.duration,
       "Exit with status 1 after waiting this long; 0s tries once (default: no limit)"
     )
-  )
+  ),
+  nohup: toggle("nohup", "Ignore SIGHUP instead of passing it on; use it with nohup, which Node can undo", "none")
 }
+
+/** The flags of both commands whose variables mean something else to other commands. */
+const ownFlags = ["ttl", "wait"]
 
 const command = Argument.String("command").pipe(
   Argument.withDescription("The command and its arguments, after --. It gets the fencing token in DISTKV_LOCK_TOKEN"),
@@ -31,7 +37,7 @@ const command = Argument.String("command").pipe(
 )
 
 /** False if the parser took words after `--` for missing arguments, or surplus ones before it for the command. */
-const isWhole = (words: ReadonlyArray<string>): boolean => {
+const followsSeparator = (words: ReadonlyArray<string>): boolean => {
   const separator = process.argv.indexOf("--")
   return words.length === (separator < 0 ? 0 : process.argv.length - separator - 1)
 }
@@ -40,31 +46,38 @@ const announce = Effect.fnUntraced(function*({ key, lease, token }: Held) {
   yield* (yield* Json)
     ? printJson({ key, lease: String(lease), token: String(token) })
     : printLine(`elected, with token ${token}`)
+  yield* checkOutput
 })
 
 /** Acquires, runs the command or waits for a signal, releases, and exits. */
-const holding = Effect.fnUntraced(
+const hold = Effect.fnUntraced(
   function*(
     flags: EndpointFlags,
     title: string,
-    words: ReadonlyArray<string>,
+    given: GuardedCommand,
     acquire: (kv: DistKv["Service"]) => Effect.Effect<Held, ServiceError, Scope.Scope>
   ) {
-    yield* outliveReaders
+    const ignoresHangup = given.ignoresHangup || isBelowNohup()
+    if (ignoresHangup) yield* ignoreHangup
     const { RemoteDistKv } = yield* Effect.promise(() => import("@distkv/client"))
     const kv = Context.get(yield* Layer.build(RemoteDistKv.layer(yield* clientOptions(flags))), DistKv)
     const signalled = yield* Deferred.make<NodeJS.Signals>()
-    yield* onSignals(endingSignals, (signal) => Deferred.doneUnsafe(signalled, Effect.succeed(signal)))
+    const signals = endingSignals.filter((signal) => !ignoresHangup || signal !== "SIGHUP")
+    yield* onSignals(signals, (signal) => Deferred.doneUnsafe(signalled, Effect.succeed(signal)))
     const held = yield* Effect.raceFirst(Deferred.await(signalled), acquire(kv))
-    if (typeof held === "string") return statusAfter(held)
-    if (words.length > 0) return yield* runGuarded(title, held, words)
+    if (typeof held === "string") return held
+    if (given.words.length > 0) return yield* runGuarded(title, held, { ...given, ignoresHangup })
     yield* announce(held)
     return yield* Effect.raceFirst(whenLost(title, held), Effect.as(Deferred.await(signalled), ExitStatus.done))
   },
   Effect.scoped,
   // Standard output belongs to the command.
-  Effect.provide(Logger.layer([Logger.make(({ message }) => console.error(`distkv: ${String(message)}`))])),
-  Effect.flatMap((status) => Effect.sync(() => process.exit(status)))
+  Effect.provide(
+    Logger.layer([Logger.make(({ message }) => console.error(escapeControls(`distkv: ${String(message)}`)))])
+  ),
+  Effect.flatMap((ending: Ending) =>
+    Effect.sync(() => typeof ending === "number" ? process.exit(ending) : exitBySignal(ending))
+  )
 )
 
 export const lockCommand = Command.make("lock", {
@@ -72,21 +85,23 @@ export const lockCommand = Command.make("lock", {
   permits: count("permits", 1, "How many may hold the lock at a time (default: 1)"),
   name: Argument.String("name").pipe(Argument.withDescription("The name of the lock")),
   command
-}, ({ command, endpoints, name, ...options }) =>
-  command.length > 0 && isWhole(command)
-    ? holding(endpoints, `lock ${JSON.stringify(name)}`, command, (kv) => kv.lock(name, options))
-    : Effect.fail(misused("expected a name and a command: distkv lock NAME -- COMMAND"))).pipe(
-    Command.withDescription("Run a command while holding a lock; end it and exit with 8 if the lock is lost")
-  )
+}, ({ command, endpoints, name, nohup, ...options }) => {
+  const guarded = { words: command, ownFlags: [...ownFlags, "permits"], ignoresHangup: nohup }
+  return command.length > 0 && followsSeparator(command)
+    ? hold(endpoints, `lock ${JSON.stringify(name)}`, guarded, (kv) => kv.lock(name, options))
+    : Effect.fail(misused("expected a name and a command: distkv lock NAME -- COMMAND"))
+}).pipe(
+  Command.withDescription("Run a command while holding a lock; end it and exit with 8 if the lock is lost")
+)
 
 export const electCommand = Command.make("elect", {
   ...common,
   name: Argument.String("name").pipe(Argument.withDescription("The name of the election")),
   value: Argument.String("value").pipe(Argument.withDescription("The value that observers see, such as an address")),
   command
-}, ({ command, endpoints, name, value, wait, ...options }) => {
+}, ({ command, endpoints, name, nohup, value, wait, ...options }) => {
   const campaign = (kv: DistKv["Service"]) => kv.election(name, options).campaign(value, { wait })
-  return isWhole(command)
-    ? holding(endpoints, `election ${JSON.stringify(name)}`, command, campaign)
+  return followsSeparator(command)
+    ? hold(endpoints, `election ${JSON.stringify(name)}`, { words: command, ownFlags, ignoresHangup: nohup }, campaign)
     : Effect.fail(misused("expected a name and a value: distkv elect NAME VALUE [-- COMMAND]"))
 }).pipe(Command.withDescription("Become the leader of an election, and lead while a command runs or until stopped"))

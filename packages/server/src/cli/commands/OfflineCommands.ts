@@ -33,16 +33,17 @@ export const backupCommand = Command.make(
 export const restoreCommand = Command.make("restore", {
   dataDir,
   nodeId: orUndefined(
-    valued("node-id", SettingText.nodeId, "The id of the new cluster's first node (default: a random id)")
+    valued("node-id", SettingText.nodeId, "The id of the new cluster's first node (default: a random id)", "reported")
   ),
   raft: valued(
     "raft",
     SettingText.ownAddress,
-    "The address at which other nodes will reach that node (default: 127.0.0.1:12000)"
+    "The address at which other nodes will reach that node (default: 127.0.0.1:12000)",
+    "reported"
   ).pipe(
     Flag.withDefault("127.0.0.1:12000")
   ),
-  noTokens: toggle("no-tokens", "Leave out the access tokens of the backup"),
+  noTokens: toggle("no-tokens", "Leave out the access tokens of the backup", "reported"),
   file
 }, (flags) =>
   Effect.gen(function*() {
@@ -69,7 +70,8 @@ export const recoverCommand = Command.make("recover", {
   markFile,
   forceNewCluster: toggle(
     "force-new-cluster",
-    "Confirm that the old cluster is abandoned, and create a new one from this node's data"
+    "Confirm that the old cluster is abandoned, and create a new one from this node's data",
+    "reported"
   ),
   timeout: timeoutWith("Has no effect; kept for compatibility")
 }, (flags) =>

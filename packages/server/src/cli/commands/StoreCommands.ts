@@ -6,8 +6,9 @@ import { Argument, Command } from "effect/cli"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { choice, count, endpoints, Json, orUndefined, timeout, toggle, valued } from "../Flags.ts"
-import { inertText, printJson, printLine, showingProgress, writeBytes } from "../Output.ts"
-import { readStandardInput } from "../StandardInput.ts"
+import { printJson, printLine, printValue, whileOutputIsOpen, withProgress } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
+import { readStandardInput } from "../streams/StandardInput.ts"
 import { deleteAll } from "./deleteAll.ts"
 import { listed } from "./listed.ts"
 
@@ -31,11 +32,9 @@ const key = Argument.String("key").pipe(Argument.withDescription("The key"))
 const base64 = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64")
 
-const newline = 10
-
 /** An entry as one line for people. Bytes that are not UTF-8 appear as U+FFFD. */
 export const entryLine = (entry: Entry, keysOnly: boolean): string =>
-  keysOnly ? inertText(entry.key) : `${inertText(entry.key)}\t${inertText(decoder.decode(entry.value))}`
+  keysOnly ? escapeField(entry.key) : `${escapeField(entry.key)}\t${escapeField(decoder.decode(entry.value))}`
 
 const decoder = new TextDecoder()
 
@@ -60,21 +59,23 @@ export const getCommand = Command.make(
       const store = yield* connect(endpoints)
       const entry = yield* store.get(key, { consistency, atRevision, timeout })
       if (yield* Json) return yield* printJson({ ...entryJson(entry), revision: String(entry.revision) })
-      yield* writeBytes(entry.value)
-      if (process.stdout.isTTY && entry.value.at(-1) !== newline) yield* printLine("")
+      yield* printValue(entry.value)
     })
-).pipe(Command.withDescription("Print the value of a key, byte for byte"))
+).pipe(
+  Command.withDescription("Print the value of a key, byte for byte; on a terminal, with control characters escaped")
+)
 
 export const setCommand = Command.make("set", {
   ...common,
   ifRevision: count(
     "if-revision",
     0,
-    "Set the key only if it was last changed at this revision; 0 means that it must not exist"
+    "Set the key only if it was last changed at this revision; 0 means that it must not exist",
+    "reported"
   ),
-  create: toggle("create", "Set the key only if it does not exist"),
-  ttl: orUndefined(valued("ttl", SettingText.duration, "Delete the key after this time")),
-  lease: count("lease", 1, "Attach the key to this lease, with which it ends"),
+  create: toggle("create", "Set the key only if it does not exist", "reported"),
+  ttl: orUndefined(valued("ttl", SettingText.duration, "Delete the key after this time", "reported")),
+  lease: count("lease", 1, "Attach the key to this lease, with which it ends", "reported"),
   key,
   value: Argument.String("value").pipe(Argument.withDescription("The value, or - to read it from standard input"))
 }, (flags) =>
@@ -125,9 +126,9 @@ const rangeOf = (
 
 export const deleteCommand = Command.make("delete", {
   ...common,
-  ifRevision: count("if-revision", 1, "Delete the key only if it was last changed at this revision"),
-  prefix: toggle("prefix", "Delete every key that begins with KEY, atomically if there are at most 10,000"),
-  all: toggle("all", "Delete every key"),
+  ifRevision: count("if-revision", 1, "Delete the key only if it was last changed at this revision", "reported"),
+  prefix: toggle("prefix", "Delete every key that begins with KEY, atomically if there are at most 10,000", "reported"),
+  all: toggle("all", "Delete every key", "reported"),
   key: key.pipe(Argument.optional, Argument.map(Option.getOrUndefined))
 }, (flags) =>
   Effect.gen(function*() {
@@ -135,7 +136,7 @@ export const deleteCommand = Command.make("delete", {
     const store = yield* connect(flags.endpoints)
     const { deleted, revision } = range === null
       ? yield* store.delete(flags.key ?? "", { ifRevision: flags.ifRevision, timeout: flags.timeout })
-      : yield* showingProgress((show) =>
+      : yield* withProgress((show) =>
         deleteAll(store, { ...range, timeout: flags.timeout }, (done) =>
           show(`deleted ${done.toLocaleString("en-US")} keys`))
       )
@@ -174,7 +175,7 @@ export const listCommand = Command.make("list", {
     }
     const print = (entry: Entry) => json ? printJson(entryJson(entry)) : printLine(entryLine(entry, flags.keysOnly))
     const entries = yield* listed(endpoints, { ...flags, prefix }, limit)
-    yield* Stream.runForEach(entries, print)
+    yield* whileOutputIsOpen(Stream.runForEach(entries, print))
   })).pipe(Command.withDescription("Print keys and values in key order, one entry per line, all as of the same moment"))
 
 const revision = SettingText.wholeFrom(0)

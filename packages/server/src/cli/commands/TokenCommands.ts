@@ -6,7 +6,8 @@ import { Duration, Effect, Option, Redacted } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { connect } from "../Connection.ts"
 import { choice, endpoints, Json, orUndefined, repeated, timeout, valued } from "../Flags.ts"
-import { inertText, noteLine, printJson, printLine, table } from "../Output.ts"
+import { noteLine, printJson, printLine, table } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
 
 const common = { endpoints, timeout }
 
@@ -34,7 +35,7 @@ const prefix: SettingText.Notation<string> = {
 }
 
 const keysText = ({ prefixes }: TokenJson): string =>
-  prefixes.length === 0 ? "all keys" : prefixes.map((one) => `"${inertText(one)}"`).join(" ")
+  prefixes.length === 0 ? "all keys" : prefixes.map((one) => `"${escapeField(one)}"`).join(" ")
 
 const endText = ({ expiresAt }: TokenJson): string =>
   expiresAt === null ? "never" : Date.parse(expiresAt) <= Date.now() ? `${expiresAt} (expired)` : expiresAt
@@ -47,11 +48,18 @@ export const tokenTable = (tokens: ReadonlyArray<TokenJson>): string =>
 
 const create = Command.make("create", {
   ...common,
-  role: choice("role", AccessRole.literals, "What the token may do; admin also manages the cluster and its tokens"),
-  prefixes: repeated("prefix", prefix, "Allow only keys that begin with this (default: all keys)").pipe(
+  role: choice(
+    "role",
+    AccessRole.literals,
+    "What the token may do; admin also manages the cluster and its tokens",
+    "reported"
+  ),
+  prefixes: repeated("prefix", prefix, "Allow only keys that begin with this (default: all keys)", "reported").pipe(
     Flag.withDefault([])
   ),
-  expiresAt: orUndefined(valued("expires", end, "When the token ends, such as 90d or 2030-01-31 (default: never)")),
+  expiresAt: orUndefined(
+    valued("expires", end, "When the token ends, such as 90d or 2030-01-31 (default: never)", "reported")
+  ),
   name
 }, ({ endpoints, timeout, ...wanted }) =>
   Effect.gen(function*() {

@@ -8,8 +8,9 @@ import { buffer } from "node:stream/consumers"
 import { connect } from "../Connection.ts"
 import { failed, misused } from "../ExitStatus.ts"
 import { endpoints, Json, timeout } from "../Flags.ts"
-import { inertText, printLine } from "../Output.ts"
-import { readStandardInput } from "../StandardInput.ts"
+import { printLine } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
+import { readStandardInput } from "../streams/StandardInput.ts"
 import { entryLine } from "./StoreCommands.ts"
 
 /** No transaction is this long. The file may be a device without an end. */
@@ -39,7 +40,9 @@ const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"
 const linesOf = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
   if ("get" in op) {
     return [
-      response !== null && "value" in response ? entryLine(response, false) : `${inertText(op.get.key)} does not exist`
+      response !== null && "value" in response
+        ? entryLine(response, false)
+        : `${escapeField(op.get.key)} does not exist`
     ]
   }
   if (response === null) return []
@@ -48,7 +51,7 @@ const linesOf = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
     : []
   const more = "more" in response && response.more === true ? ["(there are more entries)"] : []
   if ("set" in op) {
-    return [`${"created" in response && response.created ? "created" : "set"} ${inertText(op.set.key)}`, ...previous]
+    return [`${"created" in response && response.created ? "created" : "set"} ${escapeField(op.set.key)}`, ...previous]
   }
   if ("entries" in response) {
     const { count, entries } = response
@@ -60,7 +63,10 @@ const linesOf = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
   }
   if ("delete" in op) {
     const isDone = "deleted" in response && response.deleted === true
-    return [isDone ? `deleted ${inertText(op.delete.key)}` : `${inertText(op.delete.key)} did not exist`, ...previous]
+    return [
+      isDone ? `deleted ${escapeField(op.delete.key)}` : `${escapeField(op.delete.key)} did not exist`,
+      ...previous
+    ]
   }
   return "deleted" in response ? [`deleted ${keys(Number(response.deleted))}`, ...more] : []
 }

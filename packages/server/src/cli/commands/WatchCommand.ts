@@ -6,12 +6,13 @@ import { Argument, Command } from "effect/cli"
 import { clientOptions } from "../Connection.ts"
 import { misused } from "../ExitStatus.ts"
 import { count, endpoints, Json, toggle } from "../Flags.ts"
-import { inertText, printLine } from "../Output.ts"
+import { printLine, whileOutputIsOpen } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
 
 const decoder = new TextDecoder()
 
 const entryLine = (revision: number, what: string, { key, value }: Entry): string =>
-  `${revision}\t${what}\t${inertText(key)}\t${inertText(decoder.decode(value))}`
+  `${revision}\t${what}\t${escapeField(key)}\t${escapeField(decoder.decode(value))}`
 
 /** A message as lines for people, one for each change. */
 const linesOf = (message: WatchMessage): ReadonlyArray<string> => {
@@ -21,7 +22,7 @@ const linesOf = (message: WatchMessage): ReadonlyArray<string> => {
   return events.map((event) =>
     event._tag === "Put"
       ? entryLine(revision, "set", event.entry)
-      : `${revision}\t${event._tag === "Delete" ? "deleted" : "expired"}\t${inertText(event.key)}`
+      : `${revision}\t${event._tag === "Delete" ? "deleted" : "expired"}\t${escapeField(event.key)}`
   )
 }
 
@@ -48,7 +49,7 @@ export const watchCommand = Command.make("watch", {
     yield* Stream.runForEach(watchRange(nodes, { prefix }, { initial, sinceRevision }), (message) => {
       const lines = json ? [watchText(message, null)] : linesOf(message)
       return lines.length === 0 ? Effect.void : printLine(lines.join("\n"))
-    })
+    }).pipe(whileOutputIsOpen)
   })).pipe(
     Command.withDescription("Print each change of the keys as it happens: its revision, what happened, key and value")
   )

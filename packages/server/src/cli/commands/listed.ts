@@ -2,7 +2,7 @@
 import type { ClientError, DistKvClient } from "@distkv/client"
 import type { EntriesOptions, Entry, ServiceError } from "@distkv/core"
 import { Effect, Option, Stream } from "effect"
-import { clientOptions, connect } from "../Connection.ts"
+import { clientOptions } from "../Connection.ts"
 import type { EndpointFlags } from "../Flags.ts"
 
 /** The number of entries per request. */
@@ -17,11 +17,12 @@ export const listed = Effect.fnUntraced(function*(
   range: EntriesOptions,
   limit: number | undefined
 ) {
-  const store = yield* connect(endpoints)
+  const { DistKvClient, readRange } = yield* Effect.promise(() => import("@distkv/client"))
+  const options = yield* clientOptions(endpoints)
+  const store = yield* DistKvClient.make(options)
   if (limit !== undefined) return inPages(store, range, limit)
-  const { readRange } = yield* Effect.promise(() => import("@distkv/client"))
   let hasBegun = false
-  return readRange(yield* clientOptions(endpoints), range).pipe(
+  return readRange(options, range).pipe(
     Stream.map((entry) => {
       hasBegun = true
       return entry

@@ -8,7 +8,7 @@ import type { DemoFlags } from "../commands/NodeCommands.ts"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import type { Ready } from "../node/ReadyFile.ts"
-import { noteLine, outliveReaders, printJson, printLine, shellWord, styled } from "../Output.ts"
+import { noteLine, printJson, printLine, shellWord, styled } from "../Output.ts"
 import { untilStopped } from "../Signals.ts"
 import { type DemoNode, launchNode } from "./DemoNode.ts"
 import { dataDirOf, logFileOf, makePlan, type Plan, type PlannedNode } from "./DemoPlan.ts"
@@ -137,7 +137,6 @@ const watch = (flags: DemoFlags, plan: Plan, node: DemoNode): Effect.Effect<void
   })
 
 const run = Effect.fnUntraced(function*(flags: DemoFlags) {
-  yield* outliveReaders
   const plan = yield* makePlan(flags)
   yield* Effect.mapError(exchangeKeys(flags.dir, plan), (error) => failed(error.message))
   const fresh = plan.nodes.filter((node) => isNew(flags.dir, node))

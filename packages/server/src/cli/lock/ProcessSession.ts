@@ -11,12 +11,16 @@ const pollMs = 20
 /** A process that belongs to another user, or is stuck in the kernel, can survive SIGKILL. */
 const killMs = 2000
 
-/** False if the group has ended, or may not be signalled. Windows has no groups. */
+/** False if the process has ended, or may not be signalled. */
+export const signalProcess = (pid: number, signal: NodeJS.Signals | 0): boolean =>
+  Result.isSuccess(Result.try(() => process.kill(pid, signal)))
+
+/** The same for a process group. Windows has no groups. */
 export const signalGroup = (group: number, signal: NodeJS.Signals | 0): boolean =>
-  Result.isSuccess(Result.try(() => process.kill(process.platform === "win32" ? group : -group, signal)))
+  signalProcess(process.platform === "win32" ? group : -group, signal)
 
 /** The process groups of the session that have running processes. */
-const groupsOf = (session: number): ReadonlySet<number> => {
+const listGroups = (session: number): ReadonlySet<number> => {
   if (!existsSync("/proc/self/stat")) return new Set(signalGroup(session, 0) ? [session] : [])
   return new Set(
     readdirSync("/proc").filter((name) => /^\d+$/.test(name)).flatMap((pid) => {
@@ -31,7 +35,7 @@ const groupsOf = (session: number): ReadonlySet<number> => {
 /** Sends SIGTERM, then SIGKILL after `graceMs`, and waits until no process is left. */
 export const endSession = Effect.fnUntraced(function*(session: number, graceMs: number): Effect.fn.Return<void> {
   const signalAll = (signal: NodeJS.Signals | 0): boolean => {
-    const groups = groupsOf(session)
+    const groups = listGroups(session)
     for (const group of groups) signalGroup(group, signal)
     return groups.size > 0
   }

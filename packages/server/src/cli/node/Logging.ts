@@ -1,5 +1,6 @@
 /** The node's log. It goes to standard error, as standard output is for results. */
 import { Cause, Context, Formatter, Layer, Logger, type LogLevel, References, Tracer } from "effect"
+import { escapeControls } from "../streams/Escaping.ts"
 
 /** The node of this process. Unless a flag names it, its id is known only once its directory is open. */
 export interface LoggedNode {
@@ -43,7 +44,8 @@ const textLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
 const jsonLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
   Logger.make((options) => {
     const record = Logger.formatStructured.log(options)
-    return Formatter.formatJson({ ...record, annotations: { ...record.annotations, ...idsOf(node, options) } })
+    const annotations = { ...record.annotations, ...idsOf(node, options) }
+    return escapeControls(Formatter.formatJson({ ...record, annotations }))
   })
 
 /** Writes log lines of at least `level` to standard error. */

@@ -5,6 +5,8 @@ import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect, type Scope } from "effect"
 import { existsSync } from "node:fs"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
+import { type OutputStream, StandardStreams } from "../streams/OutputStream.ts"
+import { leadsTo } from "../streams/SameFile.ts"
 
 export interface Ready {
   readonly raft: string
@@ -29,6 +31,10 @@ const on = (doing: string, file: string, run: () => Promise<void>): Effect.Effec
 
 const remove = (file: string): Effect.Effect<void, CommandFailed> => on("remove", file, () => removeFile(file))
 
+/** The standard stream that `file` names, if any. It holds other output too, so it is never replaced or removed. */
+const findStream = (file: string): Effect.Effect<OutputStream | undefined> =>
+  StandardStreams.useSync(({ stderr, stdout }) => [stdout, stderr].find((stream) => leadsTo(file, stream)))
+
 /**
  * Removes the file of a run that was killed, since programs would take it for this run's. Fails if a node runs in the
  * data directory: then the file can be that node's.
@@ -37,7 +43,7 @@ export const clearReadyFile = Effect.fnUntraced(function*(
   file: string,
   dataDir: string
 ): Effect.fn.Return<void, CommandFailed, Scope.Scope> {
-  if (!existsSync(file)) return
+  if (!existsSync(file) || (yield* findStream(file)) !== undefined) return
   if (existsSync(dataDir)) {
     yield* Effect.mapError(LmdbStorage.lockDirectory(dataDir), (error) => failed(error.message))
   }
@@ -45,8 +51,15 @@ export const clearReadyFile = Effect.fnUntraced(function*(
 }, Effect.scoped)
 
 /** Writes the file in one step, so that no reader sees a part of it. It is removed when the scope closes. */
-export const writeReadyFile = (file: string, ready: Ready): Effect.Effect<void, CommandFailed, Scope.Scope> =>
-  Effect.acquireRelease(
-    on("write", file, () => replaceFile(file, `${JSON.stringify(ready)}\n`)),
+export const writeReadyFile = Effect.fnUntraced(function*(
+  file: string,
+  ready: Ready
+): Effect.fn.Return<void, CommandFailed, Scope.Scope> {
+  const line = `${JSON.stringify(ready)}\n`
+  const stream = yield* findStream(file)
+  if (stream !== undefined) return yield* stream.write(line)
+  yield* Effect.acquireRelease(
+    on("write", file, () => replaceFile(file, line)),
     () => Effect.catch(remove(file), (error) => Effect.logWarning(error.message))
   )
+})

@@ -1,6 +1,6 @@
 /** Log lines for operators about changes of a node's role in its cluster. */
 import { DistKv, type Shutdown, type Status } from "@distkv/core"
-import { directCalls, refusalText } from "@distkv/core/internal"
+import { backendFor, refusalText } from "@distkv/core/internal"
 import { Duration, Effect } from "effect"
 
 /** How often the members are checked. The node reports other changes itself. */
@@ -18,12 +18,13 @@ export const leadershipOf = ({ clusterId, leader, nodeId, term }: Status): strin
 /** Logs changes of the leader and of the disk space, and refused members, until the node is closed. */
 export const narrate: Effect.Effect<never, Shutdown, DistKv> = Effect.gen(function*() {
   const kv = yield* DistKv
+  const backend = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
   let leadership: string | null = null
   let hasSpace = true
   let refused: ReadonlyArray<string> = []
   let isWelcome = true
   while (true) {
-    const changed = directCalls(kv)?.nextChange() ?? Effect.never
+    const changed = backend.nextChange()
     const status = yield* kv.status
     if (isWelcome && status.refused !== null) yield* Effect.logError(refusalText[status.refused])
     isWelcome = status.refused === null

@@ -11,8 +11,8 @@ import * as ServerLayer from "../../ServerLayer.ts"
 import { whatToCopy } from "../commands/KeyCommands.ts"
 import type { StartFlags } from "../commands/NodeCommands.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
-import { noteLine, outliveReaders, printJson, printLine, styled } from "../Output.ts"
-import { onHangup, outliveHangup, untilStopped } from "../Signals.ts"
+import { noteLine, printJson, printLine, styled } from "../Output.ts"
+import { ignoreHangup, onHangup, untilStopped } from "../Signals.ts"
 import { configured } from "./Configured.ts"
 import { listenerOptions } from "./ListenerFlags.ts"
 import * as Logging from "./Logging.ts"
@@ -96,9 +96,8 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
     transport: { ...transport, ...flags.transport },
     storage: { ...storage, ...flags.storage }
   }
-  yield* outliveReaders
   // A SIGHUP before the keys are loaded needs no action, as they are about to be read.
-  yield* outliveHangup
+  yield* ignoreHangup
   if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
   yield* check(flags, options.settings)
   yield* makeKeys(flags.dataDir)

@@ -3,11 +3,14 @@ import { askForCopy, endpointsOf, reasonOf } from "@distkv/client/internal"
 import { MalformedSnapshot, SnapshotReader } from "@distkv/core"
 import { openPending, type PendingFile } from "@distkv/files"
 import { Duration, Effect } from "effect"
+import { fsync } from "node:fs"
+import { promisify } from "node:util"
 import { clientOptions } from "../Connection.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import type { EndpointFlags } from "../Flags.ts"
-import { noteLine, outliveReaders, printLine } from "../Output.ts"
-import { openStandardOutput } from "./StandardOutput.ts"
+import { noteLine, printLine, shellWord } from "../Output.ts"
+import { type OutputStream, StandardStreams } from "../streams/OutputStream.ts"
+import { leadsTo, statFile } from "../streams/SameFile.ts"
 
 interface Flags {
   readonly endpoints: EndpointFlags
@@ -42,7 +45,26 @@ const copy = async (
   return { bytes, revision: header.revision, keys: header.keys }
 }
 
-const wordsFor = (cause: unknown): string => {
+/** Writes to a standard stream. Its file is not replaced, since the shell may have opened it for appending. */
+const openStream = ({ sink: { descriptor, send } }: OutputStream): PendingFile => ({
+  write: (bytes) => new Promise((resolve, reject) => send(bytes, (error) => error == null ? resolve() : reject(error))),
+  commit: async () => {
+    const stats = statFile(descriptor)
+    if (stats?.isFile() === true || stats?.isBlockDevice() === true) await promisify(fsync)(descriptor!)
+  },
+  discard: async () => {}
+})
+
+/** The standard stream that receives the backup, if any, and the ways to print that do not write into the backup. */
+const chooseStreams = Effect.fnUntraced(function*(file: string) {
+  const { stderr, stdout } = yield* StandardStreams
+  const stream = file === "-" ? stdout : [stdout, stderr].find((one) => leadsTo(file, one))
+  const note = leadsTo(stream?.sink.descriptor, stderr) ? () => Effect.void : noteLine
+  const name = stream === undefined ? file : stream === stdout ? "on standard output" : "on standard error"
+  return { stream, name, note, report: stream === stdout ? note : printLine }
+})
+
+const describeFailure = (cause: unknown): string => {
   if (cause instanceof MalformedSnapshot) return `the node's response is damaged: ${cause.message}`
   const code = cause instanceof Error && "code" in cause ? cause.code : undefined
   if (code === "EPIPE") return "the program that reads it exited too early"
@@ -53,19 +75,17 @@ export const backup = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
     const { json, timeout } = flags
     const endpoints = yield* Effect.fromResult(endpointsOf(yield* clientOptions(flags.endpoints)))
-    const isOutput = flags.file === "-"
-    if (isOutput && process.stdout.isTTY) {
+    const { name, note, report, stream } = yield* chooseStreams(flags.file)
+    if (stream?.sink.isTerminal === true) {
       return yield* misused(
         "a backup is binary data, which a terminal cannot show: redirect standard output to a file or a program"
       )
     }
-    // If its reader stops early, the backup has failed.
-    if (isOutput) yield* outliveReaders
-    const name = isOutput ? "on standard output" : flags.file
-    const refused = (cause: unknown): CommandFailed => failed(`the backup ${name} failed: ${wordsFor(cause)}`)
+    const refused = (cause: unknown): CommandFailed => failed(`the backup ${name} failed: ${describeFailure(cause)}`)
     const file = yield* Effect.acquireRelease(
       Effect.tryPromise({
-        try: (signal) => isOutput ? openStandardOutput() : openPending(flags.file, { mode: ownerOnly, signal }),
+        try: async (signal) =>
+          stream === undefined ? await openPending(flags.file, { mode: ownerOnly, signal }) : openStream(stream),
         catch: refused
       }),
       (pending) => Effect.ignore(Effect.tryPromise(() => pending.discard())),
@@ -77,10 +97,11 @@ export const backup = (flags: Flags) =>
       Effect.tryPromise({ try: (signal) => copy(body, file, signal), catch: refused }),
       Effect.mapError(untilDead, refused)
     )
-    const say = isOutput ? noteLine : printLine
     if (json) {
-      return yield* say(JSON.stringify({ file: flags.file, bytes, keys, revision: String(revision), endpoint }))
+      return yield* report(JSON.stringify({ file: flags.file, bytes, keys, revision: String(revision), endpoint }))
     }
-    yield* say(`${name}: ${keys} ${keys === 1 ? "key" : "keys"} as of revision ${revision}, ${bytes} bytes`)
-    yield* noteLine(`restore it with: distkv restore ${isOutput ? "FILE" : flags.file} --data-dir DIR`)
+    yield* report(`${name}: ${keys} ${keys === 1 ? "key" : "keys"} as of revision ${revision}, ${bytes} bytes`)
+    yield* note(
+      `restore it with: distkv restore ${stream === undefined ? shellWord(flags.file) : "FILE"} --data-dir DIR`
+    )
   }))

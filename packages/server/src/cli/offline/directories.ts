@@ -19,6 +19,7 @@ const harmless: ReadonlySet<string> = new Set([
   "authenticated.key.lock",
   "operator.token",
   "operator.url",
+  "operator.listen",
   "lock",
   "replacement.unfinished",
   "replacement",

@@ -1,11 +1,13 @@
 /** Checks a data directory, record by record. */
-import { isToBeReplaced, Offline } from "@distkv/core/internal"
+import { isToBeReplaced } from "@distkv/core"
+import { Offline } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect, Layer, Result } from "effect"
 import { spawn } from "node:child_process"
 import { failed } from "../ExitStatus.ts"
 import { replacementOf } from "../node/replacing.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
+import { exitBySignal } from "../Signals.ts"
 import { checkThere } from "./directories.ts"
 
 interface Flags {
@@ -85,6 +87,9 @@ const look = Effect.fnUntraced(function*(flags: Flags) {
   })
 })
 
+/** A damaged file can cause these signals. Any other one comes from outside, and says nothing about the data. */
+const crashSignals: ReadonlySet<string> = new Set(["SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGSEGV", "SIGTRAP"])
+
 type Ended = { readonly status: number | null; readonly signal: string | null }
 
 /** Runs the same command in another process. */
@@ -106,6 +111,8 @@ const lookElsewhere = (flags: Flags): Effect.Effect<Ended> =>
 export const verify = Effect.fnUntraced(function*(flags: Flags) {
   if (process.env[inside] === "1") return yield* look(flags)
   const { signal, status } = yield* lookElsewhere(flags)
+  if (signal === "SIGINT") return exitBySignal(signal)
+  if (signal !== null && !crashSignals.has(signal)) return yield* failed(`the check did not finish: ${signal}`)
   if (signal !== null) {
     return yield* report(
       flags,

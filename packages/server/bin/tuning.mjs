@@ -1,0 +1,51 @@
+/**
+ * The options of Node and V8 for processes that run nodes:
+ *
+ * - A limit for the young generation of the heap. By default, it grows to 128 MiB on a large machine, although a node
+ *   needs only 32 MiB and is no faster with more. It is smaller in a small container.
+ * - One thread for V8's own work instead of four. When three nodes shared two processors, these threads kept nodes from
+ *   running for up to 12 ms. With one thread, the 99th percentile of their writes is a fifth lower.
+ * - No allocation directly in the old generation. V8 decides on that from a sample, and with many connections it may
+ *   choose objects that refer to requests. Finished requests then survive, and a write costs a sixth more.
+ * - An initial size for the old generation. V8 lets a small heap grow by so little that each checkpoint can cause a
+ *   full garbage collection. A process with a limited heap or a small container is short of memory, and goes without.
+ */
+
+/** The memory that the manual recommends for a node. */
+const ampleBytes = 512e6
+
+/**
+ * The names of the options in these arguments.
+ * @param {ReadonlyArray<string>} options
+ */
+const listNames = (options) => options.map((option) => option.replace(/=.*/s, "").replaceAll("_", "-"))
+
+/**
+ * The options to add to the given ones. They must be set before the heap exists.
+ * @param {ReadonlyArray<string>} given
+ * @param {number | undefined} memoryLimit The result of `process.constrainedMemory()`: 0 or undefined without a limit.
+ */
+export const chooseHeapOptions = (given, memoryLimit) => {
+  const names = listNames(given)
+  const share = Math.min(1, (memoryLimit || ampleBytes) / ampleBytes)
+  const isShort = share < 1 || names.some((name) => /^--max-(old-space|heap)-size/.test(name))
+  // V8 rounds the size up to a power of two.
+  const semiSpace = Math.max(1, 2 ** Math.floor(Math.log2(16 * share)))
+  const wanted = [`--max-semi-space-size=${semiSpace}`, "--v8-pool-size=1", "--no-allocation-site-pretenuring"]
+  if (!isShort) wanted.push("--initial-old-space-size=128")
+  return wanted.filter((option) => !names.includes(option.replace(/=.*/, "")))
+}
+
+/**
+ * By default, V8 marks its whole heap after every 64 MiB of allocated buffers, even if they were released at once. With
+ * large values, that took half of a node's processor time. With this option, buffers count as part of the heap. It is
+ * returned only for the Node versions that are known to have it, because others would print a warning.
+ * @param {ReadonlyArray<string>} given
+ * @param {string} nodeVersion
+ */
+export const chooseBufferOption = (given, nodeVersion) => {
+  const option = "external-memory-accounted-in-global-limit"
+  const major = Number.parseInt(nodeVersion, 10)
+  const isKnown = major >= 24 && major <= 26
+  return isKnown && !listNames(given).some((name) => name.endsWith(option)) ? `--${option}` : undefined
+}

@@ -1,0 +1,35 @@
+/** Gives the command of `lock` and `elect` what this process inherited, as far as Node allows. */
+import { environmentName } from "@distkv/core/internal"
+import { Result } from "effect"
+import type { StdioOptions } from "node:child_process"
+import { existsSync, readFileSync } from "node:fs"
+import { basename } from "node:path"
+import { isatty } from "node:tty"
+
+/** Standard input, output and error, and the other inherited descriptors, which `bin/descriptors.mjs` has found. */
+export const inheritedStdio = (): StdioOptions =>
+  (globalThis as Record<symbol, StdioOptions | undefined>)[Symbol.for("distkv.inheritedStdio")] ?? "inherit"
+
+/** The environment without the variables of `flags`. To a `distkv` in the command, they would mean something else. */
+export const environmentWithout = (flags: ReadonlyArray<string>): NodeJS.ProcessEnv => {
+  const own = new Set(flags.map((flag) => environmentName(flag)))
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !own.has(name)))
+}
+
+const parentIgnoresHangup = (): boolean => {
+  const status = Result.getOrElse(Result.try(() => readFileSync(`/proc/${process.ppid}/status`, "latin1")), () => "")
+  // SIGHUP is the lowest bit of the mask.
+  return /^SigIgn:\s*[0-9a-f]*[13579bdf]$/m.test(status)
+}
+
+/**
+ * True if this process was started with SIGHUP ignored. Node resets ignored signals before any script runs, so only
+ * traces remain: bash and zsh name the program that they start in `_`, and a script below `nohup` still ignores SIGHUP.
+ */
+export const isBelowNohup = (): boolean => basename(process.env["_"] ?? "") === "nohup" || parentIgnoresHangup()
+
+const nohup = "/usr/bin/nohup"
+
+/** Node cannot start a child with an ignored signal, but `nohup` can. On a terminal, it would redirect the streams. */
+export const withHangupIgnored = (words: ReadonlyArray<string>): ReadonlyArray<string> =>
+  existsSync(nohup) && ![0, 1, 2].some((descriptor) => isatty(descriptor)) ? [nohup, "--", ...words] : words

@@ -13,7 +13,7 @@ describe("slow and idle clients (H02)", () => {
         for (const bytes of ["", "GET /livez HTT", head("GET /livez", []).slice(0, -2)]) {
           const connection = yield* open(port)
           yield* connection.send(bytes)
-          assertProblem(yield* connection.reply(), 408, "InvalidRequest")
+          assertProblem(yield* connection.reply(), 408, "DeadlineExceeded")
           yield* connection.end
         }
         assert.strictEqual((yield* ask("GET /livez")).status, 200)
@@ -34,7 +34,7 @@ describe("slow and idle clients (H02)", () => {
         ) {
           const connection = yield* open(port)
           yield* connection.send(head(line, headers) + "1\r\nx")
-          assertProblem(yield* connection.reply(), 408, "InvalidRequest")
+          assertProblem(yield* connection.reply(), 408, "DeadlineExceeded")
           yield* connection.end
         }
         yield* untilMetric(port, "distkv_http_body_bytes", 0)

@@ -9,7 +9,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import { noCache, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
-import { answerBroken } from "../protocol/BrokenRequest.ts"
+import { answerBroken, closeIfSilent } from "../protocol/BrokenRequest.ts"
 import { grantRights } from "./ConnectionRights.ts"
 import { Connections } from "./Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
@@ -147,6 +147,7 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
     writeAnswer(response, problemAnswer(problemOf(error, 417)), true)
   })
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => answerBroken(error, socket))
+  server.on("timeout", closeIfSilent)
   yield* Effect.acquireRelease(
     bind(server, host.replace(/^\[(.*)\]$/, "$1"), port, warn),
     () => close(server, connections)

@@ -29,7 +29,7 @@ export const identify = async (): Promise<void> => rights.set(await call<Rights>
 
 export const signIn = async (text: string): Promise<void> => {
   const given = text.trim().replace(/^Bearer\s+/i, "")
-  if (!/^[!-~]+$/.test(given)) throw new Error("this is not a token: paste the whole word that begins with dkv_")
+  if (!/^dkv_[!-~]+$/.test(given)) throw new Error("this is not a token: paste the whole word that begins with dkv_")
   token.set(given)
   await identify()
   storage()?.setItem(item, given)

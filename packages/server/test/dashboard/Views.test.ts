@@ -40,6 +40,25 @@ describe.runIf(chromiumFile !== undefined)("the dashboard", () => {
     assert.match(await page.evaluate("getComputedStyle(document.body).backgroundColor"), /^rgb\(\d\d, \d\d, \d\d\)$/)
   })
 
+  it("keeps the badges of members within their columns at every width", async () => {
+    const { url } = await memoryNode()
+    const page = await visit(`${url}/livez`)
+    await page.route("**/v1/cluster", async (route) => {
+      const json = await (await route.fetch()).json()
+      json.members.push({ ...json.members[0], id: "away", role: "candidate", healthy: false, lastContactMs: null })
+      await route.fulfill({ json })
+    })
+    await page.goto(url)
+    await expectText(region(page, "Members"), "unreachable")
+    const overflowing = `[...document.querySelectorAll("td .badge")]
+      .filter((badge) => badge.scrollWidth > badge.parentNode.clientWidth - 4).map((badge) => badge.innerText)`
+    for (const width of [720, 800, 1079, 1080, 1100, 1400]) {
+      await page.setViewportSize({ width, height: 800 })
+      assert.deepStrictEqual(await page.evaluate(overflowing), [], `at ${width} px`)
+    }
+    await page.unrouteAll({ behavior: "wait" })
+  })
+
   it("shows who holds a lock and who waits, as the store decides it", async () => {
     const { kv, run, url } = await memoryNode()
     const lock = kv.lock("jobs/mail", { permits: 2, ttl: "1 hour" })

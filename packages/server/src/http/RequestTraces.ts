@@ -10,6 +10,7 @@ import { Effect, Option, Result, type Tracer } from "effect"
 import { Headers, HttpTraceContext } from "effect/http"
 import { HttpApi } from "effect/http-api"
 import type { IncomingMessage, ServerResponse } from "node:http"
+import { TLSSocket } from "node:tls"
 import type { Handler } from "./listener/HttpListener.ts"
 import { splitTarget } from "./protocol/RequestTarget.ts"
 import { type Resource, resourceOf } from "./routes/RouteTable.ts"
@@ -27,11 +28,15 @@ const tracedPaths = (): ReadonlyMap<Resource | undefined, string> => {
   return paths
 }
 
+/** A later version begins with the fields of version 00, and may have more. Version ff is invalid. */
+const laterVersion = /^(?!00|ff)[0-9a-f]{2}(-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2})(?:-.*)?$/
+
 /** The caller's span. An invalid `traceparent` is ignored, as W3C Trace Context requires. */
-const parentOf = ({ headers: { traceparent } }: IncomingMessage): Tracer.ExternalSpan | undefined =>
-  typeof traceparent === "string"
-    ? Option.getOrUndefined(HttpTraceContext.w3c(Headers.fromRecordUnsafe({ traceparent })))
-    : undefined
+const parentOf = ({ headers: { traceparent: text } }: IncomingMessage): Tracer.ExternalSpan | undefined => {
+  if (typeof text !== "string") return undefined
+  const traceparent = text.replace(laterVersion, "00$1")
+  return Option.getOrUndefined(HttpTraceContext.w3c(Headers.fromRecordUnsafe({ traceparent })))
+}
 
 const under = (span: Tracer.Span): UnderSpan => (effect) =>
   Effect.withTracerEnabled(Effect.withParentSpan(effect, span, { captureStackTrace: false }), true)
@@ -60,6 +65,7 @@ export const withTraces = (serving: Serving, spans: Spans | null, handler: Handl
       const attributes = {
         "http.request.method": method,
         "http.route": path,
+        "url.scheme": request.socket instanceof TLSSocket ? "https" : "http",
         ...(status === undefined ? { "distkv.outcome": "aborted" } : { "http.response.status_code": status }),
         ...(node !== undefined && { "distkv.node.id": node })
       }

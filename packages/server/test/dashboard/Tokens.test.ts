@@ -35,8 +35,11 @@ describe.runIf(chromiumFile !== undefined)("the dashboard with a token", () => {
     assert.deepStrictEqual([...await owners(token)], [["26", "app"]])
     assert.sameMembers([...(await owners(admin)).values()], ["app", null])
     const page = await visit(`${url}/#/keys`)
-    await signIn(page, "dkv_wrong")
-    await expectText(page.getByRole("alert"), /token/)
+    for (const [wrong, answer] of [["dkv_wrong", "not known"], ["password", "not a token"]] as const) {
+      await signIn(page, wrong)
+      await expectText(page.getByRole("alert"), answer)
+      assert.notMatch(await page.getByRole("alert").innerText(), /--|DISTKV_|Authorization/)
+    }
     await signIn(page, ` ${token} `)
     await expectTexts(page.locator("li"), ["app/", "lock/app"])
     await page.goto(`${url}/#/locks`)
@@ -58,6 +61,14 @@ describe.runIf(chromiumFile !== undefined)("the dashboard with a token", () => {
     await signIn(page, admin)
     await saveDraft(page)
     assert.strictEqual(await textOf("app/a"), "draft")
+  })
+
+  it("is not needed for the page that describes the routes", async () => {
+    const { url } = await memoryNode()
+    await createToken(url, { name: "root", role: "admin" })
+    const page = await visit(`${url}/docs`)
+    await expectText(page.locator("main"), "/v1/tokens")
+    assert.strictEqual((await fetch(`${url}/v1/tokens`)).status, 401)
   })
 
   it("offers a reader no edits, waits out its rate limit, and forgets it on signing out", async () => {

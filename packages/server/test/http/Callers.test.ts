@@ -118,11 +118,11 @@ describe("who may call without credentials", () => {
           }
         }
         assertProblem(yield* ask("POST /key", [own, "Sec-Fetch-Site: cross-site"], '{"a":"b"}'), 403, "Forbidden")
-        assertProblem(yield* ask("GET /docs", [own, "Sec-Fetch-Site: cross-site"]), 403, "Forbidden")
+        assertProblem(yield* ask("GET /v1/cluster", [own, "Sec-Fetch-Site: cross-site"]), 403, "Forbidden")
         assert.strictEqual(store.commands, 0)
         assert.strictEqual((yield* ask("PUT /v1/kv/k", [own, `Origin: http://localhost:${port}`])).status, 200)
-        assert.strictEqual((yield* ask("GET /docs", [own, "Sec-Fetch-Site: same-origin"])).status, 200)
-        assert.strictEqual((yield* ask("GET /docs", [own, "Sec-Fetch-Site: none"])).status, 200)
+        assert.strictEqual((yield* ask("GET /v1/cluster", [own, "Sec-Fetch-Site: same-origin"])).status, 200)
+        assert.strictEqual((yield* ask("GET /v1/cluster", [own, "Sec-Fetch-Site: none"])).status, 200)
       })
     ))
 

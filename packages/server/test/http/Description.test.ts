@@ -97,7 +97,7 @@ describe("the interface's own description", () => {
         }
         const page = (yield* ask("GET /docs")).body
         for (const [, source] of page.matchAll(/(?:src|href)="([^"]+)"/g)) {
-          assert.strictEqual((yield* ask(`GET ${source}`)).status, 200, source)
+          assert.strictEqual((yield* ask(`GET /${source}`)).status, 200, source)
         }
       })
     ))

@@ -65,6 +65,19 @@ describe("the OpenAPI document", () => {
       })
     ))
 
+  it.live("allows only the values of flags that the server accepts", () =>
+    serving(({ ask }) =>
+      Effect.gen(function*() {
+        const { paths } = JSON.parse((yield* ask("GET /openapi.json")).body)
+        const schemaOf = ({ parameters }: { parameters: Array<{ name: string; schema: unknown }> }, name: string) =>
+          parameters.find((one) => one.name === name)?.schema
+        for (const call of [paths["/v1/kv"].delete, paths["/v1/watch"].get]) {
+          assert.deepStrictEqual(schemaOf(call, "all"), { type: "boolean", enum: [true] })
+        }
+        assert.deepStrictEqual(schemaOf(paths["/v1/kv"].get, "reverse"), { type: "boolean" })
+      })
+    ))
+
   it.live("names headers that are there", () =>
     serving(({ ask, store }) =>
       Effect.gen(function*() {

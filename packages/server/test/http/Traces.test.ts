@@ -104,6 +104,22 @@ describe("traces over HTTP", () => {
       })
     ))
 
+  it.live("continue a traceparent of a later version, and name the scheme", () =>
+    tracing((ask, { paths, spans }) =>
+      Effect.gen(function*() {
+        const ids = parent.slice(3)
+        for (
+          const text of [`01-${ids}-01`, `cc-${ids}-01-more`, `ff-${ids}-01`, `00-${ids}-01-more`, `01-${ids}-01x`]
+        ) {
+          yield* ask("GET /v1/kv/k", [`traceparent: ${text}`])
+        }
+        yield* paths
+        const requests = spans.filter(({ kind }) => kind === "server")
+        assert.deepStrictEqual(requests.map((span) => span.traceId === traceId), [true, true, false, false, false])
+        assert.strictEqual(requests[0]?.attributes.get("url.scheme"), "http")
+      })
+    ))
+
   it.live("begin anew if traceparent is invalid", () =>
     tracing((ask, { spans }) =>
       Effect.gen(function*() {

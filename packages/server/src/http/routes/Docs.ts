@@ -5,19 +5,19 @@ import { docsPage, docsPolicy, docsScript, docsStyle } from "./DocsPage.ts"
 import { openApiDocument } from "./OpenApiDocument.ts"
 import type { Resource } from "./RouteTable.ts"
 
-/** A page that is made when it is first asked for. */
+/** A page that is made on first use. It is public: it has nothing of the cluster, and a browser sends no token. */
 const page = (contentType: string, make: () => string): RawRow => {
   let answer: Answer | undefined
   return {
     operation: null,
-    rights: "read",
+    rights: "public",
     local: true,
     serve: (_route, { replies, state: { draining } }, _request, response) => {
       answer ??= {
         status: 200,
         headers: `Content-Type: ${contentType}\r\nContent-Security-Policy: ${docsPolicy}\r\n` +
           `X-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\n${noCache}`,
-        body: make()
+        body: Buffer.from(make())
       }
       replies.write(response, answer, draining)
     }

@@ -1,4 +1,7 @@
-/** The page at `/docs`, which displays the OpenAPI document. It loads nothing from other hosts. */
+/**
+ * The page at `/docs`, which displays the OpenAPI document. It loads nothing from other hosts.
+ * Its links are relative, so that a proxy can serve it below a path.
+ */
 
 /** The page may run its own script and style, and load the document from this origin. */
 export const docsPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " +
@@ -10,13 +13,13 @@ export const docsPage = `<!doctype html>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>distkv: HTTP interface</title>
-<link rel="stylesheet" href="/docs/style.css">
+<link rel="stylesheet" href="docs/style.css">
 </head>
 <body>
-<header><h1>distkv</h1><p id="about">Loading…</p><p><a href="/openapi.json">openapi.json</a></p></header>
+<header><h1>distkv</h1><p id="about">Loading…</p><p><a href="openapi.json">openapi.json</a></p></header>
 <main id="calls"></main>
-<noscript><p>This page requires JavaScript. The same content is in <a href="/openapi.json">openapi.json</a>.</p></noscript>
-<script src="/docs/script.js"></script>
+<noscript><p>This page requires JavaScript. The same content is in <a href="openapi.json">openapi.json</a>.</p></noscript>
+<script src="docs/script.js"></script>
 </body>
 </html>
 `
@@ -90,7 +93,7 @@ const show = (doc) => {
   }
   document.getElementById("calls").append(...groups.values())
 }
-fetch("/openapi.json").then((reply) => reply.json()).then(show, (error) => {
+fetch("openapi.json").then((reply) => reply.json()).then(show, (error) => {
   document.getElementById("about").textContent = "The document could not be loaded: " + error
 })
 `

@@ -50,13 +50,16 @@ const schemas: Readonly<Record<string, object>> = {
   }
 }
 
-const isFlag = (schema: object): boolean =>
-  "enum" in schema && Array.isArray(schema.enum) && schema.enum.includes("true")
-
-const described = (parameter: Parameter): Parameter => {
-  const schema = schemas[parameter.name] ?? (isFlag(parameter.schema) ? { type: "boolean" } : parameter.schema)
-  return { ...parameter, schema }
+/** Converts the texts `true` and `false` to booleans, of which some flags allow only `true`. */
+const asFlag = (schema: object): object => {
+  if (!("enum" in schema) || !Array.isArray(schema.enum) || !schema.enum.includes("true")) return schema
+  return schema.enum.includes("false") ? { type: "boolean" } : { type: "boolean", enum: [true] }
 }
+
+const described = (parameter: Parameter): Parameter => ({
+  ...parameter,
+  schema: schemas[parameter.name] ?? asFlag(parameter.schema)
+})
 
 const header = (description: string, required = true): OpenApi.OpenAPISpecHeader => ({
   description,

@@ -13,6 +13,7 @@ import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import { pastOf, type SnapshotRow, snapshotVersion } from "../domain/Snapshot.ts"
 import type { ReadSnapshot } from "./MemorySnapshot.ts"
+import { partition, scanSorted } from "./SortedKeys.ts"
 import type {
   Checkpoint,
   DeletedKey,
@@ -146,7 +147,7 @@ export class MemoryPast {
   clone(): MemoryPast {
     const copy = new MemoryPast()
     copy.since = this.since
-    copy.steps.push(...this.steps)
+    for (const step of this.steps) copy.steps.push(step)
     copy.isKept = this.isKept
     copy.settled = this.settled
     for (const [key, entry] of this.replaced) copy.replaced.set(key, entry)
@@ -227,16 +228,7 @@ const countUpTo = <A>(
   sorted: Pick<ReadonlyArray<A>, "at" | "length">,
   revisionOf: (element: A) => Revision,
   revision: Revision
-): number => {
-  let low = 0
-  let high = sorted.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (revisionOf(sorted.at(middle)!) <= revision) low = middle + 1
-    else high = middle
-  }
-  return low
-}
+): number => partition(sorted, (element) => revisionOf(element) <= revision)
 
 /** A state in memory, as the reads of its past need it. */
 export interface MemoryRows {
@@ -273,10 +265,6 @@ const bytesAfter = (state: MemoryRows, revision: Revision): number => {
   return meta.historyBytes - before + eventOverhead * state.past.eventsAfter(revision)
 }
 
-const isIn = (key: Key, { from, prefix, to }: Scan): boolean =>
-  (from === null || compareKeys(key, from) >= 0) && (to === null || compareKeys(key, to) < 0) &&
-  (prefix === null || key.startsWith(prefix))
-
 /** The reads of the past over a state that may be replaced meanwhile. */
 export const pastStore = (state: MemoryRows): PastStore => ({
   since: () => state.past.since,
@@ -285,10 +273,7 @@ export const pastStore = (state: MemoryRows): PastStore => ({
     const entry = found === undefined ? state.get(key) ?? null : found
     return entry !== null && keysOnly ? withoutValue(entry) : entry
   },
-  deletedUnsafe: (scan) => {
-    const found = state.past.deletedKeys().filter(({ key }) => isIn(key, scan))
-    return scan.reverse ? found.reverse() : found
-  },
+  deletedUnsafe: (scan) => scanSorted(state.past.deletedKeys(), ({ key }) => key, scan),
   bytesAfterUnsafe: (revision) => bytesAfter(state, revision),
   copy: (scan) => Effect.sync(() => copyOf(state, scan))
 })

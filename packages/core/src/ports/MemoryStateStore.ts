@@ -15,6 +15,7 @@ import { SessionRowMap } from "../domain/SessionRow.ts"
 import { HistoryFloor } from "./HistoryFloor.ts"
 import { MemoryPast, metadataOf, pastStore } from "./MemoryPast.ts"
 import { MemoryReceiver, type ReadSnapshot, snapshotOf } from "./MemorySnapshot.ts"
+import { partition, scanSorted } from "./SortedKeys.ts"
 import type {
   Checkpoint,
   HistoryEvent,
@@ -72,10 +73,8 @@ export class MemoryState {
   }
 
   *scan(scan: Scan): Generator<Entry, void, undefined> {
-    const { keys } = this
-    const [begin, end] = bounds(keys, scan)
-    for (let i = 0; i < end - begin; i++) {
-      const entry = this.rows.get(keys[scan.reverse ? end - 1 - i : begin + i]!)!
+    for (const key of scanSorted(this.keys, (one) => one, scan)) {
+      const entry = this.rows.get(key)!
       yield scan.keysOnly ? withoutValue(entry) : entry
     }
   }
@@ -152,39 +151,6 @@ export const pageOf = (
 }
 
 const everything: Scan = { from: null, to: null, prefix: null, reverse: false, keysOnly: false }
-
-/**
- * The number of leading elements that satisfy `before`. It must hold for the beginning of `sorted` and for nothing
- * after it.
- */
-const partition = <A>(
-  sorted: Pick<ReadonlyArray<A>, "length" | "at">,
-  before: (element: A) => boolean
-): number => {
-  let low = 0
-  let high = sorted.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (before(sorted.at(middle)!)) low = middle + 1
-    else high = middle
-  }
-  return low
-}
-
-/** The places in the sorted `keys` at which the scan begins (inclusive) and ends (exclusive). */
-const bounds = (keys: ReadonlyArray<Key>, { from, prefix, to }: Scan): readonly [begin: number, end: number] => {
-  const begin = partition(
-    keys,
-    (key) => (from !== null && compareKeys(key, from) < 0) || (prefix !== null && compareKeys(key, prefix) < 0)
-  )
-  const end = partition(
-    keys,
-    (key) =>
-      (to === null || compareKeys(key, to) < 0) &&
-      (prefix === null || compareKeys(key, prefix) < 0 || key.startsWith(prefix))
-  )
-  return [begin, end]
-}
 
 const merge = (left: ReadonlyArray<Key>, right: ReadonlyArray<Key>): ReadonlyArray<Key> => {
   const merged: Array<Key> = []

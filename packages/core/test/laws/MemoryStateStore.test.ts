@@ -20,6 +20,12 @@ describe("the state in memory", () => {
     it.effect(name, () => check(harness()))
   }
 
+  it("copies a past of more checkpoints than a call can have arguments", () => {
+    const { past } = new MemoryStateStore.MemoryState()
+    for (let before = 0; before < 500_000; before++) past.steps.push({ history: [], rows: [], before })
+    assert.strictEqual(past.clone().steps.length, 500_000)
+  })
+
   it("keeps nothing of the packet that a value came in once its event has left", () => {
     const state = new MemoryStateStore.MemoryState()
     const machine = new StateMachine(MemoryStateStore.make(state), null)

@@ -43,9 +43,9 @@ export const withTransaction =
         Effect.tap(() => {
           const target = innermostOpen(outer)
           if (target === null) return Effect.orDie(commit(own))
-          target.steps.push(...own.steps)
-          target.guards.push(...own.guards)
-          target.ops.push(...own.ops)
+          for (const step of own.steps) target.steps.push(step)
+          for (const guard of own.guards) target.guards.push(guard)
+          for (const op of own.ops) target.ops.push(op)
           for (const [key, id] of own.requests) target.requests.set(key, id)
           return Effect.void
         })
@@ -67,7 +67,7 @@ export const addToTransaction = (txn: Pick<Txn, "if" | "then">): Effect.Effect<v
         "ClusterSchema.WithTransaction, and call it before the handler ends"
       return Effect.die(new ClusterRefused({ reason: "NoTransaction", message }))
     }
-    transaction.guards.push(...txn.if ?? [])
-    transaction.ops.push(...txn.then ?? [])
+    for (const guard of txn.if ?? []) transaction.guards.push(guard)
+    for (const op of txn.then ?? []) transaction.ops.push(op)
     return Effect.void
   })

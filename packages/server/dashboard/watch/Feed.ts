@@ -70,7 +70,7 @@ export class Feed {
         this.#update({ error: undefined })
         continue
       }
-      this.#arrived.push(...changesOf(message))
+      for (const change of changesOf(message)) this.#arrived.push(change)
       this.#next = Math.max(this.#next ?? 0, Number(message.revision) + 1)
       if (isWanted()) return
     }

@@ -114,8 +114,8 @@ export const list = Effect.fnUntraced(function*(dataDir: string): Effect.fn.Retu
   for (const name of trustFiles) {
     const file = path.join(dataDir, name)
     const parsed = parseAuthorizedKeys((yield* readFile(file)) ?? "")
-    keys.push(...parsed.keys.map((key) => trusted(key, file, own)))
-    refused.push(...parsed.rejected.map((line) => ({ ...line, file })))
+    for (const key of parsed.keys) keys.push(trusted(key, file, own))
+    for (const line of parsed.rejected) refused.push({ ...line, file })
   }
   return { keys, refused }
 })

@@ -5,7 +5,7 @@
  * Single keys are in a map. The other intervals are under their stem, the beginning that all their keys have in common.
  * Those with the same stem share a search tree, which only keys with that beginning reach.
  */
-import { type KeyInterval, onlyKey, stemOf } from "../../domain/KeyInterval.ts"
+import { findStem, type KeyInterval, onlyKey } from "../../domain/KeyInterval.ts"
 import { HashFilter, hashOf, hashOfBytes } from "./HashFilter.ts"
 import { added, contains, type Node, search, valueOf, without } from "./IntervalTree.ts"
 import { PrefixMap } from "./PrefixMap.ts"
@@ -27,7 +27,7 @@ export class IntervalIndex<A> {
   get(interval: KeyInterval): A | undefined {
     return isOneKey(interval)
       ? this.keys.get(interval.from)
-      : valueOf(this.trees.get(stemOf(interval)) ?? null, interval)
+      : valueOf(this.trees.get(findStem(interval)) ?? null, interval)
   }
 
   /** Adds a value under an interval that has none. */
@@ -37,7 +37,7 @@ export class IntervalIndex<A> {
       this.filter.add(hashOfEnd(interval.from))
       return
     }
-    const stem = stemOf(interval)
+    const stem = findStem(interval)
     this.drawn = (Math.imul(this.drawn, 1_664_525) + 1_013_904_223) >>> 0
     this.trees.set(stem, added(this.trees.get(stem) ?? null, interval, value, this.drawn))
   }
@@ -47,7 +47,7 @@ export class IntervalIndex<A> {
       if (this.keys.delete(interval.from)) this.filter.remove(hashOfEnd(interval.from))
       return
     }
-    const stem = stemOf(interval)
+    const stem = findStem(interval)
     const root = without(this.trees.get(stem) ?? null, interval)
     if (root === null) this.trees.delete(stem)
     else this.trees.set(stem, root)

@@ -6,7 +6,7 @@
  * Invariant: each key is changed at most once. So a range that was deleted stays empty, and later operations skip it.
  */
 import { compareKeys, type Entry, type Key, withoutValue } from "../../domain/Entry.ts"
-import { type KeyInterval, keysWith, overlapOf } from "../../domain/KeyInterval.ts"
+import { intersect, type KeyInterval, keysWith } from "../../domain/KeyInterval.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { isAttachingSet, type SetFlaw, type TxnOperationOf } from "../../domain/Txn.ts"
@@ -25,7 +25,7 @@ const allKeys: KeyInterval = { from: "", to: null }
 
 /** The keys of a scan; null if it can have none. */
 const intervalOf = ({ from, prefix, to }: Scan): KeyInterval | null =>
-  overlapOf({ from: from ?? "", to }, prefix === null ? allKeys : keysWith(prefix))
+  intersect({ from: from ?? "", to }, prefix === null ? allKeys : keysWith(prefix))
 
 export class TxnView {
   /** The machine's `work` at which the turn ends. */
@@ -103,7 +103,7 @@ export class TxnView {
     const gap = intervalOf(scan)
     if (gap === null) return
     const sides = [{ from: "", to: gap.from }, ...(gap.to === null ? [] : [{ from: gap.to, to: null }])]
-    this.uncleared = this.uncleared.flatMap((part) => sides.flatMap((side) => overlapOf(part, side) ?? []))
+    this.uncleared = this.uncleared.flatMap((part) => sides.flatMap((side) => intersect(part, side) ?? []))
   }
 
   /** Gives the entries of a range after the operations so far to `each`, until that returns false. */
@@ -145,7 +145,7 @@ export class TxnView {
   private partsOf(scan: Scan): ReadonlyArray<Scan> {
     const whole = intervalOf(scan)
     if (whole === null) return []
-    const parts = this.uncleared.flatMap((part) => overlapOf(part, whole) ?? []).map((part) => ({ ...scan, ...part }))
+    const parts = this.uncleared.flatMap((part) => intersect(part, whole) ?? []).map((part) => ({ ...scan, ...part }))
     return scan.reverse ? parts.toReversed() : parts
   }
 }

@@ -60,7 +60,7 @@ class Check {
     const model = watches.modelOf(this.applied)
     if (revision >= model.moments.length) this.violate(`a message of revision ${revision}, which does not exist`)
     if (_tag === "Present") {
-      this.present.push(...message.entries.map((entry) => shownEntry(entry.key, entry)))
+      for (const entry of message.entries) this.present.push(shownEntry(entry.key, entry))
     } else if (_tag === "Started") {
       if (place.next === null && this.present.length > 0) this.checkPresent(model, revision)
       place.next ??= revision + 1

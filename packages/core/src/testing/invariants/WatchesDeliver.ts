@@ -10,7 +10,7 @@ export const watchesDeliver = ({ calls, watches }: History, applied: AppliedHist
     if (at === null || next === null) return []
     // The node had applied its own writes when it answered them.
     const written = calls.filter((call) => call.node === at.node && call.run === at.run && call.input.op === "set")
-    const latest = Math.max(0, ...written.map((call) => outputOf(call)?.revision ?? 0))
+    const latest = written.reduce((highest, call) => Math.max(highest, outputOf(call)?.revision ?? 0), 0)
     for (let revision = next; revision <= latest; revision++) {
       const [missing] = changesAt(model, revision, place)
       if (missing !== undefined) return [`a watch of ${prefix}* on ${at.node} lacks, of ${revision}: ${missing}`]

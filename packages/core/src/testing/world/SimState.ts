@@ -296,7 +296,7 @@ export class SimState {
     }
     this.past.add(checkpoint, replaced, this.rows)
     this.sessions.change(checkpoint.sessions)
-    this.history.push(...checkpoint.history)
+    for (const event of checkpoint.history) this.history.push(event)
     this.history = this.history.filter((event) => event.revision > checkpoint.meta.compactRevision)
     this.world.timeline.mix(checkpoint.meta.applied.index)
   }

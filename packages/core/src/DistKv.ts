@@ -328,7 +328,7 @@ export class DistKv extends Context.Service<DistKv, {
     txn: Txn<If, Then, Else>,
     options?: WriteOptions
   ) => Effect.Effect<TxnResult<If, Then, Else>, WriteError | Compacted | LeaseNotFound>
-  /** Opens a session for idempotent writes. There are at most 4,096; a new one replaces the least recently used one. */
+  /** Opens a session for idempotent writes. Beyond 4,096, the credential with the most loses its longest idle one. */
   readonly openSession: (options?: CallOptions) => Effect.Effect<{ readonly session: string }, WriteError>
   /**
    * The outcome of a write in a session, such as one that failed with `OutcomeUnknown`. If the write has not been

@@ -11,7 +11,8 @@ const openSession = HttpApiEndpoint.post("openSession", "/v1/sessions", {
   OpenApi.Description,
   "Opens a session for writes with `Idempotency-Key: <session>:<number>`. A write that is sent again with the same " +
     "number is executed only once, and gets the first result again. A session remembers its last 1,024 numbers. " +
-    "There are at most 4,096 sessions; a new one replaces the least recently used one."
+    "There are at most 4,096 sessions; a new one replaces the least recently used one of the credential " +
+    "that has the most."
 )
 
 const outcome = HttpApiEndpoint.get("outcome", "/v1/cluster/outcome", {

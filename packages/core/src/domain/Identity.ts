@@ -33,7 +33,7 @@ export type PublicKey = typeof PublicKey.Type
 export const Refusal = Schema.Literals(["removed", "rolledBack"])
 export type Refusal = typeof Refusal.Type
 
-/** What a refused node reports, with the way to repair it. */
+/** The message of a refused node, with the way to repair it. */
 export const refusalText: Readonly<Record<Refusal, string>> = {
   removed:
     "this node was permanently removed from its cluster; to rejoin, start it with an empty directory and a new id",

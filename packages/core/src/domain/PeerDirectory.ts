@@ -8,7 +8,7 @@ import { findMember, type Membership } from "./Membership.ts"
 import type { Envelope, PeerMessage } from "./PeerMessage.ts"
 import { logStart, type Term } from "./Position.ts"
 
-/** What a node states when a connection begins, beside the key that it has proved to own. */
+/** A node's claims when a connection begins, beside the key that it has proved to own. */
 export interface PeerIdentity {
   readonly nodeId: NodeId
   readonly incarnation: Incarnation

@@ -1,4 +1,4 @@
-/** What a remote caller may do: a role, for the keys below some prefixes. */
+/** The rights of a remote caller: a role, for the keys below some prefixes. */
 import { Schema } from "effect"
 import { isKey } from "./Entry.ts"
 

@@ -32,7 +32,7 @@
  * entry], [of the previous one], [revision of the deletion before u64], key, [value], [replaced value].
  * `carriesReplaced` and `deletionBefore` say which events have these, so that equal states still make equal bytes.
  *
- * Metadata: create revision, mod revision, version, and (where flagged) the lease or time to live
+ * Metadata: create revision, mod revision, version, and (if flagged) the lease or time to live
  * (`formats/EntryEnd.ts`), as u64 each.
  *
  * The trailer's body: bytes before the trailer u64, rows u64, CRC-32 of all bytes before the trailer u32.

@@ -15,7 +15,7 @@ import type { AdminCommand, AdminResult, Envelope, Link, PeerMessage } from "../
 import type { LogIndex, Term } from "../domain/Position.ts"
 
 /**
- * What a message claims about its sender's disk. A real transport ignores it. The simulated network reports a message
+ * A message's claim about its sender's disk. A real transport ignores it. The simulated network reports a message
  * whose claim is ahead of the sender's durable data.
  */
 export interface DurableClaim {

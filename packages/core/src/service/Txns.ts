@@ -12,9 +12,7 @@ import type { DirectCalls } from "../DirectCalls.ts"
 import type { DistKv, WriteOptions } from "../DistKv.ts"
 import {
   Compacted,
-  CompareFailed,
   InvalidRequest,
-  LeaseNotFound,
   OutcomeUnknown,
   type ReadError,
   SessionExpired,
@@ -22,7 +20,6 @@ import {
 } from "../DistKvError.ts"
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
-import { maxLeaseKeys } from "../domain/Lease.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
@@ -36,26 +33,25 @@ import {
 } from "../domain/Txn.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
-import { answered, futureRevision, owned, refusedOutcome } from "../requests/Answers.ts"
+import { answered, owned, refusedOutcome } from "../requests/Answers.ts"
 import { timeoutOf } from "../requests/Checks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
-import { futureIn, txnCommand } from "../requests/TxnChecks.ts"
+import { txnCommand } from "../requests/TxnChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
 import { measurePastReads } from "../store/commands/PastReadSizes.ts"
-import { type Executed, type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
+import { type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { whenAllKnow } from "./FeatureWait.ts"
 import { measured, workOf } from "./LongReads.ts"
 import { withTime } from "./TimeLeft.ts"
+import { type Refused, refusedTxn, tooLarge } from "./TxnRefusals.ts"
 
 type Command = CommandOf<"GuardedTxn">
-type Refusal = Exclude<FinishedTxn["end"], Executed>
-type Refused = Compacted | CompareFailed | InvalidRequest | LeaseNotFound
 
-/** What is known of a txn that was executed: its branch, and the revision before it. */
+/** A txn that was executed: its branch, and the revision before it. */
 interface Known {
   readonly succeeded: boolean
   readonly at: Revision
@@ -99,51 +95,6 @@ const sizesLook = (node: NodeState, txn: Command): Look<PastReadSizes, never> =>
     const sizes = measure(machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY)
     return sizes === null ? null : Exit.succeed(sizes)
   })
-}
-
-const tooLarge = (limit: number): InvalidRequest =>
-  limit === maxTxnBytes
-    ? new InvalidRequest({
-      message: `a txn returns and keeps values of at most ${maxTxnBytes} bytes, so nothing was changed; ` +
-        "use several txns",
-      tooLarge: true
-    })
-    : new InvalidRequest({
-      message: `a txn reads, counts and deletes at most ${limit} entries in all, so nothing was changed; ` +
-        "use limits, or several txns"
-    })
-
-const refusedTxn = (outcome: Refusal, command: Command): Refused => {
-  switch (outcome._tag) {
-    case "Compacted":
-      return answered(() => new Compacted({ compactRevision: outcome.compactRevision }))
-    case "Future": {
-      const known = Math.min(outcome.revision, command.pastReads?.to ?? outcome.revision) as Revision
-      return futureRevision(futureIn(command, known), known)
-    }
-    case "TxnRefused":
-      return refusedSet(outcome, command)
-    case "TooManyEntries":
-      return tooLarge(outcome.limit)
-  }
-}
-
-/** The errors of `set`. */
-const refusedSet = (
-  { flaw, place, revision, succeeded }: Extract<Refusal, { readonly _tag: "TxnRefused" }>,
-  { otherwise, whenHeld }: Command
-): Refused => {
-  const set = (succeeded ? whenHeld : otherwise)[place]
-  if (flaw === "LeaseNotFound" && set?._tag === "Set" && set.leaseId !== null) {
-    const lease = set.leaseId
-    return answered(() => new LeaseNotFound({ lease }))
-  }
-  return flaw === "CompareFailed"
-    ? answered(() => new CompareFailed({ current: null, revision }))
-    : new InvalidRequest({
-      message: `${succeeded ? "then" : "else"}[${place}]: a lease holds at most ${maxLeaseKeys} keys, so nothing was ` +
-        "changed"
-    })
 }
 
 /** Copies the values, which belong to the node. */

@@ -1,5 +1,5 @@
 /**
- * The table of all commands, their encoding, and what the rest of the program asks about a record. Each kind has a file
+ * The table of all commands, their encoding, and queries about records. Each kind has a file
  * in `commands`; `domain/LogEntry.ts` describes the header of a record.
  *
  * A command has exactly one encoding: a decoded command encodes to the same bytes again.
@@ -102,7 +102,7 @@ export const commandIn = (record: Uint8Array): Command | null => {
   return typeof command === "string" ? null : command
 }
 
-/** The command of a record, or the flaw because of which there is none. */
+/** The command of a record, or the flaw of a malformed one. */
 const readCommand = (record: Uint8Array): Command | string => {
   const reader = new ByteReader(record, recordHeaderBytes)
   if (record.length < recordHeaderBytes) reader.reject("shorter than a header")
@@ -143,7 +143,7 @@ export const needsClock = (record: Uint8Array): boolean => byKind[kindOf(record)
 /** True if commands of this kind have a `prepare` step. */
 export const needsPreparing = (kind: number): boolean => byKind[kind]?.prepare !== undefined
 
-/** The feature because of which a command must not enter the log yet; null if all members have what it needs. */
+/** A feature that the command needs and the membership lacks; null if the command may enter the log. */
 export const missingFeature = (command: Command, membership: Membership): Feature | null => {
   const definition = definitionOf(command)
   const feature = definition.featureOf(command)

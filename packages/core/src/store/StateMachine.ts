@@ -64,7 +64,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
   readonly digest = new StateDigest()
   readonly early = new EarlyCommands()
   readonly tokenChanges: TokenChanges
-  /** A snapshot replaces them, so nobody may keep them. */
+  /** Do not keep a reference: a snapshot replaces them. */
   tables = new RowTables()
   private readonly store: StateStore["Service"]
   private readonly overlay: Overlay
@@ -100,7 +100,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     return this.tables.leases
   }
 
-  /** The keys that end with a lease or after a time. */
+  /** The keys that expire with a lease or after a time. */
   get ends(): KeyExpiry {
     return this.tables.ends
   }
@@ -225,7 +225,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     this.sessions.keepMembers((id) => findMember(membership, id) !== undefined)
   }
 
-  /** The state as a command sees it, with what was prepared for it. */
+  /** The state as a command sees it, with the result of its preparation. */
   private viewFor(index: LogIndex): KeyValueView {
     const { next } = this
     return next?.index === index && next.prepared?.isDone === true ? next.prepared.shown(this) : this

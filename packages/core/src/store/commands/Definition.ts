@@ -1,5 +1,5 @@
 /**
- * Everything that the program must know about one kind of command. Each kind has a file in this folder, and a line in
+ * The definition of one kind of command. Each kind has a file in this folder, and a line in
  * the table of `store/Commands.ts`.
  */
 import type { Command } from "../../domain/Command.ts"

@@ -1,5 +1,5 @@
 /**
- * What the commands have in common when they change keys (replicated state machines, paper §2).
+ * Shared code of the commands that change keys (replicated state machines, paper §2).
  *
  * Invariants:
  * - the result depends on the commands alone, so it is equal on every node that has applied the same part of the log;

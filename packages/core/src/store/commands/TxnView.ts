@@ -1,5 +1,5 @@
 /**
- * What the operations of a txn see: the store as of one revision, with the changes that the txn has made so far.
+ * The state for a txn's operations: the store as of one revision, with the changes that the txn has made so far.
  *
  * Reading may take several turns, so its methods are generators, which yield when the work of a turn is done.
  *
@@ -70,7 +70,7 @@ export class TxnView {
     return change === undefined ? yield* this.before(key, false) : change.entry
   }
 
-  /** What a set attaches its key to, or why it cannot be done. `before` is the entry that it replaces. */
+  /** The attachment of a set, or why the set cannot be done. `before` is the entry that it replaces. */
   attachmentOf(set: TxnOperationOf<"Set">, before: StoredMetadata | null): Attachment | SetFlaw {
     if (!isAttachingSet(set)) return detached
     const { keepLease, leaseId, ttl } = set

@@ -8,13 +8,13 @@
 
 const leastReads = 4
 const mostReads = 256
-/** By how much rarer or more often, each time. */
+/** The factor by which the rate changes. */
 const step = 4
 /** Fewer reads than this prove nothing. */
 const enough = 1024
 
 export class CacheAdmission {
-  /** One in so many reads of the store is remembered. */
+  /** One in so many reads of the store is cached. */
   private every = leastReads
   private reads = 0
   /** Since the last change of pace, or since the cache was emptied: the entries cached, … */
@@ -23,24 +23,24 @@ export class CacheAdmission {
   private hits = 0
 
   /** The store was read. Returns true if the entry should be cached. */
-  takes(): boolean {
+  admit(): boolean {
     this.reads++
     return this.reads % this.every === 0
   }
 
-  /** An entry was remembered. */
-  remembered(): void {
+  /** An entry was cached. */
+  noteCached(): void {
     this.taken++
     if (this.taken >= enough && this.hits > step * this.taken) this.pace(Math.max(leastReads, this.every / step))
   }
 
   /** A read was answered from the cache. */
-  answered(): void {
+  noteHit(): void {
     this.hits++
   }
 
   /** The cache is full and is emptied. */
-  forgets(): void {
+  noteFull(): void {
     if (this.taken < enough) return
     this.pace(this.hits < this.taken ? Math.min(mostReads, this.every * step) : this.every)
   }

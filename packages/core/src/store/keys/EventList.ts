@@ -211,7 +211,7 @@ export class EventList implements Iterable<HistoryEvent> {
 }
 
 /**
- * The number as a small integer where possible. A number from an array of doubles is a double to the engine, and
+ * The number as a small integer if possible. A number from an array of doubles is a double to the engine, and
  * objects that hold it would get a different layout.
  */
 const integer = (number: number): number => number <= 0x3fff_ffff ? number | 0 : number

@@ -97,7 +97,7 @@ export class Overlay {
   /** The weight of all cached entries. */
   private valueBytes = 0
   private slabs = new ValueSlabs()
-  private readonly habit = new CacheAdmission()
+  private readonly admission = new CacheAdmission()
 
   constructor(store: Store) {
     this.store = store
@@ -136,7 +136,7 @@ export class Overlay {
     if (row === undefined) return this.read(key)
     if (!row.isPresent) return undefined
     if (row.entry !== null) {
-      this.habit.answered()
+      this.admission.noteHit()
       return row.entry
     }
     const layer = this.layerOf(row)
@@ -277,7 +277,7 @@ export class Overlay {
   /** Reads a key that is in no layer, and caches some of these reads. */
   private read(key: Key): Entry | undefined {
     const entry = this.store.getUnsafe(key)
-    if (!this.habit.takes()) return entry
+    if (!this.admission.admit()) return entry
     const weight = entry === undefined ? 0 : weightOf(entry)
     if (weight > valueMost) return entry
     if (this.valueBytes + weight > valuesMost || this.slabs.bytes > valuesMost) this.forget()
@@ -286,14 +286,14 @@ export class Overlay {
       row.become(entry, entry.value.length)
       row.entry = this.slabs.keep(entry)
       this.valueBytes += weight
-      this.habit.remembered()
+      this.admission.noteCached()
     }
     return entry
   }
 
   /** Empties the cache of keys that are in no layer. */
   private forget(): void {
-    this.habit.forgets()
+    this.admission.noteFull()
     for (const row of this.rows.values()) if (row.layer <= this.saved) this.rows.delete(row.key)
     this.last = null
     this.valueBytes = 0

@@ -1,8 +1,8 @@
 /**
- * Which revision the store had a while ago. Every node notes it, so that a new leader knows it too.
+ * The store's revisions of the last minute. Every node records them, so that a new leader has them too.
  *
- * An entry that a node applies is no younger to the cluster than to the node, so a mark never makes a revision older
- * than it is, even on a follower that is behind or has installed a snapshot.
+ * A node applies an entry only after it was committed, so a mark never makes a revision seem older than it is, even on
+ * a follower that is behind or has installed a snapshot.
  */
 import type { Revision } from "../../domain/Position.ts"
 

@@ -1,5 +1,5 @@
 /**
- * What a set attaches its key to: a lease, a time to live, or nothing. A key is attached to one of them at most, and a
+ * The attachment of a key that is set: a lease, a time to live, or nothing. A key has at most one of them, and a
  * set without these options detaches it.
  */
 import { type LeaseId, maxLeaseKeys } from "../../domain/Lease.ts"
@@ -16,7 +16,7 @@ export interface Attachment {
   readonly ttl?: number | undefined
 }
 
-/** The options of a set that concern the end of its key. Callers may give one; of several, the last one counts. */
+/** The options of a set that decide when its key expires. Callers may give one; of several, the last one counts. */
 export interface AttachmentOptions {
   readonly leaseId: LeaseId | null
   readonly keepLease?: true | undefined
@@ -24,7 +24,7 @@ export interface AttachmentOptions {
   readonly keepValue?: true | undefined
 }
 
-/** The leases, and the keys that end by themselves. */
+/** The leases, and the keys that expire. */
 export interface LeaseTables {
   readonly leases: Leases
   readonly ends: KeyExpiry

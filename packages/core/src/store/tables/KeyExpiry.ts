@@ -1,6 +1,5 @@
 /**
- * The keys that end by themselves, with a lease or after a time: table 2. It also is the index from a lease to its
- * keys.
+ * The keys that expire, with a lease or after a time: table 2. It is also the index from a lease to its keys.
  *
  * Each such key has a row under the revision and position of the event that set it. After the key of
  * `domain/SessionRow.ts`, integers little-endian: version u8, lease u64 (0: none), ttl u64, until u64, and the key.
@@ -51,15 +50,15 @@ class ExpiringKey implements Timed {
 const sessionOf = ({ revision }: ExpiringKey): SessionId => revision as number as SessionId
 const blockOf = ({ position }: ExpiringKey): number => firstBlock + position
 
-const encode = (end: ExpiringKey): Uint8Array => {
-  const length = utf8Length(end.key)
+const encode = (expiring: ExpiringKey): Uint8Array => {
+  const length = utf8Length(expiring.key)
   const bytes = allocate(sessionKeyBytes + 25 + length)
-  let at = putSessionKey(bytes, sessionOf(end), blockOf(end))
+  let at = putSessionKey(bytes, sessionOf(expiring), blockOf(expiring))
   bytes[at++] = rowVersion
-  at = putU64(bytes, at, end.leaseId ?? 0)
-  at = putU64(bytes, at, end.ttl)
-  at = putU64(bytes, at, end.until)
-  putText(bytes, at, end.key, length)
+  at = putU64(bytes, at, expiring.leaseId ?? 0)
+  at = putU64(bytes, at, expiring.ttl)
+  at = putU64(bytes, at, expiring.until)
+  putText(bytes, at, expiring.key, length)
   return bytes
 }
 
@@ -96,15 +95,17 @@ export class KeyExpiry implements RowTable {
     return this.all.size - this.timed.size
   }
 
-  /** When the next key ends, by the store's clock; infinite if none does. */
+  /** When the next key expires, by the store's clock; infinite if none does. */
   get nextEnd(): number {
     return this.timed.first?.until ?? Number.POSITIVE_INFINITY
   }
 
   /** The time to live of a present key, if it has one and was last changed at this revision. */
   timeOf(key: Key, modRevision: Revision): KeyTime | undefined {
-    const end = this.all.get(key)
-    return end === undefined || end.leaseId !== null || end.revision !== modRevision ? undefined : end
+    const expiring = this.all.get(key)
+    return expiring === undefined || expiring.leaseId !== null || expiring.revision !== modRevision
+      ? undefined
+      : expiring
   }
 
   countOf(lease: LeaseId): number {
@@ -120,11 +121,11 @@ export class KeyExpiry implements RowTable {
   due(now: number, most: number): ReadonlyArray<Key> {
     const found: Array<ExpiringKey> = []
     while (found.length < most && this.nextEnd <= now) {
-      const end = this.timed.first!
-      this.timed.remove(end)
-      found.push(end)
+      const expiring = this.timed.first!
+      this.timed.remove(expiring)
+      found.push(expiring)
     }
-    for (const end of found) this.timed.add(end)
+    for (const expiring of found) this.timed.add(expiring)
     return found.map(({ key }) => key).sort(compareKeys)
   }
 
@@ -134,10 +135,10 @@ export class KeyExpiry implements RowTable {
     if (before !== undefined) this.remove(before)
     const leaseId = entry?.leaseId ?? null
     if (leaseId === null && time === undefined) return
-    const end = new ExpiringKey(key, revision, position, leaseId, time)
-    this.fingerprint.add(revision, position, leaseId ?? 0, end.until)
-    this.fresh.set(end, { session: sessionOf(end), block: blockOf(end), bytes: encode(end) })
-    this.keep(end)
+    const expiring = new ExpiringKey(key, revision, position, leaseId, time)
+    this.fingerprint.add(revision, position, leaseId ?? 0, expiring.until)
+    this.fresh.set(expiring, { session: sessionOf(expiring), block: blockOf(expiring), bytes: encode(expiring) })
+    this.keep(expiring)
   }
 
   /** The rows of all keys with a time to live, in order. */
@@ -163,30 +164,38 @@ export class KeyExpiry implements RowTable {
     if (!isKey(key)) reader.reject("not a key")
     if (reader.flaw !== null) return reader.flaw
     const leaseId = lease === 0 ? null : lease as LeaseId
-    const end = new ExpiringKey(key as Key, numberIn(row, 0) as Revision, numberIn(row, 8) - firstBlock, leaseId, time)
-    this.keep(end)
+    const expiring = new ExpiringKey(
+      key as Key,
+      numberIn(row, 0) as Revision,
+      numberIn(row, 8) - firstBlock,
+      leaseId,
+      time
+    )
+    this.keep(expiring)
     return null
   }
 
   loaded(): void {}
 
-  private keep(end: ExpiringKey): void {
-    const { key, leaseId } = end
-    this.all.set(key, end)
-    if (leaseId === null) return this.timed.add(end)
+  private keep(expiring: ExpiringKey): void {
+    const { key, leaseId } = expiring
+    this.all.set(key, expiring)
+    if (leaseId === null) return this.timed.add(expiring)
     const others = this.leased.get(leaseId)
-    if (others === undefined) this.leased.set(leaseId, new Set([end]))
-    else others.add(end)
+    if (others === undefined) this.leased.set(leaseId, new Set([expiring]))
+    else others.add(expiring)
   }
 
-  private remove(end: ExpiringKey): void {
-    const { key, leaseId, position, revision } = end
+  private remove(expiring: ExpiringKey): void {
+    const { key, leaseId, position, revision } = expiring
     this.all.delete(key)
     this.fingerprint.add(revision, position)
-    if (!this.fresh.delete(end)) this.gone.push({ session: sessionOf(end), block: blockOf(end), bytes: null })
-    if (leaseId === null) return this.timed.remove(end)
+    if (!this.fresh.delete(expiring)) {
+      this.gone.push({ session: sessionOf(expiring), block: blockOf(expiring), bytes: null })
+    }
+    if (leaseId === null) return this.timed.remove(expiring)
     const others = this.leased.get(leaseId)
-    others?.delete(end)
+    others?.delete(expiring)
     if (others?.size === 0) this.leased.delete(leaseId)
   }
 }

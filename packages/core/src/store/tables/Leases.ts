@@ -33,7 +33,7 @@ export interface Lease {
   readonly owner: string | null
 }
 
-/** What the store's clock has shown, and the term of the leader whose clock that was. */
+/** A reading of the store's clock, and the term of the leader whose clock that was. */
 export interface ClockTime {
   readonly term: Term
   readonly ms: number

@@ -107,12 +107,12 @@ const readBlock = (reader: ByteReader, block: number, window: SessionWindow): vo
   const count = reader.u8()
   for (let i = 0; i < count && reader.flaw === null; i++) {
     const sequence = reader.u64()
-    const statusOf = reader.u8()
+    const status = reader.u8()
     const digest = reader.u64()
     const revision = reader.u64()
     const number = reader.u64()
     if (blockOf(sequence) !== block || sequence > window.highest) reader.reject("a result at another's place")
-    else if (sequence >= window.floor) window.add(sequence, statusOf, digest, revision, number)
+    else if (sequence >= window.floor) window.add(sequence, status, digest, revision, number)
   }
   reader.end()
 }

@@ -60,7 +60,7 @@ export class SessionWindow {
   }
 
   /** Adds a row at or above the floor. Rows that this moves out of the window are forgotten. */
-  add(sequence: number, statusOf: number, digest: number, revision: number, number: number): void {
+  add(sequence: number, status: number, digest: number, revision: number, number: number): void {
     if (sequence > this.highest) {
       this.highest = sequence
       this.raise(sequence - this.most + 1)
@@ -68,7 +68,7 @@ export class SessionWindow {
     if (this.highest - this.floor >= this.capacity) this.grow()
     const place = (sequence % this.capacity) * rowNumbers
     this.rows[place] = sequence
-    this.rows[place + 1] = digest * statuses + statusOf
+    this.rows[place + 1] = digest * statuses + status
     this.rows[place + 2] = revision
     this.rows[place + 3] = number
   }

@@ -1,4 +1,4 @@
-/** What the tables of `RowTables.ts` have in common. */
+/** The interface and the row keys of the tables in `RowTables.ts`. */
 import { getU32 } from "../../domain/Bytes.ts"
 import { type SessionRow, swapped } from "../../domain/SessionRow.ts"
 

@@ -45,6 +45,9 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../packages/core
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../harness
       '@distkv/storage-lmdb':
         specifier: workspace:*
         version: link:../packages/storage-lmdb
@@ -82,6 +85,9 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../packages/core
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../harness
       '@distkv/transport-ssh':
         specifier: workspace:*
         version: link:../packages/transport-ssh
@@ -111,6 +117,12 @@ importers:
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+
+  harness:
+    devDependencies:
       vitest:
         specifier: 5.1.1
         version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
@@ -222,6 +234,9 @@ importers:
         specifier: 2.0.0
         version: 2.0.0
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../harness
       '@effect/platform-node':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(redis@6.3.1)

@@ -1,25 +1,25 @@
-/** What is measured: clusters that can be held still while another is measured, and the loads that are put on them. */
+/** The subjects of benchmarks: clusters, which are paused while another one is measured, and their loads. */
 
 /** One kind of load. */
 export interface Level {
-  /** Clients that call one after the other, each waiting for its reply. */
+  /** The number of clients. Each waits for its reply before the next call. */
   readonly clients: number
-  /** Keys to choose from, at random. */
+  /** The number of keys. Each call picks one at random. */
   readonly keys: number
-  /** What their names begin with; `fill` writes those that begin with `commonPrefix`. */
+  /** The prefix of the keys. `fill` writes keys with `commonPrefix`. */
   readonly prefix: string
   readonly valueBytes: number
-  /** The part of the calls that read, 0 to 1; the others write. */
+  /** The fraction of calls that read. The others write. */
   readonly reads: number
-  /** What the reads ask for; `stale` is etcd's `serializable`, and etcd has nothing like `lease`. */
+  /** The consistency of reads. `stale` is etcd's `serializable`; etcd has nothing like `lease`. */
   readonly consistency: "linearizable" | "lease" | "stale"
-  /** Each write is a transaction that sets a key if it exists. Only `wrk` and etcd's Go client know this load. */
+  /** Each write is a transaction that sets a key if it exists. Only `wrk` and etcd's Go client support this load. */
   readonly txn?: true
   /** Each call takes and releases a lock, with a new lease or with one that the client keeps. */
   readonly lock?: "new" | "kept"
 }
 
-/** Of the keys that every load has in common unless it must not. */
+/** The prefix of all loads that need no keys of their own. */
 export const commonPrefix = "key-"
 
 /** Writes of 256 bytes to 10,000 keys. */
@@ -57,18 +57,18 @@ export interface LoadResult {
   /** Calls that failed, or whose outcome is unknown. */
   readonly errors: number
   readonly seconds: number
-  /** Of the replies, as they were measured: nothing is added for calls that a slow one kept from being made. */
+  /** Not corrected for coordinated omission. */
   readonly latency: Latency
 }
 
 /**
- * The clients of a load that is spread over nodes, of which every node has as many: `wrk` has no other way, and its
- * rivals get the same number.
+ * Rounds the number of clients so that all nodes get equally many. `wrk` requires that, and the other generators get
+ * the same number.
  */
-export const evenly = (clients: number, nodes: number): number =>
+export const roundClients = (clients: number, nodes: number): number =>
   clients < nodes ? 1 : Math.floor(clients / nodes) * nodes
 
-/** A process whose use of the processor counts. */
+/** A process whose processor time is measured. */
 export interface Measured {
   readonly name: string
   readonly pid: number
@@ -79,38 +79,37 @@ export interface Cluster {
   readonly name: string
   /** Starts it with empty data. */
   readonly start: () => Promise<void>
-  /** Answers once every node is well and a leader takes writes; asked before each measurement. */
+  /** Resolves once all nodes are healthy and a leader accepts writes. It is called before each measurement. */
   readonly ready: () => Promise<void>
-  /** Writes every key of so many once, the first `from` excepted, before the first load that reads them. */
+  /** Writes the keys from index `from` up to `keys`, before the first load that reads them. */
   readonly fill: (keys: number, valueBytes: number, from?: number) => Promise<void>
   /** The leader's process first. */
   readonly processes: () => ReadonlyArray<Measured>
   readonly stop: () => Promise<void>
 }
 
-/** A cluster whose nodes are ended and started again. */
+/** A cluster whose nodes can be killed and restarted. */
 export interface Restarting extends Cluster {
   /** The nodes' ids, the leader's first. */
   readonly ids: () => ReadonlyArray<string>
-  /** Where each node's data are. */
+  /** The data directories. */
   readonly folders: () => ReadonlyArray<string>
-  /** Ends a node at once. */
   readonly kill: (id: string) => Promise<void>
-  /** Starts a killed node again in its directory; answers once it listens. */
-  readonly again: (id: string) => Promise<void>
-  /** Answers once every node answers a linearizable read of the first key, which has to exist. */
+  /** Restarts a killed node, and waits until it listens. */
+  readonly restart: (id: string) => Promise<void>
+  /** Waits until every node answers a linearizable read of the first key, which must exist. */
   readonly serves: () => Promise<void>
 }
 
 /** A way to load a cluster. */
 export interface Contender {
   readonly name: string
-  /** One line for the reader: what takes the load, and how. */
+  /** One line for the report that describes the system and its load generator. */
   readonly describe: string
-  /** The clusters that have to run for it; the processor time of all of them counts, the first one's leader first. */
+  /** The clusters that it needs. The processor time of all counts; the first one's leader is listed first. */
   readonly clusters: ReadonlyArray<Cluster>
   readonly load: (level: Level, ms: number) => Promise<LoadResult>
 }
 
-/** Which nodes the clients talk to. */
+/** The nodes that the clients call. */
 export type At = "leader" | "all"

@@ -1,4 +1,4 @@
-/** The options that every benchmark understands. */
+/** The options of all benchmarks. */
 import { tmpdir } from "node:os"
 import { parseArgs } from "node:util"
 
@@ -14,7 +14,7 @@ export interface Options {
   readonly minutes: number | undefined
   readonly mib: number | undefined
   readonly quick: boolean
-  /** Where the data go. */
+  /** The parent of the data directories. */
   readonly dir: string
   readonly json: string | undefined
   readonly install: boolean
@@ -22,30 +22,30 @@ export interface Options {
   readonly prove: boolean
   readonly from: string | undefined
   readonly help: boolean
-  /** As they were given. */
+  /** The arguments as they were given. */
   readonly args: ReadonlyArray<string>
 }
 
-export const help = `npm run bench -- [NAME,…] [options]     without a name: all of them, one after the other
+export const help = `npm run bench -- [NAME,…] [options]     without a name, all sections run
 
-  --quick          short turns, and clusters that the sections share: shows that everything works, and nothing more
-  --clients LIST   how many clients call at once
-  --keys LIST      growth, ttl: how many keys
-  --mib N          stress: how large the state is that a follower installs (default 256)
-  --minutes N      begin no further section after so many minutes
-  --writes N       endurance, history: how many writes (default 10 million, 1.5 million)
-  --rounds N       how often everybody has a turn
-  --seconds N      of each measurement
-  --warm-up N      seconds of the same load before a contender's first measurement (a second before the later ones)
-  --only LIST      of the contenders
-  --at leader|all  commit: to which nodes the clients of http and etcd talk (default leader)
-  --dir DIR        where the data go (default: the system's temporary folder)
-  --json FILE      where the results go (default bench/results/NAME.json, NAME-native.json with the addon;
+  --quick          short turns on shared clusters; only shows that everything works
+  --clients LIST   numbers of concurrent clients
+  --keys LIST      growth, ttl: numbers of keys
+  --mib N          stress: size of the snapshot that a follower installs (default 256)
+  --minutes N      start no further section after this time
+  --writes N       endurance, history: number of writes (default 10 million, 1.5 million)
+  --rounds N       number of turns of each contender
+  --seconds N      duration of each measurement
+  --warm-up N      seconds of the same load before a contender's first measurement (1 before later ones)
+  --only LIST      measure only these contenders
+  --at leader|all  commit: the nodes that the clients of http and etcd call (default leader)
+  --dir DIR        parent of the data directories (default: the system's temporary directory)
+  --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;
                    bench/results/quick with --quick)
-  --install        first install wrk, etcd and the Go that its client needs (Debian, root)
-  --against COMMIT check: what this checkout is compared with (default HEAD)
+  --install        first install wrk, etcd and Go (needs Debian and root); an etcd earlier on the PATH is still preferred
+  --against COMMIT check: the commit or released version to compare with (default HEAD)
   --prove          check: compare this checkout with itself, and with itself slowed down by 10 %
-  --from DIR       document: where the results are (default bench/results)
+  --from DIR       document: directory of the results (default bench/results)
 `
 
 const config = {
@@ -69,21 +69,21 @@ const config = {
   help: { type: "boolean", default: false }
 } as const
 
-const positive = (name: string, text: string): number => {
+const parsePositive = (name: string, text: string): number => {
   const value = Number(text)
-  if (!Number.isInteger(value) || value < 1) throw new Error(`--${name}: ${text} is no whole number from 1 on`)
+  if (!Number.isInteger(value) || value < 1) throw new Error(`--${name}: ${text} is not a positive integer`)
   return value
 }
 
-/** Throws where they cannot be understood. */
+/** Throws if the options are invalid. */
 export const parseOptions = (args: ReadonlyArray<string>): Options => {
   const { values } = parseArgs({ args: [...args], options: config })
   const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes" | "mib") => {
     const text = values[name]
-    return text === undefined ? undefined : positive(name, text)
+    return text === undefined ? undefined : parsePositive(name, text)
   }
-  const numbers = (name: "clients" | "keys") => values[name]?.split(",").map((text) => positive(name, text))
-  if (values.at !== "leader" && values.at !== "all") throw new Error("--at is leader or all")
+  const numbers = (name: "clients" | "keys") => values[name]?.split(",").map((text) => parsePositive(name, text))
+  if (values.at !== "leader" && values.at !== "all") throw new Error("--at must be leader or all")
   return {
     clients: numbers("clients"),
     keys: numbers("keys"),

@@ -1,11 +1,12 @@
 /**
- * Measuring in turns. The speed of a shared machine moves by a factor of two within minutes, so only what was measured
- * in one round is compared: in a round every contender has its turn at every level, in another order each time, while
- * the others are stopped (SIGSTOP). Each is warmed up by a load of the same kind before it is measured.
+ * Measures contenders in turns. The speed of a shared machine varies by a factor of two within minutes, so only results
+ * of the same round are compared. In a round, every contender has a turn at every level while the others are paused
+ * (SIGSTOP). The order rotates. A load of the same kind warms each contender up first.
  */
+import { atExit, endAll } from "@distkv/harness"
 import { mkdtempSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import { cpuMicros, endAll } from "./clusters/Processes.ts"
+import { cpuMicros } from "./clusters/Usage.ts"
 import type { Cluster, Contender, Level, LoadResult } from "./Contender.ts"
 import type { Options } from "./Options.ts"
 import { isInMemory } from "./report/Report.ts"
@@ -13,12 +14,12 @@ import { isInMemory } from "./report/Report.ts"
 export interface Plan {
   readonly rounds: number
   readonly seconds: number
-  /** Seconds before a contender's first measurement at a level; a second is enough before the later ones. */
+  /** Seconds of warm-up before a contender's first measurement at a level. Later ones get one second. */
   readonly warmUp: number
 }
 
-/** The options' plan over the section's own; the quick one shows only that everything works. */
-export const planOf = (options: Options, { rounds = 5, seconds = 3 } = {}): Plan => ({
+/** The section's defaults, overridden by the options. A quick plan only shows that everything works. */
+export const makePlan = (options: Options, { rounds = 5, seconds = 3 } = {}): Plan => ({
   rounds: options.rounds ?? (options.quick ? 1 : rounds),
   seconds: options.seconds ?? (options.quick ? 0.5 : seconds),
   warmUp: options.warmUp ?? (options.quick ? 0 : 5)
@@ -26,13 +27,13 @@ export const planOf = (options: Options, { rounds = 5, seconds = 3 } = {}): Plan
 
 /** Contenders that are compared at one level. */
 export interface Group {
-  /** As it is shown in the table's first column. */
+  /** The text in the table's first column. */
   readonly label: string
   readonly level: Level
   readonly contenders: ReadonlyArray<Contender>
 }
 
-/** What one contender did at one level in one round. */
+/** The result of one contender at one level in one round. */
 export interface Measurement extends LoadResult {
   readonly label: string
   readonly contender: string
@@ -47,27 +48,27 @@ const signal = (cluster: Cluster, name: "SIGSTOP" | "SIGCONT") => {
   for (const { pid } of cluster.processes()) process.kill(pid, name)
 }
 
-/** Clusters in a folder of their own; those that nobody needs at the moment are held still. */
-export class Site {
+/** A set of clusters in one temporary directory. Those that are not being measured are paused. */
+export class Testbed {
   readonly folder: string
   readonly #clusters = new Set<Cluster>()
-  /** Tries again where a process that is about to go still adds a file. */
-  readonly #remove = () => rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 })
+  readonly #remove: () => void
 
   constructor(options: Options) {
     this.folder = mkdtempSync(join(options.dir, "distkv-bench-"))
-    process.once("exit", this.#remove) // also when it is told to end
+    // The retries cover a dying process that still adds a file.
+    this.#remove = atExit(() => rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 }))
     if (isInMemory(this.folder)) {
-      console.error(`${this.folder} is in memory: there a commit costs no disk; choose another with --dir`)
+      console.error(`${this.folder} is in memory, so commits do not reach a disk: choose another directory with --dir`)
     }
   }
 
   /** A folder for a cluster's data. */
-  folderOf(name: string): string {
+  makePath(name: string): string {
     return join(this.folder, name)
   }
 
-  /** Starts those that do not run yet, beside those among them that do: a client beside its servers. */
+  /** Starts the clusters that do not run yet. The others among them are resumed, since clients need their servers. */
   async start(clusters: ReadonlyArray<Cluster>): Promise<void> {
     for (const cluster of clusters.filter((one) => !this.#clusters.has(one))) {
       await this.wake(clusters.filter((one) => this.#clusters.has(one)))
@@ -78,7 +79,7 @@ export class Site {
     }
   }
 
-  /** Lets these run, and nobody else. */
+  /** Resumes these clusters, and pauses all others. */
   async wake(clusters: ReadonlyArray<Cluster>): Promise<void> {
     for (const cluster of this.#clusters) signal(cluster, clusters.includes(cluster) ? "SIGCONT" : "SIGSTOP")
     for (const cluster of clusters) await cluster.ready()
@@ -91,37 +92,36 @@ export class Site {
 
   async close(): Promise<void> {
     await Promise.all([...this.#clusters].map((cluster) => this.stop(cluster)))
-    await endAll() // a cluster whose start failed half-way, a load beside one that failed
-    process.off("exit", this.#remove)
+    await endAll() // processes left by a failed start or a failed load
     this.#remove()
   }
 }
 
-/** Where all sections of a quick run are measured: to start every cluster for each would take longer than the rest. */
-let shared: Site | undefined
+/** All sections of a quick run share this, since starting their clusters would take most of the time. */
+let shared: Testbed | undefined
 
-/** Ends what a quick run has started. */
+/** Stops the clusters of a quick run. */
 export const closeShared = async (): Promise<void> => {
   await shared?.close()
   shared = undefined
 }
 
-/** Opens a site for as long as `use` takes; in a quick run it is the same one until `closeShared`. */
-export const atSite = async <A>(options: Options, use: (site: Site) => Promise<A>): Promise<A> => {
+/** Provides a testbed while `use` runs. A quick run reuses one until `closeShared`. */
+export const withTestbed = async <A>(options: Options, use: (testbed: Testbed) => Promise<A>): Promise<A> => {
   if (options.quick) {
-    shared ??= new Site(options)
+    shared ??= new Testbed(options)
     return use(shared)
   }
-  const site = new Site(options)
+  const testbed = new Testbed(options)
   try {
-    return await use(site)
+    return await use(testbed)
   } finally {
-    await site.close()
+    await testbed.close()
   }
 }
 
-/** Runs a load and reads what the contender's processes used for it. */
-export const measured = async (
+/** Runs a load, and measures the processor time of the contender's processes. */
+export const measureLoad = async (
   contender: Contender,
   level: Level,
   ms: number
@@ -142,21 +142,20 @@ export const measured = async (
   }
 }
 
-/** Loads it for so long without measuring; not at all for 0 seconds. */
+/** Runs a load without measuring it. */
 export const warmUp = async (contender: Contender, level: Level, seconds: number): Promise<void> => {
   if (seconds > 0) await contender.load(level, seconds * 1000)
 }
 
-/** How often a measurement is taken again whose leader was no longer the same at its end. */
+/** The maximum number of attempts at a measurement with a stable leader. */
 const attempts = 4
 
 /**
- * Takes a measurement during which the clusters keep their leaders. Nodes that were held still for longer than an
- * election time-out may elect another leader soon after they wake, and the load would go on at what is now a follower.
- * So the leaders are asked for at the last moment and once more afterwards, and what does not fit is taken again.
- * `undefined` where that was in vain: then there is nothing to compare.
+ * Repeats a measurement until no cluster changes its leader during it. Nodes that were paused for longer than an
+ * election timeout may hold an election soon after they resume, and the load would then go to a follower. Returns
+ * undefined if all attempts fail.
  */
-export const steadily = async <A>(
+export const withStableLeader = async <A>(
   clusters: ReadonlyArray<Cluster>,
   take: () => Promise<A>
 ): Promise<A | undefined> => {
@@ -169,28 +168,31 @@ export const steadily = async <A>(
     const taken = await take()
     const after = await leaders()
     if (before === after) return taken
-    console.error(`${clusters.map(({ name }) => name).join(", ")}: the leader changed meanwhile (attempt ${attempt})`)
+    console.error(`${clusters.map(({ name }) => name).join(", ")}: the leader changed (attempt ${attempt})`)
     before = after
   }
   return undefined
 }
 
-/** Loads that this machine has seen already, so that their code is warm. */
+/** The levels at which each contender has been warmed up. */
 const warm = new WeakMap<Contender, Set<string>>()
 
 const turn = async (
-  site: Site,
+  testbed: Testbed,
   contender: Contender,
   group: Group,
   plan: Plan,
   round: number
 ): Promise<Measurement | undefined> => {
-  await site.wake(contender.clusters)
+  await testbed.wake(contender.clusters)
   const seen = warm.get(contender) ?? new Set()
   warm.set(contender, seen)
   await warmUp(contender, group.level, seen.has(group.label) ? 1 : plan.warmUp)
   seen.add(group.label)
-  const taken = await steadily(contender.clusters, () => measured(contender, group.level, plan.seconds * 1000))
+  const taken = await withStableLeader(
+    contender.clusters,
+    () => measureLoad(contender, group.level, plan.seconds * 1000)
+  )
   if (taken === undefined) return undefined
   const measurement = { label: group.label, round, ...taken }
   console.error(
@@ -201,22 +203,22 @@ const turn = async (
 }
 
 /**
- * Every contender has its turn in every group; each round begins with another one. A turn is left out where no leader
- * lasted. `after` is called each round.
+ * Gives every contender a turn in every group. Each round starts with a different one. A turn without a stable leader
+ * is dropped. `after` is called after each round.
  */
 export const run = async (
-  site: Site,
+  testbed: Testbed,
   groups: ReadonlyArray<Group>,
   plan: Plan,
   after: (measurements: ReadonlyArray<Measurement>) => void
 ): Promise<ReadonlyArray<Measurement>> => {
-  for (const { clusters } of groups.flatMap(({ contenders }) => contenders)) await site.start(clusters)
+  for (const { clusters } of groups.flatMap(({ contenders }) => contenders)) await testbed.start(clusters)
   const measurements: Array<Measurement> = []
   for (let round = 0; round < plan.rounds; round++) {
     for (const group of groups) {
       for (const position of group.contenders.keys()) {
         const contender = group.contenders[(position + round) % group.contenders.length]
-        const taken = contender === undefined ? undefined : await turn(site, contender, group, plan, round + 1)
+        const taken = contender === undefined ? undefined : await turn(testbed, contender, group, plan, round + 1)
         if (taken !== undefined) measurements.push(taken)
       }
     }
@@ -226,16 +228,16 @@ export const run = async (
 }
 
 /** Writes the keys that are going to be read. */
-export const fillAll = async (site: Site, clusters: ReadonlyArray<Cluster>, keys: number, valueBytes: number) => {
+export const fillAll = async (testbed: Testbed, clusters: ReadonlyArray<Cluster>, keys: number, valueBytes: number) => {
   for (const cluster of clusters) {
-    await site.start([cluster])
-    await site.wake([cluster])
+    await testbed.start([cluster])
+    await testbed.wake([cluster])
     await cluster.fill(keys, valueBytes)
   }
 }
 
-/** What the rounds take, in minutes. */
-export const minutesOf = (groups: ReadonlyArray<Group>, { rounds, seconds, warmUp }: Plan): number => {
+/** The estimated duration in minutes. */
+export const estimateMinutes = (groups: ReadonlyArray<Group>, { rounds, seconds, warmUp }: Plan): number => {
   const turns = groups.reduce((sum, { contenders }) => sum + contenders.length, 0)
   const settling = 0.3
   return turns * (warmUp + (rounds - 1) + rounds * (seconds + settling)) / 60

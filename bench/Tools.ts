@@ -1,25 +1,25 @@
-/** The programs of others that the benchmarks need. What is missing is said, and what needs it is left out. */
+/** The external programs that the benchmarks need. Contenders whose programs are missing are skipped with a message. */
 import { execFileSync, spawnSync } from "node:child_process"
-import { packages as etcdPackages } from "./clusters/EtcdCluster.ts"
+import { packages as etcdPackages, readEtcdVersion } from "./clusters/EtcdCluster.ts"
 import { packages as wrkPackages } from "./load/Wrk.ts"
 
-const isThere = (command: string, ...args: ReadonlyArray<string>) => spawnSync(command, args).error === undefined
+const canRun = (command: string, ...args: ReadonlyArray<string>) => spawnSync(command, args).error === undefined
 
-/** Whether each is there; says what is not. */
+/** Looks for the programs on the PATH, and reports the missing ones. */
 export const findTools = (): { readonly wrk: boolean; readonly etcd: boolean } => {
-  const wrk = isThere("wrk", "--version")
-  const etcd = isThere("etcd", "--version") && isThere("go", "version")
-  const advise = (what: string, packages: ReadonlyArray<string>) =>
-    console.error(`${what} is missing and left out: apt-get install ${packages.join(" ")}, or --install`)
+  const wrk = canRun("wrk", "--version")
+  const etcd = readEtcdVersion() !== undefined && canRun("go", "version")
+  const advise = (tool: string, packages: ReadonlyArray<string>) =>
+    console.error(`${tool} is missing and skipped: apt-get install ${packages.join(" ")}, or use --install`)
   if (!wrk) advise("wrk", wrkPackages)
   if (!etcd) advise("etcd (or Go)", etcdPackages)
   return { wrk, etcd }
 }
 
-/** Fails with what to do where `wrk` is missing. */
+/** Throws if `wrk` is missing. */
 export const needWrk = (section: string): void => {
-  if (isThere("wrk", "--version")) return
-  throw new Error(`${section} needs wrk: apt-get install ${wrkPackages.join(" ")}, or --install`)
+  if (canRun("wrk", "--version")) return
+  throw new Error(`${section} needs wrk: apt-get install ${wrkPackages.join(" ")}, or use --install`)
 }
 
 export const installTools = (): void => {

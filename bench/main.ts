@@ -1,4 +1,5 @@
 /** `npm run bench`: the benchmarks, all of them or by name. */
+import { describeError, Violation } from "@distkv/harness"
 import { withBundle } from "./clusters/Bundle.ts"
 import { document } from "./document.ts"
 import { help, type Options, parseOptions } from "./Options.ts"
@@ -53,25 +54,26 @@ const everything: ReadonlyArray<Section> = [
 ]
 const byName = new Map([...everything, check].map((section) => [section.name, section]))
 
-const usage = `${help}\n  document         puts the tables and plots of all results on one page beside them\n${
-  [...byName.values()].map(({ about, name }) => `  ${name.padEnd(16)} ${about}`).join("\n")
-}`
+const usage =
+  `${help}\n  document         writes the tables and plots of all results to results.md in their directory\n${
+    [...byName.values()].map(({ about, name }) => `  ${name.padEnd(16)} ${about}`).join("\n")
+  }`
 
-/** Those that were named, separated by commas; all of them where none was. */
-const chosenBy = (names: string): ReadonlyArray<Section> =>
+/** The sections in a comma-separated list; all if it is empty. */
+const selectSections = (names: string): ReadonlyArray<Section> =>
   names === "" ? everything : names.split(",").map((name) => {
     const section = byName.get(name)
-    if (section === undefined) throw new Error(`there is no benchmark ${name}`)
+    if (section === undefined) throw new Error(`unknown benchmark: ${name}`)
     return section
   })
 
-/** Runs one after the other; one that fails does not keep the others from running. */
+/** Runs the sections in order, and continues after a failure. */
 const runAll = async (sections: ReadonlyArray<Section>, options: Options): Promise<void> => {
   const ends = performance.now() + (options.minutes ?? Number.POSITIVE_INFINITY) * 60_000
   const failures: Array<string> = []
   for (const section of sections) {
     if (performance.now() > ends) {
-      console.error(`${section.name}: left out, the ${options.minutes} minutes are over`)
+      console.error(`${section.name}: skipped, the ${options.minutes} minutes are over`)
       continue
     }
     const began = performance.now()
@@ -79,20 +81,20 @@ const runAll = async (sections: ReadonlyArray<Section>, options: Options): Promi
       await section.run(options)
       console.error(`${section.name}: ${Math.round((performance.now() - began) / 1000)} s`)
     } catch (error) {
-      failures.push(`${section.name}: ${error instanceof Error ? error.message : String(error)}`)
-      console.error(failures.at(-1))
+      failures.push(section.name)
+      console.error(`${section.name}: ${describeError(error)}`)
     }
   }
-  if (failures.length > 0) throw new Error(failures.join("\n"))
+  if (failures.length > 0) throw new Violation(`failed: ${failures.join(", ")}`)
 }
 
-/** What the command line asks for; a mistake in it ends the program with the usage and status 2. */
-const read = (): { readonly options: Options; readonly sections: ReadonlyArray<Section> | "document" } => {
+/** Parses the command line. On a mistake, prints the usage and exits with status 2. */
+const readCommandLine = (): { readonly options: Options; readonly sections: ReadonlyArray<Section> | "document" } => {
   const [first = "", ...rest] = process.argv.slice(2)
   const named = first !== "" && !first.startsWith("-")
   try {
     const options = parseOptions(named ? rest : process.argv.slice(2))
-    return { options, sections: options.help ? [] : first === "document" ? first : chosenBy(named ? first : "") }
+    return { options, sections: options.help ? [] : first === "document" ? first : selectSections(named ? first : "") }
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n\n${usage}`)
     return process.exit(2)
@@ -100,7 +102,7 @@ const read = (): { readonly options: Options; readonly sections: ReadonlyArray<S
 }
 
 const main = async (): Promise<void> => {
-  const { options, sections } = read()
+  const { options, sections } = readCommandLine()
   if (options.help) return console.log(usage)
   if (sections === "document") return document(options, [...everything, check].map(({ name }) => name))
   if (options.install) installTools()
@@ -114,6 +116,6 @@ const main = async (): Promise<void> => {
 try {
   await main()
 } catch (error) {
-  console.error(error instanceof Error ? error.message : error)
+  console.error(describeError(error))
   process.exitCode = 1
 }

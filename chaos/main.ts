@@ -1,27 +1,27 @@
-/** `npm run chaos -- [NAME] …`: what real processes are put through, by name. */
+/** `npm run chaos -- [NAME] …`: runs one of the tests with real processes. */
 import { access } from "./access/access.ts"
 import { limits } from "./access/limits.ts"
 import { failover } from "./commands/failover.ts"
-import { floods } from "./commands/flood.ts"
+import { flood } from "./commands/flood.ts"
 import { frames } from "./commands/frames.ts"
 import { hostile } from "./commands/hostile.ts"
 import { install } from "./commands/install.ts"
 import { locks } from "./commands/locks.ts"
 import { mixed } from "./commands/mixed.ts"
 import { stability } from "./commands/stability.ts"
-import { transfers } from "./commands/transfer.ts"
+import { transfer } from "./commands/transfer.ts"
 import { UsageError } from "./run/Options.ts"
 
 const commands = new Map([
   ["mixed", mixed],
   ["failover", failover],
-  ["transfer", transfers],
+  ["transfer", transfer],
   ["stability", stability],
   ["install", install],
   ["locks", locks],
   ["access", access],
   ["limits", limits],
-  ["flood", floods],
+  ["flood", flood],
   ["frames", frames],
   ["hostile", hostile]
 ])
@@ -31,15 +31,15 @@ const usage = `npm run chaos -- [NAME] [options], where NAME is one of: ${[...co
 const isNamed = !first.startsWith("-") && first !== ""
 const command = isNamed ? commands.get(first) : mixed
 if (command === undefined) {
-  console.error(`there is no ${first}\nusage: ${usage}`)
+  console.error(`unknown command: ${first}\nusage: ${usage}`)
   process.exit(2)
 }
 if (first === "--help") console.log(`usage: ${usage}\n`)
 try {
   await command(isNamed ? rest : process.argv.slice(2))
 } catch (error) {
-  const isMistaken = error instanceof UsageError
-  console.error(isMistaken ? `${error.message}\nusage: ${usage}` : error instanceof Error ? error.stack : error)
-  process.exitCode = isMistaken ? 2 : 1
+  const isUsageError = error instanceof UsageError
+  console.error(isUsageError ? `${error.message}\nusage: ${usage}` : error)
+  process.exitCode = isUsageError ? 2 : 1
 }
 process.exit()

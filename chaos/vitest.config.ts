@@ -4,6 +4,7 @@ export default defineConfig({
   test: {
     name: "chaos",
     include: ["**/*.test.ts"],
+    testTimeout: 120_000,
     maxWorkers: 2
   }
 })

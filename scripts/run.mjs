@@ -35,7 +35,7 @@ const onWindows = process.platform === "win32"
 /** Everything that decides what an installation holds. */
 const manifests = () => {
   const folders = readdirSync(join(root, "packages")).sort().map((name) => join("packages", name))
-  const files = [".", "bench", "chaos", "examples", "reference", "scripts", ...folders].map((folder) =>
+  const files = [".", "bench", "chaos", "examples", "harness", "reference", "scripts", ...folders].map((folder) =>
     join(folder, "package.json")
   )
   return [...files, "pnpm-lock.yaml", "pnpm-workspace.yaml", ".npmrc"].filter((file) => existsSync(join(root, file)))

@@ -1,9 +1,10 @@
-/** A bare `node:http` server under `wrk`: the limit of what an HTTP interface on this platform can do. */
+/** A bare `node:http` server under `wrk`: the upper limit for an HTTP interface on Node. */
+import { end, pidOf } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
 import { once } from "node:events"
 import type { Cluster, Contender } from "../Contender.ts"
 import { wrk } from "../load/Wrk.ts"
-import { end, pidOf, startProgram } from "./Processes.ts"
+import { startScript } from "./Programs.ts"
 
 export interface BareHttp extends Cluster {
   readonly address: () => string
@@ -16,9 +17,9 @@ export const bareHttp = (): BareHttp => {
     name: "node:http",
     address: () => `127.0.0.1:${port}`,
     start: async () => {
-      child = startProgram(new URL("bare-http.ts", import.meta.url), [])
-      const [told]: Array<unknown> = await once(child, "message")
-      port = Number(told)
+      child = startScript(new URL("bare-http.ts", import.meta.url), [])
+      const [message]: Array<unknown> = await once(child, "message")
+      port = Number(message)
     },
     ready: () => Promise.resolve(),
     fill: () => Promise.resolve(),
@@ -29,9 +30,9 @@ export const bareHttp = (): BareHttp => {
   }
 }
 
-export const bareHttpOf = (server: BareHttp): Contender => ({
+export const bareHttpContender = (server: BareHttp): Contender => ({
   name: "node:http",
-  describe: "a server of node:http that answers from memory, under wrk",
+  describe: "a node:http server that answers from memory, under wrk",
   clusters: [server],
   load: (level, ms) => wrk([server.address()], "distkv", level, ms)
 })

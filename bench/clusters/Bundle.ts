@@ -1,35 +1,30 @@
-/** The program as it is published: a bundle, which starts sooner and takes less memory than the sources. */
+/** The program as it is published: a bundle, which starts faster and needs less memory than the sources. */
+import { atExit, repository } from "@distkv/harness"
 import { execFileSync } from "node:child_process"
 import { existsSync, rmSync } from "node:fs"
 import { join } from "node:path"
 
-const root = join(import.meta.dirname, "..", "..")
-const dist = join(root, "packages", "server", "dist")
+const dist = join(repository, "packages", "server", "dist")
 const bundle = join(dist, "distkv.bundle.mjs")
 
-/** What `distkv` runs in a measurement. */
+/** The code that `distkv` runs in a measurement. */
 export type Runs = "the bundle" | "the sources"
 
-/** Whoever says so in the environment has the sources everywhere. */
-export const usually: Runs = process.env["DISTKV_SOURCES"] === undefined ? "the bundle" : "the sources"
+/** With `DISTKV_SOURCES` set, all processes run the sources. */
+export const defaultRuns: Runs = process.env["DISTKV_SOURCES"] === undefined ? "the bundle" : "the sources"
 
-/** For a process that has to run the sources, whatever bundle there is. */
+/** The environment of a process that must run the sources. */
 export const fromSources = { DISTKV_SOURCES: "1" }
 
-/** This checkout's servers and commands run from a bundle of the present sources meanwhile; removed where none was. */
+/** Builds a bundle of the current sources for `use`. Removes it afterwards if there was none before. */
 export const withBundle = async <A>(use: () => Promise<A>): Promise<A> => {
-  const remove = () => {
+  const remove = existsSync(bundle) ? undefined : atExit(() => {
     for (const path of [bundle, join(dist, "bundle")]) rmSync(path, { force: true, recursive: true })
-  }
-  const wasThere = existsSync(bundle)
-  if (!wasThere) process.once("exit", remove) // also when it is told to end
+  })
   try {
-    execFileSync(process.execPath, [join(root, "scripts", "bundle.mjs")], { stdio: "ignore" })
+    execFileSync(process.execPath, [join(repository, "scripts", "bundle.mjs")], { stdio: ["ignore", "ignore", 2] })
     return await use()
   } finally {
-    if (!wasThere) {
-      process.off("exit", remove)
-      remove()
-    }
+    remove?.()
   }
 }

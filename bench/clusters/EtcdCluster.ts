@@ -1,23 +1,32 @@
-/** Three etcd nodes on loopback with their data on disk, under its own Go client, or `wrk` at its HTTP gateway. */
-import type { ChildProcess } from "node:child_process"
+/** Three etcd nodes on loopback with data on disk, called by etcd's Go client, or by `wrk` at the HTTP gateway. */
+import { end, pidOf, readOutput, start, until } from "@distkv/harness"
+import { type ChildProcess, spawnSync } from "node:child_process"
 import { once } from "node:events"
-import { mkdirSync, openSync } from "node:fs"
+import { mkdirSync } from "node:fs"
 import { createServer } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { type At, type Contender, evenly, type Level, type LoadResult, type Restarting } from "../Contender.ts"
-import { keyOf } from "../load/Callers.ts"
+import { type At, type Contender, type Level, type LoadResult, type Restarting, roundClients } from "../Contender.ts"
+import { formatKey } from "../load/Callers.ts"
 import { wrk } from "../load/Wrk.ts"
-import { end, output, pidOf, start } from "./Processes.ts"
-import { longLimitMs, until } from "./Waiting.ts"
+import { defaultLimitMs, longLimitMs } from "./Limits.ts"
 
-/** The Debian packages that hold etcd, its client library's sources and the compiler for them. */
+/** The Debian packages of etcd, the sources of its client library, and Go. */
 export const packages = ["etcd-server", "golang-go", "golang-etcd-server-dev"]
 
 const goPath = "/usr/share/gocode"
 
-/** etcd's members have to know each other's ports before they start. */
+/** The version of the first `etcd` on the PATH, which is the one that runs; undefined if there is none. */
+export const readEtcdVersion = (): string | undefined =>
+  /^etcd Version: (\S+)/m.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1]
+
+let versionInUse: string | undefined
+
+/** The version of the etcd clusters that this process has started; undefined if it has started none. */
+export const startedEtcdVersion = (): string | undefined => versionInUse
+
+/** etcd's members must know each other's ports before they start. */
 const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
   const servers = await Promise.all(Array.from({ length: count }, async () => {
     const server = createServer().listen(0, "127.0.0.1")
@@ -49,7 +58,7 @@ export interface EtcdCluster extends Restarting {
   readonly endpoints: (at: At) => ReadonlyArray<string>
   /** The load generator's program. */
   readonly generator: string
-  /** The ports at which the members talk to each other. */
+  /** The peer ports. */
   readonly peerPorts: () => ReadonlyArray<number>
 }
 
@@ -60,11 +69,10 @@ const build = async (folder: string, generator: string): Promise<void> => {
   )
   const cache = join(tmpdir(), "distkv-bench-go-cache")
   const env = { ...process.env, GO111MODULE: "off", GOPATH: goPath, GOCACHE: cache }
-  await output("go", ["build", "-o", generator, ...sources], { env })
+  await readOutput(["go", "build", "-o", generator, ...sources], { env })
 }
 
 const launch = (folder: string, name: string, client: number, peer: number, cluster: string): Member => {
-  const log = openSync(join(folder, `${name}.log`), "w")
   const args = [
     ["--name", name],
     ["--data-dir", join(folder, name)],
@@ -76,10 +84,10 @@ const launch = (folder: string, name: string, client: number, peer: number, clus
     ["--log-level", "error"],
     ["--quota-backend-bytes", "8000000000"]
   ].flat()
-  return { name, client, peer, child: start("etcd", args, { stdio: ["ignore", log, log] }) }
+  return { name, client, peer, child: start(["etcd", ...args], join(folder, `${name}.log`), { ipc: false }) }
 }
 
-/** The member that leads, when all agree on it. */
+/** The leader, if all members agree on it. */
 const findLeader = async (members: ReadonlyArray<Member>): Promise<Member | undefined> => {
   const answers = await Promise.all(members.map(async ({ client }) => {
     const url = `http://127.0.0.1:${client}/v3/maintenance/status`
@@ -91,9 +99,9 @@ const findLeader = async (members: ReadonlyArray<Member>): Promise<Member | unde
   return members[answers.findIndex(({ header }) => header.member_id === named)]
 }
 
-/** Whether a member answers a linearizable read with the first key; a member that does not listen yet fails. */
-const answers = async ({ client }: Member): Promise<boolean> => {
-  const key = Buffer.from(keyOf(0)).toString("base64")
+/** True if a linearizable read on this member finds the first key. Fails if it does not listen yet. */
+const canRead = async ({ client }: Member): Promise<boolean> => {
+  const key = Buffer.from(formatKey(0)).toString("base64")
   const url = `http://127.0.0.1:${client}/v3/kv/range`
   const response = await fetch(url, { method: "POST", body: JSON.stringify({ key }) })
   return response.ok && (await response.json() as { readonly count?: string }).count === "1"
@@ -101,7 +109,7 @@ const answers = async ({ client }: Member): Promise<boolean> => {
 
 const known = new Map<string, EtcdCluster>()
 
-/** Asked for again for the same folder, it is the same cluster: sections of a quick run share theirs. */
+/** Returns the same cluster for the same folder, so that the sections of a quick run share it. */
 export const etcd = (folder: string, nodes = 3): EtcdCluster => {
   const cluster = known.get(folder) ?? make(folder, nodes)
   known.set(folder, cluster)
@@ -126,6 +134,7 @@ const make = (folder: string, nodes: number): EtcdCluster => {
     folders: () => members.map(({ name }) => join(folder, name)),
     start: async () => {
       await build(folder, generator)
+      versionInUse = readEtcdVersion()
       const names = Array.from({ length: nodes }, (_, i) => `e${i + 1}`)
       const ports = await freePorts(2 * nodes)
       initial = names.map((name, i) => `${name}=http://127.0.0.1:${ports[i + nodes]}`).join(",")
@@ -136,31 +145,33 @@ const make = (folder: string, nodes: number): EtcdCluster => {
       const member = members.find(({ name }) => name === id)
       if (member !== undefined) await end(member.child)
     },
-    again: async (id) => {
+    restart: async (id) => {
       const at = members.findIndex(({ name }) => name === id)
       const member = members[at]
       if (member === undefined) throw new Error(`etcd has no member ${id}`)
       const { client, name, peer } = member
       members[at] = launch(folder, name, client, peer, initial)
       const listens = async () => (await fetch(`http://127.0.0.1:${client}/version`)).ok ? true : undefined
-      await until(`${id} listens`, listens, { everyMs: 10, limitMs: longLimitMs })
+      await until(`${id} listens`, longLimitMs, listens, 10)
     },
     serves: async () => {
       await Promise.all(
         members.map((member) =>
           until(
             `${member.name} answers a linearizable read`,
-            async () => await answers(member) ? true : undefined,
-            { everyMs: 10, limitMs: longLimitMs }
+            longLimitMs,
+            async () => await canRead(member) ? true : undefined,
+            10
           )
         )
       )
     },
     ready: async () => {
-      leader = await until("etcd elects a leader", () => findLeader(members))
+      leader = await until("etcd elects a leader", defaultLimitMs, () => findLeader(members), 50)
     },
     fill: async (keys, valueBytes, from = 0) => {
-      await output(generator, [
+      await readOutput([
+        generator,
         `-endpoints=${endpoints("leader").join(",")}`,
         "-fill",
         `-from=${from}`,
@@ -178,15 +189,16 @@ const make = (folder: string, nodes: number): EtcdCluster => {
 }
 
 /** etcd under its own Go client. */
-export const etcdOf = (cluster: EtcdCluster, at: At): Contender => ({
+export const etcdContender = (cluster: EtcdCluster, at: At): Contender => ({
   name: at === "leader" ? "etcd" : "etcd, spread",
   describe: `three etcd nodes, its Go client at ${at === "leader" ? "the leader" : "all three"}`,
   clusters: [cluster],
   load: async (level: Level, ms: number): Promise<LoadResult> =>
     JSON.parse(
-      await output(cluster.generator, [
+      await readOutput([
+        cluster.generator,
         `-endpoints=${cluster.endpoints(at).join(",")}`,
-        `-clients=${evenly(level.clients, cluster.endpoints(at).length)}`,
+        `-clients=${roundClients(level.clients, cluster.endpoints(at).length)}`,
         `-duration=${ms}ms`,
         `-keys=${level.keys}`,
         `-prefix=${level.prefix}`,
@@ -200,7 +212,7 @@ export const etcdOf = (cluster: EtcdCluster, at: At): Contender => ({
 })
 
 /** etcd under `wrk`, through the gateway that speaks JSON over HTTP. */
-export const gatewayOf = (cluster: EtcdCluster): Contender => ({
+export const gatewayContender = (cluster: EtcdCluster): Contender => ({
   name: "etcd's gateway",
   describe: "three etcd nodes, wrk at the leader's HTTP gateway (JSON)",
   clusters: [cluster],

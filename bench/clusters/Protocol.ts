@@ -1,14 +1,14 @@
-/** What the benchmark and the processes that it loads from inside say to each other. */
+/** The messages between the benchmark and the services that generate their own load. */
 import type { Level } from "../Contender.ts"
-import type { Called } from "../load/Callers.ts"
+import type { CallerResult } from "../load/Callers.ts"
 
-/** What a process carries: three nodes in memory, one node on SSH and on disk, or a client of etcd. */
+/** The content of a process: three nodes in memory, one node with SSH and disk, or a client of etcd. */
 export type Assignment =
   | { readonly kind: "memory" }
   | { readonly kind: "node"; readonly directory: string; readonly nodeId: string; readonly join: string | null }
   | { readonly kind: "etcd3"; readonly hosts: ReadonlyArray<string> }
 
-export type Question =
+export type ServiceRequest =
   | { readonly ask: "status" }
   | { readonly ask: "fill"; readonly keys: number; readonly valueBytes: number; readonly from: number }
   | { readonly ask: "load"; readonly level: Level; readonly ms: number }
@@ -22,8 +22,8 @@ export interface NodeReport {
   readonly ready: boolean
 }
 
-export type Answer =
+export type ServiceReply =
   | { readonly answer: "status"; readonly report: NodeReport }
   | { readonly answer: "filled" }
-  | { readonly answer: "load"; readonly result: Called }
+  | { readonly answer: "load"; readonly result: CallerResult }
   | { readonly answer: "failed"; readonly message: string }

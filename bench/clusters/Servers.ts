@@ -1,39 +1,22 @@
-/** distkv as a server: processes over SSH with their data on disk, under `wrk`, which calls through HTTP. */
-import type { ChildProcess } from "node:child_process"
-import { existsSync, openSync, readFileSync, rmSync } from "node:fs"
+/** distkv as servers: processes with SSH and data on disk, called over HTTP by `wrk`. */
+import { end, launchNode, pidOf, programFile, type RunningNode, until } from "@distkv/harness"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import type { At, Contender, Restarting } from "../Contender.ts"
-import { keyOf } from "../load/Callers.ts"
+import { formatKey } from "../load/Callers.ts"
 import { wrk } from "../load/Wrk.ts"
-import { end, pidOf, start } from "./Processes.ts"
+import { defaultLimitMs, longLimitMs } from "./Limits.ts"
 import { makeDirectories, nodeIds } from "./Services.ts"
-import { longLimitMs, until } from "./Waiting.ts"
-
-/** This checkout's program. */
-export const ownProgram = fileURLToPath(new URL("../../packages/server/bin/distkv.mjs", import.meta.url))
 
 export interface ServersOptions {
   /** Default 3. */
   readonly nodes?: number
-  /** The `distkv.mjs` to run; this checkout's unless told otherwise. */
+  /** The `distkv.mjs` to run. Default: this checkout's. */
   readonly program?: string
   readonly nodeFlags?: ReadonlyArray<string>
   /** Further options of `distkv start`. */
   readonly startFlags?: ReadonlyArray<string>
   readonly env?: Readonly<Record<string, string>>
   readonly name?: string
-}
-
-/** What a node writes to its ready file. */
-interface Ready {
-  readonly raft: string
-  readonly http: string
-}
-
-interface Node extends Ready {
-  readonly id: string
-  child: ChildProcess
 }
 
 interface ClusterJson {
@@ -45,17 +28,17 @@ interface ClusterJson {
 export interface Servers extends Restarting {
   /** `host:port` of the HTTP interfaces, the leader's first. */
   readonly addresses: (at: At) => ReadonlyArray<string>
-  /** The ports at which the nodes talk to each other. */
+  /** The Raft ports. */
   readonly peerPorts: () => ReadonlyArray<number>
 }
 
-const clusterAt = async (http: string): Promise<ClusterJson> => {
+const readCluster = async (http: string): Promise<ClusterJson> => {
   const response = await fetch(`${http}/v1/cluster`, { signal: AbortSignal.timeout(2_000) })
   return await response.json() as ClusterJson
 }
 
-/** Writes many keys with each call, so that a million takes a minute. */
-const fillAt = async (http: string, keys: number, valueBytes: number, from: number): Promise<void> => {
+/** Writes many keys per call, so that a million take about a minute. */
+const fillOverHttp = async (http: string, keys: number, valueBytes: number, from: number): Promise<void> => {
   const perCall = Math.max(1, Math.min(128, Math.floor(262_144 / valueBytes)))
   const value = "x".repeat(valueBytes)
   let next = from
@@ -64,7 +47,7 @@ const fillAt = async (http: string, keys: number, valueBytes: number, from: numb
       const first = next
       next += perCall
       const entries: Record<string, string> = {}
-      for (let i = first; i < Math.min(keys, first + perCall); i++) entries[keyOf(i)] = value
+      for (let i = first; i < Math.min(keys, first + perCall); i++) entries[formatKey(i)] = value
       const response = await fetch(`${http}/key`, { method: "POST", body: JSON.stringify(entries) })
       if (!response.ok) throw new Error(`the keys could not be written: ${await response.text()}`)
       await response.arrayBuffer()
@@ -73,45 +56,27 @@ const fillAt = async (http: string, keys: number, valueBytes: number, from: numb
   await Promise.all(Array.from({ length: 8 }, writer))
 }
 
-const spawnNode = async (
+const startNode = (
   folder: string,
   id: string,
-  entrance: ReadonlyArray<string>,
-  { env, nodeFlags = [], program = ownProgram, startFlags = [] }: ServersOptions,
-  limitMs?: number
-): Promise<Node> => {
-  const readyFile = join(folder, `${id}.json`)
-  rmSync(readyFile, { force: true })
-  const logFile = join(folder, `${id}.log`)
-  const log = openSync(logFile, "a")
-  const args = [
-    ...nodeFlags,
-    program,
-    "start",
-    ...["--data-dir", join(folder, id), "--node-id", id],
-    ...["--raft", "127.0.0.1:0", "--http", "127.0.0.1:0", "--log-level", "warn", "--ready-file", readyFile],
-    ...startFlags,
-    ...entrance
-  ]
-  const child = start(process.execPath, args, { stdio: ["ignore", log, log], env: { ...process.env, ...env } })
-  const ready = await until(
-    `${id} listens`,
-    async () => {
-      if (existsSync(readyFile)) return JSON.parse(readFileSync(readyFile, "utf8")) as Ready
-      return child.exitCode === null ? undefined : null // it will never listen
-    },
-    limitMs === undefined ? {} : { limitMs }
-  ).catch((error: Error) => error)
-  if (ready === null || ready instanceof Error) {
-    const why = ready === null ? `${id} ended with ${child.exitCode}` : ready.message
-    throw new Error(`${why}; its log ends with:\n${readFileSync(logFile, "utf8").slice(-1000)}`)
-  }
-  return { id, child, raft: ready.raft, http: ready.http }
+  joinFlags: ReadonlyArray<string>,
+  { env, nodeFlags = [], program = programFile, startFlags = [] }: ServersOptions,
+  limitMs = defaultLimitMs
+): Promise<RunningNode> => {
+  const flags = ["--node-id", id, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0", "--log-level", "warn"]
+  return launchNode({
+    program: [process.execPath, ...nodeFlags, program],
+    dataDir: join(folder, id),
+    flags: [...flags, ...startFlags, ...joinFlags],
+    env,
+    // With an IPC channel, the program could not restart itself with its V8 options.
+    ipc: false
+  }, limitMs)
 }
 
 const known = new Map<string, Servers>()
 
-/** Asked for again for the same folder, it is the same cluster: sections of a quick run share theirs. */
+/** Returns the same cluster for the same folder, so that the sections of a quick run share it. */
 export const servers = (folder: string, options: ServersOptions = {}): Servers => {
   const cluster = known.get(folder) ?? make(folder, options)
   known.set(folder, cluster)
@@ -120,11 +85,11 @@ export const servers = (folder: string, options: ServersOptions = {}): Servers =
 
 const make = (folder: string, options: ServersOptions): Servers => {
   const { nodes: size = 3 } = options
-  const nodes: Array<Node> = []
-  let leader: Node | undefined
+  const nodes: Array<RunningNode> = []
+  let leader: RunningNode | undefined
 
-  const findLeader = async (): Promise<Node | undefined> => {
-    const views = await Promise.all(nodes.map(({ http }) => clusterAt(http)))
+  const findLeader = async (): Promise<RunningNode | undefined> => {
+    const views = await Promise.all(nodes.map(({ http }) => readCluster(http)))
     const named = views[0]?.leader ?? null
     const agreed = views.every(({ leader, members }) =>
       leader === named && members.filter(({ voter }) => voter).length === size
@@ -137,37 +102,38 @@ const make = (folder: string, options: ServersOptions): Servers => {
     name: options.name ?? "http",
     addresses: (at) => ordered().slice(0, at === "all" ? size : 1).map(({ http }) => new URL(http).host),
     peerPorts: () => nodes.map(({ raft }) => Number(raft.slice(raft.lastIndexOf(":") + 1))),
-    folders: () => nodes.map(({ id }) => join(folder, id)),
-    ids: () => ordered().map(({ id }) => id),
+    folders: () => nodes.map(({ nodeId }) => join(folder, nodeId)),
+    ids: () => ordered().map(({ nodeId }) => nodeId),
     start: async () => {
       await makeDirectories(folder, size)
       for (const id of nodeIds(size)) {
         const founder = nodes[0]?.raft
-        nodes.push(await spawnNode(folder, id, founder === undefined ? ["--bootstrap"] : ["--join", founder], options))
+        nodes.push(await startNode(folder, id, founder === undefined ? ["--bootstrap"] : ["--join", founder], options))
       }
     },
     ready: async () => {
-      leader = await until(`${options.name ?? "distkv"} elects a leader`, findLeader)
+      leader = await until(`${options.name ?? "distkv"} elects a leader`, defaultLimitMs, findLeader, 50)
     },
-    fill: (keys, valueBytes, from = 0) => fillAt(leader?.http ?? "", keys, valueBytes, from),
+    fill: (keys, valueBytes, from = 0) => fillOverHttp(leader?.http ?? "", keys, valueBytes, from),
     kill: async (id) => {
-      const node = nodes.find((one) => one.id === id)
+      const node = nodes.find((one) => one.nodeId === id)
       if (node !== undefined) await end(node.child)
     },
-    again: async (id) => {
-      const at = nodes.findIndex((one) => one.id === id)
-      nodes[at] = await spawnNode(folder, id, [], options, longLimitMs)
+    restart: async (id) => {
+      const at = nodes.findIndex((one) => one.nodeId === id)
+      nodes[at] = await startNode(folder, id, [], options, longLimitMs)
     },
     serves: async () => {
-      await Promise.all(nodes.map(({ http, id }) =>
+      await Promise.all(nodes.map(({ http, nodeId: id }) =>
         until(
           `${id} answers a linearizable read`,
-          async () => (await fetch(`${http}/v1/kv/${keyOf(0)}`)).ok ? true : undefined,
-          { everyMs: 10, limitMs: longLimitMs }
+          longLimitMs,
+          async () => (await fetch(`${http}/v1/kv/${formatKey(0)}`)).ok ? true : undefined,
+          10
         )
       ))
     },
-    processes: () => ordered().map(({ child, id }) => ({ name: id, pid: pidOf(child) })),
+    processes: () => ordered().map(({ child, nodeId: id }) => ({ name: id, pid: pidOf(child) })),
     stop: async () => {
       await Promise.all(nodes.splice(0).map(({ child }) => end(child)))
     }
@@ -175,7 +141,7 @@ const make = (folder: string, options: ServersOptions): Servers => {
 }
 
 /** distkv's servers under `wrk`. */
-export const httpOf = (cluster: Servers, at: At): Contender => ({
+export const httpContender = (cluster: Servers, at: At): Contender => ({
   name: at === "leader" ? cluster.name : `${cluster.name}, spread`,
   describe: `distkv, three servers over SSH, on disk, wrk at ${at === "leader" ? "the leader" : "all three"}`,
   clusters: [cluster],

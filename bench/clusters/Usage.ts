@@ -1,23 +1,33 @@
-/** What processes use beside the processor: memory, disk and network, as the kernel counts it. */
+/** Processor time, disk and network use, as the kernel counts them. */
 import { execFileSync } from "node:child_process"
 import { lstatSync, readdirSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
+import type { Cluster } from "../Contender.ts"
 
-const kilobytes = (status: string, field: string): number =>
-  1024 * Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(status)?.[1] ?? Number.NaN)
-
-/** Resident bytes: all of them, and those that belong to no file. */
-export const memoryOf = (pid: number): { readonly resident: number; readonly anonymous: number } => {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8")
-  return { resident: kilobytes(status, "VmRSS"), anonymous: kilobytes(status, "RssAnon") }
+/** A thread's processor time in nanoseconds; 0 if it has exited meanwhile. */
+const threadNanos = (pid: number, thread: string): number => {
+  try {
+    return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ")[0])
+  } catch {
+    return 0
+  }
 }
 
 /**
- * Bytes that were written to the volume of a folder since the machine's start. What `/proc` says of a single process is
- * no measure: a page that it changes counts with all that the cache keeps in one unit with it, up to 2 MiB, though only
- * the page is written.
+ * The user and system time of a process in microseconds, summed over its threads. The figure for the whole process is
+ * in ticks of 10 ms, which is too coarse for a measurement of one second.
  */
-export const writtenTo = (folder: string): number => {
+export const cpuMicros = (pid: number): number =>
+  readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadNanos(pid, thread) / 1000, 0)
+
+export const clusterCpuMicros = (cluster: Cluster): number =>
+  cluster.processes().reduce((sum, { pid }) => sum + cpuMicros(pid), 0)
+
+/**
+ * The bytes written to a folder's volume since boot. The figure per process in `/proc` is too high: it counts a whole
+ * folio of up to 2 MiB for each changed page, although only the page is written.
+ */
+export const bytesWritten = (folder: string): number => {
   const { dev } = statSync(folder)
   const [major, minor] = [(dev >> 8) & 0xfff, (dev & 0xff) | ((dev >> 12) & 0xfff00)]
   const rows = readFileSync("/proc/diskstats", "utf8").split("\n").map((line) => line.trim().split(/\s+/))
@@ -25,15 +35,15 @@ export const writtenTo = (folder: string): number => {
   return 512 * Number(row?.[9] ?? Number.NaN)
 }
 
-/** Bytes on disk below a folder; what is removed meanwhile does not count. */
-export const sizeOf = (folder: string): number =>
+/** The disk usage of a folder in bytes. Files that are removed meanwhile are ignored. */
+export const diskUsage = (folder: string): number =>
   readdirSync(folder, { withFileTypes: true }).reduce((sum, entry) => {
     const path = join(folder, entry.name)
-    if (entry.isDirectory()) return sum + sizeOf(path)
+    if (entry.isDirectory()) return sum + diskUsage(path)
     return sum + (lstatSync(path, { throwIfNoEntry: false })?.blocks ?? 0) * 512
   }, 0)
 
-/** Bytes that were sent and acknowledged over connections to or from these ports on this machine, both ways. */
+/** The acknowledged bytes in both directions of all local connections to or from these ports. */
 export const wireBytes = (ports: ReadonlyArray<number>): number => {
   const lines = execFileSync("ss", ["-tniH"], { encoding: "utf8" }).split("\n")
   let sum = 0

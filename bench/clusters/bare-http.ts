@@ -1,6 +1,6 @@
 /**
- * A server of node:http and nothing else: what the platform gives for a request and an answer of the same bytes, the
- * header lines included, written in the way that costs Node least.
+ * A bare `node:http` server. Its replies have the same size as a node's, headers included, and are written in the
+ * cheapest way that Node offers.
  */
 import { createServer } from "node:http"
 import { setFlagsFromString } from "node:v8"
@@ -8,9 +8,9 @@ import { setFlagsFromString } from "node:v8"
 // As `distkv start` does.
 setFlagsFromString("--external-memory-accounted-in-global-limit")
 
-/** In one piece: what `repeat` returns is a tree of pieces, which each answer would walk. */
+/** A flat string. `repeat` would return a rope, which every reply would have to walk. */
 const value = Buffer.alloc(256, "x").toString("latin1")
-/** As many lines, and as long, as what every reply of a node says of it. */
+/** The same number and length of headers as in a node's replies. */
 const node = [
   "Distkv-Term",
   "2",

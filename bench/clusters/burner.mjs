@@ -1,4 +1,4 @@
-// Loaded before a node's program by the check of the check: each HTTP request costs the process so much more time.
+// Preloaded into a node by `check --prove`. It adds a fixed processor time to each HTTP request.
 import { subscribe } from "node:diagnostics_channel"
 
 const micros = Number(process.env["BENCH_BURN_MICROS"] ?? "0")

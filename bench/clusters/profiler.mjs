@@ -1,4 +1,4 @@
-// Loaded before a node's program: a first SIGUSR2 begins a CPU profile, the next one ends it and writes it to
+// Preloaded into a node. One SIGUSR2 starts a CPU profile. The next stops it, and writes it to
 // $BENCH_PROFILES/<pid>.cpuprofile.
 import { renameSync, writeFileSync } from "node:fs"
 import { Session } from "node:inspector/promises"
@@ -10,7 +10,7 @@ await session.post("Profiler.enable")
 await session.post("Profiler.setSamplingInterval", { interval: 500 })
 let running = false
 
-const turn = async () => {
+const toggle = async () => {
   running = !running
   if (running) return session.post("Profiler.start")
   const { profile } = await session.post("Profiler.stop")
@@ -19,4 +19,4 @@ const turn = async () => {
   renameSync(`${file}.part`, file)
 }
 
-process.on("SIGUSR2", () => void turn())
+process.on("SIGUSR2", () => void toggle())

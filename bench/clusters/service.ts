@@ -1,4 +1,7 @@
-/** A service as a user would write it: a process that carries nodes, or a client of etcd, and calls them. */
+/**
+ * A service as a user would write it: a process that embeds nodes or an etcd client, and calls them. `check` copies
+ * this file into older checkouts (see `Programs.ts`).
+ */
 import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { SshTransport } from "@distkv/transport-ssh"
@@ -6,18 +9,17 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Cause, Context, Effect, Layer, Queue } from "effect"
 import type { Level } from "../Contender.ts"
 import { call, fill, type Store } from "../load/Callers.ts"
-import type { Answer, Assignment, NodeReport, Question } from "./Protocol.ts"
+import type { Assignment, NodeReport, ServiceReply, ServiceRequest } from "./Protocol.ts"
 
 type Kv = DistKv["Service"]
 
-/** What a process answers for. */
 interface Service {
   readonly report: Effect.Effect<NodeReport, unknown>
-  /** Where the calls go: of several nodes in one process, the leader. */
+  /** The target of the calls: the leader, if the process has several nodes. */
   readonly store: Effect.Effect<Store, unknown>
 }
 
-const reportOf = (kv: Kv): Effect.Effect<NodeReport, unknown> =>
+const readReport = (kv: Kv): Effect.Effect<NodeReport, unknown> =>
   Effect.map(kv.status, ({ address, leader, members, nodeId, ready }) => ({
     address,
     leads: leader === nodeId,
@@ -26,7 +28,7 @@ const reportOf = (kv: Kv): Effect.Effect<NodeReport, unknown> =>
     ready: ready.leader && ready.applied && ready.storage && ready.open
   }))
 
-/** What each write costs beside the write, for the check of the check; otherwise nothing. */
+/** Extra processor time for each write, with which `check --prove` slows one side down. */
 const burnMicros = Number(process.env["BENCH_BURN_MICROS"] ?? "0")
 
 const burn = () => {
@@ -34,7 +36,7 @@ const burn = () => {
   while (performance.now() < until);
 }
 
-const storeOf = (kv: Kv): Store => ({
+const makeStore = (kv: Kv): Store => ({
   set: burnMicros === 0
     ? (key, value) => kv.set(key, value)
     : (key, value) => Effect.andThen(Effect.sync(burn), kv.set(key, value)),
@@ -42,20 +44,20 @@ const storeOf = (kv: Kv): Store => ({
   lock: (name) => kv.withLock(name)(Effect.void)
 })
 
-const carrying = (nodes: ReadonlyArray<Kv>): Service => {
+const makeService = (nodes: ReadonlyArray<Kv>): Service => {
   const first = nodes[0]
   if (first === undefined) throw new Error("a process without a node")
   const leading = Effect.map(
-    Effect.forEach(nodes, reportOf),
+    Effect.forEach(nodes, readReport),
     (reports) => nodes[reports.findIndex(({ leads }) => leads)] ?? first
   )
   return {
     report: Effect.gen(function*() {
-      const reports = yield* Effect.forEach(nodes, reportOf)
-      const own = reports.find(({ leads }) => leads) ?? (yield* reportOf(first))
+      const reports = yield* Effect.forEach(nodes, readReport)
+      const own = reports.find(({ leads }) => leads) ?? (yield* readReport(first))
       return { ...own, ready: reports.every(({ ready }) => ready) }
     }),
-    store: Effect.map(leading, storeOf)
+    store: Effect.map(leading, makeStore)
   }
 }
 
@@ -65,9 +67,9 @@ const threeInMemory = Effect.gen(function*() {
   const build = Effect.fnUntraced(function*(nodeId: string, join: string | null) {
     const ports = Layer.mergeAll(MemoryTransport.layer(), MemoryLogStore.layer, MemoryStateStore.layer)
     const start = join === null ? "bootstrap" : { join: [join] }
-    // As `DistKvLayer.memory` has it: the history is in the heap.
+    // The same limit as in `DistKvLayer.memory`, since the history is on the heap.
     const limits = { historyRevisions: 100_000 }
-    // `check` stops the process again and again. With the default timeout, the leader would step down for that.
+    // `check` pauses the process repeatedly. With the default timeout, the leader would step down.
     const timing = { electionTimeout: 5000, heartbeat: 100 }
     const node = Layer.fresh(DistKvLayer({ nodeId, start, limits, ...timing }))
     const context = yield* Layer.build(Layer.fresh(Layer.provide(node, ports))).pipe(Effect.provideContext(network))
@@ -75,17 +77,17 @@ const threeInMemory = Effect.gen(function*() {
   })
   const first = yield* build("n1", null)
   const { address } = yield* first.status
-  return carrying([first, yield* build("n2", address), yield* build("n3", address)])
+  return makeService([first, yield* build("n2", address), yield* build("n3", address)])
 })
 
 const oneOnDisk = ({ directory, join, nodeId }: Extract<Assignment, { kind: "node" }>) =>
   Effect.gen(function*() {
     const ports = Layer.mergeAll(LmdbStorage.layer({ directory }), SshTransport.layer({ dataDir: directory }))
     const node = DistKvLayer({ nodeId, start: join === null ? "bootstrap" : { join: [join] } })
-    return carrying([Context.get(yield* Layer.build(Layer.provide(node, ports)), DistKv)])
+    return makeService([Context.get(yield* Layer.build(Layer.provide(node, ports)), DistKv)])
   })
 
-const clientOfEtcd = ({ hosts }: Extract<Assignment, { kind: "etcd3" }>) =>
+const etcdClient = ({ hosts }: Extract<Assignment, { kind: "etcd3" }>) =>
   Effect.promise(async (): Promise<Service> => {
     const { Etcd3 } = await import("etcd3")
     const client = new Etcd3({ hosts: [...hosts] })
@@ -105,24 +107,24 @@ const clientOfEtcd = ({ hosts }: Extract<Assignment, { kind: "etcd3" }>) =>
     }
   })
 
-const answer = Effect.fnUntraced(function*(service: Service, question: Question) {
-  switch (question.ask) {
+const answer = Effect.fnUntraced(function*(service: Service, message: ServiceRequest) {
+  switch (message.ask) {
     case "status":
-      return { answer: "status", report: yield* service.report } satisfies Answer
+      return { answer: "status", report: yield* service.report } satisfies ServiceReply
     case "fill":
-      yield* fill(yield* service.store, question.keys, question.valueBytes, question.from)
-      return { answer: "filled" } satisfies Answer
+      yield* fill(yield* service.store, message.keys, message.valueBytes, message.from)
+      return { answer: "filled" } satisfies ServiceReply
     case "load":
       return {
         answer: "load",
-        result: yield* call(yield* service.store, question.level, question.ms)
-      } satisfies Answer
+        result: yield* call(yield* service.store, message.level, message.ms)
+      } satisfies ServiceReply
   }
 })
 
 const assignment = JSON.parse(process.argv[2] ?? "null") as Assignment
-const questions = Effect.runSync(Queue.unbounded<Question>())
-process.on("message", (question: Question) => Queue.offerUnsafe(questions, question))
+const requests = Effect.runSync(Queue.unbounded<ServiceRequest>())
+process.on("message", (message: ServiceRequest) => Queue.offerUnsafe(requests, message))
 process.once("disconnect", () => process.exit())
 
 const begin = () => {
@@ -132,7 +134,7 @@ const begin = () => {
     case "node":
       return oneOnDisk(assignment)
     case "etcd3":
-      return clientOfEtcd(assignment)
+      return etcdClient(assignment)
   }
 }
 
@@ -140,8 +142,8 @@ const program = Effect.gen(function*() {
   const service = yield* begin()
   while (true) {
     const reply = yield* Effect.catchCause(
-      answer(service, yield* Queue.take(questions)),
-      (cause) => Effect.succeed<Answer>({ answer: "failed", message: Cause.pretty(cause) })
+      answer(service, yield* Queue.take(requests)),
+      (cause) => Effect.succeed<ServiceReply>({ answer: "failed", message: Cause.pretty(cause) })
     )
     process.send?.(reply)
   }

@@ -1,10 +1,10 @@
-/** A closed loop of callers inside a process that carries a node, or a client of one. */
+/** A closed loop of callers in a process that embeds a node or a client. */
 import { Effect, Exit } from "effect"
 import { encodeIntoCompressedBase64 } from "hdr-histogram-js"
 import { commonPrefix, type Level } from "../Contender.ts"
 import { histogram, record } from "./Percentiles.ts"
 
-/** The calls that are measured; whatever they answer is of no interest. */
+/** The measured calls. Their results are ignored. */
 export interface Store {
   readonly set: (key: string, value: Uint8Array) => Effect.Effect<unknown, unknown>
   readonly get: (key: string, consistency: Level["consistency"]) => Effect.Effect<unknown, unknown>
@@ -12,19 +12,19 @@ export interface Store {
   readonly lock?: (name: string) => Effect.Effect<unknown, unknown>
 }
 
-/** What one process did; `latencies` is a histogram in the compressed form of HdrHistogram. */
-export interface Called {
+/** The result of one process. `latencies` is a compressed HdrHistogram. */
+export interface CallerResult {
   readonly operations: number
   readonly errors: number
   readonly seconds: number
   readonly latencies: string
 }
 
-export const keyOf = (i: number, prefix = commonPrefix): string => `${prefix}${String(i).padStart(8, "0")}`
+export const formatKey = (i: number, prefix = commonPrefix): string => `${prefix}${String(i).padStart(8, "0")}`
 
-export const call = (store: Store, level: Level, ms: number): Effect.Effect<Called> => {
+export const call = (store: Store, level: Level, ms: number): Effect.Effect<CallerResult> => {
   const value = new Uint8Array(level.valueBytes).fill(120)
-  const keys = Array.from({ length: level.keys }, (_, i) => keyOf(i, level.prefix))
+  const keys = Array.from({ length: level.keys }, (_, i) => formatKey(i, level.prefix))
   return repeat(level.clients, ms, () => {
     const key = keys[Math.floor(Math.random() * level.keys)]!
     if (level.lock !== undefined) return store.lock?.(key) ?? Effect.die("this store has no locks")
@@ -59,15 +59,15 @@ export const repeat = Effect.fnUntraced(function*(
     discard: true
   })
   const seconds = (performance.now() - began) / 1000
-  return { operations, errors, seconds, latencies: encodeIntoCompressedBase64(micros) } satisfies Called
+  return { operations, errors, seconds, latencies: encodeIntoCompressedBase64(micros) } satisfies CallerResult
 })
 
-/** Writes every key once, the first `from` excepted. */
+/** Writes the keys from index `from` up to `keys`. */
 export const fill = (store: Store, keys: number, valueBytes: number, from: number): Effect.Effect<void, unknown> => {
   const value = new Uint8Array(valueBytes).fill(120)
   return Effect.forEach(
     Array.from({ length: Math.max(0, keys - from) }, (_, i) => from + i),
-    (i) => store.set(keyOf(i), value),
+    (i) => store.set(formatKey(i), value),
     {
       concurrency: 256,
       discard: true

@@ -1,6 +1,6 @@
 /**
- * Two loads that take turns every tenth of a second. The speed of a shared machine changes by more within seconds than
- * the few percent that are to be measured, and this way it changes for both alike.
+ * Two loads that alternate every 100 ms. Within seconds, the speed of a shared machine varies by more than the few
+ * percent that are to be measured. Alternating quickly affects both loads alike.
  */
 import type { ChildProcess } from "node:child_process"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -39,7 +39,7 @@ export const interleaved = async (loads: readonly [Load, Load], ms: number): Pro
   return all.map((result, i) => ({ ...result, seconds: (sides[i]?.activeMs ?? Number.NaN) / 1000 }))
 }
 
-/** The same for processes that load themselves: only one of them runs at a time, until `work` is done. */
+/** The same for processes that generate their own load: only one runs at a time, until `work` is done. */
 export const inTurns = async <A>(pids: ReadonlyArray<number>, work: Promise<A>): Promise<A> => {
   const isDone = Promise.allSettled([work]).then(() => true)
   for (const pid of pids) process.kill(pid, "SIGSTOP")

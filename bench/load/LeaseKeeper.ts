@@ -1,7 +1,7 @@
 /** Leases that are kept alive at a third of their time to live, by this process over HTTP or by etcd's Go client. */
+import { end, spawnChild } from "@distkv/harness"
 import { createInterface } from "node:readline"
 import { setTimeout as sleep } from "node:timers/promises"
-import { end, start } from "../clusters/Processes.ts"
 
 /** Leases that are granted evenly over a third of their time to live, so that the keep-alives are spread as well. */
 export interface Leases {
@@ -9,7 +9,7 @@ export interface Leases {
   readonly ttlSeconds: number
 }
 
-/** Keep-alives so far: those that were answered, and those that failed or found that their lease had ended. */
+/** The numbers of successful keep-alives, and of those that failed or found the lease expired. */
 export interface Kept {
   readonly operations: number
   readonly errors: number
@@ -21,24 +21,24 @@ export interface Keeper {
   readonly end: () => Promise<void>
 }
 
-/** The calls of a server. */
+/** The lease API of a server. */
 export interface LeaseServer {
   readonly grant: (ttlSeconds: number) => Promise<string>
-  /** How many of the leases live on. */
+  /** Returns the number of leases that are still alive. */
   readonly keepAlive: (ids: ReadonlyArray<string>) => Promise<number>
   readonly revoke: (id: string) => Promise<void>
 }
 
 interface Held {
   readonly id: string
-  /** When it is kept alive again, by the monotonic clock. */
+  /** The time of the next keep-alive, on the monotonic clock. */
   due: number
 }
 
-/** As many leases as a request of distkv may name. */
-const mostAtOnce = 4096
+/** The maximum number of leases in one request to distkv. */
+const maxPerRequest = 4096
 
-/** So many leases are granted or revoked at the same time. */
+/** The number of concurrent grants or revocations. */
 const callers = 64
 
 const concurrently = (work: () => Promise<void>) => Promise.all(Array.from({ length: callers }, work))
@@ -51,8 +51,8 @@ const revokeAll = async (server: LeaseServer, held: ReadonlyArray<Held>): Promis
 }
 
 /**
- * Answers once all leases are granted. Those that are due are looked for at an interval, and kept alive by one call if
- * `together`, otherwise by a call for each.
+ * Resolves once all leases are granted. Every `everyMs`, the due leases are kept alive: with one call if `together`,
+ * otherwise with one call each.
  */
 export const keepOverHttp = async (
   server: LeaseServer,
@@ -77,7 +77,7 @@ export const keepOverHttp = async (
   }
   const timer = setInterval(() => {
     const now = performance.now()
-    const due = held.filter((lease) => lease.due <= now).slice(0, mostAtOnce)
+    const due = held.filter((lease) => lease.due <= now).slice(0, maxPerRequest)
     for (const lease of due) lease.due = now + thirdMs
     const ids = due.map(({ id }) => id)
     if (together && ids.length > 0) call(ids)
@@ -109,13 +109,13 @@ export const keepOverHttp = async (
   }
 }
 
-/** The same by etcd's Go client, in the load generator's process, which answers each line with its counts. */
+/** The same with etcd's Go client. The load generator answers each input line with its counts. */
 export const keepByGo = async (
   generator: string,
   endpoint: string,
   { count, ttlSeconds }: Leases
 ): Promise<Keeper> => {
-  const child = start(generator, [`-endpoints=${endpoint}`, `-leases=${count}`, `-ttl=${ttlSeconds}`], {
+  const child = spawnChild([generator, `-endpoints=${endpoint}`, `-leases=${count}`, `-ttl=${ttlSeconds}`], {
     stdio: ["pipe", "pipe", "inherit"]
   })
   if (child.stdin === null || child.stdout === null) throw new Error("the load generator has no pipes")

@@ -7,7 +7,7 @@ import { type IncomingMessage, request } from "node:http"
 import { text } from "node:stream/consumers"
 import type { Level, LoadResult } from "../Contender.ts"
 import { repeat } from "./Callers.ts"
-import { latencyOf, merged } from "./Percentiles.ts"
+import { mergeHistograms, summarizeLatency } from "./Percentiles.ts"
 
 const send = (method: string, url: string, body?: string) =>
   Effect.tryPromise(async () => {
@@ -30,5 +30,5 @@ export const lockOverHttp = (address: string, { clients, lock }: Level, ms: numb
       ms,
       (caller) => lock === "kept" ? byRoutes(leases[caller]!.id) : kv.withLock("bench")(Effect.void)
     )
-    return { ...done, latency: latencyOf(merged([latencies])) }
+    return { ...done, latency: summarizeLatency(mergeHistograms([latencies])) }
   }).pipe(Effect.scoped, Effect.provide(RemoteDistKv.layer({ endpoints: [address] })), Effect.runPromise)

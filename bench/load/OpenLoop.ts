@@ -1,19 +1,19 @@
 /**
- * Calls at a fixed rate, whether or not the replies keep up, over kept connections. A time counts from when its call
- * was due, so that a pause of the server shows in every call that it delayed, and not only in those it had (coordinated
- * omission). Written on bare sockets: the generator shares the machine with what it measures.
+ * Sends calls at a fixed rate over persistent connections, even if the replies fall behind. Latency counts from when a
+ * call was due, so a pause of the server shows in every call that it delayed (no coordinated omission). It uses raw
+ * sockets, since it shares the machine with the servers.
  *
- * What is due is sent by a timer of a millisecond and whenever a reply sets a connection free. So up to a millisecond
- * of each time is the generator's own, and more where the machine does not let it run.
+ * Due calls are sent by a 1 ms timer, and whenever a reply frees a connection. So the generator adds up to 1 ms to each
+ * latency, and more on an overloaded machine.
  *
- * No call is forgotten, since those that are missing would be the slowest: one whose connection ends has failed, and
- * one that is open or was never sent when all is over counts with the time it has waited until then.
+ * Every call counts, since the missing ones would be the slowest. A call whose connection closes has failed. A call
+ * that is open or unsent at the end counts with the time that it has waited.
  */
 import { encodeIntoCompressedBase64, type Histogram } from "hdr-histogram-js"
 import { connect, type Socket } from "node:net"
 import { histogram, record } from "./Percentiles.ts"
 
-/** What the parent says first. */
+/** The parent's first message. */
 export interface OpenLoop {
   readonly address: string
   readonly connections: number
@@ -22,21 +22,21 @@ export interface OpenLoop {
   readonly valueBytes: number
 }
 
-/** What it says afterwards: what is due from now on counts apart; nothing more is due, and it answers. */
+/** Its later messages: `next` starts a new part, and `end` stops the load and asks for the results. */
 export type Order = "next" | "end"
 
 /** The calls that were due between two orders. */
 export interface Part {
   readonly seconds: number
   readonly operations: number
-  /** Calls that failed, or had no reply for so long after the end that they were given up. */
+  /** Calls that failed, or timed out after the end. */
   readonly errors: number
   /** Calls that were due and not sent when the time was over. */
   readonly unsent: number
   readonly latencies: string
 }
 
-/** For so long the last replies are waited for. */
+/** The time limit for the last replies. */
 const patienceMs = 5_000
 
 class Connection {
@@ -45,7 +45,7 @@ class Connection {
   private readonly done: (ok: boolean, due: number) => void
   private socket: Socket | undefined
   private rest: Buffer = Buffer.alloc(0)
-  /** When the call that waits for its reply was due; NaN where none does. */
+  /** The time at which the open call was due; NaN if there is none. */
   due = Number.NaN
 
   constructor(host: string, port: number, done: (ok: boolean, due: number) => void) {
@@ -55,14 +55,14 @@ class Connection {
     this.socket = this.connect()
   }
 
-  /** Over a new connection where the last one has ended. */
+  /** Reconnects if the connection has closed. */
   send(message: string, due: number): void {
     this.due = due
     this.socket ??= this.connect()
     this.socket.write(message)
   }
 
-  /** What waits for a reply waits no more, and nobody is told. */
+  /** Drops the open call without reporting it. */
   close(): void {
     this.due = Number.NaN
     this.socket?.destroy()
@@ -72,7 +72,7 @@ class Connection {
     const socket = connect(this.port, this.host).setNoDelay(true)
     this.rest = Buffer.alloc(0)
     socket.on("data", (chunk) => this.read(chunk))
-    socket.on("error", () => socket.destroy()) // and it closes
+    socket.on("error", () => socket.destroy()) // leads to "close"
     socket.on("close", () => {
       this.socket = undefined
       this.settle(false)
@@ -107,12 +107,12 @@ interface Count {
   unsent: number
 }
 
-const countFrom = (from: number): Count => ({ from, micros: histogram(), operations: 0, errors: 0, unsent: 0 })
+const startCount = (from: number): Count => ({ from, micros: histogram(), operations: 0, errors: 0, unsent: 0 })
 
 class Run {
   private readonly plan: OpenLoop
   private readonly began = performance.now()
-  private readonly counts: Array<Count> = [countFrom(this.began)]
+  private readonly counts: Array<Count> = [startCount(this.began)]
   private readonly all: ReadonlyArray<Connection>
   private readonly free: Array<Connection>
   private sent = 0
@@ -133,12 +133,12 @@ class Run {
     this.free = [...this.all]
   }
 
-  obey(order: Order): void {
-    if (order === "next") this.counts.push(countFrom(performance.now()))
+  handle(order: Order): void {
+    if (order === "next") this.counts.push(startCount(performance.now()))
     else this.ends = performance.now()
   }
 
-  whole(): Promise<ReadonlyArray<Part>> {
+  finish(): Promise<ReadonlyArray<Part>> {
     return new Promise((resolve) => {
       const timer = setInterval(() => {
         this.pump()
@@ -150,7 +150,7 @@ class Run {
     })
   }
 
-  private dueOf(call: number): number {
+  private dueTime(call: number): number {
     return this.began + call * 1000 / this.plan.perSecond
   }
 
@@ -165,10 +165,10 @@ class Run {
     const now = performance.now()
     if (now >= this.ends) return
     const value = "x".repeat(valueBytes)
-    while (this.free.length > 0 && this.dueOf(this.sent) <= now) {
+    while (this.free.length > 0 && this.dueTime(this.sent) <= now) {
       const key = `key-${String(Math.floor(Math.random() * keys)).padStart(8, "0")}`
       const head = `PUT /v1/kv/${key} HTTP/1.1\r\nHost: ${address}\r\nContent-Type: application/octet-stream\r\n`
-      this.free.pop()?.send(`${head}Content-Length: ${valueBytes}\r\n\r\n${value}`, this.dueOf(this.sent++))
+      this.free.pop()?.send(`${head}Content-Length: ${valueBytes}\r\n\r\n${value}`, this.dueTime(this.sent++))
     }
   }
 
@@ -177,7 +177,7 @@ class Run {
       if (!Number.isNaN(connection.due)) this.count(connection.due, "errors")
       connection.close()
     }
-    for (; this.dueOf(this.sent) < this.ends; this.sent++) this.count(this.dueOf(this.sent), "unsent")
+    for (; this.dueTime(this.sent) < this.ends; this.sent++) this.count(this.dueTime(this.sent), "unsent")
     return this.counts.map(({ errors, from, micros, operations, unsent }, i) => ({
       seconds: ((this.counts[i + 1]?.from ?? this.ends) - from) / 1000,
       operations,
@@ -190,6 +190,6 @@ class Run {
 
 process.once("message", (plan: OpenLoop) => {
   const run = new Run(plan)
-  process.on("message", (order: Order) => run.obey(order))
-  void run.whole().then((parts) => process.send?.(parts, undefined, undefined, () => process.disconnect()))
+  process.on("message", (order: Order) => run.handle(order))
+  void run.finish().then((parts) => process.send?.(parts, undefined, undefined, () => process.disconnect()))
 })

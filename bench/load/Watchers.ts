@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { Servers } from "../clusters/Servers.ts"
 
-/** How a server streams the changes of a key. */
+/** A server's protocol for watching a key. */
 export interface Watchable {
   /** `host:port` of the nodes, which get equally many watchers. */
   readonly addresses: () => ReadonlyArray<string>
@@ -13,15 +13,15 @@ export interface Watchable {
   readonly begun: string
 }
 
-/** How distkv's servers do it. */
-export const watchableOf = (cluster: Servers): Watchable => ({
+/** The protocol of distkv. */
+export const makeWatchable = (cluster: Servers): Watchable => ({
   addresses: () => cluster.addresses("all"),
   request: (host, key) => `GET /v1/watch?key=${key} HTTP/1.1\r\nHost: ${host}\r\nAccept: application/x-ndjson\r\n\r\n`,
   begun: `"type":"started"`
 })
 
-/** So many connect at the same time, fewer than wait in a server's queue. */
-const together = 100
+/** The number of concurrent connection attempts, which is below a server's backlog. */
+const concurrency = 100
 
 /** The time for a watch to begin, and for a change to reach all watchers. */
 const limitMs = 30_000
@@ -48,29 +48,26 @@ export class Watchers {
     this.#server = server
   }
 
-  /** Why a watcher has ended; null if none has. */
+  /** The reason why a watcher has ended; null if none has. */
   get lost(): string | null {
     return this.#lost
   }
 
-  /**
-   * Has one watcher for each of these keys, and no others. Does nothing if it is called with the same array again and
-   * no watcher was lost.
-   */
+  /** Keeps exactly one watcher for each key. Does nothing if it gets the same array again and no watcher was lost. */
   async hold(keys: ReadonlyArray<string>): Promise<void> {
     if (keys === this.#keys && this.#lost === null) return
     const had = this.#sockets.length
     this.close()
     if (had > 0) await sleep(restMs)
     const addresses = this.#server.addresses()
-    for (let first = 0; first < keys.length; first += together) {
-      const some = keys.slice(first, first + together)
+    for (let first = 0; first < keys.length; first += concurrency) {
+      const some = keys.slice(first, first + concurrency)
       await Promise.all(some.map((key, i) => this.#open(addresses[(first + i) % addresses.length] ?? "", key)))
     }
     this.#keys = keys
   }
 
-  /** Answers when each watcher has received the text that a write causes; false if the write or a watch fails. */
+  /** Waits until each watcher has received the text that a write causes. False if the write or a watch fails. */
   async receive(text: string, write: () => Promise<boolean>): Promise<boolean> {
     if (this.#lost !== null) return false
     const { promise, resolve: ended } = Promise.withResolvers<string | null>()
@@ -96,7 +93,7 @@ export class Watchers {
     this.#lost = null
   }
 
-  /** Answers once the watch has begun. */
+  /** Resolves once the watch has begun. */
   #open(address: string, key: string): Promise<void> {
     const { promise, reject, resolve } = Promise.withResolvers<void>()
     const [host, port] = address.split(":")

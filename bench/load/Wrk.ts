@@ -1,30 +1,30 @@
-/** Load over HTTP by `wrk`, which costs the machine less for each request than anything written in JavaScript. */
+/** HTTP load from `wrk`, which needs less processor time per request than any generator in JavaScript. */
+import { readOutput } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
 import { fileURLToPath } from "node:url"
-import { output } from "../clusters/Processes.ts"
-import { evenly, type Level, type LoadResult } from "../Contender.ts"
+import { type Level, type LoadResult, roundClients } from "../Contender.ts"
 
 /** The Debian package. */
 export const packages = ["wrk"]
 
 const script = fileURLToPath(new URL("wrk.lua", import.meta.url))
 
-const queryOf = (speaks: "distkv" | "gateway", consistency: Level["consistency"]): string => {
+const formatQuery = (protocol: "distkv" | "gateway", consistency: Level["consistency"]): string => {
   if (consistency === "linearizable") return ""
-  return speaks === "gateway" ? `,"serializable":true` : `?consistency=${consistency}`
+  return protocol === "gateway" ? `,"serializable":true` : `?consistency=${consistency}`
 }
 
-/** Loads these addresses (`host:port`), a thread for each of them; a single client talks to the first only. */
+/** Loads these addresses (`host:port`) with one thread each. A single client calls only the first. */
 export const wrk = async (
   addresses: ReadonlyArray<string>,
-  speaks: "distkv" | "gateway",
+  protocol: "distkv" | "gateway",
   level: Level,
   ms: number,
   token?: string,
   onStart?: (child: ChildProcess) => void
 ): Promise<LoadResult> => {
   const at = level.clients >= addresses.length ? addresses : addresses.slice(0, 1)
-  const connections = String(evenly(level.clients, at.length))
+  const connections = String(roundClients(level.clients, at.length))
   const env = {
     ...process.env,
     BENCH_ADDRESSES: at.join(","),
@@ -33,14 +33,14 @@ export const wrk = async (
     BENCH_PREFIX: level.prefix,
     BENCH_VALUE_BYTES: String(level.valueBytes),
     BENCH_READS: String(level.reads),
-    BENCH_QUERY: queryOf(speaks, level.consistency),
+    BENCH_QUERY: formatQuery(protocol, level.consistency),
     BENCH_HEADERS: token === undefined ? "" : `Authorization: Bearer ${token}\r\n`,
-    BENCH_SPEAKS: speaks,
+    BENCH_PROTOCOL: protocol,
     BENCH_TXN: String(level.txn === true)
   }
   const size = [`-t${at.length}`, `-c${connections}`, `-d${Math.ceil(ms / 1000)}s`]
   const args = [...size, "--timeout", "10s", "-s", script, `http://${at[0] ?? ""}`]
-  const printed = await output("wrk", args, { env }, onStart)
+  const printed = await readOutput(["wrk", ...args], { env }, onStart)
   const line = printed.split("\n").find((text) => text.startsWith("RESULT "))
   if (line === undefined) throw new Error(`wrk printed no result:\n${printed}`)
   return JSON.parse(line.slice("RESULT ".length)) as LoadResult

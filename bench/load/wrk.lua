@@ -1,6 +1,6 @@
--- Reads and writes random keys, each wrk thread at its own of the given nodes, and ends with one line of JSON.
--- BENCH_SPEAKS is distkv or gateway (etcd's JSON over HTTP). If BENCH_TXN is true, each write is a transaction that
--- sets a key if it exists.
+-- Reads and writes random keys, with one wrk thread per node, and prints one line of JSON at the end. BENCH_PROTOCOL is
+-- distkv or gateway (etcd's JSON over HTTP). If BENCH_TXN is true, each write is a transaction that sets a key if it
+-- exists.
 local addresses = {}
 local threads = 0
 
@@ -30,7 +30,7 @@ local function base64(text)
   return table.concat(out)
 end
 
--- All that two requests have in common is laid out once: the generator shares the machine with what it measures.
+-- The constant parts of requests are built once, since the generator shares the machine with the servers.
 local function layOutGateway(host, query, body)
   names = {}
   for i = 1, keys do names[i] = base64(string.format("%s%08d", prefix, i - 1)) end
@@ -75,7 +75,7 @@ function init()
   keys = tonumber(os.getenv("BENCH_KEYS"))
   prefix = os.getenv("BENCH_PREFIX")
   reads = tonumber(os.getenv("BENCH_READS"))
-  local gateway = os.getenv("BENCH_SPEAKS") == "gateway"
+  local gateway = os.getenv("BENCH_PROTOCOL") == "gateway"
   local layOut = gateway and layOutGateway or layOutDistkv
   local host = "Host: " .. wrk.host .. ":" .. wrk.port .. "\r\n" .. os.getenv("BENCH_HEADERS")
   local body = string.rep("x", tonumber(os.getenv("BENCH_VALUE_BYTES")))
@@ -91,11 +91,10 @@ function request()
   return putHead .. name .. put
 end
 
--- How often each time was measured. wrk adds to its histogram before it hands it out ("correction of coordinated
--- omission"): with e for the mean time of a call, it lets each time n from 2e on count at n - e, n - 2e, ... as well,
--- as far as that is above e. Nobody else here does so. To undo it: what is counted at m > e is what was measured there,
--- and what is counted at m + e. wrk's own way to ask for the counts walks the histogram again for each of them, so
--- they are read where it keeps them.
+-- The measured count of each latency. wrk corrects its histogram for coordinated omission: if e is the mean time of a
+-- call, it counts each time n >= 2e again at n - e, n - 2e, ..., while that is above e. The other generators do not, so
+-- this undoes it: for m > e, the measured count is the count at m minus the count at m + e. The counts are read from
+-- wrk's memory, because its API walks the whole histogram for each one.
 local ffi = require("ffi")
 ffi.cdef("typedef struct { uint64_t count, limit, min, max, data[]; } bench_latencies;")
 
@@ -103,7 +102,7 @@ local function measuredTimes(summary, latency)
   local counted = ffi.cast("bench_latencies **", latency)[0]
   local least, most = tonumber(counted.min), tonumber(counted.max)
   if summary.requests == 0 then return function() return 0 end, 0, -1 end
-  if least ~= latency.min or most ~= latency.max then error("the histogram of this wrk is laid out in another way") end
+  if least ~= latency.min or most ~= latency.max then error("this version of wrk has a different histogram layout") end
   local perClient = math.floor(summary.requests / tonumber(os.getenv("BENCH_CONNECTIONS")))
   local mean = perClient > 0 and math.floor(summary.duration / perClient) or most
   local function at(m)
@@ -114,10 +113,10 @@ local function measuredTimes(summary, latency)
   return at, least, most
 end
 
--- Quantiles of the times as they were measured, in milliseconds. There have to be as many as there were replies.
-local function percentilesOf(summary, latency, parts)
+-- Quantiles of the measured latencies, in milliseconds. Their number must equal the number of replies.
+local function computePercentiles(summary, latency, parts)
   local at, least, most = measuredTimes(summary, latency)
-  local replies = summary.requests - summary.errors.timeout -- of those that took too long there is no time
+  local replies = summary.requests - summary.errors.timeout -- calls that timed out have no latency
   local found, next, sum = {}, 1, 0
   for m = least, most do
     sum = sum + at(m)
@@ -134,7 +133,7 @@ end
 function done(summary, latency)
   local errors = summary.errors
   local failed = errors.connect + errors.read + errors.write + errors.status + errors.timeout
-  local p = percentilesOf(summary, latency, { 0.5, 0.9, 0.99, 0.999, 1 })
+  local p = computePercentiles(summary, latency, { 0.5, 0.9, 0.99, 0.999, 1 })
   io.write(string.format(
     'RESULT {"operations":%d,"errors":%d,"seconds":%f,"latency":{"p50":%f,"p90":%f,"p99":%f,"p999":%f,"max":%f}}\n',
     summary.requests - errors.status - errors.timeout, failed, summary.duration / 1e6, p[1], p[2], p[3], p[4], p[5]))

@@ -1,4 +1,4 @@
-/** The mean of ratios from independent rounds, and how far it can be trusted. */
+/** The mean of ratios from independent rounds, with its confidence interval. */
 
 export interface Interval {
   readonly mean: number
@@ -12,7 +12,7 @@ const tValues = [Number.NaN, 12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.2
 
 const sum = (values: ReadonlyArray<number>): number => values.reduce((total, value) => total + value, 0)
 
-export const intervalOf = (ratios: ReadonlyArray<number>): Interval => {
+export const computeInterval = (ratios: ReadonlyArray<number>): Interval => {
   const logs = ratios.map(Math.log)
   const mean = sum(logs) / logs.length
   const variance = sum(logs.map((log) => (log - mean) ** 2)) / (logs.length - 1)

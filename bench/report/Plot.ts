@@ -1,4 +1,5 @@
-/** Charts as SVG, without a browser: what d3 scales and shapes, laid out on a page of its own. */
+/** Draws charts as SVG with d3, without a browser. */
+import { maximum, minimum } from "@distkv/harness"
 import { scaleLinear, scaleLog } from "d3-scale"
 import { line } from "d3-shape"
 import type { Chart, Series } from "./Report.ts"
@@ -10,11 +11,11 @@ const area = { left: margin.left, right: width - margin.right, top: margin.top, 
 /** Between the area's edges and the first and last point. */
 const inset = 14
 
-/** Told apart without colours too: each series has a dash of its own. */
+/** Each series also has its own dash pattern, so that charts work without colour. */
 const colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#b07d00", "#3a9bd1", "#555555"]
 const dashes = ["", "6 3", "2 3", "8 3 2 3", "12 4", "4 2", "1 2"]
 
-/** On a page of its own colour, so that it reads alike on light and dark ones. */
+/** An opaque background keeps the chart readable on light and dark pages. */
 const page = "#ffffff"
 const ink = { text: "#222222", axis: "#555555", grid: "#e2e2e2" }
 
@@ -25,44 +26,44 @@ interface Axis {
   readonly ticks: ReadonlyArray<number>
 }
 
-/** Where there are few values (numbers of clients, of nodes), they are the ticks; more would not fit. */
+/** Up to this many values, such as numbers of clients, are used as the ticks. */
 const fewValues = 8
 
-/** 1, 2, 5, 10, … from the last that is not above `least` to the first that is not below `most`, both positive. */
-const stepsBetween = (least: number, most: number): ReadonlyArray<number> => {
-  const first = Math.floor(Math.log10(least))
-  const decades = Array.from({ length: Math.ceil(Math.log10(most)) - first + 1 }, (_, i) => first + i)
+/** The shortest run of 1, 2, 5, 10, … that covers both bounds, which must be positive. */
+const stepsBetween = (min: number, max: number): ReadonlyArray<number> => {
+  const first = Math.floor(Math.log10(min))
+  const decades = Array.from({ length: Math.ceil(Math.log10(max)) - first + 1 }, (_, i) => first + i)
   const steps = decades.flatMap((power) => [1, 2, 5].map((digit) => Number(`${digit}e${power}`)))
-  const [from, to] = [steps.findLastIndex((step) => step <= least), steps.findIndex((step) => step >= most)]
+  const [from, to] = [steps.findLastIndex((step) => step <= min), steps.findIndex((step) => step >= max)]
   return steps.slice(from, to + 1)
 }
 
-const xAxisOf = ({ scale }: Chart["x"], values: ReadonlyArray<number>): Axis => {
-  const [least, most] = [Math.min(...values), Math.max(...values)]
+const makeXAxis = ({ scale }: Chart["x"], values: ReadonlyArray<number>): Axis => {
+  const [min, max] = [minimum(values), maximum(values)]
   const range = [area.left + inset, area.right - inset]
   const own = [...new Set(values)].sort((a, b) => a - b)
   const isFew = own.length <= fewValues
   if (scale === "log") {
-    const at = scaleLog([least, Math.max(most, least * 1.01)], range)
-    return { at, ticks: isFew ? own : stepsBetween(least, most).filter((step) => step >= least && step <= most) }
+    const at = scaleLog([min, Math.max(max, min * 1.01)], range)
+    return { at, ticks: isFew ? own : stepsBetween(min, max).filter((step) => step >= min && step <= max) }
   }
-  const at = scaleLinear([isFew ? least : 0, most === least ? most + 1 : most], range)
+  const at = scaleLinear([isFew ? min : 0, max === min ? max + 1 : max], range)
   return { at, ticks: isFew ? own : at.ticks(fewValues) }
 }
 
-const yAxisOf = ({ scale }: Chart["y"], values: ReadonlyArray<number>): Axis => {
-  const [least, most] = [Math.min(...values), Math.max(...values)]
+const makeYAxis = ({ scale }: Chart["y"], values: ReadonlyArray<number>): Axis => {
+  const [min, max] = [minimum(values), maximum(values)]
   const range = [area.bottom, area.top]
   if (scale === "linear") {
-    const at = scaleLinear([0, most * 1.05], range).nice(6)
+    const at = scaleLinear([0, max * 1.05], range).nice(6)
     return { at, ticks: at.ticks(6) }
   }
   // Whole decades would leave most of the area empty.
-  const ticks = stepsBetween(least, most)
-  return { at: scaleLog([ticks[0] ?? least, ticks.at(-1) ?? most], range), ticks }
+  const ticks = stepsBetween(min, max)
+  return { at: scaleLog([ticks[0] ?? min, ticks.at(-1) ?? max], range), ticks }
 }
 
-const short = (value: number): string => {
+const formatTick = (value: number): string => {
   if (value >= 1e6) return `${Number((value / 1e6).toPrecision(3))} M`
   if (value >= 1e3) return `${Number((value / 1e3).toPrecision(3))} k`
   return String(Number(value.toPrecision(3)))
@@ -76,10 +77,10 @@ const text = (x: number, y: number, content: string, attributes = ""): string =>
 const rule = (x1: number, y1: number, x2: number, y2: number, attributes: string): string =>
   `<line x1="${x1.toFixed(1)}" y1="${y1.toFixed(1)}" x2="${x2.toFixed(1)}" y2="${y2.toFixed(1)}" ${attributes}/>`
 
-/** Series are set apart a little, so that the bars at one value do not hide each other. */
-const aside = (i: number, of: number) => (i - (of - 1) / 2) * 2.5
+/** Shifts each series slightly, so that bars at the same value do not overlap. */
+const offset = (i: number, of: number) => (i - (of - 1) / 2) * 2.5
 
-const seriesOf = ({ name, points }: Series, i: number, shift: number, x: Position, y: Position): string => {
+const drawSeries = ({ name, points }: Series, i: number, shift: number, x: Position, y: Position): string => {
   const colour = colours[i % colours.length] ?? ""
   const path = line<Series["points"][number]>().x((point) => Math.round((x(point.x) + shift) * 10) / 10)
     .y((point) => Math.round(y(point.y) * 10) / 10)([...points])
@@ -106,25 +107,25 @@ const seriesOf = ({ name, points }: Series, i: number, shift: number, x: Positio
   ].join("\n")
 }
 
-/** The chart as a page of SVG; bars through the points reach from the least to the most of the rounds. */
+/** Renders a chart. The bar through a point spans the minimum and maximum of the rounds. */
 export const plot = (chart: Chart): string => {
   const points = chart.series.flatMap((series) => series.points)
-  const xAxis = xAxisOf(chart.x, points.map(({ x }) => x))
-  const yAxis = yAxisOf(chart.y, points.flatMap(({ high, low, y }) => [low ?? y, high ?? y]))
+  const xAxis = makeXAxis(chart.x, points.map(({ x }) => x))
+  const yAxis = makeYAxis(chart.y, points.flatMap(({ high, low, y }) => [low ?? y, high ?? y]))
   const parts = [
     text(area.left, 22, chart.title, `font-size="15" font-weight="bold"`),
     text(area.left - 8, area.top - 16, chart.y.label, `text-anchor="end"`),
     ...yAxis.ticks.map((tick) =>
       rule(area.left, yAxis.at(tick), area.right, yAxis.at(tick), `stroke="${ink.grid}"`) +
-      text(area.left - 8, yAxis.at(tick) + 4, short(tick), `text-anchor="end"`)
+      text(area.left - 8, yAxis.at(tick) + 4, formatTick(tick), `text-anchor="end"`)
     ),
     ...xAxis.ticks.map((tick) =>
       rule(xAxis.at(tick), area.bottom, xAxis.at(tick), area.bottom + 5, `stroke="${ink.axis}"`) +
-      text(xAxis.at(tick), area.bottom + 19, short(tick), `text-anchor="middle"`)
+      text(xAxis.at(tick), area.bottom + 19, formatTick(tick), `text-anchor="middle"`)
     ),
     rule(area.left, area.bottom, area.right, area.bottom, `stroke="${ink.axis}"`),
     text((area.left + area.right) / 2, height - 14, chart.x.label, `text-anchor="middle"`),
-    ...chart.series.map((series, i) => seriesOf(series, i, aside(i, chart.series.length), xAxis.at, yAxis.at))
+    ...chart.series.map((series, i) => drawSeries(series, i, offset(i, chart.series.length), xAxis.at, yAxis.at))
   ]
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12"` +

@@ -1,13 +1,15 @@
-/** What a benchmark leaves behind: everything it measured, and how it is shown. */
+/** The saved result of a benchmark: all measurements, and the tables and charts that show them. */
+import { maximum } from "@distkv/harness"
 import { encryption } from "@distkv/transport-ssh"
 import { execFileSync } from "node:child_process"
 import { mkdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs"
 import { cpus, loadavg, release, totalmem } from "node:os"
 import { dirname, join } from "node:path"
-import { type Runs, usually } from "../clusters/Bundle.ts"
+import { defaultRuns, type Runs } from "../clusters/Bundle.ts"
+import { startedEtcdVersion } from "../clusters/EtcdCluster.ts"
 import type { Options } from "../Options.ts"
 
-/** Cells as they are shown; the first column names the row. */
+/** Formatted cells. The first column names the row. */
 export interface Table {
   readonly title: string
   readonly heads: ReadonlyArray<string>
@@ -22,7 +24,7 @@ export interface Series {
 }
 
 export interface Chart {
-  /** The file's name without its ending. */
+  /** The file's name without its extension. */
   readonly file: string
   readonly title: string
   readonly x: { readonly label: string; readonly scale: "linear" | "log" }
@@ -42,7 +44,7 @@ export interface Machine {
   readonly loadBefore: number
 }
 
-/** Of packets between the nodes: ssh2's addon, or JavaScript. */
+/** The implementation that encrypts traffic between nodes: ssh2's addon, or JavaScript. */
 export type Encryption = typeof encryption
 
 export interface Report {
@@ -50,23 +52,25 @@ export interface Report {
   readonly title: string
   readonly at: string
   readonly minutes: number
-  /** Too short to say anything: it only shows that the section works. */
+  /** True if the run only shows that the section works. */
   readonly quick: boolean
   readonly command: string
   readonly commit: string
   readonly encryption: Encryption
   readonly machine: Machine
-  /** One line each: what was measured, and how. */
+  /** The version of etcd, if the run has started it. */
+  readonly etcd?: string | undefined
+  /** Lines that describe the method. */
   readonly notes: ReadonlyArray<string>
   readonly tables: ReadonlyArray<Table>
   readonly charts: ReadonlyArray<Chart>
-  /** What `distkv` ran: the bundle, as users have it, or the sources. */
+  /** The code that `distkv` ran: the bundle, as for users, or the sources. */
   readonly runs: Runs
   /** Every measurement. */
   readonly raw: unknown
 }
 
-/** What a section has to say, before the circumstances are added. */
+/** The part of a report that a section provides. */
 export type Findings = Pick<Report, "notes" | "tables" | "charts" | "raw">
 
 const tmpfsMagic = 0x01021994
@@ -77,7 +81,7 @@ const fileSystems = new Map([[tmpfsMagic, "tmpfs (memory!)"], [0xef53, "ext4"], 
 
 export const isInMemory = (folder: string): boolean => statfsSync(folder).type === tmpfsMagic
 
-const machineOf = (folder: string, loadBefore: number): Machine => ({
+const describeMachine = (folder: string, loadBefore: number): Machine => ({
   cpus: cpus().length,
   cpu: cpus()[0]?.model ?? "unknown",
   memoryGiB: Math.round(totalmem() / 2 ** 30),
@@ -87,7 +91,7 @@ const machineOf = (folder: string, loadBefore: number): Machine => ({
   loadBefore
 })
 
-const commitOf = (): string => {
+const readCommit = (): string => {
   try {
     return execFileSync("git", ["describe", "--always", "--dirty"], { cwd: import.meta.dirname, encoding: "utf8" })
       .trim()
@@ -98,14 +102,14 @@ const commitOf = (): string => {
 
 export const resultsFolder = join(import.meta.dirname, "..", "results")
 
-/** Results with the native addon stand beside those without. */
+/** Results with the native addon get their own file. */
 export const resultsFile = (section: string, by: Encryption, folder: string): string =>
   join(folder, `${section}${by === "native" ? "-native" : ""}.json`)
 
-/** Shows one table for a terminal. */
-const shown = ({ heads, rows, title }: Table): string => {
+/** Formats a table for a terminal. */
+const formatTable = ({ heads, rows, title }: Table): string => {
   const all = [heads, ...rows]
-  const widths = heads.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)))
+  const widths = heads.map((_, column) => maximum(all.map((row) => row[column]?.length ?? 0)))
   const isText = heads.map((_, column) => rows.every((row) => !/^[\d–—<]/.test(row[column] ?? "")))
   const lines = all.map((row) =>
     row.map((cell, column) =>
@@ -115,18 +119,18 @@ const shown = ({ heads, rows, title }: Table): string => {
   return `${title}\n\n${lines.join("\n")}`
 }
 
-/** What was measured, and not where the data and results went. */
-const withoutPlaces = (args: ReadonlyArray<string>): ReadonlyArray<string> =>
+/** Drops the options that only name paths. */
+const withoutPaths = (args: ReadonlyArray<string>): ReadonlyArray<string> =>
   args.filter((arg, i) => !/^--(dir|json)(=|$)/.test(arg) && !/^--(dir|json)$/.test(args[i - 1] ?? ""))
 
-/** Keeps a section's results, and shows them when they are whole. */
-export const reporter = (section: string, title: string, options: Options, runs = usually) => {
+/** Saves and prints the results of a section. */
+export const reporter = (section: string, title: string, options: Options, runs = defaultRuns) => {
   const began = performance.now()
   const load = loadavg()[0] ?? 0
   const folder = options.quick ? join(resultsFolder, "quick") : resultsFolder
   const file = options.json ?? resultsFile(section, encryption, folder)
   return {
-    /** Writes what is known so far to the section's file; called after every round, so that nothing is lost. */
+    /** Writes the results so far. Sections call it after every round, so that an abort loses little. */
     save: (findings: Findings): Report => {
       const report: Report = {
         section,
@@ -134,24 +138,26 @@ export const reporter = (section: string, title: string, options: Options, runs 
         at: new Date().toISOString(),
         minutes: Math.round((performance.now() - began) / 6_000) / 10,
         quick: options.quick,
-        command: ["npm run bench --", section, ...withoutPlaces(options.args)].join(" "),
-        commit: commitOf(),
+        command: ["npm run bench --", section, ...withoutPaths(options.args)].join(" "),
+        commit: readCommit(),
         encryption,
         runs,
-        machine: machineOf(options.dir, load),
+        etcd: startedEtcdVersion(),
+        machine: describeMachine(options.dir, load),
         ...findings
       }
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, `${JSON.stringify(report, null, 1)}\n`)
       return report
     },
-    print: ({ encryption, notes, runs, tables }: Report): void =>
+    print: ({ encryption, etcd, notes, runs, tables }: Report): void =>
       console.log([
         `ssh2 encrypts in ${encryption === "native" ? "native code" : encryption}`,
         `distkv's servers and commands run ${runs}`,
+        ...etcd === undefined ? [] : [`the peer is etcd ${etcd}`],
         ...notes,
         "",
-        ...tables.map((table) => `${shown(table)}\n`),
+        ...tables.map((table) => `${formatTable(table)}\n`),
         file
       ].join("\n"))
   }

@@ -1,4 +1,5 @@
-/** The measurements as a reader wants them: medians over the rounds, and ratios that were taken within a round. */
+/** Summarizes measurements: medians over the rounds, and ratios within each round. */
+import { maximum, minimum } from "@distkv/harness"
 import type { Measurement } from "../Rounds.ts"
 import type { Chart, Table } from "./Report.ts"
 
@@ -14,13 +15,13 @@ export interface Summary {
   readonly label: string
   readonly clients: number
   readonly contender: string
-  readonly perSecond: { readonly median: number; readonly least: number; readonly most: number }
+  readonly perSecond: { readonly median: number; readonly min: number; readonly max: number }
   /** Milliseconds, medians. */
   readonly p50: number
   readonly p99: number
   readonly p999: number
   readonly errors: number
-  /** Its calls per second over the rival's, each pair from one round; null without a rival, and for itself. */
+  /** Calls per second relative to the rival's in the same round. Null without a rival, and for the rival itself. */
   readonly ratio: { readonly median: number; readonly each: ReadonlyArray<number> } | null
   /** Microseconds per call: the leader's process, the mean of the others, and all of the contender's together. */
   readonly cpuLeader: number
@@ -30,9 +31,9 @@ export interface Summary {
 
 const sum = (values: ReadonlyArray<number>) => values.reduce((total, value) => total + value, 0)
 
-const summaryOf = (own: ReadonlyArray<Measurement>, rivals: ReadonlyArray<Measurement>): Summary => {
+const summarizeRounds = (own: ReadonlyArray<Measurement>, rivals: ReadonlyArray<Measurement>): Summary => {
   const [first] = own
-  if (first === undefined) throw new Error("nothing was measured")
+  if (first === undefined) throw new Error("there are no measurements")
   const rates = own.map(({ perSecond }) => perSecond)
   const ratios = own.flatMap(({ perSecond, round }) => {
     const rival = rivals.find((other) => other.round === round)
@@ -44,7 +45,7 @@ const summaryOf = (own: ReadonlyArray<Measurement>, rivals: ReadonlyArray<Measur
     label: first.label,
     clients: first.clients,
     contender: first.contender,
-    perSecond: { median: median(rates), least: Math.min(...rates), most: Math.max(...rates) },
+    perSecond: { median: median(rates), min: minimum(rates), max: maximum(rates) },
     p50: median(own.map(({ latency }) => latency.p50)),
     p99: median(own.map(({ latency }) => latency.p99)),
     p999: median(own.map(({ latency }) => latency.p999)),
@@ -58,10 +59,10 @@ const summaryOf = (own: ReadonlyArray<Measurement>, rivals: ReadonlyArray<Measur
   }
 }
 
-/** Medians by level and contender; `rivalOf` names whom each one is compared with. */
+/** Medians by level and contender; `rivalOf` names each contender's rival. */
 export const summarize = (
   measurements: ReadonlyArray<Measurement>,
-  rivalOf: (contender: string, label: string) => string
+  chooseRival: (contender: string, label: string) => string
 ): ReadonlyArray<Summary> => {
   const labels = [...new Set(measurements.map(({ label }) => label))]
   const contenders = [...new Set(measurements.map(({ contender }) => contender))]
@@ -69,7 +70,7 @@ export const summarize = (
     const of = (name: string) =>
       measurements.filter((measurement) => measurement.label === label && measurement.contender === name)
     return contenders.map((name) => [name, of(name)] as const).filter(([, own]) => own.length > 0)
-      .map(([name, own]) => summaryOf(own, of(rivalOf(name, label))))
+      .map(([name, own]) => summarizeRounds(own, of(chooseRival(name, label))))
   })
 }
 
@@ -82,7 +83,7 @@ const cells = (
   label,
   contender,
   whole(perSecond.median),
-  `${whole(perSecond.least)}–${whole(perSecond.most)}`,
+  `${whole(perSecond.min)}–${whole(perSecond.max)}`,
   ratio === null ? "" : ratio.median.toFixed(2),
   ratio === null ? "" : ratio.each.map((one) => one.toFixed(2)).join(" "),
   millis(p50),
@@ -92,14 +93,14 @@ const cells = (
   errors === 0 ? "" : whole(errors)
 ]
 
-/** All of it; `axis` heads the first column. */
+/** The table of all summaries. `axis` is the heading of the first column. */
 export const summaryTable = (title: string, axis: string, summaries: ReadonlyArray<Summary>): Table => ({
   title,
   heads: [
     axis,
     "",
     "calls/s",
-    "least–most",
+    "min–max",
     "ratio",
     "each round",
     "p50 ms",
@@ -111,19 +112,19 @@ export const summaryTable = (title: string, axis: string, summaries: ReadonlyArr
   rows: summaries.map(cells)
 })
 
-/** What a chart's points stand over, and which of them are joined. */
-export interface Over {
+/** The x axis of a chart, and the series to which each point belongs. */
+export interface ChartAxis {
   readonly label: string
   readonly scale: "linear" | "log"
   readonly x: (summary: Summary) => number
   readonly series: (summary: Summary) => string
 }
 
-/** Throughput, and the latencies' 99th percentile. */
-export const chartsOver = (
+/** Charts of throughput and of the 99th percentile of latency. */
+export const makeCharts = (
   file: string,
   title: string,
-  { label, scale, series, x }: Over,
+  { label, scale, series, x }: ChartAxis,
   summaries: ReadonlyArray<Summary>
 ): ReadonlyArray<Chart> => {
   const drawn = (point: (summary: Summary) => Chart["series"][number]["points"][number]): Chart["series"] =>
@@ -140,8 +141,8 @@ export const chartsOver = (
       series: drawn((summary) => ({
         x: x(summary),
         y: summary.perSecond.median,
-        low: summary.perSecond.least,
-        high: summary.perSecond.most
+        low: summary.perSecond.min,
+        high: summary.perSecond.max
       }))
     },
     {

@@ -1,48 +1,45 @@
-/**
- * What distkv is held to, and whether the results reach it.
- */
+/** The performance targets, and tables that compare results with them. */
 import {
-  cpuOf,
-  figureOf,
+  cpuTime,
+  findGroupCommitRatio,
+  findIdleMemory,
+  findLatencyRatio,
+  findLeaseCpuRatio,
+  findMedian,
+  findRatio,
+  findStartUpTime,
+  findStateFileSize,
+  findWatchedRatio,
   type Found,
-  groupCommitOf,
-  idleOf,
-  latencyRatioOf,
-  leaseCpuOf,
   memoryAtMillion,
-  rate,
-  ratioOf,
-  startUpOf,
-  stateFileOf,
-  watchedRateOf
+  rate
 } from "./Figures.ts"
-import type { Encryption, Table } from "./Report.ts"
+import type { Encryption, Report, Table } from "./Report.ts"
 import { whole } from "./Summary.ts"
 
-/** With ssh2 in JavaScript, and with its addon where that is another figure. */
+/** A value for ssh2 in JavaScript, and one for its native addon. */
 interface Figures {
   readonly JavaScript: number
   readonly native: number
 }
 
-/** One thing to reach. */
 interface Target {
-  readonly what: string
-  /** Whose result says whether it is reached. */
+  readonly description: string
+  /** The section that measures it. */
   readonly section: string
   readonly bound: "at least" | "at most"
   readonly figures: Figures
-  /** What is hoped for. */
+  /** A higher goal. */
   readonly aim?: Figures
-  /** Undefined where `raw` says nothing of it. */
+  /** Returns undefined if `raw` does not contain the figure. */
   readonly of: (raw: unknown) => Found | undefined
 }
 
 const same = (value: number): Figures => ({ JavaScript: value, native: value })
 const figures = (JavaScript: number, native: number): Figures => ({ JavaScript, native })
 
-const atLeast = (section: string, what: string, least: Figures, of: Target["of"], aim?: Figures): Target => ({
-  what,
+const atLeast = (section: string, description: string, least: Figures, of: Target["of"], aim?: Figures): Target => ({
+  description,
   section,
   bound: "at least",
   figures: least,
@@ -50,28 +47,27 @@ const atLeast = (section: string, what: string, least: Figures, of: Target["of"]
   ...aim === undefined ? {} : { aim }
 })
 
-const atMost = (section: string, what: string, most: Figures, of: Target["of"]): Target => ({
-  what,
+const atMost = (section: string, description: string, most: Figures, of: Target["of"]): Target => ({
+  description,
   section,
   bound: "at most",
   figures: most,
   of
 })
 
-/** All of them. */
 const targets: ReadonlyArray<Target> = [
   atLeast(
     "peers",
     "HTTP writes, 64 clients / etcd's Go client",
     figures(1.3, 1.8),
-    ratioOf("64 writing", "http", "etcd"),
+    findRatio("64 writing", "http", "etcd"),
     figures(1.7, 2.2)
   ),
   atLeast(
     "peers",
     "HTTP writes, 256 clients / etcd's Go client",
     figures(1.3, 1.5),
-    ratioOf("256 writing", "http", "etcd"),
+    findRatio("256 writing", "http", "etcd"),
     figures(1.7, 1.9)
   ),
   ...[64, 256].map((clients) =>
@@ -79,48 +75,48 @@ const targets: ReadonlyArray<Target> = [
       "peers",
       `99th percentile of HTTP writes, ${clients} clients / etcd's`,
       same(1),
-      latencyRatioOf(`${clients} writing`, "http", "etcd")
+      findLatencyRatio(`${clients} writing`, "http", "etcd")
     )
   ),
   atLeast(
     "peers",
     "HTTP writes, 1 client / etcd's Go client",
     figures(0.8, 1.1),
-    ratioOf("1 writing", "http", "etcd"),
+    findRatio("1 writing", "http", "etcd"),
     figures(1, 1.4)
   ),
   atLeast(
     "peers",
     "linearizable HTTP reads, 64 clients / etcd's Go client",
     figures(2, 2.8),
-    ratioOf("64 reading", "http", "etcd"),
+    findRatio("64 reading", "http", "etcd"),
     figures(2.6, 3.5)
   ),
   atLeast(
     "peers",
     "linearizable HTTP reads, 256 clients / etcd's Go client",
     figures(2, 2.3),
-    ratioOf("256 reading", "http", "etcd"),
+    findRatio("256 reading", "http", "etcd"),
     figures(2.6, 2.8)
   ),
   atLeast(
     "peers",
     "stale HTTP reads, 64 clients / bare node:http",
     same(0.85),
-    ratioOf("64 reading stale", "http", "node:http")
+    findRatio("64 reading stale", "http", "node:http")
   ),
   atLeast(
     "peers",
     "embedded writes, 256 callers in three processes, per second",
     figures(20_000, 32_000),
-    figureOf("256 writing", "embedded, spread", rate)
+    findMedian("256 writing", "embedded, spread", rate)
   ),
   ...[64, 256].map((callers) =>
     atLeast(
       "peers",
       `embedded writes, ${callers} callers / etcd3 client`,
       figures(4, 6),
-      ratioOf(`${callers} writing`, "embedded, spread", "etcd3"),
+      findRatio(`${callers} writing`, "embedded, spread", "etcd3"),
       figures(6, 8)
     )
   ),
@@ -129,40 +125,45 @@ const targets: ReadonlyArray<Target> = [
       "peers",
       `embedded linearizable reads, ${callers} callers / etcd3 client`,
       same(10),
-      ratioOf(`${callers} reading`, "embedded, spread", "etcd3")
+      findRatio(`${callers} reading`, "embedded, spread", "etcd3")
     )
   ),
   atMost(
     "peers",
     "processor time per HTTP write, 64 clients, leader, µs",
     figures(90, 75),
-    figureOf("64 writing", "http", cpuOf("leader"))
+    findMedian("64 writing", "http", cpuTime("leader"))
   ),
   atMost(
     "peers",
     "processor time per HTTP write, 64 clients, each follower, µs",
     figures(35, 28),
-    figureOf("64 writing", "http", cpuOf("follower"))
+    findMedian("64 writing", "http", cpuTime("follower"))
   ),
   atLeast(
     "commit",
     "writes in memory, three nodes in one process, 256 callers, per second",
     same(150_000),
-    figureOf("256", "memory", rate)
+    findMedian("256", "memory", rate)
   ),
   atLeast(
     "limits",
     "group commit of log records, segments / bare write + fdatasync",
     same(0.8),
-    groupCommitOf("segments")
+    findGroupCommitRatio("segments")
   ),
-  atLeast("limits", "group commit of log records, LMDB / bare write + fdatasync", same(0.4), groupCommitOf("LMDB")),
-  ...["writing", "reading"].map((what) =>
+  atLeast(
+    "limits",
+    "group commit of log records, LMDB / bare write + fdatasync",
+    same(0.4),
+    findGroupCommitRatio("LMDB")
+  ),
+  ...["writing", "reading"].map((description) =>
     atLeast(
       "growth",
-      `64 clients ${what}, 3 million keys / 10 thousand`,
+      `64 clients ${description}, 3 million keys / 10 thousand`,
       same(0.8),
-      ratioOf(`3,000,000 ${what}`, "http", "10,000 keys")
+      findRatio(`3,000,000 ${description}`, "http", "10,000 keys")
     )
   ),
   ...["64 writing", "256 writing", "64 reading"].map((label) =>
@@ -170,54 +171,59 @@ const targets: ReadonlyArray<Target> = [
       "nodes",
       `${label.replace(" ", " clients ")}, five nodes / three`,
       same(0.6),
-      ratioOf(label, "5 nodes", "3 nodes")
+      findRatio(label, "5 nodes", "3 nodes")
     )
   ),
   ...[["etcd", "etcd's Go client"], ["etcd's gateway", "etcd's gateway"]].map(([rival = "", name]) =>
-    atLeast("txn", `transactions over HTTP, 64 clients / ${name}`, same(2), ratioOf("64", "http", rival))
+    atLeast("txn", `transactions over HTTP, 64 clients / ${name}`, same(2), findRatio("64", "http", rival))
   ),
   ...["64 writing", "64 reading"].map((load) =>
-    atLeast("tokens", `HTTP with a token, ${load} / without`, same(0.95), ratioOf(load, "http, token", "http"))
+    atLeast("tokens", `HTTP with a token, ${load} / without`, same(0.95), findRatio(load, "http, token", "http"))
   ),
   atLeast(
     "watchers",
     "writes that 1,000 watchers on three nodes see, one after the other / etcd's gateway",
     same(1),
-    ratioOf("1,000 seeing", "http", "etcd's gateway")
+    findRatio("1,000 seeing", "http", "etcd's gateway")
   ),
-  ...["one stream a node", "a connection each"].map((how) =>
-    atLeast("idle", `64 clients writing beside 10,000 idle watchers, ${how} / without`, same(0.97), watchedRateOf(how))
+  ...["one stream per node", "a connection each"].map((how) =>
+    atLeast(
+      "idle",
+      `64 clients writing beside 10,000 idle watchers, ${how} / without`,
+      same(0.97),
+      findWatchedRatio(how)
+    )
   ),
   atMost(
     "leases",
     "processor time for 10,000 leases of one process / etcd's Go client",
     same(1),
-    leaseCpuOf("http", "etcd")
+    findLeaseCpuRatio("http", "etcd")
   ),
   atMost(
     "leases",
     "processor time for 10,000 leases, a request for each keep-alive / etcd's gateway",
     same(1),
-    leaseCpuOf("http, each", "etcd's gateway")
+    findLeaseCpuRatio("http, each", "etcd's gateway")
   ),
   // The history's 256 MiB, 16 MiB of cut events, and 48 MiB for the present entries and free pages.
   ...[1, 128].map((keys) =>
-    atMost("history", `state file, MiB; keys of a revision: ${keys}`, same(320), stateFileOf(keys))
+    atMost("history", `state file, MiB; keys per revision: ${keys}`, same(320), findStateFileSize(keys))
   ),
-  atMost("cost", "memory of an idle node, MB", same(160), idleOf),
+  atMost("cost", "memory of an idle node, MB", same(160), findIdleMemory),
   atMost("growth", "memory of a node after 1 million keys of 256 bytes / etcd's", same(1), memoryAtMillion("filled")),
-  atMost("growth", "the same after changes and reads of them in no order", same(1), memoryAtMillion("used")),
-  atMost("cost", "from call to end of `distkv status`, ms", same(150), startUpOf)
+  atMost("growth", "the same after random writes and reads", same(1), memoryAtMillion("used")),
+  atMost("cost", "run time of `distkv status`, ms", same(150), findStartUpTime)
 ]
 
-const shownFigure = (value: number): string => value >= 10 ? whole(value) : value.toFixed(2)
+const formatFigure = (value: number): string => value >= 10 ? whole(value) : value.toFixed(2)
 
-/** Fewer are too few to judge by: the machine's speed moves. */
+/** The machine's speed varies too much to judge by fewer. */
 const enoughRounds = 5
 
-const wanted = ({ aim, bound, figures }: Target, by: Encryption): string =>
-  `${bound === "at most" ? "≤ " : ""}${shownFigure(figures[by])}${
-    aim === undefined ? "" : ` (${shownFigure(aim[by])})`
+const formatBound = ({ aim, bound, figures }: Target, by: Encryption): string =>
+  `${bound === "at most" ? "≤ " : ""}${formatFigure(figures[by])}${
+    aim === undefined ? "" : ` (${formatFigure(aim[by])})`
   }`
 
 const verdict = ({ bound, figures }: Target, by: Encryption, found: Found | undefined): readonly [string, string] => {
@@ -228,25 +234,35 @@ const verdict = ({ bound, figures }: Target, by: Encryption, found: Found | unde
     ...errors === 0 ? [] : [`${whole(errors)} calls failed`],
     ...rounds >= enoughRounds ? [] : [`${rounds} ${rounds === 1 ? "round" : "rounds"} only`]
   ]
-  const figure = shownFigure(value)
-  // What misses a target by less than the last digit shall not look like it.
-  const exact = !reached && figure === shownFigure(figures[by]) ? value.toFixed(3) : figure
+  const figure = formatFigure(value)
+  // A narrow miss must not be rounded to the target.
+  const exact = !reached && figure === formatFigure(figures[by]) ? value.toFixed(3) : figure
   return [detail === undefined ? exact : `${exact} (${detail})`, [reached ? "yes" : "no", ...caveats].join(", ")]
 }
 
-/** What tables of targets are called, with more behind it where they are of one section. */
+/** The title of every table of targets begins with this. */
 export const targetsTitle = "Targets"
 
-/** One section's targets, from what it measured. */
-export const reachedIn = (section: string, by: Encryption, raw: unknown): Table => ({
+/** Compares one section's results with its targets. */
+export const compareWithTargets = (section: string, by: Encryption, raw: unknown): Table => ({
   title: `${targetsTitle} (ssh2 in ${by === "native" ? "native code" : "JavaScript"})`,
   heads: ["", "at least (aim)", "median", "reached"],
   rows: targets.filter((target) => target.section === section)
-    .map((target) => [target.what, wanted(target, by), ...verdict(target, by, target.of(raw))])
+    .map((target) => [target.description, formatBound(target, by), ...verdict(target, by, target.of(raw))])
 })
 
-/** All targets, from the results that there are. */
-export const allTargets = (rawOf: (section: string, by: Encryption) => unknown): Table => ({
+/** Adds the version of the peer to the description of a target that mentions it. */
+const describeTarget = ({ description }: Target, reports: ReadonlyArray<Report | undefined>): string => {
+  const versions = new Set(reports.flatMap((report) => report?.etcd ?? []))
+  return versions.size > 0 && description.includes("etcd")
+    ? `${description} (etcd ${[...versions].join(", ")})`
+    : description
+}
+
+const encryptions = ["JavaScript", "native"] as const
+
+/** Compares all available results with their targets. */
+export const allTargets = (findReport: (section: string, by: Encryption) => Report | undefined): Table => ({
   title: targetsTitle,
   heads: [
     "",
@@ -259,10 +275,10 @@ export const allTargets = (rawOf: (section: string, by: Encryption) => unknown):
     "section"
   ],
   rows: targets.map((target) => [
-    target.what,
-    ...(["JavaScript", "native"] as const).flatMap((by) => {
-      const raw = rawOf(target.section, by)
-      return [wanted(target, by), ...verdict(target, by, raw === undefined ? undefined : target.of(raw))]
+    describeTarget(target, encryptions.map((by) => findReport(target.section, by))),
+    ...encryptions.flatMap((by) => {
+      const raw = findReport(target.section, by)?.raw
+      return [formatBound(target, by), ...verdict(target, by, raw === undefined ? undefined : target.of(raw))]
     }),
     `\`${target.section}\``
   ])

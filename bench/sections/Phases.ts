@@ -1,22 +1,18 @@
-/** What else goes on in a cluster under a load: phases, each of one part or several that follow each other. */
+/** Background activity in a cluster under load. A phase has one or more consecutive parts. */
+import { until } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
+import { longLimitMs } from "../clusters/Limits.ts"
+import { readMetrics } from "../clusters/Metrics.ts"
 import type { Servers } from "../clusters/Servers.ts"
-import { longLimitMs, until } from "../clusters/Waiting.ts"
 
 export interface Phase {
   readonly name: string
-  /** What each part is called in the table. */
+  /** The names of the parts in the table. */
   readonly parts: ReadonlyArray<string>
-  /** Before the load begins. */
+  /** Runs before the load begins. */
   readonly prepare?: (cluster: Servers) => Promise<void>
-  /** Goes on beside the load, `ms` long where nothing else decides it; `next` begins the next part. */
-  readonly besides: (cluster: Servers, ms: number, next: () => Promise<void>) => Promise<void>
-}
-
-/** A node's metrics by their names, without `distkv_`. */
-export const metricsOf = async (address: string): Promise<ReadonlyMap<string, number>> => {
-  const text = await (await fetch(`http://${address}/metrics`)).text()
-  return new Map([...text.matchAll(/^distkv_(\S+) (\S+)$/gm)].map(([, name = "", value]) => [name, Number(value)]))
+  /** Runs during the load, for about `ms` unless the activity decides its duration. `next` starts the next part. */
+  readonly during: (cluster: Servers, ms: number, next: () => Promise<void>) => Promise<void>
 }
 
 const download = async (address: string): Promise<void> => {
@@ -26,10 +22,10 @@ const download = async (address: string): Promise<void> => {
   while (!(await pieces.read()).done);
 }
 
-/** Fewer entries than a follower under load is behind anyway. */
-const littleLag = 500
+/** A follower with less lag has caught up. Some lag is normal under load. */
+const maxLag = 500
 
-const lagOf = async (leader: string, id: string): Promise<number> => {
+const readLag = async (leader: string, id: string): Promise<number> => {
   const response = await fetch(`http://${leader}/v1/cluster`)
   const { members } = await response.json() as {
     readonly members: ReadonlyArray<{ readonly id: string; readonly lag: number | null }>
@@ -37,53 +33,53 @@ const lagOf = async (leader: string, id: string): Promise<number> => {
   return members.find((member) => member.id === id)?.lag ?? Number.POSITIVE_INFINITY
 }
 
-/** Starts a follower that was killed, and answers when it has what it missed. */
-const bringBack = async (cluster: Servers, id: string): Promise<void> => {
-  await cluster.again(id)
+/** Restarts a killed follower, and waits until it has caught up. */
+const restartAndCatchUp = async (cluster: Servers, id: string): Promise<void> => {
+  await cluster.restart(id)
   const leader = cluster.addresses("leader")[0] ?? ""
-  const behind = async () => await lagOf(leader, id) < littleLag ? true : undefined
-  await until(`${id} catches up`, behind, { limitMs: longLimitMs })
+  const hasCaughtUp = async () => await readLag(leader, id) < maxLag ? true : undefined
+  await until(`${id} catches up`, longLimitMs, hasCaughtUp, 50)
 }
 
-export const alone: Phase = { name: "alone", parts: ["nothing besides"], besides: (_, ms) => sleep(ms) }
+export const alone: Phase = { name: "alone", parts: ["no other activity"], during: (_, ms) => sleep(ms) }
 
 export const snapshots: Phase = {
   name: "snapshots",
   parts: ["snapshots of the leader, one after the other"],
-  besides: async (cluster, ms) => {
+  during: async (cluster, ms) => {
     const ends = performance.now() + ms
     while (performance.now() < ends) await download(cluster.addresses("leader")[0] ?? "")
   }
 }
 
-const lastOf = (cluster: Servers) => cluster.ids().at(-1) ?? ""
+const lastFollower = (cluster: Servers) => cluster.ids().at(-1) ?? ""
 
 export const catchUp: Phase = {
   name: "catch-up",
   parts: ["two of three nodes", "the third starts and catches up from the log", "all three again"],
-  besides: async (cluster, ms, next) => {
-    const follower = lastOf(cluster)
+  during: async (cluster, ms, next) => {
+    const follower = lastFollower(cluster)
     await cluster.kill(follower)
     await sleep(ms / 2)
     await next()
-    await bringBack(cluster, follower)
+    await restartAndCatchUp(cluster, follower)
     await next()
     await sleep(ms / 2)
   }
 }
 
-/** What the large values of a state are made of. */
+/** The size of the values that make the state large. */
 const bulkBytes = 256 * 1024
 
-/** More than the log keeps, so that who missed it needs a snapshot. */
-export const leastMissed = 96 * 2 ** 20
+/** More than the log keeps, so a follower that missed this much needs a snapshot. */
+export const minMissedBytes = 96 * 2 ** 20
 
 /**
- * A follower is away while so many bytes are written, and gets a snapshot of the state. The bytes are in keys beyond
- * the first `keys`; only what has to be missed is written again where they are there already.
+ * A follower is down while `stateBytes` are written, and then installs a snapshot. The values go to keys after the
+ * first `keys`. Later rounds rewrite only enough to force another snapshot.
  */
 export const install = (keys: number, stateBytes: number): Phase => {
-  let isThere = false
+  let isFilled = false
   return {
     name: "install",
     parts: [
@@ -92,18 +88,18 @@ export const install = (keys: number, stateBytes: number): Phase => {
       "all three again, with that state"
     ],
     prepare: async (cluster) => {
-      await cluster.kill(lastOf(cluster))
-      await cluster.fill(keys + Math.ceil((isThere ? leastMissed : stateBytes) / bulkBytes), bulkBytes, keys)
-      isThere = true
+      await cluster.kill(lastFollower(cluster))
+      await cluster.fill(keys + Math.ceil((isFilled ? minMissedBytes : stateBytes) / bulkBytes), bulkBytes, keys)
+      isFilled = true
     },
-    besides: async (cluster, ms, next) => {
-      const follower = lastOf(cluster)
+    during: async (cluster, ms, next) => {
+      const follower = lastFollower(cluster)
       await sleep(ms / 2)
       await next()
-      await bringBack(cluster, follower)
+      await restartAndCatchUp(cluster, follower)
       await next()
       const address = cluster.addresses("all").at(-1) ?? ""
-      const installed = (await metricsOf(address)).get("snapshots_installed_total") ?? 0
+      const installed = (await readMetrics(address)).get("snapshots_installed_total") ?? 0
       if (installed === 0) throw new Error(`${follower} caught up without a snapshot`)
       await sleep(ms / 2)
     }

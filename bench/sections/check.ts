@@ -1,52 +1,53 @@
 /**
- * Whether writes and reads cost this checkout more processor time than they cost an earlier commit.
+ * Checks if writes and reads cost more processor time in this checkout than in an earlier commit.
  *
- * Calls per second say little on a machine that others use too, and even the processor time of a call changes within
- * seconds. So both sides take turns every tenth of a second, and each pair of measurements gives one ratio. The verdict
- * is about the median of the ratios, and how sure it is comes from the ratios themselves.
+ * On a shared machine, throughput says little, and even the processor time per call varies within seconds. So the two
+ * sides alternate every 100 ms, and each pair of measurements gives one ratio. The verdict uses the median of the
+ * ratios and its confidence interval.
  */
+import { Violation } from "@distkv/harness"
 import { encryption } from "@distkv/transport-ssh"
 import { setPriority } from "node:os"
 import { fileURLToPath } from "node:url"
 import { fromSources } from "../clusters/Bundle.ts"
-import { checkOut, ownPrograms, type Programs } from "../clusters/Checkout.ts"
-import { usedBy } from "../clusters/Processes.ts"
+import { installPrograms, ownPrograms, type Programs } from "../clusters/Programs.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { inMemory } from "../clusters/Services.ts"
+import { clusterCpuMicros } from "../clusters/Usage.ts"
 import { type Cluster, type Level, type LoadResult, readsBy, writesBy } from "../Contender.ts"
 import { interleaved, inTurns, type Load } from "../load/Interleaved.ts"
 import { wrk } from "../load/Wrk.ts"
 import type { Options } from "../Options.ts"
 import { reporter, resultsFile, resultsFolder } from "../report/Report.ts"
 import { median } from "../report/Summary.ts"
-import { atSite, fillAll, type Plan, planOf, type Site, steadily } from "../Rounds.ts"
+import { fillAll, makePlan, type Plan, type Testbed, withStableLeader, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 import { needWrk } from "../Tools.ts"
 
-/** A rise of the median by more than this is a regression, if it is sure; less is not worth a word. */
+/** A significant rise of the median beyond this ratio is a regression. */
 const threshold = 1.03
 
-/** By so much `--prove` slows a side down. */
+/** `--prove` slows one side down by this fraction. */
 const slowedBy = 0.1
 
-/** Processes are started anew after so many pairs, because V8 optimizes the same program differently in each. */
+/** Processes are restarted after this many pairs, because V8 optimizes the same program differently in each. */
 const pairsPerStart = 6
 
 const burner = fileURLToPath(new URL("../clusters/burner.mjs", import.meta.url))
 
-/** Ahead of the machine's other work, where that is allowed: what waits for a processor commits in smaller batches. */
-const preferred = -15
+/** The nice value, if it is permitted. A node that waits for a processor commits in smaller batches. */
+const niceness = -15
 
-const goAhead = () => {
+const raisePriority = () => {
   try {
-    setPriority(preferred)
+    setPriority(niceness)
     return true
   } catch {
     return false
   }
 }
 
-/** Microseconds of all processes of each side, for one call. */
+/** The processor time per call of each side, in microseconds, over all its processes. */
 interface Pair {
   readonly before: number
   readonly now: number
@@ -56,17 +57,17 @@ interface Verdict {
   readonly name: string
   readonly pairs: ReadonlyArray<Pair>
   readonly ratio: number
-  /** Between these the true median lies, with a probability of about 95 %. */
+  /** The 95 % confidence interval of the median. */
   readonly low: number
   readonly high: number
   readonly worse: boolean
 }
 
 /**
- * The interval comes from the order of the ratios alone (as in a sign test): between the k-th least and the k-th most,
- * where fewer than k of n fair coins fall on one side in about one of forty cases.
+ * The interval is that of a sign test: from the k-th lowest to the k-th highest ratio, with k chosen so that n fair
+ * coins show fewer than k heads in about 2.5 % of all cases.
  */
-const verdictOf = (name: string, pairs: ReadonlyArray<Pair>): Verdict => {
+const judge = (name: string, pairs: ReadonlyArray<Pair>): Verdict => {
   const ratios = pairs.map(({ before, now }) => now / before).toSorted((a, b) => a - b)
   const n = ratios.length
   const k = Math.max(0, Math.floor(n / 2 - 0.98 * Math.sqrt(n)) - (n < 6 ? 1 : 0))
@@ -86,13 +87,13 @@ interface Match {
 
 interface Kind {
   readonly name: string
-  readonly matchOf: (site: Site, sides: Sides) => Match
+  readonly makeMatch: (testbed: Testbed, sides: Sides) => Match
 }
 
-/** The core in one process, where nobody waits for a disk or another process. */
+/** The core in one process, without waits for a disk or another process. */
 const core: Kind = {
   name: "the core in memory",
-  matchOf: (_, sides) => {
+  makeMatch: (_, sides) => {
     const clusters = sides.map(({ env = {}, service }) => inMemory({ program: service, env }))
     const load: Match["load"] = (level, ms) =>
       inTurns(
@@ -103,36 +104,36 @@ const core: Kind = {
   }
 }
 
-/** Everything that a call over HTTP passes through; from the sources, since not every commit has a bundle. */
+/** The whole path of a call over HTTP. It runs from the sources, since not every commit has a bundle. */
 const whole: Kind = {
   name: "servers",
-  matchOf: (site, sides) => {
-    const clusterOf = ({ env, server }: Side) =>
-      servers(site.folderOf(crypto.randomUUID()), {
+  makeMatch: (testbed, sides) => {
+    const makeCluster = ({ env, server }: Side) =>
+      servers(testbed.makePath(crypto.randomUUID()), {
         program: server,
         nodeFlags: ["--import", burner],
         env: { ...env, ...fromSources }
       })
-    const [before, now] = [clusterOf(sides[0]), clusterOf(sides[1])]
+    const [before, now] = [makeCluster(sides[0]), makeCluster(sides[1])]
     const at = (cluster: Servers, level: Level): Load => (ms, started) =>
       wrk(cluster.addresses("leader"), "distkv", level, ms, undefined, started)
     return { clusters: [before, now], load: (level, ms) => interleaved([at(before, level), at(now, level)], ms) }
   }
 }
 
-/** Enough clients for large batches: how large they are decides more of a call's cost than any change does. */
+/** Enough clients for large batches. The batch size affects a call's cost more than any change of code. */
 const writes = { calls: "writes", level: writesBy(256) }
 const reads = { calls: "reads", level: readsBy(256, "linearizable") }
 
-const pairOf = async ({ clusters, load }: Match, level: Level, seconds: number): Promise<Pair> => {
-  const began = clusters.map(usedBy)
+const measurePair = async ({ clusters, load }: Match, level: Level, seconds: number): Promise<Pair> => {
+  const began = clusters.map(clusterCpuMicros)
   const results = await load(level, seconds * 1000)
-  const microsOf = (side: number) => (usedBy(clusters[side]!) - began[side]!) / results[side]!.operations
-  return { before: microsOf(0), now: microsOf(1) }
+  const microsPerCall = (side: number) => (clusterCpuMicros(clusters[side]!) - began[side]!) / results[side]!.operations
+  return { before: microsPerCall(0), now: microsPerCall(1) }
 }
 
 const compare = async (
-  site: Site,
+  testbed: Testbed,
   plan: Plan,
   kind: Kind,
   { label, loads, sides }: { label: string; loads: ReadonlyArray<typeof writes>; sides: Sides }
@@ -143,24 +144,24 @@ const compare = async (
     pairs: Array<Pair>()
   }))
   for (let left = plan.rounds; left > 0; left -= pairsPerStart) {
-    const match = kind.matchOf(site, sides)
-    await fillAll(site, match.clusters, reads.level.keys, reads.level.valueBytes)
-    await site.wake(match.clusters)
+    const match = kind.makeMatch(testbed, sides)
+    await fillAll(testbed, match.clusters, reads.level.keys, reads.level.valueBytes)
+    await testbed.wake(match.clusters)
     for (const { level, name, pairs } of rows) {
-      if (plan.warmUp > 0) await steadily(match.clusters, () => match.load(level, plan.warmUp * 1000))
+      if (plan.warmUp > 0) await withStableLeader(match.clusters, () => match.load(level, plan.warmUp * 1000))
       for (let i = 0; i < Math.min(left, pairsPerStart); i++) {
-        const pair = await steadily(match.clusters, () => pairOf(match, level, plan.seconds))
+        const pair = await withStableLeader(match.clusters, () => measurePair(match, level, plan.seconds))
         if (pair === undefined) continue
         pairs.push(pair)
         console.error(`${name}, pair ${pairs.length}: ${pair.before.toFixed(1)} and ${pair.now.toFixed(1)} µs`)
       }
     }
-    for (const cluster of match.clusters) await site.stop(cluster)
+    for (const cluster of match.clusters) await testbed.stop(cluster)
   }
-  return rows.map(({ name, pairs }) => verdictOf(name, pairs))
+  return rows.map(({ name, pairs }) => judge(name, pairs))
 }
 
-const kindsOf = (options: Options) => {
+const selectKinds = (options: Options) => {
   const kinds = [core, whole].filter(({ name }) =>
     options.only === undefined || options.only.some((word) => name.includes(word))
   )
@@ -168,12 +169,12 @@ const kindsOf = (options: Options) => {
   return kinds
 }
 
-/** Runs the check on a pair that must not be told apart, and on one that differs by a known part. */
-const prove = async (site: Site, plan: Plan, options: Options): Promise<ReadonlyArray<Verdict>> => {
+/** Runs the check on two equal sides, and on two with a known difference. */
+const prove = async (testbed: Testbed, plan: Plan, options: Options): Promise<ReadonlyArray<Verdict>> => {
   const verdicts: Array<Verdict> = []
-  for (const kind of kindsOf(options)) {
+  for (const kind of selectKinds(options)) {
     const beside = (label: string, now: Side) =>
-      compare(site, plan, kind, { label, loads: [writes], sides: [ownPrograms, now] })
+      compare(testbed, plan, kind, { label, loads: [writes], sides: [ownPrograms, now] })
     const same = await beside("the same twice", ownPrograms)
     const micros = slowedBy * median(same.flatMap(({ pairs }) => pairs.map(({ before }) => before)))
     const slowed = { ...ownPrograms, env: { BENCH_BURN_MICROS: String(micros) } }
@@ -182,51 +183,51 @@ const prove = async (site: Site, plan: Plan, options: Options): Promise<Readonly
   return verdicts
 }
 
-const against = async (site: Site, plan: Plan, options: Options): Promise<ReadonlyArray<Verdict>> => {
+const against = async (testbed: Testbed, plan: Plan, options: Options): Promise<ReadonlyArray<Verdict>> => {
   const commit = options.against ?? "HEAD"
-  const { programs, remove } = checkOut(commit)
+  const { programs, remove } = installPrograms(commit)
   try {
     const verdicts: Array<Verdict> = []
     const comparison = { label: `since ${commit}`, loads: [reads, writes], sides: [programs, ownPrograms] as const }
-    for (const kind of kindsOf(options)) verdicts.push(...await compare(site, plan, kind, comparison))
+    for (const kind of selectKinds(options)) verdicts.push(...await compare(testbed, plan, kind, comparison))
     return verdicts
   } finally {
     remove()
   }
 }
 
-/** Whether the check said what was known before. */
+/** True if the verdict matches the known difference. */
 const isRight = ({ name, worse }: Verdict) => worse === name.includes("slower")
 
 export const check: Section = {
   name: "check",
   title: "Processor time per call, before and now",
-  about: "whether writes or reads cost more than at an earlier commit (--against; --prove tries the check itself)",
+  about: "processor time per call, compared with an earlier commit (--against); --prove tests the check itself",
   run: (options) =>
-    atSite(options, async (site) => {
-      const plan = planOf(options, { rounds: 24, seconds: 2 })
-      const ahead = goAhead()
+    withTestbed(options, async (testbed) => {
+      const plan = makePlan(options, { rounds: 24, seconds: 2 })
+      const hasPriority = raisePriority()
       const { print, save } = reporter("check", check.title, {
         ...options,
-        // Apart from what `--prove` leaves, which says what the check is worth on this machine.
+        // A separate file keeps the result of `--prove`, which shows how reliable the check is on this machine.
         json: options.json ?? (options.prove ? undefined : resultsFile("check-against", encryption, resultsFolder))
       }, "the sources")
-      const verdicts = options.prove ? await prove(site, plan, options) : await against(site, plan, options)
+      const verdicts = options.prove ? await prove(testbed, plan, options) : await against(testbed, plan, options)
       const report = save({
         notes: [
           `pairs of ${plan.seconds} s for each side, in turns of 100 ms, with new processes after ${pairsPerStart} pairs`,
           "the core: 256 callers and three nodes in one process; servers: 256 clients of HTTP at the leader",
           `worse is a median above ${threshold} whose interval is above 1`,
-          ahead ? "ahead of the machine's other processes" : "with no right to go ahead of other processes"
+          hasPriority ? "with raised priority" : "without permission to raise the priority"
         ],
         tables: [{
           title: "Processor time of all nodes for a call, now / before",
-          heads: ["", "pairs", "median", "95 % between", "before µs", "now µs", "verdict"],
+          heads: ["", "pairs", "median", "95 % interval", "before µs", "now µs", "verdict"],
           rows: verdicts.map(({ high, low, name, pairs, ratio, worse }) => [
             name,
             String(pairs.length),
             ratio.toFixed(3),
-            `${low.toFixed(3)} and ${high.toFixed(3)}`,
+            `${low.toFixed(3)} to ${high.toFixed(3)}`,
             median(pairs.map(({ before }) => before)).toFixed(1),
             median(pairs.map(({ now }) => now)).toFixed(1),
             worse ? "worse" : "not worse"
@@ -236,7 +237,7 @@ export const check: Section = {
         raw: verdicts
       })
       print(report)
-      if (options.prove && !verdicts.every(isRight)) throw new Error("the check is not to be trusted here")
-      if (!options.prove && verdicts.some(({ worse }) => worse)) throw new Error("a call has become dearer")
+      if (options.prove && !verdicts.every(isRight)) throw new Violation("the check is unreliable on this machine")
+      if (!options.prove && verdicts.some(({ worse }) => worse)) throw new Violation("a call has become more expensive")
     })
 }

@@ -1,99 +1,99 @@
-/** The sections that compare distkv with its rivals over the number of clients, and by the kind of load. */
-import { bareHttp, bareHttpOf } from "../clusters/BareHttp.ts"
-import { etcd, type EtcdCluster, etcdOf, gatewayOf } from "../clusters/EtcdCluster.ts"
-import { httpOf, servers } from "../clusters/Servers.ts"
-import { embeddedOf, etcd3Of, inMemory, memoryOf, onDisk } from "../clusters/Services.ts"
-import { type Cluster, type Contender, evenly, type Level, readsBy, writesBy } from "../Contender.ts"
+/** The sections that compare distkv with its rivals, by number of clients and by kind of load. */
+import { bareHttp, bareHttpContender } from "../clusters/BareHttp.ts"
+import { etcd, type EtcdCluster, etcdContender, gatewayContender } from "../clusters/EtcdCluster.ts"
+import { httpContender, servers } from "../clusters/Servers.ts"
+import { embeddedContender, etcd3Contender, inMemory, memoryContender, onDisk } from "../clusters/Services.ts"
+import { type Cluster, type Contender, type Level, readsBy, roundClients, writesBy } from "../Contender.ts"
 import type { Options } from "../Options.ts"
-import type { Over } from "../report/Summary.ts"
-import { planOf, type Site } from "../Rounds.ts"
-import { comparing } from "../Section.ts"
+import type { ChartAxis } from "../report/Summary.ts"
+import { makePlan, type Testbed } from "../Rounds.ts"
+import { defineComparison } from "../Section.ts"
 
-const overClients: Over = {
+const overClients: ChartAxis = {
   label: "clients",
   scale: "log",
   x: ({ label }) => Number(label),
   series: ({ contender }) => contender
 }
 
-const levelsOf = (options: Options, all: ReadonlyArray<number>) => options.clients ?? (options.quick ? [64] : all)
+const selectLevels = (options: Options, all: ReadonlyArray<number>) => options.clients ?? (options.quick ? [64] : all)
 
 /** The numbers of clients for everything that is called over HTTP. */
 const httpLevels = [1, 16, 64, 256, 1000]
 
-/** So many of three nodes' clients that each node has as many. */
+/** A note on how the numbers of clients are rounded for three nodes. */
 const evenlySpread = (levels: ReadonlyArray<number>): string =>
   `spread: ${
-    levels.filter((clients) => clients > 1).map((clients) => evenly(clients, 3)).join(", ")
-  } clients in place ` +
-  `of ${levels.filter((clients) => clients > 1).join(", ")}, a third at each node, for all`
+    levels.filter((clients) => clients > 1).map((clients) => roundClients(clients, 3)).join(", ")
+  } clients instead ` +
+  `of ${levels.filter((clients) => clients > 1).join(", ")}, a third at each node, for all contenders`
 
-const ours = (site: Site) => servers(site.folderOf("http"))
-const theirs = (site: Site) => etcd(site.folderOf("etcd"))
+const ours = (testbed: Testbed) => servers(testbed.makePath("http"))
+const theirs = (testbed: Testbed) => etcd(testbed.makePath("etcd"))
 
-/** A single client has one node to talk to. */
+/** Fewer than three clients cannot be spread. */
 const spreadToo = (clients: number, leader: Contender, spread: Contender) => clients < 3 ? [leader] : [leader, spread]
 
-export const commit = comparing(
+export const commit = defineComparison(
   "commit",
   "Committed writes",
   "writes in memory, embedded, by HTTP and at etcd, side by side",
-  (site, options) => {
-    const etcdCluster = theirs(site)
+  (testbed, options) => {
+    const etcdCluster = theirs(testbed)
     const contenders = [
-      memoryOf(inMemory()),
-      embeddedOf(onDisk(site.folderOf("embedded")), "leader"),
-      { ...httpOf(ours(site), options.at), name: "http" },
-      { ...etcdOf(etcdCluster, options.at), name: "etcd" }
+      memoryContender(inMemory()),
+      embeddedContender(onDisk(testbed.makePath("embedded")), "leader"),
+      { ...httpContender(ours(testbed), options.at), name: "http" },
+      { ...etcdContender(etcdCluster, options.at), name: "etcd" }
     ]
     return {
-      plan: planOf(options),
-      groups: levelsOf(options, [1, 64, 256]).map((clients) => ({
+      plan: makePlan(options),
+      groups: selectLevels(options, [1, 64, 256]).map((clients) => ({
         label: String(clients),
         level: writesBy(clients),
         contenders
       })),
       filled: [],
-      rivalOf: () => "etcd",
+      chooseRival: () => "etcd",
       axis: "clients",
       over: overClients
     }
   }
 )
 
-/** Who joins a comparison, and whose keys have to exist for that. */
+/** Further contenders, and their clusters that must be filled. */
 interface Others {
   readonly contenders: ReadonlyArray<Contender>
   readonly filled: ReadonlyArray<Cluster>
 }
 
-/** distkv and etcd, each at the leader and spread over all nodes, by the number of clients; `others` join them. */
+/** Compares distkv and etcd by number of clients, at the leader and spread over all nodes. `others` adds contenders. */
 const besideEtcd = (
   name: string,
   title: string,
   about: string,
-  levelOf: (clients: number) => Level,
-  others: (site: Site, other: EtcdCluster) => Others
+  makeLevel: (clients: number) => Level,
+  others: (testbed: Testbed, other: EtcdCluster) => Others
 ) =>
-  comparing(name, title, about, (site, options) => {
-    const [http, other] = [ours(site), theirs(site)]
-    const [httpLeader, httpSpread] = [httpOf(http, "leader"), httpOf(http, "all")]
-    const [etcdLeader, etcdSpread] = [etcdOf(other, "leader"), etcdOf(other, "all")]
-    const more = others(site, other)
-    const levels = levelsOf(options, httpLevels)
+  defineComparison(name, title, about, (testbed, options) => {
+    const [http, other] = [ours(testbed), theirs(testbed)]
+    const [httpLeader, httpSpread] = [httpContender(http, "leader"), httpContender(http, "all")]
+    const [etcdLeader, etcdSpread] = [etcdContender(other, "leader"), etcdContender(other, "all")]
+    const more = others(testbed, other)
+    const levels = selectLevels(options, httpLevels)
     return {
-      plan: planOf(options),
+      plan: makePlan(options),
       groups: levels.map((clients) => ({
         label: String(clients),
-        level: levelOf(clients),
+        level: makeLevel(clients),
         contenders: [
           ...spreadToo(clients, httpLeader, httpSpread),
           ...spreadToo(clients, etcdLeader, etcdSpread),
           ...more.contenders
         ]
       })),
-      filled: levelOf(1).reads > 0 ? [http, other, ...more.filled] : [],
-      rivalOf: (name) => name === "http, spread" ? "etcd, spread" : "etcd",
+      filled: makeLevel(1).reads > 0 ? [http, other, ...more.filled] : [],
+      chooseRival: (name) => name === "http, spread" ? "etcd, spread" : "etcd",
       axis: "clients",
       over: overClients,
       notes: ["ratio: to etcd's Go client at the same nodes", evenlySpread(levels)]
@@ -105,7 +105,7 @@ export const writes = besideEtcd(
   "Writes over HTTP",
   "PUT at the leader and spread, beside etcd's Go client and etcd's HTTP gateway",
   writesBy,
-  (_, other) => ({ contenders: [gatewayOf(other)], filled: [] })
+  (_, other) => ({ contenders: [gatewayContender(other)], filled: [] })
 )
 
 export const linearizable = besideEtcd(
@@ -113,14 +113,14 @@ export const linearizable = besideEtcd(
   "Linearizable reads over HTTP",
   "linearizable GET at the leader and spread, beside etcd's; and reads on the leader's lease",
   (clients) => readsBy(clients, "linearizable"),
-  (site) => {
-    const leased = servers(site.folderOf("lease"), { name: "lease", startFlags: ["--clock-drift", "0.01"] })
-    const contender = httpOf(leased, "leader")
+  (testbed) => {
+    const leased = servers(testbed.makePath("lease"), { name: "lease", startFlags: ["--clock-drift", "0.01"] })
+    const contender = httpContender(leased, "leader")
     return {
       contenders: [{
         ...contender,
         name: "http, lease",
-        describe: "distkv with --clock-drift 0.01, ?consistency=lease: wrk at the leader, which asks nobody",
+        describe: "distkv with --clock-drift 0.01, ?consistency=lease: wrk at the leader, which asks no other node",
         load: (level, ms) => contender.load({ ...level, consistency: "lease" }, ms)
       }],
       filled: [leased]
@@ -128,28 +128,28 @@ export const linearizable = besideEtcd(
   }
 )
 
-export const stale = comparing(
+export const stale = defineComparison(
   "stale",
   "Stale reads over HTTP",
   "stale GET, beside a bare node:http server and etcd's serializable reads",
-  (site, options) => {
-    const [http, other, bare] = [ours(site), theirs(site), bareHttp()]
-    const [httpLeader, httpSpread] = [httpOf(http, "leader"), httpOf(http, "all")]
-    const [etcdLeader, etcdSpread] = [etcdOf(other, "leader"), etcdOf(other, "all")]
-    const levels = levelsOf(options, httpLevels)
+  (testbed, options) => {
+    const [http, other, bare] = [ours(testbed), theirs(testbed), bareHttp()]
+    const [httpLeader, httpSpread] = [httpContender(http, "leader"), httpContender(http, "all")]
+    const [etcdLeader, etcdSpread] = [etcdContender(other, "leader"), etcdContender(other, "all")]
+    const levels = selectLevels(options, httpLevels)
     return {
-      plan: planOf(options),
+      plan: makePlan(options),
       groups: levels.map((clients) => ({
         label: String(clients),
         level: readsBy(clients, "stale"),
         contenders: [
           ...spreadToo(clients, httpLeader, httpSpread),
-          bareHttpOf(bare),
+          bareHttpContender(bare),
           ...spreadToo(clients, etcdLeader, etcdSpread)
         ]
       })),
       filled: [http, other],
-      rivalOf: (name) => name === "http, spread" ? "etcd, spread" : name.startsWith("etcd") ? "etcd" : "node:http",
+      chooseRival: (name) => name === "http, spread" ? "etcd, spread" : name.startsWith("etcd") ? "etcd" : "node:http",
       axis: "clients",
       over: overClients,
       notes: [
@@ -160,17 +160,17 @@ export const stale = comparing(
   }
 )
 
-export const embedded = comparing(
+export const embedded = defineComparison(
   "embedded",
   "Embedded in three services",
   "DistKv.set and get inside three services, beside the same services on the etcd3 client",
-  (site, options) => {
-    const other = theirs(site)
-    const services = onDisk(site.folderOf("embedded"))
-    const contenders = [embeddedOf(services, "all"), etcd3Of(other)]
-    const levels = levelsOf(options, [1, 64, 256])
+  (testbed, options) => {
+    const other = theirs(testbed)
+    const services = onDisk(testbed.makePath("embedded"))
+    const contenders = [embeddedContender(services, "all"), etcd3Contender(other)]
+    const levels = selectLevels(options, [1, 64, 256])
     return {
-      plan: planOf(options),
+      plan: makePlan(options),
       groups: [
         ...levels.map((clients) => ({ label: `${clients} writing`, level: writesBy(clients), contenders })),
         ...levels.map((clients) => ({
@@ -180,7 +180,7 @@ export const embedded = comparing(
         }))
       ],
       filled: [services, other],
-      rivalOf: () => "etcd3",
+      chooseRival: () => "etcd3",
       axis: "callers"
     }
   }
@@ -194,23 +194,23 @@ const sizes: ReadonlyArray<readonly [label: string, bytes: number]> = [
   ["256 KiB", 262_144]
 ]
 
-export const mixed = comparing(
+export const mixed = defineComparison(
   "mixed",
   "Mixed loads and sizes of values",
   "90 and 50 % linearizable reads, and writes of 16 B to 256 KiB, 64 clients",
-  (site, options) => {
-    const [http, other] = [ours(site), theirs(site)]
-    const contenders = [httpOf(http, "leader"), etcdOf(other, "leader")]
+  (testbed, options) => {
+    const [http, other] = [ours(testbed), theirs(testbed)]
+    const contenders = [httpContender(http, "leader"), etcdContender(other, "leader")]
     const level = writesBy(64)
     return {
-      plan: planOf(options),
+      plan: makePlan(options),
       groups: [
         { label: "90 % reads", level: { ...level, reads: 0.9 }, contenders },
         { label: "50 % reads", level: { ...level, reads: 0.5 }, contenders },
         ...sizes.slice(0, options.quick ? 1 : sizes.length).map(([label, valueBytes]) => ({
           label,
-          // Keys of their own, or the reads of the next round would find large values; few enough of them for the
-          // largest values to fit any disk.
+          // Each size has its own keys, or the next round's reads would find large values. The largest sizes get fewer
+          // keys, to fit on any disk.
           level: {
             ...level,
             prefix: `${valueBytes}-`,
@@ -221,7 +221,7 @@ export const mixed = comparing(
         }))
       ],
       filled: [http, other],
-      rivalOf: () => "etcd",
+      chooseRival: () => "etcd",
       axis: "load"
     }
   }

@@ -2,15 +2,15 @@
 import { encryption } from "@distkv/transport-ssh"
 import { setTimeout as sleep } from "node:timers/promises"
 import { etcd, type EtcdCluster } from "../clusters/EtcdCluster.ts"
-import { cpuMicros } from "../clusters/Processes.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
+import { cpuMicros } from "../clusters/Usage.ts"
 import type { Cluster } from "../Contender.ts"
 import { keepByGo, type Keeper, keepOverHttp, type Leases, type LeaseServer } from "../load/LeaseKeeper.ts"
 import type { Options } from "../Options.ts"
 import { type Findings, reporter } from "../report/Report.ts"
 import { median, whole } from "../report/Summary.ts"
-import { reachedIn } from "../report/Targets.ts"
-import { atSite, type Plan, planOf, type Site, steadily } from "../Rounds.ts"
+import { compareWithTargets } from "../report/Targets.ts"
+import { makePlan, type Plan, type Testbed, withStableLeader, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 import { findTools } from "../Tools.ts"
 
@@ -18,7 +18,7 @@ import { findTools } from "../Tools.ts"
 export interface Holding {
   readonly contender: string
   readonly round: number
-  /** Keep-alives a second, and how many failed. */
+  /** Keep-alives per second, and the number that failed. */
   readonly perSecond: number
   readonly errors: number
   /** Milliseconds of processor time a second, of each node, the leader first. */
@@ -33,7 +33,7 @@ interface Holder {
   readonly hold: (leases: Leases) => Promise<Keeper>
 }
 
-/** Answers with null if the lease has ended. */
+/** Returns null if the lease has ended. */
 const call = async (method: string, url: string, body?: unknown): Promise<unknown> => {
   const headers = { "content-type": "application/json" }
   const answer = await fetch(url, body === undefined ? { method } : { method, headers, body: JSON.stringify(body) })
@@ -70,8 +70,8 @@ const theirs = (cluster: EtcdCluster): LeaseServer => {
   }
 }
 
-const holdersAt = (site: Site): ReadonlyArray<Holder> => {
-  const [http, other] = [servers(site.folderOf("http")), etcd(site.folderOf("etcd"))]
+const makeHolders = (testbed: Testbed): ReadonlyArray<Holder> => {
+  const [http, other] = [servers(testbed.makePath("http")), etcd(testbed.makePath("etcd"))]
   const each = { everyMs: 20, together: false }
   const own: ReadonlyArray<Holder> = [
     {
@@ -109,12 +109,12 @@ const holdersAt = (site: Site): ReadonlyArray<Holder> => {
   ]
 }
 
-const turn = async (site: Site, holder: Holder, leases: Leases, plan: Plan, round: number) => {
-  await site.wake([holder.cluster])
+const turn = async (testbed: Testbed, holder: Holder, leases: Leases, plan: Plan, round: number) => {
+  await testbed.wake([holder.cluster])
   const keeper = await holder.hold(leases)
   try {
     await sleep(plan.warmUp * 1000)
-    return await steadily([holder.cluster], async (): Promise<Holding> => {
+    return await withStableLeader([holder.cluster], async (): Promise<Holding> => {
       const pids = holder.cluster.processes().map(({ pid }) => pid)
       const [before, used] = [await keeper.kept(), pids.map(cpuMicros)]
       const began = performance.now()
@@ -132,7 +132,7 @@ const turn = async (site: Site, holder: Holder, leases: Leases, plan: Plan, roun
 
 const sum = (values: ReadonlyArray<number>) => values.reduce((total, value) => total + value, 0)
 
-const rowOf = (holder: Holder, all: ReadonlyArray<Holding>): ReadonlyArray<string> => {
+const formatRow = (holder: Holder, all: ReadonlyArray<Holding>): ReadonlyArray<string> => {
   const of = (name: string) => all.filter(({ contender }) => contender === name)
   const own = of(holder.name)
   const ratios = holder.name === holder.rival ? [] : own.flatMap(({ cpuMs, round }) => {
@@ -151,7 +151,7 @@ const rowOf = (holder: Holder, all: ReadonlyArray<Holding>): ReadonlyArray<strin
   ]
 }
 
-const findingsOf = (
+const makeFindings = (
   holders: ReadonlyArray<Holder>,
   { count, ttlSeconds }: Leases,
   plan: Plan,
@@ -161,7 +161,7 @@ const findingsOf = (
     ...holders.map(({ describe, name }) => `${name}: ${describe}`),
     `${whole(count)} leases of ${ttlSeconds} s, kept alive at a third of it, at the leader`,
     `${plan.rounds} ${plan.rounds === 1 ? "round" : "rounds"} of ${plan.seconds} s, after ${plan.warmUp} s`,
-    "processor time contains what the nodes use when idle",
+    "processor time includes the nodes' idle use",
     "ratio: processor time of all nodes, to etcd's Go client or, with a request for each, to etcd's gateway"
   ],
   tables: [
@@ -169,41 +169,41 @@ const findingsOf = (
       title: "Leases kept alive",
       heads: ["", "keep-alives/s", "CPU ms/s: leader", "all nodes", "ratio", "each round", "failed"],
       rows: holders.filter(({ name }) => holdings.some(({ contender }) => contender === name))
-        .map((holder) => rowOf(holder, holdings))
+        .map((holder) => formatRow(holder, holdings))
     },
-    reachedIn("leases", encryption, { holdings })
+    compareWithTargets("leases", encryption, { holdings })
   ],
   charts: [],
   raw: { holdings }
 })
 
-const measure = async (site: Site, options: Options): Promise<void> => {
+const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   const size = options.quick ? { count: 1_000, ttlSeconds: 6 } : { count: 10_000, ttlSeconds: 30 }
   const thirdSeconds = size.ttlSeconds / 3
-  const asked = planOf(options, { seconds: thirdSeconds })
-  // In whole thirds of its time to live, each lease is kept alive equally often.
+  const asked = makePlan(options, { seconds: thirdSeconds })
+  // The duration is a multiple of a third of the time to live, so each lease gets equally many keep-alives.
   const plan = { ...asked, seconds: Math.ceil(asked.seconds / thirdSeconds) * thirdSeconds }
   const { print, save } = reporter("leases", leases.title, options)
-  const holders = holdersAt(site).filter(({ name }) => options.only?.includes(name) ?? true)
-  if (holders.length === 0) throw new Error("leases: there is nobody to measure")
-  for (const { cluster } of holders) await site.start([cluster])
+  const holders = makeHolders(testbed).filter(({ name }) => options.only?.includes(name) ?? true)
+  if (holders.length === 0) throw new Error("leases: no contender is selected and available")
+  for (const { cluster } of holders) await testbed.start([cluster])
   const holdings: Array<Holding> = []
   for (let round = 0; round < plan.rounds; round++) {
     for (const position of holders.keys()) {
       const holder = holders[(position + round) % holders.length]
-      const taken = holder === undefined ? undefined : await turn(site, holder, size, plan, round + 1)
+      const taken = holder === undefined ? undefined : await turn(testbed, holder, size, plan, round + 1)
       if (taken === undefined) continue
       holdings.push(taken)
       console.error(`round ${round + 1}, ${taken.contender}: ${sum(taken.cpuMs).toFixed(1)} ms of CPU a second`)
     }
-    save(findingsOf(holders, size, plan, holdings))
+    save(makeFindings(holders, size, plan, holdings))
   }
-  print(save(findingsOf(holders, size, plan, holdings)))
+  print(save(makeFindings(holders, size, plan, holdings)))
 }
 
 export const leases: Section = {
   name: "leases",
   title: "Leases",
   about: "processor time of all nodes while 10,000 leases are kept alive, beside etcd's",
-  run: (options) => atSite(options, (site) => measure(site, options))
+  run: (options) => withTestbed(options, (testbed) => measure(testbed, options))
 }

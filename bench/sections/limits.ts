@@ -1,4 +1,6 @@
-/** What the machine itself gives: a bare server, a bare append file beside our logs, a bare round trip. */
+/**
+ * Baselines of the machine: a bare HTTP server, a bare append-only file compared with our logs, and a TCP round trip.
+ */
 import { type Incarnation, type LogEntry, type LogIndex, LogStore, type NodeId, type Term } from "@distkv/core"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect } from "effect"
@@ -6,20 +8,20 @@ import { once } from "node:events"
 import { type FileHandle, mkdir, open } from "node:fs/promises"
 import { connect, createServer, type Socket } from "node:net"
 import { join } from "node:path"
-import { bareHttp, bareHttpOf } from "../clusters/BareHttp.ts"
+import { bareHttp, bareHttpContender } from "../clusters/BareHttp.ts"
 import { readsBy, writesBy } from "../Contender.ts"
 import { histogram, record } from "../load/Percentiles.ts"
 import { reporter } from "../report/Report.ts"
 import { median, millis, summarize, summaryTable, whole } from "../report/Summary.ts"
-import { atSite, type Plan, planOf, run, type Site } from "../Rounds.ts"
+import { makePlan, type Plan, run, type Testbed, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 
-/** Bytes of a put of 256 bytes as the log keeps it, about. */
+/** The approximate size of the log record of a put of 256 bytes. */
 const recordBytes = 340
 
 type Commit = (records: number) => Promise<void>
 
-/** The plainest group commit: one write of all that waits, one sync, then the next. */
+/** The simplest group commit: one write of all waiting records, and one sync. */
 const bareFile = async (file: string): Promise<{ readonly commit: Commit; readonly close: () => Promise<void> }> => {
   const handle: FileHandle = await open(file, "a")
   return {
@@ -31,7 +33,7 @@ const bareFile = async (file: string): Promise<{ readonly commit: Commit; readon
   }
 }
 
-/** Calls `body` with commits to a log of ours. */
+/** Opens one of our log stores for `body`. */
 const withLog = (directory: string, log: "segments" | "lmdb", body: (commit: Commit) => Promise<void>): Promise<void> =>
   Effect.gen(function*() {
     const store = yield* LogStore
@@ -91,13 +93,13 @@ const timed = async (kind: string, records: number, round: number, ms: number, c
 
 const batches = [1, 16, 64, 256]
 
-/** What the logs are compared with. */
+/** The baseline for the logs. */
 export const bareKind = "write + fdatasync"
-const kindsOfCommit = [bareKind, "segments", "LMDB"]
+const commitKinds = [bareKind, "segments", "LMDB"]
 
-const groupCommits = async (site: Site, plan: Plan): Promise<ReadonlyArray<Committed>> => {
+const groupCommits = async (testbed: Testbed, plan: Plan): Promise<ReadonlyArray<Committed>> => {
   const results: Array<Committed> = []
-  const folder = site.folderOf("limits")
+  const folder = testbed.makePath("limits")
   await mkdir(folder)
   const bare = await bareFile(join(folder, "bare"))
   const ms = plan.seconds * 250
@@ -112,7 +114,7 @@ const groupCommits = async (site: Site, plan: Plan): Promise<ReadonlyArray<Commi
           ["LMDB", lmdb]
         ]
         for (let round = 0; round <= plan.rounds; round++) {
-          const first = round % kinds.length // another one each time: what a turn leaves behind falls on the next
+          const first = round % kinds.length // rotates, since a turn's delayed writes slow the next
           for (const records of batches) {
             for (const [kind, commit] of [...kinds.slice(first), ...kinds.slice(0, first)]) {
               results.push(await timed(kind, records, round, ms, commit))
@@ -157,7 +159,7 @@ const roundTrip = async (
 
 const commitRows = (all: ReadonlyArray<Committed>): ReadonlyArray<ReadonlyArray<string>> =>
   batches.flatMap((records) =>
-    kindsOfCommit.map((kind) => {
+    commitKinds.map((kind) => {
       const of = (name: string) => all.filter((one) => one.kind === name && one.records === records)
       const own = of(kind)
       const ratios = own.map((one) =>
@@ -177,17 +179,17 @@ const commitRows = (all: ReadonlyArray<Committed>): ReadonlyArray<ReadonlyArray<
 
 export const limits: Section = {
   name: "limits",
-  title: "The machine's own limits",
+  title: "Baselines of the machine",
   about: "a bare node:http server, bare group commits beside our logs, a bare round trip",
   run: (options) =>
-    atSite(options, async (site) => {
-      const plan = planOf(options, { rounds: 5, seconds: 3 })
-      const { print, save } = reporter("limits", "The machine's own limits", options)
-      const commits = await groupCommits(site, plan)
+    withTestbed(options, async (testbed) => {
+      const plan = makePlan(options, { rounds: 5, seconds: 3 })
+      const { print, save } = reporter("limits", "Baselines of the machine", options)
+      const commits = await groupCommits(testbed, plan)
       const trip = await roundTrip(plan.seconds * 1000)
-      const contenders = [bareHttpOf(bareHttp())]
+      const contenders = [bareHttpContender(bareHttp())]
       const measurements = await run(
-        site,
+        testbed,
         (options.quick ? [64] : [1, 64, 256]).flatMap((clients) => [
           { label: `${clients} writing`, level: writesBy(clients), contenders },
           { label: `${clients} reading`, level: readsBy(clients, "stale"), contenders }
@@ -198,12 +200,12 @@ export const limits: Section = {
       const report = save({
         notes: [
           `log records of ${recordBytes} bytes; a commit is one durable step, and the next begins when it is done`,
-          "ratio: records per second beside the bare file in the same round"
+          "ratio: records per second relative to the bare file in the same round"
         ],
         tables: [
           {
             title: "Group commit of log records",
-            heads: ["records a commit", "", "records/s", "ratio", "each round", "p50 ms", "p99"],
+            heads: ["records per commit", "", "records/s", "ratio", "each round", "p50 ms", "p99"],
             rows: commitRows(commits)
           },
           {
@@ -211,7 +213,7 @@ export const limits: Section = {
             heads: ["", "trips/s", "p50 µs", "p99 µs"],
             rows: [["TCP", whole(trip.perSecond), whole(trip.p50), whole(trip.p99)]]
           },
-          summaryTable("A bare server of node:http under wrk", "clients", summarize(measurements, () => "nobody"))
+          summaryTable("A bare node:http server under wrk", "clients", summarize(measurements, () => "nobody"))
         ],
         charts: [],
         raw: { commits, trip, measurements }

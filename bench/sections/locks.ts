@@ -1,27 +1,27 @@
 /** Locks beside etcd's: take one lock and release it at once, alone or with waiters. */
-import { etcd, etcdOf } from "../clusters/EtcdCluster.ts"
+import { etcd, etcdContender } from "../clusters/EtcdCluster.ts"
 import { servers } from "../clusters/Servers.ts"
-import { embeddedOf, onDisk } from "../clusters/Services.ts"
+import { embeddedContender, onDisk } from "../clusters/Services.ts"
 import { type Contender, writesBy } from "../Contender.ts"
 import { lockOverHttp } from "../load/Lockers.ts"
-import { planOf } from "../Rounds.ts"
-import { comparing } from "../Section.ts"
+import { makePlan } from "../Rounds.ts"
+import { defineComparison } from "../Section.ts"
 
-export const locks = comparing(
+export const locks = defineComparison(
   "locks",
   "Locks",
   "one lock, uncontended and with 64 waiters, beside the mutex of etcd's Go client",
-  (site, options) => {
-    const cluster = servers(site.folderOf("http"))
-    const embedded = embeddedOf(onDisk(site.folderOf("embedded")), "leader")
-    const other = etcdOf(etcd(site.folderOf("etcd")), "leader")
+  (testbed, options) => {
+    const cluster = servers(testbed.makePath("http"))
+    const embedded = embeddedContender(onDisk(testbed.makePath("embedded")), "leader")
+    const other = etcdContender(etcd(testbed.makePath("etcd")), "leader")
     const http: Contender = {
       name: "http",
       describe: "distkv, three servers, a Node client at the leader",
       clusters: [cluster],
       load: (level, ms) => lockOverHttp(cluster.addresses("leader")[0] ?? "", level, ms)
     }
-    const plan = planOf(options, { rounds: 3, seconds: 1.5 })
+    const plan = makePlan(options, { rounds: 3, seconds: 1.5 })
     return {
       plan: { ...plan, warmUp: options.warmUp ?? Math.min(plan.warmUp, 3) },
       groups: (options.clients ?? [1, 65]).flatMap((clients) =>
@@ -32,7 +32,7 @@ export const locks = comparing(
         }))
       ),
       filled: [],
-      rivalOf: () => "etcd",
+      chooseRival: () => "etcd",
       axis: "waiters",
       notes: [
         "a call takes the lock and releases it at once; its latency includes the wait",

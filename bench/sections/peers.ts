@@ -1,28 +1,28 @@
-/** What distkv is held to beside etcd: the ratios of alternating rounds, and whether each is reached. */
+/** Compares distkv with etcd in alternating rounds, and checks the ratios against their targets. */
 import { encryption } from "@distkv/transport-ssh"
-import { bareHttp, bareHttpOf } from "../clusters/BareHttp.ts"
-import { etcd, etcdOf } from "../clusters/EtcdCluster.ts"
-import { httpOf, servers } from "../clusters/Servers.ts"
-import { embeddedOf, etcd3Of, onDisk } from "../clusters/Services.ts"
+import { bareHttp, bareHttpContender } from "../clusters/BareHttp.ts"
+import { etcd, etcdContender } from "../clusters/EtcdCluster.ts"
+import { httpContender, servers } from "../clusters/Servers.ts"
+import { embeddedContender, etcd3Contender, onDisk } from "../clusters/Services.ts"
 import { readsBy, writesBy } from "../Contender.ts"
-import { reachedIn } from "../report/Targets.ts"
-import { planOf } from "../Rounds.ts"
-import { comparing } from "../Section.ts"
+import { compareWithTargets } from "../report/Targets.ts"
+import { makePlan } from "../Rounds.ts"
+import { defineComparison } from "../Section.ts"
 
-export const peers = comparing(
+export const peers = defineComparison(
   "peers",
-  "Beside etcd",
-  "what is to be reached beside etcd, in alternating rounds: ratios and whether they are reached",
-  (site, options) => {
-    const [http, other, bare] = [servers(site.folderOf("http")), etcd(site.folderOf("etcd")), bareHttp()]
-    const services = onDisk(site.folderOf("embedded"))
-    const overHttp = httpOf(http, "leader")
-    const [go, npm] = [etcdOf(other, "leader"), etcd3Of(other)]
-    const inside = embeddedOf(services, "all")
+  "Compared with etcd",
+  "ratios to etcd in alternating rounds, and their targets",
+  (testbed, options) => {
+    const [http, other, bare] = [servers(testbed.makePath("http")), etcd(testbed.makePath("etcd")), bareHttp()]
+    const services = onDisk(testbed.makePath("embedded"))
+    const overHttp = httpContender(http, "leader")
+    const [go, npm] = [etcdContender(other, "leader"), etcd3Contender(other)]
+    const inside = embeddedContender(services, "all")
     const levels = options.clients ?? (options.quick ? [64] : [1, 64, 256])
     const many = levels.filter((clients) => clients > 1)
     return {
-      plan: planOf(options),
+      plan: makePlan(options),
       groups: [
         ...levels.map((clients) => ({
           label: `${clients} writing`,
@@ -34,15 +34,15 @@ export const peers = comparing(
           level: readsBy(clients, "linearizable"),
           contenders: [overHttp, go, inside, npm]
         })),
-        { label: "64 reading stale", level: readsBy(64, "stale"), contenders: [overHttp, bareHttpOf(bare)] }
+        { label: "64 reading stale", level: readsBy(64, "stale"), contenders: [overHttp, bareHttpContender(bare)] }
       ],
       filled: [http, other, services],
-      rivalOf: (name, label) => {
+      chooseRival: (name, label) => {
         if (label.endsWith("stale")) return "node:http"
         return name === "embedded, spread" || name === "etcd3" ? "etcd3" : "etcd"
       },
       axis: "clients",
-      conclude: (measurements) => ({ tables: [reachedIn("peers", encryption, measurements)] })
+      conclude: (measurements) => ({ tables: [compareWithTargets("peers", encryption, measurements)] })
     }
   }
 )

@@ -1,14 +1,15 @@
-/** Where the leader's time goes under load: self time by owner. */
+/** A CPU profile of the leader under load, as self time by owner. */
+import { until } from "@distkv/harness"
 import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { fromSources } from "../clusters/Bundle.ts"
-import { httpOf, servers } from "../clusters/Servers.ts"
-import { until } from "../clusters/Waiting.ts"
+import { defaultLimitMs } from "../clusters/Limits.ts"
+import { httpContender, servers } from "../clusters/Servers.ts"
 import { type Contender, type Level, readsBy, writesBy } from "../Contender.ts"
-import { type CpuProfile, ownersOf } from "../report/Owners.ts"
+import { attributeTime, type CpuProfile } from "../report/Owners.ts"
 import { reporter, type Table } from "../report/Report.ts"
-import { atSite, measured, type Plan, planOf, steadily, warmUp } from "../Rounds.ts"
+import { makePlan, measureLoad, type Plan, warmUp, withStableLeader, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 import { needWrk } from "../Tools.ts"
 
@@ -18,12 +19,12 @@ const preload = fileURLToPath(new URL("../clusters/profiler.mjs", import.meta.ur
 const profiled = async (contender: Contender, level: Level, plan: Plan, folder: string) => {
   const leader = contender.clusters[0]?.processes()[0]?.pid ?? 0
   const file = join(folder, `${leader}.cpuprofile`)
-  rmSync(file, { force: true }) // an earlier one of the same process
-  process.kill(leader, "SIGUSR2") // begins
-  const { perSecond } = await measured(contender, level, plan.seconds * 1000)
-  process.kill(leader, "SIGUSR2") // ends, and writes
+  rmSync(file, { force: true }) // an earlier profile of the same process
+  process.kill(leader, "SIGUSR2") // starts the profile
+  const { perSecond } = await measureLoad(contender, level, plan.seconds * 1000)
+  process.kill(leader, "SIGUSR2") // stops and writes it
   const read = async () => JSON.parse(readFileSync(file, "utf8")) as CpuProfile
-  return { perSecond, profile: await until(`the profile ${file}`, read) }
+  return { perSecond, profile: await until(`the profile ${file} is written`, defaultLimitMs, read) }
 }
 
 const percent = (part: number, whole: number) => `${(100 * part / whole).toFixed(1)} %`
@@ -33,36 +34,36 @@ export const profile: Section = {
   title: "The leader's time by owner",
   about: "a CPU profile of the leader under load, self time by owner",
   run: (options) =>
-    atSite(options, async (site) => {
-      const plan = planOf(options, { seconds: 8 })
+    withTestbed(options, async (testbed) => {
+      const plan = makePlan(options, { seconds: 8 })
       const { print, save } = reporter("profile", "The leader's time by owner", options, "the sources")
       needWrk("profile")
-      // The sources, not the bundle, in which nobody can tell what belongs to whom.
-      const nodes = servers(site.folderOf("profile"), {
+      // The bundle would hide which package a function belongs to.
+      const nodes = servers(testbed.makePath("profile"), {
         nodeFlags: ["--import", preload],
-        env: { ...fromSources, BENCH_PROFILES: site.folder }
+        env: { ...fromSources, BENCH_PROFILES: testbed.folder }
       })
-      const contender = httpOf(nodes, "leader")
+      const contender = httpContender(nodes, "leader")
       const loads = [
         { label: "64 writing", level: writesBy(64) },
         { label: "256 writing", level: writesBy(256) },
         { label: "64 reading", level: readsBy(64, "linearizable") },
         { label: "64 reading stale", level: readsBy(64, "stale") }
       ].slice(0, options.quick ? 1 : 4)
-      await site.start([nodes])
+      await testbed.start([nodes])
       await nodes.fill(10_000, 256)
       const columns: Array<{ readonly label: string; readonly owners: ReadonlyMap<string, number> }> = []
       const tops: Array<Table> = []
       for (const { label, level } of loads) {
         await warmUp(contender, level, plan.warmUp)
-        const taken = await steadily([nodes], () => profiled(contender, level, plan, site.folder))
-        if (taken === undefined) throw new Error(`${label}: no leader lasted`)
+        const taken = await withStableLeader([nodes], () => profiled(contender, level, plan, testbed.folder))
+        if (taken === undefined) throw new Error(`${label}: the leader changed in every attempt`)
         const { perSecond, profile } = taken
-        const { functions, owners, total } = ownersOf(profile)
+        const { functions, owners, total } = attributeTime(profile)
         columns.push({ label: `${label} (${Math.round(perSecond)}/s, profiled)`, owners })
         tops.push({
           title: `${label}: the functions with the most self time`,
-          heads: ["function", "owner", "part"],
+          heads: ["function", "owner", "share"],
           rows: functions.slice(0, 15).map(({ micros, name, owner }) => [name, owner, percent(micros, total)])
         })
       }
@@ -77,8 +78,8 @@ export const profile: Section = {
       }
       const report = save({
         notes: [
-          "Functions of Node itself count for whoever called them; what no JavaScript called is `Node`. The profiler " +
-          "itself slows the process by a tenth or two; other threads (collection, libuv) are not in it."
+          "Functions of Node count for their caller; time without a JavaScript caller is `Node`. The profiler slows " +
+          "the process by 10 to 20 %. Other threads (garbage collection, libuv) are not included."
         ],
         tables: [table, ...tops],
         charts: [],

@@ -1,4 +1,4 @@
-/** What credentials cost: the same cluster, with and without a token in each request. */
+/** The cost of credentials: the same cluster, with and without a token in each request. */
 import { encryption } from "@distkv/transport-ssh"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { commonPrefix, readsBy, writesBy } from "../Contender.ts"
@@ -7,8 +7,8 @@ import { wrk } from "../load/Wrk.ts"
 import type { Options } from "../Options.ts"
 import { reporter } from "../report/Report.ts"
 import { median, whole } from "../report/Summary.ts"
-import { reachedIn } from "../report/Targets.ts"
-import { atSite, fillAll, type Measurement, planOf, type Site } from "../Rounds.ts"
+import { compareWithTargets } from "../report/Targets.ts"
+import { fillAll, makePlan, type Measurement, type Testbed, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 import { needWrk } from "../Tools.ts"
 
@@ -23,21 +23,21 @@ const createToken = async (cluster: Servers): Promise<string> => {
   return (await response.json() as { readonly token: string }).token
 }
 
-const rowOf = (label: string, all: ReadonlyArray<Measurement>): ReadonlyArray<string> => {
-  const ratesOf = (name: string) =>
+const formatRow = (label: string, all: ReadonlyArray<Measurement>): ReadonlyArray<string> => {
+  const selectRates = (name: string) =>
     all.filter((one) => one.label === label && one.contender === name).map(({ perSecond }) => perSecond)
-  const [plain, withToken] = [ratesOf("http"), ratesOf("http, token")]
+  const [plain, withToken] = [selectRates("http"), selectRates("http, token")]
   const ratios = withToken.map((rate, round) => rate / (plain[round] ?? Number.NaN))
   const each = ratios.map((ratio) => ratio.toFixed(2)).join(" ")
   return [label, whole(median(plain)), whole(median(withToken)), median(ratios).toFixed(2), each]
 }
 
-const measure = async (site: Site, options: Options): Promise<void> => {
+const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   needWrk("tokens")
-  const plan = planOf(options, { seconds: 5 })
+  const plan = makePlan(options, { seconds: 5 })
   const { print, save } = reporter("tokens", tokens.title, options)
-  const cluster = servers(site.folderOf("tokens"), { startFlags: ["--trust-loopback"] })
-  await fillAll(site, [cluster], 10_000, 256)
+  const cluster = servers(testbed.makePath("tokens"), { startFlags: ["--trust-loopback"] })
+  await fillAll(testbed, [cluster], 10_000, 256)
   const token = await createToken(cluster)
   const loads = (options.clients ?? [64]).flatMap((clients) => [
     { label: `${clients} reading`, level: readsBy(clients, "linearizable") },
@@ -66,9 +66,9 @@ const measure = async (site: Site, options: Options): Promise<void> => {
       {
         title: tokens.title,
         heads: ["clients", "calls/s", "with a token", "ratio", "each round"],
-        rows: loads.map(({ label }) => rowOf(label, all))
+        rows: loads.map(({ label }) => formatRow(label, all))
       },
-      reachedIn("tokens", encryption, all)
+      compareWithTargets("tokens", encryption, all)
     ],
     charts: [],
     raw: all
@@ -79,5 +79,5 @@ export const tokens: Section = {
   name: "tokens",
   title: "Tokens",
   about: "HTTP with a token, beside HTTP without one",
-  run: (options) => atSite(options, (site) => measure(site, options))
+  run: (options) => withTestbed(options, (testbed) => measure(testbed, options))
 }

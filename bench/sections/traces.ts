@@ -2,10 +2,10 @@
 import { once } from "node:events"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
-import { httpOf, servers } from "../clusters/Servers.ts"
+import { httpContender, servers } from "../clusters/Servers.ts"
 import { writesBy } from "../Contender.ts"
-import { planOf } from "../Rounds.ts"
-import { comparing, type Section } from "../Section.ts"
+import { makePlan } from "../Rounds.ts"
+import { defineComparison, type Section } from "../Section.ts"
 
 const named = {
   name: "traces",
@@ -14,20 +14,24 @@ const named = {
 }
 
 const sendingTo = (url: string): Section =>
-  comparing(named.name, named.title, named.about, (site, options) => {
+  defineComparison(named.name, named.title, named.about, (testbed, options) => {
     const traced = (name: string, ratio: string) =>
-      servers(site.folderOf(name), { name, startFlags: ["--otlp-endpoint", url, "--trace-sample", ratio] })
-    const contenders = [servers(site.folderOf("off"), { name: "off" }), traced("sampled", "0.01"), traced("all", "1")]
-      .map((cluster) => httpOf(cluster, "leader"))
+      servers(testbed.makePath(name), { name, startFlags: ["--otlp-endpoint", url, "--trace-sample", ratio] })
+    const contenders = [
+      servers(testbed.makePath("off"), { name: "off" }),
+      traced("sampled", "0.01"),
+      traced("all", "1")
+    ]
+      .map((cluster) => httpContender(cluster, "leader"))
     return {
-      plan: planOf(options, { rounds: 4 }),
+      plan: makePlan(options, { rounds: 4 }),
       groups: (options.clients ?? [64]).map((clients) => ({
         label: String(clients),
         level: writesBy(clients),
         contenders
       })),
       filled: [],
-      rivalOf: () => "off",
+      chooseRival: () => "off",
       axis: "clients",
       notes: ["sampled: 1 % of the requests; the collector discards the spans", "ratio: to nodes without a tracer"]
     }

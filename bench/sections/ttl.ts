@@ -1,18 +1,18 @@
-/** A million keys with a time to live that all end in the same second: their memory, and how fast they are deleted. */
+/** The memory of a million keys that expire in the same second, and the time to delete them. */
+import { maximum, readMemory } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
-import { gaugesOf } from "../clusters/Gauges.ts"
+import { readGauges } from "../clusters/Metrics.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
-import { memoryOf } from "../clusters/Usage.ts"
-import { keyOf } from "../load/Callers.ts"
+import { formatKey } from "../load/Callers.ts"
 import type { Options } from "../Options.ts"
 import { reporter } from "../report/Report.ts"
 import { median, whole } from "../report/Summary.ts"
-import { atSite, type Site } from "../Rounds.ts"
+import { type Testbed, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 
 const value = Buffer.alloc(100).toString("base64")
-const keysOfTxn = 128
-/** The store's clock runs this much slower than the leader's, so that no key ends early. */
+const keysPerTxn = 128
+/** The store's clock runs this much slower than the leader's, so that no key expires early. */
 const allowance = 1.01
 const limitMs = 600_000
 
@@ -23,20 +23,20 @@ const call = async (cluster: Servers, path: string, txn?: unknown): Promise<unkn
   return answer.json()
 }
 
-/** Writes the keys, to end at `endAt` if that is given. Returns the leader's memory without mapped files, in MB. */
+/** Writes the keys, to expire at `endAt` if that is given. Returns the leader's memory without mapped files, in MB. */
 const fill = async (cluster: Servers, keys: number, endAt?: number): Promise<number> => {
   let next = 0
   const writer = async () => {
     while (next < keys) {
       const ttl = endAt === undefined ? undefined : Math.ceil((endAt - performance.now()) / allowance)
-      if (ttl !== undefined && ttl < 1) throw new Error("ttl: the first keys have ended before all were written")
-      const length = Math.min(keysOfTxn, keys - next)
-      const then = Array.from({ length }, () => ({ set: { key: keyOf(next++), value, ttl } }))
+      if (ttl !== undefined && ttl < 1) throw new Error("ttl: the first keys expired before all were written")
+      const length = Math.min(keysPerTxn, keys - next)
+      const then = Array.from({ length }, () => ({ set: { key: formatKey(next++), value, ttl } }))
       await call(cluster, "/v1/txn", { then })
     }
   }
   await Promise.all(Array.from({ length: 4 }, writer))
-  return memoryOf(cluster.processes()[0]?.pid ?? 0).anonymous / 1e6
+  return readMemory(cluster.processes()[0]?.pid ?? 0).anonymous / 1e6
 }
 
 /** Writes one key again and again until it is the only one. Returns the milliseconds of each write. */
@@ -47,42 +47,42 @@ const writeUntilEnded = async (cluster: Servers): Promise<ReadonlyArray<number>>
     await call(cluster, "/v1/txn", { then: [{ set: { key: "a", value } }] })
     times.push(performance.now() - began)
     // Counting a million keys would cost more than deleting them.
-    if ((await gaugesOf(cluster))("ttl_keys") > 0) continue
+    if ((await readGauges(cluster))("ttl_keys") > 0) continue
     const { count } = await call(cluster, "/v1/kv?count=true&limit=1") as { count: number }
     if (count === 1) return times
   }
-  throw new Error(`ttl: keys are left ${limitMs / 1000} s after their time`)
+  throw new Error(`ttl: keys are left ${limitMs / 1000} s after their expiry`)
 }
 
-const termOf = async (cluster: Servers) => Number((await call(cluster, "/v1/cluster") as { term: string }).term)
+const readTerm = async (cluster: Servers) => Number((await call(cluster, "/v1/cluster") as { term: string }).term)
 
-const measure = async (site: Site, options: Options): Promise<void> => {
+const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   const keys = options.keys?.[0] ?? (options.quick ? 5_000 : 1_000_000)
   const { print, save } = reporter("ttl", ttl.title, options)
-  const [plain, timed] = [servers(site.folderOf("no-ttl")), servers(site.folderOf("ttl"))]
-  await site.start([plain])
+  const [plain, timed] = [servers(testbed.makePath("no-ttl")), servers(testbed.makePath("ttl"))]
+  await testbed.start([plain])
   const began = performance.now()
   const plainMb = await fill(plain, keys)
   const fillMs = performance.now() - began
-  await site.start([timed])
-  await site.wake([timed])
+  await testbed.start([timed])
+  await testbed.wake([timed])
   const endAt = performance.now() + 4 * fillMs + 2000
   const timedMb = await fill(timed, keys, endAt)
-  const term = await termOf(timed)
+  const term = await readTerm(timed)
   await sleep(Math.max(0, endAt - performance.now()))
   const writes = await writeUntilEnded(timed)
   const seconds = (performance.now() - endAt) / 1000
-  const elections = await termOf(timed) - term
+  const elections = await readTerm(timed) - term
   print(save({
-    notes: [`${whole(keys)} keys of 100 bytes on three servers; all end in the same second`],
+    notes: [`${whole(keys)} keys of 100 bytes on three servers; all expire in the same second`],
     tables: [{
       title: ttl.title,
       heads: ["", "measured"],
       rows: [
         ["the leader's memory without mapped files, keys without a ttl", `${whole(plainMb)} MB`],
         ["the same, keys with a ttl", `${whole(timedMb)} MB`],
-        ["from their time until the last one is deleted", `${seconds.toFixed(1)} s`],
-        ["another write meanwhile: median, longest", `${whole(median(writes))}, ${whole(Math.max(...writes))} ms`],
+        ["from their expiry until the last one is deleted", `${seconds.toFixed(1)} s`],
+        ["another write meanwhile: median, longest", `${whole(median(writes))}, ${whole(maximum(writes))} ms`],
         ["elections meanwhile", whole(elections)]
       ]
     }],
@@ -95,5 +95,5 @@ export const ttl: Section = {
   name: "ttl",
   title: "Keys with a time to live",
   about: "memory of a million keys with a time to live, and how fast they are deleted",
-  run: (options) => atSite(options, (site) => measure(site, options))
+  run: (options) => withTestbed(options, (testbed) => measure(testbed, options))
 }

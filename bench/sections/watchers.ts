@@ -1,13 +1,13 @@
-/** How fast a write reaches many watchers, beside etcd's gateway. */
+/** The time until a write reaches many watchers, compared with etcd's gateway. */
 import { encryption } from "@distkv/transport-ssh"
 import { etcd, type EtcdCluster } from "../clusters/EtcdCluster.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
 import { type Cluster, type Contender, writesBy } from "../Contender.ts"
-import { histogram, latencyOf, record } from "../load/Percentiles.ts"
-import { type Watchable, watchableOf, Watchers } from "../load/Watchers.ts"
-import { reachedIn } from "../report/Targets.ts"
-import { planOf } from "../Rounds.ts"
-import { comparing, type Section } from "../Section.ts"
+import { histogram, record, summarizeLatency } from "../load/Percentiles.ts"
+import { makeWatchable, type Watchable, Watchers } from "../load/Watchers.ts"
+import { compareWithTargets } from "../report/Targets.ts"
+import { makePlan } from "../Rounds.ts"
+import { defineComparison, type Section } from "../Section.ts"
 
 const watchedKey = "watched"
 
@@ -15,7 +15,7 @@ const base64 = (text: string) => Buffer.from(text).toString("base64")
 
 /** A server whose key is watched and written. */
 interface Subject extends Watchable {
-  /** Answers whether it was done. */
+  /** Returns true if the write succeeded. */
   readonly write: (value: string) => Promise<boolean>
 }
 
@@ -31,7 +31,7 @@ const send = async (url: string, init: RequestInit): Promise<boolean> => {
 }
 
 const ours = (cluster: Servers): Subject => ({
-  ...watchableOf(cluster),
+  ...makeWatchable(cluster),
   write: (value) => send(`http://${cluster.addresses("leader")[0]}/v1/kv/${watchedKey}`, { method: "PUT", body: value })
 })
 
@@ -56,7 +56,7 @@ const digits = 12
 let writes = 0
 
 /** Writes one value after the other, each when all watchers have seen the one before. */
-const seenOf = (
+const makeContender = (
   name: string,
   describe: string,
   cluster: Cluster,
@@ -81,44 +81,44 @@ const seenOf = (
       if (seen) operations++
       else errors++
     }
-    return { operations, errors, seconds: (performance.now() - began) / 1000, latency: latencyOf(micros) }
+    return { operations, errors, seconds: (performance.now() - began) / 1000, latency: summarizeLatency(micros) }
   }
 })
 
 const opened: Array<Watchers> = []
 
-const watchersOf = (subject: Subject): Watchers => {
+const makeWatchers = (subject: Subject): Watchers => {
   const watchers = new Watchers(subject)
   opened.push(watchers)
   return watchers
 }
 
-const compared = comparing(
+const compared = defineComparison(
   "watchers",
   "Watchers",
   "a write that 1,000 watchers on three nodes see, beside etcd's gateway",
-  (site, options) => {
-    const [http, other] = [servers(site.folderOf("http")), etcd(site.folderOf("etcd"))]
+  (testbed, options) => {
+    const [http, other] = [servers(testbed.makePath("http")), etcd(testbed.makePath("etcd"))]
     const [own, rival] = [ours(http), theirs(other)]
-    const [watchers, rivals] = [watchersOf(own), watchersOf(rival)]
+    const [watchers, rivals] = [makeWatchers(own), makeWatchers(rival)]
     const same = Array.from({ length: 1_000 }, () => watchedKey)
     const how = "1,000 HTTP connections to all three nodes"
     return {
-      plan: planOf(options),
+      plan: makePlan(options),
       groups: [
         {
           label: "1,000 seeing",
           level: writesBy(same.length),
           contenders: [
-            seenOf("http", `distkv, three servers over SSH, on disk, ${how}`, http, own, watchers, same),
-            seenOf("etcd's gateway", `three etcd nodes, ${how} (JSON)`, other, rival, rivals, same)
+            makeContender("http", `distkv, three servers over SSH, on disk, ${how}`, http, own, watchers, same),
+            makeContender("etcd's gateway", `three etcd nodes, ${how} (JSON)`, other, rival, rivals, same)
           ]
         }
       ],
       filled: [],
-      rivalOf: () => "etcd's gateway",
+      chooseRival: () => "etcd's gateway",
       axis: "load",
-      conclude: (measurements) => ({ tables: [reachedIn("watchers", encryption, measurements)] }),
+      conclude: (measurements) => ({ tables: [compareWithTargets("watchers", encryption, measurements)] }),
       notes: [
         "1,000 seeing: a call is a write, and ends when the last watcher has received it; then the next begins",
         "ratio: to etcd's gateway"

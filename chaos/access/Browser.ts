@@ -1,19 +1,18 @@
 /** Headless Chromium in the namespace of the clients. */
+import { type Command, end, start, until } from "@distkv/harness"
 import { createHash, X509Certificate } from "node:crypto"
 import { readFileSync, writeFileSync } from "node:fs"
 import { resolve } from "node:path"
 import type { Browser } from "playwright-core"
-import { type Command, end, start } from "../run/Processes.ts"
-import { systemIfPossible } from "../run/Resources.ts"
-import { until } from "../run/Waiting.ts"
+import { trySystem } from "../run/Resources.ts"
 import type { Checks } from "./Checks.ts"
 import { patienceMs, type StartedNode } from "./Setup.ts"
 
 export const findChromium = (): string | undefined =>
   [process.env["DISTKV_CHROMIUM"] || "chromium", "google-chrome", "chromium-browser"]
-    .find((name) => systemIfPossible(name, "--version") !== undefined)
+    .find((name) => trySystem(name, "--version") !== undefined)
 
-const pinOf = ({ nodeId }: StartedNode): string => {
+const computePin = ({ nodeId }: StartedNode): string => {
   const { publicKey } = new X509Certificate(readFileSync(`${nodeId}.crt`))
   return createHash("sha256").update(publicKey.export({ type: "spki", format: "der" })).digest("base64")
 }
@@ -30,7 +29,7 @@ export const launch = async (command: Command, nodes: ReadonlyArray<StartedNode>
       "--disable-gpu",
       "--disable-quic",
       "--disable-lcd-text",
-      `--ignore-certificate-errors-spki-list=${nodes.map(pinOf).join(",")}`,
+      `--ignore-certificate-errors-spki-list=${nodes.map(computePin).join(",")}`,
       `--host-resolver-rules=MAP other.test 127.0.0.1, MAP * ~NOTFOUND, ${hosts.join(", ")}`
     ]
   })
@@ -46,7 +45,7 @@ export const visitOtherSites = async (
   at: (command: Command) => Command,
   checks: Checks
 ): Promise<void> => {
-  const site = start(at([process.execPath, "-e", otherSite]), "site.log")
+  const context = start(at([process.execPath, "-e", otherSite]), "site.log")
   await until("the other site listens", patienceMs, () => readFileSync("site.log", "utf8") || undefined)
   const page = await browser.newPage()
   const tunnel = "http://127.0.0.1:11000"
@@ -65,5 +64,5 @@ export const visitOtherSites = async (
   await page.goto(tunnel)
   checks.expect("the dashboard through the tunnel", await page.getByText("is the leader in term").innerText(), /leader/)
   await page.close()
-  await end(site, "SIGTERM")
+  await end(context, "SIGTERM")
 }

@@ -1,21 +1,16 @@
 /** Keys, certificates and nodes, made with the commands that docs/NETWORK.md shows. */
+import { type Command, isAlive, launchNode, logFileFor, programFile, until } from "@distkv/harness"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect } from "effect"
 import type { ChildProcess } from "node:child_process"
 import { readFileSync } from "node:fs"
-import { fileURLToPath } from "node:url"
-import { type Command, isAlive, start } from "../run/Processes.ts"
 import { system } from "../run/Resources.ts"
-import { until } from "../run/Waiting.ts"
 
-export const distkv: Command = [
-  process.execPath,
-  fileURLToPath(new URL("../../packages/server/bin/distkv.mjs", import.meta.url))
-]
+export const distkv: Command = [process.execPath, programFile]
 
 export const patienceMs = 120_000
 
-/** Works in this directory from now on. The user's own cluster, agent and proxy are kept out of the run. */
+/** Changes to this directory, and hides the user's own cluster, SSH agent and proxy from the run. */
 export const workIn = (directory: string): void => {
   process.chdir(directory)
   for (const name of Object.keys(process.env)) {
@@ -48,16 +43,18 @@ export interface StartedNode {
   readonly raft: string
 }
 
-/** Starts a node, and waits until it serves. `place` wraps its command. */
+/** Starts a node, and waits until it serves. `wrap` wraps its command. */
 export const startNode = async (
   name: string,
   flags: string,
-  place: (command: Command) => Command = (command) => command
+  wrap: (command: Command) => Command = (command) => command
 ): Promise<StartedNode> => {
-  const args = `start --data-dir ${name} --node-id ${name} --ready-file ${name}.json ${flags}`.split(" ")
-  const child = start(place([...distkv, ...args]), `${name}.log`)
-  const log = () => readFileSync(`${name}.log`, "utf8")
-  await until(`${name} serves`, patienceMs, () => log().includes("ready: ") || !isAlive(child) || undefined)
-  if (!isAlive(child)) throw new Error(`${name} did not start:\n${log()}`)
-  return { ...JSON.parse(readFileSync(`${name}.json`, "utf8")), child }
+  const node = await launchNode(
+    { program: wrap(distkv), dataDir: name, flags: `--node-id ${name} ${flags}`.trim().split(" ") },
+    patienceMs
+  )
+  const readLog = () => readFileSync(logFileFor(name), "utf8")
+  await until(`${name} serves`, patienceMs, () => readLog().includes("ready: ") || !isAlive(node.child) || undefined)
+  if (!isAlive(node.child)) throw new Error(`${name} did not start:\n${readLog()}`)
+  return node
 }

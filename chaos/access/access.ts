@@ -1,4 +1,5 @@
 /** Three nodes with TLS and tokens in network namespaces, used from a fourth by distkv, curl, ssh and a browser. */
+import { type Command, end, isAlive, start, until } from "@distkv/harness"
 import { execFile } from "node:child_process"
 import { X509Certificate } from "node:crypto"
 import { readFileSync, writeFileSync } from "node:fs"
@@ -6,12 +7,10 @@ import { resolve } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import type { Browser } from "playwright-core"
-import { makeNamespaces, namespacesWork } from "../network/Namespaces.ts"
+import { canUseNamespaces, makeNamespaces } from "../network/Namespaces.ts"
 import type { Network } from "../network/Network.ts"
 import { readOptions, UsageError } from "../run/Options.ts"
-import { type Command, end, isAlive, start } from "../run/Processes.ts"
-import { makeDirectory, removeLeftovers, systemIfPossible } from "../run/Resources.ts"
-import { until } from "../run/Waiting.ts"
+import { makeDirectory, removeLeftovers, trySystem } from "../run/Resources.ts"
 import { findChromium, launch, visitOtherSites } from "./Browser.ts"
 import { Checks } from "./Checks.ts"
 import { distkv, issue, makeAuthority, makeKey, patienceMs, type StartedNode, startNode, workIn } from "./Setup.ts"
@@ -21,19 +20,19 @@ Runs three nodes with TLS and tokens in network namespaces, and uses them from a
 OpenSSL 3, curl, ssh and Chromium. The picture of the dashboard goes to chaos/results/access.png by default.`
 
 const names = ["n1", "n2", "n3"]
-const hostOf = (address: string): string => address.split(":")[0] ?? ""
+const parseHost = (address: string): string => address.split(":")[0] ?? ""
 
 const startCluster = async (network: Network): Promise<ReadonlyArray<StartedNode>> => {
   makeAuthority()
   const keys = names.map(makeKey)
   const ann = makeKey("ann")
-  writeFileSync("hosts", keys.map(({ line }, i) => `[${hostOf(network.raftAddress(i))}]:12000 ${line}\n`).join(""))
+  writeFileSync("hosts", keys.map(({ line }, i) => `[${parseHost(network.raftAddress(i))}]:12000 ${line}\n`).join(""))
   return Promise.all(names.map((name, i) => {
     writeFileSync(`${name}/authorized.keys`, keys.map(({ line }) => `${line}\n`).join(""))
     writeFileSync(`${name}/authorized.clients`, `role="write",prefix="shop/" ${ann.line}\n`)
     const raft = network.raftAddress(i)
     const entry = i === 0 ? "--bootstrap" : `--join ${network.raftAddress(0)}`
-    const flags = `--raft ${raft} --http 0.0.0.0:11000 ${issue(name, hostOf(raft))} ${entry}`
+    const flags = `--raft ${raft} --http 0.0.0.0:11000 ${issue(name, parseHost(raft))} ${entry}`
     return startNode(name, flags, (command) => network.at(i, command))
   }))
 }
@@ -69,7 +68,7 @@ class Visitor {
 const curl = "curl -sS --cacert ca.crt"
 const bearer = '-H "Authorization: Bearer $(cat shop.token)"'
 
-const overTls = async (visitor: Visitor, { child, http, nodeId, raft }: StartedNode): Promise<void> => {
+const checkTls = async (visitor: Visitor, { child, http, nodeId, raft }: StartedNode): Promise<void> => {
   const shop = `--endpoint ${http} --ca-file ca.crt --token-file shop.token`
   await visitor.expect(`${curl} ${http}/v1/kv/shop/greeting`, /"status":401/)
   await visitor.expect("distkv token create ops --role admin --data-dir n1 --ca-file ca.crt > ops.token", /^created/)
@@ -81,7 +80,7 @@ const overTls = async (visitor: Visitor, { child, http, nodeId, raft }: StartedN
   await visitor.expect(`distkv backup copy ${ops}`, /1 key as of/)
   await visitor.expect(`${curl} ${bearer} ${http}/v1/kv/shop/greeting`, /^hello$/)
   await visitor.expect(`curl -sS ${http.replace("https", "http")}/livez`, /uses TLS/)
-  issue(nodeId, hostOf(raft))
+  issue(nodeId, parseHost(raft))
   const { serialNumber } = new X509Certificate(readFileSync(`${nodeId}.crt`))
   const serial = `openssl s_client -connect ${new URL(http).host} </dev/null 2>/dev/null | openssl x509 -noout -serial`
   await until(
@@ -96,11 +95,11 @@ const overTls = async (visitor: Visitor, { child, http, nodeId, raft }: StartedN
   console.log(`${nodeId} serves its renewed certificate, and has read it again on SIGHUP`)
 }
 
-const overSsh = async (visitor: Visitor, browser: Browser, { nodeId, raft }: StartedNode): Promise<void> => {
+const checkSsh = async (visitor: Visitor, browser: Browser, { nodeId, raft }: StartedNode): Promise<void> => {
   const ann = `--endpoint ssh://${raft} --ssh-key ann/id_ed25519 --ssh-known-hosts`
   await visitor.expect(`distkv get shop/greeting ${ann} hosts`, /^hello$/)
   await visitor.expect(`distkv get shop/greeting ${ann} /dev/null`, /host key .* is not in/)
-  const login = `-F none -oBatchMode=yes -oUserKnownHostsFile=hosts -i ann/id_ed25519 -p 12000 ${hostOf(raft)}`
+  const login = `-F none -oBatchMode=yes -oUserKnownHostsFile=hosts -i ann/id_ed25519 -p 12000 ${parseHost(raft)}`
   for (const other of ["-W raft:1", "-W 127.0.0.1:11000", "-s distkv-control"]) {
     await visitor.expect(`ssh -n -l raft ${login} ${other}`, /open failed/)
   }
@@ -164,21 +163,23 @@ export const access = async (args: ReadonlyArray<string>): Promise<void> => {
   const options = readOptions(args, { picture: { type: "string" } }, help)
   if (options === undefined) return
   const chromium = findChromium()
-  if (chromium === undefined) throw new UsageError("there is no Chromium: install it, or set DISTKV_CHROMIUM")
+  if (chromium === undefined) throw new UsageError("Chromium is missing: install it, or set DISTKV_CHROMIUM")
   for (const [tool, flag] of Object.entries({ openssl: "version", curl: "-V", ssh: "-V" })) {
-    if (systemIfPossible(tool, flag) === undefined) throw new UsageError(`there is no ${tool}: install it`)
+    if (trySystem(tool, flag) === undefined) throw new UsageError(`${tool} is missing: install it`)
   }
-  if (!namespacesWork()) throw new UsageError("network namespaces cannot be made: run this as root on Linux, with ip")
+  if (!canUseNamespaces()) {
+    throw new UsageError("network namespaces cannot be created: run this as root on Linux, with ip")
+  }
   const picture = resolve(options.picture ?? fileURLToPath(new URL("../results/access.png", import.meta.url)))
   removeLeftovers(options.dir)
   workIn(makeDirectory(resolve(options.dir), () => options.keep))
   const network = await makeNamespaces(names.length + 1)
   const nodes = await startCluster(network)
   const visitor = new Visitor(network)
-  await overTls(visitor, nodes[1]!)
+  await checkTls(visitor, nodes[1]!)
   const browser = await launch(visitor.at([chromium]), nodes)
   try {
-    await overSsh(visitor, browser, nodes[2]!)
+    await checkSsh(visitor, browser, nodes[2]!)
     await killLeader(visitor, browser, nodes, picture)
   } finally {
     await browser.close()

@@ -1,5 +1,6 @@
 /** Tries the limits of HTTP just below and above, then fills them all at once, on a node with capped memory. */
 import { parseHostPort } from "@distkv/core"
+import { end, isAlive, pidOf } from "@distkv/harness"
 import { SshTunnels } from "@distkv/transport-ssh"
 import { Effect } from "effect"
 import type { ChildProcess } from "node:child_process"
@@ -9,9 +10,8 @@ import { resolve } from "node:path"
 import type { Duplex } from "node:stream"
 import { setTimeout as sleep } from "node:timers/promises"
 import * as tls from "node:tls"
-import { numberOf, readOptions } from "../run/Options.ts"
-import { end, isAlive, pidOf } from "../run/Processes.ts"
-import { told } from "../run/Report.ts"
+import { parsePositive, readOptions } from "../run/Options.ts"
+import { info } from "../run/Report.ts"
 import { makeDirectory, removeLeftovers, system } from "../run/Resources.ts"
 import { Checks } from "./Checks.ts"
 import { issue, makeAuthority, makeKey, startNode, workIn } from "./Setup.ts"
@@ -134,7 +134,7 @@ const memoryOf = (child: ChildProcess, name: string): number => {
 export const limits = async (args: ReadonlyArray<string>): Promise<void> => {
   const options = readOptions(args, { memory: { type: "string", default: "640" } }, help)
   if (options === undefined) return
-  const memory = numberOf(options.memory, "memory")
+  const memory = parsePositive(options.memory, "memory")
   removeLeftovers(options.dir)
   workIn(makeDirectory(resolve(options.dir), () => options.keep))
   // V8 sizes its heap by the memory of the machine or container, and does not see this cap.
@@ -168,7 +168,7 @@ export const limits = async (args: ReadonlyArray<string>): Promise<void> => {
     await tryEdges(dial, checks)
     await fill(dial, checks)
     if (!isAlive(child)) throw new Error(`the node has ended:\n${readFileSync(`${way}.log`, "utf8")}`)
-    checks.figures.push(told(`${way}: peak resident memory`, memoryOf(child, "VmHWM"), "MiB"))
+    checks.figures.push(info(`${way}: peak resident memory`, memoryOf(child, "VmHWM"), "MiB"))
     await end(child, "SIGTERM")
   }
   checks.conclude("limits")

@@ -1,8 +1,9 @@
-/** The audit of what clients saw is worth what it would notice: each of these histories is one that must not be. */
+/** The audit must reject each kind of invalid history. */
 import type { EntryInput, EntryOutput } from "@distkv/core/internal/testing"
 import { assert, describe, it } from "vitest"
 import type { Call } from "../clients/Protocol.ts"
-import { audit, type FinalState } from "./Audit.ts"
+import { audit } from "./Audit.ts"
+import { type FinalState, findDifference } from "./FinalState.ts"
 
 const settledWithinMs = 1000
 
@@ -33,7 +34,7 @@ const read = (revision: number, value: string | null, modRevision = revision): C
 const unknown: Call["outcome"] = { _tag: "Unknown", code: "OutcomeUnknown" }
 const refused: Call["outcome"] = { _tag: "Refused", code: "NoLeader" }
 
-/** The last state, long after every call. */
+/** A final state, read long after all calls. */
 const final = (
   revision: number,
   ...entries: ReadonlyArray<readonly [key: string, value: string, at: number, version?: number]>
@@ -43,13 +44,14 @@ const final = (
   entries: entries.map(([key, value, modRevision, version = 1]) => ({ key, value, modRevision, version }))
 })
 
-const problemsOf = (state: FinalState, ...calls: ReadonlyArray<Call>) => audit(calls, state, settledWithinMs).join("\n")
+const findProblems = (state: FinalState, ...calls: ReadonlyArray<Call>) =>
+  audit(calls, state, { settledWithinMs }).join("\n")
 
 describe("the audit", () => {
-  it("finds nothing wrong with what can be, lost answers included", () => {
+  it("accepts a valid history with lost replies", () => {
     const state = final(3, ["own/a", "1", 1], ["e0/k", "3", 3, 2])
     assert.strictEqual(
-      problemsOf(
+      findProblems(
         state,
         call(0, set("own/a", "1"), done(1)),
         call(100, set("e0/k", "2"), unknown),
@@ -61,53 +63,86 @@ describe("the audit", () => {
     )
   })
 
-  it("notices an acknowledged write that is gone", () => {
-    assert.include(problemsOf(final(1), call(0, set("own/a", "1"), done(1))), "lost")
+  it("finds a lost write", () => {
+    assert.include(findProblems(final(1), call(0, set("own/a", "1"), done(1))), "lost")
   })
 
-  it("notices a write that was done twice, by its version or by its revisions", () => {
-    const twice = problemsOf(final(2, ["own/a", "1", 1, 2]), call(0, set("own/a", "1"), done(1)))
+  it("finds a write that was applied twice, by its version or by its revisions", () => {
+    const twice = findProblems(final(2, ["own/a", "1", 1, 2]), call(0, set("own/a", "1"), done(1)))
     assert.include(twice, "was written 2 times")
-    assert.include(twice, "1 revisions are nobody's")
+    assert.include(twice, "1 revisions are unexplained")
     assert.include(
-      problemsOf(final(2, ["own/a", "1", 2]), call(0, set("own/a", "1"), done(1))),
+      findProblems(final(2, ["own/a", "1", 2]), call(0, set("own/a", "1"), done(1))),
       "one write at two revisions"
     )
   })
 
-  it("notices a revision that two writes were given, and one that nobody was", () => {
+  it("finds two writes with the same revision", () => {
     const calls = [call(0, set("own/a", "1"), done(1)), call(50, set("own/b", "2"), done(1))]
-    assert.include(problemsOf(final(1, ["own/a", "1", 1], ["own/b", "2", 1]), ...calls), "one revision for two writes")
-  })
-
-  it("notices a write that was refused and yet is there, and a value that nobody wrote", () => {
     assert.include(
-      problemsOf(final(1, ["own/a", "1", 1]), call(0, set("own/a", "1"), refused)),
-      "refused, and yet there"
+      findProblems(final(1, ["own/a", "1", 1], ["own/b", "2", 1]), ...calls),
+      "one revision for two writes"
     )
-    assert.include(problemsOf(final(1, ["own/a", "x", 1]), call(0, set("own/b", "1"), unknown)), "nobody wrote")
   })
 
-  it("notices a read that is older than an answer before it, on whatever key", () => {
+  it("finds a refused write that was applied, and a value that was never written", () => {
     assert.include(
-      problemsOf(
+      findProblems(final(1, ["own/a", "1", 1]), call(0, set("own/a", "1"), refused)),
+      "refused, but applied"
+    )
+    assert.include(findProblems(final(1, ["own/a", "x", 1]), call(0, set("own/b", "1"), unknown)), "never written")
+  })
+
+  it("finds a read that is older than an earlier reply about another key", () => {
+    assert.include(
+      findProblems(
         final(1, ["own/a", "1", 1]),
         call(0, set("own/a", "1"), done(1)),
         call(100, { op: "get", key: "e0/k" }, read(0, null))
       ),
-      "goes back behind revision 1"
+      "not ordered after revision 1"
     )
   })
 
-  it("notices a guard that held where it could not, and a call that was settled late", () => {
+  it("checks a later round against the state before it", () => {
+    const initial = final(5, ["own/kept/a", "1", 1])
+    const check = (state: FinalState, ...calls: ReadonlyArray<Call>) =>
+      audit(calls, state, { settledWithinMs, initial }).join("\n")
+    const write = call(0, set("own/2/b", "2"), done(6))
+    assert.strictEqual(check(final(6, ["own/2/b", "2", 6], ["own/kept/a", "1", 1]), write), "")
+    assert.include(check(final(6, ["own/2/b", "2", 6]), write), "lost or changed")
+    assert.include(check(final(5, ["own/kept/a", "1", 2])), "lost or changed")
+    assert.include(check(final(5, ["own/1/deleted", "0", 2], ["own/kept/a", "1", 1])), "never written")
+    assert.include(check(initial, call(0, { op: "get", key: "e1/k" }, read(4, null))), "not ordered after revision 5")
+  })
+
+  it("reports only the first of very many problems", () => {
+    const calls = Array.from({ length: 150_000 }, (_, i) => call(20 * i, set(`own/${i}`, `${i}`), done(i + 1)))
+    const problems = audit(calls, final(calls.length), { settledWithinMs })
+    assert.deepStrictEqual(problems.slice(20), ["… and 149980 more of this kind"])
+  })
+
+  it("finds any difference between the states of two nodes", () => {
+    const state = final(2, ["a", "1", 1])
+    assert.isUndefined(findDifference(final(2, ["a", "1", 1]), state))
+    const others = [
+      final(3, ["a", "1", 1]),
+      final(2),
+      final(2, ["a", "1", 1], ["b", "2", 2]),
+      final(2, ["a", "1", 1, 2])
+    ]
+    for (const other of others) assert.isString(findDifference(other, state))
+  })
+
+  it("finds a guard that cannot have held, and a late reply", () => {
     const calls = [
       call(0, set("e0/k", "1"), done(1)),
       call(100, set("e0/k", "2", 1), done(2, false)),
       call(200, set("e0/k", "3", 1), done(3, false))
     ]
-    assert.include(problemsOf(final(3, ["e0/k", "3", 3, 3]), ...calls), "no order explains")
+    assert.include(findProblems(final(3, ["e0/k", "3", 3, 3]), ...calls), "no order explains")
     assert.include(
-      problemsOf(final(1, ["own/a", "1", 1]), call(0, set("own/a", "1"), done(1), 2_000_000)),
+      findProblems(final(1, ["own/a", "1", 1]), call(0, set("own/a", "1"), done(1), 2_000_000)),
       "settled late"
     )
   })

@@ -1,223 +1,170 @@
-/** What a history of real clients must satisfy: nothing acknowledged is lost or doubled, and it is in order. */
+/** Checks the history of all clients: no acknowledged write is lost or applied twice, and calls are linearizable. */
 import { entryModel, type EntryOutput, type ShownEntry } from "@distkv/core/internal/testing"
 import { checkLinearizable } from "@distkv/core/testing"
+import { nowMicros } from "@distkv/harness"
 import type { Call } from "../clients/Protocol.ts"
-import type { Cluster } from "../cluster/Cluster.ts"
-import { nowMicros, until, Violation } from "../run/Waiting.ts"
+import { type FinalEntry, type FinalState, isSameEntry } from "./FinalState.ts"
+import { limitProblems } from "./Problems.ts"
 
-/** An entry of the store when all is over. */
-export interface FinalEntry extends ShownEntry {
-  readonly key: string
-  readonly version: number
+export interface AuditOptions {
+  /** The longest time that a call may take. */
+  readonly settledWithinMs: number
+  /** The state before the first call. The calls do not touch its keys. Default: an empty store. */
+  readonly initial?: Omit<FinalState, "at">
+  /** The number of revisions since then that belong to writes outside the history. Default: 0. */
+  readonly otherRevisions?: number
 }
 
-export interface FinalState {
-  readonly revision: number
-  readonly entries: ReadonlyArray<FinalEntry>
-  /** When it was asked for. */
-  readonly at: number
-  /** Revisions that were used by writes of which the calls say nothing; none unless told. */
-  readonly besides?: number | undefined
+interface History extends Required<AuditOptions> {
+  readonly calls: ReadonlyArray<Call>
+  readonly final: FinalState
+  /** The final entries by key. */
+  readonly entries: ReadonlyMap<string, FinalEntry>
 }
 
-interface ListJson {
-  readonly revision: string
-  readonly more: boolean
-  readonly entries: ReadonlyArray<{ key: string; value: string; modRevision: string; version: number }>
-}
+type Check = (history: History) => Iterable<string>
 
-/** The store from a key on as one node has it. Nobody may write meanwhile: pages are cuts of their own. */
-const readAll = async (
-  cluster: Cluster,
-  index: number,
-  consistency: "linearizable" | "stale",
-  first: string
-): Promise<FinalState | undefined> => {
-  const node = cluster.nodes[index]
-  if (node === undefined) return undefined
-  const at = nowMicros()
-  const entries: Array<FinalEntry> = []
-  let after = ""
-  while (true) {
-    const from = (first === "" ? "" : `&from=${encodeURIComponent(first)}`) +
-      (after === "" ? "" : `&after=${encodeURIComponent(after)}`)
-    const { body, status } = await node.ask("GET", `/v1/kv?limit=5000&consistency=${consistency}${from}`)
-    if (status !== 200) return undefined
-    const page = JSON.parse(body) as ListJson
-    for (const { key, modRevision, value, version } of page.entries) {
-      const text = Buffer.from(value, "base64").toString("utf8")
-      entries.push({ key, value: text, modRevision: Number(modRevision), version })
-    }
-    const last = page.entries.at(-1)
-    if (!page.more || last === undefined) return { revision: Number(page.revision), entries, at }
-    after = last.key
-  }
-}
-
-/** Reads the store from a key on through one node, and waits until every other one shows the same on its own. */
-export const finalState = async (cluster: Cluster, first = ""): Promise<FinalState> => {
-  const final = await until("the whole store can be read", 60_000, () => readAll(cluster, 0, "linearizable", first))
-  const text = JSON.stringify(final.entries)
-  for (const node of cluster.nodes) {
-    await until(`${node.id} has what the others have`, 60_000, async () => {
-      const own = await readAll(cluster, node.index, "stale", first)
-      if (own === undefined || own.revision < final.revision) return undefined
-      if (JSON.stringify(own.entries) === text && own.revision === final.revision) return true
-      throw new Violation(`${node.id} shows another content at revision ${own.revision} than the rest`)
-    })
-  }
-  return final
-}
-
-const shownBy = (output: EntryOutput): ReadonlyArray<ShownEntry | null | undefined> => {
+const findShownEntry = (output: EntryOutput): ShownEntry | null | undefined => {
   switch (output._tag) {
     case "Read":
-      return [output.entry]
+      return output.entry
     case "Set":
-      return [output.previous]
+      return output.previous
     case "CompareFailed":
-      return [output.current]
+      return output.current
     case "Deleted":
-      return []
+      return undefined
   }
 }
 
-const text = ({ called, client, input, outcome, returned }: Call): string =>
+const format = ({ called, client, input, outcome, returned }: Call): string =>
   `${client} ${called}–${returned} ${JSON.stringify(input)} -> ${JSON.stringify(outcome)}`
 
-const usedRevision = (output: EntryOutput): boolean =>
+export const usedRevision = (output: EntryOutput): boolean =>
   output._tag === "Set" || (output._tag === "Deleted" && output.deleted)
 
-/** Each write at one revision, each revision one write, and no value that nobody wrote or that was refused. */
-const checkOnce = (calls: ReadonlyArray<Call>, final: FinalState): Array<string> => {
-  const problems: Array<string> = []
-  const writes = new Map<string, Call>()
-  const madeAt = new Map<number, Call>()
-  const revisionOf = new Map<string, number>()
+/** Exactly one write touches such a key. */
+const isOwn = (key: string): boolean => key.startsWith("own/")
+
+/** Each write has one revision and each revision one write. No value appears that was refused or never written. */
+const checkExactlyOnce: Check = function*({ calls, final, initial, otherRevisions }) {
+  const writeByValue = new Map<string, Call>()
+  const writeByRevision = new Map<number, Call>()
+  const revisionByValue = new Map<string, number>()
   let unknown = 0
   for (const call of calls) {
     if (call.input.op === "get") continue
-    if (call.input.op === "set") writes.set(call.input.value, call)
+    if (call.input.op === "set") writeByValue.set(call.input.value, call)
     if (call.outcome._tag === "Unknown") unknown++
     if (call.outcome._tag !== "Answered" || !usedRevision(call.outcome.output)) continue
     const { revision } = call.outcome.output
-    const other = madeAt.get(revision)
-    if (other !== undefined) problems.push(`one revision for two writes: ${text(other)} and ${text(call)}`)
-    madeAt.set(revision, call)
-    if (call.input.op === "set") revisionOf.set(call.input.value, revision)
+    const other = writeByRevision.get(revision)
+    if (other !== undefined) yield `one revision for two writes: ${format(other)} and ${format(call)}`
+    writeByRevision.set(revision, call)
+    if (call.input.op === "set") revisionByValue.set(call.input.value, revision)
   }
-  const see = ({ modRevision, value }: ShownEntry, where: () => string): void => {
-    const write = writes.get(value)
-    if (write === undefined) return void problems.push(`a value that nobody wrote: ${value} in ${where()}`)
-    if (write.outcome._tag === "Refused") problems.push(`refused, and yet there: ${text(write)} in ${where()}`)
-    const known = revisionOf.get(value)
+  const checkShown = function*({ modRevision, value }: ShownEntry, source: () => string): Iterable<string> {
+    const write = writeByValue.get(value)
+    if (write === undefined) return yield `a value that was never written: ${value} in ${source()}`
+    if (write.outcome._tag === "Refused") yield `refused, but applied: ${format(write)} in ${source()}`
+    const known = revisionByValue.get(value)
     if (known !== undefined && known !== modRevision) {
-      problems.push(`one write at two revisions, ${known} and ${modRevision}: ${text(write)} in ${where()}`)
+      yield `one write at two revisions, ${known} and ${modRevision}: ${format(write)} in ${source()}`
     }
-    revisionOf.set(value, modRevision)
+    revisionByValue.set(value, modRevision)
   }
   for (const call of calls) {
-    if (call.outcome._tag !== "Answered") continue
-    for (const entry of shownBy(call.outcome.output)) {
-      if (entry !== null && entry !== undefined) {
-        see(entry, () => text(call))
-      }
-    }
+    const entry = call.outcome._tag === "Answered" ? findShownEntry(call.outcome.output) : undefined
+    if (entry !== null && entry !== undefined) yield* checkShown(entry, () => format(call))
   }
+  const initialKeys = new Set(initial.entries.map(({ key }) => key))
   for (const entry of final.entries) {
-    see(entry, () => "the final state")
-    // Nobody but its one write touches such a key.
-    if (entry.key.startsWith("own/") && entry.version !== 1) {
-      problems.push(`${entry.key} was written ${entry.version} times`)
-    }
+    if (initialKeys.has(entry.key)) continue
+    yield* checkShown(entry, () => "the final state")
+    if (isOwn(entry.key) && entry.version !== 1) yield `${entry.key} was written ${entry.version} times`
   }
-  const unclaimed = final.revision - madeAt.size - (final.besides ?? 0)
-  if (unclaimed < 0 || unclaimed > unknown) {
-    problems.push(
-      `revision ${final.revision} after ${madeAt.size} acknowledged writes and ${unknown} of unknown outcome: ` +
-        `${unclaimed} revisions are nobody's`
-    )
+  const unexplained = final.revision - initial.revision - writeByRevision.size - otherRevisions
+  if (unexplained < 0 || unexplained > unknown) {
+    yield `revisions ${initial.revision} to ${final.revision} after ${writeByRevision.size} acknowledged writes and ` +
+      `${unknown} of unknown outcome: ${unexplained} revisions are unexplained`
   }
-  return problems
 }
 
-/** Every acknowledged write of a key of its own is there. (The shared keys are the search's.) */
-const checkNothingLost = (calls: ReadonlyArray<Call>, final: FinalState): Array<string> => {
-  const there = new Map(final.entries.map((entry) => [entry.key, entry]))
-  return calls.flatMap((call) => {
+/** Every acknowledged write of an own key is in the final state. `checkSharedKeys` covers the other keys. */
+const checkNothingLost: Check = function*({ calls, entries }) {
+  for (const call of calls) {
     const { input, outcome } = call
-    if (input.op !== "set" || !input.key.startsWith("own/") || outcome._tag !== "Answered") return []
-    const entry = there.get(input.key)
-    return entry?.value === input.value && entry.modRevision === outcome.output.revision ? [] : [`lost: ${text(call)}`]
-  })
+    if (input.op !== "set" || !isOwn(input.key) || outcome._tag !== "Answered") continue
+    const entry = entries.get(input.key)
+    if (entry?.value !== input.value || entry.modRevision !== outcome.output.revision) yield `lost: ${format(call)}`
+  }
 }
 
-/** Over the whole store revisions respect real time: who begins after an answer at r sees at least r, a write more. */
-const checkRealTime = (calls: ReadonlyArray<Call>): Array<string> => {
-  const answered = calls.flatMap((call) =>
-    call.outcome._tag === "Answered" ? [{ call, output: call.outcome.output, floor: 0 }] : []
-  )
-  const events = answered.flatMap((one) => [
-    { at: one.call.called, isReturn: false, one },
-    { at: one.call.returned, isReturn: true, one }
-  ]).sort((a, b) => a.at - b.at || Number(a.isReturn) - Number(b.isReturn))
-  let floor = 0
-  const problems: Array<string> = []
-  for (const { isReturn, one } of events) {
-    const { revision } = one.output
-    if (!isReturn) one.floor = floor
-    else {
-      if (revision < one.floor || (usedRevision(one.output) && revision === one.floor)) {
-        problems.push(`goes back behind revision ${one.floor}: ${text(one.call)}`)
-      }
-      floor = Math.max(floor, revision)
+const checkInitialUnchanged: Check = function*({ entries, initial }) {
+  for (const entry of initial.entries) {
+    const now = entries.get(entry.key)
+    if (!isSameEntry(entry, now)) {
+      yield `lost or changed: ${JSON.stringify(entry)} is now ${JSON.stringify(now ?? null)}`
     }
   }
-  return problems
 }
 
-/** Per key, by search; the final state is one more read of each key. */
-const checkKeys = (calls: ReadonlyArray<Call>, final: FinalState): Array<string> => {
-  const shared = calls.filter(({ input, outcome }) => !input.key.startsWith("own/") && outcome._tag !== "Refused")
-  const operations = shared.map(({ called, input, outcome, returned }) =>
-    outcome._tag === "Answered"
-      ? { called, returned, input, output: outcome.output }
-      : { called, returned: Infinity, input, output: undefined }
-  )
-  const there = new Map(final.entries.map((entry) => [entry.key, entry]))
-  for (const key of new Set(shared.map(({ input }) => input.key))) {
-    const entry = there.get(key) ?? null
-    const output: EntryOutput = { _tag: "Read", revision: final.revision, entry }
+/** A call that begins after a reply with revision r sees at least r, on any key. A write gets a higher revision. */
+const checkRealTime: Check = function*({ calls, initial }) {
+  const answered = calls.flatMap((call) => call.outcome._tag === "Answered" ? [{ call, ...call.outcome }] : [])
+  const byReturn = answered.toSorted((a, b) => a.call.returned - b.call.returned)
+  let floor = initial.revision
+  let next = 0
+  for (const { call, output } of answered.sort((a, b) => a.call.called - b.call.called)) {
+    for (; next < byReturn.length && byReturn[next]!.call.returned < call.called; next++) {
+      floor = Math.max(floor, byReturn[next]!.output.revision)
+    }
+    if (output.revision < floor || (usedRevision(output) && output.revision === floor)) {
+      yield `not ordered after revision ${floor}: ${format(call)}`
+    }
+  }
+}
+
+/** Searches a linearization for each shared key. The final state counts as one more read. */
+const checkSharedKeys: Check = function*({ calls, entries, final }) {
+  const shared = calls.filter(({ input, outcome }) => !isOwn(input.key) && outcome._tag !== "Refused")
+  for (const [key, own] of Map.groupBy(shared, ({ input }) => input.key)) {
+    const operations = own.map(({ called, input, outcome, returned }) =>
+      outcome._tag === "Answered"
+        ? { called, returned, input, output: outcome.output }
+        : { called, returned: Infinity, input, output: undefined }
+    )
+    const output: EntryOutput = { _tag: "Read", revision: final.revision, entry: entries.get(key) ?? null }
     operations.push({ called: final.at, returned: nowMicros(), input: { op: "get", key }, output })
-  }
-  const verdict = checkLinearizable(entryModel, operations)
-  switch (verdict._tag) {
-    case "Linearizable":
-      return []
-    case "Unknown":
-      return [`the search for an order was given up after ${verdict.steps} steps`]
-    case "Illegal":
-      return [
-        `no order explains the history of ${verdict.stuck[0]?.input.key}; nothing fits after ` +
-        JSON.stringify(verdict.longest.slice(-5)) + ": " + JSON.stringify(verdict.stuck.slice(0, 5))
-      ]
+    const verdict = checkLinearizable(entryModel, operations)
+    if (verdict._tag === "Unknown") {
+      return yield `the search for an order of ${key} gave up after ${verdict.steps} steps`
+    }
+    if (verdict._tag === "Illegal") {
+      return yield `no order explains the history of ${key}; nothing fits after ` +
+        `${JSON.stringify(verdict.longest.slice(-5))}: ${JSON.stringify(verdict.stuck.slice(0, 5))}`
+    }
   }
 }
 
-/** Every call is settled in its time: what a client waited for longer than it and the node agreed on. */
-const checkSettled = (calls: ReadonlyArray<Call>, limitMs: number): Array<string> =>
-  calls.filter(({ called, returned }) => (returned - called) / 1000 > limitMs)
-    .map((call) => `settled late: ${text(call)}`)
+const checkDeadlines: Check = function*({ calls, settledWithinMs }) {
+  for (const call of calls) {
+    if ((call.returned - call.called) / 1000 > settledWithinMs) yield `settled late: ${format(call)}`
+  }
+}
 
-/** Why the history cannot be; empty when it can. */
-export const audit = (
-  calls: ReadonlyArray<Call>,
-  final: FinalState,
-  settledWithinMs: number
-): ReadonlyArray<string> => [
-  ...checkOnce(calls, final),
-  ...checkNothingLost(calls, final),
-  ...checkRealTime(calls),
-  ...checkKeys(calls, final),
-  ...checkSettled(calls, settledWithinMs)
+const checks = [
+  checkExactlyOnce,
+  checkNothingLost,
+  checkInitialUnchanged,
+  checkRealTime,
+  checkSharedKeys,
+  checkDeadlines
 ]
+
+/** Returns the first problems that each check finds; none if the history is valid. */
+export const audit = (calls: ReadonlyArray<Call>, final: FinalState, options: AuditOptions): ReadonlyArray<string> => {
+  const entries = new Map(final.entries.map((entry) => [entry.key, entry]))
+  const history = { initial: { revision: 0, entries: [] }, otherRevisions: 0, ...options, calls, final, entries }
+  return checks.flatMap((check) => limitProblems(check(history)))
+}

@@ -1,19 +1,19 @@
-/** Whether a node has the values that a run filled the store with. */
+/** Checks the bulk values on one node. */
+import { Violation } from "@distkv/harness"
 import { bulkKey, bulkValue } from "../clients/fill.ts"
-import type { ChaosNode } from "../cluster/Cluster.ts"
-import { Violation } from "../run/Waiting.ts"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
 
-/** Values that are read back in full. */
+/** The number of values that are read back and compared. */
 const samples = 64
 
 /**
- * That the node has what was written while it was away: all keys, and some of the values in full. Tells the revisions
- * that were used for it too.
+ * Checks that the node has all keys, and compares a sample of the values. Also returns the number of revisions that
+ * writing them used.
  */
 export const checkBulk = async (node: ChaosNode, keys: number, bytes: number) => {
   const page = async (query: string) => {
-    const { body, status } = await node.ask("GET", `/v1/kv?consistency=stale&${query}`)
-    if (status !== 200) throw new Violation(`the filled keys cannot be listed: ${status} ${body}`)
+    const { body, status } = await node.request("GET", `/v1/kv?consistency=stale&${query}`)
+    if (status !== 200) throw new Violation(`the bulk keys cannot be listed: ${status} ${body}`)
     return JSON.parse(body) as {
       more: boolean
       entries: ReadonlyArray<{ key: string; value: string; version: number }>
@@ -30,12 +30,12 @@ export const checkBulk = async (node: ChaosNode, keys: number, bytes: number) =>
     more = found.more
   }
   if (count !== keys) problems.push(`${node.id} has ${count} of ${keys} keys`)
-  const looked = Math.min(samples, keys)
-  for (let sample = 0; sample < looked; sample++) {
-    const n = Math.floor(sample * keys / looked)
+  const sampled = Math.min(samples, keys)
+  for (let sample = 0; sample < sampled; sample++) {
+    const n = Math.floor(sample * keys / sampled)
     const { entries: [entry] } = await page(`prefix=${encodeURIComponent(bulkKey(n))}&limit=1`)
     if (entry === undefined || !Buffer.from(entry.value, "base64").equals(bulkValue(n, bytes))) {
-      problems.push(`${node.id} has another value for ${bulkKey(n)}`)
+      problems.push(`${node.id} has a wrong value for ${bulkKey(n)}`)
     }
   }
   return { problems, revisions }

@@ -1,11 +1,11 @@
-/** How long no write is acknowledged, whoever made it. */
+/** The periods in which no client's write is acknowledged. */
 import type { Call } from "../clients/Protocol.ts"
 
 export const isWrite = ({ input }: Call): boolean => input.op !== "get"
 
 /**
- * The times in milliseconds between one acknowledgement and the next within a window of monotonic microseconds, its
- * ends included: at least one.
+ * The milliseconds between consecutive acknowledgements in a window of monotonic microseconds. The ends of the window
+ * count as acknowledgements, so there is at least one gap.
  */
 export const gapsBetweenWrites = (calls: ReadonlyArray<Call>, from: number, to: number): ReadonlyArray<number> => {
   const times = calls.filter((call) => isWrite(call) && call.outcome._tag === "Answered")

@@ -1,35 +1,41 @@
-/** What watchers see of keys with a lease: none may expire while its holder can rely on the lease. */
+/** Checks that no key with a lease expires while its holder may still rely on the lease. */
 import type { HeldKey, SeenRevision } from "../clients/Protocol.ts"
+import { limitProblems } from "./Problems.ts"
 
-export class HeldKeys {
-  /** The revisions that only such keys used. */
+export class LeaseAudit {
+  /** The number of revisions since the last `clear` that changed only such keys. */
   revisions = 0
-  private readonly held: Array<HeldKey> = []
-  /** When the first watcher saw that a key had expired. */
-  private readonly expired = new Map<string, number>()
-
-  /** The number of keys that expired. */
-  get ended(): number {
-    return this.expired.size
-  }
+  /** The number of keys that expired during the whole run. */
+  expiries = 0
+  private held: Array<HeldKey> = []
+  /** The earliest time at which a watcher saw each expiry. */
+  private readonly expiredAt = new Map<string, number>()
 
   hold(key: HeldKey): void {
     this.held.push(key)
   }
 
-  /** Notes the changes of one revision, which another watcher may have seen before. */
-  see(changes: SeenRevision["changes"], at: number, isNew: boolean): void {
+  /** Records the changes of one revision. `isNew` is false if another watcher has seen it already. */
+  record(changes: SeenRevision["changes"], at: number, isNew: boolean): void {
     const own = changes.filter(({ key }) => key.startsWith("held/"))
     if (isNew && own.length === changes.length) this.revisions++
     for (const { expired, key } of own) {
-      if (expired) this.expired.set(key, Math.min(at, this.expired.get(key) ?? Infinity))
+      if (!expired) continue
+      if (isNew) this.expiries++
+      this.expiredAt.set(key, Math.min(at, this.expiredAt.get(key) ?? Infinity))
     }
   }
 
   check(): ReadonlyArray<string> {
-    return this.held.flatMap(({ key, until }) => {
-      const at = this.expired.get(key) ?? Infinity
+    return limitProblems(this.held.flatMap(({ key, until }) => {
+      const at = this.expiredAt.get(key) ?? Infinity
       return at >= until ? [] : [`${key} expired ${(until - at) / 1000} ms before its holder had to give up`]
-    })
+    }))
+  }
+
+  clear(): void {
+    this.revisions = 0
+    this.held = []
+    this.expiredAt.clear()
   }
 }

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "vitest"
 import type { Call, SeenRevision } from "../clients/Protocol.ts"
-import { Watched } from "./WatchAudit.ts"
+import { WatchAudit } from "./WatchAudit.ts"
 
 const set = (revision: number, value = `v${revision}`): SeenRevision => ({
   revision,
@@ -17,34 +17,47 @@ const write = (revision: number, value = `v${revision}`): Call => ({
   outcome: { _tag: "Answered", output: { _tag: "Set", revision, created: false, previous: undefined } }
 })
 
-const seen = (...nodes: ReadonlyArray<ReadonlyArray<SeenRevision>>): Watched => {
-  const watched = new Watched()
-  nodes.forEach((revisions, index) => watched.see(`n${index + 1}`, { after: 4, revisions }))
+const seen = (...nodes: ReadonlyArray<ReadonlyArray<SeenRevision>>): WatchAudit => {
+  const watched = new WatchAudit()
+  nodes.forEach((revisions, index) => watched.record(`n${index + 1}`, { after: 4, revisions }))
   return watched
 }
 
-describe("what watchers saw", () => {
-  it("is in order when every watcher saw every write", () => {
+describe("the watch audit", () => {
+  it("passes if every watcher saw every write", () => {
     const watched = seen([set(5), set(6)], [set(5), set(6)])
     assert.deepStrictEqual(watched.check([write(3), write(5), write(6)]), [])
     assert.strictEqual(watched.revisions, 2)
   })
 
-  it("may not have a gap, or a revision twice", () => {
+  it("finds a gap and a repeated revision", () => {
     assert.deepStrictEqual(seen([set(5), set(7)]).check([]), ["the watcher of n1 saw revision 7 after 5"])
     assert.deepStrictEqual(seen([set(5), set(5)]).check([]), ["the watcher of n1 saw revision 5 after 5"])
   })
 
-  it("may not differ between nodes", () => {
+  it("finds a difference between nodes", () => {
     assert.lengthOf(seen([set(5)], [set(5, "other")]).check([]), 1)
   })
 
-  it("has every acknowledged write", () => {
+  it("handles more revisions than a call can have arguments", () => {
+    const revisions = Array.from({ length: 200_000 }, (_, i) => set(5 + i))
+    assert.deepStrictEqual(seen(revisions).check([write(5), write(200_004)]), [])
+  })
+
+  it("continues after it was cleared", () => {
+    const watched = seen([set(5)])
+    watched.clear()
+    watched.record("n1", { revisions: [set(7)] })
+    assert.deepStrictEqual(watched.check([]), ["the watcher of n1 saw revision 7 after 5"])
+    assert.lengthOf(watched.check([write(6)]), 2)
+  })
+
+  it("finds an acknowledged write that no watcher saw", () => {
     assert.lengthOf(seen([set(5, "other")]).check([write(5)]), 1)
     assert.lengthOf(seen([set(5)]).check([write(6)]), 1)
   })
 
-  it("tells of a key that expired before its holder had to give up", () => {
+  it("finds a key that expired before its holder had to give up", () => {
     const expiry = (revision: number, at: number): SeenRevision => ({
       revision,
       at,

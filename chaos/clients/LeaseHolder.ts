@@ -1,23 +1,23 @@
 /**
- * Holders of leases beside one node. Each attaches a key to a lease, keeps the lease alive for a while, and then
- * revokes it or lets it end. It notes until when it could rely on the lease.
+ * Lease holders beside one node. Each attaches a key to a lease, keeps the lease alive for a while, and then revokes it
+ * or lets it expire. It reports the time until which it could rely on the lease.
  */
 import type { Prng } from "@distkv/core/testing"
+import { nowMicros } from "@distkv/harness"
 import { Agent } from "node:http"
 import { setTimeout as sleep } from "node:timers/promises"
-import { nowMicros } from "../run/Waiting.ts"
 import type { HeldKey } from "./Protocol.ts"
-import { ask, type Reply } from "./Request.ts"
+import { type Reply, sendRequest } from "./Request.ts"
 
 const ttlMs = 2000
-/** A lease is kept alive this often in its time to live. */
-const perTtl = 4
-const mostKeepAlives = 12
+/** Keep-alives per time to live. */
+const keepAlivesPerTtl = 4
+const maxKeepAlives = 12
 const timeoutMs = 500
 const graceMs = 500
 const pauseMs = 100
 
-/** The last moment at which the holder may rely on the lease, by when its last successful call was sent. */
+/** A holder may rely on its lease for the time to live, counted from when it sent its last successful call. */
 const reliesUntil = (sent: number, body: string): number => sent + Number(JSON.parse(body).ttl) * 1000
 
 /** Holds one lease after another until `isOver`. */
@@ -26,7 +26,7 @@ export const hold = async (
   random: Prng,
   base: () => string | null,
   isOver: () => boolean,
-  note: (held: HeldKey) => void
+  report: (held: HeldKey) => void
 ): Promise<void> => {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   const call = async (method: string, path: string, body?: string): Promise<Reply | null> => {
@@ -34,9 +34,9 @@ export const hold = async (
     const headers: Record<string, string> = body === undefined ? {} : { "Content-Type": "application/json" }
     try {
       if (at === null) return null
-      return await ask(agent, at, method, `${path}timeout=${timeoutMs}ms`, timeoutMs + graceMs, body, headers)
+      return await sendRequest(agent, at, method, `${path}timeout=${timeoutMs}ms`, timeoutMs + graceMs, body, headers)
     } catch {
-      // The node does not answer, which the holder takes for a keep-alive that has failed.
+      // A call without a reply counts as failed.
       return null
     }
   }
@@ -50,14 +50,14 @@ export const hold = async (
     const key = `held/${name}/${serial}`
     const written = await call("PUT", `/v1/kv/${encodeURIComponent(key)}?lease=${id}&`, name)
     if (written?.status !== 200) continue
-    for (let left = random.int(1, mostKeepAlives); left > 0 && nowMicros() < until; left--) {
-      await sleep(ttlMs / perTtl)
+    for (let left = random.int(1, maxKeepAlives); left > 0 && !isOver() && nowMicros() < until; left--) {
+      await sleep(ttlMs / keepAlivesPerTtl)
       sent = nowMicros()
       const kept = await call("POST", `/v1/leases/${id}/keepalive?`)
       if (kept?.status === 404) break
       if (kept?.status === 200) until = reliesUntil(sent, kept.body)
     }
-    note({ key, until })
+    report({ key, until })
     if (random.chance(0.3)) await call("DELETE", `/v1/leases/${id}?`)
   }
   agent.destroy()

@@ -1,13 +1,13 @@
 /** Processes of `distkv lock` that compete for one lock. A child of each command appends its token to one file. */
+import { isAlive, pidOf, programFile, start, until } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
 import { once } from "node:events"
 import { readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { program } from "../cluster/Cluster.ts"
-import { isAlive, pidOf, start } from "../run/Processes.ts"
-import { until } from "../run/Waiting.ts"
 
-/** Writes five times, and on while the file `$2` exists. It ignores SIGTERM, so only SIGKILL stops it in time. */
+/**
+ * Writes five times, and continues while the file `$2` exists. It ignores SIGTERM, so only SIGKILL stops it in time.
+ */
 const script = `(
   trap '' TERM
   n=0
@@ -40,7 +40,7 @@ export class LockUsers {
   async run(flags: () => ReadonlyArray<string>): Promise<void> {
     while (!this.isOver) {
       const command = ["sh", "-c", script, "sh", this.resource, this.holdOn]
-      const child = start([process.execPath, program, "lock", "chaos", ...flags(), "--", ...command], this.log)
+      const child = start([process.execPath, programFile, "lock", "chaos", ...flags(), "--", ...command], this.log)
       this.running.set(pidOf(child), child)
       await once(child, "exit")
       this.running.delete(pidOf(child))
@@ -53,7 +53,7 @@ export class LockUsers {
       .map(([, token, pid]) => ({ token: Number(token), pid: Number(pid) }))
   }
 
-  /** Makes commands keep writing while `fault` runs, and gives it the process that holds the lock. */
+  /** Keeps commands writing while `fault` runs, and passes it the process that holds the lock. */
   async whileHeld(fault: (holder: ChildProcess) => Promise<void>): Promise<void> {
     writeFileSync(this.holdOn, "")
     try {

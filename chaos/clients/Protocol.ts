@@ -1,7 +1,7 @@
-/** What a run and its clients' processes say to each other, and what clients note. */
+/** The messages between a run and its client processes, and the records of calls. */
 import type { EntryInput, EntryOutput } from "@distkv/core/internal/testing"
 
-/** One call of a client: times are monotonic microseconds, common to all processes of the machine. */
+/** One call of a client. Times are monotonic microseconds, comparable between processes. */
 export interface Call {
   readonly client: string
   readonly node: number
@@ -10,65 +10,70 @@ export interface Call {
   readonly returned: number
   readonly outcome:
     | { readonly _tag: "Answered"; readonly output: EntryOutput }
-    /** It did not take effect, by what the node said, or since no node was reached. */
+    /** The call had no effect: the node said so, or was not reached. */
     | { readonly _tag: "Refused"; readonly code: string }
-    /** Whether it took effect is not known. */
+    /** The call may have taken effect. */
     | { readonly _tag: "Unknown"; readonly code: string }
 }
 
-/** What clients do. */
 export interface Workload {
-  /** Clients of each node. */
+  /** Clients per node. */
   readonly clients: number
-  /** Writes a second that the clients of one node make while it serves. */
+  /** Lease holders per node. Default: 0. */
+  readonly holders?: number
+  /** The target rate of one node's clients together. */
   readonly writesPerSecond: number
-  /** What share of the calls on few shared keys, as opposed to writes of a key of their own; from 0 to 1. */
+  /** The fraction of calls that use a few shared keys. The others each write a new key, called an own key. */
   readonly shared: number
-  /** Milliseconds that a call may take. */
   readonly timeoutMs: number
   readonly seed: number
+  /** Makes keys and values unique if a run starts the load more than once. Default: 1. */
+  readonly round?: number
 }
+
+/** The prefix of the own keys that are deleted after a round. */
+export const roundPrefix = (round: number): string => `own/${round}/`
 
 /** The changes of one revision, as a watcher saw them. */
 export interface SeenRevision {
   readonly revision: number
-  /** In their order. A deleted key has no value. */
+  /** In order. The value of a deleted key is null. */
   readonly changes: ReadonlyArray<{ readonly key: string; readonly value: string | null; readonly expired?: true }>
-  /** When they arrived, in monotonic microseconds. */
+  /** The time of arrival, in monotonic microseconds. */
   readonly at: number
 }
 
-/** What a watcher has seen since it last said so. */
+/** The revisions that a watcher has seen since its last report. */
 export interface Seen {
-  /** The revision after which the changes begin, at the first message only. */
+  /** Only in the first report: the revision after which the changes begin. */
   readonly after?: number
   readonly revisions: ReadonlyArray<SeenRevision>
-  /** Why it cannot go on. */
+  /** The reason why the watcher gave up. */
   readonly problem?: string
 }
 
 /** A key that was attached to a lease. */
 export interface HeldKey {
   readonly key: string
-  /** Its holder could rely on the lease until then, in monotonic microseconds. */
+  /** The holder could rely on the lease until this time, in monotonic microseconds. */
   readonly until: number
 }
 
 export type ToClients =
-  /** Where the node listens; null while it does not run. */
-  | { readonly _tag: "At"; readonly http: string | null }
+  /** The node's URL; null while it is down. */
+  | { readonly _tag: "Address"; readonly http: string | null }
   | { readonly _tag: "Load"; readonly workload: Workload }
-  /** The shared keys are others from now on. */
+  /** Switches to a new set of shared keys. */
   | { readonly _tag: "Epoch"; readonly epoch: number }
-  | { readonly _tag: "Rest" }
-  /** Watch all keys from now on, for as long as the process lives. */
+  /** Answered by `LoadStopped`. */
+  | { readonly _tag: "StopLoad" }
+  /** Watches all keys for the rest of the run. */
   | { readonly _tag: "Watch" }
-  /** Hold leases from now on, for as long as the process lives or until `Rest`. */
-  | { readonly _tag: "Hold"; readonly holders: number; readonly seed: number }
-  /** Writes so many values of so many bytes, as fast as they are taken; `Filled` follows. */
+  /** Writes bulk values at full speed. Answered by `Filled`. */
   | { readonly _tag: "Fill"; readonly keys: number; readonly bytes: number }
+  /** Forwards an HTTP request to the node. Answered by `Reply`. */
   | {
-    readonly _tag: "Ask"
+    readonly _tag: "Request"
     readonly id: number
     readonly method: string
     readonly path: string
@@ -77,9 +82,8 @@ export type ToClients =
 
 export type FromClients =
   | { readonly _tag: "Calls"; readonly calls: ReadonlyArray<Call> }
-  | { readonly _tag: "Rested" }
+  | { readonly _tag: "LoadStopped" }
   | ({ readonly _tag: "Seen" } & Seen)
   | ({ readonly _tag: "Held" } & HeldKey)
-  /** How often a write had to be made again. */
-  | { readonly _tag: "Filled"; readonly again: number }
-  | { readonly _tag: "Told"; readonly id: number; readonly status: number; readonly body: string }
+  | { readonly _tag: "Filled"; readonly retries: number }
+  | { readonly _tag: "Reply"; readonly id: number; readonly status: number; readonly body: string }

@@ -1,4 +1,4 @@
-/** HTTP requests to a node that may be lost at any moment. */
+/** HTTP requests to a node that may fail at any moment. */
 import { type Agent, request } from "node:http"
 
 export interface Reply {
@@ -8,7 +8,7 @@ export interface Reply {
 }
 
 export class Unanswered extends Error {
-  /** Nothing of the request can have reached a node. */
+  /** True if no part of the request can have reached a node. */
   readonly unsent: boolean
   readonly code: string
 
@@ -19,8 +19,8 @@ export class Unanswered extends Error {
   }
 }
 
-/** Makes one HTTP request. Fails with `Unanswered` if no whole reply came. */
-export const ask = (
+/** Makes one HTTP request. Fails with `Unanswered` if no complete reply arrives. */
+export const sendRequest = (
   agent: Agent,
   base: string,
   method: string,

@@ -1,20 +1,17 @@
-/**
- * A watcher of one node. It follows all changes over HTTP, and after each loss continues with the revision after the
- * last one that it has seen.
- */
+/** Watches all changes on one node over HTTP. After a lost connection, it resumes with the next revision. */
+import { nowMicros } from "@distkv/harness"
 import { type IncomingMessage, request } from "node:http"
 import { createInterface } from "node:readline"
 import { setTimeout as sleep } from "node:timers/promises"
-import { nowMicros } from "../run/Waiting.ts"
 import type { Seen, SeenRevision } from "./Protocol.ts"
 
-/** Changes are handed over this often, in milliseconds. */
-const handOverMs = 25
-/** A stream without a message for this long is given up: a stopped node says nothing. */
+/** The interval at which changes are reported. */
+const reportMs = 25
+/** A stream is dropped after this much silence, since a paused node does not close it. */
 const silenceMs = 3000
 const pauseMs = 100
 /** Longer values are ballast and are not compared. */
-const longestValue = 100
+const maxValueBytes = 100
 
 interface MessageJson {
   readonly type: "started" | "changes" | "progress" | "failed"
@@ -27,14 +24,14 @@ interface MessageJson {
   readonly problem: { readonly code: string; readonly detail: string }
 }
 
-const revisionOf = ({ events, revision }: MessageJson): SeenRevision => ({
+const decodeRevision = ({ events, revision }: MessageJson): SeenRevision => ({
   revision: Number(revision),
   at: nowMicros(),
   changes: events.map(({ entry, key, type }) => {
     if (type === "expire") return { key: key ?? "", value: null, expired: true }
     if (type === "delete") return { key: key ?? "", value: null }
     const value = Buffer.from(entry.value, "base64")
-    return { key: entry.key, value: value.length > longestValue ? "" : value.toString("utf8") }
+    return { key: entry.key, value: value.length > maxValueBytes ? "" : value.toString("utf8") }
   })
 })
 
@@ -51,19 +48,19 @@ const open = (base: string, since: number | null): Promise<IncomingMessage> =>
     sent.end()
   })
 
-/** Watches the node at `base` for as long as this process lives, and hands over what it sees. */
-export const watch = async (base: () => string | null, handOver: (seen: Seen) => void): Promise<void> => {
+/** Watches the node at `base` until this process ends, and reports what it sees. */
+export const watch = async (base: () => string | null, report: (seen: Seen) => void): Promise<void> => {
   let last: number | null = null
   let revisions: Array<SeenRevision> = []
   setInterval(() => {
-    if (revisions.length > 0) handOver({ revisions })
+    if (revisions.length > 0) report({ revisions })
     revisions = []
-  }, handOverMs)
-  const take = (message: MessageJson): void => {
-    if (message.type === "started" && last === null) handOver({ after: last = Number(message.revision), revisions: [] })
+  }, reportMs)
+  const handle = (message: MessageJson): void => {
+    if (message.type === "started" && last === null) report({ after: last = Number(message.revision), revisions: [] })
     if (message.type === "failed") throw new Error(message.problem.code)
     if (message.type !== "changes") return
-    const seen = revisionOf(message)
+    const seen = decodeRevision(message)
     revisions.push(seen)
     last = seen.revision
   }
@@ -73,14 +70,15 @@ export const watch = async (base: () => string | null, handOver: (seen: Seen) =>
       if (at !== null) {
         const response = await open(at, last === null ? null : last + 1)
         if (response.statusCode === 410) {
-          return handOver({ revisions: [], problem: `the events after revision ${last} are gone` })
+          return report({ revisions: [], problem: `the events after revision ${last} are compacted` })
         }
         if (response.statusCode === 200) {
-          for await (const line of createInterface({ input: response })) take(JSON.parse(line) as MessageJson)
+          for await (const line of createInterface({ input: response })) handle(JSON.parse(line) as MessageJson)
         } else response.resume()
       }
-    } catch {
-      // The node was lost, or a line was cut. The next stream begins after the last whole revision.
+    } catch (error) {
+      if (error instanceof TypeError) throw error
+      // The node failed, or a line was cut off. The next stream begins after the last complete revision.
     }
     await sleep(pauseMs)
   }

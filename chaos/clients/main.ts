@@ -1,42 +1,44 @@
 /**
- * The clients of one node, in a process of their own next to it (in its network namespace, where it has one): they
- * call it over HTTP, note what they asked and heard, and pass on questions of the run.
+ * The clients of one node, in a separate process in the node's network namespace. They call the node over HTTP, record
+ * each call, and forward the run's own requests.
  *
- * Every value is written once in a run, so that a value read tells which write it is of.
+ * Every value is written only once in a run, so a value identifies its write.
  */
 import type { EntryInput, EntryOutput, ShownEntry } from "@distkv/core/internal/testing"
 import { makePrng, type Prng } from "@distkv/core/testing"
+import { nowMicros } from "@distkv/harness"
 import { Agent } from "node:http"
 import { setTimeout as sleep } from "node:timers/promises"
-import { nowMicros } from "../run/Waiting.ts"
 import { fill } from "./fill.ts"
 import { hold } from "./LeaseHolder.ts"
-import type { Call, FromClients, HeldKey, ToClients, Workload } from "./Protocol.ts"
-import { ask, type Reply, Unanswered } from "./Request.ts"
+import { type Call, type FromClients, type HeldKey, roundPrefix, type ToClients, type Workload } from "./Protocol.ts"
+import { type Reply, sendRequest, Unanswered } from "./Request.ts"
 import { watch } from "./Watcher.ts"
 
 const node = Number(process.argv[2])
 
-/** Keys that clients share within an epoch. */
+/** The number of shared keys in each epoch. */
 const sharedKeys = 12
-/** Milliseconds until noted calls are handed over. */
-const handOverMs = 25
-/** What a client grants beyond the deadline it gave the node. */
+/** The interval at which recorded calls are sent to the run. */
+const flushMs = 25
+/** A client waits this much longer than the timeout that it gives the node. */
 const graceMs = 1500
+/** One own key in this many stays for the whole run. */
+const keepOneIn = 100
 
 let http: string | null = null
 let epoch = 0
-let resting = true
-let noted: Array<Call> = []
+let isStopped = true
+let recorded: Array<Call> = []
 
-const say = (message: FromClients): void => {
+const send = (message: FromClients): void => {
   if (process.connected) process.send?.(message)
 }
 
-const handOver = (): void => {
-  if (noted.length === 0) return
-  say({ _tag: "Calls", calls: noted })
-  noted = []
+const flush = (): void => {
+  if (recorded.length === 0) return
+  send({ _tag: "Calls", calls: recorded })
+  recorded = []
 }
 
 interface EntryJson {
@@ -44,22 +46,21 @@ interface EntryJson {
   readonly modRevision: string
 }
 
-const shown = (entry: EntryJson | null): ShownEntry | null =>
+const decodeEntry = (entry: EntryJson | null): ShownEntry | null =>
   entry === null
     ? null
     : { value: Buffer.from(entry.value, "base64").toString("utf8"), modRevision: Number(entry.modRevision) }
 
 const answered = (output: EntryOutput): Call["outcome"] => ({ _tag: "Answered", output })
 
-/** What a reply says of the call. */
-const outcomeOf = (input: EntryInput, { body, revision, status }: Reply): Call["outcome"] => {
+const toOutcome = (input: EntryInput, { body, revision, status }: Reply): Call["outcome"] => {
   const json = JSON.parse(body)
   if (status === 200) {
     switch (input.op) {
       case "get":
-        return answered({ _tag: "Read", revision, entry: shown(json) })
+        return answered({ _tag: "Read", revision, entry: decodeEntry(json) })
       case "set": {
-        const previous = json.previous === undefined ? undefined : shown(json.previous)
+        const previous = json.previous === undefined ? undefined : decodeEntry(json.previous)
         return answered({ _tag: "Set", revision: Number(json.revision), created: json.created, previous })
       }
       case "delete":
@@ -68,7 +69,7 @@ const outcomeOf = (input: EntryInput, { body, revision, status }: Reply): Call["
   }
   if (json.code === "KeyNotFound") return answered({ _tag: "Read", revision: Number(json.revision), entry: null })
   if (json.code === "CompareFailed") {
-    return answered({ _tag: "CompareFailed", revision: Number(json.revision), current: shown(json.current) })
+    return answered({ _tag: "CompareFailed", revision: Number(json.revision), current: decodeEntry(json.current) })
   }
   return json.applied === "no" || input.op === "get"
     ? { _tag: "Refused", code: json.code }
@@ -87,16 +88,16 @@ const call = async (agent: Agent, base: string, input: EntryInput, timeoutMs: nu
   try {
     switch (input.op) {
       case "get":
-        return outcomeOf(
+        return toOutcome(
           input,
-          await ask(agent, base, "GET", target, limitMs, undefined, { Accept: "application/json" })
+          await sendRequest(agent, base, "GET", target, limitMs, undefined, { Accept: "application/json" })
         )
       case "set": {
         const path = own ? target : `${target}&previous=true`
-        return outcomeOf(input, await ask(agent, base, "PUT", path, limitMs, input.value, guard))
+        return toOutcome(input, await sendRequest(agent, base, "PUT", path, limitMs, input.value, guard))
       }
       case "delete":
-        return outcomeOf(input, await ask(agent, base, "DELETE", target, limitMs, undefined, guard))
+        return toOutcome(input, await sendRequest(agent, base, "DELETE", target, limitMs, undefined, guard))
     }
   } catch (error) {
     const code = error instanceof Unanswered ? error.code : String(error)
@@ -105,7 +106,12 @@ const call = async (agent: Agent, base: string, input: EntryInput, timeoutMs: nu
   }
 }
 
-/** The calls of one client, one after another. */
+const makeName = ({ round = 1 }: Workload, number: number): string => `${round}-${node}-${number}`
+
+const makeRandom = ({ round = 1, seed }: Workload, number: number): Prng =>
+  makePrng(seed * 1_000_003 + round * 10_007 + node * 1009 + number)
+
+/** A client that makes one call at a time. */
 class Client {
   private readonly name: string
   private readonly random: Prng
@@ -116,14 +122,14 @@ class Client {
 
   constructor(workload: Workload, number: number) {
     this.workload = workload
-    this.name = `${node}-${number}`
-    this.random = makePrng(workload.seed * 1_000_003 + node * 1009 + number)
+    this.name = makeName(workload, number)
+    this.random = makeRandom(workload, number)
   }
 
   async run(slot: () => Promise<void>): Promise<void> {
     while (true) {
       await slot()
-      if (resting) break
+      if (isStopped) break
       const base = http
       if (base === null) {
         await sleep(20)
@@ -132,7 +138,7 @@ class Client {
       const input = this.draw()
       const called = nowMicros()
       const outcome = await call(this.agent, base, input, this.workload.timeoutMs)
-      noted.push({ client: this.name, node, input, called, returned: nowMicros(), outcome })
+      recorded.push({ client: this.name, node, input, called, returned: nowMicros(), outcome })
       if (outcome._tag === "Answered") this.learn(input.key, outcome.output)
       else await sleep(outcome._tag === "Refused" ? 100 : 20)
     }
@@ -150,7 +156,8 @@ class Client {
     const { random } = this
     const value = `${this.name}.${++this.serial}`.padEnd(48, ".")
     if (!random.chance(this.workload.shared)) {
-      return { op: "set", key: `own/${this.name}/${this.serial}`, value, ifRevision: null }
+      const prefix = this.serial % keepOneIn === 0 ? "own/kept/" : roundPrefix(this.workload.round ?? 1)
+      return { op: "set", key: `${prefix}${this.name}/${this.serial}`, value, ifRevision: null }
     }
     const key = `e${epoch}/k${random.int(1, sharedKeys)}`
     const kind = random.next()
@@ -161,35 +168,46 @@ class Client {
   }
 }
 
-/** Calls that are not writes take a place of their own. */
+/** Reads need slots too. */
 const callsPerWrite = ({ shared }: Workload): number => 1 / (1 - shared * 0.45)
 
-/** Gives each call its moment, so that a node's clients together make as many writes a second as wanted, not more. */
+/** Spaces the calls, so that a node's clients together do not exceed the target rate. */
 const pace = (workload: Workload): () => Promise<void> => {
   const everyMs = 1000 / (workload.writesPerSecond * callsPerWrite(workload))
   let next = performance.now()
   return async () => {
     const now = performance.now()
-    // What was missed while the node did not answer is not made up for.
+    // Slots that were missed while the node was down are dropped.
     next = Math.max(next + everyMs, now - 200)
     if (next > now) await sleep(next - now)
   }
 }
 
 const load = async (workload: Workload): Promise<void> => {
-  resting = false
+  isStopped = false
   const slot = pace(workload)
   const clients = Array.from({ length: workload.clients }, (_, number) => new Client(workload, number))
-  await Promise.all(clients.map((client) => client.run(slot)))
-  handOver()
-  say({ _tag: "Rested" })
+  const holders = Array.from({ length: workload.holders ?? 0 }, (_, number) => {
+    const report = (held: HeldKey) => send({ _tag: "Held", ...held })
+    return hold(makeName(workload, number), makeRandom(workload, 500 + number), () => http, () => isStopped, report)
+  })
+  await Promise.all([...clients.map((client) => client.run(slot)), ...holders])
+  flush()
+  send({ _tag: "LoadStopped" })
 }
 
-/** Writes one large value; whether it was taken. */
+/** Writes one bulk value. Returns true if it was acknowledged. */
 const put = async (key: string, value: Buffer): Promise<boolean> => {
   try {
     if (http === null) throw new Unanswered(true, "no node")
-    const { status } = await ask(keepAlive, http, "PUT", `/v1/kv/${encodeURIComponent(key)}?timeout=30s`, 35_000, value)
+    const { status } = await sendRequest(
+      keepAlive,
+      http,
+      "PUT",
+      `/v1/kv/${encodeURIComponent(key)}?timeout=30s`,
+      35_000,
+      value
+    )
     return status === 200
   } catch {
     return false
@@ -197,45 +215,36 @@ const put = async (key: string, value: Buffer): Promise<boolean> => {
 }
 
 const keepAlive = new Agent({ keepAlive: true })
-const questions = new Agent({ keepAlive: false })
+const forwardingAgent = new Agent({ keepAlive: false })
 
-const answer = async ({ body, id, method, path }: Extract<ToClients, { readonly _tag: "Ask" }>): Promise<void> => {
+const forward = async ({ body, id, method, path }: Extract<ToClients, { readonly _tag: "Request" }>): Promise<void> => {
   const headers: Record<string, string> = body === undefined ? {} : { "Content-Type": "application/json" }
   try {
     if (http === null) throw new Unanswered(true, "no node")
-    const reply = await ask(questions, http, method, path, 10_000, body, headers)
-    say({ _tag: "Told", id, status: reply.status, body: reply.body })
+    const reply = await sendRequest(forwardingAgent, http, method, path, 10_000, body, headers)
+    send({ _tag: "Reply", id, status: reply.status, body: reply.body })
   } catch (error) {
-    say({ _tag: "Told", id, status: 0, body: String(error) })
+    send({ _tag: "Reply", id, status: 0, body: String(error) })
   }
 }
 
 process.on("message", (message: ToClients) => {
   switch (message._tag) {
-    case "At":
+    case "Address":
       return void (http = message.http)
     case "Epoch":
       return void (epoch = message.epoch)
     case "Load":
       return void load(message.workload)
-    case "Rest":
-      return void (resting = true)
+    case "StopLoad":
+      return void (isStopped = true)
     case "Fill":
-      return void fill(message.keys, message.bytes, put).then((again) => say({ _tag: "Filled", again }))
-    case "Ask":
-      return void answer(message)
-    case "Hold": {
-      const { holders, seed } = message
-      for (let number = 0; number < holders; number++) {
-        const random = makePrng(seed * 1_000_003 + node * 1009 + 500 + number)
-        const note = (held: HeldKey) => say({ _tag: "Held", ...held })
-        void hold(`${node}-${number}`, random, () => http, () => resting, note)
-      }
-      return
-    }
+      return void fill(message.keys, message.bytes, put).then((retries) => send({ _tag: "Filled", retries }))
+    case "Request":
+      return void forward(message)
     case "Watch":
-      return void watch(() => http, (seen) => say({ _tag: "Seen", ...seen }))
+      return void watch(() => http, (seen) => send({ _tag: "Seen", ...seen }))
   }
 })
 process.on("disconnect", () => process.exit())
-setInterval(handOver, handOverMs)
+setInterval(flush, flushMs)

@@ -1,6 +1,6 @@
 /**
- * A node with settings for which the program has no flags, composed of the server's layers as `distkv start` composes
- * them; it takes those of its flags that runs give:
+ * A node with settings that have no flags. It composes the server's layers as `distkv start` does, and accepts only the
+ * flags that chaos runs pass:
  *
  *   node chaos/cluster/node.ts '{"limits":{"logEntries":10}}' start --data-dir …
  */
@@ -12,7 +12,7 @@ import { flushCompileCache } from "node:module"
 import { parseArgs } from "node:util"
 
 const [settingsJson = "{}", , ...args] = process.argv.slice(2)
-const further: SettingsInput = JSON.parse(settingsJson)
+const settings: SettingsInput = JSON.parse(settingsJson)
 const { values } = parseArgs({
   args,
   options: {
@@ -47,17 +47,19 @@ const node = ServerLayer.layer({
   trust: "file",
   diskReserveBytes: values["disk-reserve"] === undefined ? undefined : Number(values["disk-reserve"]),
   markFile: undefined,
-  settings: { ...further, ...(values.join === undefined ? {} : { start: { join: [values.join] } }) }
+  settings: { ...settings, ...(values.join === undefined ? {} : { start: { join: [values.join] } }) }
 })
 
 const serve = Effect.gen(function*() {
   const context = yield* Layer.build(node)
   const ready = `${values["ready-file"]}.${process.pid}.tmp`
-  writeFileSync(ready, JSON.stringify({ http: Context.get(context, HttpServer).url, pid: process.pid }))
+  const { address, nodeId } = yield* Context.get(context, DistKv).status
+  const http = Context.get(context, HttpServer).url
+  writeFileSync(ready, JSON.stringify({ nodeId, pid: process.pid, raft: address, http }))
   renameSync(ready, values["ready-file"])
-  // One that is killed would leave nothing that its next start could use.
+  // Node saves the cache only at a normal exit, and this process will be killed.
   flushCompileCache()
-  // It ends by being killed, with the run, or by itself.
+  // The node runs until it is killed, the run ends, or it fails.
   yield* Context.get(context, DistKv).stopped
 }).pipe(Effect.scoped)
 

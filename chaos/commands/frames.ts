@@ -1,30 +1,28 @@
 /**
- * Frames in bulk from an authenticated peer that does not speak the protocol: the test of them, at full size.
+ * Runs the test of malformed frames from an authenticated peer at full size.
  *
  * scenario: A10
  */
+import { repository } from "@distkv/harness"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { fileURLToPath } from "node:url"
-import { numberOf, readOptions } from "../run/Options.ts"
+import { parsePositive, readOptions } from "../run/Options.ts"
 import { atLeast, conclude } from "../run/Report.ts"
 
 const help =
-  `npm run chaos -- frames [options]: altered frames from an authenticated peer change nothing and end nothing
+  `npm run chaos -- frames [options]: malformed frames from an authenticated peer must not change or crash a node
 
   --frames N             default 1000000
 `
 
-const root = fileURLToPath(new URL("../..", import.meta.url))
-
 export const frames = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOptions(args, { frames: { type: "string", default: "1000000" } } as const, help)
   if (values === undefined) return
-  const count = numberOf(values.frames, "frames")
+  const count = parsePositive(values.frames, "frames")
   const began = performance.now()
   const test = ["run", "--config", "vitest.workspace.ts", "--project", "transport-ssh", "HostileFrames"]
   const child = spawn("vitest", test, {
-    cwd: root,
+    cwd: repository,
     stdio: "inherit",
     env: { ...process.env, DISTKV_HOSTILE_FRAMES: String(count) }
   })
@@ -35,6 +33,6 @@ export const frames = async (args: ReadonlyArray<string>): Promise<void> => {
     seconds: (performance.now() - began) / 1000,
     figures: [atLeast("frames", count, 1_000_000, "")],
     counts: {},
-    problems: code === 0 ? [] : ["a frame ended the process or changed a node: see above"]
+    problems: code === 0 ? [] : ["a frame crashed the process or changed a node: see above"]
   })
 }

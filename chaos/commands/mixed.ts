@@ -1,36 +1,46 @@
 /**
- * Everything at once: under load nodes are killed, stopped, cut off and given sick disks, one drawn fault after the
- * other; after each the cluster has to take writes again. At the end the history of all clients is audited.
+ * Injects random faults under load, one after the other: kills, pauses, partitions and disk faults. After each, the
+ * cluster must accept writes again. The history of all clients is audited after every round.
  */
 import { makePrng } from "@distkv/core/testing"
+import { describeError, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
-import { audit, finalState } from "../audit/Audit.ts"
-import { checkBulk } from "../audit/Bulk.ts"
+import { isWrite } from "../audit/Gaps.ts"
+import {
+  auditMemory,
+  countRoundsWithoutKills,
+  formatMemory,
+  type MemorySample,
+  minRounds
+} from "../audit/MemoryAudit.ts"
+import { RoundAudit } from "../audit/Rounds.ts"
 import { Cluster } from "../cluster/Cluster.ts"
-import { faultsMade, leftOut, uncovered } from "../faults/Coverage.ts"
+import { countFaults, findUncovered, listUnsupported } from "../faults/Coverage.ts"
 import { diskFaults } from "../faults/DiskFaults.ts"
-import { mountSmall, mountsWork } from "../faults/Disks.ts"
-import { type Fault, type Site, Tally } from "../faults/Fault.ts"
+import { canMount, mountSmall } from "../faults/Disks.ts"
+import { type Fault, type FaultContext, Tally } from "../faults/Fault.ts"
 import { drawFault, faults } from "../faults/Faults.ts"
-import { tracingWorks } from "../faults/Injection.ts"
-import { ballast, Installs, smallLog } from "../faults/SnapshotFaults.ts"
-import { commonHelp, makePlace, numberOf, type Place, readOptions, UsageError } from "../run/Options.ts"
-import { atLeast, conclude, told } from "../run/Report.ts"
-import { until, Violation } from "../run/Waiting.ts"
+import { canTrace } from "../faults/Injection.ts"
+import { ballast, InstallCounter, smallLog } from "../faults/SnapshotFaults.ts"
+import { commonHelp, parsePositive, prepareRun, readOptions, type RunConfig, UsageError } from "../run/Options.ts"
+import { atLeast, conclude, info } from "../run/Report.ts"
 
-const help = `npm run chaos -- [options]: drawn faults under load, then an audit of what the clients saw
+const help = `npm run chaos -- [options]: random faults under load, with an audit of what the clients saw
 
-  --minutes N            how long faults are made (default 2)
-  --kills N              end earlier, when so many kills were made
-  --writes N             writes a second that the clients aim at (default 2000)
-  --log KIND             small: logs so short that a node that was away for some seconds needs a snapshot; usual: as
-                         the program keeps them; drawn from the seed unless told
-  --only TEXT            only faults whose name contains it, such as "kill"
+  --minutes N            duration of the load, without the audits (default 2)
+  --round SECONDS        load between two audits (default 120). With ${minRounds} rounds or more, the last third has no
+                         kills, and the memory of each process must level off
+  --kills N              end early after this many kills
+  --writes N             target rate of writes per second (default 2000)
+  --log KIND             small: a node that was down for a few seconds needs a snapshot; usual: the default limits
+                         (default: chosen by the seed)
+  --only TEXT            only faults whose name contains the text, such as "kill"
 ${commonHelp}`
 
 const options = {
   minutes: { type: "string", default: "2" },
+  round: { type: "string", default: "120" },
   kills: { type: "string" },
   writes: { type: "string", default: "2000" },
   log: { type: "string" },
@@ -38,179 +48,214 @@ const options = {
 } as const
 
 const timeoutMs = 1000
-/** A client waits a little longer than its call's deadline; a busy machine a little more. */
+/** A client waits a little beyond its call's deadline, and longer on a busy machine. */
 const settledWithinMs = timeoutMs + 4000
-const fewestKeptPerSecond = 500
+const minWritesPerSecond = 500
 const smallDiskMebibytes = 1024
-/** After so many faults a node must have needed a snapshot where logs are small. */
+/** With small logs, some node must have installed a snapshot after this many faults. */
 const manyFaults = 20
 
-/** Whether the logs are short: as told, else in half of the runs. */
-const wantsSmallLogs = (kind: string | undefined, { seed }: Place): boolean => {
-  if (kind !== undefined && kind !== "small" && kind !== "usual") throw new UsageError("--log is small or usual")
+interface Plan {
+  readonly faults: ReadonlyArray<Fault>
+  readonly loadMs: number
+  readonly rounds: number
+  readonly maxKills: number
+  readonly writesPerSecond: number
+}
+
+/** Totals over all rounds so far. */
+class Progress {
+  loadMs = 0
+  epoch = 0
+  writes = 0
+  readonly outcomes = { Answered: 0, Refused: 0, Unknown: 0 }
+  readonly memory: Array<MemorySample> = []
+  readonly timeline: Array<string> = []
+  readonly problems: Array<string> = []
+}
+
+const wantsSmallLogs = (kind: string | undefined, { seed }: RunConfig): boolean => {
+  if (kind !== undefined && kind !== "small" && kind !== "usual") throw new UsageError("--log must be small or usual")
   return kind === undefined ? makePrng(seed).chance(0.5) : kind === "small"
 }
 
-const prepare = async (place: Place, smallLogs: boolean): Promise<Site> => {
-  const mounts = mountsWork(place.directory)
-  const smallId = `n${place.nodes}`
-  if (mounts) mountSmall(join(place.directory, smallId), smallDiskMebibytes)
-  // The whole disk would otherwise have to have the reserve that is the default.
+const startCluster = async (config: RunConfig, smallLogs: boolean): Promise<FaultContext> => {
+  const mounts = canMount(config.directory)
+  const smallId = `n${config.nodes}`
+  if (mounts) mountSmall(join(config.directory, smallId), smallDiskMebibytes)
+  // The default reserve is too large for the small disk.
   const flags = ["--disk-reserve", String(16 * 1024 * 1024)]
-  const cluster = await Cluster.start({ ...place, flags, settings: smallLogs ? smallLog : undefined })
+  const cluster = await Cluster.start({ ...config, flags, settings: smallLogs ? smallLog : undefined })
+  if (smallLogs) await cluster.nodes[0]?.fill(ballast.keys, ballast.bytes)
+  for (const node of cluster.nodes) node.send({ _tag: "Watch" })
+  for (const { id } of cluster.nodes) {
+    await until(`${id} has a watcher`, 30_000, () => cluster.watchAudit.lastRevision(id) >= 0 || undefined)
+  }
   return {
     cluster,
-    random: makePrng(place.seed),
+    random: makePrng(config.seed),
     tally: new Tally(),
-    electionTimeoutMs: place.electionTimeoutMs,
+    electionTimeoutMs: config.electionTimeoutMs,
     small: mounts ? cluster.nodes.find(({ id }) => id === smallId) : undefined,
-    tracing: tracingWorks(),
+    tracing: canTrace(),
     smallLogs,
-    tell: (text) => process.env["CHAOS_QUIET"] === undefined && console.log(`  ${text}`)
+    mayKill: true,
+    log: (text) => process.env["CHAOS_QUIET"] === undefined && console.log(`  ${text}`)
   }
 }
 
-/** Waits until so many writes more are acknowledged. */
-const writesGoOn = (cluster: Cluster, count: number, limitMs: number): Promise<void> =>
+/** Waits until `count` more writes are acknowledged. */
+const waitForWrites = (cluster: Cluster, count: number, limitMs: number): Promise<void> =>
   new Promise((resolve, reject) => {
     let left = count
-    const done = cluster.listen(({ input, outcome }) => {
-      if (input.op === "get" || outcome._tag !== "Answered" || --left > 0) return
+    const unsubscribe = cluster.listen((call) => {
+      if (!isWrite(call) || call.outcome._tag !== "Answered" || --left > 0) return
       clearTimeout(timer)
-      done()
+      unsubscribe()
       resolve()
     })
     const timer = setTimeout(() => {
-      done()
-      reject(new Violation(`no ${count} writes are acknowledged within ${limitMs / 1000} s after the fault`))
+      unsubscribe()
+      reject(new Violation(`fewer than ${count} writes were acknowledged within ${limitMs / 1000} s`))
     }, limitMs)
   })
 
-const acknowledged = (cluster: Cluster): number =>
-  cluster.calls.filter(({ input, outcome }) => input.op !== "get" && outcome._tag === "Answered").length
-
-/** Makes faults until the time or the number of kills is reached. */
-const misbehave = async (
-  site: Site,
-  among: ReadonlyArray<Fault>,
-  untilMs: number,
-  kills: number
-): Promise<void> => {
-  const { cluster, random, tally } = site
-  let epoch = 0
-  while (performance.now() < untilMs && tally.kills < kills) {
-    const fault = drawFault(site, among)
-    if (fault === undefined) throw new Violation("no fault that was asked for can be made on this machine")
-    tally.note(fault.name)
-    await fault.run(site)
-    await writesGoOn(cluster, 50, 30_000)
-    await sleep(random.between(0, 500))
-    // A shared key's history stays short, or the search for its order would not end.
-    epoch++
-    for (const node of cluster.nodes) node.tell({ _tag: "Epoch", epoch })
-  }
+/** Moves the clients to new shared keys. The search for a linearization ends only if each key's history is short. */
+const advanceEpoch = ({ nodes }: Cluster, progress: Progress): void => {
+  const epoch = ++progress.epoch
+  for (const node of nodes) node.send({ _tag: "Epoch", epoch })
 }
 
-/** What is wrong with what the nodes hold in the end, and with what the clients saw. */
-const settle = async ({ cluster, smallLogs }: Site): Promise<ReadonlyArray<string>> => {
-  const { bytes, keys } = smallLogs ? ballast : { keys: 0, bytes: 0 }
-  await until("no key outlives its lease", 60_000, async () => {
-    const { body, status } = await cluster.nodes[0]!.ask("GET", "/v1/kv?prefix=held%2F&keysOnly=true")
-    return status === 200 && JSON.parse(body).entries.length === 0 ? true : undefined
-  })
-  const final = await finalState(cluster, "bulk0")
-  for (const { id } of cluster.nodes) {
-    await until(
-      `the watcher of ${id} sees revision ${final.revision}`,
-      60_000,
-      () => cluster.watched.lastOf(id) >= final.revision ? true : undefined
-    )
+/** Runs the load of one round, and injects faults until its time is over or there were enough kills. */
+const runRound = async (context: FaultContext, plan: Plan, progress: Progress, round: number, seed: number) => {
+  const { cluster, mayKill, random, tally } = context
+  const among = plan.faults.filter(({ keepsProcesses }) => mayKill || keepsProcesses)
+  const began = performance.now()
+  const ends = began + plan.loadMs * round / plan.rounds - progress.loadMs
+  const writesPerSecond = plan.writesPerSecond / cluster.nodes.length
+  advanceEpoch(cluster, progress)
+  cluster.load({ clients: 24, holders: 8, writesPerSecond, shared: 0.4, timeoutMs, seed, round })
+  try {
+    await waitForWrites(cluster, 200, 30_000)
+    while (performance.now() < ends && tally.kills < plan.maxKills) {
+      const fault = drawFault(context, among)
+      if (fault === undefined) throw new Violation("this machine supports none of the selected faults")
+      tally.add(fault.name)
+      await fault.run(context)
+      await waitForWrites(cluster, 50, 30_000)
+      await sleep(random.between(0, 500))
+      advanceEpoch(cluster, progress)
+    }
+  } catch (error) {
+    // The audit still runs, since it may show what went wrong.
+    progress.problems.push(describeError(error))
   }
-  const bulk = await Promise.all(cluster.nodes.map((node) => checkBulk(node, keys, bytes)))
-  const besides = (bulk[0]?.revisions ?? 0) + cluster.watched.leases.revisions
-  return [
-    ...bulk.flatMap(({ problems }) => problems),
-    ...audit(cluster.calls, { ...final, besides }, settledWithinMs),
-    ...cluster.watched.check(cluster.calls),
-    ...cluster.watched.leases.check()
-  ]
+  progress.loadMs += performance.now() - began
+  cluster.network.heal()
+  for (const node of cluster.nodes) if (!node.alive) await cluster.launch(node)
+  await cluster.stopLoad()
+  await cluster.waitForVoters(60_000)
+}
+
+const sampleMemory = async ({ cluster, mayKill }: FaultContext, progress: Progress, round: number): Promise<void> => {
+  const samples = await Promise.all(
+    cluster.nodes.map(async (node) => ({ node: node.id, hadKills: mayKill, ...await node.measureMemory() }))
+  )
+  for (const sample of samples) progress.memory.push(sample)
+  const line = `round ${round}${mayKill ? "" : " (no kills)"}: ${(progress.loadMs / 60_000).toFixed(1)} min, ` +
+    `${progress.writes} writes; live/anonymous MiB: ${formatMemory(samples)}`
+  progress.timeline.push(line)
+  console.log(`  ${line}`)
+}
+
+/** Ends after the first round with a problem, and leaves that round's keys in the store. */
+const runRounds = async (context: FaultContext, plan: Plan, progress: Progress, seed: number): Promise<void> => {
+  const { cluster, smallLogs, tally } = context
+  const rounds = new RoundAudit(cluster, smallLogs ? ballast : { keys: 0, bytes: 0 }, settledWithinMs)
+  const canSpare = plan.faults.some((fault) => fault.keepsProcesses && fault.weight(context) > 0)
+  const roundsWithKills = plan.rounds - (canSpare ? countRoundsWithoutKills(plan.rounds) : 0)
+  for (let round = 1; round <= plan.rounds && tally.kills < plan.maxKills; round++) {
+    const current = { ...context, mayKill: round <= roundsWithKills }
+    await runRound(current, plan, progress, round, seed)
+    for (const problem of await rounds.check()) progress.problems.push(problem)
+    if (progress.problems.length > 0) return
+    await rounds.discard(round)
+    await sampleMemory(current, progress, round)
+  }
+  // The watchers may have seen something wrong during the last deletion.
+  for (const problem of cluster.watchAudit.check([])) progress.problems.push(problem)
+  for (const problem of findUncovered(context, plan.faults)) progress.problems.push(problem)
+}
+
+const report = (context: FaultContext, plan: Plan, progress: Progress, installs: number, config: RunConfig): void => {
+  const { cluster: { watchAudit }, smallLogs, tally } = context
+  const { outcomes, problems, timeline, writes } = progress
+  const seconds = progress.loadMs / 1000
+  const memory = auditMemory(progress.memory)
+  // Disk faults are meant to stop the cluster at times, and snapshots take long.
+  const mayStall = smallLogs || plan.faults.some((fault) => diskFaults.includes(fault))
+  if (problems.length > 0 || memory.figures.some(({ kept }) => !kept)) config.keep()
+  conclude({
+    command: "mixed",
+    seed: config.seed,
+    seconds,
+    figures: [
+      info("nodes", config.nodes, ""),
+      info("kills", tally.kills, ""),
+      info("kills that hit the leader", tally.kills === 0 ? 0 : 100 * tally.leaderKills / tally.kills, "%"),
+      mayStall
+        ? info("acknowledged writes", writes / seconds, "/s")
+        : atLeast("acknowledged writes", writes / seconds, minWritesPerSecond, "/s"),
+      info("acknowledged writes", writes, ""),
+      info("calls answered", outcomes.Answered, ""),
+      info("calls refused", outcomes.Refused, ""),
+      info("writes of unknown outcome", outcomes.Unknown, ""),
+      info("revisions that watchers saw", watchAudit.revisions, ""),
+      info("keys that expired with their lease", watchAudit.leases.expiries, ""),
+      smallLogs && countFaults(context, plan.faults) >= manyFaults
+        ? atLeast("snapshots installed", installs, 1, "")
+        : info("snapshots installed", installs, ""),
+      ...memory.figures
+    ],
+    counts: Object.fromEntries(tally.counts),
+    timeline,
+    problems,
+    skipped: [...listUnsupported(context, plan.faults), ...memory.skipped]
+  })
 }
 
 export const mixed = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOptions(args, options, help)
   if (values === undefined) return
-  const among = faults.filter(({ name }) => name.includes(values.only))
-  if (among.length === 0) {
-    throw new UsageError(
-      `no fault's name contains ${values.only}: there are ${faults.map(({ name }) => name).join(", ")}`
-    )
+  const loadMs = parsePositive(values.minutes, "minutes") * 60_000
+  const plan: Plan = {
+    faults: faults.filter(({ name }) => name.includes(values.only)),
+    loadMs,
+    rounds: Math.ceil(loadMs / 1000 / parsePositive(values.round, "round")),
+    maxKills: values.kills === undefined ? Infinity : parsePositive(values.kills, "kills"),
+    writesPerSecond: parsePositive(values.writes, "writes")
   }
-  const place = makePlace(values)
-  const smallLogs = wantsSmallLogs(values.log, place)
+  if (plan.faults.length === 0) {
+    const names = faults.map(({ name }) => name).join(", ")
+    throw new UsageError(`no fault's name contains "${values.only}"; the faults are: ${names}`)
+  }
+  const config = prepareRun(values)
+  const smallLogs = wantsSmallLogs(values.log, config)
   console.log(`  logs: ${smallLogs ? "small" : "usual"}`)
-  const site = await prepare(place, smallLogs)
-  const missing = leftOut(site, among)
-  for (const one of missing) console.log(`  left out: ${one}`)
-  const { cluster, tally } = site
-  const installs = new Installs(cluster)
-  if (smallLogs) await cluster.nodes[0]?.fill(ballast.keys, ballast.bytes)
-  for (const node of cluster.nodes) node.tell({ _tag: "Watch" })
-  for (const { id } of cluster.nodes) {
-    await until(`${id} has a watcher`, 30_000, () => cluster.watched.lastOf(id) >= 0 ? true : undefined)
-  }
-  const looking = setInterval(() => void installs.look(), 500)
-  const began = performance.now()
-  const perNode = numberOf(values.writes, "writes") / place.nodes
-  cluster.load({ clients: 24, writesPerSecond: perNode, shared: 0.4, timeoutMs, seed: place.seed })
-  for (const node of cluster.nodes) node.tell({ _tag: "Hold", holders: 8, seed: place.seed })
-  const problems: Array<string> = []
-  try {
-    await writesGoOn(cluster, 200, 30_000)
-    const kills = values.kills === undefined ? Infinity : numberOf(values.kills, "kills")
-    await misbehave(site, among, began + numberOf(values.minutes, "minutes") * 60_000, kills)
-    problems.push(...uncovered(site, among))
-  } catch (error) {
-    problems.push(error instanceof Error ? error.message : String(error))
-  }
-  const seconds = (performance.now() - began) / 1000
-  const isHard = smallLogs || among.some((fault) => diskFaults.includes(fault))
-  const writes = acknowledged(cluster)
-  cluster.network.heal()
-  try {
-    for (const node of cluster.nodes) if (!node.alive) await cluster.launch(node)
-    await cluster.rest()
-    await cluster.allVote(60_000)
-    problems.push(...await settle(site))
-  } catch (error) {
-    problems.push(error instanceof Error ? error.message : String(error))
-  }
-  clearInterval(looking)
-  if (problems.length > 0) place.keep()
-  const of = (tag: string) => cluster.calls.filter(({ outcome }) => outcome._tag === tag).length
-  conclude({
-    command: "mixed",
-    seed: place.seed,
-    seconds,
-    figures: [
-      told("nodes", place.nodes, ""),
-      told("kills", tally.kills, ""),
-      told("of them of the leader", tally.kills === 0 ? 0 : 100 * tally.killsOfLeaders / tally.kills, "%"),
-      // With sick disks a cluster is meant to stop now and then, and snapshots take their time.
-      isHard
-        ? told("acknowledged writes", writes / seconds, "/s")
-        : atLeast("acknowledged writes", writes / seconds, fewestKeptPerSecond, "/s"),
-      told("acknowledged writes", writes, ""),
-      told("calls answered", of("Answered"), ""),
-      told("calls refused for sure", of("Refused"), ""),
-      told("writes of unknown outcome", of("Unknown"), ""),
-      told("revisions that watchers saw", cluster.watched.revisions, ""),
-      told("leases that ended with their keys", cluster.watched.leases.ended, ""),
-      smallLogs && faultsMade(site, among) >= manyFaults
-        ? atLeast("snapshots installed", installs.total, 1, "")
-        : told("snapshots installed", installs.total, "")
-    ],
-    counts: Object.fromEntries(tally.counts),
-    problems,
-    leftOut: missing
+  const context = await startCluster(config, smallLogs)
+  for (const fault of listUnsupported(context, plan.faults)) console.log(`  skipped: ${fault}`)
+  const progress = new Progress()
+  context.cluster.listen((call) => {
+    progress.outcomes[call.outcome._tag]++
+    if (isWrite(call) && call.outcome._tag === "Answered") progress.writes++
   })
+  const installs = new InstallCounter(context.cluster)
+  const sampling = setInterval(() => void installs.sample(), 500)
+  try {
+    await runRounds(context, plan, progress, config.seed)
+  } catch (error) {
+    progress.problems.push(describeError(error))
+  }
+  clearInterval(sampling)
+  report(context, plan, progress, installs.total, config)
 }

@@ -1,28 +1,30 @@
 /**
- * Planned transfers of leadership under load: how long no write is acknowledged, and that none of them fails.
+ * Transfers leadership under load. Measures the gaps between acknowledged writes; no write may fail.
  *
  * scenario: T08
  */
+import { describeError, maximum, nowMicros, until, Violation } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
-import { audit, finalState } from "../audit/Audit.ts"
+import { audit } from "../audit/Audit.ts"
+import { readFinalState } from "../audit/FinalState.ts"
 import { gapsBetweenWrites, isWrite } from "../audit/Gaps.ts"
-import { type ChaosNode, Cluster } from "../cluster/Cluster.ts"
-import { commonHelp, makePlace, numberOf, readOptions } from "../run/Options.ts"
-import { atMost, conclude, percentile, told } from "../run/Report.ts"
-import { nowMicros, until, Violation } from "../run/Waiting.ts"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
+import { Cluster } from "../cluster/Cluster.ts"
+import { commonHelp, parsePositive, prepareRun, readOptions } from "../run/Options.ts"
+import { atMost, conclude, info, percentile } from "../run/Report.ts"
 
-const help = `npm run chaos -- transfer [options]: leadership is handed over under load
+const help = `npm run chaos -- transfer [options]: transfers of leadership under load
 
   --transfers N          default 30
-  --writes N             writes a second that the clients aim at (default 300)
+  --writes N             target rate of writes per second (default 300)
 ${commonHelp}`
 
 const timeoutMs = 5000
 
-/** Hands over, and answers with the window in which the effect shows. */
-const transfer = async (cluster: Cluster, leader: ChaosNode): Promise<readonly [from: number, to: number]> => {
+/** Transfers leadership, and returns the period in which writes may be affected. */
+const transferOnce = async (cluster: Cluster, leader: ChaosNode): Promise<readonly [from: number, to: number]> => {
   const from = nowMicros()
-  const { body, status } = await leader.ask("POST", "/v1/cluster/transfer", "{}")
+  const { body, status } = await leader.request("POST", "/v1/cluster/transfer", "{}")
   if (status !== 200) throw new Violation(`a transfer was refused: ${status} ${body}`)
   await until("another node leads", 30_000, async () => {
     const now = await cluster.leader()
@@ -32,33 +34,33 @@ const transfer = async (cluster: Cluster, leader: ChaosNode): Promise<readonly [
   return [from, nowMicros()]
 }
 
-export const transfers = async (args: ReadonlyArray<string>): Promise<void> => {
+export const transfer = async (args: ReadonlyArray<string>): Promise<void> => {
   const options = { transfers: { type: "string", default: "30" }, writes: { type: "string", default: "300" } } as const
   const values = readOptions(args, options, help)
   if (values === undefined) return
-  const place = makePlace(values)
-  const cluster = await Cluster.start(place)
+  const config = prepareRun(values)
+  const cluster = await Cluster.start(config)
   const began = performance.now()
-  const writesPerSecond = numberOf(values.writes, "writes") / place.nodes
-  cluster.load({ clients: 100, writesPerSecond, shared: 0.1, timeoutMs, seed: place.seed })
+  const writesPerSecond = parsePositive(values.writes, "writes") / config.nodes
+  cluster.load({ clients: 100, writesPerSecond, shared: 0.1, timeoutMs, seed: config.seed })
   const windows: Array<readonly [from: number, to: number]> = []
   const problems: Array<string> = []
   try {
-    for (let round = 0; round < numberOf(values.transfers, "transfers"); round++) {
-      await cluster.allVote(30_000)
-      await cluster.meshed(30_000)
+    for (let round = 0; round < parsePositive(values.transfers, "transfers"); round++) {
+      await cluster.waitForVoters(30_000)
+      await cluster.waitForConnections(30_000)
       await sleep(500)
-      const { node } = await cluster.someLeader(30_000)
-      windows.push(await transfer(cluster, node))
-      for (const one of cluster.nodes) one.tell({ _tag: "Epoch", epoch: round })
+      const { node } = await cluster.waitForLeader(30_000)
+      windows.push(await transferOnce(cluster, node))
+      for (const one of cluster.nodes) one.send({ _tag: "Epoch", epoch: round })
     }
-    await cluster.rest()
-    problems.push(...audit(cluster.calls, await finalState(cluster), timeoutMs + 4000))
+    await cluster.stopLoad()
+    problems.push(...audit(cluster.calls, await readFinalState(cluster), { settledWithinMs: timeoutMs + 4000 }))
   } catch (error) {
-    problems.push(error instanceof Error ? error.message : String(error))
+    problems.push(describeError(error))
   }
-  if (problems.length > 0) place.keep()
-  const gaps = windows.map(([from, to]) => Math.max(...gapsBetweenWrites(cluster.calls, from, to)))
+  if (problems.length > 0) config.keep()
+  const gaps = windows.map(([from, to]) => maximum(gapsBetweenWrites(cluster.calls, from, to)))
   const failed = cluster.calls.filter((call) => isWrite(call) && call.outcome._tag !== "Answered")
   const reasons: Record<string, number> = {}
   for (const { outcome } of failed) {
@@ -66,14 +68,14 @@ export const transfers = async (args: ReadonlyArray<string>): Promise<void> => {
   }
   conclude({
     command: "transfer",
-    seed: place.seed,
+    seed: config.seed,
     seconds: (performance.now() - began) / 1000,
     figures: [
-      told("transfers", gaps.length, ""),
-      told("writes", cluster.calls.filter(isWrite).length, ""),
-      told("gap: p50", percentile(gaps, 50), "ms"),
-      told("gap: p95", percentile(gaps, 95), "ms"),
-      atMost("gap: longest", Math.max(...gaps), place.electionTimeoutMs, "ms"),
+      info("transfers", gaps.length, ""),
+      info("writes", cluster.calls.filter(isWrite).length, ""),
+      info("gap: p50", percentile(gaps, 50), "ms"),
+      info("gap: p95", percentile(gaps, 95), "ms"),
+      atMost("gap: longest", maximum(gaps), config.electionTimeoutMs, "ms"),
       atMost("failed writes", failed.length, 0, "")
     ],
     counts: reasons,

@@ -1,30 +1,30 @@
-/** Whether a run did what it was asked for: a fault that takes no effect tests nothing, however often it is drawn. */
-import type { Fault, Site } from "./Fault.ts"
+/** Checks that a run covered its faults. A fault without effect tests nothing, however often it is drawn. */
+import type { Fault, FaultContext } from "./Fault.ts"
 
-/** So many faults for each kind of them, and every kind must have been drawn: half of them are drawn among the new. */
+/** After this many faults per kind, every kind must have been drawn. Half of all draws prefer a new kind. */
 const perKind = 6
-/** So often drawn, a fault must have been seen to take effect. */
-const oftenEnough = 3
+/** After this many draws, a fault must have had an effect. */
+const minDraws = 3
 
-/** The faults that cannot be made here. */
-export const leftOut = (site: Site, among: ReadonlyArray<Fault>): ReadonlyArray<string> =>
-  among.filter((fault) => fault.weight(site) === 0).map(({ name, needs }) =>
-    `${name}: ${needs ?? "it cannot be made on this machine"}`
+/** The faults that this run cannot inject, with the reasons. */
+export const listUnsupported = (context: FaultContext, among: ReadonlyArray<Fault>): ReadonlyArray<string> =>
+  among.filter((fault) => fault.weight(context) === 0).map(({ name, needs }) =>
+    `${name}: ${needs ?? "this machine does not support it"}`
   )
 
-/** How many faults of these were made. */
-export const faultsMade = ({ tally }: Site, among: ReadonlyArray<Fault>): number =>
+/** The number of injections of these faults. */
+export const countFaults = ({ tally }: FaultContext, among: ReadonlyArray<Fault>): number =>
   among.reduce((sum, { name }) => sum + tally.of(name), 0)
 
-/** What a run of this length should have shown and did not; empty where it was too short. */
-export const uncovered = (site: Site, among: ReadonlyArray<Fault>): ReadonlyArray<string> => {
-  const { tally } = site
-  const possible = among.filter((fault) => fault.weight(site) > 0)
-  const total = faultsMade(site, possible)
+/** The gaps in the coverage. A short run has none. */
+export const findUncovered = (context: FaultContext, among: ReadonlyArray<Fault>): ReadonlyArray<string> => {
+  const { tally } = context
+  const possible = among.filter((fault) => fault.weight(context) > 0)
+  const total = countFaults(context, possible)
   return possible.flatMap(({ effect, name }) => {
     const drawn = tally.of(name)
-    if (drawn === 0) return total < perKind * possible.length ? [] : [`among ${total} faults there was no "${name}"`]
-    if (effect === undefined || drawn < oftenEnough || tally.of(effect) > 0) return []
-    return [`"${name}" took no effect in ${drawn} times: no ${effect}`]
+    if (drawn === 0) return total < perKind * possible.length ? [] : [`"${name}" was never drawn among ${total} faults`]
+    if (effect === undefined || drawn < minDraws || tally.of(effect) > 0) return []
+    return [`"${name}" had no effect in ${drawn} attempts: no ${effect}`]
   })
 }

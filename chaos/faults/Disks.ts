@@ -1,26 +1,27 @@
 /** Small file systems that fill up. */
+import { atExit } from "@distkv/harness"
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs"
 import { join } from "node:path"
-import { atEnd, system, systemIfPossible } from "../run/Resources.ts"
+import { system, trySystem } from "../run/Resources.ts"
 
-/** Whether file systems can be mounted here; tried. */
-export const mountsWork = (directory: string): boolean => {
+/** Tries to mount a file system in this directory. */
+export const canMount = (directory: string): boolean => {
   const probe = join(directory, "probe")
   mkdirSync(probe)
-  if (systemIfPossible("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", probe) === undefined) return false
+  if (trySystem("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", probe) === undefined) return false
   system("umount", probe)
   return true
 }
 
-/** Makes `directory` a file system of its own of so many MiB. */
+/** Mounts a file system of the given size at `directory`. */
 export const mountSmall = (directory: string, mebibytes: number): void => {
   mkdirSync(directory, { recursive: true })
   system("mount", "-t", "tmpfs", "-o", `size=${mebibytes}m`, "tmpfs", directory)
-  atEnd(() => system("umount", "--lazy", directory))
+  atExit(() => system("umount", "--lazy", directory))
 }
 
-/** Fills the file system of `directory` to the last byte. The function returned makes room again. */
-export const fill = (directory: string): () => void => {
+/** Fills the file system of `directory` to the last byte. The returned function frees the space. */
+export const fillDisk = (directory: string): () => void => {
   const ballast = join(directory, "ballast")
   const file = openSync(ballast, "w")
   const block = Buffer.alloc(1024 * 1024)

@@ -1,74 +1,80 @@
-/** What a fault is, where it is made, and how often what was done. */
+/** The definition of a fault, its context, and helpers for faults. */
 import type { Prng } from "@distkv/core/testing"
 import { setTimeout as sleep } from "node:timers/promises"
-import type { ChaosNode, Cluster } from "../cluster/Cluster.ts"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
+import type { Cluster } from "../cluster/Cluster.ts"
 
-/** How often what was done, and how often it was seen to take effect. */
+/** Counts the injected faults and their observed effects. */
 export class Tally {
   readonly counts = new Map<string, number>()
   kills = 0
-  killsOfLeaders = 0
+  leaderKills = 0
 
-  note(what: string, times = 1): void {
-    if (times > 0) this.counts.set(what, this.of(what) + times)
+  add(name: string, times = 1): void {
+    if (times > 0) this.counts.set(name, this.of(name) + times)
   }
 
-  of(what: string): number {
-    return this.counts.get(what) ?? 0
+  of(name: string): number {
+    return this.counts.get(name) ?? 0
   }
 
-  noteKill(isLeader: boolean): void {
+  addKill(isLeader: boolean): void {
     this.kills++
-    if (isLeader) this.killsOfLeaders++
+    if (isLeader) this.leaderKills++
   }
 }
 
-export interface Site {
+export interface FaultContext {
   readonly cluster: Cluster
   readonly random: Prng
   readonly tally: Tally
   readonly electionTimeoutMs: number
-  /** The node whose disk can be filled, where there is one. */
+  /** The node with a small disk that can be filled, if any. */
   readonly small: ChaosNode | undefined
   readonly tracing: boolean
-  /** Whether the nodes' logs are so short that one that was away needs a snapshot. */
+  /** True if the logs are so short that a node needs a snapshot after a brief outage. */
   readonly smallLogs: boolean
-  readonly tell: (text: string) => void
+  /** False in rounds in which all processes must survive. */
+  readonly mayKill: boolean
+  readonly log: (text: string) => void
 }
 
 export interface Fault {
   readonly name: string
-  /** How often it is drawn beside the others; 0 where it cannot be made. */
-  readonly weight: (site: Site) => number
-  /** Why it cannot be made where it cannot; absent where it is the machine. */
+  /** The relative frequency; 0 if the fault is not supported. */
+  readonly weight: (context: FaultContext) => number
+  /** The reason for a weight of 0. Default: the machine does not support the fault. */
   readonly needs?: string
-  /** The count that shows that it took effect; absent where its run fails if it does not. */
+  /** The counter that shows an effect. Absent if `run` itself fails without one. */
   readonly effect?: string
-  readonly run: (site: Site) => Promise<void>
+  /** Set if the fault ends no process while `mayKill` is false. */
+  readonly keepsProcesses?: true
+  readonly run: (context: FaultContext) => Promise<void>
 }
 
-export const anyOf = (site: Site): ChaosNode => {
-  const running = site.cluster.nodes.filter((node) => node.serves)
-  return site.random.pick(running.length > 0 ? running : site.cluster.nodes)
+export const pickNode = (context: FaultContext): ChaosNode => {
+  const running = context.cluster.nodes.filter((node) => node.serves)
+  return context.random.pick(running.length > 0 ? running : context.cluster.nodes)
 }
 
-export const leaderOf = async (site: Site): Promise<ChaosNode> => (await site.cluster.someLeader(30_000)).node
+export const findLeader = async (context: FaultContext): Promise<ChaosNode> =>
+  (await context.cluster.waitForLeader(30_000)).node
 
-/** A time between half an election time-out and eight of them. */
-export const someTime = ({ electionTimeoutMs, random }: Site): Promise<void> =>
+/** Sleeps for between half an election timeout and eight. */
+export const sleepRandomly = ({ electionTimeoutMs, random }: FaultContext): Promise<void> =>
   sleep(electionTimeoutMs * random.between(0.5, 8))
 
-export const kill = async (site: Site, victim: ChaosNode, isLeader: boolean): Promise<void> => {
-  site.tell(`${victim.id}${isLeader ? ", the leader," : ""} is killed`)
+export const kill = async (context: FaultContext, victim: ChaosNode, isLeader: boolean): Promise<void> => {
+  context.log(`${victim.id}${isLeader ? ", the leader," : ""} is killed`)
   await victim.kill()
-  site.tally.noteKill(isLeader)
+  context.tally.addKill(isLeader)
 }
 
-/** A node may end itself, as one whose sync failed does; it is started again as a supervisor would. */
-export const restartIfEnded = async (site: Site, node: ChaosNode): Promise<void> => {
+/** Restarts a node that has exited, for example after a failed sync, as a supervisor would. */
+export const restartIfEnded = async (context: FaultContext, node: ChaosNode): Promise<void> => {
   await sleep(500)
   if (node.alive) return
-  site.tally.note("nodes that ended themselves")
-  site.tell(`${node.id} ended itself and is started again`)
-  await site.cluster.launch(node)
+  context.tally.add("nodes that exited by themselves")
+  context.log(`${node.id} exited and is restarted`)
+  await context.cluster.launch(node)
 }

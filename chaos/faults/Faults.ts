@@ -1,160 +1,165 @@
 /**
- * What is done to a cluster, one fault at a time or one on top of another; each one cleans up after itself.
+ * Faults of processes and of the network. Each undoes itself before it returns.
  *
  * scenario: K01 K02 P01 P03 P04 P08 P10 P14
  */
+import { end } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
-import type { ChaosNode } from "../cluster/Cluster.ts"
-import { end } from "../run/Processes.ts"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import { diskFaults } from "./DiskFaults.ts"
-import { anyOf, type Fault, kill, leaderOf, type Site, someTime } from "./Fault.ts"
+import { type Fault, type FaultContext, findLeader, kill, pickNode, sleepRandomly } from "./Fault.ts"
 import { killAtInstall } from "./SnapshotFaults.ts"
 
-/** Kills a node, lets it rest for a while, and starts it again. */
-const killAndStart = async (site: Site, victim: ChaosNode, isLeader: boolean): Promise<void> => {
-  await kill(site, victim, isLeader)
-  await sleep(site.random.between(0, 400))
-  await site.cluster.launch(victim)
+/** Kills a node, and restarts it after a short while. */
+const killAndRestart = async (context: FaultContext, victim: ChaosNode, isLeader: boolean): Promise<void> => {
+  await kill(context, victim, isLeader)
+  await sleep(context.random.between(0, 400))
+  await context.cluster.launch(victim)
 }
 
 const killLeader: Fault = {
   name: "kill the leader",
   weight: () => 10,
-  run: async (site) => killAndStart(site, await leaderOf(site), true)
+  run: async (context) => killAndRestart(context, await findLeader(context), true)
 }
 
 const killAny: Fault = {
   name: "kill any node",
   weight: () => 4,
-  run: async (site) => {
-    const leader = await site.cluster.leader()
-    const victim = anyOf(site)
-    await killAndStart(site, victim, victim === leader?.node)
+  run: async (context) => {
+    const leader = await context.cluster.leader()
+    const victim = pickNode(context)
+    await killAndRestart(context, victim, victim === leader?.node)
   }
 }
 
 const killAtStart: Fault = {
   name: "kill a node while it starts",
   weight: () => 2,
-  run: async (site) => {
-    const victim = anyOf(site)
-    const leader = await site.cluster.leader()
-    await kill(site, victim, victim === leader?.node)
+  run: async (context) => {
+    const victim = pickNode(context)
+    const leader = await context.cluster.leader()
+    await kill(context, victim, victim === leader?.node)
     for (let round = 0; round < 2; round++) {
-      const child = site.cluster.spawn(victim, `${victim.directory}.ready.json`)
-      await sleep(site.random.between(20, 700))
+      const { child } = context.cluster.spawn(victim)
+      await sleep(context.random.between(20, 700))
       await end(child, "SIGKILL")
-      site.tally.noteKill(false)
+      context.tally.addKill(false)
     }
-    await site.cluster.launch(victim)
+    await context.cluster.launch(victim)
   }
 }
 
 const killAll: Fault = {
   name: "kill all nodes at once",
   weight: () => 1,
-  run: async (site) => {
-    const leader = await site.cluster.leader()
-    await Promise.all(site.cluster.nodes.map((node) => kill(site, node, node === leader?.node)))
-    await Promise.all(site.random.shuffle(site.cluster.nodes).map((node) => site.cluster.launch(node)))
+  run: async (context) => {
+    const leader = await context.cluster.leader()
+    await Promise.all(context.cluster.nodes.map((node) => kill(context, node, node === leader?.node)))
+    await Promise.all(context.random.shuffle(context.cluster.nodes).map((node) => context.cluster.launch(node)))
   }
 }
 
 const pause: Fault = {
-  name: "stop a node and let it go on",
+  name: "pause a node",
+  keepsProcesses: true,
   weight: () => 3,
-  run: async (site) => {
-    const victim = site.random.chance(0.6) ? await leaderOf(site) : anyOf(site)
-    site.tell(`${victim.id} is stopped`)
+  run: async (context) => {
+    const victim = context.random.chance(0.6) ? await findLeader(context) : pickNode(context)
+    context.log(`${victim.id} is paused`)
     victim.signal("SIGSTOP")
-    await someTime(site)
+    await sleepRandomly(context)
     victim.signal("SIGCONT")
   }
 }
 
-/** Pairs of nodes that do not hear each other (or only one the other), by shape. */
-const shapes: Readonly<Record<string, (site: Site) => Promise<ReadonlyArray<readonly [from: number, to: number]>>>> = {
-  "isolate the leader": async (site) => around(site, (await leaderOf(site)).index),
-  "isolate any node": async (site) => around(site, anyOf(site).index),
-  "the leader hears nobody": async (site) => {
-    const { index } = await leaderOf(site)
-    return around(site, index).filter(([, to]) => to === index)
+/** The directed links that each kind of partition cuts. */
+const shapes: Readonly<
+  Record<string, (context: FaultContext) => Promise<ReadonlyArray<readonly [from: number, to: number]>>>
+> = {
+  "isolate the leader": async (context) => listLinks(context, (await findLeader(context)).index),
+  "isolate any node": async (context) => listLinks(context, pickNode(context).index),
+  "the leader receives nothing": async (context) => {
+    const { index } = await findLeader(context)
+    return listLinks(context, index).filter(([, to]) => to === index)
   },
-  "nobody hears the leader": async (site) => {
-    const { index } = await leaderOf(site)
-    return around(site, index).filter(([from]) => from === index)
+  "the leader's messages are lost": async (context) => {
+    const { index } = await findLeader(context)
+    return listLinks(context, index).filter(([from]) => from === index)
   },
-  "cut one link": async (site) => {
-    const [a, b] = site.random.shuffle(site.cluster.nodes)
+  "cut one link": async (context) => {
+    const [a, b] = context.random.shuffle(context.cluster.nodes)
     return a === undefined || b === undefined ? [] : [[a.index, b.index], [b.index, a.index]]
   },
-  "halves": async (site) => {
-    const order = site.random.shuffle(site.cluster.nodes).map(({ index }) => index)
+  "halves": async (context) => {
+    const order = context.random.shuffle(context.cluster.nodes).map(({ index }) => index)
     const few = order.slice(0, Math.floor(order.length / 2))
     const many = order.slice(few.length)
     return few.flatMap((one) => many.flatMap((other) => [[one, other], [other, one]] as const))
   }
 }
 
-const around = (site: Site, center: number): ReadonlyArray<readonly [number, number]> =>
-  site.cluster.nodes.filter(({ index }) => index !== center)
+const listLinks = (context: FaultContext, center: number): ReadonlyArray<readonly [number, number]> =>
+  context.cluster.nodes.filter(({ index }) => index !== center)
     .flatMap(({ index }) => [[center, index], [index, center]] as const)
 
 const partition: Fault = {
   name: "partition",
+  keepsProcesses: true,
   weight: () => 4,
-  run: async (site) => {
-    const name = site.random.pick(Object.keys(shapes))
-    const pairs = await shapes[name]?.(site) ?? []
-    site.tally.note(`partition: ${name}`)
-    site.tell(`partition: ${name}`)
-    for (const [from, to] of pairs) site.cluster.network.silence(from, to)
-    await someTime(site)
-    if (site.random.chance(0.3)) await killDuring(site)
-    site.cluster.network.heal()
+  run: async (context) => {
+    const name = context.random.pick(Object.keys(shapes))
+    const pairs = await shapes[name]?.(context) ?? []
+    context.tally.add(`partition: ${name}`)
+    context.log(`partition: ${name}`)
+    for (const [from, to] of pairs) context.cluster.network.silence(from, to)
+    await sleepRandomly(context)
+    if (context.mayKill && context.random.chance(0.3)) await killDuring(context)
+    context.cluster.network.heal()
   }
 }
 
-/** One fault on top of another. */
-const killDuring = async (site: Site): Promise<void> => {
-  const leader = await site.cluster.leader()
-  const victim = site.random.chance(0.5) && leader !== undefined ? leader.node : anyOf(site)
-  await killAndStart(site, victim, victim === leader?.node)
+/** Adds a kill to a fault in progress. */
+const killDuring = async (context: FaultContext): Promise<void> => {
+  const leader = await context.cluster.leader()
+  const victim = context.random.chance(0.5) && leader !== undefined ? leader.node : pickNode(context)
+  await killAndRestart(context, victim, victim === leader?.node)
 }
 
 const flap: Fault = {
   name: "flapping links",
+  keepsProcesses: true,
   weight: () => 1,
-  run: async (site) => {
+  run: async (context) => {
     for (let round = 0; round < 6; round++) {
-      const [a, b] = site.random.shuffle(site.cluster.nodes)
+      const [a, b] = context.random.shuffle(context.cluster.nodes)
       if (a === undefined || b === undefined) return
-      site.cluster.network.silence(a.index, b.index)
-      if (site.random.chance(0.5)) site.cluster.network.silence(b.index, a.index)
-      await sleep(site.electionTimeoutMs * site.random.between(0.3, 2))
-      site.cluster.network.heal()
-      await sleep(site.electionTimeoutMs * site.random.between(0.1, 1))
+      context.cluster.network.silence(a.index, b.index)
+      if (context.random.chance(0.5)) context.cluster.network.silence(b.index, a.index)
+      await sleep(context.electionTimeoutMs * context.random.between(0.3, 2))
+      context.cluster.network.heal()
+      await sleep(context.electionTimeoutMs * context.random.between(0.1, 1))
     }
   }
 }
 
 const reset: Fault = {
-  name: "end connections",
+  name: "reset connections",
+  keepsProcesses: true,
   weight: ({ cluster }) => cluster.network.reset === null ? 0 : 3,
-  effect: "connections that were ended",
-  run: async (site) => {
-    const { reset } = site.cluster.network
+  effect: "connections reset",
+  run: async (context) => {
+    const { reset } = context.cluster.network
     for (let round = 0; round < 10; round++) {
-      const [a, b] = site.random.shuffle(site.cluster.nodes)
+      const [a, b] = context.random.shuffle(context.cluster.nodes)
       if (a !== undefined && b !== undefined && reset !== null) {
-        site.tally.note("connections that were ended", reset(a.index, b.index))
+        context.tally.add("connections reset", reset(a.index, b.index))
       }
-      await sleep(site.random.between(0, 300))
+      await sleep(context.random.between(0, 300))
     }
   }
 }
 
-/** Every fault there is. */
 export const faults: ReadonlyArray<Fault> = [
   killLeader,
   killAny,
@@ -169,13 +174,13 @@ export const faults: ReadonlyArray<Fault> = [
 ]
 
 /**
- * One of them, by weight; every other time, one that has not been drawn before while there is one. Undefined where none
- * can be made.
+ * Draws a fault by weight. Half of the draws are among the faults that have not occurred yet, if there are any. Returns
+ * undefined if none is supported.
  */
-export const drawFault = (site: Site, among: ReadonlyArray<Fault>): Fault | undefined => {
-  const possible = among.filter((fault) => fault.weight(site) > 0)
-  const fresh = possible.filter(({ name }) => site.tally.of(name) === 0)
-  const drawn = fresh.length > 0 && site.random.chance(0.5) ? fresh : possible
-  let left = site.random.next() * drawn.reduce((sum, fault) => sum + fault.weight(site), 0)
-  return drawn.find((fault) => (left -= fault.weight(site)) < 0) ?? drawn.at(-1)
+export const drawFault = (context: FaultContext, among: ReadonlyArray<Fault>): Fault | undefined => {
+  const possible = among.filter((fault) => fault.weight(context) > 0)
+  const fresh = possible.filter(({ name }) => context.tally.of(name) === 0)
+  const drawn = fresh.length > 0 && context.random.chance(0.5) ? fresh : possible
+  let left = context.random.next() * drawn.reduce((sum, fault) => sum + fault.weight(context), 0)
+  return drawn.find((fault) => (left -= fault.weight(context)) < 0) ?? drawn.at(-1)
 }

@@ -1,32 +1,31 @@
 /**
- * Calls of a running process that are held up or fail, by strace. The log is written with `pwrite64` on files that are
- * synchronous, so that a sick disk shows there and not in a sync; the state's commits end with `fdatasync`.
+ * Delays or fails system calls of a running process, with strace. The log is written with `pwrite64` to files in
+ * synchronous mode, so its disk faults show in writes and not in syncs. Commits of the state end with `fdatasync`.
  *
- * Every call of the process is slower while it is traced.
+ * Tracing slows down every system call of the process.
  */
+import { atExit, isAlive, pidOf, until } from "@distkv/harness"
 import { type ChildProcess, spawn, spawnSync } from "node:child_process"
 import { once } from "node:events"
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import type { ChaosNode } from "../cluster/Cluster.ts"
-import { isAlive, pidOf } from "../run/Processes.ts"
-import { atEnd, systemIfPossible } from "../run/Resources.ts"
-import { until } from "../run/Waiting.ts"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
+import { trySystem } from "../run/Resources.ts"
 
-/** What is tampered with: every sync, or the writes to the files of the log. */
+/** The affected calls: all syncs, or the writes to the log's files. */
 export type Calls = "syncs" | "log writes"
 
-export interface Tampering {
-  /** How many calls were held up or failed until now. */
+export interface Injection {
+  /** The number of calls that were delayed or failed so far. */
   readonly hits: () => number
-  /** Lets the process go on as it would have. */
-  readonly mend: () => Promise<void>
+  /** Stops the injection. */
+  readonly stop: () => Promise<void>
 }
 
-/** Segments of the log that may be begun while a fault lasts. */
+/** The number of log segments that may be created during a fault. */
 const segmentsAhead = 16
 
-/** strace tells calls by the path of their file, so those to come are named too. */
+/** strace selects calls by file path, so future segments are listed too. */
 const logFiles = (directory: string): ReadonlyArray<string> => {
   const log = join(directory, "log")
   const [latest = ""] = readdirSync(log).filter((name) => /^\d+\./.test(name)).sort().reverse()
@@ -39,40 +38,40 @@ const logFiles = (directory: string): ReadonlyArray<string> => {
     .map((name) => join(log, name))
 }
 
-const callsOf = (calls: Calls): string => calls === "syncs" ? "fdatasync,fsync" : "pwrite64,pwritev,write"
+const listSyscalls = (calls: Calls): string => calls === "syncs" ? "fdatasync,fsync" : "pwrite64,pwritev,write"
 
-/** Whether a process can be traced here; tried, on a process of our own. */
-export const tracingWorks = (): boolean =>
+/** Tries strace on a child process. */
+export const canTrace = (): boolean =>
   spawnSync("strace", ["-f", "-o", "/dev/null", "-e", "inject=fdatasync:delay_enter=1ms", "true"], { stdio: "ignore" })
     .status === 0
 
-/** Whether all threads of a process are traced by that one. */
+/** True if `tracer` traces all threads of the process. */
 const isTracedBy = (pid: number, tracer: number): boolean =>
   readdirSync(`/proc/${pid}/task`).every((thread) =>
     readFileSync(`/proc/${pid}/task/${thread}/status`, "utf8").includes(`TracerPid:\t${tracer}\n`)
   )
 
 /**
- * Does something to these calls of a node's process, in strace's words: `delay_enter=200ms`, `error=EIO`. It is in
- * force when this resolves, or the process has ended.
+ * Injects a fault into these calls of a node. `how` is in strace's syntax: `delay_enter=200ms`, `error=EIO`. Resolves
+ * once the fault is active or the process has exited.
  */
-export const tamper = async (node: ChaosNode, calls: Calls, how: string): Promise<Tampering> => {
+export const inject = async (node: ChaosNode, calls: Calls, how: string): Promise<Injection> => {
   const { process: victim } = node
-  if (victim === null) return { hits: () => 0, mend: () => Promise.resolve() }
+  if (victim === null) return { hits: () => 0, stop: () => Promise.resolve() }
   const pid = pidOf(victim)
   const trace = `${node.directory}.trace`
   rmSync(trace, { force: true })
   const paths = calls === "syncs" ? [] : logFiles(node.directory).flatMap((path) => ["-P", path])
-  const set = callsOf(calls)
+  const set = listSyscalls(calls)
   const args = ["-f", "-qq", "-s", "0", "-o", trace, ...paths, "-e", `trace=${set}`, "-e", `inject=${set}:${how}`]
   const tracer = spawn("strace", [...args, "-p", String(pid)], { stdio: "ignore" })
-  // A tracer that is killed would leave its process stopped; told to end, it lets go first.
-  const end = atEnd(() => void tracer.kill("SIGTERM"))
+  // SIGKILL would leave the traced process stopped. On SIGTERM, strace detaches first.
+  const stopTracer = atExit(() => void tracer.kill("SIGTERM"))
   tracer.on("error", () => undefined)
   await once(tracer, "spawn")
-  const mend = async (): Promise<void> => {
-    await letGo(tracer, pid)
-    end()
+  const stop = async (): Promise<void> => {
+    await detach(tracer, pid)
+    stopTracer()
   }
   try {
     await until(`${node.id} is traced`, 10_000, () => {
@@ -81,25 +80,25 @@ export const tamper = async (node: ChaosNode, calls: Calls, how: string): Promis
       return isTracedBy(pid, pidOf(tracer)) ? true : undefined
     })
   } catch (error) {
-    await mend()
+    await stop()
     throw error
   }
   const hits = (): number =>
     existsSync(trace)
       ? readFileSync(trace, "utf8").split("\n").filter((line) => /\((INJECTED|DELAYED)\)$/.test(line)).length
       : 0
-  return { hits, mend }
+  return { hits, stop }
 }
 
-const letGo = async (tracer: ChildProcess, pid: number): Promise<void> => {
+const detach = async (tracer: ChildProcess, pid: number): Promise<void> => {
   if (!isAlive(tracer)) return
   const gone = once(tracer, "exit")
   tracer.kill("SIGTERM")
-  // Where its process ended by itself meanwhile, it may wait for ever for a thread of it.
+  // If the traced process has exited meanwhile, strace may wait forever for one of its threads.
   const force = setTimeout(() => {
     tracer.kill("SIGKILL")
-    // Which also ends the stop that a tracer that was killed leaves behind.
-    systemIfPossible("kill", "-CONT", String(pid))
+    // A killed tracer leaves the process stopped.
+    trySystem("kill", "-CONT", String(pid))
   }, 2000)
   await gone
   clearTimeout(force)

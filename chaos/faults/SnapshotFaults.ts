@@ -1,35 +1,34 @@
 /**
- * Nodes that need a snapshot, since the others' logs begin after what they have: how many they took, and what becomes
- * of one that is killed while it takes one.
+ * Counts snapshot installations, and kills nodes during one.
  *
  * scenario: S02 S06
  */
 import type { SettingsInput } from "@distkv/core"
+import { until } from "@distkv/harness"
 import { existsSync, statSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
-import type { ChaosNode, Cluster } from "../cluster/Cluster.ts"
-import { until } from "../run/Waiting.ts"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
+import type { Cluster } from "../cluster/Cluster.ts"
 import { type Fault, kill } from "./Fault.ts"
 
-const mebi = 1024 * 1024
+const MiB = 1024 * 1024
 
 /**
- * With these a node that was away for some seconds needs a snapshot, which is then some seconds on its way, however
- * long a run lasts: history, which would let it grow, is short. The log, which may have 32 times its bounds for the
- * sake of a follower, holds what comes meanwhile; else the node would need the next one before it had this one, for
- * ever.
+ * With these settings, a node needs a snapshot after a few seconds of downtime, and the transfer takes a few seconds.
+ * The history is short, so that it does not enlarge the snapshot. The log may grow to 32 times its limits for a lagging
+ * follower, which covers the writes during a transfer. Otherwise the node would need one snapshot after another.
  */
 export const smallLog: SettingsInput = {
   checkpointInterval: "100 millis",
-  limits: { logEntries: 1000, logBytes: mebi, historyRevisions: 1000, snapshotBytesPerSecond: 4 * mebi }
+  limits: { logEntries: 1000, logBytes: MiB, historyRevisions: 1000, snapshotBytesPerSecond: 4 * MiB }
 }
 
-/** What the snapshots hold at least: so many values of so many bytes. */
+/** Bulk values that give snapshots a minimum size. */
 export const ballast = { keys: 64, bytes: 128 * 1024 }
 
-/** Counts the snapshots that nodes install; one whose node ends within a look after it is missed. */
-export class Installs {
+/** Counts installed snapshots. It misses one if the node exits before the next sample. */
+export class InstallCounter {
   total = 0
   private readonly seen = new Map<string, { readonly pid: number | undefined; readonly count: number }>()
   private readonly cluster: Cluster
@@ -38,11 +37,11 @@ export class Installs {
     this.cluster = cluster
   }
 
-  async look(): Promise<void> {
+  async sample(): Promise<void> {
     await Promise.all(
       this.cluster.nodes.filter((node) => node.serves).map(async (node) => {
         const pid = node.process?.pid
-        const { body, status } = await node.ask("GET", "/metrics")
+        const { body, status } = await node.request("GET", "/metrics")
         const [, text] = /^distkv_snapshots_installed_total (\d+)$/m.exec(body) ?? []
         if (status !== 200 || text === undefined || node.process?.pid !== pid) return
         const before = this.seen.get(node.id)
@@ -54,14 +53,14 @@ export class Installs {
   }
 }
 
-const numberIn = (metrics: string, name: string): number =>
+const parseMetric = (metrics: string, name: string): number =>
   Number(new RegExp(`^${name} (\\d+)$`, "m").exec(metrics)?.[1] ?? Number.NaN)
 
-/** How far a node has committed, and before which index its log has nothing any more. */
-const logOf = async (node: ChaosNode): Promise<{ readonly committed: number; readonly begins: number }> => {
-  const { body } = await node.ask("GET", "/metrics")
-  const committed = numberIn(body, "distkv_raft_proposals_committed_index")
-  return { committed, begins: committed - numberIn(body, "distkv_raft_log_entries") }
+/** A node's commit index, and the index at which its log begins. */
+const readLogRange = async (node: ChaosNode): Promise<{ readonly committed: number; readonly begins: number }> => {
+  const { body } = await node.request("GET", "/metrics")
+  const committed = parseMetric(body, "distkv_raft_proposals_committed_index")
+  return { committed, begins: committed - parseMetric(body, "distkv_raft_log_entries") }
 }
 
 const isReceiving = (node: ChaosNode): boolean => {
@@ -69,35 +68,35 @@ const isReceiving = (node: ChaosNode): boolean => {
   return existsSync(file) && (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0
 }
 
-/** The count of nodes that were seen to receive or install a snapshot when they were killed. */
-const killed = "nodes killed while they took a snapshot"
+/** The counter of nodes that were killed while they received or installed a snapshot. */
+const killed = "nodes killed while installing a snapshot"
 
 export const killAtInstall: Fault = {
-  name: "kill a node while it takes a snapshot",
+  name: "kill a node while it installs a snapshot",
   weight: ({ smallLogs }) => smallLogs ? 3 : 0,
-  needs: "the logs have their usual bounds (see --log)",
+  needs: "it needs --log small",
   effect: killed,
-  run: async (site) => {
-    const { cluster, random, tally } = site
-    const { node: leader } = await cluster.someLeader(30_000)
+  run: async (context) => {
+    const { cluster, random, tally } = context
+    const { node: leader } = await cluster.waitForLeader(30_000)
     const victim = random.pick(cluster.nodes.filter((node) => node !== leader))
-    await kill(site, victim, false)
-    const { committed } = await logOf(leader)
+    await kill(context, victim, false)
+    const { committed } = await readLogRange(leader)
     const needsOne = until(
       `${victim.id} needs a snapshot`,
       10_000,
-      async () => (await logOf(leader)).begins > committed ? true : undefined
+      async () => (await readLogRange(leader)).begins > committed ? true : undefined
     )
-    // Another may be behind as well, and the log be kept for its sake.
+    // The leader may keep its log for another lagging node.
     const isBehind = await needsOne.catch(() => false)
     await cluster.launch(victim)
     if (!isBehind) return
-    const begins = until("a snapshot is on its way", 10_000, () => isReceiving(victim) ? true : undefined, 2)
+    const begins = until("the snapshot transfer begins", 10_000, () => isReceiving(victim) ? true : undefined, 2)
     if (!await begins.catch(() => false)) return
     await sleep(random.between(0, 1200))
-    const isAmid = isReceiving(victim)
-    await kill(site, victim, false)
-    if (isAmid) tally.note(killed)
+    const wasReceiving = isReceiving(victim)
+    await kill(context, victim, false)
+    if (wasReceiving) tally.add(killed)
     await cluster.launch(victim)
   }
 }

@@ -1,27 +1,27 @@
-/** The network between the nodes of a run, and how it is broken. */
-import type { Command } from "../run/Processes.ts"
+/** The network between the nodes of a run, and its faults. */
+import { type Command } from "@distkv/harness"
 
 export type NetworkKind = "namespaces" | "proxy"
 
 export interface Network {
   readonly kind: NetworkKind
-  /** What a node listens on and says about itself. */
+  /** The flags that set a node's listening and advertised address. */
   readonly raftFlags: (node: number) => ReadonlyArray<string>
-  /** Where a node's SSH port is. */
+  /** The address of a node's SSH port. */
   readonly raftAddress: (node: number) => string
-  /** A place in the same network that belongs to no node, with addresses that are nobody's. */
+  /** Runs commands in the same network but outside all nodes, with unused source addresses. */
   readonly outside: {
     readonly at: (command: Command) => Command
     readonly sources: ReadonlyArray<string>
   }
-  /** The command that runs `command` at the node's place in the network. */
+  /** Wraps `command` so that it runs in the node's part of the network. */
   readonly at: (node: number, command: Command) => Command
-  /** Tells which process the node is, whenever it starts. */
+  /** Must be called at each start of a node. */
   readonly started: (node: number, pid: number) => void
-  /** From now on nothing that one sends reaches the other; connections stay open, and nobody is told. */
+  /** Silently drops all traffic in one direction. Connections stay open. */
   readonly silence: (from: number, to: number) => void
-  /** Ends what `silence` did, everywhere. */
+  /** Undoes every `silence`. */
   readonly heal: () => void
-  /** Ends the connections between these two, and says how many; null where the network cannot. */
+  /** Resets the connections between two nodes, and returns their number. Null if this is not supported. */
   readonly reset: ((one: number, other: number) => number) | null
 }

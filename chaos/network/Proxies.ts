@@ -1,10 +1,10 @@
 /**
- * A proxy in front of each node's SSH port, for machines on which namespaces cannot be made, and for what they cannot
- * do: ending connections. It finds out which node dialled by looking up which process holds the far end's socket.
+ * A proxy in front of each node's SSH port. It works on machines without namespaces, and can always reset connections.
+ * It identifies the calling node by the process that owns the other end of the socket.
  */
+import { atExit } from "@distkv/harness"
 import { readdirSync, readFileSync, readlinkSync } from "node:fs"
 import { connect, createServer, type Socket } from "node:net"
-import { atEnd } from "../run/Resources.ts"
 import type { Network } from "./Network.ts"
 
 interface Pipe {
@@ -15,7 +15,7 @@ interface Pipe {
 }
 
 /** The inode of the socket that is connected from one loopback port to another. */
-const inodeOf = (fromPort: number, toPort: number): string | undefined => {
+const findInode = (fromPort: number, toPort: number): string | undefined => {
   const portOf = (address = ""): number => Number.parseInt(address.split(":")[1] ?? "", 16)
   for (const line of readFileSync("/proc/net/tcp", "utf8").split("\n").slice(1)) {
     const fields = line.trim().split(/\s+/)
@@ -24,7 +24,7 @@ const inodeOf = (fromPort: number, toPort: number): string | undefined => {
   return undefined
 }
 
-const holds = (pid: number, inode: string): boolean => {
+const ownsSocket = (pid: number, inode: string): boolean => {
   try {
     return readdirSync(`/proc/${pid}/fd`).some((fd) => {
       try {
@@ -55,15 +55,15 @@ export const makeProxies = async (nodes: number): Promise<Network> => {
   const silent = new Set<string>()
   const pipes = new Set<Pipe>()
 
-  const dialledBy = (socket: Socket): number | undefined => {
-    const inode = inodeOf(socket.remotePort ?? 0, socket.localPort ?? 0)
+  const findDialler = (socket: Socket): number | undefined => {
+    const inode = findInode(socket.remotePort ?? 0, socket.localPort ?? 0)
     if (inode === undefined) return undefined
-    for (const [node, pid] of pids) if (holds(pid, inode)) return node
+    for (const [node, pid] of pids) if (ownsSocket(pid, inode)) return node
     return undefined
   }
 
-  /** Lets through, or holds back, what waits in either direction. */
-  const regulate = ({ dialler, far, near, target }: Pipe): void => {
+  /** Pauses or resumes each direction. */
+  const applySilence = ({ dialler, far, near, target }: Pipe): void => {
     const direct = (from: Socket, isSilent: boolean): void => void (isSilent ? from.pause() : from.resume())
     direct(near, silent.has(`${dialler}-${target}`))
     direct(far, silent.has(`${target}-${dialler}`))
@@ -71,7 +71,7 @@ export const makeProxies = async (nodes: number): Promise<Network> => {
 
   const join = (near: Socket, target: number): void => {
     near.on("error", () => undefined)
-    const dialler = dialledBy(near)
+    const dialler = findDialler(near)
     const port = ports[target]
     if (dialler === undefined || port === undefined) return void near.destroy()
     const far = connect({ host: "127.0.0.1", port, noDelay: true })
@@ -81,24 +81,24 @@ export const makeProxies = async (nodes: number): Promise<Network> => {
       from.on("data", (chunk) => {
         if (to.write(chunk)) return
         from.pause()
-        to.once("drain", () => regulate(pipe))
+        to.once("drain", () => applySilence(pipe))
       })
       from.on("error", () => undefined)
       from.once("close", () => {
         pipes.delete(pipe)
-        // Who is cut off does not hear that the other has closed either.
+        // A close does not cross a silenced link either.
         if (!silent.has(`${dialler}-${target}`) && !silent.has(`${target}-${dialler}`)) to.destroy()
       })
       from.once("end", () => to.end())
     }
     pass(near, far)
     pass(far, near)
-    regulate(pipe)
+    applySilence(pipe)
   }
 
   const servers = await Promise.all(Array.from({ length: nodes }, (_, node) => {
     const server = createServer({ noDelay: true }, (near) => join(near, node))
-    atEnd(() => server.close())
+    atExit(() => server.close())
     return new Promise<typeof server>((resolve) => server.listen(0, "127.0.0.1", () => resolve(server)))
   }))
   const portOf = (node: number): number => {
@@ -114,16 +114,16 @@ export const makeProxies = async (nodes: number): Promise<Network> => {
     started: (node, pid) => void pids.set(node, pid),
     silence: (from, to) => {
       silent.add(`${from}-${to}`)
-      pipes.forEach(regulate)
+      pipes.forEach(applySilence)
     },
     heal: () => {
       silent.clear()
       for (const pipe of pipes) {
-        // What one end closed while it was cut off, the other hears of now.
+        // Delivers the closes that happened while the link was silenced.
         if (pipe.near.destroyed || pipe.far.destroyed) {
           pipe.near.destroy()
           pipe.far.destroy()
-        } else regulate(pipe)
+        } else applySilence(pipe)
       }
     },
     reset: (one, other) => {

@@ -1,6 +1,6 @@
 /**
- * A crowd of strangers at one door, in a process of its own: so many new connections a second, of which as many stay
- * as the other side lets and the crowd may have; none of them completes an exchange of keys.
+ * Floods one port with unauthenticated connections at a fixed rate. It keeps up to HELD of them open, unless the server
+ * closes them. None completes a key exchange.
  *
  *   node chaos/network/flooder.ts HOST PORT PER-SECOND HELD SOURCE…
  */
@@ -8,7 +8,7 @@ import { connect, type Socket } from "node:net"
 
 const [host = "", port = "", perSecond = "", held = "", ...sources] = process.argv.slice(2)
 
-/** How far each gets: silence, a name, and the beginning of an offer of algorithms that never ends. */
+/** Each connection sends nothing, a version line, or a version line and an unfinished list of algorithms. */
 const openings = [
   null,
   Buffer.from("SSH-2.0-stranger\r\n"),
@@ -16,9 +16,9 @@ const openings = [
 ]
 
 const open = new Set<Socket>()
-const counts = { made: 0, refused: 0, longest: 0 }
+const counts = { made: 0, closed: 0, peak: 0 }
 
-const knock = (): void => {
+const openConnection = (): void => {
   const number = counts.made++
   const socket = connect({ host, port: Number(port), localAddress: sources[number % sources.length] })
   open.add(socket)
@@ -28,10 +28,10 @@ const knock = (): void => {
   })
   socket.on("error", () => undefined)
   socket.on("close", () => {
-    if (open.delete(socket)) counts.refused++
+    if (open.delete(socket)) counts.closed++
   })
   socket.resume()
-  counts.longest = Math.max(counts.longest, open.size)
+  counts.peak = Math.max(counts.peak, open.size)
   if (open.size <= Number(held)) return
   for (const oldest of open) {
     open.delete(oldest)
@@ -40,11 +40,11 @@ const knock = (): void => {
   }
 }
 
-/** In steps that keep the rate however late a timer is. */
+/** The rate is computed from the start, so late timers do not lower it. */
 const began = performance.now()
 setInterval(() => {
   const due = (performance.now() - began) / 1000 * Number(perSecond)
-  while (counts.made < due) knock()
+  while (counts.made < due) openConnection()
 }, 10)
 process.on("message", () => process.send?.(counts))
 process.on("disconnect", () => process.exit())

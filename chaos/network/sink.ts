@@ -1,4 +1,4 @@
-/** Takes TCP connections and does nothing with them: what a crowd costs the machine without costing a node anything. */
+/** Accepts TCP connections and ignores them. It is the baseline for what a flood costs the machine. */
 import { createServer } from "node:net"
 
 const server = createServer((socket) => {

@@ -1,7 +1,7 @@
-/** The options that every command has, and the place where it runs. */
+/** The options that all commands share, and the setup of a run. */
 import { tmpdir } from "node:os"
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util"
-import { namespacesWork } from "../network/Namespaces.ts"
+import { canUseNamespaces } from "../network/Namespaces.ts"
 import type { NetworkKind } from "../network/Network.ts"
 import { makeDirectory, removeLeftovers } from "./Resources.ts"
 
@@ -14,16 +14,15 @@ const common = {
   keep: { type: "boolean", default: false }
 } as const satisfies ParseArgsOptionsConfig
 
-/** How they read in a help text. */
-export const commonHelp = `  --nodes N              3 unless told otherwise
-  --network KIND         namespaces (needs root; where they can be made) or proxy
-  --election-timeout MS  300 unless told otherwise; the heartbeat is a fifth of it
-  --seed N               what is drawn is drawn from it; printed at the start
-  --dir DIR              where the data go (default: the system's temporary folder)
-  --keep                 keep the data and the logs of the nodes (they are kept anyway when something is wrong)
+export const commonHelp = `  --nodes N              default 3
+  --network KIND         namespaces (needs root; the default if available) or proxy
+  --election-timeout MS  default 300; the heartbeat is a fifth of it
+  --seed N               the seed of all random choices; printed at the start
+  --dir DIR              the parent of the data directories (default: the system's temporary directory)
+  --keep                 keep the data and the logs of the nodes (they are always kept after a failure)
 `
 
-export interface Place {
+export interface RunConfig {
   readonly directory: string
   readonly nodes: number
   readonly network: NetworkKind
@@ -34,17 +33,16 @@ export interface Place {
   readonly keep: () => void
 }
 
-/** The command line cannot be understood. */
+/** The command line is invalid. */
 export class UsageError extends Error {}
 
-/** A positive number of the command line. */
-export const numberOf = (text: string | undefined, name: string): number => {
+export const parsePositive = (text: string | undefined, name: string): number => {
   const value = Number(text)
-  if (text === undefined || !(value > 0)) throw new UsageError(`--${name} is a positive number`)
+  if (text === undefined || !(value > 0)) throw new UsageError(`--${name} must be a positive number`)
   return value
 }
 
-/** Reads the options, those of `more` too; prints `help` and answers undefined when that was asked for. */
+/** Parses the common options and those of `more`. For `--help`, prints `help` and returns undefined. */
 export const readOptions = <O extends ParseArgsOptionsConfig>(
   args: ReadonlyArray<string>,
   more: O,
@@ -61,34 +59,36 @@ export const readOptions = <O extends ParseArgsOptionsConfig>(
   }
 }
 
-/** Prepares a place for a run, after tidying up after runs that could not. */
-export const makePlace = (values: {
+/** Removes the leftovers of killed runs, and creates the directory of this one. */
+export const prepareRun = (values: {
   readonly nodes?: unknown
   readonly network?: unknown
   readonly seed?: string | boolean | undefined
   readonly dir?: unknown
   readonly "election-timeout"?: unknown
   readonly keep?: unknown
-}): Place => {
+}): RunConfig => {
   const parent = String(values.dir)
   removeLeftovers(parent)
   let kept = values.keep === true
-  const electionTimeoutMs = numberOf(String(values["election-timeout"]), "election-timeout")
-  const { network = namespacesWork() ? "namespaces" : "proxy" } = values
-  if (network !== "namespaces" && network !== "proxy") throw new UsageError("--network is namespaces or proxy")
-  const seed = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : numberOf(String(values.seed), "seed")
-  const place: Place = {
+  const electionTimeoutMs = parsePositive(String(values["election-timeout"]), "election-timeout")
+  const { network = canUseNamespaces() ? "namespaces" : "proxy" } = values
+  if (network !== "namespaces" && network !== "proxy") throw new UsageError("--network must be namespaces or proxy")
+  const seed = values.seed === undefined
+    ? Math.floor(Math.random() * 2 ** 31)
+    : parsePositive(String(values.seed), "seed")
+  const config: RunConfig = {
     directory: makeDirectory(parent, () => kept),
-    nodes: numberOf(String(values.nodes), "nodes"),
+    nodes: parsePositive(String(values.nodes), "nodes"),
     network,
     seed,
     electionTimeoutMs,
     heartbeatMs: electionTimeoutMs / 5,
     keep: () => {
-      if (!kept) console.log(`the data and logs stay in ${place.directory}`)
+      if (!kept) console.log(`the data and logs are kept in ${config.directory}`)
       kept = true
     }
   }
-  console.log(`seed ${seed}, ${place.nodes} nodes, network: ${network}, T = ${electionTimeoutMs} ms`)
-  return place
+  console.log(`seed ${seed}, ${config.nodes} nodes, network: ${network}, T = ${electionTimeoutMs} ms`)
+  return config
 }

@@ -1,15 +1,15 @@
-/** What a run found, for people and, as JSON, for programs. */
+/** The result of a run, printed and saved as JSON. */
 import { mkdirSync, writeFileSync } from "node:fs"
 import { arch, cpus, loadavg, release } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 
-/** A figure that a run measured, with the bound that it has to keep. */
+/** A measured figure, with its bound if it has one. */
 export interface Figure {
   readonly name: string
   readonly value: number
   readonly unit: string
-  /** The bound and whether it is kept; absent where the figure is only told. */
+  /** Both are absent if the figure is only informative. */
   readonly bound?: string | undefined
   readonly kept?: boolean | undefined
 }
@@ -20,10 +20,12 @@ export interface Report {
   readonly seconds: number
   readonly figures: ReadonlyArray<Figure>
   readonly counts: Readonly<Record<string, number>>
-  /** What must not be; empty when all is well. */
+  /** Empty if the run passed. */
   readonly problems: ReadonlyArray<string>
-  /** What this run could not do. */
-  readonly leftOut?: ReadonlyArray<string>
+  /** Faults and checks that this run could not do. */
+  readonly skipped?: ReadonlyArray<string>
+  /** One line for each round. */
+  readonly timeline?: ReadonlyArray<string>
 }
 
 const results = fileURLToPath(new URL("../results/", import.meta.url))
@@ -44,15 +46,15 @@ export const atLeast = (name: string, value: number, bound: number, unit: string
   kept: value >= bound
 })
 
-export const told = (name: string, value: number, unit: string): Figure => ({ name, value, unit })
+export const info = (name: string, value: number, unit: string): Figure => ({ name, value, unit })
 
-/** The value below which so many of a hundred lie. */
+/** The nearest-rank percentile. */
 export const percentile = (values: ReadonlyArray<number>, percent: number): number => {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.min(sorted.length - 1, Math.max(0, Math.ceil(sorted.length * percent / 100) - 1))] ?? Number.NaN
 }
 
-/** Prints a report, and writes it as JSON; the status of the program is a failure when it is one. */
+/** Prints a report and saves it as JSON. Sets the exit status to 1 if the run failed. */
 export const conclude = (report: Report): void => {
   const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? "", arch: arch(), kernel: release() }
   mkdirSync(results, { recursive: true })
@@ -62,15 +64,16 @@ export const conclude = (report: Report): void => {
   console.log(`\n${report.command}: ${report.seconds.toFixed(0)} s${seed}`)
   for (const { bound, kept, name, unit, value } of report.figures) {
     const shown = Number.isInteger(value) ? String(value) : value.toFixed(1)
-    const verdict = bound === undefined ? "" : `  (${bound} ${unit}: ${kept === true ? "kept" : "NOT KEPT"})`
+    const verdict = bound === undefined ? "" : `  (${bound} ${unit}: ${kept === true ? "ok" : "FAILED"})`
     console.log(`  ${name.padEnd(44)} ${shown} ${unit}${verdict}`)
   }
   for (const [name, count] of Object.entries(report.counts)) console.log(`  ${name.padEnd(44)} ${count}`)
-  for (const one of report.leftOut ?? []) console.log(`  LEFT OUT ${one}`)
-  for (const problem of report.problems.slice(0, 20)) console.error(`  PROBLEM ${problem.slice(0, 2000)}`)
+  for (const line of report.timeline ?? []) console.log(`  ${line}`)
+  for (const one of report.skipped ?? []) console.log(`  SKIPPED ${one}`)
+  for (const problem of report.problems.slice(0, 20)) console.error(`  PROBLEM ${problem.slice(0, 6000)}`)
   if (report.problems.length > 20) console.error(`  … and ${report.problems.length - 20} more`)
-  const isWell = report.problems.length === 0 && report.figures.every(({ kept }) => kept !== false)
-  console.log(isWell ? "  all is well" : "  NOT WELL")
+  const passed = report.problems.length === 0 && report.figures.every(({ kept }) => kept !== false)
+  console.log(passed ? "  passed" : "  FAILED")
   console.log(`  ${file}`)
-  if (!isWell) process.exitCode = 1
+  if (!passed) process.exitCode = 1
 }

@@ -109,7 +109,7 @@ export const arrows = {
 export const typesOnly = { "core/store": ["core/ports"] }
 
 /** Only code that is never published may import these. */
-export const doorsForTests = ["@distkv/core/testing", "@distkv/core/internal/testing"]
+export const doorsForTests = ["@distkv/core/testing", "@distkv/core/internal/testing", "@distkv/harness"]
 export const doors = [
   "@distkv/core",
   "@distkv/core/internal",

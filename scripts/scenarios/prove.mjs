@@ -31,11 +31,12 @@ const copyOf = (root) => {
     cpSync(join(root, path), join(copy, path))
   }
   const packages = readdirSync(join(root, "packages"))
-  for (const folder of [".", "examples", ...packages.map((name) => join("packages", name))]) {
+  for (const folder of [".", "examples", "harness", ...packages.map((name) => join("packages", name))]) {
     linkDependencies(
       join(root, folder, "node_modules"),
       join(copy, folder, "node_modules"),
-      (name) => packages.includes(name) ? join(copy, "packages", name) : null
+      // The harness starts the program of the tree that it is in.
+      (name) => name === "harness" ? join(copy, name) : packages.includes(name) ? join(copy, "packages", name) : null
     )
   }
   return copy

@@ -13,11 +13,11 @@ import (
 	"go.etcd.io/etcd/etcdserver/api/v3rpc/rpctypes"
 )
 
-// So many leases are granted or revoked at the same time.
+// The number of concurrent grants or revocations.
 const callers = 64
 
-// Grants leases evenly over a third of their time to live, and keeps them alive as the client does by itself. Answers
-// each line of the standard input with the counts of keep-alives, and revokes the leases at its end.
+// Grants leases evenly over a third of their time to live, and lets the client keep them alive. Answers each line of
+// standard input with the counts of keep-alives, and revokes the leases at the end of the input.
 func holdLeases(client *clientv3.Client, count int, ttl int64) error {
 	var kept, ended int64
 	ids := make([]clientv3.LeaseID, count)

@@ -1,5 +1,5 @@
 // A closed loop of callers on etcd's own client: each waits for its reply before it calls again.
-// It ends with one line of JSON, in the shape that the rest of the benchmark uses.
+// At the end it prints a LoadResult as one line of JSON.
 package main
 
 import (
@@ -32,7 +32,7 @@ type result struct {
 	Latency    latency `json:"latency"`
 }
 
-// Sets a key if it exists; that it does not is an error.
+// Sets a key if it exists, and fails otherwise.
 func replace(client *clientv3.Client, key, value string) error {
 	exists := clientv3.Compare(clientv3.Version(key), ">", 0)
 	done, err := client.Txn(context.Background()).If(exists).Then(clientv3.OpPut(key, value)).Commit()
@@ -97,17 +97,17 @@ func fill(opened []*clientv3.Client, prefix string, from, keys, writers int, val
 func main() {
 	endpoints := flag.String("endpoints", "", "host:port, separated by commas")
 	clients := flag.Int("clients", 1, "writers")
-	connections := flag.Int("connections", 12, "at most so many connections, shared by the writers")
-	duration := flag.Duration("duration", time.Second, "how long to write")
-	keys := flag.Int("keys", 10000, "how many keys to choose from")
-	prefix := flag.String("prefix", "key-", "what the keys begin with")
+	connections := flag.Int("connections", 12, "maximum number of connections, shared by the clients")
+	duration := flag.Duration("duration", time.Second, "duration of the load")
+	keys := flag.Int("keys", 10000, "number of keys")
+	prefix := flag.String("prefix", "key-", "prefix of the keys")
 	valueBytes := flag.Int("value-bytes", 256, "size of each value")
-	reads := flag.Float64("reads", 0, "the part of the calls that read, 0 to 1")
-	serializable := flag.Bool("serializable", false, "read what the asked node has")
+	reads := flag.Float64("reads", 0, "fraction of the calls that read")
+	serializable := flag.Bool("serializable", false, "read the local state of the node")
 	txn := flag.Bool("txn", false, "write with transactions that compare first")
 	lock := flag.String("lock", "", "instead take and release locks, with a lease that is new or kept")
 	from := flag.Int("from", 0, "with fill: leave out so many keys")
-	leases := flag.Int("leases", 0, "instead keep so many leases alive until the standard input ends")
+	leases := flag.Int("leases", 0, "instead keep this many leases alive until the standard input ends")
 	ttl := flag.Int64("ttl", 30, "with leases: their time to live in seconds")
 	filling := flag.Bool("fill", false, "write every key once, and end")
 	flag.Parse()
@@ -159,7 +159,7 @@ func main() {
 				} else {
 					err = ask(client, reading, *serializable, *txn, key, value)
 				}
-				// The time of a failed call counts too, as it does wherever else latencies are measured here.
+				// The time of a failed call counts too, as in the other generators.
 				if err != nil {
 					failed[writer]++
 				}

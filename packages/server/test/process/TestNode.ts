@@ -1,13 +1,12 @@
 /** Starts, watches and ends processes of the program. */
+import { prepareStart, programFile, type Ready, waitUntilListening } from "@distkv/harness"
 import { Deferred, Duration, Effect, Schema, type Scope } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
-import { fileURLToPath } from "node:url"
 
-/** The program as users start it. */
-export const programFile = fileURLToPath(new URL("../../bin/distkv.mjs", import.meta.url))
+export { programFile, type Ready }
 
 /** The time limit for events that must happen. It says nothing about speed: a busy machine can take minutes. */
 export const patience = Duration.minutes(5)
@@ -141,11 +140,6 @@ export const eventually = <A, E, R>(
     detail
   )
 
-const Ready = Schema.fromJsonString(
-  Schema.Struct({ raft: Schema.String, http: Schema.String, nodeId: Schema.String, pid: Schema.Int })
-)
-export type Ready = typeof Ready.Type
-
 /** The process of a node that is listening. */
 export interface NodeProcess extends Program {
   readonly ready: Ready
@@ -164,24 +158,26 @@ export const startNode = Effect.fnUntraced(function*(
 ): Effect.fn.Return<NodeProcess, TestFailed, Scope.Scope> {
   fs.mkdirSync(dir, { recursive: true })
   const readyFile = path.join(dir, "ready.json")
-  fs.rmSync(readyFile, { force: true })
   const drawn = [...flags.includes("--raft") ? [] : ["--raft", "127.0.0.1:0"], "--http", "127.0.0.1:0"]
   const program = yield* spawnProgram(
-    ["start", "--data-dir", dir, ...drawn, "--ready-file", readyFile, ...timing, ...flags],
+    prepareStart(dir, readyFile, [...drawn, ...timing, ...flags]),
     { ...options, cwd: path.dirname(dir) }
   )
-  const readIt = Effect.suspend(() =>
-    fs.existsSync(readyFile)
-      ? Effect.mapError(Schema.decodeEffect(Ready)(fs.readFileSync(readyFile, "utf8")), (issue) =>
-        new TestFailed({ message: `the ready file: ${issue.message}` }))
-      : Effect.succeed(undefined)
-  )
+  const listens = Effect.tryPromise({
+    // `tooEarly` reports an exit. It interrupts this wait, which must then stop polling.
+    try: (signal) =>
+      waitUntilListening(
+        { name: dir, readyFile, exit: () => signal.aborted ? "an interruption" : undefined, output: program.stderr },
+        Duration.toMillis(patience)
+      ),
+    catch: (error) => new TestFailed({ message: String(error) })
+  })
   const tooEarly = Effect.flatMap(
     program.ended,
     (ended) =>
       Effect.fail(new TestFailed({ message: `${dir} ended with ${ended.status ?? ended.signal}:\n${ended.stderr}` }))
   )
-  const ready = yield* Effect.raceFirst(eventually(`${dir} listens`, patience, readIt, program.stderr), tooEarly)
+  const ready = yield* Effect.raceFirst(listens, tooEarly)
   const serves = Effect.raceFirst(
     Effect.asVoid(eventually(
       `${dir} serves`,

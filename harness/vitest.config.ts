@@ -1,0 +1,9 @@
+import { defineConfig } from "vitest/config"
+
+export default defineConfig({
+  test: {
+    name: "harness",
+    include: ["**/*.test.ts"],
+    maxWorkers: 2
+  }
+})

@@ -65,7 +65,7 @@ const listNames = (checker: ts.TypeChecker, module: ts.Symbol, outer?: Name): Re
       name: outer === undefined ? symbol.name : `${outer.name}.${symbol.name}`,
       kind: classify(target, declarations.some(ts.isTypeOnlyImportOrExportDeclaration)),
       isDeprecated: outer?.isDeprecated === true || declarations.some((node) => ts.getJSDocDeprecatedTag(node)),
-      hasComment: declarations.some(hasComment),
+      hasComment: target.declarations?.some(hasComment) ?? false,
       file: target.declarations?.[0]?.getSourceFile().fileName ?? ""
     }
     return [found, ...(target.flags & ts.SymbolFlags.Module ? listNames(checker, target, found) : [])]

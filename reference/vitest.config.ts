@@ -4,7 +4,7 @@ export default defineConfig({
   test: {
     name: "reference",
     include: ["*.test.ts"],
-    testTimeout: 120_000,
+    hookTimeout: 120_000,
     maxWorkers: 2
   }
 })

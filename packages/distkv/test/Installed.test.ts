@@ -6,6 +6,8 @@ import * as path from "node:path"
 import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
+import { findStruckNames } from "../../../reference/Editor.ts"
+import { listLoadedNodeParts } from "./ClientModules.ts"
 
 const root = fileURLToPath(new URL("../../..", import.meta.url))
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-installed-"))
@@ -109,6 +111,34 @@ const bundled = async (directory: string, code: string) => {
   return { bytes: Buffer.byteLength(chunk.code), modules: chunk.moduleIds.join("\n") }
 }
 
+/** The code of the error with which Node refuses each import; `loaded` if it does not. */
+const tryImports = (directory: string, specifiers: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const program = `for (const specifier of ${JSON.stringify(specifiers)}) {
+  console.log(await import(specifier).then(() => "loaded", (error) => error.code))
+}`
+  return run(directory, process.execPath, ["--input-type=module", "--eval", program]).trim().split("\n")
+}
+
+/** The entry points of the `@distkv/*` packages in the repository. */
+const partEntries = fs.readdirSync(path.join(root, "packages")).flatMap((part) => {
+  const manifest = JSON.parse(fs.readFileSync(path.join(root, "packages", part, "package.json"), "utf8"))
+  return manifest.private === true ? [] : Object.keys(manifest.exports).map((entry) => manifest.name + entry.slice(1))
+}).filter((entry) => !entry.endsWith("*"))
+
+const assertMarksInternalNames = (directory: string): void => {
+  const file = path.join(directory, "marked.ts")
+  fs.writeFileSync(
+    file,
+    `import { type Access, DistKv, type Entry, Requests, swapped } from "distkv"
+import { DistKvClient, entryText } from "distkv/client"
+import { simulate, StateMachine } from "distkv/testing"
+export type Types = [Access, Entry]
+export const values = [DistKv, Requests, swapped, DistKvClient, entryText, simulate, StateMachine]
+`
+  )
+  assert.sameMembers([...findStruckNames(file)], ["Access", "Requests", "swapped", "entryText", "StateMachine"])
+}
+
 beforeAll(() => {
   execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), "--to", packed], { stdio: "pipe" })
 })
@@ -132,6 +162,9 @@ describe("an installed distkv", () => {
     const all = await bundled(directory, `import * as distkv from "distkv"\nconsole.log(distkv)`)
     assert.match(all.modules, /core.dist|dist.core/)
     assert.notMatch(all.modules, /[\\/]testing[\\/]/, "the simulator is loaded only where it is asked for")
+    assert.deepStrictEqual(listLoadedNodeParts(directory, "distkv/client"), [])
+    assertMarksInternalNames(directory)
+    assert.notInclude(tryImports(directory, ["distkv/internal", "distkv/dist/core/internal.js"]), "loaded")
   })
 
   it("runs it with the oldest effect that it takes", () => {
@@ -146,7 +179,7 @@ describe("an installed distkv", () => {
   })
 
   it("works beside the packages that it is made of, which know its service and errors as theirs", () => {
-    const directory = install("beside", [...tarballs(/./), "effect", "@effect/platform-node"])
+    const directory = install("beside", [...tarballs(/./), "effect", "@effect/platform-node", "@types/node@24"])
     fs.writeFileSync(
       path.join(directory, "main.ts"),
       `import * as core from "@distkv/core"
@@ -167,5 +200,15 @@ console.log(isStorageFailed(new core.StorageFailed({ message: "the disk is gone"
 `
     )
     assert.match(run(directory, process.execPath, ["main.ts"]), /hello\n(.*\n)*true\n$/)
+    assert.deepStrictEqual(listLoadedNodeParts(directory, "@distkv/client"), [])
+
+    const closed = partEntries.filter((entry) => entry.includes("/internal"))
+    assert.include(closed, "@distkv/core/internal")
+    assert.deepStrictEqual(tryImports(directory, closed), closed.map(() => "ERR_PACKAGE_PATH_NOT_EXPORTED"))
+    const open = partEntries.filter((entry) => !closed.includes(entry))
+    const imports = open.map((entry, i) => `export * as entry${i} from "${entry}"\n`)
+    fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
+    run(directory, process.execPath, ["entries.ts"])
+    typeChecks(directory, "nodenext", "nodenext")
   })
 })

@@ -6,6 +6,7 @@ import { Cause, Deferred, Duration, Effect, Exit, type Fiber, Queue, type Scope 
 import { isStorageFailed, Shutdown, StorageFailed } from "../DistKvError.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import type { Assembly } from "./Assembly.ts"
 import type { Checkpointer } from "./Checkpointer.ts"
 
 export interface Lifecycle {
@@ -23,10 +24,13 @@ export interface Started {
   readonly fail: (reason: StorageFailed) => void
 }
 
+/** The parts of a node in which callers wait. */
+type Waiting = Pick<Assembly, "state" | "watches">
+
 interface Startable extends Lifecycle {
   /** Runs the loops until the scope closes, and then closes gracefully, or until the first of them fails. */
   readonly start: <R>(
-    state: NodeState,
+    node: Waiting,
     checkpointer: Checkpointer,
     loops: ReadonlyArray<Effect.Effect<unknown, StorageFailed, R>>
   ) => Effect.Effect<Started, never, R | Scope.Scope>
@@ -41,20 +45,20 @@ export const make: Effect.Effect<Startable> = Effect.gen(function*() {
   const offer = (message: NodeMessage): void => {
     if (refusal === null) Queue.offerUnsafe(inbox, message)
   }
-  const stop = (state: NodeState, reason: Shutdown | StorageFailed): void => {
+  const stop = (node: Waiting, reason: Shutdown | StorageFailed): void => {
     if (refusal !== null) return
     refusal = reason
-    settleAll(state, unreadOf(inbox), reason)
+    settleAll(node, unreadOf(inbox), reason)
     Deferred.doneUnsafe(stopped, reason._tag === "StorageFailed" ? Effect.fail(reason) : Effect.void)
   }
   const start = Effect.fnUntraced(function*<R>(
-    state: NodeState,
+    node: Waiting,
     checkpointer: Checkpointer,
     loops: ReadonlyArray<Effect.Effect<unknown, StorageFailed, R>>
   ): Effect.fn.Return<Started, never, R | Scope.Scope> {
     const fibers: Array<Fiber.Fiber<unknown, unknown>> = []
     const fail = (reason: StorageFailed): void => {
-      stop(state, reason)
+      stop(node, reason)
       for (const fiber of fibers) fiber.interruptUnsafe()
     }
     const failWith = (cause: Cause.Cause<StorageFailed>) =>
@@ -69,8 +73,8 @@ export const make: Effect.Effect<Startable> = Effect.gen(function*() {
     yield* Effect.addFinalizer(() =>
       Effect.gen(function*() {
         closing = true
-        if (refusal === null) yield* close(state, offer, checkpointer.last(() => refusal !== null))
-        stop(state, new Shutdown())
+        if (refusal === null) yield* close(node.state, offer, checkpointer.last(() => refusal !== null))
+        stop(node, new Shutdown())
       })
     )
     return { fail }
@@ -128,7 +132,7 @@ const failureOf = (cause: Cause.Cause<StorageFailed>): StorageFailed => {
  * failed in the middle of a turn, the rest of that turn's messages are in `state`.
  */
 export const settleAll = (
-  state: NodeState,
+  { state, watches }: Waiting,
   unread: ReadonlyArray<NodeMessage>,
   reason: Shutdown | StorageFailed
 ): void => {
@@ -138,7 +142,7 @@ export const settleAll = (
   for (const message of [...state.turn.takeUnanswered(), ...unread]) refuse(state, message, reason)
   state.writes.release()
   state.reads.release(false)
-  state.watches.settleAll(reason)
+  watches.settleAll(reason)
 }
 
 /** Answers a request that no role has handled. If it is already settled, this has no effect. */

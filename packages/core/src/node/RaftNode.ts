@@ -14,11 +14,12 @@ import { type HardState, LogStore, type RecoveredLog } from "../ports/LogStore.t
 import { StateStore } from "../ports/StateStore.ts"
 import { type OpenTransport, Transport } from "../ports/Transport.ts"
 import { Admission } from "../raft/roles/Admission.ts"
-import { NodeState } from "../raft/roles/NodeState.ts"
 import { Observer } from "../raft/roles/Observer.ts"
 import { play } from "../raft/roles/play.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
+import { Spans } from "../Spans.ts"
 import { encodeCommand } from "../store/Commands.ts"
+import { assemble, type Assembly } from "./Assembly.ts"
 import * as BackgroundTasks from "./BackgroundTasks.ts"
 import * as Checkpointer from "./Checkpointer.ts"
 import * as Committer from "./Committer.ts"
@@ -26,16 +27,13 @@ import { EntriesPage } from "./EntriesPage.ts"
 import { drawClusterId, identify } from "./Identify.ts"
 import * as Lifecycle from "./Lifecycle.ts"
 import { recoverState } from "./Recovery.ts"
-
-import { Spans } from "../Spans.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
 /** The program's version, which other nodes and operators can see. */
 export const version = "0.3.0"
 
-export interface RaftNode extends Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
-  readonly state: NodeState
+export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
   /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */
   readonly clock: Clock.Clock
   readonly address: Address
@@ -77,7 +75,7 @@ export const make = Effect.fnUntraced(function*(
     clusterId: () => state.clusterId,
     bytesPerSecond: settings.limits.snapshotBytesPerSecond
   })
-  const state: NodeState = new NodeState({
+  const { roles, state, storeClock, watches }: Assembly = assemble({
     id: identity.nodeId,
     incarnation: identity.incarnation,
     publicKey: transportPort.publicKey,
@@ -102,16 +100,16 @@ export const make = Effect.fnUntraced(function*(
     ...tasks,
     random: () => random.nextDoubleUnsafe(),
     clock: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
-    ...(yield* observers)
-  })
+    observer: yield* Observer
+  }, yield* spans)
   const checkpointer = yield* Checkpointer.make({
     node: state,
     interval: settings.checkpointInterval,
     bytes: settings.checkpointBytes,
     succeeded: () => offer({ _tag: "Checkpointed" })
   })
-  const { fail } = yield* lifecycle.start(state, checkpointer, [
-    play(state, lifecycle.inbox),
+  const { fail } = yield* lifecycle.start({ state, watches }, checkpointer, [
+    play(state, roles, lifecycle.inbox),
     committer.run,
     committer.watch,
     checkpointer.run,
@@ -120,12 +118,10 @@ export const make = Effect.fnUntraced(function*(
   ]).pipe(Effect.annotateLogs("node", state.id))
   const introduction = { address, http: settings.http, incarnation: identity.incarnation }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
-  return { ...lifecycle, ...introduction, ...parts, clock, stateStore: yield* StateStore }
+  return { ...lifecycle, ...introduction, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })
 
-const observers = Effect.withFiber((fiber) =>
-  Effect.succeed({ observer: fiber.getRef(Observer), spans: Spans.of(fiber) ?? undefined })
-)
+const spans = Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber)))
 
 const timingAndLimits = ({ checkpointBytes, clockDrift, electionTimeout, heartbeat, limits }: Settings) => ({
   electionTimeout: Duration.toMillis(electionTimeout),

@@ -41,7 +41,7 @@ export const copyOf = Effect.fnUntraced(function*(
   const scan = scanAfter(page)
   const { past } = node.stateStore
   const copy = past === undefined ? yield* filtered(node, scan) : yield* copied(node, past, scan)
-  return { ...copy, entries: Stream.map(copy.entries, (entry) => withTime(node.state, entry)) }
+  return { ...copy, entries: Stream.map(copy.entries, (entry) => withTime(node, entry)) }
 })
 
 const pagesFrom = (

@@ -19,7 +19,7 @@ import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
 import { RangeAt } from "../store/keys/RangeAt.ts"
 import type { Look } from "./Calls.ts"
 import { listPage } from "./Pages.ts"
-import { withTime } from "./TimeLeft.ts"
+import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
 /** The most bytes of the values that `getMany` returns. */
 const manyBytes = 16 * 1024 * 1024
@@ -64,15 +64,16 @@ export const measured = <A, E>(node: NodeState, look: Look<A, E>): Look<A, E> =>
 
 /** One key as of revision `at`. */
 export const entryLook = (
-  node: NodeState,
+  node: ReadableNode,
   key: Key,
   at: Revision
 ): Look<ReadEntry, KeyNotFound | Refused> => {
+  const { state } = node
   let from: Revision | undefined
-  return measured<ReadEntry, KeyNotFound | Refused>(node, (consistency) => {
-    const refusal = refusalAt(node, at)
+  return measured<ReadEntry, KeyNotFound | Refused>(state, (consistency) => {
+    const refusal = refusalAt(state, at)
     if (refusal !== null) return Exit.fail(refusal)
-    const found = find(node, key, at, from, workOf(node))
+    const found = find(state, key, at, from, workOf(state))
     if (typeof found === "number") {
       from = found
       return null
@@ -98,28 +99,29 @@ const find = (
 
 /** Several keys at one revision: at `at`, or at the present one. */
 export const manyLook = (
-  node: NodeState,
+  node: ReadableNode,
   keys: ReadonlyArray<Key>,
   at: Revision | null
 ): Look<ManyResult, Refused> => {
-  const { machine } = node
+  const { state } = node
+  const { machine } = state
   let revision = at
   let entries: Array<Entry | null> = []
   let bytes = 0
   let from: Revision | undefined
-  return measured(node, (consistency) => {
+  return measured(state, (consistency) => {
     if (revision === null || (at === null && revision < machine.readableFrom)) {
       revision = machine.revision
       entries = []
       bytes = 0
       from = undefined
     }
-    const refusal = refusalAt(node, revision)
+    const refusal = refusalAt(state, revision)
     if (refusal !== null) return Exit.fail(refusal)
     // Without the past, only the present revision can be read, so all keys are read in this turn.
-    const most = machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY
+    const most = machine.hasPast ? workOf(state) : Number.POSITIVE_INFINITY
     while (entries.length < keys.length) {
-      const found = find(node, keys[entries.length]!, revision, from, most)
+      const found = find(state, keys[entries.length]!, revision, from, most)
       from = typeof found === "number" ? found : undefined
       if (typeof found === "number") return null
       bytes += found?.value.length ?? 0
@@ -138,26 +140,27 @@ const tooMuch = new InvalidRequest({
 
 /** A page at revision `at`, or at the present one, with the number of entries in the whole range if `page.count`. */
 export const pageLook = (
-  node: NodeState,
+  node: ReadableNode,
   page: Page,
   at: Revision | null
 ): Look<ListResult, Refused> => {
-  const { machine } = node
+  const { state } = node
+  const { machine } = state
   let read: PageAt | null = null
   let result: ListResult | null = null
   let count: CountAt | null = null
-  return measured(node, (consistency) => {
+  return measured(state, (consistency) => {
     if (at === null && result !== null && result.revision < machine.readableFrom) {
       result = null
       count = null
     }
-    const refusal = refusalAt(node, at ?? result?.revision ?? machine.revision)
+    const refusal = refusalAt(state, at ?? result?.revision ?? machine.revision)
     if (refusal !== null) return Exit.fail(refusal)
-    const most = machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY
+    const most = machine.hasPast ? workOf(state) : Number.POSITIVE_INFINITY
     if (result === null) {
       if (at === null) result = listPage(node, page, consistency)
       else {
-        read ??= new PageAt(node, page, at)
+        read ??= new PageAt(state, page, at)
         if (!read.goOn(most)) return null
         result = {
           entries: read.entries.map((entry) => withTime(node, entry)),
@@ -168,8 +171,8 @@ export const pageLook = (
       }
     }
     if (!page.count) return Exit.succeed(result)
-    count ??= new CountAt(node, page.scan, result.revision)
-    return count.goOn(countWorkOf(node)) ? Exit.succeed({ ...result, count: count.entries }) : null
+    count ??= new CountAt(state, page.scan, result.revision)
+    return count.goOn(countWorkOf(state)) ? Exit.succeed({ ...result, count: count.entries }) : null
   })
 }
 

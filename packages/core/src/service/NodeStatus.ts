@@ -5,9 +5,7 @@ import type { StoreMetrics } from "../DistKvStatus.ts"
 import type { Address } from "../domain/Identity.ts"
 import { findMember } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
-import type { Checkpointer } from "../node/Checkpointer.ts"
-import type { Committer } from "../node/Committer.ts"
-import type { SnapshotCounters } from "../node/SnapshotCounters.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 
 const roleName = (node: NodeState): RoleName => {
@@ -98,8 +96,8 @@ export interface CallCounters {
   overloaded: number
 }
 
-const storeMetricsOf = ({ applying: { counts }, machine, watches }: NodeState): StoreMetrics => ({
-  watches: watches.count,
+const storeMetricsOf = ({ applying: { counts }, machine }: NodeState, watches: number): StoreMetrics => ({
+  watches,
   leases: machine.leases.count,
   leasesExpired: counts.leasesExpired,
   ttlKeys: machine.ends.timedCount,
@@ -111,10 +109,7 @@ const storeMetricsOf = ({ applying: { counts }, machine, watches }: NodeState): 
 })
 
 export const metricsOf = (
-  node: NodeState,
-  committer: Committer,
-  checkpointer: Checkpointer,
-  snapshots: Readonly<SnapshotCounters>,
+  { checkpointer, committer, snapshots: { counters: snapshots }, state: node, watches }: RaftNode,
   calls: CallCounters
 ): NodeMetrics => ({
   electionsStarted: node.counters.elections,
@@ -153,6 +148,6 @@ export const metricsOf = (
   snapshotReceiving: snapshots.receiving,
   keys: node.machine.counters.keys,
   diskAvailableBytes: node.diskSpace.left,
-  store: storeMetricsOf(node),
+  store: storeMetricsOf(node, watches.count),
   peers: node.parts.transport.traffic()
 })

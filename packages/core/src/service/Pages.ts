@@ -2,18 +2,17 @@
 import type { Consistency, ListResult } from "../DistKv.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry } from "../domain/Entry.ts"
-import type { NodeState } from "../raft/roles/NodeState.ts"
 import { owned } from "../requests/Answers.ts"
 import type { Page } from "../requests/Page.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
-import { withTime } from "./TimeLeft.ts"
+import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
 /** The work of reading a row of a page, and of passing a change that is in no checkpoint yet, in bytes copied. */
 const rowWeight = 512
 const changeWeight = 16
 
-export const listPage = (state: NodeState, page: Page, consistency: Consistency): ListResult => {
-  const { machine, reads } = state
+export const listPage = (node: ReadableNode, page: Page, consistency: Consistency): ListResult => {
+  const { machine, reads } = node.state
   const isTimed = machine.ends.timedCount > 0
   const entries: Array<Entry> = []
   let bytes = 0
@@ -26,7 +25,7 @@ export const listPage = (state: NodeState, page: Page, consistency: Consistency)
       break
     }
     bytes += weight
-    entries.push(owned(isTimed ? withTime(state, entry) : entry))
+    entries.push(owned(isTimed ? withTime(node, entry) : entry))
   }
   reads.looked(bytes + rowWeight * entries.length + changeWeight * machine.changes)
   return { entries, more, revision: machine.revision, consistency }

@@ -21,12 +21,12 @@ import { withTime } from "./TimeLeft.ts"
 
 /** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
 const lookUp = (
-  state: RaftNode["state"],
+  node: RaftNode,
   key: Key,
   consistency: ReadEntry["consistency"],
   isCopied = false
 ): Exit.Exit<ReadEntry, KeyNotFound> => {
-  const { machine, reads } = state
+  const { machine, reads } = node.state
   const { revision } = machine
   const entry = machine.get(key)
   if (entry === undefined) return Exit.fail(answered(() => new KeyNotFound({ key, revision, consistency })))
@@ -35,7 +35,7 @@ const lookUp = (
   const value = isCopied ? new Uint8Array(entry.value) : entry.value
   reads.looked(value.length)
   const found = { key, value, createRevision, modRevision, version, leaseId, revision, consistency }
-  return Exit.succeed(machine.ends.timedCount === 0 ? found : withTime(state, found))
+  return Exit.succeed(machine.ends.timedCount === 0 ? found : withTime(node, found))
 }
 
 /** Reads at revision `at`, or at the present one. `begin` makes the state of one run. */
@@ -70,7 +70,7 @@ export const makeDirectGet = (node: RaftNode, calls: Calls): DirectCalls["get"] 
     if (at instanceof InvalidRequest) return done(Exit.fail(at))
     if (demand instanceof InvalidRequest) return done(Exit.fail(demand))
     if (!hasFeature(state.membership, "past")) return done(Exit.fail(unsupportedYet("past")))
-    const look = lookInPast(demand, entryLook(state, key, at!))
+    const look = lookInPast(demand, entryLook(node, key, at!))
     calls.beginRead<ReadEntry, KeyNotFound | Compacted | InvalidRequest>(
       demandAt(state, demand, at!),
       deadlineOf("read", options),
@@ -83,7 +83,7 @@ export const makeDirectGet = (node: RaftNode, calls: Calls): DirectCalls["get"] 
     if (checked instanceof InvalidRequest) return done(Exit.fail(checked))
     if (options?.atRevision !== undefined) return getPast(checked, options, done)
     const timeout = deadlineOf("read", options)
-    calls.beginRead(demandOf(options), timeout, (consistency) => lookUp(state, checked, consistency), done)
+    calls.beginRead(demandOf(options), timeout, (consistency) => lookUp(node, checked, consistency), done)
   }
   // Only a read of the past fails with `Compacted`.
   return get as DirectCalls["get"]
@@ -92,21 +92,20 @@ export const makeDirectGet = (node: RaftNode, calls: Calls): DirectCalls["get"] 
 type Reads = Pick<DistKv["Service"], "get" | "getMany" | "list">
 
 export const readsOf = (node: RaftNode, calls: Calls): Reads => {
-  const { state } = node
   const get = (key: string, options?: Parameters<Reads["get"]>[1] & AtRevision) => {
     const checked = keyOf(key)
     if (checked instanceof InvalidRequest) return Effect.fail(checked)
     const demand = demandOf(options)
     const timeout = deadlineOf("read", options)
     return options?.atRevision === undefined
-      ? calls.read(demand, timeout, (consistency) => lookUp(state, checked, consistency, true))
+      ? calls.read(demand, timeout, (consistency) => lookUp(node, checked, consistency, true))
       : readAt(
         node,
         calls,
         demand,
         timeout,
         atOf(options),
-        () => entryLook(state, checked, options.atRevision as Revision)
+        () => entryLook(node, checked, options.atRevision as Revision)
       )
   }
   const list = (options?: ListOptions & AtRevision): Effect.Effect<ListResult, ReadError | Compacted> => {
@@ -116,8 +115,8 @@ export const readsOf = (node: RaftNode, calls: Calls): Reads => {
     const demand = demandOf(options, true)
     const at = atOf(options)
     return at === null && !page.count
-      ? calls.read(demand, timeout, (consistency) => Exit.succeed(listPage(state, page, consistency)))
-      : readAt(node, calls, demand, timeout, at, () => pageLook(state, page, at as Revision | null))
+      ? calls.read(demand, timeout, (consistency) => Exit.succeed(listPage(node, page, consistency)))
+      : readAt(node, calls, demand, timeout, at, () => pageLook(node, page, at as Revision | null))
   }
   return {
     // Without `atRevision`, these do not fail with `Compacted`: a read of the present starts again.
@@ -129,7 +128,7 @@ export const readsOf = (node: RaftNode, calls: Calls): Reads => {
       const at = atOf(options)
       const demand = demandOf(options, true)
       const timeout = deadlineOf("read", options)
-      return readAt(node, calls, demand, timeout, at, () => manyLook(state, checked, at as Revision | null))
+      return readAt(node, calls, demand, timeout, at, () => manyLook(node, checked, at as Revision | null))
     }
   }
 }
@@ -142,7 +141,7 @@ export const copiesOf =
     const demand = demandOf(options, true)
     const readPage = (page: Page, at: Revision | null) =>
       readAt(node, calls, demand, timeout, at, () => {
-        const look = pageLook(node.state, page, at)
+        const look = pageLook(node, page, at)
         return (consistency) => {
           const exit = look(consistency)
           return exit === null ? null : Exit.map(exit, (result) => ({ result, applied: node.state.machine.applied }))

@@ -85,7 +85,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
     lease: leaseOver(leases),
     txn: txnOver(txn),
     status: alive(() => status()),
-    metrics: alive(() => metricsOf(state, node.committer, node.checkpointer, node.snapshots.counters, calls.counters)),
+    metrics: alive(() => metricsOf(node, calls.counters)),
     join: (address, options) => Administration.join(node, address, options),
     members: {
       list: alive(() => memberStatuses(state)),

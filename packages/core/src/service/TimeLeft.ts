@@ -1,9 +1,13 @@
-/** Adds to entries how long they live. */
+/** Adds the remaining time to live. */
 import type { Entry } from "../domain/Entry.ts"
-import type { NodeState } from "../raft/roles/NodeState.ts"
+import type { Assembly } from "../node/Assembly.ts"
+
+/** The parts of a node that a read of entries needs. */
+export type ReadableNode = Pick<Assembly, "state" | "storeClock">
 
 /** The entry with its time to live, if it is the present one of its key and has one. */
-export const withTime = <E extends Entry>({ machine, now, parts, storeClock }: NodeState, entry: E): E => {
+export const withTime = <E extends Entry>({ state, storeClock }: ReadableNode, entry: E): E => {
+  const { machine, now, parts } = state
   const time = machine.ends.timeOf(entry.key, entry.modRevision)
   if (time === undefined) return entry
   const at = Math.max(now, parts.clock())

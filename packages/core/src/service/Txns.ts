@@ -106,12 +106,12 @@ const copied = (response: TxnResponse, copy: (entry: Entry) => Entry): TxnRespon
 }
 
 const resultOf = (
-  node: NodeState,
+  node: RaftNode,
   succeeded: boolean,
   revision: Revision,
   responses: ReadonlyArray<TxnResponse>
 ): TxnResult => {
-  const isTimed = node.machine.ends.timedCount > 0
+  const isTimed = node.state.machine.ends.timedCount > 0
   const copy = (entry: Entry): Entry => owned(isTimed ? withTime(node, entry) : entry)
   return { succeeded, revision, responses: responses.map((response) => copied(response, copy)) }
 }
@@ -163,7 +163,7 @@ class TxnCall {
       Effect.suspend(() => calls.read(linearizable, this.left, txnLook(node.state, command))),
       ({ end, revision }) =>
         end._tag === "Executed"
-          ? Effect.succeed(resultOf(node.state, end.succeeded, revision, end.responses ?? []))
+          ? Effect.succeed(resultOf(node, end.succeeded, revision, end.responses ?? []))
           : Effect.fail(refusedTxn(end, command))
     )
   }
@@ -188,7 +188,7 @@ class TxnCall {
   }
 
   private write(command: Command, resume: Resume): void {
-    const { calls, node: { state }, place } = this
+    const { calls, node, place } = this
     calls.beginWrite<TxnDone, Refused>(
       command,
       this.left,
@@ -211,8 +211,8 @@ class TxnCall {
         const { responses, revision, succeeded } = exit.value
         resume(
           responses
-            ? Exit.succeed(resultOf(state, succeeded, revision, responses))
-            : Effect.map(this.again(exit.value), (found) => resultOf(state, succeeded, revision, found))
+            ? Exit.succeed(resultOf(node, succeeded, revision, responses))
+            : Effect.map(this.again(exit.value), (found) => resultOf(node, succeeded, revision, found))
         )
       }
     )

@@ -71,7 +71,7 @@ class Feed implements WatchFeed {
   }
 
   ask(notify: () => void): void {
-    if (!this.isClosed) this.source.node.state.watches.ask(this.watcher!, notify)
+    if (!this.isClosed) this.source.node.watches.ask(this.watcher!, notify)
   }
 
   withdraw(): void {
@@ -80,27 +80,27 @@ class Feed implements WatchFeed {
 
   take(): Messages | WatchError {
     const [first, ...others] = this.watcher!.takeChanges()
-    return first === undefined ? this.source.node.state.watches.failureOf(this.watcher!)! : [first, ...others]
+    return first === undefined ? this.source.node.watches.failureOf(this.watcher!)! : [first, ...others]
   }
 
   progress(): WatchMessage | null {
     const { node } = this.source
-    const revision = hasContact(node) ? node.state.watches.deliveredUpTo(this.watcher!) : null
+    const revision = hasContact(node) ? node.watches.deliveredUpTo(this.watcher!) : null
     return revision === null ? null : { _tag: "Progress", revision }
   }
 
   close(): void {
     this.isClosed = true
-    if (this.watcher !== null) this.source.node.state.watches.close(this.watcher)
+    if (this.watcher !== null) this.source.node.watches.close(this.watcher)
   }
 
   private open(since: Revision): WatchError | null {
     const { isRemote, node } = this.source
-    const { machine: { counters: { compactRevision } }, watches } = node.state
+    const { compactRevision } = node.state.machine.counters
     if (since <= compactRevision) return answered(() => new Compacted({ compactRevision }))
     const { interval, previous, wanted } = this.watch
     const { stream } = this.served
-    if (!this.isClosed) this.watcher = watches.open({ interval, wanted, previous, since, isRemote, stream })
+    if (!this.isClosed) this.watcher = node.watches.open({ interval, wanted, previous, since, isRemote, stream })
     return null
   }
 }

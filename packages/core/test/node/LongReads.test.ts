@@ -16,11 +16,11 @@ const page = {
 
 describe("a count without a readable past", () => {
   it("takes several turns, and begins again if something changes meanwhile", () => {
-    const { node } = new NodeHarness({ turnWork: 64 * 1024 })
+    const { assembly, node } = new NodeHarness({ turnWork: 64 * 1024 })
     const keys = 5000
     for (let i = 1; i <= keys; i++) node.machine.apply(put(1, i))
     assert.isFalse(node.machine.hasPast)
-    const look = pageLook(node, page, null)
+    const look = pageLook(assembly, page, null)
     assert.isNull(look("stale"))
     node.machine.apply(put(1, keys + 1))
     let calls = 1
@@ -33,20 +33,20 @@ describe("a count without a readable past", () => {
 
 /** A node that keeps the past, with keys whose values are in memory and each take a read's share of a turn. */
 const withLargeValues = () => {
-  const { node } = new NodeHarness({ turnWork: 64 * 1024 })
+  const { assembly, node } = new NodeHarness({ turnWork: 64 * 1024 })
   const { machine } = node
   machine.apply(configure(1, 1, { ...node.membership, features: ownFeatures }))
   const keys = ["a", "b", "c", "d"] as Array<Key>
   const setAll = () => keys.forEach((key) => machine.apply(put(1, machine.applied + 1, key, 16 * 1024)))
   setAll()
-  return { node, keys, setAll, revision: machine.revision }
+  return { assembly, keys, setAll, revision: machine.revision }
 }
 
 describe("a read of several keys", () => {
   // fails-with: many-of-several-revisions
   it("keeps the revision of its first turn while all of them change", () => {
-    const { keys, node, revision, setAll } = withLargeValues()
-    const look = manyLook(node, keys, null)
+    const { assembly, keys, revision, setAll } = withLargeValues()
+    const look = manyLook(assembly, keys, null)
     assert.isNull(look("stale"))
     setAll()
     let exit = look("stale")
@@ -59,10 +59,10 @@ describe("a read of several keys", () => {
 
   // fails-with: cached-values-cost-nothing
   it("takes a turn for each large value, of the present and of the past", () => {
-    const { keys, node, revision, setAll } = withLargeValues()
+    const { assembly, keys, revision, setAll } = withLargeValues()
     setAll()
     for (const at of [null, revision]) {
-      const look = manyLook(node, keys, at)
+      const look = manyLook(assembly, keys, at)
       assert.deepStrictEqual(keys.map(() => look("stale") !== null), [false, false, false, true])
     }
   })

@@ -12,6 +12,7 @@ import type { AdminCommand, AdminResult, PeerMessage, PeerMessageOf } from "../.
 import type { LogIndex, Revision } from "../../src/domain/Position.ts"
 import type { SnapshotId } from "../../src/domain/Snapshot.ts"
 import { TermRuns } from "../../src/domain/TermRuns.ts"
+import { assemble, type Assembly } from "../../src/node/Assembly.ts"
 import type { LogWrite } from "../../src/ports/LogStore.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import type { DurableClaim } from "../../src/ports/Transport.ts"
@@ -21,10 +22,9 @@ import { MembershipLog } from "../../src/raft/membership/MembershipLog.ts"
 import type { PendingRead, ReadSettlement } from "../../src/raft/reads/PendingReads.ts"
 import { Admission } from "../../src/raft/roles/Admission.ts"
 import { Candidate } from "../../src/raft/roles/Candidate.ts"
-import { Follower } from "../../src/raft/roles/Follower.ts"
 import { Leader } from "../../src/raft/roles/Leader.ts"
 import type { NodeMessage } from "../../src/raft/roles/NodeMessage.ts"
-import { type NodeParts, NodeState } from "../../src/raft/roles/NodeState.ts"
+import type { NodeParts, NodeState } from "../../src/raft/roles/NodeState.ts"
 import { Outsider } from "../../src/raft/roles/Outsider.ts"
 import type { RoleBehaviour } from "../../src/raft/roles/Turn.ts"
 import type { SnapshotTasks } from "../../src/raft/snapshots/SnapshotTasks.ts"
@@ -58,6 +58,7 @@ interface Sent<M extends PeerMessage = PeerMessage> {
 }
 
 export class NodeHarness {
+  readonly assembly: Assembly
   readonly node: NodeState
   now = 0
   /** When the disk's running commit began, or null. */
@@ -104,7 +105,7 @@ export class NodeHarness {
     this.disk = { ...hardState, last: terms.length }
     let drawn = 0
     const id = idOf(1)
-    this.node = new NodeState({
+    this.assembly = assemble({
       id,
       incarnation: incarnationOf(id),
       publicKey: member(id).publicKey,
@@ -152,7 +153,8 @@ export class NodeHarness {
       random: () => random[Math.min(drawn++, random.length - 1)]!,
       clock: () => this.now,
       observer: null
-    })
+    }, null)
+    this.node = this.assembly.state
     if (options.sessionless === true) this.node.session.askAgainAt = Number.POSITIVE_INFINITY
     this.role = this.play()
     this.role.endTurn()
@@ -268,14 +270,14 @@ export class NodeHarness {
   }
 
   private play(): RoleBehaviour {
-    const { node } = this
+    const { assembly: { roles }, node } = this
     switch (node.role) {
       case "Follower":
-        return node.clusterId === null ? new Outsider(node) : new Follower(node)
+        return node.clusterId === null ? new Outsider(node) : roles.follow()
       case "Candidate":
         return new Candidate(node)
       case "Leader":
-        return new Leader(node, () => {})
+        return roles.lead(() => {})
     }
   }
 

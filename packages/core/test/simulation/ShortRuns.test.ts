@@ -29,6 +29,24 @@ describe("a time to live", () => {
     })
   }
 
+  it("loses no time at a close while the disk is busy with an earlier entry", () => {
+    const cluster = SimCluster.make({ nodes: 1, settings: { electionTimeout: "2 seconds" } })
+    const id = leaderOf(cluster)
+    const node = cluster.node(id)
+    cluster.call(id, set("k", "", { ttl }))
+    cluster.run(900)
+    node.disk.logDevice.hang()
+    // The clock is logged after a second.
+    cluster.run(900)
+    node.close()
+    cluster.run(500)
+    node.disk.logDevice.resume()
+    cluster.until("the node has closed", () => !node.isRunning)
+    cluster.restart(id)
+    cluster.until("it leads", () => cluster.leaderServes())
+    assert.isBelow(cluster.call(id, DistKv.use((kv) => kv.get("k"))).expiresInMs!, ttl - 1600)
+  })
+
   it("loses less than half of a run that ends with a crash", () => {
     assert.isAbove(timePassed(1, 3500, (cluster, id) => cluster.crash(id)), runs * 3500 / 2)
   })

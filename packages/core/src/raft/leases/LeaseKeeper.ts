@@ -24,7 +24,7 @@ import { isQuorum } from "../rules/Quorum.ts"
 import { ReadQueue } from "../rules/ReadIndex.ts"
 import { LeaseEnds } from "./LeaseEnds.ts"
 import { revocationsIn } from "./Revocations.ts"
-import { allowanceFor } from "./StoreClock.ts"
+import { allowanceFor, type StoreClock } from "./StoreClock.ts"
 
 /** The most leases that are taken over, and the most whose end is decided, with one heartbeat. */
 const leasesAtOnce = 1000
@@ -46,6 +46,7 @@ interface Asked {
 
 export class LeaseKeeper {
   private readonly node: NodeState
+  private readonly storeClock: StoreClock
   private readonly term: Term
   private readonly log: LeaderLog
   private readonly replication: Replication
@@ -70,8 +71,9 @@ export class LeaseKeeper {
   /** The store's time when this leader began. */
   private beganMs = 0
 
-  constructor(node: NodeState, log: LeaderLog, replication: Replication) {
+  constructor(node: NodeState, storeClock: StoreClock, log: LeaderLog, replication: Replication) {
     this.node = node
+    this.storeClock = storeClock
     this.term = node.term
     this.log = log
     this.replication = replication
@@ -167,7 +169,7 @@ export class LeaseKeeper {
     for (const request of this.early) node.changes.wait(request)
     for (const { request } of [...this.held, ...this.asked.drain().reads]) node.changes.wait(request)
     // If it leads again, it goes on from here. The log's time may be much older.
-    if (this.hasBegun) node.storeClock.hear({ term: this.term, ms: this.clock }, node.now)
+    if (this.hasBegun) this.storeClock.hear({ term: this.term, ms: this.clock }, node.now)
   }
 
   private answer(round: number): void {
@@ -204,7 +206,7 @@ export class LeaseKeeper {
   }
 
   private get clock(): number {
-    return Math.floor(this.node.storeClock.time(this.node.now))
+    return Math.floor(this.storeClock.time(this.node.now))
   }
 
   private isAnswered(round: number): boolean {
@@ -213,9 +215,9 @@ export class LeaseKeeper {
 
   private begin(): boolean {
     if (!this.log.hasAppliedOwn) return false
-    const { machine: { leases }, now, storeClock, term } = this.node
+    const { machine: { leases }, now, term } = this.node
     this.hasBegun = true
-    storeClock.lead(term, leases.clock, now)
+    this.storeClock.lead(term, leases.clock, now)
     this.beganMs = this.clock
     this.inherited = leases.values()
     leases.observer = {

@@ -14,10 +14,12 @@ import { historyToCut } from "../../store/keys/HistoryLimits.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
+import type { WriteTraces } from "../writes/WriteTraces.ts"
 
 export class LeaderLog {
   uncommittedBytes = 0
   private readonly node: NodeState
+  private readonly traces: WriteTraces
   private readonly firstIndex: LogIndex
   /** The entry that last cut the history. The next cut waits until this one is applied. */
   private cutIndex = 0 as LogIndex
@@ -25,8 +27,9 @@ export class LeaderLog {
   private fresh: Array<LogEntry> = []
 
   /** Begins with an entry of the leader's own term, without which it can commit nothing (§5.4.2, thesis §6.4). */
-  constructor(node: NodeState) {
+  constructor(node: NodeState, traces: WriteTraces) {
     this.node = node
+    this.traces = traces
     this.firstIndex = this.add({ _tag: "NoOp" })
   }
 
@@ -74,7 +77,7 @@ export class LeaderLog {
     }
     const { index } = this.append(write.record)
     writes.log(write, index, term)
-    if (write.trace !== null) this.node.traces.logged(write.trace, { index, term })
+    if (write.trace !== null) this.traces.logged(write.trace, { index, term })
     return true
   }
 

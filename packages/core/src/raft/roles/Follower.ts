@@ -6,12 +6,13 @@
  * holds for empty and repeated appends too.
  */
 import { feature } from "../../domain/Features.ts"
+import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
+import type { StoreClock } from "../leases/StoreClock.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
 import { matchAppend } from "../rules/LogMatching.ts"
-import { WatchedEntries } from "../watches/WatchedEntries.ts"
 import { answerUnled, passOn, takeAnswer } from "../writes/ForwardedRequests.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
@@ -20,8 +21,22 @@ import { answerVote, higherTerm, isForMembers, mayListen, refuseStale, takeRefus
 import { Testimony } from "./StateDigestCheck.ts"
 import type { RoleBehaviour } from "./Turn.ts"
 
+/** Decides if the follower asks its leader to announce each commit at once, and not with the next append. */
+export interface CommitInterest {
+  /** The leader has sent these entries. */
+  appended(entries: ReadonlyArray<LogEntry>): void
+  /** True if a report to the leader is needed before it is due. */
+  readonly isUrgent: boolean
+  /** Called for each report. Returns true if it shall ask. */
+  report(): boolean
+  /** A new term has begun. */
+  reset(): void
+}
+
 export class Follower implements RoleBehaviour {
   private readonly node: NodeState
+  private readonly storeClock: Pick<StoreClock, "hear">
+  private readonly watched: CommitInterest
   private readonly testimony: Testimony
   /** The highest index up to which this log is known to match the leader's. */
   private matched = 0 as LogIndex
@@ -34,7 +49,6 @@ export class Follower implements RoleBehaviour {
   /** The last index that this node has acknowledged. */
   private acknowledged = 0 as LogIndex
   private reportAt = 0
-  private watched: WatchedEntries
   /**
    * Pre-vote requests are answered at the end of the turn. After a pause of this process, a message of the leader may
    * lie behind them in the inbox.
@@ -43,10 +57,11 @@ export class Follower implements RoleBehaviour {
   /** Election timeouts that passed without a campaign because another node would make a better leader. */
   private deferred = 0
 
-  constructor(node: NodeState) {
+  constructor(node: NodeState, storeClock: Pick<StoreClock, "hear">, watched: CommitInterest) {
     this.node = node
+    this.storeClock = storeClock
+    this.watched = watched
     this.testimony = new Testimony(node)
-    this.watched = new WatchedEntries(node)
   }
 
   step(message: NodeMessage): void {
@@ -145,7 +160,7 @@ export class Follower implements RoleBehaviour {
     this.rejection = null
     this.acknowledged = 0 as LogIndex
     this.reportAt = 0
-    this.watched = new WatchedEntries(this.node)
+    this.watched.reset()
   }
 
   private append(envelope: Envelope, request: PeerMessageOf<"AppendRequest">): void {
@@ -159,7 +174,7 @@ export class Follower implements RoleBehaviour {
       node.election.heardLeader()
     }
     node.heardCommit(request.committed)
-    if (request.clock !== undefined) node.storeClock.hear({ term: request.term, ms: request.clock }, node.now)
+    if (request.clock !== undefined) this.storeClock.hear({ term: request.term, ms: request.clock }, node.now)
     const { entries, previous } = request
     const match = matchAppend(node.log, previous, entries)
     if (match._tag === "Rejected") {

@@ -10,6 +10,7 @@ import type { Envelope } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { needsClock } from "../../store/Commands.ts"
 import { LeaseKeeper, type LeaseRequest } from "../leases/LeaseKeeper.ts"
+import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"
 import { Replication } from "../log/Replication.ts"
 import { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
@@ -20,6 +21,7 @@ import { peerRequest, takeAnswer } from "../writes/ForwardedRequests.ts"
 import { admitForwarded, refuseShed } from "../writes/Forwarding.ts"
 import { answerInquiry } from "../writes/LateAnswers.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
+import type { WriteTraces } from "../writes/WriteTraces.ts"
 import { takeBackgroundEvent } from "./BackgroundEvents.ts"
 import { LeaderHealth } from "./LeaderHealth.ts"
 import type { Leadership } from "./Leadership.ts"
@@ -30,6 +32,9 @@ import { answerVote, higherTerm, mayListen, refuseStale } from "./PeerRules.ts"
 import { StateDigestCheck } from "./StateDigestCheck.ts"
 import { sweep } from "./Sweeping.ts"
 import type { RoleBehaviour } from "./Turn.ts"
+
+/** Reads entries that have left the memory, for a follower. `EntriesRead` follows. */
+export type ReadForPeer = (id: NodeId, from: LogIndex) => void
 
 export class Leader implements Leadership, RoleBehaviour {
   private readonly node: NodeState
@@ -42,9 +47,11 @@ export class Leader implements Leadership, RoleBehaviour {
   private readonly reads: LeaderReads
   private readonly reporting: Reporting
   private readonly leases: LeaseKeeper
+  private readonly traces: WriteTraces
 
-  constructor(node: NodeState, readForPeer: (id: NodeId, from: LogIndex) => void) {
+  constructor(node: NodeState, storeClock: StoreClock, traces: WriteTraces, readForPeer: ReadForPeer) {
     this.node = node
+    this.traces = traces
     node.setLeader(node.id)
     this.replication = new Replication(node, readForPeer)
     this.changes = new MembershipChanges(node, this.replication, (membership) => this.configure(membership))
@@ -53,10 +60,10 @@ export class Leader implements Leadership, RoleBehaviour {
     this.digestCheck = new StateDigestCheck(node)
     this.reporting = new Reporting(node, this.replication, this.changes.promotion)
     node.leadership = this
-    this.log = new LeaderLog(node)
+    this.log = new LeaderLog(node, traces)
     this.replication.beginRound()
     this.reads = new LeaderReads(node, this.replication)
-    this.leases = new LeaseKeeper(node, this.log, this.replication)
+    this.leases = new LeaseKeeper(node, storeClock, this.log, this.replication)
     this.takeWaiting()
   }
 
@@ -196,7 +203,7 @@ export class Leader implements Leadership, RoleBehaviour {
         if (message.term === node.term) this.digestCheck.receive(from, message)
         return
       case "ForwardRequest":
-        return this.takeForwarded(admitForwarded(node, from, message))
+        return this.takeForwarded(admitForwarded(node, this.traces, from, message))
       case "ForwardInquiry":
         return answerInquiry(node, from, message)
       case "ReadIndexRequest":

@@ -19,11 +19,9 @@ import type { Role } from "../../domain/Role.ts"
 import type { RecentHistory } from "../../ports/HistoryFloor.ts"
 import type { HardState, LogWrite } from "../../ports/LogStore.ts"
 import type { DurableClaim } from "../../ports/Transport.ts"
-import type { Spans } from "../../Spans.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 import { RecentRevisions } from "../../store/keys/RecentRevisions.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
-import { StoreClock } from "../leases/StoreClock.ts"
 import { Backlog } from "../log/Backlog.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
 import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
@@ -33,11 +31,9 @@ import { PendingChanges } from "../membership/PendingChanges.ts"
 import { PendingReads } from "../reads/PendingReads.ts"
 import { SnapshotReceiving } from "../snapshots/SnapshotReceiving.ts"
 import type { SnapshotTasks } from "../snapshots/SnapshotTasks.ts"
-import { Watches } from "../watches/Watches.ts"
 import { ForwardFilter } from "../writes/ForwardFilter.ts"
 import { MemberSession } from "../writes/MemberSession.ts"
 import { PendingWrites } from "../writes/PendingWrites.ts"
-import { WriteTraces } from "../writes/WriteTraces.ts"
 import type { Admission } from "./Admission.ts"
 import { Applying } from "./Applying.ts"
 import { Conditions } from "./Conditions.ts"
@@ -46,6 +42,7 @@ import { ElectionTimeout, type ElectionTimeoutParts } from "./ElectionTimeout.ts
 import type { Leadership } from "./Leadership.ts"
 import type { Persisted } from "./NodeMessage.ts"
 import type { NodeObserver, NodeView } from "./Observer.ts"
+import type { RaftListener } from "./RaftListener.ts"
 import { Turn, type TurnParts } from "./Turn.ts"
 import { viewOf } from "./viewOf.ts"
 
@@ -90,8 +87,6 @@ export interface NodeParts extends OwnMembershipParts, TurnParts, ElectionTimeou
   /** Makes the cluster id received from a leader durable. `Adopted` follows. */
   readonly adopt: (clusterId: ClusterId) => void
   readonly observer: NodeObserver | null
-  /** Absent if the node has no tracer. */
-  readonly spans?: Spans | undefined
 }
 
 export interface DiskSpace {
@@ -115,7 +110,6 @@ export class NodeState {
   readonly changes = new PendingChanges()
   readonly forwardFilter: ForwardFilter
   readonly counters: Counters = zeroCounters()
-  readonly traces = new WriteTraces()
   readonly conditions = new Conditions()
 
   role: Role = "Follower"
@@ -126,7 +120,6 @@ export class NodeState {
   commit: LogIndex
   readonly backlog = new Backlog()
   readonly recent = new RecentRevisions()
-  readonly storeClock: StoreClock
   readonly disk: Durability
   closing = false
   diskSpace: DiskSpace = { isFull: false, left: null }
@@ -135,14 +128,15 @@ export class NodeState {
 
   readonly applying = new Applying(this)
   readonly receiving = new SnapshotReceiving(this)
-  readonly watches = new Watches(this)
   readonly election: ElectionTimeout
   readonly view: NodeView
+  private readonly listener: RaftListener
   /** Starts at a random number, so that a late reply to an earlier run of the process matches no request. */
   private lastRequestId: number
 
-  constructor(parts: NodeParts) {
+  constructor(parts: NodeParts, listener: RaftListener) {
     this.parts = parts
+    this.listener = listener
     this.id = parts.id
     this.log = parts.log
     this.machine = parts.machine
@@ -153,7 +147,6 @@ export class NodeState {
     this.forwardFilter = new ForwardFilter(parts.hardState.term)
     this.disk = new Durability({ ...parts.hardState, index: parts.log.last })
     this.commit = parts.machine.applied
-    this.storeClock = new StoreClock(parts.clockDrift, parts.clock())
     this.turn = new Turn(parts)
     this.session = new MemberSession(Math.floor(parts.random() * 2 ** 52))
     this.writes = new PendingWrites(this.session, parts.limits.inflightBytes)
@@ -247,7 +240,7 @@ export class NodeState {
   append(entry: LogEntry): void {
     this.log.push(entry)
     this.disk.push(entry)
-    this.machine.tokenChanges.logged(entry)
+    this.listener.appended(entry)
     if (entry.kind !== commandKind.Configure) return
     const command = decodeCommand(entry.record)
     if (command._tag === "Configure") {
@@ -283,7 +276,7 @@ export class NodeState {
   /** Notes that a write has become durable. */
   persisted(message: Persisted): void {
     this.disk.persisted(message, this.termAt)
-    this.traces.durable.reach(this.durable.index, this.log)
+    this.listener.persisted(this.durable.index)
   }
 
   /** Raises the commit index, but not beyond the log. */
@@ -291,7 +284,7 @@ export class NodeState {
     const target = Math.min(index, this.log.last) as LogIndex
     if (target <= this.commit) return
     this.commit = target
-    this.traces.committed.reach(target, this.log)
+    this.listener.committed(target)
     if (this.ownMembership.commitTo(target)) this.forgetStrangers()
   }
 
@@ -325,7 +318,7 @@ export class NodeState {
     if (!this.isIdle) this.parts.watchDeadlines()
     this.writes.release()
     if (this.reads.release(!this.machine.isReplacing)) this.turn.goOn()
-    this.watches.endTurn()
+    this.listener.turnEnded()
     this.parts.transport.flush()
   }
 

@@ -10,13 +10,18 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { LogStore } from "../../ports/LogStore.ts"
 import { Candidate } from "./Candidate.ts"
-import { Follower } from "./Follower.ts"
-import { Leader } from "./Leader.ts"
+import type { Leader, ReadForPeer } from "./Leader.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
 import { Outsider } from "./Outsider.ts"
 import { electionTimer, heartbeatTimer } from "./Timers.ts"
 import type { RoleBehaviour } from "./Turn.ts"
+
+/** Creates the roles that need more than Raft's state. */
+export interface Roles {
+  readonly follow: () => RoleBehaviour
+  readonly lead: (readForPeer: ReadForPeer) => Leader
+}
 
 type Inbox = Queue.Queue<NodeMessage>
 
@@ -25,20 +30,29 @@ const catchUpBytes = 1024 * 1024
 
 export const play = Effect.fnUntraced(function*(
   node: NodeState,
+  roles: Roles,
   inbox: Inbox
 ): Effect.fn.Return<never, StorageFailed, LogStore> {
   while (true) {
     const role = node.role
     yield* Effect.scoped(
-      role === "Leader" ? lead(node, inbox) : role === "Candidate" ? campaign(node, inbox) : follow(node, inbox)
+      role === "Leader"
+        ? lead(node, roles, inbox)
+        : role === "Candidate"
+        ? campaign(node, inbox)
+        : follow(node, roles, inbox)
     )
     yield* Effect.logDebug(`${node.id} ${role} -> ${node.role} in term ${node.term}`)
   }
 })
 
-const follow = Effect.fnUntraced(function*(node: NodeState, inbox: Inbox): Effect.fn.Return<void, never, Scope.Scope> {
+const follow = Effect.fnUntraced(function*(
+  node: NodeState,
+  roles: Roles,
+  inbox: Inbox
+): Effect.fn.Return<void, never, Scope.Scope> {
   yield* Effect.forkScoped(electionTimer(node))
-  yield* pump(node, inbox, node.clusterId === null ? new Outsider(node) : new Follower(node))
+  yield* pump(node, inbox, node.clusterId === null ? new Outsider(node) : roles.follow())
 })
 
 const campaign = Effect.fnUntraced(
@@ -51,6 +65,7 @@ const campaign = Effect.fnUntraced(
 
 const lead = Effect.fnUntraced(function*(
   node: NodeState,
+  roles: Roles,
   inbox: Inbox
 ): Effect.fn.Return<void, StorageFailed, Scope.Scope | LogStore> {
   const store = yield* LogStore
@@ -64,7 +79,7 @@ const lead = Effect.fnUntraced(function*(
       )
     )
   }
-  const leader = new Leader(node, readForPeer)
+  const leader = roles.lead(readForPeer)
   yield* Effect.forkScoped(heartbeatTimer(node))
   // If a peer's fiber fails, the log is damaged. That ends the node, not only the fiber.
   yield* Effect.raceFirst(pump(node, inbox, leader), Effect.andThen(FiberMap.join(peers), Effect.never))

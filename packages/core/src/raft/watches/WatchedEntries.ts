@@ -1,6 +1,6 @@
 /**
- * Whether a follower's watches wait for a commit. If so, it asks its leader to tell it of commits at once. That costs
- * an append and its reply for each, so it asks only while the entries that it gets may change watched keys.
+ * Tracks if a follower's watches wait for a commit. If so, the follower asks its leader to announce commits at once.
+ * Each announcement costs an append and its reply, so it asks only while new entries may change watched keys.
  *
  * Invariant: if an entry that is not known to be committed may change a watched key, the last report has asked, or
  * `isUrgent` is true.
@@ -10,25 +10,35 @@ import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { definitionOf } from "../../store/Commands.ts"
 import { testPutKey } from "../../store/commands/Put.ts"
+import type { CommitInterest } from "../roles/Follower.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import type { Watches } from "./Watches.ts"
 
-export class WatchedEntries {
+export class WatchedEntries implements CommitInterest {
   private readonly node: NodeState
+  private readonly watches: Watches
   /** The last entry that may change a watched key. */
   private last = 0 as LogIndex
-  /** `Watches.opened` at the last look. */
+  /** `Watches.opened` at the last check. */
   private opened = 0
   private hasAsked = false
   /** The commit index at the last report. */
   private reported = 0 as LogIndex
 
-  constructor(node: NodeState) {
+  constructor(node: NodeState, watches: Watches) {
     this.node = node
+    this.watches = watches
   }
 
-  /** Looks at the entries of an append. */
+  reset(): void {
+    this.last = 0 as LogIndex
+    this.opened = 0
+    this.hasAsked = false
+    this.reported = 0 as LogIndex
+  }
+
   appended(entries: ReadonlyArray<LogEntry>): void {
-    const { commit, machine, watches } = this.node
+    const { node: { commit, machine }, watches } = this
     if (watches.count === 0) return
     for (const entry of entries) {
       if (entry.index <= commit || entry.index <= this.last) continue
@@ -38,12 +48,11 @@ export class WatchedEntries {
     }
   }
 
-  /** True if a report is needed before it is due. */
   get isUrgent(): boolean {
     return !this.hasAsked && this.isWatchedAfter(this.node.commit)
   }
 
-  /** Returns true if the report shall ask. It goes on asking if there was a watched entry since the last one. */
+  /** Keeps asking if there was a watched entry since the last report. */
   report(): boolean {
     this.hasAsked = this.isWatchedAfter(this.reported)
     this.reported = this.node.commit
@@ -51,7 +60,7 @@ export class WatchedEntries {
   }
 
   private isWatchedAfter(index: LogIndex): boolean {
-    const { log, watches } = this.node
+    const { node: { log }, watches } = this
     if (watches.count === 0) return false
     // Entries that came before a watch were not compared with its range.
     if (watches.opened !== this.opened) this.last = log.last

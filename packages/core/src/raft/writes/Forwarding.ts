@@ -22,7 +22,7 @@ import { encodeCommand, forwardedCommand, missingFeature } from "../../store/Com
 import type { NodeState } from "../roles/NodeState.ts"
 import { mayListen } from "../roles/PeerRules.ts"
 import { type PendingWrite, pendingWrite } from "./PendingWrite.ts"
-import { continueTrace } from "./WriteTraces.ts"
+import type { CallTrace, WriteTraces } from "./WriteTraces.ts"
 
 /** A request is forwarded at most this many times. */
 export const maxHops = 2
@@ -204,6 +204,7 @@ export const deadlineOfPeer = (node: NodeState, remainingMs: number): number =>
 /** Admits a peer's write on the leader. Returns null if it is refused, or a copy of an earlier one. */
 export const admitForwarded = (
   node: NodeState,
+  traces: WriteTraces,
   from: NodeId,
   request: PeerMessageOf<"ForwardRequest">
 ): PendingWrite | null => {
@@ -212,7 +213,7 @@ export const admitForwarded = (
     return null
   }
   if (!node.forwardFilter.accept(from, request.run, request.id)) return null
-  const write = forwardedWrite(node, from, request)
+  const write = forwardedWrite(node, from, request, traces.resume(request.trace))
   node.writes.admit(write)
   const flaw = flawOfForwarded(node, from, request)
   if (flaw === null) return write
@@ -224,11 +225,10 @@ export const admitForwarded = (
 export const forwardedWrite = (
   node: NodeState,
   from: NodeId,
-  request: PeerMessageOf<"ForwardRequest">
+  request: PeerMessageOf<"ForwardRequest">,
+  trace: CallTrace | null = null
 ): PendingWrite => {
   const { id, run } = request
-  const { spans } = node.parts
-  const trace = request.trace === undefined || spans === undefined ? null : continueTrace(spans, request.trace, node.id)
   return pendingWrite({
     record: request.record,
     deadline: deadlineOfPeer(node, request.remainingMs),

@@ -114,17 +114,30 @@ class Waiting {
 export class WriteTraces {
   readonly durable = new Waiting()
   readonly committed = new Waiting()
+  private readonly spans: Spans | null
+  private readonly node: NodeId
+
+  /** `spans` is null if the node has no tracer. */
+  constructor(spans: Spans | null, node: NodeId) {
+    this.spans = spans
+    this.node = node
+  }
 
   logged(trace: CallTrace, entry: LogId): void {
     const { committed, durable } = trace.logged(entry)
     this.durable.add(entry, durable)
     this.committed.add(entry, committed)
   }
-}
 
-/** Continues the trace of a forwarded write on the leader. Null if the leader does not sample it. */
-export const continueTrace = (spans: Spans, context: TraceContext, node: NodeId): CallTrace | null => {
-  const parent = Tracer.externalSpan({ traceId: context.slice(0, traceIdLength), spanId: context.slice(traceIdLength) })
-  const span = spans.start("distkv.propose", parent, "server")
-  return span.sampled ? new CallTrace(spans, span, node) : null
+  /** Continues the trace of a forwarded write on the leader. Null if there is none, or the leader does not sample it. */
+  resume(context: TraceContext | undefined): CallTrace | null {
+    const { node, spans } = this
+    if (context === undefined || spans === null) return null
+    const parent = Tracer.externalSpan({
+      traceId: context.slice(0, traceIdLength),
+      spanId: context.slice(traceIdLength)
+    })
+    const span = spans.start("distkv.propose", parent, "server")
+    return span.sampled ? new CallTrace(spans, span, node) : null
+  }
 }

@@ -175,20 +175,20 @@ describe("the store's clock", () => {
     const message = { _tag: "AppendRequest", committed: last, round: 1, entries: [] } as const
     const previous = { term: term(2), index: last }
     harness.deliver(peer(3, { ...message, term: term(9), previous, clock: 7000 }))
-    assert.isAtLeast(harness.node.storeClock.time(harness.now), 7000)
+    assert.isAtLeast(harness.assembly.storeClock.time(harness.now), 7000)
     harness.lead().settle().beat().settle()
     const since = harness.now
-    assert.isAtMost(harness.node.storeClock.time(since), 7000 + 2 * heartbeat, "it stood still without a leader")
+    assert.isAtMost(harness.assembly.storeClock.time(since), 7000 + 2 * heartbeat, "it stood still without a leader")
     while (harness.node.machine.get("a" as Key) !== undefined) harness.beat().settle()
     assert.isAtMost(harness.now - since, 4000)
   })
 
   it("believes a later term, even if its clock shows less", () => {
-    const { node, now } = leading()
-    node.storeClock.hear({ term: 5 as Term, ms: 9000 }, now)
-    node.storeClock.hear({ term: 6 as Term, ms: 8000 }, now)
-    node.storeClock.hear({ term: 5 as Term, ms: 9500 }, now)
-    assert.strictEqual(node.storeClock.time(now), 8000)
+    const { assembly: { storeClock }, now } = leading()
+    storeClock.hear({ term: 5 as Term, ms: 9000 }, now)
+    storeClock.hear({ term: 6 as Term, ms: 8000 }, now)
+    storeClock.hear({ term: 5 as Term, ms: 9500 }, now)
+    assert.strictEqual(storeClock.time(now), 8000)
     assert.strictEqual(electionTimeout, 1000)
   })
 })

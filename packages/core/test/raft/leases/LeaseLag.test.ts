@@ -69,15 +69,15 @@ describe("the time that a key has left", () => {
   it("does not grow by being read", () => {
     const harness = leading()
     harness.set("a", { ttl: 9000 })
-    const { node } = harness.settle().pass(8000)
-    assert.isBelow(withTime(node, node.machine.get("a" as Key)!).expiresInMs!, 1500)
+    const { assembly, node } = harness.settle().pass(8000)
+    assert.isBelow(withTime(assembly, node.machine.get("a" as Key)!).expiresInMs!, 1500)
   })
 
   it("follows from the log until a heartbeat tells the time", () => {
     const harness = leading()
     harness.set("a", { ttl: 9000 })
-    const { node } = harness.settle().elapse(60_000)
+    const { assembly, node } = harness.settle().elapse(60_000)
     node.machine.leases.advance({ term: term(9), ms: 1000 })
-    assert.isAbove(withTime(node, node.machine.get("a" as Key)!).expiresInMs!, 8000)
+    assert.isAbove(withTime(assembly, node.machine.get("a" as Key)!).expiresInMs!, 8000)
   })
 })

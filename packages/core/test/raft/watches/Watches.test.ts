@@ -24,7 +24,7 @@ const watchOf = (prefix: string, since = 1) => ({
 })
 
 /** Asks a watch for changes, and returns the revisions that it has delivered so far. */
-const listening = ({ node: { watches } }: NodeHarness, watcher: Watcher): ReadonlyArray<number> => {
+const listening = ({ assembly: { watches } }: NodeHarness, watcher: Watcher): ReadonlyArray<number> => {
   const seen: Array<number> = []
   const take = () => {
     seen.push(...watcher.takeChanges().map((changes: Changes): number => changes.revision))
@@ -42,7 +42,7 @@ const apply = ({ node: { machine } }: NodeHarness, ...keys: ReadonlyArray<string
 describe("watches", () => {
   it("are not looked at unless their range has changed", () => {
     const harness = new NodeHarness()
-    const { watches } = harness.node
+    const { watches } = harness.assembly
     let looks = 0
     const idle = Array.from({ length: 1000 }, (_, i) =>
       watches.open({
@@ -67,7 +67,7 @@ describe("watches", () => {
 
   it("see a key that nobody watched before, also its changes in the turn of their beginning", () => {
     const harness = new NodeHarness()
-    const { machine, watches } = harness.node
+    const { state: { machine }, watches } = harness.assembly
     const other = listening(harness, watches.open(watchOf("other")))
     apply(harness, "a", "b")
     watches.endTurn()
@@ -84,7 +84,7 @@ describe("watches", () => {
 
   it("read only when they are asked, so a slow one finds a part of its history gone", () => {
     const harness = new NodeHarness()
-    const { machine, watches } = harness.node
+    const { state: { machine }, watches } = harness.assembly
     const [slow, quick] = [watches.open(watchOf("k")), watches.open(watchOf("k"))]
     const seen = listening(harness, quick)
     apply(harness, "k1", "a", "k2", "k3")
@@ -104,7 +104,7 @@ describe("watches", () => {
 
   it("share a turn, so that thousands of changes are read over many", () => {
     const harness = new NodeHarness({ turnWork: 64 * 1024 })
-    const { machine, watches } = harness.node
+    const { state: { machine }, watches } = harness.assembly
     const keys = Array.from({ length: 3000 }, (_, i) => `k${i}`)
     apply(harness, ...keys)
     const seen = [1, 2, 3].map(() => listening(harness, watches.open(watchOf("k"))))
@@ -123,7 +123,7 @@ describe("watches", () => {
   // fails-with: recent-events-cost-nothing
   it("share a turn by the size of the values that they copy", () => {
     const harness = new NodeHarness({ turnWork: 2 ** 21 })
-    const { machine, watches } = harness.node
+    const { state: { machine }, watches } = harness.assembly
     machine.apply(put(1, 1, "k", 2 ** 20))
     const seen = [1, 2, 3].map(() => listening(harness, watches.open(watchOf("k"))))
     for (const delivered of [1, 2, 3]) {
@@ -134,7 +134,7 @@ describe("watches", () => {
 
   it("of remote clients end if the node has had no leader for three election timeouts", () => {
     const harness = new NodeHarness()
-    const { watches } = harness.node
+    const { watches } = harness.assembly
     const local = watches.open(watchOf("k"))
     listening(harness, local)
     harness.elapse(10 * electionTimeout).deliver({ _tag: "ElectionDue" })
@@ -164,7 +164,7 @@ describe("watches", () => {
   it("are reported to the leader while entries change their keys, if it understands that", () => {
     for (const isOld of [false, true]) {
       const harness = new NodeHarness()
-      const { log, watches } = harness.node
+      const { state: { log }, watches } = harness.assembly
       if (isOld) harness.features.set(id(2), feature.past)
       const asks = isOld ? undefined : true
       let round = 0
@@ -202,7 +202,7 @@ describe("watches", () => {
     for (const options of [{}, guard, lease, { ttl: 5 }, { ...guard, ...lease }, { ...guard, ttl: 5 }]) {
       for (const key of ["k", "other"] as Array<Key>) {
         const harness = new NodeHarness()
-        const { machine, watches } = harness.node
+        const { state: { machine }, watches } = harness.assembly
         watches.open({ ...watchOf("k"), interval: onlyKey("k") })
         harness.deliver(append({ from: 2, term: 1, previous: [0, 0] })).take("LinkReport")
         const read = vi.spyOn(machine.early, "read")
@@ -218,7 +218,7 @@ describe("watches", () => {
   // fails-with: asks-for-every-delete
   it("make a follower ask for the commit of a delete only if its key is watched", () => {
     const harness = new NodeHarness()
-    const { log, watches } = harness.node
+    const { state: { log }, watches } = harness.assembly
     watches.open(watchOf("k"))
     harness.deliver(append({ from: 2, term: 1, previous: [0, 0] })).take("LinkReport")
     const asked = (["other", "k"] as Array<Key>).map((key) => {
@@ -232,7 +232,7 @@ describe("watches", () => {
 
   it("have progress to report while they search a long history", () => {
     const harness = new NodeHarness({ turnWork: 64 * 1024 })
-    const { watches } = harness.node
+    const { watches } = harness.assembly
     apply(harness, ...Array.from({ length: 3000 }, () => "a"), "k")
     const watcher = watches.open(watchOf("k"))
     listening(harness, watcher)
@@ -243,7 +243,7 @@ describe("watches", () => {
 
   it("keep no events beyond those that they deliver", () => {
     const harness = new NodeHarness()
-    const { machine, watches } = harness.node
+    const { state: { machine }, watches } = harness.assembly
     for (const at of [1, 2, 3]) machine.apply(put(1, at, "k", 2 ** 16))
     const watcher = watches.open(watchOf("k"))
     for (const at of [1, 2, 3]) {
@@ -256,7 +256,7 @@ describe("watches", () => {
 
   it("of one stream take turns, also if one of them is closed", () => {
     const harness = new NodeHarness({ turnWork: 2 ** 30 })
-    const { machine, watches } = harness.node
+    const { state: { machine }, watches } = harness.assembly
     for (const at of [1, 2]) machine.apply(put(1, at, "k", 2 ** 20))
     const stream = {}
     const all = [0, 1, 2].map(() => watches.open({ ...watchOf("k"), stream }))

@@ -33,7 +33,7 @@ export interface Checkpointer {
 }
 
 /** How often the conditions are checked within an interval. */
-const looksPerInterval = 10
+const checksPerInterval = 10
 
 export const make = Effect.fnUntraced(function*(
   options: CheckpointerOptions
@@ -44,7 +44,7 @@ export const make = Effect.fnUntraced(function*(
   const clock = yield* Clock.Clock
   const counters = { count: 0, seconds: 0 }
   const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e9
-  const pause = clock.sleep(Duration.millis(Duration.toMillis(interval) / looksPerInterval))
+  const pause = clock.sleep(Duration.millis(Duration.toMillis(interval) / checksPerInterval))
 
   // Installing a snapshot also makes a checkpoint.
   const mayBegin = () => machine.isDirty && !machine.isFrozen && !machine.isReplacing
@@ -68,7 +68,7 @@ export const make = Effect.fnUntraced(function*(
     while (true) {
       yield* conditions.until(() => machine.isDirty)
       // The last checkpoint of a closing node may be under way beside this loop.
-      for (let i = 0; i < looksPerInterval && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
+      for (let i = 0; i < checksPerInterval && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
         yield* pause
         if (hurried && mayBegin()) break
       }
@@ -78,7 +78,7 @@ export const make = Effect.fnUntraced(function*(
 
   const last = Effect.fnUntraced(function*(hasFailed: () => boolean) {
     if (!mayBegin()) return
-    for (let i = 0; i < looksPerInterval && !follows(machine.applied); i++) yield* pause
+    for (let i = 0; i < checksPerInterval && !follows(machine.applied); i++) yield* pause
     // Meanwhile, the loop may have begun a checkpoint.
     if (mayBegin() && follows(machine.applied) && !hasFailed()) yield* write
   })

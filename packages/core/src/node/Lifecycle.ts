@@ -12,7 +12,7 @@ import type { Checkpointer } from "./Checkpointer.ts"
 export interface Lifecycle {
   readonly inbox: Queue.Queue<NodeMessage>
   readonly offer: (message: NodeMessage) => void
-  /** Why calls are refused; null while the node serves. */
+  /** The error for new calls; null while the node serves. */
   readonly refusal: () => Shutdown | StorageFailed | null
   readonly isClosing: () => boolean
   readonly stopped: Effect.Effect<void, StorageFailed>

@@ -242,7 +242,7 @@ export const remains: Effect.Effect<Remains, StorageFailed, LogStore | StateStor
     },
     catch: (cause) => isStorageFailed(cause) ? cause : new StorageFailed({ message: "the state cannot be read", cause })
   })
-  // A new cluster has no leases, and not the entries that hang on one.
+  // A new cluster has no leases, and no entries that are attached to one.
   const keys = meta.keys - (meta.leased ?? 0)
   return { membership, applied: meta.applied, revision: meta.revision, keys, next }
 })

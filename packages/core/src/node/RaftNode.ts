@@ -45,7 +45,7 @@ export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecy
   readonly checkpointer: Checkpointer.Checkpointer
   readonly snapshots: Snapshots.Snapshots
   readonly stateStore: StateStore["Service"]
-  /** The most entries of a page that `entries` reads. */
+  /** The maximum number of entries in a page that `entries` reads. */
   readonly entriesPage: number
 }
 

@@ -16,12 +16,6 @@ export interface SnapshotCounters {
   receiving: boolean
 }
 
-export interface SnapshotBooks {
-  readonly counters: SnapshotCounters
-  /** The monotonic clock. */
-  readonly seconds: () => number
-}
-
 export const zeroSnapshotCounters = (): SnapshotCounters => ({
   built: 0,
   buildSeconds: 0,

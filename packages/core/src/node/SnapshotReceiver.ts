@@ -7,11 +7,11 @@ import type { IncomingSnapshot, SnapshotUnwritten, StateStore } from "../ports/S
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { SnapshotTasks } from "../raft/snapshots/SnapshotTasks.ts"
 import { ReplaceableScope } from "./ReplaceableScope.ts"
-import type { SnapshotBooks } from "./SnapshotCounters.ts"
+import type { SnapshotCounters } from "./SnapshotCounters.ts"
 import { loadTables } from "./TableLoading.ts"
 
 /** The time between two log lines about the progress of a snapshot, in seconds. */
-const tellEvery = 10
+const logEvery = 10
 
 type Step =
   | { readonly _tag: "Receive"; readonly id: SnapshotId }
@@ -21,25 +21,34 @@ type Step =
 
 type Offer = (message: NodeMessage) => void
 
-class Receiver {
+class SnapshotReceiver {
   readonly steps: Queue.Queue<Step>
   readonly held = new ReplaceableScope<IncomingSnapshot>()
   private readonly store: StateStore["Service"]
   private readonly offer: Offer
-  private readonly books: SnapshotBooks
+  private readonly counters: SnapshotCounters
+  /** The monotonic clock. */
+  private readonly seconds: () => number
   private id: SnapshotId | null = null
   private kept = 0
   /** Completed when the current snapshot is abandoned. */
-  private unwanted = Deferred.makeUnsafe<void>()
+  private abandoned = Deferred.makeUnsafe<void>()
   /** When its last byte was received. */
-  private wholeAt = 0
+  private completedAt = 0
   /** When its progress was last logged. */
-  private toldAt = 0
+  private loggedAt = 0
 
-  constructor(store: StateStore["Service"], offer: Offer, books: SnapshotBooks, steps: Queue.Queue<Step>) {
+  constructor(
+    store: StateStore["Service"],
+    offer: Offer,
+    counters: SnapshotCounters,
+    seconds: () => number,
+    steps: Queue.Queue<Step>
+  ) {
     this.store = store
     this.offer = offer
-    this.books = books
+    this.counters = counters
+    this.seconds = seconds
     this.steps = steps
   }
 
@@ -61,7 +70,7 @@ class Receiver {
 
   private take(step: Step): Effect.Effect<void, SnapshotUnwritten | MalformedSnapshot | StorageFailed> {
     if (step._tag === "Receive") return this.begin(step.id)
-    if (step._tag === "LacksRoom") return this.sayNoRoom(step.id, step.left)
+    if (step._tag === "LacksRoom") return this.logNoRoom(step.id, step.left)
     const { held, id } = this
     const { current } = held
     if (id === null || current === null) return Effect.void
@@ -69,34 +78,34 @@ class Receiver {
       case "Append":
         return Effect.flatMap(current.append(step.bytes), () => {
           this.kept += step.bytes.length
-          this.books.counters.receivedBytes += step.bytes.length
+          this.counters.receivedBytes += step.bytes.length
           this.offer({ _tag: "SnapshotKept", id, bytes: this.kept })
-          return this.tellProgress(id)
+          return this.logProgress(id)
         })
       case "Prepare":
-        this.wholeAt = this.books.seconds()
+        this.completedAt = this.seconds()
         return Effect.andThen(
           Effect.logInfo("received the whole snapshot, installing it"),
           Effect.raceFirst(
             Effect.map(current.prepare, (header) => this.offer({ _tag: "SnapshotPrepared", id, header })),
-            Deferred.await(this.unwanted)
+            Deferred.await(this.abandoned)
           )
         )
       case "Install":
         return this.install(current)
       case "Abandon":
-        this.books.counters.receiving = false
+        this.counters.receiving = false
         return held.release
     }
   }
 
   /** Cancels a preparation, which could otherwise take minutes and fill the disk. */
   stop(): void {
-    Deferred.doneUnsafe(this.unwanted, Effect.void)
+    Deferred.doneUnsafe(this.abandoned, Effect.void)
   }
 
-  private sayNoRoom({ bytes }: SnapshotId, left: number): Effect.Effect<void> {
-    this.books.counters.failed++
+  private logNoRoom({ bytes }: SnapshotId, left: number): Effect.Effect<void> {
+    this.counters.failed++
     return Effect.logWarning(
       `refused a snapshot of ${bytes} bytes: the disk has only ${left} bytes above its reserve, and installing the ` +
         "snapshot may take twice its size. This node cannot catch up until there is more space"
@@ -104,19 +113,19 @@ class Receiver {
   }
 
   /** Logs the progress of the snapshot from time to time. */
-  private tellProgress({ bytes }: SnapshotId): Effect.Effect<void> {
-    const now = this.books.seconds()
-    if (this.kept === bytes || now - this.toldAt < tellEvery) return Effect.void
-    this.toldAt = now
+  private logProgress({ bytes }: SnapshotId): Effect.Effect<void> {
+    const now = this.seconds()
+    if (this.kept === bytes || now - this.loggedAt < logEvery) return Effect.void
+    this.loggedAt = now
     return Effect.logInfo(`receiving a snapshot: ${snapshotText({ receivedBytes: this.kept, sizeBytes: bytes })}`)
   }
 
   private begin(id: SnapshotId): Effect.Effect<void, SnapshotUnwritten> {
     this.id = id
     this.kept = 0
-    this.unwanted = Deferred.makeUnsafe()
-    this.books.counters.receiving = true
-    this.toldAt = this.books.seconds()
+    this.abandoned = Deferred.makeUnsafe()
+    this.counters.receiving = true
+    this.loggedAt = this.seconds()
     const size = snapshotText({ receivedBytes: 0, sizeBytes: id.bytes })
     return Effect.andThen(
       Effect.logInfo(
@@ -128,11 +137,11 @@ class Receiver {
   }
 
   private readonly install = Effect.fnUntraced({ self: this }, function*(current: IncomingSnapshot) {
-    const { counters, seconds } = this.books
+    const { counters, seconds } = this
     const meta = yield* Effect.uninterruptible(current.install)
     const tables = yield* loadTables(this.store)
     counters.installed++
-    counters.installSeconds += seconds() - this.wholeAt
+    counters.installSeconds += seconds() - this.completedAt
     counters.lastIndex = meta.applied.index
     counters.receiving = false
     this.offer({ _tag: "SnapshotInstalled", meta, tables })
@@ -142,8 +151,8 @@ class Receiver {
 
   private readonly refuse = Effect.fnUntraced({ self: this }, function*(malformed: boolean) {
     const { id } = this
-    this.books.counters.failed++
-    this.books.counters.receiving = false
+    this.counters.failed++
+    this.counters.receiving = false
     yield* this.held.release
     if (id !== null) this.offer({ _tag: "SnapshotRefused", id, malformed })
   })
@@ -153,7 +162,8 @@ class Receiver {
 export const receiveSnapshots = Effect.fnUntraced(function*(
   store: StateStore["Service"],
   offer: Offer,
-  books: SnapshotBooks
+  counters: SnapshotCounters,
+  seconds: () => number
 ): Effect.fn.Return<
   {
     readonly tasks: Pick<SnapshotTasks, "receive" | "append" | "prepare" | "install" | "abandon" | "lacksRoom">
@@ -163,7 +173,7 @@ export const receiveSnapshots = Effect.fnUntraced(function*(
   Scope.Scope
 > {
   const steps = yield* Queue.unbounded<Step>()
-  const receiver = new Receiver(store, offer, books, steps)
+  const receiver = new SnapshotReceiver(store, offer, counters, seconds, steps)
   yield* Effect.addFinalizer(() => receiver.held.release)
   const post = (step: Step) => void Queue.offerUnsafe(steps, step)
   return {

@@ -1,6 +1,6 @@
 /**
- * The fibers that work on snapshots for the role fiber, and post their results to the inbox. Those that build and read
- * snapshots are here, the one that receives them is in `SnapshotReceiver.ts`.
+ * The fibers that work on snapshots for the role fiber, and post their results to the inbox. This file builds and reads
+ * snapshots; `SnapshotReceiver.ts` receives them.
  *
  * If a file cannot be written, the unfinished snapshot is discarded and tried again later. A damaged state stops the
  * node.
@@ -13,7 +13,7 @@ import { StateStore, type StoredSnapshot } from "../ports/StateStore.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { SnapshotTasks } from "../raft/snapshots/SnapshotTasks.ts"
 import { ReplaceableScope } from "./ReplaceableScope.ts"
-import { type SnapshotBooks, type SnapshotCounters, zeroSnapshotCounters } from "./SnapshotCounters.ts"
+import { type SnapshotCounters, zeroSnapshotCounters } from "./SnapshotCounters.ts"
 import { receiveSnapshots } from "./SnapshotReceiver.ts"
 
 /** The pause after a snapshot could not be built. */
@@ -25,7 +25,7 @@ export interface Snapshots {
   readonly loops: ReadonlyArray<Effect.Effect<never, StorageFailed>>
 }
 
-interface Wanted {
+interface ReadRequest {
   readonly to: NodeId
   readonly id: SnapshotId
   readonly offset: number
@@ -45,21 +45,22 @@ export const make = Effect.fnUntraced(function*(
   const store = yield* StateStore
   const clock = yield* Clock.Clock
   const counters = zeroSnapshotCounters()
-  const books = { counters, seconds: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e9 }
-  const outgoing = yield* sender(store, options, books)
-  const incoming = yield* receiveSnapshots(store, options.offer, books)
+  const seconds = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e9
+  const outgoing = yield* makeSender(store, options, counters, seconds)
+  const incoming = yield* receiveSnapshots(store, options.offer, counters, seconds)
   return { tasks: { ...outgoing.tasks, ...incoming.tasks }, counters, loops: [...outgoing.loops, ...incoming.loops] }
 })
 
-const sender = Effect.fnUntraced(function*(
+const makeSender = Effect.fnUntraced(function*(
   store: StateStore["Service"],
   { bytesPerSecond, clusterId, offer }: SnapshotsOptions,
-  { counters, seconds }: SnapshotBooks
+  counters: SnapshotCounters,
+  seconds: () => number
 ) {
   const held = new ReplaceableScope<StoredSnapshot | null>()
   yield* Effect.addFinalizer(() => held.release)
   const builds = yield* Queue.sliding<"build" | "drop">(1)
-  const reads = yield* Queue.unbounded<Wanted>()
+  const reads = yield* Queue.unbounded<ReadRequest>()
   const build = Effect.gen(function*() {
     while (true) {
       if ((yield* Queue.take(builds)) === "drop") {
@@ -90,9 +91,9 @@ const sender = Effect.fnUntraced(function*(
       const { id, length, offset, to } = yield* Queue.take(reads)
       const { current } = held
       // Without an answer, the request would wait forever, because the next snapshot may have the same id.
-      const isGone = () => offer({ _tag: "SnapshotRead", to, id, offset, data: new Uint8Array(0) })
+      const reportGone = () => offer({ _tag: "SnapshotRead", to, id, offset, data: new Uint8Array(0) })
       if (current === null || !isSameSnapshot(current.id, id)) {
-        isGone()
+        reportGone()
         continue
       }
       const data = yield* Effect.result(current.read(offset, length))
@@ -103,7 +104,7 @@ const sender = Effect.fnUntraced(function*(
           yield* Effect.logWarning(data.failure.message)
           yield* held.release
         }
-        isGone()
+        reportGone()
         continue
       }
       counters.sentBytes += data.success.length

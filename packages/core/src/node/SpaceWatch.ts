@@ -20,7 +20,7 @@ const pause = ({ receiving }: NodeState): Duration.Duration =>
 export interface SpaceWatch {
   /** The log has grown by this many bytes. */
   readonly written: (bytes: number) => void
-  /** Runs forever. Tells the node how much space is left above its disk reserve. */
+  /** Runs forever. Reports how much space is left above its disk reserve. */
   readonly run: (state: NodeState) => Effect.Effect<never, StorageFailed>
 }
 
@@ -28,12 +28,12 @@ export const make = Effect.fnUntraced(function*(
   offer: (message: NodeMessage) => void
 ): Effect.fn.Return<SpaceWatch, never, LogStore> {
   const store = yield* LogStore
-  const looks = yield* Queue.sliding<true>(1)
-  let lookAfter = Number.POSITIVE_INFINITY
+  const checks = yield* Queue.sliding<true>(1)
+  let checkAfter = Number.POSITIVE_INFINITY
   return {
     written: (bytes) => {
-      lookAfter -= bytes
-      if (lookAfter <= 0) Queue.offerUnsafe(looks, true)
+      checkAfter -= bytes
+      if (checkAfter <= 0) Queue.offerUnsafe(checks, true)
     },
     run: (state) =>
       Effect.gen(function*() {
@@ -49,9 +49,9 @@ export const make = Effect.fnUntraced(function*(
             yield* Effect.sleep(spaceEvery)
             continue
           }
-          lookAfter = left / partsOfSpace
-          yield* Effect.raceFirst(Effect.sleep(pause(state)), Queue.take(looks))
-          lookAfter = Number.POSITIVE_INFINITY
+          checkAfter = left / partsOfSpace
+          yield* Effect.raceFirst(Effect.sleep(pause(state)), Queue.take(checks))
+          checkAfter = Number.POSITIVE_INFINITY
         }
       })
   }

@@ -1,5 +1,5 @@
 /**
- * What read leases (`ReadLease.ts`) require of a node: it withholds its vote, and serves such reads only inside a
+ * Each node's part in read leases (`ReadLease.ts`): it withholds its vote, and serves such reads only inside a
  * lease.
  */
 import type { NodeState } from "../roles/NodeState.ts"

@@ -10,7 +10,7 @@ export interface Leadership {
   /** Why this leader steps down or offers to; null if it does neither. */
   readonly resignation: string | null
   readonly report: () => ClusterReport
-  /** What it holds for callers and peers; see `heldBy`. */
+  /** Counts of everything held for callers and peers; see `heldBy`. */
   readonly held: () => Readonly<Record<string, number>>
   /** The index after which a follower in contact may still need entries; infinite if none needs any. */
   readonly needed: () => number

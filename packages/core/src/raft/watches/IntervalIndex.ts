@@ -1,13 +1,13 @@
 /**
- * Values under intervals of keys, found by a key in one of them. Every write searches here, so a search must not slow
+ * Maps intervals of keys to values, and finds them by a key. Every write searches here, so a search must not slow
  * down with the number of other intervals.
  *
- * Single keys are in a map. The other intervals are under their stem, the beginning that all their keys have in common.
- * Those with the same stem share a search tree, which only keys with that beginning reach.
+ * Single keys are in a map. Other intervals are grouped by their stem, the common prefix of all their keys. Each stem
+ * has a search tree, which only keys with that prefix reach.
  */
 import { findStem, type KeyInterval, onlyKey } from "../../domain/KeyInterval.ts"
 import { HashFilter, hashOf, hashOfBytes } from "./HashFilter.ts"
-import { added, contains, type Node, search, valueOf, without } from "./IntervalTree.ts"
+import { contains, findExact, insert, type Node, remove, search } from "./IntervalTree.ts"
 import { PrefixMap } from "./PrefixMap.ts"
 
 /** Only the end of a single key is hashed. That is where most keys differ. */
@@ -20,14 +20,14 @@ export class IntervalIndex<A> {
   private readonly keys = new Map<string, A>()
   private readonly filter = new HashFilter()
   private readonly trees = new PrefixMap<Node<A>>()
-  /** The last priority. They need not be secret, only without relation to the order of the intervals. */
-  private drawn = 1
+  /** The last pseudo-random priority. It need not be secret, only independent of the order of the intervals. */
+  private priority = 1
 
   /** The value of exactly this interval. */
   get(interval: KeyInterval): A | undefined {
     return isOneKey(interval)
       ? this.keys.get(interval.from)
-      : valueOf(this.trees.get(findStem(interval)) ?? null, interval)
+      : findExact(this.trees.get(findStem(interval)) ?? null, interval)
   }
 
   /** Adds a value under an interval that has none. */
@@ -38,8 +38,8 @@ export class IntervalIndex<A> {
       return
     }
     const stem = findStem(interval)
-    this.drawn = (Math.imul(this.drawn, 1_664_525) + 1_013_904_223) >>> 0
-    this.trees.set(stem, added(this.trees.get(stem) ?? null, interval, value, this.drawn))
+    this.priority = (Math.imul(this.priority, 1_664_525) + 1_013_904_223) >>> 0
+    this.trees.set(stem, insert(this.trees.get(stem) ?? null, interval, value, this.priority))
   }
 
   remove(interval: KeyInterval): void {
@@ -48,7 +48,7 @@ export class IntervalIndex<A> {
       return
     }
     const stem = findStem(interval)
-    const root = without(this.trees.get(stem) ?? null, interval)
+    const root = remove(this.trees.get(stem) ?? null, interval)
     if (root === null) this.trees.delete(stem)
     else this.trees.set(stem, root)
   }
@@ -68,8 +68,8 @@ export class IntervalIndex<A> {
 
   /** Calls `visit` with the value of each interval that contains the key. It must not change the index. */
   find(key: string, visit: (value: A) => void): void {
-    const alone = this.single(key)
-    if (alone !== undefined) visit(alone)
+    const value = this.single(key)
+    if (value !== undefined) visit(value)
     this.trees.some(key, (root) => {
       search(root, key, visit)
       return false

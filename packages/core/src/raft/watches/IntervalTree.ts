@@ -1,6 +1,6 @@
 /**
- * A search tree of intervals, in the order of their beginnings. Each node knows how far the intervals below it reach,
- * and random priorities keep the tree flat (a treap).
+ * A search tree of intervals, ordered by their starts. Each node stores the greatest end in its subtree, and random
+ * priorities keep the tree balanced (a treap).
  */
 import { compareKeys } from "../../domain/Entry.ts"
 import type { KeyInterval } from "../../domain/KeyInterval.ts"
@@ -11,12 +11,12 @@ export interface Node<A> {
   readonly priority: number
   left: Node<A> | null
   right: Node<A> | null
-  /** The greatest end of the intervals of this node and those below; null is the end of all keys. */
+  /** The greatest end in this subtree; null is the end of all keys. */
   end: string | null
 }
 
 /** The value of exactly this interval. */
-export const valueOf = <A>(root: Node<A> | null, interval: KeyInterval): A | undefined => {
+export const findExact = <A>(root: Node<A> | null, interval: KeyInterval): A | undefined => {
   let node = root
   while (node !== null) {
     const order = compare(interval, node.interval)
@@ -27,7 +27,7 @@ export const valueOf = <A>(root: Node<A> | null, interval: KeyInterval): A | und
 }
 
 /** Adds an interval that is not in the tree, and returns the new root. */
-export const added = <A>(root: Node<A> | null, interval: KeyInterval, value: A, priority: number): Node<A> => {
+export const insert = <A>(root: Node<A> | null, interval: KeyInterval, value: A, priority: number): Node<A> => {
   const [before, after] = split(root, interval)
   return join(join(before, { interval, value, priority, left: null, right: null, end: interval.to }), after)!
 }
@@ -37,9 +37,9 @@ export const contains = <A>(root: Node<A> | null, key: string): boolean => {
   let node = root
   while (node !== null) {
     const { interval: { from, to }, left } = node
-    const hasBegun = compareKeys(from, key) <= 0
-    if (hasBegun && (isBefore(key, to) || (left !== null && isBefore(key, left.end)))) return true
-    node = hasBegun ? node.right : left
+    const startsBefore = compareKeys(from, key) <= 0
+    if (startsBefore && (isBefore(key, to) || (left !== null && isBefore(key, left.end)))) return true
+    node = startsBefore ? node.right : left
   }
   return false
 }
@@ -52,7 +52,7 @@ const compareEnds = (a: string | null, b: string | null): number =>
 const compare = (a: KeyInterval, b: KeyInterval): number => compareKeys(a.from, b.from) || compareEnds(a.to, b.to)
 
 /** Calculates the end again after a change below the node. */
-const measured = <A>(node: Node<A>): Node<A> => {
+const updateEnd = <A>(node: Node<A>): Node<A> => {
   let end = node.interval.to
   if (node.left !== null && compareEnds(node.left.end, end) > 0) end = node.left.end
   if (node.right !== null && compareEnds(node.right.end, end) > 0) end = node.right.end
@@ -66,32 +66,32 @@ const split = <A>(node: Node<A> | null, at: KeyInterval): [Node<A> | null, Node<
   if (compare(node.interval, at) < 0) {
     const [before, after] = split(node.right, at)
     node.right = before
-    return [measured(node), after]
+    return [updateEnd(node), after]
   }
   const [before, after] = split(node.left, at)
   node.left = after
-  return [before, measured(node)]
+  return [before, updateEnd(node)]
 }
 
-/** One tree of two, all of whose intervals are in order. */
+/** Joins two trees. All intervals of the first sort before those of the second. */
 const join = <A>(before: Node<A> | null, after: Node<A> | null): Node<A> | null => {
   if (before === null || after === null) return before ?? after
   if (before.priority > after.priority) {
     before.right = join(before.right, after)
-    return measured(before)
+    return updateEnd(before)
   }
   after.left = join(before, after.left)
-  return measured(after)
+  return updateEnd(after)
 }
 
 /** Removes an interval, and returns the new root. */
-export const without = <A>(node: Node<A> | null, interval: KeyInterval): Node<A> | null => {
+export const remove = <A>(node: Node<A> | null, interval: KeyInterval): Node<A> | null => {
   if (node === null) return null
   const order = compare(interval, node.interval)
   if (order === 0) return join(node.left, node.right)
-  if (order < 0) node.left = without(node.left, interval)
-  else node.right = without(node.right, interval)
-  return measured(node)
+  if (order < 0) node.left = remove(node.left, interval)
+  else node.right = remove(node.right, interval)
+  return updateEnd(node)
 }
 
 /** Calls `visit` with the value of each interval that contains the key. */

@@ -4,8 +4,8 @@
  */
 import type { Watcher } from "./Watcher.ts"
 
-/** No watch reads while so many bytes are on their way. */
-const bytesMost = 1024 * 1024
+/** No watch reads while this many bytes are in flight. */
+const maxBytes = 1024 * 1024
 
 export class SharedStream {
   /** Watches that were asked while the stream was full, in that order. */
@@ -14,10 +14,10 @@ export class SharedStream {
   private bytes = 0
 
   get isFull(): boolean {
-    return this.bytes >= bytesMost
+    return this.bytes >= maxBytes
   }
 
-  /** Notes how many bytes of a watch are on their way. */
+  /** Records how many bytes of a watch are in flight. */
   hold(watcher: Watcher, bytes: number): void {
     this.bytes += bytes - (this.held.get(watcher) ?? 0)
     if (bytes === 0) this.held.delete(watcher)

@@ -15,15 +15,15 @@ import type { Revision } from "../../domain/Position.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import type { Watch } from "./Watches.ts"
 
-/** Events looked at in one step. */
+/** Events examined in one step. */
 const pageEvents = 128
-/** Bytes after which changes are delivered. This is what a consumer that does not go on takes. */
+/** Bytes after which changes are delivered. Also the memory held by a stalled consumer. */
 const batchBytes = 32 * 1024
 const eventWeight = 64
-/** The most bytes of the replaced values at one revision. */
+/** The maximum size of the replaced values at one revision. */
 export const previousMost: number = 16 * 1024 * 1024
 
-/** A revision of which not all events have been read. */
+/** A revision that has been read in part. */
 interface Open {
   readonly revision: Revision
   readonly events: Array<WatchEvent>
@@ -32,22 +32,22 @@ interface Open {
 
 export class Watcher {
   readonly watch: Watch
-  /** Where it reads on. */
+  /** The next position to read. */
   place: HistoryPlace
   /** Called once, when there are changes or the watch has failed; null if nobody waits. */
   notify: (() => void) | null = null
-  /** True if there was no event left at the last look. Then only an event of the range wakes it. */
+  /** True if the last read reached the end of the history. Then only an event of the range wakes it. */
   isIdle = false
   /** True while it waits for its turn to read. */
   isReady = false
   private readonly machine: StateMachine
   private page: ReadonlyArray<HistoryEvent> = []
   private open: Open | null = null
-  /** The revision at which the search of a replaced entry goes on. */
+  /** The revision at which the search for a replaced entry continues. */
   private search: Revision | undefined
   private changes: Array<Changes> = []
   private bytes = 0
-  /** Events to look at in the next step. They are few if the last page had more than could be delivered. */
+  /** Events to examine in the next step. The number is small if the last page was too large to deliver. */
   private stride = pageEvents
 
   constructor(machine: StateMachine, watch: Watch) {
@@ -87,8 +87,8 @@ export class Watcher {
   }
 
   /**
-   * Reads until there are enough changes, the machine's work has reached `most`, or no event is left. Only then, it
-   * returns true.
+   * Reads until there are enough changes, the machine's work has reached `most`, or no event is left. Returns true
+   * only in the last case.
    */
   read(most: number): boolean | Compacted {
     const { history, counters } = this.machine

@@ -1,7 +1,7 @@
 /**
  * The watches of this node. At the end of each turn, new events wake the watches whose ranges contain their keys; all
- * others cost nothing. Then those that were asked for changes read the history, one after another and only for a part
- * of the turn.
+ * others cost nothing. Then the watches whose consumers wait read the history, one after another, for a part of the
+ * turn.
  *
  * Only committed entries are applied, so a watch never delivers anything else.
  */
@@ -22,7 +22,7 @@ export interface Watch {
   readonly since: Revision
   /** Deliver the replaced entries too. */
   readonly previous: boolean
-  /** The consumer can go on at another node, so the watch ends if this one has no leader. */
+  /** The consumer can resume at another node, so the watch ends if this one has no leader. */
   readonly isRemote: boolean
   /** The same object for all watches that share a stream. */
   readonly stream?: object | undefined
@@ -37,7 +37,7 @@ interface Group {
   count: number
 }
 
-/** Remote watches end after so many election timeouts without a leader. */
+/** Remote watches end after this many election timeouts without a leader. */
 const leaderlessTimeouts = 3
 /** The work of handing changes to a consumer, which often encodes and sends them at once. */
 const deliveryWork = 8192
@@ -94,7 +94,7 @@ export class Watches {
     }
     this.all.set(watcher, group)
     if (watch.isRemote) this.remote.add(watcher)
-    if (watch.since > this.seen) this.rest(watcher, group)
+    if (watch.since > this.seen) this.markIdle(watcher, group)
     return watcher
   }
 
@@ -127,7 +127,7 @@ export class Watches {
   }
 
   /**
-   * The revision up to which everything was delivered; null if changes are about to be. It is never above this node's
+   * The revision up to which everything was delivered; null if changes are pending. It is never above this node's
    * revision, even if the watch begins there.
    */
   deliveredUpTo({ hasChanges, isIdle, isWithinRevision, place }: Watcher): Revision | null {
@@ -184,10 +184,10 @@ export class Watches {
       return true
     }
     const done = watcher.read(most)
-    if (done === true) this.rest(watcher, this.all.get(watcher)!)
+    if (done === true) this.markIdle(watcher, this.all.get(watcher)!)
     stream?.hold(watcher, watcher.changeBytes)
     if (typeof done === "object") this.fail(watcher, done)
-    else if (watcher.hasChanges) this.tell(watcher)
+    else if (watcher.hasChanges) this.notify(watcher)
     else if (!done && watcher.isWithinRevision) {
       watcher.isReady = true
       return false
@@ -215,7 +215,7 @@ export class Watches {
   }
 
   /** The watch has read all events, and waits for the next one of its range. */
-  private rest(watcher: Watcher, group: Group): void {
+  private markIdle(watcher: Watcher, group: Group): void {
     watcher.isIdle = true
     group.idle.add(watcher)
     this.idle++
@@ -223,7 +223,7 @@ export class Watches {
 
   private readonly wake = (key: Key, revision: Revision): void => {
     this.groups.find(key, ({ idle }) => {
-      for (const watcher of idle) if (watcher.place.revision <= revision) this.rouse(watcher, idle, revision)
+      for (const watcher of idle) if (watcher.place.revision <= revision) this.markActive(watcher, idle, revision)
     })
   }
 
@@ -231,11 +231,11 @@ export class Watches {
   private wakeAll(): void {
     const next = (this.seen + 1) as Revision
     for (const [watcher, { idle }] of this.all) {
-      if (watcher.isIdle) this.rouse(watcher, idle, Math.max(next, watcher.place.revision) as Revision)
+      if (watcher.isIdle) this.markActive(watcher, idle, Math.max(next, watcher.place.revision) as Revision)
     }
   }
 
-  private rouse(watcher: Watcher, idle: Set<Watcher>, revision: Revision): void {
+  private markActive(watcher: Watcher, idle: Set<Watcher>, revision: Revision): void {
     idle.delete(watcher)
     this.idle--
     watcher.isIdle = false
@@ -260,10 +260,10 @@ export class Watches {
 
   private fail(watcher: Watcher, failure: WatchFailure): void {
     this.failures.set(watcher, failure)
-    this.tell(watcher)
+    this.notify(watcher)
   }
 
-  private tell(watcher: Watcher): void {
+  private notify(watcher: Watcher): void {
     const { notify } = watcher
     watcher.notify = null
     notify?.()

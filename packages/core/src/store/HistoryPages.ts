@@ -11,7 +11,6 @@ import type { StateStore } from "../ports/StateStore.ts"
 import type { StoreCounters } from "./commands/KeyValue.ts"
 import { historyBytesAt } from "./keys/HistoryLimits.ts"
 import type { Overlay } from "./keys/Overlay.ts"
-import type { WatchedChanges } from "./keys/WatchedChanges.ts"
 import { eventWork, rowWork } from "./keys/Work.ts"
 
 type Wanted = (key: Key) => boolean
@@ -53,18 +52,10 @@ export class HistoryPages {
     return noEvents
   }
 
-  get watched(): WatchedChanges {
-    return this.overlay.watched
-  }
-
-  /**
-   * Calls `visit` for each event after a revision, unless none is of a watched key. Returns false if some of them are
-   * no longer in the layers.
-   */
+  /** Calls `visit` for each event after a revision. Returns false if some of them are no longer in the layers. */
   visitAfter(revision: Revision, visit: (key: Key, revision: Revision) => void): boolean {
-    const { firstRevision, watched } = this.overlay
+    const { firstRevision } = this.overlay
     if (firstRevision === undefined || firstRevision > revision + 1) return false
-    if (watched.last <= revision) return true
     for (const layer of this.overlay.events) layer.visitFrom((revision + 1) as Revision, visit)
     return true
   }

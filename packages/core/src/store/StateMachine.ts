@@ -19,11 +19,10 @@ import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateMeta, StateStore, StoredMetadata } from "../ports/StateStore.ts"
 import { AnswerSearch } from "./AnswerSearch.ts"
-import { definitionOf, needsPreparing } from "./Commands.ts"
+import { decodeCommand, definitionOf, needsPreparing } from "./Commands.ts"
 import type { ClusterState } from "./commands/Definition.ts"
 import { type Change, emptyCounters, type KeyValueView, type StoreCounters } from "./commands/KeyValue.ts"
 import type { Prepared, PreparedSource } from "./commands/Prepared.ts"
-import { EarlyCommands } from "./EarlyCommands.ts"
 import { digestedReply, isCopy, note, prepareCopy, recall } from "./ExactlyOnce.ts"
 import { HistoryPages } from "./HistoryPages.ts"
 import { historyBytesAt } from "./keys/HistoryLimits.ts"
@@ -62,7 +61,6 @@ interface NextEntry {
 export class StateMachine implements KeyValueView, ClusterState, PreparedSource {
   readonly counters: StoreCounters = emptyCounters()
   readonly digest = new StateDigest()
-  readonly early = new EarlyCommands()
   readonly tokenChanges: TokenChanges
   /** Do not keep a reference: a snapshot replaces them. */
   tables = new RowTables()
@@ -176,7 +174,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     if (this.next?.index !== entry.index) {
       const isAnswered = isCopy(this.sessions, entry.record)
       if (!isAnswered && !needsPreparing(entry.kind)) return true
-      const command = this.early.take(entry)
+      const command = decodeCommand(entry.record)
       const prepared = isAnswered
         ? prepareCopy(this, entry.record, command)
         : definitionOf(command).prepare?.(command, this)
@@ -193,7 +191,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
       throw new Error(`entry ${entry.index} was to be applied after ${this.appliedIndex}`)
     }
     this.overlay.work += commandWork
-    const command = this.next?.index === entry.index ? this.next.command : this.early.take(entry)
+    const command = this.next?.index === entry.index ? this.next.command : decodeCommand(entry.record)
     const session = sessionOf(entry.record)
     const outcome = session === 0 ? this.execute(command, entry.index) : this.executeOnce(session, command, entry)
     this.next = null

@@ -58,37 +58,6 @@ describe("the index of intervals", () => {
     assert.strictEqual(answers.size, 2)
   })
 
-  it("finds single keys that differ only far from their end, while hundreds of them come and go", () => {
-    const index = new IntervalIndex<string>()
-    const keys = Array.from({ length: 512 }, (_, i) => `${1000 + i}/${"status".repeat(10)}`)
-    for (const key of keys) index.add(onlyKey(key), key)
-    for (const key of keys) {
-      assert.isTrue(index.has(key))
-      index.remove(onlyKey(key))
-      assert.isFalse(index.has(key))
-    }
-  })
-
-  // fails-with: hashes-any-bytes
-  it("never rules out the bytes of a key that an interval contains, and rules out most others", () => {
-    const random = makePrng(14)
-    const text = () => random.pick(["", "a", "b", "\0", "é", "\u{10000}", "long".repeat(9)])
-    const mayHave = (index: IntervalIndex<true>, key: string) => {
-      const bytes = new TextEncoder().encode(`é${key}é`)
-      return index.mayHave(bytes, 2, bytes.length - 2)
-    }
-    const others: Array<boolean> = []
-    for (let i = 0; i < 1000; i++) {
-      const index = new IntervalIndex<true>()
-      const stem = text() + text()
-      index.add(random.pick([onlyKey(stem), keysWith(stem), { from: `${stem}a`, to: `${stem}c` }]), true)
-      const key = random.pick([stem, stem + text(), text() + text()])
-      if (index.has(key)) assert.isTrue(mayHave(index, key), JSON.stringify([stem, key]))
-      if (stem !== "") others.push(mayHave(index, `other${i}`))
-    }
-    assert.isBelow(others.filter(Boolean).length, others.length / 100)
-  })
-
   it("does not look at intervals whose keys begin otherwise, even beside one of all keys", () => {
     const index = new IntervalIndex<string>()
     const looked = new Set<string>()

@@ -1,55 +1,79 @@
-/** Values under prefixes, found by a key that begins with them. A search reads the key once, however many there are. */
-import { emptyHash, HashFilter, hashOf, hashWith } from "./HashFilter.ts"
+/** Maps prefixes to values (a radix tree). A search reads its key once, however many prefixes there are. */
+
+/** Each node but the root has a value or at least two children. */
+interface Node<A> {
+  readonly prefix: string
+  value: A | undefined
+  /** By the character after `prefix`. */
+  readonly children: Map<number, Node<A>>
+}
+
+const makeNode = <A>(prefix: string): Node<A> => ({ prefix, value: undefined, children: new Map() })
+
+/** The length of the common prefix of two texts that are equal before `from`. */
+const countCommon = (a: string, b: string, from: number): number => {
+  const end = Math.min(a.length, b.length)
+  let length = from
+  while (length < end && a.charCodeAt(length) === b.charCodeAt(length)) length++
+  return length
+}
+
+/** The child whose prefix the text begins with. The text must begin with the node's prefix. */
+const findChild = <A>({ children, prefix: { length } }: Node<A>, text: string): Node<A> | undefined => {
+  const child = length < text.length ? children.get(text.charCodeAt(length)) : undefined
+  return child !== undefined && countCommon(child.prefix, text, length) === child.prefix.length ? child : undefined
+}
 
 export class PrefixMap<A> {
-  private readonly values = new Map<string, A>()
-  private readonly filter = new HashFilter()
-  /** The number of prefixes of each length, up to the longest. */
-  private readonly lengths: Array<number> = []
+  private readonly root = makeNode<A>("")
 
   get(prefix: string): A | undefined {
-    return this.values.get(prefix)
+    const node = this.findPath(prefix).at(-1)!
+    return node.prefix === prefix ? node.value : undefined
   }
 
   set(prefix: string, value: A): void {
-    if (!this.values.has(prefix)) {
-      this.filter.add(hashOf(prefix))
-      while (this.lengths.length <= prefix.length) this.lengths.push(0)
-      this.lengths[prefix.length]!++
+    let node = this.findPath(prefix).at(-1)!
+    while (node.prefix !== prefix) {
+      const at = node.prefix.length
+      // A child that the prefix leaves midway moves below a new node for their common part.
+      const other = node.children.get(prefix.charCodeAt(at))
+      const length = other === undefined ? prefix.length : countCommon(other.prefix, prefix, at)
+      const child = makeNode<A>(prefix.slice(0, length))
+      if (other !== undefined) child.children.set(other.prefix.charCodeAt(length), other)
+      node.children.set(prefix.charCodeAt(at), child)
+      node = child
     }
-    this.values.set(prefix, value)
+    node.value = value
   }
 
   delete(prefix: string): void {
-    if (!this.values.delete(prefix)) return
-    this.filter.remove(hashOf(prefix))
-    this.lengths[prefix.length]!--
-    while (this.lengths.at(-1) === 0) this.lengths.pop()
+    const path = this.findPath(prefix)
+    let node = path.pop()!
+    if (node.prefix !== prefix) return
+    node.value = undefined
+    for (const parent of path.reverse()) {
+      if (node.value !== undefined || node.children.size > 1) return
+      const code = prefix.charCodeAt(parent.prefix.length)
+      const [only] = node.children.values()
+      if (only === undefined) parent.children.delete(code)
+      else parent.children.set(code, only)
+      node = parent
+    }
   }
 
   /** Calls `test` with the values under the prefixes of a key, until it returns true. */
   some(key: string, test: (value: A, key: string) => boolean): boolean {
-    const { filter, lengths, values } = this
-    const longest = Math.min(key.length, lengths.length - 1)
-    let hash = emptyHash
-    for (let length = 0; length <= longest; length++) {
-      if (length > 0) hash = hashWith(hash, key.charCodeAt(length - 1))
-      if (lengths[length] === 0 || !filter.mayHave(hash)) continue
-      const value = values.get(key.slice(0, length))
-      if (value !== undefined && test(value, key)) return true
+    for (let node: Node<A> | undefined = this.root; node !== undefined; node = findChild(node, key)) {
+      if (node.value !== undefined && test(node.value, key)) return true
     }
     return false
   }
 
-  /** False if there is surely no value under a prefix of the key, which is given as bytes in ASCII. */
-  mayHave(bytes: Uint8Array, from: number, to: number): boolean {
-    const { filter, lengths } = this
-    const longest = Math.min(to - from, lengths.length - 1)
-    let hash = emptyHash
-    for (let length = 0; length <= longest; length++) {
-      if (length > 0) hash = hashWith(hash, bytes[from + length - 1]!)
-      if (lengths[length] !== 0 && filter.mayHave(hash)) return true
-    }
-    return false
+  /** The nodes of all prefixes of a text, from the root on. */
+  private findPath(text: string): Array<Node<A>> {
+    const path: Array<Node<A>> = []
+    for (let node: Node<A> | undefined = this.root; node !== undefined; node = findChild(node, text)) path.push(node)
+    return path
   }
 }

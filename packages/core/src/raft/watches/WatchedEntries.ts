@@ -5,11 +5,9 @@
  * Invariant: if an entry that is not known to be committed may change a watched key, the last report has asked, or
  * `isUrgent` is true.
  */
-import { commandKind } from "../../domain/Command.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { definitionOf } from "../../store/Commands.ts"
-import { testPutKey } from "../../store/commands/Put.ts"
+import { commandIn, definitionOf } from "../../store/Commands.ts"
 import type { CommitInterest } from "../roles/Follower.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import type { Watches } from "./Watches.ts"
@@ -38,12 +36,11 @@ export class WatchedEntries implements CommitInterest {
   }
 
   appended(entries: ReadonlyArray<LogEntry>): void {
-    const { node: { commit, machine }, watches } = this
+    const { node: { commit }, watches } = this
     if (watches.count === 0) return
     for (const entry of entries) {
       if (entry.index <= commit || entry.index <= this.last) continue
-      if (entry.kind === commandKind.Put && !testPutKey(entry.record, watches.mayCover)) continue
-      const command = machine.early.read(entry)
+      const command = commandIn(entry.record)
       if (command === null || definitionOf(command).mayChange(command, watches.covers)) this.last = entry.index
     }
   }

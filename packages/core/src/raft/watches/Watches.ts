@@ -71,13 +71,9 @@ export class Watches {
   /** True if the key is in the range of a watch. */
   readonly covers = (key: Key): boolean => this.groups.has(key)
 
-  /** False if the key with these bytes is surely in no such range. */
-  readonly mayCover = (bytes: Uint8Array, from: number, to: number): boolean => this.groups.mayHave(bytes, from, to)
-
   open(watch: Watch): Watcher {
     const { commit, log, machine, parts, role, turn } = this.node
     this.opened++
-    machine.history.watched.opened(this.covers, machine.revision)
     // A follower may have to ask for these commits.
     if (role === "Follower" && commit < log.last) turn.goOn()
     if (this.all.size === 0) this.seen = machine.revision
@@ -102,7 +98,6 @@ export class Watches {
     const group = this.all.get(watcher)
     if (group === undefined) return
     this.all.delete(watcher)
-    if (this.all.size === 0) this.node.machine.history.watched.closed()
     this.remote.delete(watcher)
     this.failures.delete(watcher)
     watcher.notify = null

@@ -5,7 +5,7 @@
  * 4 leased, 8 a time to live, 16 keeps its lease, 32 keeps its value), u8 0, key length u16, value length u32,
  * [revision u64], [lease u64], [time to live u64], key, value.
  */
-import { getU16, putBytes, putText, putU16, putU32, putU64 } from "../../domain/Bytes.ts"
+import { putBytes, putText, putU16, putU32, putU64 } from "../../domain/Bytes.ts"
 import type { CommandOf } from "../../domain/Command.ts"
 import { type LeaseId, maxLeaseKeys, maxTtlMs } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
@@ -40,16 +40,6 @@ const attached = leased | timed | keepsLease | keepsValue
 const attachedFlags = ({ keepLease, keepValue, leaseId, ttl }: Put): number =>
   (leaseId === null ? 0 : leased) | (ttl === undefined ? 0 : timed) | (keepLease === true ? keepsLease : 0) |
   (keepValue === true ? keepsValue : 0)
-
-/** Calls `test` with the bytes of the key in the record of a put, without decoding the record. */
-export const testPutKey = (
-  record: Uint8Array,
-  test: (bytes: Uint8Array, from: number, to: number) => boolean
-): boolean => {
-  const flags = record[recordHeaderBytes]!
-  const from = recordHeaderBytes + 8 + (flags & guarded && 8) + (flags & leased && 8) + (flags & timed && 8)
-  return test(record, from, Math.min(record.length, from + getU16(record, recordHeaderBytes + 2)))
-}
 
 export const put: Definition<Put> = {
   ...ordinary,

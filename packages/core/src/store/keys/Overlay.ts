@@ -16,7 +16,6 @@ import { CacheAdmission } from "./CacheAdmission.ts"
 import { EventList } from "./EventList.ts"
 import { ChangesInOrder, KeyOrder } from "./KeyOrder.ts"
 import { ValueSlabs } from "./ValueSlabs.ts"
-import { type Marked, WatchedChanges } from "./WatchedChanges.ts"
 import { eventWork, orderWork, rowWork } from "./Work.ts"
 
 /** The bytes that a change takes beside its key and value: its event, and the place of its key. */
@@ -44,7 +43,7 @@ class Layer {
 }
 
 /** One key as the last applied entry left it; changed in place. */
-class Row implements StoredMetadata, Marked {
+class Row implements StoredMetadata {
   readonly key: Key
   /**
    * The number of the newest layer that changes the key, and its last event there. Once that layer is saved, the store
@@ -63,7 +62,6 @@ class Row implements StoredMetadata, Marked {
   valueBytes: number | undefined = undefined
   /** The entry in the store; null if it is not cached, or a layer changes it. */
   entry: Entry | null = null
-  unwatchedIn = 0
 
   constructor(key: Key) {
     this.key = key
@@ -85,7 +83,6 @@ type Store = Pick<StateStore["Service"], "getUnsafe" | "metadataUnsafe" | "scanU
 export class Overlay {
   /** The work done here so far, in the unit of `Work.ts`. */
   work = 0
-  readonly watched = new WatchedChanges()
   private readonly store: Store
   private readonly rows = new Map<Key, Row>()
   private active = new Layer(1)
@@ -155,7 +152,6 @@ export class Overlay {
       active.keys++
     }
     row.event = active.events.length
-    this.watched.note(row, event.revision)
     if (row.entry !== null) {
       this.valueBytes -= weightOf(row.entry)
       row.entry = null

@@ -4,7 +4,7 @@ import { replaceFile } from "@distkv/files"
 import { Effect, Redacted } from "effect"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
-import { newSecret, operatorStart } from "./http/access/Secrets.ts"
+import { newSecret, operatorStart } from "./access/Secrets.ts"
 
 export const operatorFiles = { token: "operator.token", url: "operator.url", listen: "operator.listen" } as const
 

@@ -3,7 +3,7 @@ import type { SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
-import type { AccessOptions } from "./http/access/Gate.ts"
+import type { AccessOptions } from "./access/Gate.ts"
 import type { HttpLimits } from "./HttpSettings.ts"
 
 /** An address to listen on. Port 0 chooses a free port. */

@@ -1,222 +1,157 @@
-/** Passes each request to its route, unless the caller's rights, the route table or the server's state refuse it. */
-import { codeOf, defect, idempotencyHeader, maxTimeoutMs, problemOf } from "@distkv/client/internal"
-import { InvalidRequest, NotFound, Overloaded, type ServiceError, Shutdown, Unauthorized } from "@distkv/core"
+/** Admits each request, and passes it to its route unless the caller's rights, its share or the table refuse it. */
+import { InvalidRequest, NotFound, Shutdown } from "@distkv/core"
 import { Effect, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
-import { catchUp } from "./access/CatchingUp.ts"
-import type { Gate } from "./access/Gate.ts"
-import { routedServings } from "./access/OwnServing.ts"
+import { Caller } from "../access/Caller.ts"
+import type { Identified } from "../access/Gate.ts"
+import { findSecret } from "../access/Secrets.ts"
 import type { Handler } from "./listener/HttpListener.ts"
-import { noCache, problemAnswer, writeAnswer } from "./protocol/Answer.ts"
+import { admitPipelined } from "./listener/Pipelines.ts"
+import { noCache } from "./protocol/Answer.ts"
 import { noteResponse } from "./protocol/BrokenRequest.ts"
-import { isPlain, type Refusal, refuseTransfer } from "./protocol/Codings.ts"
-import type { HeaderLines } from "./protocol/Head.ts"
+import { refuseTransfer } from "./protocol/Codings.ts"
 import { wantsLines } from "./protocol/Negotiation.ts"
-import { limitWriting } from "./protocol/Replies.ts"
 import { dropBody, refuseDeclared } from "./protocol/RequestBody.ts"
 import { parseQuery, type Query, type RequestTarget, splitTarget } from "./protocol/RequestTarget.ts"
-import { methodsOf, type Resource, resourceOf } from "./routes/RouteTable.ts"
-import { defaultBodyBytes, maxBodyOf, type Route } from "./serving/Route.ts"
-import type { Serving } from "./serving/Serving.ts"
+import { methodsOf, noRoute, type Resource, resourceOf } from "./routes/RouteTable.ts"
+import { catchUp } from "./serving/CatchingUp.ts"
+import { Exchange } from "./serving/Exchange.ts"
+import { NodeView } from "./serving/NodeView.ts"
+import { defaultBodyBytes, type Serve } from "./serving/Route.ts"
+import { refuseByRoute } from "./serving/RouteChecks.ts"
+import type { Serving, Shared } from "./serving/Serving.ts"
 
-/** The limit for concurrent calls in Effect's router. Each takes memory until the client has read the answer. */
-const routedMost = 1024
-
-type Routed = (request: IncomingMessage, response: ServerResponse) => void
-
-/** Handles all requests of a server. `routed` is Effect's router. */
-export const make = (serving: Serving, gate: Gate, routed: Routed): Handler => (request, response, expectsContinue) => {
-  noteResponse(request.socket, response)
-  // Without a listener, the error of a response would end the process. If the client resets the connection, there is
-  // also a `close` event, which the handlers use.
-  response.on("error", ignore)
-  guarded(serving, response, () => dispatch(serving, gate, routed, request, response, expectsContinue, false))
-}
-
-const guarded = (serving: Serving, response: ServerResponse, serve: () => void): void => {
-  const outcome = Result.try(serve)
-  if (Result.isFailure(outcome)) {
-    serving.run(Effect.logError("unexpected error while serving a request", outcome.failure))
-    if (response.headersSent) response.destroy()
-    else writeAnswer(response, problemAnswer(defect), true)
-  }
+/** The facts of a request at its arrival. */
+interface Arrival {
+  readonly identified: Identified
+  readonly target: Result.Result<RequestTarget, InvalidRequest>
+  readonly resource: Resource | undefined
+  readonly expectsContinue: boolean
+  /** True if it has waited for the node's tokens. */
+  readonly hasCaughtUp: boolean
 }
 
 const ignore = (): void => undefined
 
-type Refuse = (error: Parameters<typeof problemOf>[0], status?: number, headers?: HeaderLines) => void
+const unknownPath = new NotFound({ message: "there is no such route; GET /docs lists them" })
+const unknownExpectation = new InvalidRequest({ message: "the only supported Expect header is 100-continue" })
 
-/** Refuses a request. The rest of its body is discarded, so that the client can read the answer. */
-const refusing = (
-  serving: Serving,
-  request: IncomingMessage,
-  response: ServerResponse,
-  expectsContinue: boolean
-): Refuse =>
-(error, status, headers = "") => {
-  const answer = problemAnswer(problemOf(error, status), headers + serving.view.failureHeaders(error))
-  if (expectsContinue) return serving.replies.write(response, answer, true)
-  dropBody(request)
-  if (!serving.state.draining) return serving.replies.write(response, answer, false)
-  // The connection is closed after the answer. If the body were still arriving, the client would see a reset instead.
-  request.once("end", () => serving.replies.write(response, answer, true))
-}
+export class Dispatcher {
+  readonly #shared: Shared
+  /** For callers without a valid credential. */
+  readonly #anonymous: Shared
+  readonly #servings = new WeakMap<Caller, Serving>()
+  /** Serves the rows that Effect's router decodes. */
+  readonly #decode: Serve
 
-/** Counts a call that was not let in. */
-const counted = ({ metrics }: Serving, route: Route | undefined, error: ServiceError): ServiceError => {
-  metrics.end(route?.operation ?? null, codeOf(error), metrics.begin())
-  return error
-}
+  constructor(shared: Shared, decode: Serve) {
+    this.#shared = shared
+    this.#anonymous = { ...shared, view: new NodeView(() => null) }
+    this.#decode = decode
+  }
 
-const dispatch = (
-  serving: Serving,
-  gate: Gate,
-  routed: Routed,
-  request: IncomingMessage,
-  response: ServerResponse,
-  expectsContinue: boolean,
-  hasCaughtUp: boolean
-): void => {
-  const refuse = refusing(serving, request, response, expectsContinue)
-  const split = splitTarget(request.url ?? "")
-  if (Result.isFailure(split)) return refuse(split.failure)
-  const target = split.success
-  const resource = resourceOf(target)
-  const isProbe = resource?.isProbe === true
-  const route = resource?.routes.get(request.method ?? "")
-  const needed = isProbe ? "public" : route?.rights ?? "read"
-  const identified = gate.identify(request)
-  const via = identified instanceof Unauthorized ? undefined : identified.caller.via
-  const kind = isProbe ? "probe" : needed === "public" ? "page" : "call"
-  const refusal = serving.callers.refusal(request, target.authority, kind, via)
-  if (refusal !== undefined) return refuse(refusal)
-  const transfer = refuseTransfer(request)
-  if (transfer !== undefined) return refuse(transfer.error, transfer.status)
-  if (serving.state.draining && !isProbe) return refuse(new Shutdown())
-  const query = parseQuery(target.query)
-  if (Result.isFailure(query)) return refuse(query.failure)
-  if (needed !== "public" && !hasCaughtUp && gate.isInDoubt(identified)) {
+  readonly handle: Handler = (request, response, expectsContinue) => {
+    noteResponse(request.socket, response)
+    // Without a listener, the error of a response would end the process. If the client resets the connection, there is
+    // also a `close` event, which the exchange uses.
+    response.on("error", ignore)
+    this.#admit(request, response, expectsContinue, false)
+  }
+
+  /** Counts the request against its credential, and continues in that credential's time. */
+  #admit(request: IncomingMessage, response: ServerResponse, expectsContinue: boolean, hasCaughtUp: boolean): void {
+    const { connections, gate } = this.#shared
+    const identified = gate.identify(request.socket, findSecret(request.headers.authorization))
+    const isKnown = identified instanceof Caller
+    if (!connections.claim(request.socket, isKnown ? identified.account : null)) return
+    const target = splitTarget(request.url ?? "")
+    const resource = Result.isSuccess(target) ? resourceOf(target.success) : undefined
+    const route = resource?.routes.get(request.method ?? "") ?? noRoute
+    const shared = isKnown ? this.#findServing(identified) : this.#anonymous
+    const exchange = new Exchange(shared, request, response, route, expectsContinue)
+    if (!admitPipelined(exchange.ticket, response)) return exchange.abort()
+    const arrival = { identified, target, resource, expectsContinue, hasCaughtUp }
+    const step = () =>
+      request.socket.destroyed ? exchange.abort() : exchange.guard(() => this.#check(exchange, arrival))
+    const { slices } = exchange.ticket.account
+    // A chunked body cannot wait: Node would keep each chunk, even of one byte, as an object.
+    if (request.headers["transfer-encoding"] === undefined) slices.run(step)
+    else if (slices.isOverdrawn) exchange.refuse(exchange.ticket.account.refusal(route.calls))
+    else slices.runNow(step)
+  }
+
+  #findServing(caller: Caller): Serving {
+    let serving = this.#servings.get(caller)
+    if (serving === undefined) {
+      serving = { ...this.#shared, caller, backend: caller.backend, kv: caller.backend.kv }
+      this.#servings.set(caller, serving)
+    }
+    return serving
+  }
+
+  /** Checks the form of the request, and the caller's share and rights. */
+  #check(exchange: Exchange, arrival: Arrival): void {
+    const { browserGuard, gate, state } = this.#shared
+    const { request, route, ticket } = exchange
+    const { identified, resource } = arrival
+    if (request.headers.expect !== undefined && !arrival.expectsContinue && request.httpVersion === "1.1") {
+      return exchange.fail(unknownExpectation, 417, "Connection: close\r\n")
+    }
+    if (Result.isFailure(arrival.target)) return exchange.refuse(arrival.target.failure)
+    const target = arrival.target.success
+    const isProbe = resource?.isProbe === true
+    const needed = isProbe ? "public" : route.rights
+    const via = identified instanceof Caller ? identified.via : undefined
+    const kind = isProbe ? "probe" : needed === "public" ? "page" : "call"
+    const foreign = browserGuard.refusal(request, target.authority, kind, via)
+    if (foreign !== undefined) return exchange.refuse(foreign)
+    const transfer = refuseTransfer(request)
+    if (transfer !== undefined) return exchange.refuse(transfer.error, transfer.status)
+    if (state.draining && !isProbe) return exchange.refuse(new Shutdown())
+    const query = parseQuery(target.query)
+    if (Result.isFailure(query)) return exchange.refuse(query.failure)
+    const busy = isProbe ? null : ticket.take(route.calls, 1)
+    if (busy !== null) return exchange.refuse(busy)
+    if (needed !== "public") {
+      if (!arrival.hasCaughtUp && gate.isInDoubt(identified)) return this.#wait(exchange, arrival, query.success)
+      const denial = identified instanceof Caller ? identified.ended() ?? identified.refusal(needed) : identified
+      if (denial !== null) return exchange.refuse(denial)
+    }
+    if (resource === undefined) return exchange.refuse(refuseDeclared(request, defaultBodyBytes) ?? unknownPath)
+    if (route === noRoute) return answerOtherMethod(exchange, resource)
+    const unfit = refuseByRoute(route, request, target.path, query.success)
+    if (unfit !== undefined) return exchange.refuse(unfit.error, unfit.status)
+    const serve = route.lines !== undefined && wantsLines(request.headers.accept) ? route.lines : route.serve
+    ;(serve ?? this.#decode)(exchange, target, query.success)
+  }
+
+  /** Admits the request anew once the tokens are recent. The wait cannot be cancelled, so it counts to its end. */
+  #wait(exchange: Exchange, { expectsContinue }: Arrival, query: Query): void {
+    const { request, response, route } = exchange
     // The node ends the wait in the middle of its turn.
     const later = (next: () => void) =>
-      queueMicrotask(() => request.socket.destroyed || guarded(serving, response, next))
-    return void serving.run(Effect.match(catchUp(gate, route, request, query.success), {
-      onFailure: (error) => later(() => refuse(counted(serving, route, error))),
-      onSuccess: () => later(() => dispatch(serving, gate, routed, request, response, expectsContinue, true))
+      queueMicrotask(() => request.socket.destroyed ? exchange.abort() : exchange.guard(next))
+    this.#shared.run(Effect.match(catchUp(this.#shared.gate, route, request, query), {
+      onFailure: (error) => later(() => exchange.refuse(error)),
+      onSuccess: () =>
+        later(() => {
+          exchange.operation = null
+          exchange.abort()
+          this.#admit(request, response, expectsContinue, true)
+        })
     }))
   }
-  const own = needed === "public" ? serving : identified
-  if (own instanceof Unauthorized) return refuse(counted(serving, route, own))
-  const denial = needed === "public" ? null : own.caller.refusal(needed)
-  if (denial !== null) return refuse(counted(serving, route, denial))
-  if (resource === undefined) return refuse(refuseDeclared(request, defaultBodyBytes) ?? noRoute)
-  if (route === undefined) return withoutRoute(serving, resource, request, response, refuse)
-  const unfit = refuseByRoute(route, request, target.path, query.success)
-  if (unfit !== undefined) return refuse(unfit.error, unfit.status)
-  const serve = route.lines !== undefined && wantsLines(request.headers.accept) ? route.lines : route.serve
-  if (serve !== undefined) {
-    return serve(route, own, request, response, target.path, query.success, expectsContinue)
-  }
-  const busy = refuseRouted(serving, route, request)
-  if (busy !== undefined) return refuse(busy)
-  if (expectsContinue) response.writeContinue()
-  routedServings.set(request, own)
-  relay(serving, routed, route, request, response, target)
 }
 
-const noRoute = new NotFound({ message: "there is no such route; GET /docs lists them" })
-
 /** Answers `OPTIONS`, and refuses the methods that a resource does not have (RFC 9110 §15.5.6). */
-const withoutRoute = (
-  serving: Serving,
-  resource: Resource,
-  request: IncomingMessage,
-  response: ServerResponse,
-  refuse: Refuse
-): void => {
+const answerOtherMethod = (exchange: Exchange, resource: Resource): void => {
+  const { request, shared, ticket } = exchange
   const methods = methodsOf(resource).join(", ")
   const allow = `Allow: ${methods}\r\n`
   if (request.method !== "OPTIONS") {
     const message = `${request.method} is not supported for this path; use ${methods}`
-    return refuse(new NotFound({ message }), 405, allow)
+    return exchange.refuse(new NotFound({ message }), 405, allow)
   }
-  dropBody(request)
-  const headers = `${allow}${noCache}${serving.view.headers()}`
-  serving.replies.write(response, { status: 204, headers, body: null }, serving.state.draining)
-}
-
-const keyless = {
-  error: new InvalidRequest({ message: "Idempotency-Key is only supported for writes under /v1/kv and /key" })
-}
-const untagged = {
-  error: new InvalidRequest({
-    message: "If-Match and If-None-Match: * are only supported for single entries under /v1/kv"
-  }),
-  status: 412
-}
-const encoded = {
-  error: new InvalidRequest({ message: "Content-Encoding is not supported: send the content as it is" }),
-  status: 415
-}
-const noJson = { error: new InvalidRequest({ message: "the Content-Type must be application/json" }), status: 415 }
-
-/** Why a request does not fit its route, or undefined. */
-const refuseByRoute = (
-  route: Route,
-  { headers, method }: IncomingMessage,
-  path: string,
-  query: Query
-): Refusal | undefined => {
-  if (!route.isIdempotent && headers[idempotencyHeader] !== undefined) return keyless
-  // Only single entries have entity tags, so a write elsewhere cannot meet the precondition. A read ignores it.
-  const isRead = method === "GET" || method === "HEAD"
-  if (!route.hasPreconditions && !isRead && (headers["if-match"] !== undefined || headers["if-none-match"] === "*")) {
-    return untagged
-  }
-  if (!isRead && !isPlain(headers["content-encoding"])) return encoded
-  if (route.isJson && !isJson(headers["content-type"])) return noJson
-  return route.hasParameters || query.size === 0
-    ? undefined
-    : { error: new InvalidRequest({ message: `${path} takes no parameters` }) }
-}
-
-/** Why a call is refused before Effect's router sees it, or undefined. */
-const refuseRouted = (
-  serving: Serving,
-  route: Route,
-  request: IncomingMessage
-): InvalidRequest | Overloaded | undefined => {
-  const tooLarge = refuseDeclared(request, maxBodyOf(route, serving))
-  if (tooLarge !== undefined) return tooLarge
-  return !route.isProbe && serving.routed[route.isLocal ? "here" : "cluster"] >= routedMost
-    ? new Overloaded({ message: "this node has too many calls in progress; try again later", retryAfterMs: 1000 })
-    : undefined
-}
-
-/** Passes a call on to Effect's router. */
-const relay = (
-  serving: Serving,
-  routed: Routed,
-  route: Route,
-  request: IncomingMessage,
-  response: ServerResponse,
-  target: RequestTarget
-): void => {
-  // The router would take the host in an absolute URL for a part of the path.
-  request.url = target.query === "" ? target.path : `${target.path}?${target.query}`
-  // The time for the longest call, and for writing its response.
-  limitWriting(response, maxTimeoutMs + serving.writeTimeoutMs)
-  const kind = route.isLocal ? "here" : "cluster"
-  serving.routed[kind]++
-  response.on("close", () => {
-    serving.routed[kind]--
-  })
-  routed(request, response)
-}
-
-/** Accepts only JSON in UTF-8. Of its parameters, only a charset means anything (RFC 8259 §11). */
-const isJson = (type: string | undefined): boolean => {
-  if (type === undefined) return false
-  const [essence = "", ...parameters] = type.toLowerCase().split(";").map((part) => part.trim())
-  return essence === "application/json" &&
-    parameters.every((parameter) => !parameter.startsWith("charset=") || /^charset=("?)utf-8\1$/.test(parameter))
+  dropBody(request, ticket.account.slices)
+  exchange.send({ status: 204, headers: `${allow}${noCache}${shared.view.headers()}`, body: null })
 }

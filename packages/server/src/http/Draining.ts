@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import type { Server } from "node:http"
 import * as net from "node:net"
 import type { HttpListener } from "./listener/HttpListener.ts"
-import type { Serving } from "./serving/Serving.ts"
+import type { Shared } from "./serving/Serving.ts"
 
 /**
  * For this time, requests on open connections are answered with `Connection: close`. If the connections were closed
@@ -13,7 +13,7 @@ const partingMs = 500
 
 /** Closes the connections of the server, after `limitMs` at the latest. */
 export const drain = (
-  serving: Serving,
+  shared: Shared,
   { connections, server }: HttpListener["Service"],
   limitMs: number
 ): Effect.Effect<void> => {
@@ -22,7 +22,7 @@ export const drain = (
     Effect.andThen(endOfTurn),
     Effect.andThen(Effect.sync(() => server.closeIdleConnections()))
   )
-  return Effect.andThen(endOfTurn, stopListening(serving, server)).pipe(
+  return Effect.andThen(endOfTurn, stopListening(shared, server)).pipe(
     // The server does not wait for tunnels.
     Effect.andThen(connections.closed),
     Effect.raceFirst(Effect.andThen(parting, Effect.never)),
@@ -40,10 +40,10 @@ const endOfTurn = Effect.callback<void>((resume) => void setImmediate(() => resu
  * Stops accepting connections, and waits until all are closed. Answers close their connections only after that;
  * otherwise clients could connect again and be reset. The HTTP server's own `close` would also close idle connections.
  */
-const stopListening = (serving: Serving, server: Server): Effect.Effect<void> =>
+const stopListening = (shared: Shared, server: Server): Effect.Effect<void> =>
   Effect.callback<void>((resume) => {
     if (server.listening) net.Server.prototype.close.call(server, () => resume(Effect.void))
     else resume(Effect.void)
-    serving.state.draining = true
-    for (const end of serving.endless) end()
+    shared.state.draining = true
+    for (const end of shared.endless) end()
   })

@@ -1,37 +1,28 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
 import { DistKv, type InvalidRequest } from "@distkv/core"
-import { maxTimerMs, Spans } from "@distkv/core/internal"
-import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
+import { backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
 import { Context, type Duration, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
-import { type GateOptions, openGate } from "./access/Gate.ts"
-import * as Dispatcher from "./Dispatcher.ts"
+import type { Pools } from "../access/admission/Limits.ts"
+import { type GateOptions, openGate } from "../access/Gate.ts"
+import { Dispatcher } from "./Dispatcher.ts"
 import { drain } from "./Draining.ts"
 import { isWildcard } from "./listener/Exposure.ts"
 import { HttpListener, type HttpListenerOptions } from "./listener/HttpListener.ts"
 import { checkTime } from "./listener/Times.ts"
 import type { ProcessSample } from "./metrics/Prometheus.ts"
 import { RequestMetrics } from "./metrics/RequestMetrics.ts"
+import { Heads } from "./protocol/Head.ts"
 import { Outbox } from "./protocol/Outbox.ts"
-import { Replies } from "./protocol/Replies.ts"
-import { BodyBudget } from "./protocol/RequestBody.ts"
-import { UnreadPieces } from "./protocol/UnreadPieces.ts"
 import { withTraces } from "./RequestTraces.ts"
-import * as RoutedApp from "./RoutedApp.ts"
-import { Callers } from "./serving/BrowserGuard.ts"
-import { Caller } from "./serving/Caller.ts"
-import { hotCalls } from "./serving/HotCalls.ts"
+import { BrowserGuard } from "./serving/BrowserGuard.ts"
+import { makeDecoder } from "./serving/Decoding.ts"
 import { NodeView } from "./serving/NodeView.ts"
-import type { Serving } from "./serving/Serving.ts"
+import { HeartbeatMs } from "./serving/OpenAnswer.ts"
+import type { Shared } from "./serving/Serving.ts"
 
 export interface HttpServerOptions extends GateOptions {
-  /** The maximum size of a value in bytes, as in the node's settings. Default: 1 MiB. */
-  readonly maxValueBytes?: number | undefined
-  /** The maximum size of all request bodies that are being received, in bytes. Default: 256 MiB. */
-  readonly maxBodyBytes?: number | undefined
-  /** The maximum size of all replies that clients have not read yet, in bytes. Default: 256 MiB. */
-  readonly maxReplyBytes?: number | undefined
   /** How long a client may take to read a reply before its connection is closed. Default: 30 s. */
   readonly writeTimeout?: Duration.Input | undefined
   /** How long requests in progress may take to finish when the server closes. Default: 5 s. */
@@ -73,59 +64,51 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
   const kv = yield* DistKv
   const listener = yield* HttpListener
   const context = yield* Effect.context()
-  const run: Serving["run"] = Effect.runForkWith(context)
+  const run: Shared["run"] = Effect.runForkWith(context)
   // One timer covers the longest call and this time, so their sum is limited.
   const writeTimeoutMs = yield* checkTime("writeTimeout", options.writeTimeout ?? 30_000, 1, maxTimerMs - maxTimeoutMs)
   const drainTimeoutMs = yield* checkTime("drainTimeout", options.drainTimeout ?? 5000, 0, Infinity)
-  const maxReplyBytes = options.maxReplyBytes ?? 256 * 1024 * 1024
-  const replies = new Replies(maxReplyBytes, writeTimeoutMs)
-  const budget = new BodyBudget(options.maxBodyBytes ?? 256 * 1024 * 1024)
-  const serving: Serving = {
-    caller: new Caller({ name: "anybody", role: "read", prefixes: [] }, "loopback"),
-    kv,
-    hot: hotCalls(kv, run),
-    view: new NodeView(kv, run),
+  const backend = backendFor(kv, run)
+  const gate = yield* openGate(backend, listener.host, options)
+  const shared: Shared = {
+    gate,
+    view: new NodeView(backend.summary),
+    status: kv.status,
     // A page can reach a tunnel at 0.0.0.0, and browsers send no `Sec-Fetch-Site` to that address.
-    callers: new Callers(isWildcard(listener.host) ? "localhost" : listener.host),
+    browserGuard: new BrowserGuard(isWildcard(listener.host) ? "localhost" : listener.host),
+    connections: listener.connections,
     metrics: new RequestMetrics(),
-    replies,
-    outbox: new Outbox(
-      replies,
-      (defect) => void run(Effect.logError("unexpected error while sending a reply", defect))
-    ),
-    budget,
-    sample: yield* processSample(budget, replies, listener),
+    heads: new Heads(),
+    outbox: new Outbox(),
+    sample: yield* processSample(gate.pools, listener),
     run,
     sampled: spans === null ? null : new WeakMap(),
     encryption: options.encryption ?? null,
     maxValueBytes: options.maxValueBytes ?? 1024 * 1024,
     writeTimeoutMs,
-    state: { copies: 0, lists: 0, watches: 0, draining: false, stopped: false },
-    routed: { here: 0, cluster: 0 },
-    unread: new UnreadPieces(maxReplyBytes, writeTimeoutMs),
+    heartbeatMs: yield* HeartbeatMs,
+    state: { draining: false, stopped: false },
     endless: new Set()
   }
   yield* Effect.forkScoped(Effect.ensuring(
     Effect.ignore(kv.stopped),
     Effect.sync(() => {
-      serving.state.stopped = true
+      shared.state.stopped = true
     })
   ))
-  const app = yield* RoutedApp.make(serving)
-  const routed = yield* NodeHttpServer.makeHandler(app, { scope: yield* Effect.scope })
-  yield* countDropped(serving, listener)
-  const draining = yield* Effect.cached(drain(serving, listener, drainTimeoutMs))
-  const handler = Dispatcher.make(serving, yield* openGate(serving, listener.host, options), routed)
-  yield* listener.serve(withTraces(serving, spans, handler))
+  yield* countDropped(shared, listener)
+  const draining = yield* Effect.cached(drain(shared, listener, drainTimeoutMs))
+  const { handle } = new Dispatcher(shared, yield* makeDecoder)
+  yield* listener.serve(withTraces(shared, spans, backend.summary()?.nodeId, handle))
   yield* Effect.addFinalizer(() => draining)
   return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
 })
 
-const countDropped = (serving: Serving, listener: typeof HttpListener.Service) =>
+const countDropped = ({ metrics }: Shared, listener: typeof HttpListener.Service) =>
   Effect.acquireRelease(
     Effect.sync(() => {
       const onDrop = () => {
-        serving.metrics.connectionsDropped++
+        metrics.connectionsDropped++
       }
       listener.server.on("drop", onDrop)
       return onDrop
@@ -137,8 +120,7 @@ const countDropped = (serving: Serving, listener: typeof HttpListener.Service) =
 const loopResolutionMs = 100
 
 const processSample = (
-  budget: BodyBudget,
-  replies: Replies,
+  pools: Pools,
   listener: typeof HttpListener.Service
 ): Effect.Effect<Effect.Effect<ProcessSample>, never, Scope.Scope> =>
   Effect.map(
@@ -169,8 +151,8 @@ const processSample = (
           residentBytes: memory.rss,
           heapUsedBytes: memory.heapUsed,
           connections: listener.connections.size,
-          bodyBytes: budget.used,
-          replyBytes: replies.untaken
+          bodyBytes: pools.bodyBytes.used,
+          replyBytes: pools.replyBytes.used + pools.streamBytes.used
         }
       })
   )

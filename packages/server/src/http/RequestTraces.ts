@@ -5,7 +5,7 @@
  * Spans name the route, never the path, query or headers, which contain keys and credentials.
  */
 import { DistKvApi } from "@distkv/client/api"
-import { directCalls, type Spans } from "@distkv/core/internal"
+import type { Spans } from "@distkv/core/internal"
 import { Effect, Option, Result, type Tracer } from "effect"
 import { Headers, HttpTraceContext } from "effect/http"
 import { HttpApi } from "effect/http-api"
@@ -14,7 +14,7 @@ import { TLSSocket } from "node:tls"
 import type { Handler } from "./listener/HttpListener.ts"
 import { splitTarget } from "./protocol/RequestTarget.ts"
 import { type Resource, resourceOf } from "./routes/RouteTable.ts"
-import type { Serving, UnderSpan } from "./serving/Serving.ts"
+import type { Shared, UnderSpan } from "./serving/Serving.ts"
 
 /** The path patterns of the traced resources. Health checks, metrics and pages are not traced. */
 const tracedPaths = (): ReadonlyMap<Resource | undefined, string> => {
@@ -46,10 +46,14 @@ const statusOf = (response: ServerResponse): number | undefined =>
   response.headersSent ? response.statusCode : undefined
 
 /** Adds tracing to a handler. Without a tracer, it returns the handler itself. */
-export const withTraces = (serving: Serving, spans: Spans | null, handler: Handler): Handler => {
+export const withTraces = (
+  serving: Shared,
+  spans: Spans | null,
+  node: string | undefined,
+  handler: Handler
+): Handler => {
   if (spans === null) return handler
   const paths = tracedPaths()
-  const node = directCalls(serving.kv)?.summary().nodeId
   const trace = (request: IncomingMessage, response: ServerResponse): void => {
     const target = splitTarget(request.url ?? "")
     const path = Result.isSuccess(target) ? paths.get(resourceOf(target.success)) : undefined

@@ -59,7 +59,7 @@ describe("leases", () => {
           ["9007199254740992/keepalive", "", "whole number"],
           ["7/keepalive?ttl=5s", "", "unknown parameter"],
           ["keepalive?timeout=soon", '{"ids":[7]}', "timeout"],
-          ["keepalive", '{"ids":[7', "must be JSON"],
+          ["keepalive", '{"ids":[7', "invalid JSON at line 1"],
           ["keepalive", '{"ids":[7,"07"]}', "ids[1]"],
           ["keepalive", JSON.stringify({ ids: Array.from({ length: 4097 }, () => 7) }), "at most 4096"]
         ] as const

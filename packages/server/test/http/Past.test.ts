@@ -207,7 +207,7 @@ describe("a list as application/x-ndjson", () => {
         }), { replaced: { entries } })
     }))
 
-  it.live("is refused while the node sends 64 others, and served again after them", () =>
+  it.live("is refused while the node sends 64 others for the same caller, and served again after them", () =>
     serving(({ ask, port }) =>
       Effect.gen(function*() {
         yield* Effect.scoped(Effect.gen(function*() {

@@ -1,6 +1,9 @@
 import { DistKv, DistKvLayer } from "@distkv/core"
+import { backendFor } from "@distkv/core/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect, Queue, Stream } from "effect"
+import { Account } from "../../src/access/admission/Account.ts"
+import { makePools } from "../../src/access/admission/Limits.ts"
 import type { OpenAnswer, Piece, Sent } from "../../src/http/serving/OpenAnswer.ts"
 import { SentWatch } from "../../src/http/watches/SentWatch.ts"
 import { lines } from "../../src/http/watches/Writers.ts"
@@ -14,10 +17,11 @@ it.live("a watch sends no changes while its client has not taken the progress", 
       Queue.offerUnsafe(pieces, { type: JSON.parse(String(piece)).type, sent })
     }
     const ended = () => assert.fail("the watch has ended")
-    const carrier = { answer: { send } as OpenAnswer, writer: lines, leave: ended, end: ended }
+    const account = new Account("test", "admin", makePools({}))
+    const carrier = { account, answer: { send } as OpenAnswer, writer: lines, leave: ended, end: ended }
     const watch = new SentWatch(carrier, { id: null, range: { key: "a" }, options: { progress: 1 } })
     yield* Effect.addFinalizer(() => Effect.sync(() => watch.close()))
-    yield* Stream.runDrain(watch.beginning(kv, {}))
+    yield* Stream.runDrain(watch.beginning(backendFor(kv, Effect.runFork), {}))
     watch.goOn(null)
     const first = yield* Queue.take(pieces)
     assert.strictEqual(first.type, "progress")

@@ -167,9 +167,21 @@ describe("the limits of /v1/watch", () => {
   it.live("allow the ids of a cluster that was restored many times", () =>
     onNode((ask) =>
       Effect.gen(function*() {
-        assert.strictEqual((yield* ask("HEAD /v1/watch?all=true", [`Last-Event-ID: ${2 ** 51}`])).status, 200)
+        assertProblem(yield* ask("GET /v1/watch?all=true", [`Last-Event-ID: ${2 ** 51}`]), 410, "Compacted", null)
         assertProblem(yield* ask("GET /v1/watch?all=true", [`Last-Event-ID: ${2 ** 53}`]), 400, "InvalidRequest")
       })
+    ))
+
+  it.live("refuse to resume after a revision that does not exist, and give no such id", () =>
+    onNode((ask) =>
+      Effect.scoped(Effect.gen(function*() {
+        const { revision } = yield* (yield* DistKv).set("a", "")
+        assert.strictEqual((yield* ask("HEAD /v1/watch?all=true", [`Last-Event-ID: ${revision}`])).status, 200)
+        assertProblem(yield* ask("GET /v1/watch?all=true", [`Last-Event-ID: ${revision + 1}`]), 410, "Compacted", null)
+        const ahead = yield* begin("GET /v1/watch?all=true&sinceRevision=1000&progress=1ms")
+        assert.strictEqual((yield* messages(ahead, 2))[1].type, "progress")
+        assert.notInclude(ahead.text, "\nid: ")
+      }))
     ))
 
   it.live("include a timeout, which does not end a watch that has begun", () =>

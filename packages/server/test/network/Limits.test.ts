@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import { maxPipelined } from "../../src/http/listener/Pipelines.ts"
+import { maxPipelined } from "../../src/access/admission/Limits.ts"
 import { assertProblem } from "../http/Harness.ts"
 import { head } from "../http/RawClient.ts"
 import { reachableNode, until, ways } from "./ReachableNode.ts"
@@ -88,16 +88,15 @@ it.live("slow headers, slow bodies, idle connections and unread replies are cut 
 it.live("one pipelined request too many closes its connection, which frees the places", () =>
   Effect.gen(function*() {
     const { listener, open } = yield* reachableNode("plain")
-    let taken = 0
-    let parsed = 0
-    listener.server.on("request", () => parsed++)
-    yield* listener.serve(() => void taken++)
-    const { end, send } = yield* open
-    yield* Effect.andThen(send(livez.repeat(maxPipelined + 100)), end)
-    assert.strictEqual(parsed, maxPipelined + 2)
-    // The first request does not wait.
-    assert.strictEqual(taken, maxPipelined + 1)
-    yield* listener.connections.closed
-    yield* (yield* open).send(livez.repeat(2))
-    yield* until("both are taken", () => taken === maxPipelined + 3)
+    const waiting = head("GET /v1/watch?key=a", [])
+    // An admin may hold three times as many as stay free. The first request does not wait.
+    const share = maxPipelined * 3 / 4
+    for (let round = 0; round < 2; round++) {
+      let parsed = 0
+      listener.server.on("request", () => parsed++)
+      const { end, send } = yield* open
+      yield* Effect.andThen(send(waiting + head("GET /v1/kv/a?minRevision=99", []).repeat(share + 100)), end)
+      assert.strictEqual(parsed, share + 2)
+      yield* listener.connections.closed
+    }
   }))

@@ -8,12 +8,12 @@ import { Context, Effect, Layer, type Scope } from "effect"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
+import { grantRights } from "../../access/ConnectionRights.ts"
 import { noCache, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
 import { answerBroken, closeIfSilent } from "../protocol/BrokenRequest.ts"
-import { grantRights } from "./ConnectionRights.ts"
 import { Connections } from "./Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
-import { Pipelines } from "./Pipelines.ts"
+import { cutOff } from "./Pipelines.ts"
 import { ServedCertificate } from "./ServedCertificate.ts"
 import { checkMillis } from "./Times.ts"
 import { tlsHandshakes } from "./TlsHandshakes.ts"
@@ -66,7 +66,9 @@ export class HttpListener extends Context.Service<HttpListener, {
 
 const plainText = `Content-Type: text/plain; charset=utf-8\r\n${noCache}`
 
-const starting: Handler = ({ url }, response) => {
+const starting: Handler = ({ socket, url }, response) => {
+  // The first answer has closed the connection.
+  if (response.socket === null) return cutOff(socket)
   // The process is alive even if its node takes long to recover, and must not be restarted for that.
   if (url === "/livez") return writeAnswer(response, { status: 200, headers: plainText, body: "ok\n" }, true)
   writeAnswer(response, problemAnswer(problemOf(new NoLeader({ message: "the node is starting" }))), true)
@@ -82,7 +84,7 @@ const newServer = (options: HttpListenerOptions): Server => {
     connectionsCheckingInterval: Math.max(50, Math.min(1000, headersTimeout / 4)),
     maxHeaderSize: options.maxHeaderBytes,
     noDelay: true,
-    // `Callers` checks it, and answers with a failure as the contract defines it.
+    // `BrowserGuard` checks it, and answers with a failure as the contract defines it.
     requireHostHeader: false
   })
   server.timeout = options.silenceTimeoutMs ?? 75_000
@@ -108,7 +110,10 @@ const admitting = (
   })
   const parsers = server.listeners("connection")
   const parse = (socket: Duplex) => parsers.forEach((parser) => void parser.call(server, socket))
-  const begin = tls === null ? parse : tlsHandshakes(tls, server.headersTimeout, parse)
+  const begin = tls === null ? parse : tlsHandshakes(tls, server.headersTimeout, (secure, plain) => {
+    connections.layer(secure, plain)
+    parse(secure)
+  })
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {
     if (connections.admit(socket, socket.remoteAddress ?? "")) begin(socket)
   })
@@ -138,14 +143,9 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
   const { connections, tunnel } = admitting(server, options, tls, (message) => void run(Effect.logWarning(message)))
   let handler = starting
-  const pipelines = new Pipelines()
-  server.on("request", (request, response) => pipelines.admit(response) && handler(request, response, false))
-  server.on("checkContinue", (request, response) => pipelines.admit(response) && handler(request, response, true))
-  server.on("checkExpectation", (_request, response) => {
-    if (!pipelines.admit(response)) return
-    const error = new InvalidRequest({ message: "the only supported Expect header is 100-continue" })
-    writeAnswer(response, problemAnswer(problemOf(error, 417)), true)
-  })
+  server.on("request", (request, response) => handler(request, response, false))
+  server.on("checkContinue", (request, response) => handler(request, response, true))
+  server.on("checkExpectation", (request, response) => handler(request, response, false))
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => answerBroken(error, socket))
   server.on("timeout", closeIfSilent)
   yield* Effect.acquireRelease(

@@ -19,14 +19,16 @@ const nameOf = ({ localAddress, remoteAddress, remotePort }: Socket): string =>
 export const tlsHandshakes = (
   certificate: ServedCertificate,
   timeoutMs: number,
-  onSecure: (socket: Socket) => void
+  onSecure: (secure: Socket, plain: Socket) => void
 ): (socket: Socket) => void => {
   let { pair } = certificate
-  const pending = new Map<string, () => void>()
+  const pending = new Map<string, () => Socket>()
   const tls = createServer({ ...pair.context, handshakeTimeout: timeoutMs, ALPNProtocols: ["http/1.1", "http/1.0"] })
   tls.on("secureConnection", (socket) => {
-    pending.get(nameOf(socket))?.()
-    onSecure(socket)
+    const plain = pending.get(nameOf(socket))?.()
+    // The connection may have closed meanwhile.
+    if (plain === undefined) socket.destroy()
+    else onSecure(socket, plain)
   })
   tls.on("tlsClientError", (_error, socket) => {
     certificate.failedHandshakes++
@@ -38,6 +40,7 @@ export const tlsHandshakes = (
     const settle = () => {
       clearTimeout(timer)
       if (pending.get(name) === settle) pending.delete(name)
+      return socket
     }
     pending.set(name, settle)
     // A client that leaves during the handshake must not keep its place until the time is over.

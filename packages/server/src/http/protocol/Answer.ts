@@ -1,6 +1,7 @@
 /** Answers as data, and how they are written. */
 import { type Problem, problemType, retryAfterSeconds } from "@distkv/client/internal"
-import type { ServerResponse } from "node:http"
+import type { IncomingMessage, ServerResponse } from "node:http"
+import { findSecret } from "../../access/Secrets.ts"
 import { type HeaderLines, type Heads, pairsOf } from "./Head.ts"
 
 export interface Answer {
@@ -25,12 +26,19 @@ export const jsonAnswer = (body: string, headers: HeaderLines): Answer => ({
   body
 })
 
+/** The error is named only if the request had a token (RFC 6750 §3.1). */
+const challengeFor = (request: IncomingMessage | undefined): HeaderLines =>
+  `WWW-Authenticate: Bearer realm="distkv"${
+    findSecret(request?.headers.authorization) === undefined ? "" : ', error="invalid_token"'
+  }\r\n`
+
 /** A failure. */
-export const problemAnswer = (problem: Problem, headers: HeaderLines = ""): Answer => {
+export const problemAnswer = (problem: Problem, headers: HeaderLines = "", request?: IncomingMessage): Answer => {
   const { body, close, retryAfterMs, status } = problem
   const retry = retryAfterMs === null ? "" : `Retry-After: ${retryAfterSeconds(retryAfterMs)}\r\n`
-  const challenge = status === 401 ? 'WWW-Authenticate: Bearer realm="distkv"\r\n' : ""
-  const lines = `Content-Type: ${problemType}\r\n${noCache}${headers}${challenge}${retry}${close ? closing : ""}`
+  const challenge = status === 401 ? challengeFor(request) : ""
+  const last = close && !headers.includes(closing) ? closing : ""
+  const lines = `Content-Type: ${problemType}\r\n${noCache}${headers}${challenge}${retry}${last}`
   return { status, headers: lines, body }
 }
 

@@ -5,15 +5,10 @@
  * A single caller would gain nothing from the delay. So if answers keep coming one at a time, they are written
  * immediately, except for an occasional probe that detects when batching pays again.
  */
-import { Result } from "effect"
-import type { ServerResponse } from "node:http"
-import type { Answer } from "./Answer.ts"
-import { hangUp, type Replies } from "./Replies.ts"
 
-interface Letter {
-  readonly response: ServerResponse
-  readonly answer: Answer
-  readonly close: boolean
+export interface Letter {
+  /** Writes the answer. It must not throw. */
+  deliver(): void
 }
 
 /** A batch of this size is written without waiting for more, while its data is still in the processor's caches. */
@@ -24,27 +19,19 @@ const loneEnough = 8
 const probeEvery = 15
 
 export class Outbox {
-  readonly #replies: Replies
-  readonly #onDefect: (defect: unknown) => void
   #letters: Array<Letter> = []
   /** The number of batches in a row that had only one answer. */
   #lone = 0
   #sinceProbe = 0
 
-  /** If writing an answer throws, `onDefect` gets the error, and the connection is closed. */
-  constructor(replies: Replies, onDefect: (defect: unknown) => void) {
-    this.#replies = replies
-    this.#onDefect = onDefect
-  }
-
   /** Writes an answer, at the end of this turn at the latest. */
-  post(response: ServerResponse, answer: Answer, close: boolean): void {
+  post(letter: Letter): void {
     if (this.#letters.length === 0) {
-      if (this.#lone >= loneEnough && ++this.#sinceProbe < probeEvery) return this.#write(response, answer, close)
+      if (this.#lone >= loneEnough && ++this.#sinceProbe < probeEvery) return letter.deliver()
       this.#sinceProbe = 0
       setImmediate(this.#flush)
     }
-    if (this.#letters.push({ response, answer, close }) === fullBatch) this.#writeAll()
+    if (this.#letters.push(letter) === fullBatch) this.#writeAll()
   }
 
   readonly #flush = (): void => {
@@ -56,14 +43,6 @@ export class Outbox {
   #writeAll(): void {
     const letters = this.#letters
     this.#letters = []
-    for (const { answer, close, response } of letters) this.#write(response, answer, close)
-  }
-
-  #write(response: ServerResponse, answer: Answer, close: boolean): void {
-    const written = Result.try(() => this.#replies.write(response, answer, close))
-    if (Result.isSuccess(written)) return
-    // If the connection stayed open, the client would wait for the answer.
-    this.#onDefect(written.failure)
-    hangUp(response)
+    for (const letter of letters) letter.deliver()
   }
 }

@@ -1,31 +1,9 @@
 /** Reads request bodies, and enforces their limits before buffering. */
-import { InvalidRequest, Overloaded } from "@distkv/core"
+import { InvalidRequest, type Overloaded } from "@distkv/core"
+import { Result } from "effect"
 import type { IncomingMessage } from "node:http"
-
-/** The bytes of all request bodies that are being received. */
-export class BodyBudget {
-  readonly limit: number
-  #used = 0
-
-  constructor(limit: number) {
-    this.limit = limit
-  }
-
-  /** Reserves `bytes`. Returns false, and reserves nothing, if they do not fit. */
-  take(bytes: number): boolean {
-    if (this.#used + bytes > this.limit) return false
-    this.#used += bytes
-    return true
-  }
-
-  give(bytes: number): void {
-    this.#used -= bytes
-  }
-
-  get used(): number {
-    return this.#used
-  }
-}
+import type { Ticket } from "../../access/admission/Ticket.ts"
+import type { TimeSlices } from "../../access/admission/TimeSlices.ts"
 
 /** The declared length, which Node has checked to be a number. Undefined if the body is chunked. */
 export const declaredLength = (request: IncomingMessage): number | undefined => {
@@ -45,12 +23,25 @@ export const refuseDeclared = (request: IncomingMessage, limit: number): Invalid
 /** A refused body is read and discarded up to this size, so that the connection can be reused. */
 export const maxDroppedBytes = 8 * 1024 * 1024
 
+/** The bytes that Node reads from sockets in about a millisecond. */
+const bytesPerMs = 512 * 1024
+
+/** Charges the time of reading a chunk. One turn of the event loop would otherwise read 2 MiB from every socket. */
+const pace = (request: IncomingMessage, chunk: Buffer, slices: TimeSlices): void => {
+  slices.charge(chunk.length / bytesPerMs)
+  // A paused request keeps each chunk as an object, and those of a chunked body can be tiny.
+  if (!slices.isSpent || request.complete || request.headers["transfer-encoding"] !== undefined) return
+  request.pause()
+  slices.run(() => void request.resume())
+}
+
 /** Discards the rest of a body. If it is too long, the connection is closed. */
-export const dropBody = (request: IncomingMessage): void => {
+export const dropBody = (request: IncomingMessage, slices: TimeSlices): void => {
   let dropped = 0
   request.on("data", (chunk: Buffer) => {
     dropped += chunk.length
     if (dropped > maxDroppedBytes) request.destroy()
+    else pace(request, chunk, slices)
   })
   request.resume()
 }
@@ -90,39 +81,38 @@ class Gathered {
 }
 
 /**
- * Calls `onBody` once with the whole body, or `onFailure` once if the body exceeds a limit. The returned function
- * discards what was read so far. Call it when the exchange ends, because Node emits no event on a request whose answer
- * was sent before its body was complete.
+ * Calls `onBody` once with the whole body, or `onFailure` once if the body exceeds a limit. The bytes stay on the
+ * ticket. The returned function discards what was read so far. Call it when the exchange ends, because Node emits no
+ * event on a request whose answer was sent before its body was complete.
  */
 export const readBody = (
   request: IncomingMessage,
   limit: number,
-  budget: BodyBudget,
+  ticket: Ticket,
   onBody: (body: Buffer) => void,
   onFailure: (failure: InvalidRequest | Overloaded) => void
 ): () => void => {
   const body = new Gathered()
+  const { slices } = ticket.account
   let open = true
   const release = () => {
-    if (!open) return
     open = false
-    budget.give(body.length)
     body.clear()
   }
   const refuse = (failure: InvalidRequest | Overloaded) => {
     release()
-    dropBody(request)
+    dropBody(request, slices)
     onFailure(failure)
   }
   request.on("data", (chunk: Buffer) => {
     if (!open) return
     if (body.length + chunk.length > limit) return refuse(overLimit(limit))
-    if (!budget.take(chunk.length)) {
-      return refuse(
-        new Overloaded({ message: "too many request bodies are being received; try again later", retryAfterMs: 1000 })
-      )
-    }
+    // The body counts as one item, so that it may use the whole limit if it is alone.
+    if (body.length > 0) ticket.give("bodyBytes")
+    const full = ticket.take("bodyBytes", body.length + chunk.length)
+    if (full !== null) return refuse(full)
     body.add(chunk)
+    pace(request, chunk, slices)
   })
   request.on("end", () => {
     if (!open) return
@@ -132,3 +122,12 @@ export const readBody = (
   })
   return release
 }
+
+const strict = new TextDecoder("utf-8", { fatal: true })
+
+/** The text of a JSON body, without a byte order mark. */
+export const decodeText = (body: Uint8Array): Result.Result<string, InvalidRequest> =>
+  Result.try({
+    try: () => strict.decode(body),
+    catch: () => new InvalidRequest({ message: "the body must be JSON in UTF-8" })
+  })

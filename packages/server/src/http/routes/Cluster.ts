@@ -1,7 +1,6 @@
 /** `/v1/cluster`: a node's view of its cluster, and changes of the membership. */
 import type { ClusterJson, EncryptionJson, MemberJson } from "@distkv/client/internal"
 import type { DistKvError, Member, MemberStatus, Status } from "@distkv/core"
-import { clusterStatus } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
 import { jsonAnswer } from "../protocol/Answer.ts"
@@ -88,9 +87,9 @@ export const cluster: Rows<"cluster"> = {
     operation: "cluster",
     rights: "read",
     local: true,
-    call: ({ encryption, kv, view }) =>
+    call: ({ backend, encryption, view }) =>
       Effect.map(
-        clusterStatus(kv),
+        backend.status,
         (status) => jsonAnswer(encodeCluster(clusterJson(status, encryption)), view.headers(status.revision))
       )
   },

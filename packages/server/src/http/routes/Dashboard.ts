@@ -1,7 +1,6 @@
 /** The dashboard's page, and the data that only it needs. */
-import { defect, problemOf } from "@distkv/client/internal"
-import type { NodeMetrics } from "@distkv/core"
-import { accessOf } from "@distkv/core/internal"
+import { defect } from "@distkv/client/internal"
+import type { NodeMetrics, ServiceError } from "@distkv/core"
 import { Effect } from "effect"
 import { bucketBounds } from "../metrics/RequestMetrics.ts"
 import { type Answer, jsonAnswer, noCache, problemAnswer } from "../protocol/Answer.ts"
@@ -19,28 +18,22 @@ export interface Counters {
   readonly durations: Readonly<Record<string, ReadonlyArray<number>>>
 }
 
-const counters = ({ kv, metrics, view }: Serving): Effect.Effect<Answer> =>
-  Effect.match(kv.metrics, {
-    onFailure: (error) => problemAnswer(problemOf(error)),
-    onSuccess: (node) => {
-      const durations = Object.fromEntries(Array.from(metrics.durations, ([name, { buckets }]) => [name, [...buckets]]))
-      const json: Counters = { uptimeMs: performance.now(), node, bounds: bucketBounds, durations }
-      return jsonAnswer(JSON.stringify(json), view.headers())
-    }
+const counters = ({ kv, metrics, view }: Serving): Effect.Effect<Answer, ServiceError> =>
+  Effect.map(kv.metrics, (node) => {
+    const durations = Object.fromEntries(Array.from(metrics.durations, ([name, { buckets }]) => [name, [...buckets]]))
+    const json: Counters = { uptimeMs: performance.now(), node, bounds: bucketBounds, durations }
+    return jsonAnswer(JSON.stringify(json), view.headers())
   })
 
 /** The id of each lease that the caller may see, with the name of its owner. */
 export type LeaseOwners = ReadonlyArray<readonly [id: string, owner: string | null]>
 
-const leaseOwners = ({ caller: { rights }, kv, view }: Serving): Effect.Effect<Answer> =>
-  Effect.match(kv.leases.list(), {
-    onFailure: (error) => problemAnswer(problemOf(error)),
-    onSuccess: (leases) => {
-      // Other roles see only their own leases.
-      const nameOf = rights.role === "admin" ? accessOf(kv)?.ownerName : () => rights.name
-      const json: LeaseOwners = leases.map(({ id }) => [String(id), nameOf?.(id) ?? null])
-      return jsonAnswer(JSON.stringify(json), view.headers())
-    }
+const leaseOwners = ({ backend, caller: { rights }, kv, view }: Serving): Effect.Effect<Answer, ServiceError> =>
+  Effect.map(kv.leases.list(), (leases) => {
+    // Other roles see only their own leases.
+    const nameOf = rights.role === "admin" ? backend.access?.ownerName : () => rights.name
+    const json: LeaseOwners = leases.map(({ id }) => [String(id), nameOf?.(id) ?? null])
+    return jsonAnswer(JSON.stringify(json), view.headers())
   })
 
 const load = async (): Promise<Answer> => {
@@ -62,13 +55,11 @@ const page = (): Effect.Effect<Answer> =>
     return Effect.as(Effect.logError("the dashboard could not be loaded", cause), problemAnswer(defect))
   })
 
-const answering =
-  (make: (serving: Serving) => Effect.Effect<Answer>): Serve => (_route, serving, _request, response) => {
-    serving.run(Effect.map(make(serving), (answer) => serving.replies.write(response, answer, serving.state.draining)))
-  }
+const answering = (make: (serving: Serving) => Effect.Effect<Answer, ServiceError>): Serve => (exchange) =>
+  exchange.run(() => make(exchange.serving))
 
 export const dashboard: Readonly<Record<string, RawRow>> = {
-  "GET /": { rights: "public", operation: null, local: true, serve: answering(page) },
+  "GET /": { rights: "public", operation: null, local: true, serve: (exchange) => exchange.run(page) },
   "GET /dashboard/counters": { rights: "read", operation: null, local: true, serve: answering(counters) },
   "GET /dashboard/leases": { rights: "read", operation: null, serve: answering(leaseOwners) }
 }

@@ -12,14 +12,14 @@ const page = (contentType: string, make: () => string): RawRow => {
     operation: null,
     rights: "public",
     local: true,
-    serve: (_route, { replies, state: { draining } }, _request, response) => {
+    serve: (exchange) => {
       answer ??= {
         status: 200,
         headers: `Content-Type: ${contentType}\r\nContent-Security-Policy: ${docsPolicy}\r\n` +
           `X-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\n${noCache}`,
         body: Buffer.from(make())
       }
-      replies.write(response, answer, draining)
+      exchange.send(answer)
     }
   }
 }

@@ -2,14 +2,14 @@
 import { ElectionJson, parseTimeoutText, watchFailedText } from "@distkv/client/internal"
 import { type ElectedLeader, InvalidRequest, type ServiceError } from "@distkv/core"
 import { Effect, Option, Result, Schema, Stream } from "effect"
-import { noCache } from "../protocol/Answer.ts"
+import { jsonAnswer } from "../protocol/Answer.ts"
 import { wantsEvents } from "../protocol/Negotiation.ts"
 import { checkNames } from "../protocol/Parameters.ts"
 import type { Query } from "../protocol/RequestTarget.ts"
-import { refuseStream } from "../serving/OpenAnswer.ts"
+import { eventHeartbeat, streamHeaders } from "../serving/OpenAnswer.ts"
 import type { Rows, Serve } from "../serving/Route.ts"
 import { sendStream } from "../serving/StreamedAnswer.ts"
-import { defaultWaitMs, leave, queuesOf, refuseWatch, whenGranted } from "./Queueing.ts"
+import { defaultWaitMs, leave, whenGranted } from "./Queueing.ts"
 
 const encode = Schema.encodeSync(Schema.fromJsonString(ElectionJson))
 const leaderText = (leader: Option.Option<ElectedLeader>): string => encode({ leader: Option.getOrNull(leader) })
@@ -28,32 +28,27 @@ const requestOf = (path: string, query: Query) =>
     return { name, timeout: timeout === undefined ? undefined : yield* parseTimeoutText(timeout) }
   })
 
-const getElection: Serve = ({ operation }, serving, request, response, path, query) => {
+const getElection: Serve = (exchange, { path }, query) => {
+  const { request, response, serving: { caller, view } } = exchange
   const asked = requestOf(path, query)
-  if (Result.isFailure(asked)) return refuseStream(serving, response, operation, asked.failure)
-  const busy = refuseWatch(serving)
-  if (busy !== undefined) return refuseStream(serving, response, operation, busy)
-  const { leader, observe } = queuesOf(serving).election(asked.success.name, asked.success.timeout)
-  serving.state.watches++
-  const ended = () => void serving.state.watches--
+  if (Result.isFailure(asked)) return exchange.fail(asked.failure)
+  const { leader, observe } = caller.queues.election(asked.success.name, asked.success.timeout)
   if (!wantsEvents(request.headers.accept)) {
-    return sendStream(serving, request, response, {
-      operation,
-      ended,
-      pieces: Stream.fromEffect(Effect.map(leader, leaderText)),
-      headers: () => `Content-Type: application/json\r\nVary: Accept\r\n${noCache}${serving.view.headers()}`
-    })
+    return exchange.run(() =>
+      Effect.map(leader, (current) => jsonAnswer(leaderText(current), `Vary: Accept\r\n${view.headers()}`))
+    )
   }
-  sendStream(serving, request, response, {
-    operation: "watch",
-    ended,
+  exchange.operation = "watch"
+  const full = exchange.countAsWatches(1)
+  if (full !== null) return exchange.fail(full)
+  sendStream(exchange, {
     pieces: observe.pipe(
       Stream.map((current) => `event: leader\ndata: ${leaderText(current)}\n\n`),
       Stream.catch((error) => response.headersSent ? Stream.make(failedEvent(error)) : Stream.fail(error))
     ),
-    headers: () =>
-      `Content-Type: text/event-stream\r\nCache-Control: no-store\r\nX-Accel-Buffering: no\r\n${serving.view.headers()}`,
-    farewell: failedEvent
+    headers: () => `Content-Type: text/event-stream\r\n${streamHeaders}${view.headers()}`,
+    farewell: failedEvent,
+    heartbeat: eventHeartbeat
   })
 }
 
@@ -61,8 +56,8 @@ export const elections: Rows<"elections"> = {
   campaign: {
     rights: "write",
     operation: "election_wait",
-    call: (serving, { params: { name }, payload: { lease, value, wait = defaultWaitMs }, query }) =>
-      whenGranted(serving, queuesOf(serving).campaign(name, lease, value, { ...query, wait }))
+    call: ({ caller }, { params: { name }, payload: { lease, value, wait = defaultWaitMs }, query }, exchange) =>
+      whenGranted(exchange, caller.queues.campaign(name, lease, value, { ...query, wait }))
   },
   getElection: { rights: "read", operation: "election", serve: getElection },
   resign: {

@@ -2,7 +2,6 @@
 import type { DeleteResult, ReadEntry, SetResult } from "@distkv/core"
 import { Result } from "effect"
 import { checkKey, parseKey } from "../protocol/RequestTarget.ts"
-import { Exchange } from "../serving/Exchange.ts"
 import type { Rows, Serve } from "../serving/Route.ts"
 import * as EntryCalls from "./EntryCalls.ts"
 import { parseEntryRequest } from "./EntryRequest.ts"
@@ -10,29 +9,20 @@ import { setMany } from "./SetMany.ts"
 
 const prefix = "/v1/kv/"
 
-const serve = (method: "GET" | "HEAD" | "PUT" | "DELETE"): Serve =>
-(
-  route,
-  serving,
-  request,
-  response,
-  path,
-  query,
-  expectsContinue
-) => {
-  const exchange = new Exchange(serving, request, response, route)
+const serve = (method: "GET" | "HEAD" | "PUT" | "DELETE"): Serve => (exchange, { path }, query) => {
+  const { request, serving } = exchange
   const inPath = path.startsWith(prefix)
   const key = inPath ? parseKey(path.slice(prefix.length)) : checkKey(query.get("key") ?? "")
   if (Result.isFailure(key)) return exchange.fail(key.failure)
   const parsed = parseEntryRequest(method, key.success, query, request.headers, inPath)
   if (Result.isFailure(parsed)) return exchange.fail(parsed.failure)
   const { kv, view } = serving
-  const { hot } = exchange.runner
+  const { backend } = exchange
   const call = parsed.success
   switch (call._tag) {
     case "Get":
       return exchange.begin<ReadEntry>(
-        (done) => hot.get(call.key, call.options, done),
+        (done) => backend.get(call.key, call.options, done),
         (entry) => EntryCalls.getAnswer(view, call, entry),
         EntryCalls.absentHeaders
       )
@@ -41,19 +31,20 @@ const serve = (method: "GET" | "HEAD" | "PUT" | "DELETE"): Serve =>
       return condition !== undefined
         ? exchange.run(() => EntryCalls.removeMatching(kv, view, call, condition))
         : exchange.begin<DeleteResult>(
-          (done) => hot.delete(call.key, call.options, done),
+          (done) => backend.delete(call.key, call.options, done),
           (result) => EntryCalls.removeAnswer(view, result)
         )
     }
     case "Put": {
       const { condition } = call
-      return exchange.withBody(expectsContinue, (value) =>
+      return exchange.withBody((value) =>
         condition !== undefined
           ? exchange.run(() => EntryCalls.putMatching(kv, view, call, condition, value))
           : exchange.begin<SetResult>(
-            (done) => hot.set(call.key, value, call.options, done),
+            (done) => backend.set(call.key, value, call.options, done),
             (result) => EntryCalls.putAnswer(view, result)
-          ))
+          )
+      )
     }
   }
 }

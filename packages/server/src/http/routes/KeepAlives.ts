@@ -4,7 +4,6 @@ import { InvalidRequest } from "@distkv/core"
 import { Effect, Result } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import { callOptionsOf } from "../protocol/Parameters.ts"
-import { Exchange } from "../serving/Exchange.ts"
 import type { RawRow } from "../serving/Route.ts"
 
 const noLease = new InvalidRequest({ message: "a lease must be a whole number from 1 to 2^53 - 1" })
@@ -13,22 +12,20 @@ const noLease = new InvalidRequest({ message: "a lease must be a whole number fr
 export const keepLeaseAlive: RawRow = {
   operation: "keepAlive",
   rights: "write",
-  serve: (route, serving, request, response, path, query, expectsContinue) => {
-    const exchange = new Exchange(serving, request, response, route)
+  serve: (exchange, { path }, query) => {
+    const { serving } = exchange
     const options = callOptionsOf(query)
     if (Result.isFailure(options)) return exchange.fail(options.failure)
     const id = leaseIdOf(path.slice("/v1/leases/".length, -"/keepalive".length))
     if (id === null) return exchange.fail(noLease)
     const { kv, view } = serving
-    exchange.withBody(
-      expectsContinue,
-      () =>
-        exchange.run(() =>
-          Effect.map(
-            kv.leases.keepAlive(id, options.success),
-            ({ ttl }) => jsonAnswer(`{"ttl":${ttl}}`, view.headers())
-          )
+    exchange.withBody(() =>
+      exchange.run(() =>
+        Effect.map(
+          kv.leases.keepAlive(id, options.success),
+          ({ ttl }) => jsonAnswer(`{"ttl":${ttl}}`, view.headers())
         )
+      )
     )
   }
 }
@@ -42,15 +39,15 @@ export const keepLeasesAlive: RawRow = {
   rights: "write",
   // Room for as many ids as one call may name.
   maxBodyBytes: 128 * 1024,
-  serve: (route, serving, request, response, _path, query, expectsContinue) => {
-    const exchange = new Exchange(serving, request, response, route)
+  serve: (exchange, _target, query) => {
+    const { serving } = exchange
     const options = callOptionsOf(query)
     if (Result.isFailure(options)) return exchange.fail(options.failure)
-    exchange.withBody(expectsContinue, (body) => {
+    exchange.withBody((body) => {
       const ids = parseKeepAlive(decoder.decode(body))
       if (Result.isFailure(ids)) return exchange.fail(ids.failure)
       exchange.run(() =>
-        Effect.map(serving.hot.keepAlive(ids.success, options.success), (ttls) => {
+        Effect.map(serving.backend.keepAlive(ids.success, options.success), (ttls) => {
           const texts = ids.success.map((id, place) => `{"id":"${id}","ttl":${ttls[place]}}`)
           return jsonAnswer(`{"leases":[${texts.join()}]}`, serving.view.headers())
         })

@@ -29,7 +29,6 @@ export const leases: Rows<"leases"> = {
   listLeases: {
     operation: "lease",
     rights: "read",
-    large: true,
     call: ({ kv, view }, { query }) =>
       Effect.map(
         kv.leases.list(query),

@@ -1,17 +1,13 @@
 /** `GET /v1/kv` as `application/x-ndjson`: all entries of a range at one revision, one per line. */
 import { entryText } from "@distkv/client/internal"
-import { type EntriesOptions, InvalidRequest, Overloaded, type Revision } from "@distkv/core"
-import { copyRange } from "@distkv/core/internal"
+import { type EntriesOptions, InvalidRequest, type Revision } from "@distkv/core"
 import { Effect, Result, Stream } from "effect"
 import { booleanOf, checkNames, consistencyOf, integerOf, timeoutOf } from "../protocol/Parameters.ts"
 import type { Query } from "../protocol/RequestTarget.ts"
-import { refuseStream } from "../serving/OpenAnswer.ts"
+import { streamHeaders } from "../serving/OpenAnswer.ts"
 import type { Serve } from "../serving/Route.ts"
 import type { Serving } from "../serving/Serving.ts"
 import { sendStream } from "../serving/StreamedAnswer.ts"
-
-/** The limit for concurrent lists. Each holds at most a page of entries in memory. */
-const listsMost = 64
 
 const allowed: ReadonlySet<string> = new Set([
   "timeout",
@@ -50,8 +46,8 @@ const optionsOf = (query: Query): Result.Result<EntriesOptions, InvalidRequest> 
   })
 
 /** The lines. `begun` gets the revision before the first one. */
-const linesOf = ({ kv }: Serving, options: EntriesOptions, begun: (revision: Revision) => void) =>
-  Stream.unwrap(Effect.map(copyRange(kv, options), ({ entries, revision }) => {
+const linesOf = ({ backend }: Serving, options: EntriesOptions, begun: (revision: Revision) => void) =>
+  Stream.unwrap(Effect.map(backend.copy(options), ({ entries, revision }) => {
     begun(revision)
     let count = 0
     const lines = Stream.mapArray(entries, (some) => {
@@ -62,25 +58,19 @@ const linesOf = ({ kv }: Serving, options: EntriesOptions, begun: (revision: Rev
     return Stream.concat(lines, Stream.suspend(() => Stream.make(`{"revision":"${revision}","count":${count}}\n`)))
   }))
 
-export const listAll: Serve = ({ operation }, serving, request, response, _path, query) => {
+export const listAll: Serve = (exchange, _target, query) => {
+  const { serving, ticket } = exchange
   const options = optionsOf(query)
-  if (Result.isFailure(options)) return refuseStream(serving, response, operation, options.failure)
-  if (serving.state.lists >= listsMost) {
-    const message = `this node is already sending ${listsMost} lists; try again later`
-    return refuseStream(serving, response, operation, new Overloaded({ message, retryAfterMs: 1000 }))
-  }
-  serving.state.lists++
+  if (Result.isFailure(options)) return exchange.fail(options.failure)
+  const full = ticket.take("lists", 1)
+  if (full !== null) return exchange.fail(full)
   let revision = 0 as Revision
-  sendStream(serving, request, response, {
-    operation,
+  sendStream(exchange, {
     pieces: linesOf(serving, options.success, (at) => {
       revision = at
     }),
     headers: () =>
-      "Content-Type: application/x-ndjson\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n" +
-      `Distkv-Consistency: ${options.success.consistency}\r\n${serving.view.headers(revision)}`,
-    ended: () => {
-      serving.state.lists--
-    }
+      `Content-Type: application/x-ndjson\r\n${streamHeaders}` +
+      `Distkv-Consistency: ${options.success.consistency}\r\n${serving.view.headers(revision)}`
   })
 }

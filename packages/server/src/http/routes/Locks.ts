@@ -3,7 +3,7 @@ import { LockQueueJson } from "@distkv/client/internal"
 import { Effect, Schema } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"
-import { defaultWaitMs, leave, queuesOf, whenGranted } from "./Queueing.ts"
+import { defaultWaitMs, leave, whenGranted } from "./Queueing.ts"
 
 const queueText = Schema.encodeSync(Schema.fromJsonString(LockQueueJson))
 
@@ -11,16 +11,15 @@ export const locks: Rows<"locks"> = {
   acquireLock: {
     rights: "write",
     operation: "lock_wait",
-    call: (serving, { params: { name }, payload: { lease, permits, wait = defaultWaitMs }, query }) =>
-      whenGranted(serving, queuesOf(serving).lock(name, lease, { ...query, permits, wait }))
+    call: ({ caller }, { params: { name }, payload: { lease, permits, wait = defaultWaitMs }, query }, exchange) =>
+      whenGranted(exchange, caller.queues.lock(name, lease, { ...query, permits, wait }))
   },
   getLock: {
     rights: "read",
     operation: "lock",
-    large: true,
     call: (serving, { params: { name }, query: { timeout } }) =>
       Effect.map(
-        queuesOf(serving).queueOf(name, timeout),
+        serving.caller.queues.queueOf(name, timeout),
         (queue) => jsonAnswer(queueText(queue), serving.view.headers(queue.revision))
       )
   },

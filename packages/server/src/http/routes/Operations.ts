@@ -23,15 +23,15 @@ export const operations: Rows<"operations"> = {
     rights: "public",
     local: true,
     probe: true,
-    call: (serving) => Effect.sync(() => probeAnswer(Health.live(serving)))
+    call: (shared) => Effect.sync(() => probeAnswer(Health.live(shared)))
   },
   readyz: {
     operation: null,
     rights: "public",
     local: true,
     probe: true,
-    call: (serving, { query: { verbose } }) =>
-      Effect.map(Health.ready(serving, verbose !== undefined && verbose !== "false"), probeAnswer)
+    call: (shared, { query: { verbose } }) =>
+      Effect.map(Health.ready(shared, verbose !== undefined && verbose !== "false"), probeAnswer)
   },
   metrics: {
     operation: "other",

@@ -1,4 +1,5 @@
 /** `/key`, as in the original library's example application. Values are strings. */
+import { parseJson } from "@distkv/client/internal"
 import {
   type CallOptions,
   type DistKv,
@@ -12,8 +13,8 @@ import { Effect, Result } from "effect"
 import { type Answer, jsonAnswer, noCache } from "../protocol/Answer.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
 import { writeOptionsOf } from "../protocol/Parameters.ts"
+import { decodeText } from "../protocol/RequestBody.ts"
 import { parseKey } from "../protocol/RequestTarget.ts"
-import { Exchange } from "../serving/Exchange.ts"
 import type { NodeView } from "../serving/NodeView.ts"
 import type { RawRow, Rows, Serve } from "../serving/Route.ts"
 
@@ -47,15 +48,13 @@ const setAll = (
     ? Effect.sync(() => done(view.headers()))
     : Effect.map(kv.setMany(entries, options), (result) => done(view.headers(result.revision)))
 
-const strict = new TextDecoder("utf-8", { fatal: true })
-
 /** Parses a JSON object whose values are strings. `__proto__` is a key like any other. */
 const parseEntries = (
   body: Uint8Array,
   maxValueBytes: number
 ): Result.Result<ReadonlyArray<readonly [string, string]>, InvalidRequest> => {
-  const parsed = Result.try((): unknown => JSON.parse(strict.decode(body)))
-  if (Result.isFailure(parsed)) return Result.fail(invalid("the body must be JSON in UTF-8"))
+  const parsed = Result.flatMap(decodeText(body), parseJson)
+  if (Result.isFailure(parsed)) return Result.fail(parsed.failure)
   const object = parsed.success
   if (typeof object !== "object" || object === null || Array.isArray(object)) {
     return Result.fail(invalid("the body must be a JSON object whose values are strings"))
@@ -85,8 +84,8 @@ const prefix = "/key/"
 const onKey = (
   call: (kv: Service, view: NodeView, key: string, options: WriteOptions) => Effect.Effect<Answer, DistKvError>
 ): Serve =>
-(route, serving, request, response, path, query) => {
-  const exchange = new Exchange(serving, request, response, route)
+(exchange, { path }, query) => {
+  const { request, serving } = exchange
   const options = writeOptionsOf(query, request)
   if (Result.isFailure(options)) return exchange.fail(options.failure)
   const encoded = path.slice(prefix.length)
@@ -98,17 +97,18 @@ const onKey = (
   exchange.run(() => call(serving.kv, serving.view, key.success, options.success))
 }
 
-const onObject: Serve = (route, serving, request, response, _path, query, expectsContinue) => {
-  const exchange = new Exchange(serving, request, response, route)
+const onObject: Serve = (exchange, _target, query) => {
+  const { request, serving } = exchange
   const options = writeOptionsOf(query, request)
   if (Result.isFailure(options)) return exchange.fail(options.failure)
-  exchange.withBody(expectsContinue, (body) =>
+  exchange.withBody((body) =>
     exchange.run(() =>
       Effect.flatMap(
         Effect.fromResult(parseEntries(body, serving.maxValueBytes)),
         (entries) => setAll(serving.kv, serving.view, entries, options.success)
       )
-    ))
+    )
+  )
 }
 
 export const original = {
@@ -125,8 +125,7 @@ export const original = {
   deleteOriginal: { operation: "delete", rights: "write", idempotent: true, serve: onKey(remove) }
 } satisfies Rows<"original">
 
-const misplaced: Serve = (route, serving, request, response) =>
-  new Exchange(serving, request, response, route).fail(invalid("the path must be /key"))
+const misplaced: Serve = (exchange) => exchange.fail(invalid("the path must be /key"))
 
 /** `/key/` has neither a key nor the object. */
 export const trailingSlash: Readonly<Record<string, RawRow>> = {

@@ -51,7 +51,6 @@ export const ranges: Rows<"ranges"> = {
   list: {
     operation: "list",
     rights: "read",
-    large: true,
     lines: listAll,
     call: (serving, { query }) => list(serving, query)
   },

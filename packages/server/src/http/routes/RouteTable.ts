@@ -9,6 +9,7 @@ import { parseQuery, type RequestTarget } from "../protocol/RequestTarget.ts"
 import {
   type DecodedRow,
   defaultBodyBytes,
+  defaultJsonValues,
   type GroupName,
   type RawRow,
   type Route,
@@ -66,16 +67,22 @@ export interface Resource {
 const routeOf = (row: AnyRow, endpoint?: HttpApiEndpoint.Top): Route => ({
   operation: row.operation,
   rights: row.rights,
-  isLocal: row.local === true,
   isProbe: row.probe === true,
   hasPreconditions: row.preconditions === true,
   isIdempotent: row.idempotent === true,
   isJson: row.anyContentType !== true && endpoint?.payload.has("application/json") === true,
   hasParameters: endpoint?.query !== undefined,
   maxBodyBytes: row.maxBodyBytes ?? defaultBodyBytes,
+  maxJsonValues: row.anyContentType === true || endpoint?.payload.has("application/json") === true
+    ? row.maxJsonValues ?? defaultJsonValues
+    : null,
+  calls: row.local === true ? "localCalls" : "serve" in row && endpoint !== undefined ? "lightCalls" : "otherCalls",
   serve: "serve" in row ? row.serve : undefined,
   lines: "lines" in row ? row.lines : undefined
 })
+
+/** Stands for the route of a request whose path or method has none. */
+export const noRoute: Route = routeOf({ operation: null, rights: "read", local: true, serve: () => undefined })
 
 const table = (() => {
   const resources = new Map<string, { readonly routes: Map<string, Route>; isProbe: boolean }>()

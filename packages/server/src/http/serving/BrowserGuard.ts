@@ -23,7 +23,7 @@ const originOf = ({ socket }: IncomingMessage, authority: string): string =>
 const maxRemembered = 256
 
 /** Checks each request. Callers use few host names, so the results for them are cached. */
-export class Callers {
+export class BrowserGuard {
   readonly #known = new Map<string, boolean>()
   readonly #own: string
 

@@ -1,17 +1,24 @@
-/** One request that does not go through Effect's router, from its arrival to its answer. */
+/**
+ * One request, from its arrival until its client has read the answer. Every request has an exchange, and every answer
+ * is written through it. So calls, bodies and unread bytes count against the caller's share, whatever the route does.
+ */
 import { codeOf, defect, problemOf } from "@distkv/client/internal"
-import { type KeyNotFound, Overloaded, type ServiceError, Shutdown } from "@distkv/core"
-import type { Done } from "@distkv/core/internal"
+import { type KeyNotFound, type Overloaded, type ServiceError, Shutdown, type Unauthorized } from "@distkv/core"
+import { type Backend, type Cancel, type Done, inFiber, type Run } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
-import { type Answer, problemAnswer } from "../protocol/Answer.ts"
+import { Ticket } from "../../access/admission/Ticket.ts"
+import { type Answer, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
+import { hangUp, limitWriting } from "../protocol/HangUp.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
-import { hangUp } from "../protocol/Replies.ts"
+import type { Letter } from "../protocol/Outbox.ts"
 import { dropBody, readBody, refuseDeclared } from "../protocol/RequestBody.ts"
-import { type Cancel, inFiber } from "./HotCalls.ts"
 import { maxBodyOf, type Route } from "./Route.ts"
-import { type Runner, runnerOf } from "./Runner.ts"
-import type { Serving } from "./Serving.ts"
+import { refuseJson } from "./RouteChecks.ts"
+import type { Serving, Shared } from "./Serving.ts"
+
+/** Larger answers of reads are refused first, so that there is room for small ones and for those of writes. */
+export const smallBytes = 64 * 1024
 
 /** Additional headers for `KeyNotFound`, which is also the result of a read. */
 type OfAbsent = (error: KeyNotFound) => HeaderLines
@@ -21,48 +28,82 @@ const nothing: OfAbsent = () => ""
  * Answers exactly once, or never if the client disconnects first. The call is then cancelled, except for a write that
  * was already submitted.
  */
-export class Exchange {
-  readonly #serving: Serving
-  readonly #request: IncomingMessage
-  readonly #response: ServerResponse
-  readonly #route: Route
+export class Exchange implements Letter {
+  /** A `Serving` if the caller is known. */
+  readonly shared: Shared | Serving
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  readonly route: Route
+  readonly ticket: Ticket
+  /** The operation in the metrics. */
+  operation: string | null
+  /** True if the call changes nothing. It can then be refused until its answer is written. */
+  isRead: boolean
+  /** True while the client waits for `100 Continue`. */
+  #expectsContinue: boolean
   readonly #startedMs: number
   #cancel: Cancel = null
   #abandonBody: (() => void) | undefined
+  #answer: Answer | null = null
   #ended = false
   #watched = false
   /** True while the call is being started: an answer now is available immediately. */
   #atOnce = false
-  /** Additional headers for `KeyNotFound`. */
   #ofAbsent: OfAbsent = nothing
 
-  constructor(serving: Serving, request: IncomingMessage, response: ServerResponse, route: Route) {
-    this.#serving = serving
-    this.#request = request
-    this.#response = response
-    this.#route = route
-    this.#startedMs = serving.metrics.begin()
+  constructor(
+    shared: Shared | Serving,
+    request: IncomingMessage,
+    response: ServerResponse,
+    route: Route,
+    expectsContinue: boolean
+  ) {
+    this.shared = shared
+    this.request = request
+    this.response = response
+    this.route = route
+    this.ticket = new Ticket("caller" in shared ? shared.caller.account : shared.gate.anonymous)
+    this.operation = route.operation
+    this.isRead = request.method === "GET" || request.method === "HEAD"
+    this.#expectsContinue = expectsContinue
+    this.#startedMs = shared.metrics.begin()
   }
 
-  get runner(): Runner {
-    return runnerOf(this.#serving, this.#request)
+  /** The caller's view. Public routes have none. */
+  get serving(): Serving {
+    if ("caller" in this.shared) return this.shared
+    throw new Error("a public route has asked for its caller")
   }
 
-  /** Watches for the client to disconnect. Calls that are answered immediately do not need it. */
-  #watch(): void {
-    if (this.#watched) return
-    this.#watched = true
-    this.#response.on("close", () => {
-      this.#abandonBody?.()
-      if (this.#ended) return
-      this.#end("aborted")
-      this.#cancel?.()
-    })
+  /** Forks under the request's span, if it is sampled. */
+  get fork(): Run {
+    const { run, sampled } = this.shared
+    const underSpan = sampled?.get(this.request)
+    return underSpan === undefined ? run : (effect) => run(underSpan(effect))
+  }
+
+  /** The caller's backend. For a sampled request, its calls run under the span. */
+  get backend(): Backend {
+    const { backend, sampled } = this.serving
+    return sampled?.has(this.request) === true ? backend.withFibers(this.fork) : backend
+  }
+
+  /** Runs a step of the request, and answers with a defect if it throws. */
+  guard(step: () => void): void {
+    try {
+      step()
+    } catch (thrown) {
+      if (!this.#ended && !this.response.headersSent) return this.#refuse(Cause.die(thrown))
+      // If the connection stayed open, the client would wait for the answer.
+      this.fork(Effect.logError("unexpected error while sending a reply", thrown))
+      this.watch()
+      hangUp(this.response)
+    }
   }
 
   /** Runs the call in its own fiber and answers with its result. */
   run(call: () => Effect.Effect<Answer, ServiceError>): void {
-    this.begin<Answer>((done) => inFiber(this.runner.run, call, done), (answer) => answer)
+    this.begin<Answer>((done) => inFiber(this.fork, call, done), (answer) => answer)
   }
 
   /**
@@ -75,85 +116,150 @@ export class Exchange {
     ofAbsent: OfAbsent = nothing
   ): void {
     // The token may have ended while the body arrived.
-    const ended = this.#serving.caller.ended()
-    if (ended !== null) return this.fail(ended)
+    if (this.failIfRevoked()) return
     this.#ofAbsent = ofAbsent
-    const done = (exit: Exit.Exit<A, ServiceError>): void => {
-      if (this.#ended) return
-      const answered = Result.try(() => {
-        // A read may have waited for a revision after the end of its token.
-        const late = this.#route.operation === "get" ? this.#serving.caller.ended() : null
-        if (late !== null) this.fail(late)
-        else if (Exit.isSuccess(exit)) this.#answer("ok", wording(exit.value))
+    const done = (exit: Exit.Exit<A, ServiceError>): void =>
+      this.guard(() => {
+        // The ticket is told of a revocation only after the node's turn, in which a read may have seen later entries.
+        if (this.#ended || (this.isRead && this.failIfRevoked())) return
+        if (Exit.isSuccess(exit)) this.send(wording(exit.value))
         else this.#refuse(exit.cause)
       })
-      if (Result.isSuccess(answered)) return
-      if (!this.#ended) return this.#refuse(Cause.die(answered.failure))
-      // The answer could not be written. If the connection stayed open, the client would wait for it.
-      this.runner.run(Effect.logError("unexpected error while sending a reply", answered.failure))
-      hangUp(this.#response)
-    }
     this.#atOnce = true
     const begun = Result.try(() => call(done))
     if (Result.isFailure(begun)) done(Exit.die(begun.failure))
     else this.#cancel = begun.success
     this.#atOnce = false
-    if (!this.#ended) this.#watch()
+    if (this.#ended) return
+    this.watch()
+    // A write completes, because its caller must learn the outcome.
+    if (this.isRead && this.route.rights !== "public") this.ticket.whenRevoked((reason) => this.#abandon(reason))
   }
 
-  /** Reads the body and makes the call. Refuses a body over the route's limit, or over the limit for all bodies. */
-  withBody(expectsContinue: boolean, call: (body: Buffer) => void): void {
-    const limit = maxBodyOf(this.#route, this.#serving)
-    const refused = refuseDeclared(this.#request, limit)
-    if (refused !== undefined) {
-      if (expectsContinue) this.#response.setHeader("Connection", "close")
-      else dropBody(this.#request)
-      return this.fail(refused)
+  /** Reads the body and makes the call. Refuses a body over the route's limits, or over the caller's share. */
+  withBody(call: (body: Buffer) => void): void {
+    const { request, route, ticket } = this
+    const limit = maxBodyOf(route, this.shared)
+    const tooLarge = refuseDeclared(request, limit)
+    if (tooLarge !== undefined) return this.refuse(tooLarge)
+    if (this.#expectsContinue) this.response.writeContinue()
+    this.#expectsContinue = false
+    this.watch()
+    const decode = (body: Buffer): void => {
+      if (this.#ended) return
+      const refusal = refuseJson(route, body)
+      if (refusal === undefined) call(body)
+      else this.fail(refusal)
     }
-    if (expectsContinue) this.#response.writeContinue()
-    this.#watch()
     this.#abandonBody = readBody(
-      this.#request,
+      request,
       limit,
-      this.#serving.budget,
-      call,
+      ticket,
+      (body) => ticket.account.slices.run(() => this.guard(() => decode(body))),
       (failure) => this.fail(failure)
     )
   }
 
-  fail(error: ServiceError, status?: number): void {
-    const headers = this.#serving.view.failureHeaders(error)
+  /** Refuses a request whose body was not read. The body is discarded, so that the client can read the answer. */
+  refuse(error: ServiceError, status?: number, headers: HeaderLines = ""): void {
+    const { request, shared } = this
+    if (this.#expectsContinue) return this.fail(error, status, `${headers}Connection: close\r\n`)
+    dropBody(request, this.ticket.account.slices)
+    if (!shared.state.draining) return this.fail(error, status, headers)
+    // The connection is closed after the answer. If the body were still arriving, the client would see a reset instead.
+    this.watch()
+    request.once("end", () => this.fail(error, status, headers))
+  }
+
+  fail(error: ServiceError, status?: number, more: HeaderLines = ""): void {
+    const headers = more + this.shared.view.failureHeaders(error)
     const all = error._tag === "KeyNotFound" ? headers + this.#ofAbsent(error) : headers
-    this.#answer(codeOf(error), problemAnswer(problemOf(error, status), all))
+    this.send(problemAnswer(problemOf(error, status), all, this.request), codeOf(error))
+  }
+
+  /** Returns true if the caller's credential has ended, which is then the answer. */
+  failIfRevoked(): boolean {
+    const ended = this.route.rights === "public" ? null : this.serving.caller.ended()
+    if (ended !== null) this.fail(ended)
+    return ended !== null
+  }
+
+  /** Answers, unless that has happened. `outcome` is for the metrics. */
+  send(answer: Answer, outcome = "ok"): void {
+    if (this.#ended) return
+    const bytes = answer.body === null || this.request.method === "HEAD" ? 0 : answer.body.length
+    // Pages are constants that a socket normally takes at once. One stranger must not get them refused for all.
+    if (bytes > smallBytes && this.isRead && this.route.rights !== "public") {
+      const full = this.ticket.take("replyBytes", bytes)
+      if (full !== null) return this.fail(full)
+    }
+    this.finish(outcome)
+    this.#answer = answer
+    if (this.#atOnce && bytes <= smallBytes) this.shared.outbox.post(this)
+    else this.deliver()
+  }
+
+  deliver(): void {
+    this.guard(() => this.#write())
+  }
+
+  /** Writes the answer, and counts what the client has not taken. Over the caller's share, it closes the connection. */
+  #write(): void {
+    const { response, shared, ticket } = this
+    writeAnswer(response, this.#answer!, shared.state.draining, shared.heads)
+    this.#answer = null
+    const unread = response.writableLength
+    if (unread === 0 || response.destroyed) return ticket.close()
+    ticket.give("replyBytes")
+    this.watch()
+    if (ticket.take("replyBytes", unread, true) === null) limitWriting(response, shared.writeTimeoutMs)
+    else hangUp(response)
+  }
+
+  /** Ends the call, and counts its outcome. Only the first time counts. Streams call it instead of `send`. */
+  finish(outcome: string): void {
+    if (this.#ended) return
+    this.#ended = true
+    this.#abandonBody?.()
+    this.ticket.give(this.route.calls)
+    this.ticket.give("bodyBytes")
+    this.shared.metrics.end(this.operation, outcome, this.#startedMs)
+  }
+
+  /** Counts a request that may wait for long as watches, so that such requests leave room for calls. */
+  countAsWatches(count: number): Overloaded | null {
+    const full = this.ticket.take("watches", count)
+    if (full === null) this.ticket.give(this.route.calls)
+    return full
+  }
+
+  /** Closes the ticket with the response. Calls that are answered immediately do not need this. */
+  watch(): void {
+    if (this.#watched) return
+    this.#watched = true
+    if (this.response.destroyed) this.abort()
+    else this.response.on("close", () => this.abort())
+  }
+
+  /** Ends the exchange, because the client has gone or has read everything. */
+  abort(): void {
+    const isRunning = !this.#ended
+    this.finish("aborted")
+    this.ticket.close()
+    if (isRunning) this.#cancel?.()
+  }
+
+  #abandon(reason: Unauthorized): void {
+    if (this.#ended) return
+    this.guard(() => this.fail(reason))
+    this.#cancel?.()
   }
 
   #refuse(cause: Cause.Cause<ServiceError>): void {
     const failure = Cause.findErrorOption(cause)
     if (Option.isSome(failure)) return this.fail(failure.value)
     if (Cause.hasInterruptsOnly(cause)) return this.fail(new Shutdown())
-    this.runner.run(Effect.logError("unexpected error while serving a request", cause))
-    this.#answer(defect.code, problemAnswer(defect))
-  }
-
-  #end(outcome: string): void {
-    this.#ended = true
-    this.#serving.metrics.end(this.#route.operation, outcome, this.#startedMs)
-  }
-
-  #answer(outcome: string, answer: Answer): void {
-    if (this.#ended) return
-    const { outbox, replies, state: { draining } } = this.#serving
-    // Only a read can still be refused, because a write has taken effect. The answer to `HEAD` has no body.
-    const isSent = answer.body !== null && this.#route.operation === "get" && this.#request.method !== "HEAD"
-    if (isSent && !replies.hasRoomFor(answer.body.length)) {
-      return this.fail(tooManyReplies())
-    }
-    this.#end(outcome)
-    if (this.#atOnce) outbox.post(this.#response, answer, draining)
-    else replies.write(this.#response, answer, draining)
+    this.fork(Effect.logError("unexpected error while serving a request", cause))
+    this.send(problemAnswer(defect), defect.code)
   }
 }
-
-/** The error of a read while other clients leave too many replies unread. */
-export const tooManyReplies = () =>
-  new Overloaded({ message: "too many replies are waiting to be read by clients; try again later", retryAfterMs: 1000 })

@@ -6,13 +6,14 @@ import type { DistKvApi } from "@distkv/client/api"
 import type { AccessRole, ServiceError } from "@distkv/core"
 import type { Effect } from "effect"
 import type { HttpApi, HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
-import type { IncomingMessage, ServerResponse } from "node:http"
 import type { Answer } from "../protocol/Answer.ts"
-import type { Query } from "../protocol/RequestTarget.ts"
-import type { Serving } from "./Serving.ts"
+import type { Query, RequestTarget } from "../protocol/RequestTarget.ts"
+import type { Exchange } from "./Exchange.ts"
+import type { Serving, Shared } from "./Serving.ts"
 
-/** The largest body of a call that Effect's router serves, unless its row says otherwise. */
+/** The limits of a body, unless its row says otherwise. */
 export const defaultBodyBytes = 64 * 1024
+export const defaultJsonValues = 8192
 
 export interface Policy {
   /** The operation in the metrics; null for calls that are not counted. */
@@ -29,6 +30,8 @@ export interface Policy {
   readonly idempotent?: true
   /** The largest body in bytes, or `value` for the node's limit for values. Default: 64 KiB. */
   readonly maxBodyBytes?: number | "value"
+  /** The most values in a JSON body, counting arrays and objects. Default: 8,192. */
+  readonly maxJsonValues?: number
   /** Accepts JSON with any content type. */
   readonly anyContentType?: true
 }
@@ -37,11 +40,14 @@ export interface Policy {
 export interface Route {
   readonly operation: string | null
   readonly rights: Policy["rights"]
-  readonly isLocal: boolean
   readonly isProbe: boolean
   readonly hasPreconditions: boolean
   readonly isIdempotent: boolean
   readonly maxBodyBytes: number | "value"
+  /** Null if the body is not JSON. */
+  readonly maxJsonValues: number | null
+  /** The pool in which the call counts. */
+  readonly calls: "lightCalls" | "localCalls" | "otherCalls"
   /** The body must be declared as JSON. */
   readonly isJson: boolean
   /** The query may have parameters. */
@@ -53,33 +59,31 @@ export interface Route {
 }
 
 /** The largest body of a route, in bytes. */
-export const maxBodyOf = ({ maxBodyBytes }: Route, { maxValueBytes }: Serving): number =>
+export const maxBodyOf = ({ maxBodyBytes }: Route, { maxValueBytes }: Shared): number =>
   maxBodyBytes === "value" ? maxValueBytes : maxBodyBytes
 
 /** Serves a request without Effect's router. The path is still percent-encoded. */
-export type Serve = (
-  route: Route,
-  serving: Serving,
-  request: IncomingMessage,
-  response: ServerResponse,
-  path: string,
-  query: Query,
-  expectsContinue: boolean
-) => void
+export type Serve = (exchange: Exchange, target: RequestTarget, query: Query) => void
 
 /** A row for a hot or streaming call, which reads the request itself. */
 export interface RawRow extends Policy {
   readonly serve: Serve
 }
 
+type Answering = Effect.Effect<Answer, ServiceError>
+
 /** A row for any other call: Effect's router decodes the request as `DistKvApi` defines it. */
-export interface DecodedRow<Request> extends Policy {
-  readonly call: (serving: Serving, request: Request) => Effect.Effect<Answer, ServiceError>
-  /** Serves requests that prefer `application/x-ndjson`: a stream with one JSON object per line. */
-  readonly lines?: Serve
-  /** The answer may be large: it is refused while clients leave too many answers unread. */
-  readonly large?: true
-}
+export type DecodedRow<Request> =
+  & Policy
+  & (
+    | {
+      readonly rights: AccessRole
+      readonly call: (serving: Serving, request: Request, exchange: Exchange) => Answering
+      /** Serves requests that prefer `application/x-ndjson`: a stream with one JSON object per line. */
+      readonly lines?: Serve
+    }
+    | { readonly rights: "public"; readonly call: (shared: Shared, request: Request) => Answering }
+  )
 
 type Groups = typeof DistKvApi extends HttpApi.HttpApi<string, infer All> ? All : never
 export type GroupName = HttpApiGroup.Identifier<Groups>

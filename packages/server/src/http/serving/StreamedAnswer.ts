@@ -1,10 +1,8 @@
 /** Sends a `Stream` as an answer. */
 import type { ServiceError } from "@distkv/core"
 import { Effect, Stream } from "effect"
-import type { IncomingMessage, ServerResponse } from "node:http"
+import type { Exchange } from "./Exchange.ts"
 import { type Content, OpenAnswer, type Piece } from "./OpenAnswer.ts"
-import { runnerOf } from "./Runner.ts"
-import type { Serving } from "./Serving.ts"
 
 export interface StreamedAnswer extends Content {
   readonly pieces: Stream.Stream<Piece, ServiceError>
@@ -17,14 +15,9 @@ export const sendPiece = (answer: OpenAnswer, piece: Piece): Effect.Effect<void,
   )
 
 /** Sends the pieces as the client reads them. */
-export const sendStream = (
-  serving: Serving,
-  request: IncomingMessage,
-  response: ServerResponse,
-  { pieces, ...content }: StreamedAnswer
-): void => {
-  const answer = new OpenAnswer(serving, request, response, { ...content, stop: () => fiber.interruptUnsafe() })
-  const wanted = request.method === "HEAD" ? Stream.take(pieces, 1) : pieces
-  const fiber = runnerOf(serving, request).run(Stream.runForEach(wanted, (piece) => sendPiece(answer, piece)))
+export const sendStream = (exchange: Exchange, { pieces, ...content }: StreamedAnswer): void => {
+  const answer = new OpenAnswer(exchange, { ...content, stop: () => fiber.interruptUnsafe() })
+  const wanted = exchange.request.method === "HEAD" ? Stream.take(pieces, 1) : pieces
+  const fiber = exchange.fork(Stream.runForEach(wanted, (piece) => sendPiece(answer, piece)))
   fiber.addObserver((exit) => answer.end(exit))
 }

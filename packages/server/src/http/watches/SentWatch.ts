@@ -1,27 +1,23 @@
 /**
  * One watch of a stream. It begins in a fiber, and then goes on with callbacks, because a waiting fiber with its
  * `Stream` takes several times the memory of the watch itself.
- *
- * A service that wraps a node's has no feeds. Its watches stay in their fibers.
  */
 import { InvalidRequest, type ServiceError, type WatchMessage } from "@distkv/core"
-import { directCalls, type ServedWatch, type WatchFeed } from "@distkv/core/internal"
-import { Effect, Exit, Scope, type Semaphore, Stream } from "effect"
+import type { Backend, ServedWatch, WatchFeed } from "@distkv/core/internal"
+import { Effect, Exit, Scope, Stream } from "effect"
+import type { Account } from "../../access/admission/Account.ts"
 import type { OpenAnswer, Sent } from "../serving/OpenAnswer.ts"
-import type { Serving } from "../serving/Serving.ts"
+import type { ReadAhead } from "./ReadAhead.ts"
 import type { Asked, Writer } from "./Writers.ts"
 
-/** The watches of one stream read the present entries of 64 keys or 8 ranges at once. Each takes memory, or a file. */
-export const permitsOfStream = 64
-const permitsOf = ({ range }: Asked): number => range.key === undefined ? 8 : 1
-
 export interface Served extends ServedWatch {
-  /** Stands for a shared stream, and has its permits for copies. */
-  readonly stream?: Semaphore.Semaphore | undefined
+  /** Stands for a shared stream. */
+  readonly stream?: ReadAhead | undefined
 }
 
 /** The stream, as its watches see it. */
 export interface Carrier {
+  readonly account: Account
   readonly answer: OpenAnswer
   readonly writer: Writer
   /** A watch has sent its last message. */
@@ -31,12 +27,10 @@ export interface Carrier {
 }
 
 /** Holds permits until the present entries are delivered. */
-const inTurn = <E>(copies: Semaphore.Semaphore, permits: number, messages: Stream.Stream<WatchMessage, E>) =>
+const inTurn = <E>(stream: ReadAhead, asked: Asked, messages: Stream.Stream<WatchMessage, E>) =>
   Stream.unwrap(Effect.gen(function*() {
     const scope = yield* Scope.fork(yield* Effect.scope)
-    // Only the end of the whole stream interrupts this, and then the permits do not matter.
-    yield* copies.take(permits)
-    yield* Scope.addFinalizer(scope, copies.release(permits))
+    yield* Scope.addFinalizer(scope, Effect.sync(yield* stream.await(asked)))
     return Stream.mapArrayEffect(
       messages,
       (some) => some[0]._tag === "Started" ? Effect.as(Scope.close(scope, Exit.void), some) : Effect.succeed(some)
@@ -46,10 +40,11 @@ const inTurn = <E>(copies: Semaphore.Semaphore, permits: number, messages: Strea
 export class SentWatch {
   readonly asked: Asked
   readonly #carrier: Carrier
-  /** Null before the beginning, after the end, and for a service without feeds. */
+  /** Null before the beginning and after the end. */
   #feed: WatchFeed | null = null
   /** The timer for progress. It does nothing unless the watch waits for changes. */
   #timer: NodeJS.Timeout | null = null
+  #timerMs = 0
   #isWaiting = false
 
   constructor(carrier: Carrier, asked: Asked) {
@@ -58,14 +53,15 @@ export class SentWatch {
   }
 
   /** The texts that a fiber must send. After the first, a failure is a text too, so that the client learns of it. */
-  beginning(kv: Serving["kv"], served: Served): Stream.Stream<string, ServiceError> {
-    const { id, options, range } = this.asked
-    const feed = directCalls(kv)?.feed(range, options, served)
-    if (!(feed instanceof InvalidRequest)) this.#feed = feed ?? null
-    const all = feed instanceof InvalidRequest ? Stream.fail(feed) : feed?.begin() ?? kv.watch(range, options)
+  beginning(backend: Backend, served: Served): Stream.Stream<string, ServiceError> {
+    const { id, options, range, resumedAt } = this.asked
+    const feed = backend.feed(range, options, resumedAt === undefined ? served : { ...served, resumedAt })
+    if (!(feed instanceof InvalidRequest)) this.#feed = feed
+    if (this.#hasProgress) this.#carrier.account.progressWatches++
+    const all = feed instanceof InvalidRequest ? Stream.fail(feed) : feed.begin()
     const { stream } = served
     let hasBegun = id !== null
-    return (stream !== undefined && options.initial === true ? inTurn(stream, permitsOf(this.asked), all) : all).pipe(
+    return (stream !== undefined && options.initial === true ? inTurn(stream, this.asked, all) : all).pipe(
       Stream.mapArray((messages): readonly [string] => {
         hasBegun = true
         return [this.#textOf(messages)]
@@ -83,15 +79,26 @@ export class SentWatch {
     const feed = this.#feed
     if (feed === null) return this.#carrier.leave()
     this.#isWaiting = true
-    const { progressMs } = feed
-    if (progressMs !== null) this.#timer = this.#timer?.refresh() ?? setTimeout(() => this.#onQuiet(), progressMs)
+    if (feed.progressMs !== null) this.#startTimer(this.#carrier.account.paceProgress(feed.progressMs))
     feed.ask(this.#onNews)
   }
 
   close(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
+    if (this.#hasProgress) this.#carrier.account.progressWatches--
     this.#feed?.close()
     this.#feed = null
+  }
+
+  get #hasProgress(): boolean {
+    return this.#feed !== null && this.#feed.progressMs !== null
+  }
+
+  #startTimer(ms: number): void {
+    if (this.#timer !== null && ms === this.#timerMs) return void this.#timer.refresh()
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#timerMs = ms
+    this.#timer = setTimeout(() => this.#onQuiet(), ms)
   }
 
   readonly #onNews = (): void => {

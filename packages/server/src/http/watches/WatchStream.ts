@@ -1,38 +1,34 @@
 /** The answer that carries the watches of one request. It ends when the last of them has. */
 import type { ServiceError } from "@distkv/core"
-import { Effect, Exit, Fiber, Semaphore, Stream } from "effect"
-import type { IncomingMessage, ServerResponse } from "node:http"
+import { Effect, Exit, Fiber, Stream } from "effect"
+import type { Account } from "../../access/admission/Account.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
-import { OpenAnswer, type Source } from "../serving/OpenAnswer.ts"
-import { runnerOf } from "../serving/Runner.ts"
-import type { Serving } from "../serving/Serving.ts"
+import type { Exchange } from "../serving/Exchange.ts"
+import { OpenAnswer, type Source, streamHeaders } from "../serving/OpenAnswer.ts"
 import { sendPiece } from "../serving/StreamedAnswer.ts"
-import { type Carrier, permitsOfStream, SentWatch, type Served } from "./SentWatch.ts"
+import { ReadAhead } from "./ReadAhead.ts"
+import { type Carrier, SentWatch, type Served } from "./SentWatch.ts"
 import type { Asked, Writer } from "./Writers.ts"
 
 /** After so many watches have begun, the node gets a turn. */
 const beginsOfTurn = 64
 
 export interface WatchRequest {
-  readonly operation: string | null
   readonly watches: ReadonlyArray<Asked>
   readonly writer: Writer
   /** The time limit for each beginning, in milliseconds. */
   readonly timeout: number | undefined
 }
 
-export const sendWatches = (
-  serving: Serving,
-  request: IncomingMessage,
-  response: ServerResponse,
-  asked: WatchRequest
-): void => new WatchStream(serving, request, response, asked).begin(request, asked.timeout)
+export const sendWatches = (exchange: Exchange, asked: WatchRequest): void =>
+  new WatchStream(exchange, asked).begin(asked.timeout)
 
 class WatchStream implements Carrier, Source {
-  readonly operation: string | null
   readonly writer: Writer
+  readonly heartbeat: string | undefined
+  readonly account: Account
   readonly answer: OpenAnswer
-  readonly #serving: Serving
+  readonly #exchange: Exchange
   readonly #watches: ReadonlyArray<SentWatch>
   /** The number of watches that have not sent their last message. */
   #running: number
@@ -40,19 +36,20 @@ class WatchStream implements Carrier, Source {
   #beginning: Fiber.Fiber<void, ServiceError> | null = null
   #isOver = false
 
-  constructor(serving: Serving, request: IncomingMessage, response: ServerResponse, asked: WatchRequest) {
-    this.operation = asked.operation
+  constructor(exchange: Exchange, asked: WatchRequest) {
     this.writer = asked.writer
-    this.#serving = serving
+    this.heartbeat = asked.writer.heartbeat
+    this.account = exchange.ticket.account
+    this.#exchange = exchange
     this.#watches = asked.watches.map((one) => new SentWatch(this, one))
     this.#running = this.#watches.length
-    serving.state.watches += this.#watches.length
-    this.answer = new OpenAnswer(serving, request, response, this)
+    this.answer = new OpenAnswer(exchange, this)
   }
 
-  begin(request: IncomingMessage, timeout: number | undefined): void {
-    const stream = this.#watches.length > 1 ? Semaphore.makeUnsafe(permitsOfStream) : undefined
-    const fiber = runnerOf(this.#serving, request).run(this.#beginAll({ timeout, stream }, request.method === "HEAD"))
+  begin(timeout: number | undefined): void {
+    const { fork, request, ticket } = this.#exchange
+    const stream = this.#watches.length > 1 ? new ReadAhead(ticket) : undefined
+    const fiber = fork(this.#beginAll({ timeout, stream }, request.method === "HEAD"))
     this.#beginning = fiber
     fiber.addObserver(() => {
       this.#beginning = null
@@ -60,17 +57,11 @@ class WatchStream implements Carrier, Source {
   }
 
   headers(): HeaderLines {
-    return `Content-Type: ${this.writer.contentType}\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n` +
-      // Some proxies would otherwise collect the stream before they pass it on.
-      `X-Accel-Buffering: no\r\n${this.#serving.view.headers()}`
+    return `Content-Type: ${this.writer.contentType}\r\n${streamHeaders}${this.#exchange.shared.view.headers()}`
   }
 
   farewell(reason: ServiceError): string {
     return this.#watches.map(({ asked }) => this.writer.failed(reason, asked.id)).join("")
-  }
-
-  ended(): void {
-    this.#serving.state.watches -= this.#watches.length
   }
 
   stop(): void {
@@ -94,7 +85,7 @@ class WatchStream implements Carrier, Source {
       const fibers: Array<Fiber.Fiber<void, ServiceError>> = []
       for (const watch of this.#watches) {
         if (this.#isOver) return
-        const texts = Stream.suspend(() => watch.beginning(this.#serving.kv, served))
+        const texts = Stream.suspend(() => watch.beginning(this.#exchange.serving.backend, served))
         const sent = Stream.runForEach(isHead ? Stream.take(texts, 1) : texts, (text) => sendPiece(this.answer, text))
         const begun = Effect.onExit(
           sent,

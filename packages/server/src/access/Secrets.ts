@@ -7,7 +7,7 @@ export const operatorStart = "dkv_operator_"
 export const newSecret = (start: string = tokenStart): string => start + randomBytes(32).toString("hex")
 
 /** Tokens are looked up by it, so the time of a lookup tells nothing about a secret. */
-export const hashOf = (secret: string): string => hash("sha256", secret)
+export const hashSecret = (secret: string): string => hash("sha256", secret)
 
 /** Compares in constant time. `timingSafeEqual` would need a buffer for each request. */
 export const isSameSecret = (a: string, b: string): boolean => {
@@ -18,7 +18,9 @@ export const isSameSecret = (a: string, b: string): boolean => {
 }
 
 /** The secret in an `Authorization` header. Undefined for credentials that are not ours, such as those for a proxy. */
-export const secretIn = (header: string | undefined): string | undefined => {
-  const secret = header === undefined ? undefined : /^bearer +(.+)$/i.exec(header)?.[1]
+export const findSecret = (header: string | undefined): string | undefined => {
+  if (header === undefined) return undefined
+  if (header.startsWith("Bearer dkv_")) return header.slice("Bearer ".length)
+  const secret = /^bearer +(.+)$/i.exec(header)?.[1]
   return secret?.startsWith(tokenStart) === true ? secret : undefined
 }

@@ -1,0 +1,68 @@
+/** One credential, for as long as it is valid on this server. */
+import type { Via } from "@distkv/client/contract"
+import { type AccessRole, type InvalidRequest, Overloaded, type Rights, Unauthorized } from "@distkv/core"
+import { type Backend, denyRole, type LeasedQueues, leasedQueues } from "@distkv/core/internal"
+import { Effect } from "effect"
+import type { Account } from "./admission/Account.ts"
+import { RateLimit } from "./RateLimit.ts"
+
+export interface Credential {
+  readonly rights: Rights
+  readonly via: Via
+  /** Milliseconds of the wall clock. */
+  readonly expiresAt?: number | null | undefined
+  /** The most requests per second. */
+  readonly rateLimit?: number | undefined
+}
+
+export class Caller {
+  readonly rights: Rights
+  readonly via: Via
+  readonly expiresAt: number | null
+  /** Does only what the rights allow. */
+  readonly backend: Backend
+  /** Each request needs a `Ticket` of this account. */
+  readonly account: Account
+  readonly #rate: RateLimit | null
+  #queues: LeasedQueues | undefined
+  #ended: Unauthorized | null = null
+
+  constructor({ expiresAt = null, rateLimit, rights, via }: Credential, backend: Backend, account: Account) {
+    this.rights = rights
+    this.via = via
+    this.expiresAt = expiresAt
+    this.backend = backend
+    this.account = account
+    this.#rate = rateLimit === undefined ? null : new RateLimit(rateLimit)
+  }
+
+  /** Locks and elections on the caller's leases. Its requests share the watches of semaphores. */
+  get queues(): LeasedQueues {
+    const { kv, watch } = this.backend
+    // Recipes give up at once if the store has stopped. That is right here too: the client can ask another node.
+    return this.#queues ??= leasedQueues({ ...kv, watch, stopped: Effect.void })
+  }
+
+  /** The reason why the credential is no longer valid; null while it is. */
+  ended(): Unauthorized | null {
+    if (this.#ended === null && this.expiresAt !== null && Date.now() >= this.expiresAt) {
+      this.end(`the token ${this.rights.name} expired at ${new Date(this.expiresAt).toISOString()}`)
+    }
+    return this.#ended
+  }
+
+  end(message: string): void {
+    if (this.#ended !== null) return
+    const reason = this.#ended = new Unauthorized({ message })
+    // The node may be in the middle of applying entries.
+    queueMicrotask(() => this.account.revoke(reason))
+  }
+
+  /** Counts a request that needs a role. Returns the reason to refuse it, or null. */
+  refusal(needed: AccessRole): InvalidRequest | Overloaded | null {
+    const retryAfterMs = this.#rate?.take(performance.now()) ?? 0
+    if (retryAfterMs === 0) return denyRole(this.rights, needed)
+    const message = `${this.rights.name} may send ${this.#rate?.perSecond} requests per second to this node`
+    return new Overloaded({ message, retryAfterMs })
+  }
+}

@@ -65,10 +65,10 @@ const byTag: Readonly<Record<string, ExitStatus>> = {
 }
 
 /** The exit status for an error. It is 6 for every error that leaves the outcome unknown. */
-export const statusOf = (error: unknown): ExitStatus => {
+export const statusForError = (error: unknown): ExitStatus => {
   if (CliError.isCliError(error)) return ExitStatus.usage
   if (error instanceof CommandFailed) return error.status
-  if (error instanceof PartlyDone) return statusOf(error.failure)
+  if (error instanceof PartlyDone) return statusForError(error.failure)
   if (typeof error !== "object" || error === null) return ExitStatus.failed
   if ("denied" in error && error.denied !== undefined) return ExitStatus.notAuthorised
   const tag = "_tag" in error && typeof error._tag === "string" ? byTag[error._tag] : undefined
@@ -77,5 +77,5 @@ export const statusOf = (error: unknown): ExitStatus => {
 }
 
 /** The exit status for the end of the program. An interrupted command counts as failed. */
-export const statusOfExit = (exit: Exit.Exit<unknown, unknown>): ExitStatus =>
-  Exit.isSuccess(exit) ? ExitStatus.done : statusOf(Cause.squash(exit.cause))
+export const statusForExit = (exit: Exit.Exit<unknown, unknown>): ExitStatus =>
+  Exit.isSuccess(exit) ? ExitStatus.done : statusForError(Cause.squash(exit.cause))

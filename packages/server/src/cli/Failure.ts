@@ -4,7 +4,7 @@ import type { ServiceError } from "@distkv/core"
 import { environmentName, SettingText } from "@distkv/core/internal"
 import { Cause, Config, Effect, Option } from "effect"
 import { CliError } from "effect/cli"
-import { ExitStatus, OutputFailed, PartlyDone, statusOf } from "./ExitStatus.ts"
+import { ExitStatus, OutputFailed, PartlyDone, statusForError } from "./ExitStatus.ts"
 import { escapeControls } from "./streams/Escaping.ts"
 
 /** The JSON object. Errors of the service add their own fields. */
@@ -12,7 +12,7 @@ export interface FailureJson {
   /** The name of an error of the service or of HTTP, or `Usage`, `Failed`, `OutputFailed` or `Defect`. */
   readonly code: string
   readonly message: string
-  /** Tells whether the last call of the command took effect; null for reads. */
+  /** The effect of the last call of the command; null for reads. */
   readonly applied: "no" | "unknown" | null
   readonly [field: string]: unknown
 }
@@ -23,17 +23,17 @@ export const usageJson = (message: string): FailureJson => ({ code: "Usage", mes
 const isTagged = (error: unknown): error is { readonly _tag: string } =>
   typeof error === "object" && error !== null && "_tag" in error && typeof error._tag === "string"
 
-const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error)
+const errorMessage = (error: unknown): string => error instanceof Error ? error.message : String(error)
 
 /** An error's fields as the HTTP interface writes them. */
-const fieldsOf = Effect.fnUntraced(function*(error: unknown): Effect.fn.Return<FailureJson> {
+const encodeFailure = Effect.fnUntraced(function*(error: unknown): Effect.fn.Return<FailureJson> {
   if (error instanceof PartlyDone) {
-    return { ...(yield* fieldsOf(error.failure)), message: error.message, deleted: error.deleted }
+    return { ...(yield* encodeFailure(error.failure)), message: error.message, deleted: error.deleted }
   }
-  const message = messageOf(error)
+  const message = errorMessage(error)
   if (error instanceof OutputFailed) return { code: error._tag, message, applied: "unknown" }
   if (!isTagged(error) || error._tag === "CommandFailed" || CliError.isCliError(error)) {
-    return statusOf(error) === ExitStatus.usage ? usageJson(message) : { code: "Failed", message, applied: "no" }
+    return statusForError(error) === ExitStatus.usage ? usageJson(message) : { code: "Failed", message, applied: "no" }
   }
   if (error._tag === "Unreachable") return { code: error._tag, message, applied: "no" }
   const { detail: _, status: __, title: ___, type: ____, ...fields } = JSON.parse(problemOf(error as ServiceError).body)
@@ -43,16 +43,16 @@ const fieldsOf = Effect.fnUntraced(function*(error: unknown): Effect.fn.Return<F
 /** The cause of a failure, for programs. */
 export const failureJson = (cause: Cause.Cause<unknown>): Effect.Effect<FailureJson> =>
   Cause.hasDies(cause)
-    ? Effect.succeed({ code: "Defect", message: messageOf(Cause.squash(cause)), applied: "unknown" })
-    : fieldsOf(Cause.squash(cause))
+    ? Effect.succeed({ code: "Defect", message: errorMessage(Cause.squash(cause)), applied: "unknown" })
+    : encodeFailure(Cause.squash(cause))
 
 /** The cause of a failure, for people. Only a defect, which is a bug, has a stack trace. */
 export const failureLine = (cause: Cause.Cause<unknown>): string =>
   escapeControls(
-    `distkv: ${Cause.hasDies(cause) ? `this is a bug: ${Cause.pretty(cause)}` : messageOf(Cause.squash(cause))}`
+    `distkv: ${Cause.hasDies(cause) ? `this is a bug: ${Cause.pretty(cause)}` : errorMessage(Cause.squash(cause))}`
   )
 
-/** Tells whether JSON was requested, even if the rest of the call is invalid. */
+/** True if JSON was requested, even if the rest of the call is invalid. */
 export const wantsJson = (args: ReadonlyArray<string>): Effect.Effect<boolean> => {
   const end = args.indexOf("--")
   const given = args.slice(0, end === -1 ? undefined : end).find((argument) => /^--json(=|$)/.test(argument))

@@ -11,10 +11,10 @@ import { type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
 import { readVariable, type VariableUse } from "./FlagVariables.ts"
 
 /** The completions for the values of flags, by the flags' names. */
-export const offers = new Map<string, Completions.FlagType>()
+export const flagCompletions = new Map<string, Completions.FlagType>()
 
 /** The completions for a value, if its notation implies any. */
-const offerOf = (notation: SettingText.Notation<unknown>): Completions.FlagType | undefined => {
+const chooseCompletion = (notation: SettingText.Notation<unknown>): Completions.FlagType | undefined => {
   if (notation === SettingText.toggle) return { _tag: "Boolean" }
   if (notation === SettingText.file) return { _tag: "Path", pathType: "file" }
   if (notation === SettingText.directory) return { _tag: "Path", pathType: "directory" }
@@ -23,8 +23,8 @@ const offerOf = (notation: SettingText.Notation<unknown>): Completions.FlagType 
 
 /** A flag that reads only the command line. */
 const makeFlag = <A>(name: string, notation: SettingText.Notation<A>, description: string): Flag.Flag<A> => {
-  const offer = offerOf(notation)
-  if (offer !== undefined) offers.set(name, offer)
+  const offer = chooseCompletion(notation)
+  if (offer !== undefined) flagCompletions.set(name, offer)
   return Flag.String(name).pipe(
     Flag.withDescription(description),
     Flag.withMetavar(notation.metavar),
@@ -47,7 +47,7 @@ export const valued = <A>(
     readVariable(name, notation, use)
   )
   // The argument after such a flag is never its value.
-  return offerOf(notation)?._tag === "Boolean" ? Flag.withOptionalValue(flag, "true") : flag
+  return chooseCompletion(notation)?._tag === "Boolean" ? Flag.withOptionalValue(flag, "true") : flag
 }
 
 /** A flag that is on or off, and off by default. */
@@ -92,7 +92,7 @@ type SettingFlags<Settings extends Setting.Table> = {
 }
 
 /** The flags of those settings that have one. They are undefined if not given, so that the settings have defaults. */
-export const flagsOf = <Settings extends Setting.Table>(settings: Settings): SettingFlags<Settings> =>
+export const settingFlags = <Settings extends Setting.Table>(settings: Settings): SettingFlags<Settings> =>
   Object.fromEntries(
     Object.entries(settings).flatMap(([key, { flag, name = key, text }]) =>
       flag === undefined ? [] : [[key, orUndefined(valued(String.kebabCase(name), text, flag))]]

@@ -15,7 +15,7 @@ import { tokenCommand } from "./commands/TokenCommands.ts"
 import { txnCommand } from "./commands/TxnCommand.ts"
 import { watchCommand } from "./commands/WatchCommand.ts"
 import { CompletionsFlag } from "./Completions.ts"
-import { ExitStatus, statusOfExit } from "./ExitStatus.ts"
+import { ExitStatus, statusForExit } from "./ExitStatus.ts"
 import { failureJson, failureLine, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
 import { VariableReporter } from "./FlagVariables.ts"
@@ -91,11 +91,11 @@ export const run = Effect.fnUntraced(function*(args: ReadonlyArray<string>): Eff
   )
   const cause = Exit.isFailure(exit) ? exit.cause : undefined
   if (cause !== undefined && (Cause.hasInterruptsOnly(cause) || isPrinted(Cause.squash(cause)))) {
-    return statusOfExit(exit)
+    return statusForExit(exit)
   }
   if (json) yield* reportAsJson(cause, variables)
   else if (cause !== undefined) yield* noteLine(failureLine(cause))
-  return statusOfExit(exit)
+  return statusForExit(exit)
 })
 
 /** Runs the command line and exits. */

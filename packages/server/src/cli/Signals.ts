@@ -14,7 +14,7 @@ type StopSignal = typeof stopSignals[number]
 /** The signals with which terminals and supervisors end a process. */
 export const endingSignals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const
 
-export const oneKeystrokeMs = 500
+export const duplicateSignalMs = 500
 
 /**
  * Runs `program` until it ends. A stop signal interrupts it, so that its scope closes in order. So does the end of a
@@ -63,21 +63,21 @@ export const handleSignalsAsInit = (): void => {
 }
 
 /** Handles signals: calls `first` for the first one, and ends the process at a later one. */
-export const insisting = (first: (signal: StopSignal) => void) => {
-  let heard: "nothing" | "once" | "and may insist" = "nothing"
+export const makeStopHandler = (first: (signal: StopSignal) => void) => {
+  let state: "waiting" | "ignoring duplicates" | "stopping" = "waiting"
   return (signal: StopSignal): void => {
-    if (heard === "and may insist") exitBySignal(signal)
-    if (heard === "once") return
-    heard = "once"
+    if (state === "stopping") exitBySignal(signal)
+    if (state === "ignoring duplicates") return
+    state = "ignoring duplicates"
     // Node handles signals between timers and immediates, so signals that waited for a busy process come before this.
-    setTimeout(() => setImmediate(() => (heard = "and may insist")), oneKeystrokeMs).unref()
+    setTimeout(() => setImmediate(() => (state = "stopping")), duplicateSignalMs).unref()
     first(signal)
   }
 }
 
 /** The first stop signal. The handlers remain, since a second signal can come while the program closes. */
 const stopSignal: Effect.Effect<StopSignal> = Effect.callback((resume) => {
-  const stop = insisting((signal) => resume(Effect.succeed(signal)))
+  const stop = makeStopHandler((signal) => resume(Effect.succeed(signal)))
   for (const signal of stopSignals) process.on(signal, stop)
   if (process.connected) process.on("disconnect", () => stop("SIGTERM"))
 })

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { gzipSync, zstdCompressSync } from "node:zlib"
-import { piecesOf } from "../../src/cli/offline/BackupFile.ts"
+import { openBackup } from "../../src/cli/offline/BackupFile.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
 
 const chunks: Array<Uint8Array> = []
@@ -21,7 +21,7 @@ new SnapshotWriter({
 }, (chunk) => chunks.push(chunk)).end()
 const backup = Buffer.concat(chunks)
 
-const firstPiece = (file: string) => Effect.scoped(Effect.flatten(piecesOf(file)))
+const firstPiece = (file: string) => Effect.scoped(Effect.flatten(openBackup(file)))
 
 describe("the file of a backup", () => {
   it.live("is read as it is, also if a part of it is damaged or missing", () =>

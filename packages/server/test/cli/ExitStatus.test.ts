@@ -18,7 +18,7 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { CliError } from "effect/cli"
-import { failed, misused, statusOf, statusOfExit } from "../../src/cli/ExitStatus.ts"
+import { failed, misused, statusForError, statusForExit } from "../../src/cli/ExitStatus.ts"
 import { Unreachable } from "../../src/client.ts"
 
 const message = "why"
@@ -47,11 +47,11 @@ describe("the exit status says what a script has to know", () => {
       [new Error("a defect"), 1],
       [undefined, 1]
     ]
-    for (const [error, status] of expected) assert.strictEqual(statusOf(error), status, String(error))
+    for (const [error, status] of expected) assert.strictEqual(statusForError(error), status, String(error))
   })
 
   it("a run that succeeds is 0, an interrupted one is not", () => {
-    assert.strictEqual(statusOfExit(Exit.void), 0)
-    assert.strictEqual(statusOfExit(Exit.interrupt(1)), 1)
+    assert.strictEqual(statusForExit(Exit.void), 0)
+    assert.strictEqual(statusForExit(Exit.interrupt(1)), 1)
   })
 })

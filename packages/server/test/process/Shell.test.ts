@@ -7,7 +7,7 @@ import { spawn, spawnSync } from "node:child_process"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { issue } from "../network/Certificates.ts"
-import { patience, programFile, temporaryDirectory, testLimitMs, within } from "./TestNode.ts"
+import { patience, programFile, runProgram, temporaryDirectory, testLimitMs, within } from "./TestNode.ts"
 
 /** Runs a script of bash in an empty directory and a process group of its own. `distkv` in it is the program. */
 const bash = Effect.fnUntraced(function*(script: string, files: Readonly<Record<string, string>> = {}) {
@@ -61,11 +61,16 @@ layer(node, { excludeTestServices: true })("in a shell", (it) => {
   )
 
   it.effect.runIf(isLinux)(
-    "watch ends with the reader of its pipe, without another change",
+    "watch ends with the reader of its pipe or socket, without another change",
     () =>
       Effect.gen(function*() {
         yield* (yield* DistKv).set("deploy", "ready")
         assert.match(yield* bash("distkv watch deploy --initial | head -n 1; echo ${PIPESTATUS[0]}"), /ready\n0\n$/)
+        // A program that is started by Node writes to a socket.
+        const { status } = yield* runProgram(["watch", "quiet", "--endpoint", (yield* HttpServer).url], {
+          unread: true
+        })
+        assert.strictEqual(status, 0)
       }),
     testLimitMs
   )

@@ -7,7 +7,7 @@ import type { Agent, IncomingMessage } from "node:http"
 const maxProblemBytes = 65_536
 
 /** The error code in a reply; `HTTP 502`, for example, if the reply does not come from a node. */
-const codeOf = (status: number, body: Buffer): string => errorOf(body.toString())?._tag ?? `HTTP ${status}`
+const parseErrorCode = (status: number, body: Buffer): string => errorOf(body.toString())?._tag ?? `HTTP ${status}`
 
 /** The additional time in which a node can report a timeout. */
 const graceMs = 1000
@@ -65,6 +65,6 @@ export class Caller {
       bytes += piece.length
       if (bytes <= maxProblemBytes) pieces.push(piece)
     })
-    reply.on("end", () => settle(codeOf(status, Buffer.concat(pieces))))
+    reply.on("end", () => settle(parseErrorCode(status, Buffer.concat(pieces))))
   }
 }

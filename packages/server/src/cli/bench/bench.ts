@@ -7,7 +7,7 @@ import { clientOptions } from "../Connection.ts"
 import { failed } from "../ExitStatus.ts"
 import type { EndpointFlags } from "../Flags.ts"
 import { noteLine, printJson, printLine, styled, table } from "../Output.ts"
-import { insisting, stopSignals } from "../Signals.ts"
+import { makeStopHandler, stopSignals } from "../Signals.ts"
 import { Caller } from "./Caller.ts"
 import { progressLine } from "./progressLine.ts"
 import { Tally, type TallyJson } from "./Tally.ts"
@@ -46,7 +46,7 @@ interface Counts {
   readonly reads: Tally
 }
 
-const pathOf = ({ prefix }: Load, key: number): string => `/v1/kv/${encodeURIComponent(`${prefix}${key}`)}`
+const keyPath = ({ prefix }: Load, key: number): string => `/v1/kv/${encodeURIComponent(`${prefix}${key}`)}`
 
 /** Runs every client until the time is over, or until `stopped` is true. */
 const runFor = (load: Load, counts: Counts, duration: Duration.Duration, stopped: Ref.Ref<boolean>) => {
@@ -54,7 +54,7 @@ const runFor = (load: Load, counts: Counts, duration: Duration.Duration, stopped
   const ends = load.nowMs() + Duration.toMillis(duration)
   const client = Effect.fnUntraced(function*(caller: Caller) {
     while (load.nowMs() < ends && !(yield* Ref.get(stopped))) {
-      const path = pathOf(load, Math.floor(Math.random() * keys))
+      const path = keyPath(load, Math.floor(Math.random() * keys))
       const reads = Math.random() < readRatio
       const tally = reads ? counts.reads : counts.writes
       const asked = load.nowMs()
@@ -75,16 +75,16 @@ const runFor = (load: Load, counts: Counts, duration: Duration.Duration, stopped
 const fillers = 64
 
 /** Retries a write for about ten seconds, which covers an election. */
-const patience = { schedule: Schedule.spaced(pauseAfterFailure), times: 200 }
+const retryPolicy = { schedule: Schedule.spaced(pauseAfterFailure), times: 200 }
 
-const isPassing = (error: ClientError): boolean => error._tag === "Overloaded" || error._tag === "NoLeader"
+const isTransient = (error: ClientError): boolean => error._tag === "Overloaded" || error._tag === "NoLeader"
 
 /** Writes every key, so that every read finds one. Uses any endpoint, like other commands. */
 const fill = ({ flags, prefix, value }: Load, store: typeof DistKvClient.Service, stopped: Ref.Ref<boolean>) => {
   const write = Effect.fnUntraced(function*(key: number) {
     if (yield* Ref.get(stopped)) return
     const { timeout } = flags
-    yield* Effect.retry(store.set(`${prefix}${key}`, value, { timeout }), { while: isPassing, ...patience })
+    yield* Effect.retry(store.set(`${prefix}${key}`, value, { timeout }), { while: isTransient, ...retryPolicy })
   })
   const keys = Array.from({ length: flags.keys }, (_, key) => key)
   return Effect.forEach(keys, write, { concurrency: fillers, discard: true })
@@ -116,7 +116,7 @@ const show = Effect.fnUntraced(function*(load: Load, counts: Counts, begins: num
 /** While this scope is open, a stop signal ends the load only, so that the results are printed and the keys deleted. */
 const stopOnSignal: Effect.Effect<Ref.Ref<boolean>, never, Scope.Scope> = Effect.gen(function*() {
   const stopped = yield* Ref.make(false)
-  const stop = insisting(() => Effect.runSync(Ref.set(stopped, true)))
+  const stop = makeStopHandler(() => Effect.runSync(Ref.set(stopped, true)))
   yield* Effect.acquireRelease(
     Effect.sync(() => stopSignals.forEach((signal) => process.on(signal, stop))),
     () => Effect.sync(() => stopSignals.forEach((signal) => process.off(signal, stop)))
@@ -124,7 +124,7 @@ const stopOnSignal: Effect.Effect<Ref.Ref<boolean>, never, Scope.Scope> = Effect
   return stopped
 })
 
-const cellsOf = (name: string, { count, errors, latencyMs, perSecond }: TallyJson): ReadonlyArray<string> => {
+const formatCells = (name: string, { count, errors, latencyMs, perSecond }: TallyJson): ReadonlyArray<string> => {
   const ms = (value: number) => value.toFixed(value < 10 ? 2 : 1)
   const { max, p50, p90, p99, p999 } = latencyMs
   const failures = Object.entries(errors).map(([code, times]) => `${times} ${code}`).join(", ")
@@ -137,7 +137,7 @@ const heads = ["", "calls", "a second", "p50 ms", "p90", "p99", "p99.9", "max", 
 type Encryption = Readonly<Record<string, EncryptionJson | null>>
 
 /** Asks each node under load. Nodes that do not answer are left out: the results already show their failures. */
-const encryptionAt = Effect.fnUntraced(
+const fetchEncryption = Effect.fnUntraced(
   function*(flags: BenchFlags, options: ClientOptions): Effect.fn.Return<Encryption> {
     const asked = yield* Effect.forEach(
       options.endpoints,
@@ -155,15 +155,16 @@ const encryptionAt = Effect.fnUntraced(
 
 /** A single name if all nodes have the same. */
 const encryptionLine = (encryption: Encryption): string => {
-  const nameOf = (kind: EncryptionJson | null) => kind === null ? "unknown" : kind === "native" ? "native code" : kind
-  const kinds = new Set(Object.values(encryption).map(nameOf))
+  const formatKind = (kind: EncryptionJson | null) =>
+    kind === null ? "unknown" : kind === "native" ? "native code" : kind
+  const kinds = new Set(Object.values(encryption).map(formatKind))
   const one = kinds.size === 1 ? [...kinds][0] : undefined
-  const each = Object.entries(encryption).map(([id, kind]) => `${id}: ${nameOf(kind)}`)
+  const each = Object.entries(encryption).map(([id, kind]) => `${id}: ${formatKind(kind)}`)
   return `SSH between the nodes: ${one ?? (each.length === 0 ? "unknown" : each.join(", "))}`
 }
 
 const report = Effect.fnUntraced(function*(flags: BenchFlags, options: ClientOptions, counts: Counts, seconds: number) {
-  const encryption = yield* encryptionAt(flags, options)
+  const encryption = yield* fetchEncryption(flags, options)
   const { endpoints } = options
   const { clients, consistency, json, keys, readRatio, valueSize } = flags
   const writes = counts.writes.json(seconds)
@@ -180,8 +181,8 @@ const report = Effect.fnUntraced(function*(flags: BenchFlags, options: ClientOpt
   )
   yield* printLine(encryptionLine(encryption))
   const rows = [
-    ...readRatio < 1 ? [cellsOf("writes", writes)] : [],
-    ...readRatio > 0 ? [cellsOf("reads", reads)] : []
+    ...readRatio < 1 ? [formatCells("writes", writes)] : [],
+    ...readRatio > 0 ? [formatCells("reads", reads)] : []
   ]
   for (const line of table([heads, ...rows])) yield* printLine(line)
 })

@@ -10,14 +10,14 @@ import { type EndpointFlags, endpoints, Json, timeout, toggle, valued } from "..
 import { printJson, printLine, styled } from "../Output.ts"
 import { memberTable, statusLines } from "./StatusView.ts"
 
-const askCluster = (flags: {
+const fetchCluster = (flags: {
   readonly endpoints: EndpointFlags
   readonly timeout: Duration.Duration | undefined
 }) => Effect.flatMap(connect(flags.endpoints), (store) => store.cluster({ timeout: flags.timeout }))
 
 export const statusCommand = Command.make("status", { endpoints, timeout }, (flags) =>
   Effect.gen(function*() {
-    const cluster = yield* askCluster(flags)
+    const cluster = yield* fetchCluster(flags)
     if (yield* Json) return yield* printJson(Schema.encodeSync(ClusterJson)(cluster))
     for (const line of statusLines(cluster)) yield* printLine(line)
   })).pipe(
@@ -26,7 +26,7 @@ export const statusCommand = Command.make("status", { endpoints, timeout }, (fla
 
 const list = Command.make("list", { endpoints, timeout }, (flags) =>
   Effect.gen(function*() {
-    const cluster = yield* askCluster(flags)
+    const cluster = yield* fetchCluster(flags)
     if (yield* Json) return yield* printJson(Schema.encodeSync(ClusterJson)(cluster).members)
     for (const line of memberTable(cluster)) yield* printLine(line)
   })).pipe(Command.withDescription("List the members"))
@@ -91,7 +91,7 @@ const remove = Command.make("remove", { endpoints, timeout, force, id: memberId 
     yield* (yield* Json) ? printJson({ id: flags.id }) : printLine(`removed ${styled("bold", flags.id)} permanently`)
   })).pipe(Command.withDescription("Remove a member permanently: its id and key cannot be used again"))
 
-const sayStanding = (member: MemberChangedJson) =>
+const printStanding = (member: MemberChangedJson) =>
   Effect.flatMap(
     Json,
     (json) => json ? printJson(member) : printLine(`${styled("bold", member.id)} is a ${member.standing}`)
@@ -105,13 +105,13 @@ const promote = Command.make("promote", {
 }, (flags) =>
   Effect.gen(function*() {
     const store = yield* connect(flags.endpoints)
-    yield* sayStanding(yield* store.promoteMember(flags.id, { timeout: flags.timeout, force: flags.force }))
+    yield* printStanding(yield* store.promoteMember(flags.id, { timeout: flags.timeout, force: flags.force }))
   })).pipe(Command.withDescription("Make a learner a voter, once it has caught up and every live voter can reach it"))
 
 const demote = Command.make("demote", { endpoints, timeout, force, id: memberId }, (flags) =>
   Effect.gen(function*() {
     const store = yield* connect(flags.endpoints)
-    yield* sayStanding(yield* store.demoteMember(flags.id, { timeout: flags.timeout, force: flags.force }))
+    yield* printStanding(yield* store.demoteMember(flags.id, { timeout: flags.timeout, force: flags.force }))
   })).pipe(Command.withDescription("Make a voter a learner, which does not vote"))
 
 export const memberCommand = Command.make("member").pipe(

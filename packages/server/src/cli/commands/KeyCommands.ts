@@ -12,8 +12,8 @@ const loadKeys = Effect.map(Effect.promise(() => import("@distkv/transport-ssh")
 const onFiles = <A, E extends { readonly _tag: string; readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.mapError(effect, (error) => error._tag === "StorageFailed" ? failed(error.message) : error)
 
-/** Tells people who set up a cluster by hand which line to copy, and where to. */
-export const whatToCopy = (dataDir: string, line: string): ReadonlyArray<string> => [
+/** Instructions for exchanging keys by hand. */
+export const keyExchangeSteps = (dataDir: string, line: string): ReadonlyArray<string> => [
   "This node's public key. Add this line to the authorized.keys of every other node in the cluster:",
   line,
   `Add the other nodes' public keys to ${dataDir}/authorized.keys (distkv keys authorize FILE --data-dir ${dataDir}).`
@@ -34,7 +34,7 @@ export const initCommand = Command.make("init", {
     yield* noteLine(
       created ? `created ${key.file} (${key.fingerprint})` : `${key.file} already exists (${key.fingerprint})`
     )
-    const [what, line, others] = whatToCopy(dataDir, key.line)
+    const [what, line, others] = keyExchangeSteps(dataDir, key.line)
     yield* noteLine(what!)
     yield* printLine(line!)
     yield* noteLine(others!)

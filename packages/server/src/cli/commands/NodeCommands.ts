@@ -6,7 +6,7 @@ import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect } from "effect"
 import { Command, Flag } from "effect/cli"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
-import { choice, count, dataDir, flagsOf, Json, orUndefined, repeated, toggle, valued } from "../Flags.ts"
+import { choice, count, dataDir, Json, orUndefined, repeated, settingFlags, toggle, valued } from "../Flags.ts"
 import { listenerFlags, listenerOptions } from "../node/ListenerFlags.ts"
 import { traceFlags } from "../node/TraceSettings.ts"
 
@@ -54,9 +54,9 @@ const startFlags = {
   ),
   trustLoopback: toggle("trust-loopback", "If --http is a loopback address, let callers without a token act as admin"),
   rateLimit: count("rate-limit", 1, "The most requests per second of each token or SSH key (default: no limit)"),
-  settings: flagsOf(nodeSettings),
-  transport: flagsOf(sshSettings),
-  storage: flagsOf(lmdbSettings),
+  settings: settingFlags(nodeSettings),
+  transport: settingFlags(sshSettings),
+  storage: settingFlags(lmdbSettings),
   readyFile: orUndefined(
     valued(
       "ready-file",
@@ -76,7 +76,7 @@ const checkHttp = ({ host }: HostPort): Effect.Effect<void, CommandFailed> =>
       misused(`--http must be a loopback address, not ${host}: a demo runs on one machine`)
     )
 
-/** Checks what no single flag can tell. */
+/** Checks combinations of flags. */
 const checkFlags = Effect.fnUntraced(function*(
   flags: Command.Command.Config.Infer<typeof startFlags>
 ): Effect.fn.Return<void, CommandFailed> {

@@ -26,22 +26,22 @@ export const memberTable = (cluster: Pick<ClusterJson, "members">): ReadonlyArra
     ])
   ])
 
-const votersOf = ({ members }: ClusterJson): ReadonlyArray<MemberJson> => members.filter((member) => member.voter)
+const listVoters = ({ members }: ClusterJson): ReadonlyArray<MemberJson> => members.filter((member) => member.voter)
 
-const majorityOf = (cluster: ClusterJson): number => Math.floor(votersOf(cluster).length / 2) + 1
+const quorumSize = (cluster: ClusterJson): number => Math.floor(listVoters(cluster).length / 2) + 1
 
-const reachedBy = (cluster: ClusterJson): number =>
-  votersOf(cluster).filter((member) => member.connected !== false).length
+const countReachable = (cluster: ClusterJson): number =>
+  listVoters(cluster).filter((member) => member.connected !== false).length
 
 /** True if the contacted node has no leader, and reaches too few voters to elect one. */
 const hasLostQuorum = (cluster: ClusterJson): boolean =>
   cluster.failureTolerance === null && cluster.refused === undefined && cluster.members.length > 0 &&
-  reachedBy(cluster) < majorityOf(cluster)
+  countReachable(cluster) < quorumSize(cluster)
 
 const tolerance = (cluster: ClusterJson): string => {
-  const voters = votersOf(cluster).length
+  const voters = listVoters(cluster).length
   if (hasLostQuorum(cluster)) {
-    return styled("red", `lost: only ${reachedBy(cluster)} of ${voters} voters can be reached`)
+    return styled("red", `lost: only ${countReachable(cluster)} of ${voters} voters can be reached`)
   }
   if (cluster.failureTolerance !== null) return `${cluster.failureTolerance} of ${voters} voters may fail`
   return `${voters} voters; how many may fail is unknown, because ${
@@ -52,14 +52,14 @@ const tolerance = (cluster: ClusterJson): string => {
 /** If the cluster accepts no writes, the reason and the remedy come first. */
 const alarm = (cluster: ClusterJson): ReadonlyArray<string> => {
   if (!hasLostQuorum(cluster)) return []
-  const missing = votersOf(cluster).filter((member) => member.connected === false)
+  const missing = listVoters(cluster).filter((member) => member.connected === false)
   return [
     styled(
       "red",
-      `QUORUM LOST: ${cluster.nodeId} can reach only ${reachedBy(cluster)} of ${
-        votersOf(cluster).length
+      `QUORUM LOST: ${cluster.nodeId} can reach only ${countReachable(cluster)} of ${
+        listVoters(cluster).length
       } voters, but ` +
-        `${majorityOf(cluster)} are needed. Writes fail, and so do all reads except stale ones.`
+        `${quorumSize(cluster)} are needed. Writes fail, and so do all reads except stale ones.`
     ),
     `Unreachable: ${missing.map(({ address, id }) => `${id} (${address})`).join(", ")}`,
     "Restart these nodes, or repair the network between them and this node. No acknowledged write is lost.",

@@ -10,7 +10,7 @@ import { printJson, printLine, printValue, whileOutputIsOpen, withProgress } fro
 import { escapeField } from "../streams/Escaping.ts"
 import { readStandardInput } from "../streams/StandardInput.ts"
 import { deleteAll } from "./deleteAll.ts"
-import { listed } from "./listed.ts"
+import { listEntries } from "./listEntries.ts"
 
 const common = { endpoints, timeout }
 
@@ -100,7 +100,7 @@ export const setCommand = Command.make("set", {
   })).pipe(Command.withDescription("Set the value of a key"))
 
 /** The range to delete; null for a single key. */
-const rangeOf = (
+const chooseRange = (
   flags: {
     readonly all: boolean
     readonly prefix: boolean
@@ -132,7 +132,7 @@ export const deleteCommand = Command.make("delete", {
   key: key.pipe(Argument.optional, Argument.map(Option.getOrUndefined))
 }, (flags) =>
   Effect.gen(function*() {
-    const range = yield* rangeOf(flags)
+    const range = yield* chooseRange(flags)
     const store = yield* connect(flags.endpoints)
     const { deleted, revision } = range === null
       ? yield* store.delete(flags.key ?? "", { ifRevision: flags.ifRevision, timeout: flags.timeout })
@@ -174,7 +174,7 @@ export const listCommand = Command.make("list", {
         : printLine(String(counted.count))
     }
     const print = (entry: Entry) => json ? printJson(entryJson(entry)) : printLine(entryLine(entry, flags.keysOnly))
-    const entries = yield* listed(endpoints, { ...flags, prefix }, limit)
+    const entries = yield* listEntries(endpoints, { ...flags, prefix }, limit)
     yield* whileOutputIsOpen(Stream.runForEach(entries, print))
   })).pipe(Command.withDescription("Print keys and values in key order, one entry per line, all as of the same moment"))
 

@@ -14,18 +14,18 @@ import { readStandardInput } from "../streams/StandardInput.ts"
 import { entryLine } from "./StoreCommands.ts"
 
 /** No transaction is this long. The file may be a device without an end. */
-const mostBytes = 64 * 1024 * 1024
+const maxBytes = 64 * 1024 * 1024
 
 const readBytes = (file: string) =>
   file === "-" ? readStandardInput : Effect.tryPromise({
-    try: (): Promise<Uint8Array> => buffer(fs.createReadStream(file, { end: mostBytes })),
+    try: (): Promise<Uint8Array> => buffer(fs.createReadStream(file, { end: maxBytes })),
     catch: (error) => failed(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`)
   })
 
 const readTxn = Effect.fnUntraced(function*(file: string) {
   const source = file === "-" ? "standard input" : file
   const bytes = yield* readBytes(file)
-  if (bytes.length > mostBytes) return yield* misused(`${source} is larger than ${mostBytes} bytes`)
+  if (bytes.length > maxBytes) return yield* misused(`${source} is larger than ${maxBytes} bytes`)
   const text = yield* Effect.try({
     // PowerShell writes redirected output as UTF-16.
     try: () => new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8", { fatal: true }).decode(bytes),
@@ -37,7 +37,7 @@ const readTxn = Effect.fnUntraced(function*(file: string) {
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
 
 /** The response to an operation, as lines for people. */
-const linesOf = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
+const formatLines = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
   if ("get" in op) {
     return [
       response !== null && "value" in response
@@ -89,7 +89,7 @@ export const txnCommand = Command.make("txn", {
     yield* printLine(succeeded ? `succeeded at revision ${revision}` : `a guard did not hold at revision ${revision}`)
     const branch = (succeeded ? txn.then : txn.else) ?? []
     for (const [i, op] of branch.entries()) {
-      for (const line of linesOf(op, responses[i] ?? null)) yield* printLine(line)
+      for (const line of formatLines(op, responses[i] ?? null)) yield* printLine(line)
     }
   })).pipe(
     Command.withDescription(

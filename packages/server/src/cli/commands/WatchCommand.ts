@@ -15,7 +15,7 @@ const entryLine = (revision: number, what: string, { key, value }: Entry): strin
   `${revision}\t${what}\t${escapeField(key)}\t${escapeField(decoder.decode(value))}`
 
 /** A message as lines for people, one for each change. */
-const linesOf = (message: WatchMessage): ReadonlyArray<string> => {
+const formatLines = (message: WatchMessage): ReadonlyArray<string> => {
   if (message._tag === "Present") return message.entries.map((entry) => entryLine(entry.modRevision, "present", entry))
   if (message._tag !== "Changes") return []
   const { events, revision } = message
@@ -47,7 +47,7 @@ export const watchCommand = Command.make("watch", {
     const nodes = yield* clientOptions(endpoints)
     const json = yield* Json
     yield* Stream.runForEach(watchRange(nodes, { prefix }, { initial, sinceRevision }), (message) => {
-      const lines = json ? [watchText(message, null)] : linesOf(message)
+      const lines = json ? [watchText(message, null)] : formatLines(message)
       return lines.length === 0 ? Effect.void : printLine(lines.join("\n"))
     }).pipe(whileOutputIsOpen)
   })).pipe(

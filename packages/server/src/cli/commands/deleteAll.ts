@@ -22,14 +22,14 @@ export const deleteAll = (
     store.deleteRange(range),
     "InvalidRequest",
     (refusal) =>
-      Effect.mapError(inSteps(store, range, progress), (failure) =>
+      Effect.mapError(deleteInSteps(store, range, progress), (failure) =>
         // Older members cannot delete a part of a range.
         failure._tag === "InvalidRequest"
           ? new InvalidRequest({ message: `${refusal.message}. Deleting them in steps failed too: ${failure.message}` })
           : failure)
   )
 
-const inSteps = Effect.fnUntraced(function*(
+const deleteInSteps = Effect.fnUntraced(function*(
   store: Store,
   range: DeleteRangeOptions,
   progress: (deleted: number) => void

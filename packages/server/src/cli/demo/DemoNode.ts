@@ -49,7 +49,7 @@ const lastLines = (file: string): string => {
 
 /**
  * The process has its own group, so that Ctrl-C reaches only the demo, which then stops the nodes. It also has a
- * message channel, whose end tells the node that the demo has ended.
+ * message channel, which closes when the demo ends and so stops the node.
  */
 const spawnNode = (launch: Launch): ChildProcess => {
   const log = fs.openSync(launch.logFile, "a", 0o600)

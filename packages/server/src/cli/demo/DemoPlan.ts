@@ -17,7 +17,7 @@ export type PlannedNode = typeof PlannedNode.Type
 const Plan = Schema.Struct({ formatVersion: Schema.Literal(1), nodes: Schema.NonEmptyArray(PlannedNode) })
 export type Plan = typeof Plan.Type
 
-export interface Wish {
+export interface PlanOptions {
   readonly dir: string
   /** The number of nodes. Default: as in the last run, or 3. */
   readonly nodes: number | undefined
@@ -30,15 +30,15 @@ export interface Wish {
 const host = "127.0.0.1"
 const firstHttp: HostPort = { host, port: 11000 }
 const firstRaft: HostPort = { host, port: 12000 }
-const mostNodes = 9
+const maxNodes = 9
 
-const fileOf = (dir: string): string => path.join(dir, "demo.json")
+const planPath = (dir: string): string => path.join(dir, "demo.json")
 
 /** The data directory of a node. */
-export const dataDirOf = (dir: string, id: string): string => path.join(dir, id)
+export const dataDirPath = (dir: string, id: string): string => path.join(dir, id)
 
 /** The log file of a node. */
-export const logFileOf = (dir: string, id: string): string => path.join(dir, `${id}.log`)
+export const logFilePath = (dir: string, id: string): string => path.join(dir, `${id}.log`)
 
 const attempt = <A>(what: string, run: () => Promise<A>): Effect.Effect<A, CommandFailed> =>
   Effect.tryPromise({
@@ -47,7 +47,7 @@ const attempt = <A>(what: string, run: () => Promise<A>): Effect.Effect<A, Comma
   })
 
 const read = Effect.fnUntraced(function*(dir: string): Effect.fn.Return<Plan | undefined, CommandFailed> {
-  const file = fileOf(dir)
+  const file = planPath(dir)
   const content = yield* attempt(`read ${file}`, () => readFileIfPresent(file))
   if (content === null) return undefined
   return yield* Effect.mapError(
@@ -57,9 +57,9 @@ const read = Effect.fnUntraced(function*(dir: string): Effect.fn.Return<Plan | u
 })
 
 const write = (dir: string, plan: Plan): Effect.Effect<void, CommandFailed> =>
-  attempt(`write ${fileOf(dir)}`, async () => {
+  attempt(`write ${planPath(dir)}`, async () => {
     await makeDirectory(dir, 0o777)
-    await replaceFile(fileOf(dir), `${JSON.stringify(plan, null, 2)}\n`)
+    await replaceFile(planPath(dir), `${JSON.stringify(plan, null, 2)}\n`)
   })
 
 const noPorts = (on: string) => failed(`${on} has no free ports`)
@@ -100,7 +100,7 @@ const newNodes = Effect.fnUntraced(function*(
 })
 
 /** Fails if an address that was given is not free. */
-const insist = Effect.fnUntraced(function*(
+const assignHttp = Effect.fnUntraced(function*(
   nodes: ReadonlyArray<PlannedNode>,
   first: HostPort
 ): Effect.fn.Return<ReadonlyArray<PlannedNode>, CommandFailed> {
@@ -146,29 +146,31 @@ const checkRaftPorts = Effect.fnUntraced(function*(plan: Plan): Effect.fn.Return
 })
 
 /** The plan for this run. It is saved before any node starts. */
-export const makePlan = Effect.fnUntraced(function*(wish: Wish): Effect.fn.Return<Plan, CommandFailed> {
-  const kept = yield* read(wish.dir)
-  const count = wish.nodes ?? kept?.nodes.length ?? 3
-  if (count > mostNodes) return yield* misused(`--nodes must be at most ${mostNodes}`)
+export const makePlan = Effect.fnUntraced(function*(options: PlanOptions): Effect.fn.Return<Plan, CommandFailed> {
+  const kept = yield* read(options.dir)
+  const count = options.nodes ?? kept?.nodes.length ?? 3
+  if (count > maxNodes) return yield* misused(`--nodes must be at most ${maxNodes}`)
   if (kept !== undefined && count < kept.nodes.length) {
-    return yield* misused(`${wish.dir} already has ${kept.nodes.length} nodes; for a smaller demo, use another --dir`)
+    return yield* misused(
+      `${options.dir} already has ${kept.nodes.length} nodes; for a smaller demo, use another --dir`
+    )
   }
   if (kept !== undefined) {
     const [{ raft }] = kept.nodes
-    if (wish.raft !== undefined && wish.raft.port !== 0 && formatHostPort(wish.raft) !== raft) {
+    if (options.raft !== undefined && options.raft.port !== 0 && formatHostPort(options.raft) !== raft) {
       return yield* misused(
-        `the nodes in ${wish.dir} already use the addresses from ${raft} on; for another --raft, use another --dir`
+        `the nodes in ${options.dir} already use the addresses from ${raft} on; for another --raft, use another --dir`
       )
     }
     yield* checkRaftPorts(kept)
   }
   const before: ReadonlyArray<PlannedNode> = kept?.nodes ?? []
-  const fresh = count === before.length ? [] : yield* newNodes(before.length, count - before.length, wish.raft)
+  const fresh = count === before.length ? [] : yield* newNodes(before.length, count - before.length, options.raft)
   const all = [...before, ...fresh]
-  const [first, ...rest] = wish.http === undefined
+  const [first, ...rest] = options.http === undefined
     ? yield* withFreeHttp(all, host, false)
-    : yield* insist(all, wish.http)
+    : yield* assignHttp(all, options.http)
   const plan: Plan = { formatVersion: 1, nodes: [first!, ...rest] }
-  yield* write(wish.dir, plan)
+  yield* write(options.dir, plan)
   return plan
 })

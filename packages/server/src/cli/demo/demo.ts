@@ -11,25 +11,25 @@ import type { Ready } from "../node/ReadyFile.ts"
 import { noteLine, printJson, printLine, shellWord, styled } from "../Output.ts"
 import { untilStopped } from "../Signals.ts"
 import { type DemoNode, launchNode } from "./DemoNode.ts"
-import { dataDirOf, logFileOf, makePlan, type Plan, type PlannedNode } from "./DemoPlan.ts"
+import { dataDirPath, logFilePath, makePlan, type Plan, type PlannedNode } from "./DemoPlan.ts"
 
 /** Short times are enough on loopback. */
 const timing = ["--election-timeout", "300ms", "--heartbeat", "60ms"]
 
-/** After this time, the demo tells what it is waiting for. */
-const patience = Duration.seconds(30)
+/** After this time, the demo reports a delay. */
+const delayLimit = Duration.seconds(30)
 
 /** Creates the nodes' keys, and lets new nodes and the others trust each other. Revoked keys stay revoked. */
 const exchangeKeys = Effect.fnUntraced(function*(dir: string, plan: Plan) {
   const made = yield* Effect.forEach(
     plan.nodes,
     ({ id }) =>
-      Effect.map(Keys.init(dataDirOf(dir, id), { comment: `demo-${id}` }), ({ key }) => ({ id, line: key.line }))
+      Effect.map(Keys.init(dataDirPath(dir, id), { comment: `demo-${id}` }), ({ key }) => ({ id, line: key.line }))
   )
   for (const node of plan.nodes) {
     for (const other of made) {
       if (other.id === node.id || !(isNew(dir, node) || isNew(dir, other))) continue
-      yield* Keys.authorize(dataDirOf(dir, node.id), other.line)
+      yield* Keys.authorize(dataDirPath(dir, node.id), other.line)
     }
   }
 })
@@ -37,7 +37,7 @@ const exchangeKeys = Effect.fnUntraced(function*(dir: string, plan: Plan) {
 /** The arguments that start a node of the demo. A user can restart a node with them by hand. */
 const startFlags = (dir: string, node: PlannedNode): ReadonlyArray<string> => [
   "--data-dir",
-  dataDirOf(dir, node.id),
+  dataDirPath(dir, node.id),
   "--raft",
   node.raft,
   "--http",
@@ -46,25 +46,25 @@ const startFlags = (dir: string, node: PlannedNode): ReadonlyArray<string> => [
 ]
 
 const isNew = (dir: string, { id }: { readonly id: string }): boolean =>
-  !fs.existsSync(path.join(dataDirOf(dir, id), "identity.json"))
+  !fs.existsSync(path.join(dataDirPath(dir, id), "identity.json"))
 
 /** At the first run, the first node creates the cluster, and the others join it. */
-const entranceFlags = (dir: string, plan: Plan, node: PlannedNode): ReadonlyArray<string> => {
+const membershipFlags = (dir: string, plan: Plan, node: PlannedNode): ReadonlyArray<string> => {
   const [first] = plan.nodes
   if (node !== first) return ["--node-id", node.id, "--join", first.raft]
   return isNew(dir, node) ? ["--node-id", node.id, "--bootstrap"] : ["--node-id", node.id]
 }
 
 /** Waits until a node serves. Returns nothing if its cluster refuses it, which is reported. */
-const untilServes = Effect.fnUntraced(function*(
+const awaitServing = Effect.fnUntraced(function*(
   flags: DemoFlags,
   node: DemoNode
 ): Effect.fn.Return<ReadonlyArray<Ready>, CommandFailed> {
-  const tellOfDelay = Effect.sleep(patience).pipe(
-    Effect.andThen(noteLine(`${node.id} is not ready yet; its log is ${logFileOf(flags.dir, node.id)}`)),
+  const reportDelay = Effect.sleep(delayLimit).pipe(
+    Effect.andThen(noteLine(`${node.id} is not ready yet; its log is ${logFilePath(flags.dir, node.id)}`)),
     Effect.andThen(Effect.never)
   )
-  const { refused, ...ready } = yield* Effect.raceFirst(node.settled, tellOfDelay)
+  const { refused, ...ready } = yield* Effect.raceFirst(node.settled, reportDelay)
   if (refused === undefined) return [ready]
   yield* noteLine(`${node.id} is not part of the cluster: ${refusalText[refused]}`)
   return []
@@ -74,10 +74,10 @@ const untilServes = Effect.fnUntraced(function*(
  * Waits until all new nodes are voters, so that the demo can lose a node. Nodes of an earlier run are left as they are,
  * since a user may have demoted them.
  */
-const untilVoting = Effect.fnUntraced(
+const awaitVoters = Effect.fnUntraced(
   function*(dir: string, fresh: ReadonlyArray<PlannedNode>, nodes: ReadonlyArray<Ready>) {
     // The cluster may have tokens from an earlier run.
-    const store = yield* connect({ urls: [nodes[0]!.http], dataDir: dataDirOf(dir, nodes[0]!.nodeId) })
+    const store = yield* connect({ urls: [nodes[0]!.http], dataDir: dataDirPath(dir, nodes[0]!.nodeId) })
     const allVote = store.cluster().pipe(
       Effect.map(({ members }) => fresh.every(({ id }) => members.some((member) => member.id === id && member.voter))),
       Effect.orElseSucceed(() => false)
@@ -85,7 +85,7 @@ const untilVoting = Effect.fnUntraced(
     while (!(yield* allVote)) yield* Effect.sleep(Duration.millis(50))
   },
   Effect.timeoutOrElse({
-    duration: patience,
+    duration: delayLimit,
     orElse: () => noteLine("some nodes are not voters yet; see distkv status")
   })
 )
@@ -95,7 +95,7 @@ const program = (): string => {
   return fs.existsSync(local) ? `./${local}` : "distkv"
 }
 
-const thingsToTry = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => {
+const exampleCommands = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => {
   const distkv = program()
   const [first, last] = [nodes[0]!, nodes.at(-1)!]
   const endpoint = (node: Ready) => node.http === "http://127.0.0.1:11000" ? "" : ` --endpoint ${node.http}`
@@ -110,7 +110,7 @@ const thingsToTry = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => {
   ]
 }
 
-const sayReady = Effect.fnUntraced(function*(flags: DemoFlags, nodes: ReadonlyArray<Ready>) {
+const printReady = Effect.fnUntraced(function*(flags: DemoFlags, nodes: ReadonlyArray<Ready>) {
   if (flags.json) return yield* printJson({ dir: flags.dir, nodes })
   for (const node of nodes) {
     yield* printLine(
@@ -120,19 +120,19 @@ const sayReady = Effect.fnUntraced(function*(flags: DemoFlags, nodes: ReadonlyAr
   // The first node is the one that the commands below kill.
   yield* printLine(`\nDashboard: ${styled("cyan", `${nodes.at(-1)!.http}/`)}`)
   yield* printLine("\nThe cluster is ready. In another terminal, try:\n")
-  for (const line of thingsToTry(nodes)) yield* printLine(`  ${line}`)
+  for (const line of exampleCommands(nodes)) yield* printLine(`  ${line}`)
   yield* printLine(`\nAny node accepts any request. Logs are in ${flags.dir}/*.log.`)
   yield* printLine(`Ctrl-C stops all nodes. Their data stays in ${flags.dir} for the next run.`)
 })
 
 /** Reports a node that ended by itself. The others continue. */
-const watch = (flags: DemoFlags, plan: Plan, node: DemoNode): Effect.Effect<void> =>
+const reportExit = (flags: DemoFlags, plan: Plan, node: DemoNode): Effect.Effect<void> =>
   Effect.flatMap(node.ended, (how) => {
     const planned = plan.nodes.find(({ id }) => id === node.id)!
     const again = startFlags(flags.dir, planned).map(shellWord).join(" ")
     const what = styled("yellow", `${node.id} ${how}`, process.stderr)
     return noteLine(
-      `${what}; its log is ${logFileOf(flags.dir, node.id)}. To restart it, run:\n  ${program()} start ${again}`
+      `${what}; its log is ${logFilePath(flags.dir, node.id)}. To restart it, run:\n  ${program()} start ${again}`
     )
   })
 
@@ -144,24 +144,24 @@ const run = Effect.fnUntraced(function*(flags: DemoFlags) {
   const nodes = yield* Effect.forEach(plan.nodes, (node) =>
     launchNode({
       id: node.id,
-      logFile: logFileOf(flags.dir, node.id),
-      flags: [...startFlags(flags.dir, node), ...entranceFlags(flags.dir, plan, node)]
+      logFile: logFilePath(flags.dir, node.id),
+      flags: [...startFlags(flags.dir, node), ...membershipFlags(flags.dir, plan, node)]
     }))
   // The scope would stop them one by one, and the last ones would have no quorum to hand over leadership.
   yield* Effect.addFinalizer(() =>
     Effect.forEach(nodes, (node) => node.stop, { concurrency: "unbounded", discard: true })
   )
-  const ready = (yield* Effect.forEach(nodes, (node) => untilServes(flags, node), { concurrency: "unbounded" })).flat()
+  const ready = (yield* Effect.forEach(nodes, (node) => awaitServing(flags, node), { concurrency: "unbounded" })).flat()
   if (ready.length === 0) {
     return yield* failed(
       `the cluster refuses every node in ${flags.dir}: choose another --dir, or remove ${flags.dir} to start over`
     )
   }
   const watching = yield* Effect.forkScoped(
-    Effect.forEach(nodes, (node) => watch(flags, plan, node), { concurrency: "unbounded" })
+    Effect.forEach(nodes, (node) => reportExit(flags, plan, node), { concurrency: "unbounded" })
   )
-  yield* untilVoting(flags.dir, fresh, ready)
-  yield* sayReady(flags, ready)
+  yield* awaitVoters(flags.dir, fresh, ready)
+  yield* printReady(flags, ready)
   yield* Fiber.join(watching)
   return yield* failed("every node has stopped")
 }, Effect.scoped)

@@ -4,7 +4,7 @@ import { Deferred, Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { isatty } from "node:tty"
 import { type CommandFailed, ExitStatus } from "../ExitStatus.ts"
-import { oneKeystrokeMs, statusAfter, stopSignals } from "../Signals.ts"
+import { duplicateSignalMs, statusAfter, stopSignals } from "../Signals.ts"
 import { findMissing, spawnFailure } from "./Executable.ts"
 import { environmentWithout, inheritedStdio, withHangupIgnored } from "./Inheritance.ts"
 import { endSession, signalGroup, signalProcess, watchdog } from "./ProcessSession.ts"
@@ -39,7 +39,7 @@ export const onSignals = (
   Effect.forEach(signals, (signal) => {
     let lastAt = -Infinity
     const listener = () => {
-      if (signal === "SIGINT" && performance.now() - lastAt < oneKeystrokeMs) return
+      if (signal === "SIGINT" && performance.now() - lastAt < duplicateSignalMs) return
       lastAt = performance.now()
       handle(signal)
     }

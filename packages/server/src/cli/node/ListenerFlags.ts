@@ -7,7 +7,7 @@ import { flawOfExposure } from "../../http/listener/Exposure.ts"
 import { httpLimits } from "../../HttpSettings.ts"
 import type { ServerOptions } from "../../ServerConfig.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
-import { flagsOf, orUndefined, toggle, valued } from "../Flags.ts"
+import { orUndefined, settingFlags, toggle, valued } from "../Flags.ts"
 
 export const listenerFlags = {
   certFile: orUndefined(
@@ -24,7 +24,7 @@ export const listenerFlags = {
     },
     "The URL at which clients reach this node (default: from --http, or for all interfaces, from --advertise)"
   )),
-  httpLimits: flagsOf(httpLimits)
+  httpLimits: settingFlags(httpLimits)
 }
 
 /** The server's options from these flags. */

@@ -8,7 +8,7 @@ export interface LoggedNode {
 }
 
 /** The fields that tie a line to its node and its trace. */
-const idsOf = ({ id }: LoggedNode, { fiber }: Logger.Options<unknown>): Readonly<Record<string, string>> => {
+const collectIds = ({ id }: LoggedNode, { fiber }: Logger.Options<unknown>): Readonly<Record<string, string>> => {
   const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
   return {
     ...(id !== undefined && { node: id }),
@@ -33,9 +33,11 @@ const textLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
     const words = (Array.isArray(message) ? message : [message]).map((part) =>
       typeof part === "string" ? part : part instanceof Error ? part.message : JSON.stringify(part)
     )
-    const fields = Object.entries({ ...fiber.getRef(References.CurrentLogAnnotations), ...idsOf(node, options) }).map(
-      ([name, value]) => `${name}=${typeof value === "string" && !/[\s"]/.test(value) ? value : JSON.stringify(value)}`
-    )
+    const fields = Object.entries({ ...fiber.getRef(References.CurrentLogAnnotations), ...collectIds(node, options) })
+      .map(
+        ([name, value]) =>
+          `${name}=${typeof value === "string" && !/[\s"]/.test(value) ? value : JSON.stringify(value)}`
+      )
     // The message comes last, because some messages end with a command to copy.
     const line = [date.toISOString(), logLevel.toUpperCase().padEnd(5), ...fields, ...words].join(" ")
     return printable(cause.reasons.length === 0 ? line : `${line}\n${Cause.pretty(cause)}`)
@@ -44,7 +46,7 @@ const textLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
 const jsonLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
   Logger.make((options) => {
     const record = Logger.formatStructured.log(options)
-    const annotations = { ...record.annotations, ...idsOf(node, options) }
+    const annotations = { ...record.annotations, ...collectIds(node, options) }
     return escapeControls(Formatter.formatJson({ ...record, annotations }))
   })
 

@@ -16,7 +16,7 @@ export interface Ready {
 }
 
 /** The addresses of this process's node. `http` is a URL. */
-export const readyOf = (status: Status, http: string): Ready => ({
+export const describeReady = (status: Status, http: string): Ready => ({
   raft: status.address,
   http,
   nodeId: status.nodeId,

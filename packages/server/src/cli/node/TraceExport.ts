@@ -9,10 +9,10 @@ import { type TraceFlags, type TraceSettings, traceSettings } from "./TraceSetti
 const shutdownTimeout = "1 second"
 const warnEveryMs = 60_000
 
-/** Why an export failed. The client's own messages contain the whole URL, which may have a key in it. */
-const reasonOf = (error: unknown): string => {
+/** The reason for a failed export. The client's own messages contain the whole URL, which may have a key in it. */
+const describeFailure = (error: unknown): string => {
   if (HttpClientError.isHttpClientError(error) && error.response !== undefined) return `status ${error.response.status}`
-  if (Predicate.hasProperty(error, "cause") && error.cause !== undefined) return reasonOf(error.cause)
+  if (Predicate.hasProperty(error, "cause") && error.cause !== undefined) return describeFailure(error.cause)
   if (Predicate.hasProperty(error, "code") && typeof error.code === "string") return error.code
   return error instanceof Error ? error.message : "unknown error"
 }
@@ -25,7 +25,7 @@ const fetchWithin = (ms: number): typeof fetch => (input, init) =>
     signal: AbortSignal.any([AbortSignal.timeout(ms), ...(init?.signal ? [init.signal] : [])])
   })
 
-const exporting = Effect.fnUntraced(function*(
+const makeExporter = Effect.fnUntraced(function*(
   { protocol, resource, timeoutMs, ...options }: TraceSettings
 ): Effect.fn.Return<Layer.Layer<never>> {
   const run = Effect.runForkWith(yield* Effect.context())
@@ -38,7 +38,7 @@ const exporting = Effect.fnUntraced(function*(
   }
   // The exporter logs only when it gives up.
   const onFailure = Logger.make(({ cause }) => {
-    const reason = reasonOf(Cause.squash(cause))
+    const reason = describeFailure(Cause.squash(cause))
     run(Effect.logWarning(`cannot send traces to ${origin} (${reason}): dropping spans for a minute`))
   })
   yield* Effect.logInfo(`sending traces to ${origin}, with a sampling ratio of ${options.sampler.ratio}`)
@@ -62,7 +62,7 @@ export const layer = (flags: TraceFlags): Layer.Layer<never> => {
   return Layer.unwrap(Effect.matchEffect(traceSettings(flags), {
     onFailure: off,
     onSuccess: (settings) => {
-      if (settings !== null) return exporting(settings)
+      if (settings !== null) return makeExporter(settings)
       return flags.ratio === undefined ? Effect.succeed(Layer.empty) : off("--trace-sample needs --otlp-endpoint")
     }
   }))

@@ -1,4 +1,4 @@
-/** Where a node sends its traces: the flags of `start`, and OpenTelemetry's variables. Flags take precedence. */
+/** The settings for tracing: the flags of `start`, and OpenTelemetry's variables. Flags take precedence. */
 import { SettingText } from "@distkv/core/internal"
 import { Config, Effect, Result } from "effect"
 import type { Command } from "effect/cli"
@@ -101,7 +101,7 @@ const tracesUrl = (base: string): string => {
   return url.href
 }
 
-const urlOf = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<string | undefined, string> {
+const readUrl = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<string | undefined, string> {
   if (flags.endpoint !== undefined) return tracesUrl(flags.endpoint)
   if ((yield* variable(SettingText.toggle, "OTEL_SDK_DISABLED")) === true) return undefined
   if ((yield* variable(SettingText.oneOf("otlp", "none"), "OTEL_TRACES_EXPORTER")) === "none") return undefined
@@ -111,7 +111,7 @@ const urlOf = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<s
   return base === undefined ? undefined : tracesUrl(base)
 })
 
-const samplerOf = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<TraceSettings["sampler"], string> {
+const readSampler = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<TraceSettings["sampler"], string> {
   if (flags.ratio !== undefined) return { ratio: flags.ratio, parentBased: true }
   const name = yield* variable(samplers, "OTEL_TRACES_SAMPLER")
   const parentBased = name?.startsWith("parentbased_") ?? true
@@ -124,7 +124,7 @@ const samplerOf = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Retu
 export const traceSettings = Effect.fnUntraced(function*(
   flags: TraceFlags
 ): Effect.fn.Return<TraceSettings | null, string> {
-  const url = yield* urlOf(flags)
+  const url = yield* readUrl(flags)
   if (url === undefined) return null
   const attributes = (yield* variable(pairs, "OTEL_RESOURCE_ATTRIBUTES")) ?? {}
   const serviceName = (yield* variable(SettingText.text, "OTEL_SERVICE_NAME")) ?? attributes["service.name"] ?? "distkv"
@@ -135,7 +135,7 @@ export const traceSettings = Effect.fnUntraced(function*(
     compression: yield* exporterVariable(SettingText.oneOf("gzip", "none"), "COMPRESSION"),
     timeoutMs: (yield* exporterVariable(positive, "TIMEOUT")) ?? 10_000,
     resource: { serviceName, attributes },
-    sampler: yield* samplerOf(flags),
+    sampler: yield* readSampler(flags),
     exportInterval: (yield* variable(positive, "OTEL_BSP_SCHEDULE_DELAY")) ?? 1000,
     // A batch is encoded in one step, during which the node does nothing else.
     maxBatchSize: (yield* variable(positive, "OTEL_BSP_MAX_EXPORT_BATCH_SIZE")) ?? 128,

@@ -8,18 +8,18 @@ import * as path from "node:path"
 import { HttpServer } from "../../http/HttpServer.ts"
 import { HttpListener } from "../../http/listener/HttpListener.ts"
 import * as ServerLayer from "../../ServerLayer.ts"
-import { whatToCopy } from "../commands/KeyCommands.ts"
+import { keyExchangeSteps } from "../commands/KeyCommands.ts"
 import type { StartFlags } from "../commands/NodeCommands.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
 import { ignoreHangup, onHangup, untilStopped } from "../Signals.ts"
-import { configured } from "./Configured.ts"
 import { listenerOptions } from "./ListenerFlags.ts"
 import * as Logging from "./Logging.ts"
-import { narrate } from "./narrate.ts"
-import { clearReadyFile, readyOf, writeReadyFile } from "./ReadyFile.ts"
-import { tellHowToReplace } from "./replacing.ts"
+import { logStatusChanges } from "./logStatusChanges.ts"
+import { clearReadyFile, describeReady, writeReadyFile } from "./ReadyFile.ts"
+import { printReplacementSteps } from "./ReplacementSteps.ts"
 import * as TraceExport from "./TraceExport.ts"
+import { readVariableSettings } from "./VariableSettings.ts"
 
 const poll = Duration.millis(20)
 
@@ -30,7 +30,7 @@ const joinPause = Duration.millis(500)
 const asFailure = (error: { readonly message: string }): CommandFailed => failed(error.message)
 
 /** How a new node starts. `DISTKV_START` means what `--bootstrap` or `--join` would. */
-const startOf = (flags: StartFlags, configured: SettingsInput["start"]): NonNullable<SettingsInput["start"]> =>
+const chooseStart = (flags: StartFlags, configured: SettingsInput["start"]): NonNullable<SettingsInput["start"]> =>
   flags.bootstrap ? "bootstrap" : flags.join === undefined ? configured ?? "await" : { join: flags.join }
 
 /** Refuses settings that cannot work, and a second cluster, before any file is changed. */
@@ -48,11 +48,11 @@ const check = Effect.fnUntraced(function*(
 
 const makeKeys = Effect.fnUntraced(function*(dataDir: string): Effect.fn.Return<void, CommandFailed> {
   const { created, key } = yield* Effect.mapError(Keys.init(dataDir), asFailure)
-  if (created) { for (const line of whatToCopy(dataDir, key.line)) yield* noteLine(line) }
+  if (created) { for (const line of keyExchangeSteps(dataDir, key.line)) yield* noteLine(line) }
 })
 
 /** Waits until the node is ready, or until the cluster permanently refuses it, and returns its status. */
-const whenSettled = Effect.gen(function*() {
+const awaitSettled = Effect.gen(function*() {
   const kv = yield* DistKv
   while (true) {
     const status = yield* kv.status
@@ -62,28 +62,28 @@ const whenSettled = Effect.gen(function*() {
   }
 })
 
-const sayReady = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
+const printReady = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
   flags.json
-    ? printJson({ ...readyOf(status, http), role: status.role, term: String(status.term) })
+    ? printJson({ ...describeReady(status, http), role: status.role, term: String(status.term) })
     : printLine(
       `${styled("green", "ready")}: node ${styled("bold", status.nodeId)} is ${status.role} in term ${status.term}` +
         `, raft ${status.address}, http ${http}, pid ${process.pid}`
     )
 
-/** The log already tells people about a refused node. */
-const sayRefused = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
-  flags.json ? printJson({ ...readyOf(status, http), refused: status.refused }) : Effect.void
+/** Without `--json`, the log already reports the refusal. */
+const printRefused = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
+  flags.json ? printJson({ ...describeReady(status, http), refused: status.refused }) : Effect.void
 
 const enterCluster = Effect.fnUntraced(function*(flags: StartFlags, start: SettingsInput["start"], http: string) {
   const kv = yield* DistKv
   if (typeof start === "object") yield* Effect.mapError(joinOneOf(kv, start.join, joinPause), asFailure)
-  const status = yield* Effect.mapError(whenSettled, asFailure)
-  yield* (status.refused === null ? sayReady : sayRefused)(flags, status, http)
+  const status = yield* Effect.mapError(awaitSettled, asFailure)
+  yield* (status.refused === null ? printReady : printRefused)(flags, status, http)
 })
 
 const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.LoggedNode) {
-  const { settings: { start: configuredStart, ...settings }, storage, transport } = yield* configured
-  const start = startOf(flags, configuredStart)
+  const { settings: { start: configuredStart, ...settings }, storage, transport } = yield* readVariableSettings
+  const start = chooseStart(flags, configuredStart)
   const options = {
     dataDir: flags.dataDir,
     trustLoopback: flags.trustLoopback,
@@ -101,26 +101,26 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
   yield* check(flags, options.settings)
   yield* makeKeys(flags.dataDir)
-  const telling = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
+  const withReplacementSteps = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
     effect.pipe(
-      Effect.tapError((error) => tellHowToReplace(error, flags.dataDir, flags.storage.markFile)),
+      Effect.tapError((error) => printReplacementSteps(error, flags.dataDir, flags.storage.markFile)),
       Effect.mapError(asFailure)
     )
-  const context = yield* telling(
+  const context = yield* withReplacementSteps(
     Layer.build(Layer.provide(ServerLayer.layer(options), TraceExport.layer(flags.traces)))
   )
   const kv = Context.get(context, DistKv)
   logged.id = (yield* Effect.mapError(kv.status, asFailure)).nodeId
   const http = Context.get(context, HttpServer).url
   if (flags.readyFile !== undefined) {
-    yield* writeReadyFile(flags.readyFile, readyOf(yield* Effect.mapError(kv.status, asFailure), http))
+    yield* writeReadyFile(flags.readyFile, describeReady(yield* Effect.mapError(kv.status, asFailure), http))
   }
   yield* onHangup(Context.get(context, SshTransport).reload)
   yield* onHangup(Context.get(context, HttpListener).reload)
-  // Once the node is closed, `stopped` tells the reason.
-  const narrating = Effect.catchTag(narrate, "Shutdown", () => Effect.never)
-  const work = Effect.all([enterCluster(flags, start, http), narrating], { concurrency: "unbounded" })
-  yield* Effect.raceFirst(Effect.provideContext(work, context), telling(kv.stopped))
+  // Once the node is closed, `stopped` has the reason.
+  const loggingChanges = Effect.catchTag(logStatusChanges, "Shutdown", () => Effect.never)
+  const work = Effect.all([enterCluster(flags, start, http), loggingChanges], { concurrency: "unbounded" })
+  yield* Effect.raceFirst(Effect.provideContext(work, context), withReplacementSteps(kv.stopped))
 }, Effect.scoped)
 
 /** Runs a node until it gets a stop signal, is permanently refused, or its storage fails. */

@@ -1,4 +1,4 @@
-/** Reads a backup file in pieces. The error for any other file tells what it seems to be. */
+/** Reads a backup file in pieces. The error for any other file names its apparent format. */
 import { beginsAsSnapshot } from "@distkv/core/internal"
 import { Effect, type Scope } from "effect"
 import { type FileHandle, open } from "node:fs/promises"
@@ -18,11 +18,11 @@ const packed: ReadonlyArray<readonly [beginning: string, name: string, unpack: s
   ["PK\x03\x04", "zip", "unzip"]
 ]
 
-/** Tells whether bytes are text: they have no control characters except white space. */
+/** True if the bytes have no control characters except white space. */
 const isText = (bytes: Uint8Array): boolean => bytes.every((byte) => byte >= 32 || (byte >= 9 && byte <= 13))
 
 /** The apparent kind of a file that is not a backup, with the remedy; empty if unknown. */
-const guess = (beginning: Uint8Array): string => {
+const guessFormat = (beginning: Uint8Array): string => {
   if (beginning.length === 0) return ": it is empty"
   const text = Buffer.from(beginning).toString("latin1")
   const found = packed.find(([start]) => text.startsWith(start))
@@ -43,7 +43,7 @@ const fill = async (handle: FileHandle, buffer: Uint8Array, least: number): Prom
 }
 
 /** The pieces of a backup, then null. The first piece fails if the file is not a backup. */
-export const piecesOf = (
+export const openBackup = (
   file: string
 ): Effect.Effect<Effect.Effect<Uint8Array | null, CommandFailed>, CommandFailed, Scope.Scope> =>
   Effect.gen(function*() {
@@ -60,7 +60,7 @@ export const piecesOf = (
       const least = isBegun ? 1 : beginningBytes
       const piece = yield* onFiles(unread, () => fill(handle, new Uint8Array(pieceBytes), least))
       if (!isBegun && !beginsAsSnapshot(piece)) {
-        return yield* failed(`${file} is not a backup made by distkv${guess(piece.subarray(0, beginningBytes))}`)
+        return yield* failed(`${file} is not a backup made by distkv${guessFormat(piece.subarray(0, beginningBytes))}`)
       }
       isBegun = true
       return piece.length === 0 ? null : piece

@@ -26,11 +26,11 @@ const harmless: ReadonlySet<string> = new Set([
   "lost+found"
 ])
 
-const reasonOf = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
+const errorMessage = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
 
 /** Runs a file operation. Its failure ends the command. */
 export const onFiles = <A>(doing: string, run: () => Promise<A>): Effect.Effect<A, CommandFailed> =>
-  Effect.tryPromise({ try: run, catch: (cause) => failed(`${doing}: ${reasonOf(cause)}`) })
+  Effect.tryPromise({ try: run, catch: (cause) => failed(`${doing}: ${errorMessage(cause)}`) })
 
 const namesIn = async (directory: string): Promise<ReadonlyArray<string> | null> => {
   try {
@@ -42,7 +42,7 @@ const namesIn = async (directory: string): Promise<ReadonlyArray<string> | null>
 }
 
 /** Fails if the directory does not exist. */
-export const checkThere = (directory: string): Effect.Effect<void, CommandFailed> =>
+export const checkExists = (directory: string): Effect.Effect<void, CommandFailed> =>
   Effect.flatMap(
     onFiles(`${directory} cannot be read`, () => namesIn(directory)),
     (names) => names === null ? Effect.fail(failed(`the directory ${directory} does not exist`)) : Effect.void

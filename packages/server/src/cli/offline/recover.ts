@@ -6,7 +6,7 @@ import { Effect, Layer } from "effect"
 import { connect } from "node:net"
 import { failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine } from "../Output.ts"
-import { checkThere } from "./directories.ts"
+import { checkExists } from "./directories.ts"
 import { asFailure, fillDirectory } from "./restore.ts"
 
 interface Flags {
@@ -16,10 +16,10 @@ interface Flags {
 }
 
 /** The time in which a member must answer, in milliseconds. */
-const patienceMs = 3000
+const probeTimeoutMs = 3000
 
-/** Tells whether an SSH server answers at a member's address. Then the old cluster may still be running. */
-const answers = ({ address }: Member): Effect.Effect<boolean> =>
+/** True if an SSH server answers at a member's address. Then the old cluster may still be running. */
+const isAlive = ({ address }: Member): Effect.Effect<boolean> =>
   Effect.callback<boolean>((resume) => {
     const at = splitHostPort(address)
     if (at === undefined || at.port === 0) return resume(Effect.succeed(false))
@@ -28,7 +28,7 @@ const answers = ({ address }: Member): Effect.Effect<boolean> =>
       socket.destroy()
       resume(Effect.succeed(alive))
     }
-    socket.setTimeout(patienceMs, () => settle(false))
+    socket.setTimeout(probeTimeoutMs, () => settle(false))
     socket.on("error", () => settle(false))
     socket.on("close", () => settle(false))
     socket.once("data", (bytes) => settle(bytes.subarray(0, 4).toString("latin1") === "SSH-"))
@@ -38,7 +38,7 @@ const answers = ({ address }: Member): Effect.Effect<boolean> =>
 export const recover = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
     const { dataDir, markFile } = flags
-    yield* checkThere(dataDir)
+    yield* checkExists(dataDir)
     const made = yield* Effect.mapError(LmdbStorage.replace(dataDir), asFailure)
     const storage = LmdbStorage.layer({ directory: dataDir, markFile, lock: made.lock })
     const done = yield* Effect.gen(function*() {
@@ -50,7 +50,7 @@ export const recover = (flags: Flags) =>
       const { applied, keys, membership, next } = yield* Offline.remains
       const others = membership.members.filter(({ id }) => id !== identity.nodeId)
       const self = membership.members.find(({ id }) => id === identity.nodeId)
-      const alive = yield* Effect.filter(others, answers, { concurrency: "unbounded" })
+      const alive = yield* Effect.filter(others, isAlive, { concurrency: "unbounded" })
       if (alive.length > 0) {
         const names = alive.map(({ address, id }) => `${id} at ${address}`).join(", ")
         return yield* failed(

@@ -8,7 +8,7 @@ import { Effect, Layer } from "effect"
 import { tokenTable } from "../commands/TokenCommands.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine } from "../Output.ts"
-import { piecesOf } from "./BackupFile.ts"
+import { openBackup } from "./BackupFile.ts"
 import { checkWithoutData } from "./directories.ts"
 
 interface Flags {
@@ -59,7 +59,7 @@ export const restore = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
     const { dataDir, file, raft } = flags
     yield* checkWithoutData(dataDir)
-    const next = yield* piecesOf(file)
+    const next = yield* openBackup(file)
     const made = yield* Effect.mapError(LmdbStorage.replace(dataDir), asFailure)
     // A node may have used the directory in the meantime.
     yield* checkWithoutData(dataDir)

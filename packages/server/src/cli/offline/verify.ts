@@ -5,10 +5,10 @@ import { LmdbStorage } from "@distkv/storage-lmdb"
 import { Effect, Layer, Result } from "effect"
 import { spawn } from "node:child_process"
 import { failed } from "../ExitStatus.ts"
-import { replacementOf } from "../node/replacing.ts"
+import { replacementSteps } from "../node/ReplacementSteps.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
 import { exitBySignal } from "../Signals.ts"
-import { checkThere } from "./directories.ts"
+import { checkExists } from "./directories.ts"
 
 interface Flags {
   readonly dataDir: string
@@ -27,25 +27,25 @@ const report = Effect.fnUntraced(function*(flags: Flags, problems: ReadonlyArray
     if (sound) yield* printLine(`${styled("green", "sound")}: ${flags.dataDir}`)
   }
   if (!sound) {
-    for (const line of replacementOf(flags.dataDir, flags.markFile)) yield* noteLine(line)
+    for (const line of replacementSteps(flags.dataDir, flags.markFile)) yield* noteLine(line)
     return yield* failed(`${flags.dataDir} is damaged`)
   }
 })
 
-const look = Effect.fnUntraced(function*(flags: Flags) {
+const checkDirectory = Effect.fnUntraced(function*(flags: Flags) {
   const { dataDir, markFile } = flags
-  yield* checkThere(dataDir)
+  yield* checkExists(dataDir)
   const storage = LmdbStorage.layer({ directory: dataDir, markFile, existing: true })
-  const looked = yield* Effect.result(
+  const checked = yield* Effect.result(
     Effect.provide(Effect.all([Offline.checkLog, Offline.checkState]), Layer.fresh(storage))
   )
-  if (Result.isFailure(looked)) {
-    const { failure } = looked
+  if (Result.isFailure(checked)) {
+    const { failure } = checked
     if (failure._tag === "StorageFailed" && isToBeReplaced(failure)) return yield* report(flags, [failure.message], {})
     // A newer format or a file that cannot be opened is not damage.
     return yield* failed(failure.message)
   }
-  const [log, state] = looked.success
+  const [log, state] = checked.success
   const { base, hardState, identity, last } = log.found
   const problems = [...log.problems, ...state.problems]
   if (identity === null) return yield* failed(`${dataDir} does not contain a node's data yet`)
@@ -93,7 +93,7 @@ const crashSignals: ReadonlySet<string> = new Set(["SIGABRT", "SIGBUS", "SIGFPE"
 type Ended = { readonly status: number | null; readonly signal: string | null }
 
 /** Runs the same command in another process. */
-const lookElsewhere = (flags: Flags): Effect.Effect<Ended> =>
+const checkInChild = (flags: Flags): Effect.Effect<Ended> =>
   Effect.callback((resume) => {
     const args = ["verify", "--data-dir", flags.dataDir]
     if (flags.markFile !== undefined) args.push("--mark-file", flags.markFile)
@@ -109,8 +109,8 @@ const lookElsewhere = (flags: Flags): Effect.Effect<Ended> =>
 
 /** Checks the directory in another process, which prints the result, and exits with its status. */
 export const verify = Effect.fnUntraced(function*(flags: Flags) {
-  if (process.env[inside] === "1") return yield* look(flags)
-  const { signal, status } = yield* lookElsewhere(flags)
+  if (process.env[inside] === "1") return yield* checkDirectory(flags)
+  const { signal, status } = yield* checkInChild(flags)
   if (signal === "SIGINT") return exitBySignal(signal)
   if (signal !== null && !crashSignals.has(signal)) return yield* failed(`the check did not finish: ${signal}`)
   if (signal !== null) {

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import * as http from "node:http"
 import type * as net from "node:net"
-import { listed } from "../../src/cli/commands/listed.ts"
+import { listEntries } from "../../src/cli/commands/listEntries.ts"
 
 const keys = Array.from({ length: 2500 }, (_, i) => `k${String(i).padStart(4, "0")}`)
 const entryOf = (key: string) => ({
@@ -44,7 +44,7 @@ const refuse = (response: http.ServerResponse, status: number, code: string) =>
 
 const keysOf = (url: string, limit?: number) =>
   Effect.flatMap(
-    listed({ urls: [url] }, {}, limit),
+    listEntries({ urls: [url] }, {}, limit),
     (entries) => Effect.map(Stream.runCollect(entries), (all) => all.map(({ key }): string => key))
   )
 
@@ -88,7 +88,7 @@ describe("a list of any size", () => {
         response.end(`${JSON.stringify(entryOf("k0000"))}\n`)
       })
       const seen: Array<string> = []
-      const entries = yield* listed({ urls: [url] }, {}, undefined)
+      const entries = yield* listEntries({ urls: [url] }, {}, undefined)
       const failure = yield* Effect.flip(Stream.runForEach(entries, ({ key }) => Effect.sync(() => seen.push(key))))
       assert.deepStrictEqual([failure._tag, seen], ["InvalidRequest", ["k0000"]])
     })))

@@ -9,25 +9,25 @@ const interval = Duration.seconds(1)
 const settling = Duration.millis(50)
 
 /** The leader that this node knows; null before the node belongs to a cluster. */
-export const leadershipOf = ({ clusterId, leader, nodeId, term }: Status): string | null => {
+export const describeLeadership = ({ clusterId, leader, nodeId, term }: Status): string | null => {
   if (clusterId === null) return null
   if (leader === null) return "there is no known leader"
   return leader === nodeId ? `this node is the leader in term ${term}` : `following ${leader} in term ${term}`
 }
 
 /** Logs changes of the leader and of the disk space, and refused members, until the node is closed. */
-export const narrate: Effect.Effect<never, Shutdown, DistKv> = Effect.gen(function*() {
+export const logStatusChanges: Effect.Effect<never, Shutdown, DistKv> = Effect.gen(function*() {
   const kv = yield* DistKv
   const backend = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
   let leadership: string | null = null
   let hasSpace = true
   let refused: ReadonlyArray<string> = []
-  let isWelcome = true
+  let wasAccepted = true
   while (true) {
     const changed = backend.nextChange()
     const status = yield* kv.status
-    if (isWelcome && status.refused !== null) yield* Effect.logError(refusalText[status.refused])
-    isWelcome = status.refused === null
+    if (wasAccepted && status.refused !== null) yield* Effect.logError(refusalText[status.refused])
+    wasAccepted = status.refused === null
     const rolledBack = status.members.filter((member) => member.rolledBack === true).map((member) => member.id)
     for (const id of rolledBack) {
       if (refused.includes(id)) continue
@@ -38,7 +38,7 @@ export const narrate: Effect.Effect<never, Shutdown, DistKv> = Effect.gen(functi
       )
     }
     refused = rolledBack
-    const now = leadershipOf(status)
+    const now = describeLeadership(status)
     if (now !== null && now !== leadership) yield* Effect.logInfo(now)
     if (hasSpace && !status.ready.storage) {
       yield* Effect.logWarning(

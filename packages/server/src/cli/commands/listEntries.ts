@@ -12,7 +12,7 @@ type Store = typeof DistKvClient.Service
 type Entries = Stream.Stream<Entry, ClientError | ServiceError>
 
 /** The first entries of a range, or all of them, at one revision. */
-export const listed = Effect.fnUntraced(function*(
+export const listEntries = Effect.fnUntraced(function*(
   endpoints: EndpointFlags,
   range: EntriesOptions,
   limit: number | undefined
@@ -20,7 +20,7 @@ export const listed = Effect.fnUntraced(function*(
   const { DistKvClient, readRange } = yield* Effect.promise(() => import("@distkv/client"))
   const options = yield* clientOptions(endpoints)
   const store = yield* DistKvClient.make(options)
-  if (limit !== undefined) return inPages(store, range, limit)
+  if (limit !== undefined) return readPages(store, range, limit)
   let hasBegun = false
   return readRange(options, range).pipe(
     Stream.map((entry) => {
@@ -30,7 +30,7 @@ export const listed = Effect.fnUntraced(function*(
     // Nodes of the first release only send pages. The pages begin at the first entry, so it must not be printed yet.
     Stream.catchTag(
       "InvalidRequest",
-      (refusal): Entries => hasBegun ? Stream.fail(refusal) : inPages(store, range, Number.POSITIVE_INFINITY)
+      (refusal): Entries => hasBegun ? Stream.fail(refusal) : readPages(store, range, Number.POSITIVE_INFINITY)
     )
   )
 })
@@ -46,7 +46,7 @@ interface Position {
  * All pages have the revision of the first one. As long as a member runs the first release, each page shows the entries
  * as they are when it is read.
  */
-const inPages = (store: Store, range: EntriesOptions, limit: number): Entries =>
+const readPages = (store: Store, range: EntriesOptions, limit: number): Entries =>
   Stream.paginate({ left: limit }, ({ after, atRevision, left }: Position) =>
     Effect.gen(function*() {
       const options = { ...range, ...(after === undefined ? {} : { after }), limit: Math.min(left, pageEntries) }

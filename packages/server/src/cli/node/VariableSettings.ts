@@ -9,10 +9,10 @@ import { type CommandFailed, misused } from "../ExitStatus.ts"
 const withoutFlags = <Settings extends Setting.Table>(settings: Settings): Settings =>
   Record.filter(settings, ({ flag }) => flag === undefined) as Settings
 
-type Configured = { readonly [Part in "settings" | "transport" | "storage"]: NonNullable<ServerOptions[Part]> }
+type VariableSettings = { readonly [Part in "settings" | "transport" | "storage"]: NonNullable<ServerOptions[Part]> }
 
 /** `DISTKV_START`, `DISTKV_CHECKPOINT_INTERVAL`, `DISTKV_LIMITS_VALUE_BYTES` and so on. */
-export const configured: Effect.Effect<Configured, CommandFailed> = Effect.gen(function*() {
+export const readVariableSettings: Effect.Effect<VariableSettings, CommandFailed> = Effect.gen(function*() {
   // `DISTKV_HTTP` is the address to listen on here: the flag reads it.
   const { http: _, ...node } = withoutFlags(nodeSettings)
   return {

@@ -6,7 +6,7 @@ import * as path from "node:path"
 import { noteLine, shellWord } from "../Output.ts"
 
 /** The node's id in the identity file, if it can be read. */
-const nodeIdOf = (dataDir: string): string => {
+const readNodeId = (dataDir: string): string => {
   try {
     const identity: unknown = JSON.parse(fs.readFileSync(path.join(dataDir, "identity.json"), "utf8"))
     if (typeof identity === "object" && identity !== null && "nodeId" in identity) return String(identity.nodeId)
@@ -17,7 +17,7 @@ const nodeIdOf = (dataDir: string): string => {
 }
 
 /** The commands. URL and HOST:PORT stand for the addresses of another member. */
-export const replacementOf = (dataDir: string, markFile: string | undefined): ReadonlyArray<string> => {
+export const replacementSteps = (dataDir: string, markFile: string | undefined): ReadonlyArray<string> => {
   const home = path.resolve(dataDir)
   const [place, kept] = [shellWord(home), shellWord(`${home}.damaged`)]
   const mark = markFile === undefined ? [] : [`  mv ${shellWord(path.resolve(markFile))} ${kept}/`]
@@ -25,7 +25,7 @@ export const replacementOf = (dataDir: string, markFile: string | undefined): Re
   return [
     "No data is lost while most members are healthy. Replace this node with a new one, which gets a new id.",
     "URL is the HTTP address of another member, and HOST:PORT its SSH address:",
-    `  distkv member remove ${shellWord(nodeIdOf(home))} --endpoint URL`,
+    `  distkv member remove ${shellWord(readNodeId(home))} --endpoint URL`,
     `  mv ${place} ${kept}`,
     ...mark,
     `  distkv init --data-dir ${place}`,
@@ -39,11 +39,11 @@ export const replacementOf = (dataDir: string, markFile: string | undefined): Re
 }
 
 /** Prints the commands if `error` requires a replacement. */
-export const tellHowToReplace = (
+export const printReplacementSteps = (
   error: { readonly message: string },
   dataDir: string,
   markFile: string | undefined
 ): Effect.Effect<void> =>
   error instanceof StorageFailed && isToBeReplaced(error)
-    ? Effect.forEach(replacementOf(dataDir, markFile), noteLine, { discard: true })
+    ? Effect.forEach(replacementSteps(dataDir, markFile), noteLine, { discard: true })
     : Effect.void

@@ -26,6 +26,7 @@ const recorder = Effect.gen(function*() {
 })
 
 describe("the operator's token", () => {
+  // fails-with: operator-token-to-any-server
   it.live("goes to another server only if a flag asks for it", () =>
     Effect.gen(function*() {
       const [dir, own, other] = [yield* temporaryDirectory, yield* recorder, yield* recorder]

@@ -16,6 +16,7 @@ const call = (line: string, options: Parameters<typeof runInProcess>[1] = {}) =>
 const node = HttpServer.layerBound({ port: 0 }).pipe(Layer.provideMerge(DistKvLayer.memory))
 
 layer(node, { excludeTestServices: true })("a command", (it) => {
+  // fails-with: ignores-failed-output
   it.effect("fails with the cause if its output cannot be written", () =>
     Effect.gen(function*() {
       yield* call("set full 1")
@@ -39,6 +40,7 @@ layer(node, { excludeTestServices: true })("a command", (it) => {
       assert.strictEqual((yield* call("watch --initial", { failing })).status, 0)
     }))
 
+  // fails-with: values-control-the-terminal
   it.effect("escapes control characters on a terminal and in messages, but not in a pipe", () =>
     Effect.gen(function*() {
       const value = "\u001b]0;title\u0007\u001b[31m\u009b2J\r\\n\ttext\nend"
@@ -60,6 +62,7 @@ layer(node, { excludeTestServices: true })("a command", (it) => {
       }
     }))
 
+  // fails-with: hides-variables
   it.effect("names a variable that changes what it writes or deletes, and still obeys it", () =>
     Effect.gen(function*() {
       const env = { DISTKV_TTL: "1h", DISTKV_PREFIX: "true", DISTKV_CREATE: "false" }

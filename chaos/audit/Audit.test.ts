@@ -6,6 +6,8 @@ import { audit } from "./Audit.ts"
 import { type FinalState, findDifference } from "./FinalState.ts"
 
 const settledWithinMs = 1000
+/** In these histories, the first write gets revision 1. */
+const options = { settledWithinMs, initial: { revision: 0, entries: [] } }
 
 const call = (at: number, input: EntryInput, outcome: Call["outcome"], took = 10): Call => ({
   client: "0-0",
@@ -44,8 +46,7 @@ const final = (
   entries: entries.map(([key, value, modRevision, version = 1]) => ({ key, value, modRevision, version }))
 })
 
-const findProblems = (state: FinalState, ...calls: ReadonlyArray<Call>) =>
-  audit(calls, state, { settledWithinMs }).join("\n")
+const findProblems = (state: FinalState, ...calls: ReadonlyArray<Call>) => audit(calls, state, options).join("\n")
 
 describe("the audit", () => {
   it("accepts a valid history with lost replies", () => {
@@ -61,6 +62,11 @@ describe("the audit", () => {
       ),
       ""
     )
+  })
+
+  it("expects a new cluster to be at revision 1", () => {
+    const write = call(0, set("own/a", "1"), done(2))
+    assert.deepStrictEqual(audit([write], final(2, ["own/a", "1", 2]), { settledWithinMs }), [])
   })
 
   it("finds a lost write", () => {
@@ -118,7 +124,7 @@ describe("the audit", () => {
 
   it("reports only the first of very many problems", () => {
     const calls = Array.from({ length: 150_000 }, (_, i) => call(20 * i, set(`own/${i}`, `${i}`), done(i + 1)))
-    const problems = audit(calls, final(calls.length), { settledWithinMs })
+    const problems = audit(calls, final(calls.length), options)
     assert.deepStrictEqual(problems.slice(20), ["… and 149980 more of this kind"])
   })
 

@@ -6,10 +6,13 @@ import type { Call } from "../clients/Protocol.ts"
 import { type FinalEntry, type FinalState, isSameEntry } from "./FinalState.ts"
 import { limitProblems } from "./Problems.ts"
 
+/** The revision of a new cluster. */
+export const firstRevision = 1
+
 export interface AuditOptions {
   /** The longest time that a call may take. */
   readonly settledWithinMs: number
-  /** The state before the first call. The calls do not touch its keys. Default: an empty store. */
+  /** The state before the first call. The calls do not touch its keys. Default: a new cluster. */
   readonly initial?: Omit<FinalState, "at">
   /** The number of revisions since then that belong to writes outside the history. Default: 0. */
   readonly otherRevisions?: number
@@ -165,6 +168,7 @@ const checks = [
 /** Returns the first problems that each check finds; none if the history is valid. */
 export const audit = (calls: ReadonlyArray<Call>, final: FinalState, options: AuditOptions): ReadonlyArray<string> => {
   const entries = new Map(final.entries.map((entry) => [entry.key, entry]))
-  const history = { initial: { revision: 0, entries: [] }, otherRevisions: 0, ...options, calls, final, entries }
+  const initial = { revision: firstRevision, entries: [] }
+  const history = { initial, otherRevisions: 0, ...options, calls, final, entries }
   return checks.flatMap((check) => limitProblems(check(history)))
 }

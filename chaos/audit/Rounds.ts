@@ -7,7 +7,7 @@
 import { until } from "@distkv/harness"
 import { roundPrefix } from "../clients/Protocol.ts"
 import type { Cluster } from "../cluster/Cluster.ts"
-import { audit } from "./Audit.ts"
+import { audit, firstRevision } from "./Audit.ts"
 import { checkBulk } from "./Bulk.ts"
 import { type FinalState, readFinalState } from "./FinalState.ts"
 
@@ -40,7 +40,7 @@ export class RoundAudit {
     const final = await readFinalState(cluster, afterBulk)
     await this.waitForWatchers(final.revision)
     const copies = await Promise.all(cluster.nodes.map((node) => checkBulk(node, bulk.keys, bulk.bytes)))
-    const initial = this.initial ?? { revision: copies[0]?.revisions ?? 0, entries: [] }
+    const initial = this.initial ?? { revision: firstRevision + (copies[0]?.revisions ?? 0), entries: [] }
     const problems = [
       ...copies.flatMap((copy) => copy.problems),
       ...audit(calls, final, { settledWithinMs, initial, otherRevisions: watchAudit.leases.revisions }),

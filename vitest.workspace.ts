@@ -12,5 +12,5 @@ import { defineConfig } from "vitest/config"
 process.env["NODE_COMPILE_CACHE"] ??= fileURLToPath(new URL("node_modules/.cache/node", import.meta.url))
 
 export default defineConfig({
-  test: { projects: ["packages/*", "examples", "chaos", "harness", "reference"] }
+  test: { projects: ["packages/*", "examples", "chaos", "harness", "reference", "scripts"] }
 })

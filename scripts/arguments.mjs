@@ -1,8 +1,8 @@
-// How the commands of package.json read what follows them.
+// Parses the arguments of the commands in package.json.
 import { parseArgs } from "node:util"
 
 /**
- * Says how a command is used, and ends: with status 2 for a mistake, with 0 where only that was asked.
+ * Prints the usage and exits: with status 2 after a mistake, otherwise with 0.
  * @param {string} usage
  * @param {string} [mistake]
  * @returns {never}
@@ -14,7 +14,7 @@ export const endWithUsage = (usage, mistake) => {
 }
 
 /**
- * The options that follow the command; what cannot be understood ends it.
+ * Parses the options, and exits if they are invalid.
  * @template {import("node:util").ParseArgsOptionsConfig} O
  * @param {string} usage
  * @param {O} options
@@ -29,10 +29,10 @@ export const readArguments = (usage, options) => {
 }
 
 /**
- * An option's value as a number from 0 on.
+ * Parses an option's value as a non-negative number.
  * @param {string} usage
  * @param {string} name
  * @param {string} text
  */
 export const numberOf = (usage, name, text) =>
-  /^\d+(\.\d+)?$/.test(text) ? Number(text) : endWithUsage(usage, `--${name} wants a number`)
+  /^\d+(\.\d+)?$/.test(text) ? Number(text) : endWithUsage(usage, `--${name} must be a number`)

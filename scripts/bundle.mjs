@@ -1,10 +1,10 @@
 /**
- * Bundles the program into `packages/server/dist`, so that a command starts in a tenth of a second: everything but the
- * two packages with native parts, and what only some commands need in chunks of their own.
+ * Bundles the program into `packages/server/dist`, so that a command starts in 0.1 s. The two packages with native code
+ * stay outside. Code that only some commands need goes into separate chunks.
  *
- * `packages/server/bin/distkv.mjs` runs the bundle while it is newer than every source.
+ * `packages/server/bin/distkv.mjs` runs the bundle if it is newer than every source.
  *
- *   node scripts/bundle.mjs [DIRECTORY, packages/server/dist unless told otherwise]
+ *   node scripts/bundle.mjs [DIRECTORY]     default: packages/server/dist
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
@@ -16,11 +16,11 @@ const server = join(dirname(fileURLToPath(import.meta.url)), "..", "packages", "
 const dist = resolve(process.argv[2] ?? join(server, "dist"))
 const entry = join(dist, "distkv.bundle.mjs")
 const chunks = join(dist, "bundle")
-/** Each run builds in a directory of its own, so that two at once do not mix their files. */
+/** Each run builds in its own directory, so that concurrent runs do not mix their files. */
 const building = `${chunks}.${process.pid}`
 process.once("exit", () => rmSync(building, { force: true, recursive: true }))
 
-/** Another run may put its chunks there in between. */
+/** Retries if a concurrent run puts its chunks there first. */
 const replaceChunks = () => {
   for (;;) {
     rmSync(chunks, { force: true, recursive: true })
@@ -50,7 +50,7 @@ const { output } = await build({
     chunkFileNames: "[name]-[hash].mjs"
   }
 })
-/** The folders of the packages whose code is in the bundle: their licences ask to come along. */
+/** The folders of the bundled packages, whose licences must be included. */
 const bundled = new Set(
   output.flatMap((chunk) => "moduleIds" in chunk ? chunk.moduleIds : []).flatMap((module) =>
     /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/.exec(module) ?? []
@@ -63,9 +63,9 @@ const licences = Array.from(bundled).sort().flatMap((folder) =>
   })
 )
 writeFileSync(join(building, "LICENSES.txt"), licences.join("\n\n"))
-// The entry goes first and comes last, so that a run meanwhile finds a whole bundle or none.
+// The entry is removed first and written last, so that a concurrent start finds a complete bundle or none.
 rmSync(entry, { force: true })
 replaceChunks()
 writeFileSync(entry, `import "./bundle/program.mjs"\n`)
-// A source that was changed while the bundle was built is newer than the bundle.
+// Backdates the bundle, so that a source that changed during the build counts as newer.
 utimesSync(entry, began, began)

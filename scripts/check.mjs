@@ -1,8 +1,8 @@
-// What `npm test` runs: everything that must hold before a change is good, cheapest first, up to the first failure.
+// `npm test`: runs all required checks, cheapest first, and stops at the first failure.
 //
-//   node scripts/check.mjs [--only a,b | --no-tests] [arguments of vitest, where it runs …]
+//   node scripts/check.mjs [--only a,b | --no-tests] [arguments for vitest …]
 //
-// The environment variable DISTKV_TEST_REPORT names a file to which vitest also writes its results as JSON.
+// If DISTKV_TEST_REPORT names a file, vitest also writes its results there as JSON.
 import { spawn, spawnSync } from "node:child_process"
 import { dirname, join } from "node:path"
 import { performance } from "node:perf_hooks"
@@ -14,9 +14,9 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 /**
  * @typedef {object} Stage
  * @property {string} name
- * @property {string} finds What a failure of it means.
+ * @property {string} finds The meaning of a failure.
  * @property {ReadonlyArray<string>} command
- * @property {boolean} [live] Its output is shown while it runs, and not only when it fails.
+ * @property {boolean} [live] Shows the output while the stage runs, not only after a failure.
  */
 
 /** @param {ReadonlyArray<string>} args */
@@ -31,16 +31,20 @@ const vitest = (args) => {
  * @returns {ReadonlyArray<Stage>}
  */
 const stages = (vitestArgs) => [
-  { name: "types", finds: "the types do not fit", command: ["tsc", "-b", "--pretty"] },
+  { name: "types", finds: "there are type errors", command: ["tsc", "-b", "--pretty"] },
   {
     name: "effects",
-    finds: "an Effect is built and never run, or lacks what it needs",
+    finds: "an Effect is created but never run, or lacks a service",
     command: ["effect-tsgo", "diagnostics", "--severity", "error", "--project", "tsconfig.json"]
   },
   { name: "lint", finds: "a rule of .oxlintrc.json is broken", command: ["oxlint", "--type-aware", "--deny-warnings"] },
   { name: "tidy", finds: "a rule of scripts/tidy.mjs is broken", command: ["node", "scripts/tidy.mjs"] },
-  { name: "format", finds: "`npm run fix` has something to do", command: ["dprint", "check", "--list-different"] },
-  { name: "unused", finds: "something is exported, depended on or kept, and not used", command: ["knip"] },
+  {
+    name: "format",
+    finds: "files are not formatted: run `npm run fix`",
+    command: ["dprint", "check", "--list-different"]
+  },
+  { name: "unused", finds: "an export, dependency or file is unused", command: ["knip"] },
   {
     name: "scenarios",
     finds: "a scenario has neither a test nor a reason, or a mutant does not fit the source",
@@ -50,7 +54,7 @@ const stages = (vitestArgs) => [
 ]
 
 /**
- * Answers with the exit status and, where the output was not live, what was printed.
+ * Returns the exit status, and the output unless it was shown live.
  * @param {ReadonlyArray<string>} command
  * @param {boolean} live
  * @returns {Promise<{ status: number, output: string }>}
@@ -82,7 +86,7 @@ const passes = async ({ command, finds, live = false, name }) => {
   return false
 }
 
-/** Our own options come first; whatever follows is vitest's, as it was written. */
+/** This script's options come first. The rest is passed to vitest unchanged. */
 const [first, second, ...others] = process.argv.slice(2)
 const only = first === "--only" ? (second ?? "").split(",") : undefined
 const vitestArgs = only === undefined ? process.argv.slice(first === "--no-tests" ? 3 : 2) : others
@@ -110,10 +114,10 @@ for (const stage of chosen) {
 }
 if (chosen.some(({ name }) => name === "tests") && spawnSync("promtool", ["--version"]).status !== 0) {
   console.log(
-    "\nLeft out, because promtool is not on the PATH: the lint of /metrics, the tests of the alert rules, and the " +
+    "\nSkipped, because promtool is not on the PATH: the lint of /metrics, the tests of the alert rules, and the " +
       "syntax of the Grafana board's queries. promtool comes with Prometheus; `bash .ci/run` fetches it."
   )
 }
 console.log(
-  `\nAll is well: ${chosen.map(({ name }) => name).join(", ")} (${((performance.now() - began) / 1000).toFixed(0)} s)`
+  `\nPassed: ${chosen.map(({ name }) => name).join(", ")} (${((performance.now() - began) / 1000).toFixed(0)} s)`
 )

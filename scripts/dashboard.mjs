@@ -18,7 +18,7 @@ const main = join(sources, "main.tsx")
 const read = (file) => readFileSync(file, "utf8").replaceAll("\r\n", "\n")
 
 /** @param {string} text */
-const hashOf = (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`
+const computeHash = (text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`
 
 const bundleScript = async () => {
   const { output: [{ code }] } = await build({
@@ -56,8 +56,8 @@ const buildPage = async () => {
 `
   const policy = [
     "default-src 'none'",
-    `script-src ${hashOf(script)}`,
-    `style-src ${hashOf(style)}`,
+    `script-src ${computeHash(script)}`,
+    `style-src ${computeHash(style)}`,
     "connect-src 'self'",
     "img-src data:",
     "base-uri 'none'",

@@ -1,4 +1,4 @@
-// Plays seeds on a copied tree until one breaks an invariant.
+// Simulates seeds on a copied tree until one breaks an invariant.
 import { parentPort, workerData } from "node:worker_threads"
 
 const { entry, from, seeds, tail } = /** @type {{ entry: string, from: number, seeds: number, tail: string }} */ (

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Makes each mutant in a copy of the core, and reports which invariant or test catches it:
+// Applies each mutant to a copy of the core, and reports which invariant or test catches it:
 //
 //   npm run mutants -- [--only id,id] [--seeds N] [--workers N] [--results FILE]
 //   npm run mutants -- --fit
@@ -26,7 +26,7 @@ import { isTried, mutate, readMutants } from "./mutants/list.mjs"
  * @typedef {object} Verdict
  * @property {Mutant} mutant
  * @property {string | null} by The invariant or test that caught it; null if none did.
- * @property {number} seeds How many seeds it took; 0 for a test.
+ * @property {number} seeds The number of seeds that it took; 0 for a test.
  * @property {string} detail
  */
 
@@ -34,7 +34,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 const core = join(root, "packages/core")
 /** A seed that takes longer than this is stuck. */
 const stuckAfterMs = 120_000
-/** Each seed is a storm of so many milliseconds: where the bugs are, and nothing else. */
+/** Limits each run to 12 s of faults, the phase in which bugs show. */
 const tail = ".d12000"
 
 const usage = "npm run mutants -- [--only id,id] [--seeds N] [--workers N] [--results FILE] | --fit"
@@ -45,28 +45,28 @@ const options = readArguments(usage, {
   results: { type: "string" },
   fit: { type: "boolean", default: false }
 })
-const seedsMost = numberOf(usage, "seeds", options.seeds)
+const maxSeeds = numberOf(usage, "seeds", options.seeds)
 const workers = options.workers === undefined
   ? availableParallelism()
   : Math.max(1, numberOf(usage, "workers", options.workers))
 
 /** The changed files of a mutant; throws if it does not fit the source. @param {Mutant} mutant */
-const changedBy = (mutant) => mutate(mutant, (path) => readFileSync(join(root, path), "utf8"))
+const applyMutant = (mutant) => mutate(mutant, (path) => readFileSync(join(root, path), "utf8"))
 
 /** @param {Mutant} mutant */
-const misfit = (mutant) => {
+const findMisfit = (mutant) => {
   try {
-    changedBy(mutant)
+    applyMutant(mutant)
     return []
   } catch (error) {
     return [/** @type {Error} */ (error).message]
   }
 }
 
-/** Copies that are there: none stays, however this ends. */
-const places = /** @type {Set<string>} */ (new Set())
+/** The existing copies. They are removed however the process ends. */
+const directories = /** @type {Set<string>} */ (new Set())
 process.once("exit", () => {
-  for (const place of places) rmSync(place, { recursive: true, force: true, maxRetries: 10 })
+  for (const directory of directories) rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
 })
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
   process.once(signal, () => process.exit(128 + constants.signals[signal]))
@@ -77,32 +77,32 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  * @param {Mutant} mutant
  */
 const copyWith = async (mutant) => {
-  const place = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
-  places.add(place)
-  const copy = join(place, "packages/core")
+  const directory = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
+  directories.add(directory)
+  const copy = join(directory, "packages/core")
   await mkdir(copy, { recursive: true })
   for (const name of ["src", "test", "package.json", "vitest.config.ts", "tsconfig.json"]) {
     await cp(join(core, name), join(copy, name), { recursive: true })
   }
   for (const name of await readdir(root)) {
-    if (/^tsconfig.*\.json$/.test(name)) await cp(join(root, name), join(place, name))
+    if (/^tsconfig.*\.json$/.test(name)) await cp(join(root, name), join(directory, name))
   }
-  await symlink(join(root, "node_modules"), join(place, "node_modules"))
+  await symlink(join(root, "node_modules"), join(directory, "node_modules"))
   await symlink(join(core, "node_modules"), join(copy, "node_modules"))
-  for (const [path, source] of changedBy(mutant)) await writeFile(join(place, path), source)
-  return place
+  for (const [path, source] of applyMutant(mutant)) await writeFile(join(directory, path), source)
+  return directory
 }
 
 /**
  * @param {Mutant} mutant
- * @param {string} place
- * @param {number} done Seeds that have not caught it before.
+ * @param {string} directory
+ * @param {number} done The number of seeds that earlier calls tried without success.
  * @param {number} last The last seed to try.
  * @returns {Promise<Verdict>}
  */
-const simulate = (mutant, place, done, last = seedsMost) =>
+const simulate = (mutant, directory, done, last = maxSeeds) =>
   new Promise((resolve) => {
-    const entry = pathToFileURL(join(place, "packages/core/src/testing/index.ts")).href
+    const entry = pathToFileURL(join(directory, "packages/core/src/testing/index.ts")).href
     const worker = new Worker(new URL("./mutant-worker.mjs", import.meta.url), {
       workerData: { entry, from: done + 1, seeds: last - done, tail },
       stderr: true
@@ -142,25 +142,25 @@ const run = promisify(execFile)
 
 /**
  * @param {Mutant} mutant
- * @param {string} place
+ * @param {string} directory
  * @param {string} file
  * @returns {Promise<Verdict>}
  */
-const test = async (mutant, place, file) => {
+const test = async (mutant, directory, file) => {
   const vitest = join(root, "node_modules/vitest/vitest.mjs")
-  const output = join(place, "report.json")
+  const output = join(directory, "report.json")
   const args = [
     vitest,
     "run",
     "--root",
-    join(place, "packages/core"),
-    // One failure is enough, and a later test may wait for ever.
+    join(directory, "packages/core"),
+    // One failure is enough, and a later test may wait forever.
     "--bail=1",
     "--reporter=json",
     `--outputFile=${output}`,
     file.replace("packages/core/", "")
   ]
-  // A failing test is what is hoped for here; what else went wrong shows in the report, or in its absence.
+  // A failing test is the expected result. Other failures show in the report, or leave none.
   await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 300_000 }).catch(() => {})
   const report = JSON.parse(await readFile(output, "utf8"))
   /** @type {ReadonlyArray<{ status: string, fullName: string }>} */
@@ -173,19 +173,19 @@ const test = async (mutant, place, file) => {
 /** @param {Mutant} mutant */
 const judge = async (mutant) => {
   const known = findings.of(mutant)
-  if (known !== null && (known.by !== null || known.seeds >= seedsMost)) return { mutant, ...known }
-  const place = await copyWith(mutant)
+  if (known !== null && (known.by !== null || known.seeds >= maxSeeds)) return { mutant, ...known }
+  const directory = await copyWith(mutant)
   try {
     const [file] = mutant.fails
     const verdict = file === undefined
-      ? await simulate(mutant, place, known?.seeds ?? 0)
-      : await test(mutant, place, file)
+      ? await simulate(mutant, directory, known?.seeds ?? 0)
+      : await test(mutant, directory, file)
     if (file === undefined) await confirm(verdict)
     findings.add(mutant, verdict)
     return verdict
   } finally {
-    await rm(place, { recursive: true, force: true })
-    places.delete(place)
+    await rm(directory, { recursive: true, force: true })
+    directories.delete(directory)
   }
 }
 
@@ -202,7 +202,7 @@ const summary = (verdicts) => {
   const caught = verdicts.filter(({ by }) => by !== null)
   const counts = caught.filter(({ seeds }) => seeds > 0).map(({ seeds }) => seeds).sort((a, b) => a - b)
   const median = counts[Math.floor(counts.length / 2)] ?? 0
-  return `${caught.length} of ${verdicts.length} mutants caught, ${caught.filter(isNamed).length} by what was ` +
+  return `${caught.length} of ${verdicts.length} mutants caught, ${caught.filter(isNamed).length} as ` +
     `expected; by simulation after ${median} seeds at the median, ${counts.at(-1) ?? 0} at most`
 }
 
@@ -213,7 +213,7 @@ const chosen = options.only?.split(",").map((name) => {
   return endWithUsage(usage, `only scenarios catch ${name}: npm run scenarios -- --prove ${name}`)
 }) ?? [...mutants.values()]
 const began = performance.now()
-const misfits = chosen.flatMap(misfit)
+const misfits = chosen.flatMap(findMisfit)
 for (const text of misfits) console.error(text)
 if (options.fit || misfits.length > 0) process.exit(misfits.length > 0 ? 1 : 0)
 /** @type {Array<Verdict>} */
@@ -235,7 +235,7 @@ await Promise.all(Array.from({ length: workers }, async () => {
       if (!isNamed(verdict)) console.log(`  ${mutant.says}`)
     } catch (error) {
       broken.push(mutant.name)
-      console.error(`✗ ${/** @type {Error} */ (error).message}`)
+      console.error(`✗ ${/** @type {Error} */ (error).stack}`)
     }
   }
 }))

@@ -1,10 +1,9 @@
 #!/usr/bin/env node
 // Runs a command of this repository: node scripts/run.mjs [--install-only | --relock] [command …]
 //
-// It needs nothing but a Node of version 18 or later, so that a clean clone works with one command. When the manifests
-// or the lockfile have changed since the last time, it installs with a pinned pnpm, fetched by npx; then it runs the
-// command with node_modules/.bin first on the PATH, and there the pinned Node 24. When nothing changed it only hashes a
-// few small files.
+// It needs only Node 18 or later, so a clean clone works with one command. If the manifests or the lockfile have
+// changed, it first installs with a pinned pnpm, fetched by npx. Then it runs the command with node_modules/.bin, which
+// has the pinned Node 24, first on the PATH. If nothing has changed, it only hashes a few small files.
 import { spawn, spawnSync } from "node:child_process"
 import { createHash } from "node:crypto"
 import {
@@ -32,7 +31,7 @@ const lock = join(root, ".bootstrap.lock")
 const lockAgeMaxMs = 10 * 60_000
 const onWindows = process.platform === "win32"
 
-/** Everything that decides what an installation holds. */
+/** The files that determine what is installed. */
 const manifests = () => {
   const folders = readdirSync(join(root, "packages")).sort().map((name) => join("packages", name))
   const files = [".", "bench", "chaos", "examples", "harness", "reference", "scripts", ...folders].map((folder) =>
@@ -49,12 +48,13 @@ const stamp = () => {
 
 const isInstalled = () => existsSync(stampFile) && existsSync(bin) && readFileSync(stampFile, "utf8") === stamp()
 
-/** npm hands its own settings down in the environment, where they would confuse pnpm; how to reach a registry stays. */
+/** npm passes its settings in the environment, which would confuse pnpm. Only those for the registry are kept. */
 const installEnvironment = () => {
   /** @type {NodeJS.ProcessEnv} */
   const env = { ...process.env, CI: "true" } // CI: pnpm asks no questions
-  const reaching = /^npm_config_(registry|cache|cafile|userconfig|globalconfig|proxy|https_proxy|noproxy|strict_ssl)$/i
-  for (const name of Object.keys(env)) if (/^npm_/i.test(name) && !reaching.test(name)) delete env[name]
+  const registrySetting =
+    /^npm_config_(registry|cache|cafile|userconfig|globalconfig|proxy|https_proxy|noproxy|strict_ssl)$/i
+  for (const name of Object.keys(env)) if (/^npm_/i.test(name) && !registrySetting.test(name)) delete env[name]
   return env
 }
 
@@ -68,17 +68,17 @@ const isRunning = (/** @type {number} */ pid) => {
   }
 }
 
-/** True when whoever made the lock has ended without removing it. */
+/** True if the lock's owner has exited without removing it. */
 const lockIsStale = () => {
   const made = statSync(lock, { throwIfNoEntry: false })?.mtimeMs
   if (made === undefined) return false
   const ageMs = Date.now() - made
   const ownerFile = join(lock, "pid")
-  if (!existsSync(ownerFile)) return ageMs > 5_000 // between the two steps of taking it, unless it stays so
+  if (!existsSync(ownerFile)) return ageMs > 5_000 // the owner may be about to write its pid
   return ageMs > lockAgeMaxMs || !isRunning(Number(readFileSync(ownerFile, "utf8")))
 }
 
-/** Takes the lock, or answers false when another run has installed in the meantime. */
+/** Takes the lock. Returns false if another run has installed meanwhile. */
 const takeLock = () => {
   while (true) {
     try {
@@ -89,7 +89,7 @@ const takeLock = () => {
       if (/** @type {NodeJS.ErrnoException} */ (error).code !== "EEXIST") throw error
     }
     if (lockIsStale()) {
-      const stale = `${lock}.${process.pid}` // renaming is atomic: of several waiting runs one removes it
+      const stale = `${lock}.${process.pid}` // renaming is atomic, so only one waiting run removes it
       try {
         renameSync(lock, stale)
         rmSync(stale, { recursive: true, force: true })
@@ -103,10 +103,7 @@ const takeLock = () => {
   }
 }
 
-/**
- * A command of the program starts in a third of the time from its bundle, which is made in a second. Without one, or
- * once a source is newer, the sources run.
- */
+/** Bundling takes a second, and makes commands start three times as fast. Without a current bundle, the sources run. */
 const bundle = () => {
   const env = { ...process.env, PATH: bin + delimiter + (process.env["PATH"] ?? "") }
   const args = [join("scripts", "bundle.mjs")]
@@ -119,12 +116,12 @@ const install = (flags) => {
   if (!takeLock()) return
   let failure = ""
   try {
-    console.error("distkv: installing what the lockfile names (the first time this takes about half a minute)")
+    console.error("distkv: installing dependencies (the first time this takes about half a minute)")
     const result = spawnSync("npx", ["-y", `pnpm@${pnpmVersion}`, "install", "--ignore-scripts", ...flags], {
       cwd: root,
       env: installEnvironment(),
       shell: onWindows,
-      stdio: ["ignore", 2, 2] // what the command prints on standard output stays its own
+      stdio: ["ignore", 2, 2] // keeps standard output free for the command
     })
     if (result.status === 0) writeFileSync(stampFile, stamp())
     else failure = result.error?.message ?? `pnpm ended with ${result.signal ?? result.status}`
@@ -133,27 +130,27 @@ const install = (flags) => {
   }
   if (failure !== "") {
     console.error(`distkv: the installation failed: ${failure}`)
-    console.error("distkv: when a manifest was changed, bring the lockfile up to date with `npm run relock`")
+    console.error("distkv: if a manifest has changed, update the lockfile with `npm run relock`")
     process.exit(1)
   }
 }
 
-/** Whether a Node runs here and is new enough. @param {string} node */
-const fits = (node) => {
+/** True if this Node runs here and is new enough. @param {string} node */
+const isUsable = (node) => {
   const { stdout } = spawnSync(node, ["--version"], { encoding: "utf8" })
   const [major = 0, minor = 0] = (stdout ?? "").replace(/^v/, "").split(".").map(Number)
   return major > neededNode.major || (major === neededNode.major && minor >= neededNode.minor)
 }
 
 /**
- * The packaged Node may be there and not run: it is built for glibc, which Alpine lacks. Then the machine's own takes
- * its place, where the commands in `node_modules/.bin` look for it first.
+ * The packaged Node is built for glibc, so it does not run on Alpine. There it is replaced by a link to the machine's
+ * Node, because the commands in `node_modules/.bin` look in that folder first.
  */
 const requireNode = () => {
   const packaged = join(bin, onWindows ? "node.CMD" : "node")
   const isThere = lstatSync(packaged, { throwIfNoEntry: false }) !== undefined
-  if (isThere && (onWindows || fits(packaged))) return
-  if (!fits(process.execPath)) {
+  if (isThere && (onWindows || isUsable(packaged))) return
+  if (!isUsable(process.execPath)) {
     console.error(
       `distkv: no packaged Node runs on this ${process.platform}-${process.arch}, and the machine's own is ` +
         `${process.versions.node}: install Node ${neededNode.major}.${neededNode.minor} or newer`
@@ -174,22 +171,22 @@ const run = ([name = "", ...args]) => {
     env: { ...process.env, PATH: path },
     shell: onWindows
   })
-  let told = false // a second signal would cut the child's graceful ending short
-  const tell = (/** @type {NodeJS.Signals} */ signal) => {
-    told = true
+  let isSignalled = false // a second signal would cut the child's graceful shutdown short
+  const forward = (/** @type {NodeJS.Signals} */ signal) => {
+    isSignalled = true
     child.kill(signal)
   }
   process.on("SIGINT", () => {
-    if (process.stdin.isTTY) told = true // Ctrl-C in a terminal reaches the child by itself
-    else tell("SIGINT")
+    if (process.stdin.isTTY) isSignalled = true // Ctrl-C in a terminal reaches the child directly
+    else forward("SIGINT")
   })
-  for (const signal of /** @type {const} */ (["SIGTERM", "SIGHUP"])) process.on(signal, tell)
-  // npm forwards no SIGTERM: when npm, or the shell it used, is gone, the child has to go as well.
+  for (const signal of /** @type {const} */ (["SIGTERM", "SIGHUP"])) process.on(signal, forward)
+  // npm does not forward SIGTERM. If npm or its shell is gone, the child must stop too.
   const parent = process.ppid
   const watch = setInterval(() => {
     if (process.ppid === parent) return
     clearInterval(watch)
-    if (!told) tell("SIGTERM")
+    if (!isSignalled) forward("SIGTERM")
   }, 500)
   child.on("error", (error) => {
     console.error(`distkv: ${error.message}`)
@@ -201,9 +198,9 @@ const run = ([name = "", ...args]) => {
 const args = process.argv.slice(2)
 const installsOnly = args[0] === "--relock" || args[0] === "--install-only"
 if (installsOnly && args.length > 1) {
-  const isQuestion = args[1] === "--help"
-  console[isQuestion ? "log" : "error"]("usage: npm run setup, or npm run relock, without options")
-  process.exit(isQuestion ? 0 : 2)
+  const wantsHelp = args[1] === "--help"
+  console[wantsHelp ? "log" : "error"]("usage: npm run setup, or npm run relock, without options")
+  process.exit(wantsHelp ? 0 : 2)
 }
 const isMissing = !isInstalled()
 if (args[0] === "--relock") install(["--no-frozen-lockfile"])

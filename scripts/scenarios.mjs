@@ -1,11 +1,11 @@
 #!/usr/bin/env node
-// The catalogue of scenarios, and what plays them:
+// The catalogue of scenarios, and the tests that cover them:
 //
 //   npm run scenarios                      prints the table of scenarios, tests, bugs and mutants
 //   npm run scenarios -- --check           fails if a scenario has neither a test nor a reason, or a mutant does not
 //                                          fit the source
-//   npm run scenarios -- --traces [name …] plays scripts and writes their traces anew
-//   npm run scenarios -- --prove [name …]  makes the mutants (all, or those whose names contain a word) in a copy of
+//   npm run scenarios -- --traces [name …] runs scripts and rewrites their traces
+//   npm run scenarios -- --prove [name …]  applies the mutants (all, or those whose names contain a word) to a copy of
 //                                          the tree: each test that names a mutant must fail with it
 import { spawnSync } from "node:child_process"
 import { existsSync, readFileSync } from "node:fs"
@@ -16,15 +16,15 @@ import { isTried, mutate, readMutants } from "./mutants/list.mjs"
 import { missingBugs } from "./scenarios/bugs.mjs"
 import { readCatalogue } from "./scenarios/catalogue.mjs"
 import { prove } from "./scenarios/prove.mjs"
-import { tableOf } from "./scenarios/table.mjs"
+import { formatTable } from "./scenarios/table.mjs"
 import { findPlays } from "./scenarios/tests.mjs"
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 
 /** @import { Mutant } from "./mutants/list.mjs" */
 
-/** Why a mutant cannot be tried. @param {Mutant} mutant @returns {ReadonlyArray<string>} */
-const flawsOf = (mutant) => {
+/** The reasons why a mutant cannot be tried. @param {Mutant} mutant @returns {ReadonlyArray<string>} */
+const findFlaws = (mutant) => {
   const { changes, fails, name } = mutant
   const found = fails.filter((path) => !existsSync(join(root, path))).map((path) => `the mutant ${name}: no ${path}`)
   if (isTried(mutant) && !changes.every(({ path }) => path.startsWith("packages/core/src/"))) {
@@ -38,14 +38,13 @@ const flawsOf = (mutant) => {
   return found
 }
 
-/** What is wrong with the catalogue, its tests and the mutants. @returns {ReadonlyArray<string>} */
-const problems = () => {
+/** The problems of the catalogue, its tests and the mutants. @returns {ReadonlyArray<string>} */
+const findProblems = () => {
   const scenarios = readCatalogue().flatMap((chapter) => chapter.scenarios)
   const ids = new Set(scenarios.map(({ id }) => id))
   const mutants = readMutants()
   const plays = findPlays(root)
   const named = new Set(plays.flatMap(({ failsWith }) => failsWith))
-  /** @type {Array<string>} */
   const found = missingBugs(plays, [...mutants.values()])
   for (const { absence, id, title } of scenarios) {
     const play = plays.find((one) => one.ids.includes(id))
@@ -57,14 +56,16 @@ const problems = () => {
     }
   }
   for (const { failsWith, ids: played, kind, path } of plays) {
-    if (kind === "script") {
-      found.push(...played.filter((id) => !ids.has(id)).map((id) => `${path}: there is no scenario ${id}`))
+    for (const id of kind === "script" ? played : []) {
+      if (!ids.has(id)) found.push(`${path}: there is no scenario ${id}`)
     }
-    found.push(...failsWith.filter((name) => !mutants.has(name)).map((name) => `${path}: there is no mutant ${name}`))
+    for (const name of failsWith) if (!mutants.has(name)) found.push(`${path}: there is no mutant ${name}`)
   }
   for (const mutant of mutants.values()) {
-    if (!isTried(mutant) && !named.has(mutant.name)) found.push(`nothing has to catch the mutant ${mutant.name}`)
-    found.push(...flawsOf(mutant))
+    if (!isTried(mutant) && !named.has(mutant.name)) {
+      found.push(`no test or invariant is named to catch the mutant ${mutant.name}`)
+    }
+    for (const flaw of findFlaws(mutant)) found.push(flaw)
   }
   return found
 }
@@ -74,10 +75,10 @@ const [mode, ...words] = process.argv.slice(2)
 
 switch (mode) {
   case undefined:
-    process.stdout.write(tableOf(readCatalogue(), findPlays(root), [...readMutants().values()]))
+    process.stdout.write(formatTable(readCatalogue(), findPlays(root), [...readMutants().values()]))
     break
   case "--check": {
-    const found = problems()
+    const found = findProblems()
     for (const problem of found) console.error(problem)
     if (found.length > 0) process.exitCode = 1
     break
@@ -96,7 +97,7 @@ switch (mode) {
     if (wanted.length === 0) endWithUsage(usage, `no test names a mutant like ${words.join(" or ")}`)
     const wrong = prove(root, plays, wanted)
     if (wrong > 0) {
-      console.error(`${wrong} do not fail as they say`)
+      console.error(`${wrong} tests do not fail with their mutants`)
       process.exitCode = 1
     }
     break
@@ -105,5 +106,5 @@ switch (mode) {
     endWithUsage(usage)
     break
   default:
-    endWithUsage(usage, `${mode} is not known`)
+    endWithUsage(usage, `unknown option ${mode}`)
 }

@@ -6,7 +6,7 @@ import { Worker } from "node:worker_threads"
 export class Pool {
   /** @param {number} size */
   constructor(size) {
-    // Most of what a run allocates dies young: room for it is a sixth of the time.
+    // Most objects of a run die young. A larger young generation saves a sixth of the time.
     const resourceLimits = { maxYoungGenerationSizeMb: 192 }
     const script = new URL("./sim-worker.mjs", import.meta.url)
     this.workers = Array.from({ length: size }, () => new Worker(script, { resourceLimits }))

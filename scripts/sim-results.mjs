@@ -1,4 +1,4 @@
-// A file that a long run goes on with: which seeds are done, and what they added up to over all calls.
+// A file from which a long run resumes: the finished seeds, and the totals over all calls.
 import { execFileSync } from "node:child_process"
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { performance } from "node:perf_hooks"
@@ -9,7 +9,7 @@ import { Totals } from "./sim-totals.mjs"
 
 const saveEveryMs = 10_000
 
-/** The commit that is run, with a plus where the tree differs from it. */
+/** The current commit, with a plus if the tree has changes. */
 const revision = () => {
   try {
     const git = (/** @type {Array<string>} */ ...args) => execFileSync("git", args, { encoding: "utf8" }).trim()
@@ -21,26 +21,26 @@ const revision = () => {
 
 export class Results {
   /**
-   * Reads the file, or begins without one; throws where the file belongs to runs of another kind.
+   * Reads the file if it exists. Throws if it belongs to runs of another kind.
    * @param {string | undefined} file
-   * @param {{ from: number, kind: string }} start The first seed, and what else is in the tokens.
+   * @param {{ from: number, kind: string }} start The first seed, and the rest of each token.
    */
   constructor(file, { from, kind }) {
     this.file = file
     const saved = file !== undefined && existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : null
     if (saved !== null && (saved.kind !== kind || saved.from !== from)) {
       throw new Error(
-        `${file} holds runs from seed ${saved.from}${saved.kind}, not from ${from}${kind}: give it another name`
+        `${file} contains runs from seed ${saved.from}${saved.kind}, not from ${from}${kind}: choose another file`
       )
     }
     this.from = from
     this.kind = kind
     /** The seed after the last that was handed out. */
     this.next = saved?.next ?? from
-    /** Seeds that were handed out and have not come back. @type {Set<number>} */
+    /** Seeds that are still running. @type {Set<number>} */
     this.open = new Set()
-    /** Those of earlier calls, to be run again. @type {Array<number>} */
-    this.again = saved?.open ?? []
+    /** Unfinished seeds of earlier calls, to be run again. @type {Array<number>} */
+    this.unfinished = saved?.open ?? []
     this.totals = Totals.from(saved?.totals ?? null)
     /** @type {Array<Call>} */
     this.earlier = saved?.calls ?? []
@@ -51,14 +51,14 @@ export class Results {
 
   /** Hands out a seed. */
   take() {
-    const seed = this.again.shift() ?? this.next++
+    const seed = this.unfinished.shift() ?? this.next++
     this.open.add(seed)
     return seed
   }
 
-  /** How many seeds were handed out, over all calls. */
+  /** The number of seeds handed out, over all calls. */
   get taken() {
-    return this.next - this.from - this.again.length
+    return this.next - this.from - this.unfinished.length
   }
 
   /**
@@ -72,20 +72,20 @@ export class Results {
     if (performance.now() - this.savedAt > saveEveryMs) this.save()
   }
 
-  /** Replaces the file at once or not at all. */
+  /** Replaces the file atomically. */
   save() {
     if (this.file === undefined) return
     this.savedAt = performance.now()
     this.call.seconds = Math.round(this.totals.secondsNow)
     const { from, kind, next, totals } = this
-    const open = [...this.open, ...this.again]
+    const open = [...this.open, ...this.unfinished]
     const calls = [...this.earlier, this.call]
     const written = `${this.file}.${process.pid}.new`
     writeFileSync(written, `${JSON.stringify({ from, kind, next, open, calls, totals }, null, 1)}\n`)
     renameSync(written, this.file)
   }
 
-  /** One line for each call, where there was more than this one. */
+  /** One line for each call, if there were earlier ones. */
   calls() {
     if (this.earlier.length === 0) return []
     return [...this.earlier, this.call].map(({ began, revision, seconds, seeds }) =>

@@ -1,4 +1,4 @@
-// What many simulated runs added up to.
+// The totals of many simulated runs.
 import { addCounts, missingFrom } from "@distkv/core/internal/testing"
 import { performance } from "node:perf_hooks"
 
@@ -44,14 +44,14 @@ export class Totals {
     /** @type {Map<string, number>} */
     this.happenings = new Map()
     this.slowest = { token: "", recovery: 0 }
-    /** What was violated, as `token: invariant message`. @type {Array<string>} */
+    /** The violations, as `token: invariant message`. @type {Array<string>} */
     this.violated = []
     /** Seconds of earlier calls. */
     this.secondsBefore = 0
   }
 
   /**
-   * What `toJSON` made of it, or new totals.
+   * Restores the result of `toJSON`; new totals for null.
    * @param {any} saved
    */
   static from(saved) {
@@ -108,7 +108,7 @@ export class Totals {
     const { countedMs, powerCuts, simulatedMs } = this.sums
     return `${this.runs} seeds, ${this.violations} violations, ${(simulatedMs / hourMs).toFixed(2)} h simulated ` +
       `(${(countedMs / hourMs).toFixed(2)} h with 50 calls and a fault each minute), ${powerCuts} power cuts, ` +
-      `${(simulatedMs / 1000 / this.seconds).toFixed(0)} times as fast as time`
+      `${(simulatedMs / 1000 / this.seconds).toFixed(0)} times real time`
   }
 
   /** Several lines. */
@@ -123,12 +123,12 @@ export class Totals {
       `faults: ${counts(this.faults)}`,
       `roles: ${counts(this.transitions)}`,
       `messages: ${counts(this.meetings)}`,
-      `happenings: ${counts(this.happenings)}`
+      `events: ${counts(this.happenings)}`
     ].join("\n")
   }
 
   /**
-   * What many runs should have shown and these have not.
+   * The faults and events that occurred fewer than `times` times.
    * @param {number} times
    */
   missing(times) {

@@ -7,7 +7,7 @@ parentPort?.on("message", (/** @type {{ token: string, events?: number }} */ tas
     const report = simulatePlan(planOf(task.token), task.events)
     parentPort?.postMessage({ report })
   } catch (error) {
-    // A run that cannot even be judged is a fault of the simulation itself.
+    // An exception here is a defect of the simulation itself.
     const { message, stack } = /** @type {Error} */ (error)
     parentPort?.postMessage({ error: `${task.token}: ${stack ?? message}` })
   }

@@ -7,15 +7,13 @@
 //   npm run sim -- --power-cuts N
 //   npm run sim -- --replay TOKEN
 //
-// Without `--seeds` it goes on until the minutes are over, so many hours are simulated, or power has failed so often.
-// With a results file a later call goes on where the last one ended, whatever ended it; seeds, hours and power cuts
-// then count over all calls, minutes are those of this one. `--twice` runs each seed twice and compares the paths that
-// both took. A thousand runs or more must also have shown every class of faults, every change of role, and every
-// message in every role.
+// Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. With a results file, a
+// later call resumes where the last one stopped, for whatever reason. Seeds, hours and power cuts then count over all
+// calls, and minutes for this call only. `--twice` runs each seed twice and compares the two executions. A thousand
+// runs or more must also cover every class of faults, every change of role, and every message in every role.
 //
-// A seed decides everything that happens in its run. The first violation of an invariant is printed with the last
-// events and the command that replays it, after leaving out what does not matter for it; then the exit status is 1.
-// `--replay` runs one token and prints its timeline in full.
+// A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
+// the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
 import { availableParallelism } from "node:os"
 import { numberOf, readArguments } from "./arguments.mjs"
 import { Pool } from "./sim-pool.mjs"
@@ -42,7 +40,7 @@ const options = readArguments(usage, {
 const numbers = /** @type {const} */ (["seeds", "minutes", "hours", "power-cuts", "from", "nodes", "ms", "workers"])
 for (const name of numbers) numberOf(usage, name, options[name] ?? "0")
 
-/** What the tokens of these runs hold beside the seed. */
+/** The part of each token after the seed. */
 const kind = [
   ...(options["power-cuts"] === undefined ? [] : [".power"]),
   ...(options.nodes === undefined ? [] : [`.n${options.nodes}`]),
@@ -65,7 +63,7 @@ const print = (report) => {
 }
 
 /**
- * Leaves out one class of faults after the other, and shortens the run, as long as the same invariant breaks.
+ * Removes classes of faults and shortens the run, as long as the same invariant breaks.
  * @param {Pool} pool
  * @param {SimReport} report
  */
@@ -97,7 +95,7 @@ const replay = async (/** @type {string} */ token) => {
   return report.violation === null ? 0 : 1
 }
 
-/** Seeds, until there were enough of them, or enough minutes, hours, or power cuts, or somebody ends it. */
+/** Yields seeds until a limit is reached or a signal arrives. */
 const seeds = function*(/** @type {Results} */ results) {
   const limit = (/** @type {string | undefined} */ value) => value === undefined ? Infinity : Number(value)
   const { hours, minutes } = options
@@ -127,7 +125,7 @@ const many = async () => {
     if (options.twice) {
       const { hash, steps } = await pool.run({ token })
       if (hash !== report.hash || steps !== report.steps) {
-        report = { ...report, violation: { invariant: "I26", message: "took two paths", at: 0 } }
+        report = { ...report, violation: { invariant: "I26", message: "the two executions differ", at: 0 } }
       }
     }
     results.add(seed, report)
@@ -145,7 +143,7 @@ const many = async () => {
   console.log(`${process.stdout.isTTY ? "\r\u001b[2K" : ""}${totals.progress()}`)
   console.log([totals.summary(), ...results.calls()].join("\n"))
   if (options.twice) {
-    console.log(`${totals.runs} seeds run twice: ${totals.violations === 0 ? "the same paths" : "NOT the same"}`)
+    console.log(`${totals.runs} seeds run twice: ${totals.violations === 0 ? "identical" : "NOT identical"}`)
   }
   for (const violated of totals.violated) console.log(violated)
   const first = bad.sort((a, b) => a.simulatedMs - b.simulatedMs)[0]
@@ -153,16 +151,16 @@ const many = async () => {
     print(options["no-shrink"] || first.violation?.invariant === "I26" ? first : await shrink(pool, first))
   }
   await pool.end()
-  // A choice of classes leaves out what it leaves out.
+  // Coverage is required only if all classes of faults are on.
   const isWhole = totals.runs >= 1000 && options.off === undefined && options["power-cuts"] === undefined
   const missing = isWhole ? totals.missing(totals.runs / 100) : []
-  if (missing.length > 0) console.log(`happened too seldom: ${missing.join(", ")}`)
+  if (missing.length > 0) console.log(`too rare: ${missing.join(", ")}`)
   return totals.violations === 0 && missing.length === 0 ? 0 : 1
 }
 
 try {
   process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
 } catch (error) {
-  console.error(/** @type {Error} */ (error).message)
+  console.error(error)
   process.exit(2)
 }

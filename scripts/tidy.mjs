@@ -1,48 +1,48 @@
-// What no linter looks at: the length of files, words that must not stay, what each rule file owes its reader, exact
-// versions, addresses in the lockfile, links in the documents. Prints every problem and fails when there is one.
+// Checks what no linter does: the sizes of files and folders, forbidden words, the comments of Raft's rules, exact
+// versions, URLs in the lockfile, links, and paths in configurations and texts. Prints every problem, and fails if
+// there is one.
 import { execFileSync } from "node:child_process"
 import { existsSync, readFileSync, statSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
+import { checkConfigurations } from "./tidy/configuration.mjs"
+import { checkFolderSizes, checkGlobs, checkMentionedPaths, Tree } from "./tidy/paths.mjs"
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..")
-const lines = { wanted: 300, most: 400 }
+const lines = { wanted: 300, max: 400 }
 const columns = 120
 
-/**
- * @typedef {{ path: string, text: string }} File
- * @typedef {{ path: string, line?: number, message: string }} Problem
- */
+const rulesFolder = "packages/core/src/raft/rules"
+/** A catalogue with one file for each invariant. */
+const largeFolders = ["packages/core/src/testing/invariants"]
 
-/** Everything that is or would be committed. @returns {ReadonlyArray<File>} */
-const files = () =>
+/** @import { File, Problem } from "./tidy/paths.mjs" */
+
+/** All files that are committed, or would be by `git add`. */
+const listFiles = () =>
   execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "-z"], { cwd: root, encoding: "utf8" })
     .split("\0")
-    .filter((path) =>
-      path !== "" && statSync(join(root, path), { throwIfNoEntry: false })?.isFile() &&
-      !/\.(png|svg|ico|woff2?)$/.test(path)
-    )
-    .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }))
+    .filter((path) => path !== "" && statSync(join(root, path), { throwIfNoEntry: false })?.isFile())
 
 const isCode = (/** @type {File} */ { path }) => /\.(tsx?|mts|mjs|css)$/.test(path)
 
 const unfinished = /\b(TODO|FIXME|XXX|HACK)\b/
-const loosened = /@ts-(ignore|nocheck)|(oxlint|eslint)-disable/
+const disabledCheck = /@ts-(ignore|nocheck)|(oxlint|eslint)-disable/
 const machinePath = /(?<![\w.:/-])\/(work|root|home)\/[\w.-]/
 const isComment = /^\s*(\/\/|\/?\*)/
-const shapeless = /^(utils?|helpers?|types|common|misc|shared)\.(ts|mjs)$/i
+const vagueName = /^(utils?|helpers?|types|common|misc|shared)\.(ts|mjs)$/i
 
 /** @param {File} file @returns {ReadonlyArray<Problem>} */
-const inLines = ({ path, text }) => {
-  if (path === "pnpm-lock.yaml" || path === "scripts/tidy.mjs") return [] // here the words stand as words
+const checkLines = ({ path, text }) => {
+  if (path === "pnpm-lock.yaml" || path === "scripts/tidy.mjs") return [] // these contain the words as data
   const code = isCode({ path, text })
   return text.split("\n").flatMap((content, i) => {
     const problem = (/** @type {string} */ message) => ({ path, line: i + 1, message })
     return [
-      ...(unfinished.test(content) ? [problem("says that it is not finished: finish it")] : []),
-      ...(code && loosened.test(content) ? [problem("loosens a check: mend the code instead")] : []),
-      ...(machinePath.test(content) ? [problem("names a path of one machine")] : []),
-      // Code is broken by the formatter; it leaves comments as they are.
+      ...(unfinished.test(content) ? [problem("marks unfinished work: finish it")] : []),
+      ...(code && disabledCheck.test(content) ? [problem("disables a check: fix the code instead")] : []),
+      ...(machinePath.test(content) ? [problem("contains a machine-specific path")] : []),
+      // The formatter wraps code, but not comments.
       ...(code && isComment.test(content) && content.length > columns
         ? [problem(`has ${content.length} columns; at most ${columns}`)]
         : [])
@@ -51,33 +51,34 @@ const inLines = ({ path, text }) => {
 }
 
 /** @param {File} file @returns {ReadonlyArray<Problem>} */
-const inWhole = (file) => {
+const checkFile = (file) => {
   const { path, text } = file
   const problems = []
   const length = text.split("\n").length - 1
-  if (isCode(file) && length > lines.most) {
-    problems.push({ path, message: `has ${length} lines; at most ${lines.most}` })
+  if (isCode(file) && length > lines.max) {
+    problems.push({ path, message: `has ${length} lines; at most ${lines.max}` })
   }
-  if (shapeless.test(basename(path))) problems.push({ path, message: "has a name that says nothing of what is in it" })
-  if (/^packages\/core\/src\/rules\/[^/]+\.ts$/.test(path)) {
+  if (vagueName.test(basename(path))) problems.push({ path, message: "has a name that does not describe its content" })
+  if (dirname(path) === rulesFolder) {
     const comments = (text.match(/\/\*\*[\s\S]*?\*\//g) ?? []).join("\n")
-    if (!/\bInvariants?\b/.test(comments)) problems.push({ path, message: "a rule file states its Invariant" })
+    if (!/\bInvariants?\b/.test(comments)) problems.push({ path, message: "a rule file must state its Invariant" })
     if (!comments.includes("§")) {
-      problems.push({ path, message: "a rule file names its section (§) of the paper, thesis or contract" })
+      problems.push({ path, message: "a rule file must name its section (§) of the paper, thesis or contract" })
     }
   }
   if (path === "pnpm-lock.yaml" && /https?:\/\/|tarball:/.test(text)) {
-    problems.push({ path, message: "holds an address: it belongs to the machine that made it" })
+    problems.push({ path, message: "contains a URL, which is specific to the machine that wrote it" })
   }
   return problems
 }
 
 /**
- * Versions are exact, so that the same commit is the same program. A peer is the user's choice: there a range is right.
+ * Versions must be exact, so that a commit always gives the same program. Peer dependencies are ranges, since the user
+ * chooses them.
  * @param {File} file
  * @returns {ReadonlyArray<Problem>}
  */
-const inManifest = ({ path, text }) => {
+const checkManifest = ({ path, text }) => {
   if (basename(path) !== "package.json") return []
   const manifest = JSON.parse(text)
   const exact = /^(workspace:.*\*|\d+\.\d+\.\d+[\w.-]*)$/
@@ -86,16 +87,16 @@ const inManifest = ({ path, text }) => {
       .filter(([, version]) => !exact.test(version))
       .map(([name, version]) => ({ path, message: `${kind}: ${name} ${version} is not an exact version` }))
   )
-  return manifest.private === true ? loose : [...loose, ...inPublished(path, manifest)]
+  return manifest.private === true ? loose : [...loose, ...checkPublished(path, manifest)]
 }
 
 /**
- * What a published package owes its users; and `npm pack` has to make it as `npm run pack` does.
+ * Checks the fields and files of a published package. `npm pack` must give the same result as `npm run pack`.
  * @param {string} path
  * @param {Record<string, unknown>} manifest
  * @returns {ReadonlyArray<Problem>}
  */
-const inPublished = (path, manifest) => {
+const checkPublished = (path, manifest) => {
   const fields = ["description", "engines", "files", "keywords", "license", "sideEffects", "version"]
   const scripts = /** @type {Record<string, string>} */ (manifest["scripts"] ?? {})
   const packs = scripts["prepare"] !== undefined ||
@@ -109,21 +110,29 @@ const inPublished = (path, manifest) => {
   ].map((message) => ({ path, message }))
 }
 
-/** Links to files of the repository lead somewhere. @param {File} file @returns {ReadonlyArray<Problem>} */
-const inDocument = ({ path, text }) => {
+/** Links to files of the repository must resolve. @param {File} file @returns {ReadonlyArray<Problem>} */
+const checkLinks = ({ path, text }) => {
   if (!path.endsWith(".md")) return []
   return [...text.replace(/```[\s\S]*?```/g, "").matchAll(/\]\(([^)\s]+)\)/g)].flatMap(([, link = ""]) => {
     const [file = ""] = link.split("#")
     if (file === "" || /^[a-z]+:/.test(file) || existsSync(join(root, dirname(path), file))) return []
-    return [{ path, message: `the link ${link} leads nowhere` }]
+    return [{ path, message: `the link ${link} is broken` }]
   })
 }
 
-const all = files()
-const problems = all.flatMap((file) => [...inWhole(file), ...inLines(file), ...inManifest(file), ...inDocument(file)])
+const tree = new Tree(listFiles())
+const all = tree.files.filter((path) => !/\.(png|svg|ico|woff2?)$/.test(path))
+  .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }))
+const problems = [
+  ...[checkFile, checkLines, checkManifest, checkLinks].flatMap((check) => all.flatMap(check)),
+  ...all.flatMap((file) => checkMentionedPaths(tree, file)),
+  ...checkFolderSizes(tree, largeFolders),
+  ...checkGlobs(tree, "scripts/tidy.mjs", [rulesFolder, ...largeFolders].map((folder) => `${folder}/*`)),
+  ...checkConfigurations(tree, all)
+]
 for (const file of all.filter(isCode)) {
   const length = file.text.split("\n").length - 1
-  if (length > lines.wanted && length <= lines.most) console.log(`long: ${file.path} has ${length} lines`)
+  if (length > lines.wanted && length <= lines.max) console.log(`long: ${file.path} has ${length} lines`)
 }
 for (const { line, message, path } of problems) {
   console.error(`${path}${line === undefined ? "" : `:${line}`}: ${message}`)

@@ -21,11 +21,6 @@ const goPath = "/usr/share/gocode"
 export const readEtcdVersion = (): string | undefined =>
   /^etcd Version: (\S+)/m.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1]
 
-let versionInUse: string | undefined
-
-/** The version of the etcd clusters that this process has started; undefined if it has started none. */
-export const startedEtcdVersion = (): string | undefined => versionInUse
-
 /** etcd's members must know each other's ports before they start. */
 const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
   const servers = await Promise.all(Array.from({ length: count }, async () => {
@@ -134,7 +129,6 @@ const make = (folder: string, nodes: number): EtcdCluster => {
     folders: () => members.map(({ name }) => join(folder, name)),
     start: async () => {
       await build(folder, generator)
-      versionInUse = readEtcdVersion()
       const names = Array.from({ length: nodes }, (_, i) => `e${i + 1}`)
       const ports = await freePorts(2 * nodes)
       initial = names.map((name, i) => `${name}=http://127.0.0.1:${ports[i + nodes]}`).join(",")

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs"
 import { cpus, loadavg, release, totalmem } from "node:os"
 import { dirname, join } from "node:path"
 import { defaultRuns, type Runs } from "../clusters/Bundle.ts"
-import { startedEtcdVersion } from "../clusters/EtcdCluster.ts"
+import { readEtcdVersion } from "../clusters/EtcdCluster.ts"
 import type { Options } from "../Options.ts"
 
 /** Formatted cells. The first column names the row. */
@@ -58,7 +58,7 @@ export interface Report {
   readonly commit: string
   readonly encryption: Encryption
   readonly machine: Machine
-  /** The version of etcd, if the run has started it. */
+  /** The version of etcd, if the section measured it. */
   readonly etcd?: string | undefined
   /** Lines that describe the method. */
   readonly notes: ReadonlyArray<string>
@@ -123,6 +123,8 @@ const formatTable = ({ heads, rows, title }: Table): string => {
 const withoutPaths = (args: ReadonlyArray<string>): ReadonlyArray<string> =>
   args.filter((arg, i) => !/^--(dir|json)(=|$)/.test(arg) && !/^--(dir|json)$/.test(args[i - 1] ?? ""))
 
+const addVersion = (chart: Chart, etcd: string): Chart => ({ ...chart, title: `${chart.title} (etcd ${etcd})` })
+
 /** Saves and prints the results of a section. */
 export const reporter = (section: string, title: string, options: Options, runs = defaultRuns) => {
   const began = performance.now()
@@ -132,6 +134,8 @@ export const reporter = (section: string, title: string, options: Options, runs 
   return {
     /** Writes the results so far. Sections call it after every round, so that an abort loses little. */
     save: (findings: Findings): Report => {
+      // The names of all of etcd's contenders and clusters begin with "etcd".
+      const etcd = JSON.stringify(findings.raw).includes('"etcd') ? readEtcdVersion() : undefined
       const report: Report = {
         section,
         title,
@@ -142,9 +146,10 @@ export const reporter = (section: string, title: string, options: Options, runs 
         commit: readCommit(),
         encryption,
         runs,
-        etcd: startedEtcdVersion(),
+        etcd,
         machine: describeMachine(options.dir, load),
-        ...findings
+        ...findings,
+        charts: findings.charts.map((chart) => etcd === undefined ? chart : addVersion(chart, etcd))
       }
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, `${JSON.stringify(report, null, 1)}\n`)

@@ -1,6 +1,8 @@
 /**
  * Checks the watchers of all nodes. Each must see every revision once and in order, with the same changes as the
  * others, and every acknowledged write must be among the changes.
+ *
+ * scenario: CS15
  */
 import type { Call, Seen, SeenRevision } from "../clients/Protocol.ts"
 import { usedRevision } from "./Audit.ts"

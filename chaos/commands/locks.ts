@@ -1,4 +1,8 @@
-/** Runs `distkv lock` while nodes and holders are killed, paused and cut off. No two commands may overlap. */
+/**
+ * Runs `distkv lock` while nodes and holders are killed, paused and cut off. No two commands may overlap.
+ *
+ * scenario: CS14
+ */
 import { makePrng } from "@distkv/core/testing"
 import { describeError, end, isAlive, pidOf, until, Violation } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"

@@ -1,4 +1,4 @@
-// A file of what is known of each mutant, so that a run of hours can be spread over calls.
+// Saves the result of each mutant in a file, so that a run of hours can be split over several calls.
 import { createHash } from "node:crypto"
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 
@@ -6,10 +6,10 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 /** @typedef {{ by: string | null, seeds: number, detail: string }} Finding */
 
 /**
- * A finding holds only for the changes it was made with.
+ * A finding is valid only for the same changes.
  * @param {Mutant} mutant
  */
-const digestOf = ({ changes }) => createHash("sha256").update(JSON.stringify(changes)).digest("hex").slice(0, 16)
+const computeDigest = ({ changes }) => createHash("sha256").update(JSON.stringify(changes)).digest("hex").slice(0, 16)
 
 export class Findings {
   /** @param {string | undefined} file */
@@ -25,7 +25,7 @@ export class Findings {
    */
   of(mutant) {
     const known = this.known[mutant.name]
-    return known === undefined || known.digest !== digestOf(mutant) ? null : known
+    return known === undefined || known.digest !== computeDigest(mutant) ? null : known
   }
 
   /**
@@ -33,7 +33,7 @@ export class Findings {
    * @param {Finding} finding
    */
   add(mutant, { by, detail, seeds }) {
-    this.known[mutant.name] = { digest: digestOf(mutant), by, seeds, detail }
+    this.known[mutant.name] = { digest: computeDigest(mutant), by, seeds, detail }
     if (this.file === undefined) return
     const written = `${this.file}.${process.pid}.new`
     writeFileSync(written, `${JSON.stringify(this.known, null, 1)}\n`)

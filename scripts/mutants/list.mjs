@@ -14,17 +14,17 @@
 //   fails: packages/…      a test of this file (`npm run mutants`)
 //
 // and by every test or script with the line `fails-with: commits-older-terms` (`npm run scenarios -- --prove`).
-// `bug` names bugs of scripts/scenarios/bugs.txt, and `with` other mutants whose changes are made too.
+// `bug` names bugs of scripts/scenarios/bugs.txt, and `with` other mutants whose changes are applied too.
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
 /**
  * @typedef {object} Mutant
  * @property {string} name
- * @property {string} says What the program does wrong.
- * @property {ReadonlyArray<string>} bug The bugs of other systems that it brings back.
+ * @property {string} says A description of the fault.
+ * @property {ReadonlyArray<string>} bug The bugs of other systems that it reproduces.
  * @property {ReadonlyArray<string>} breaks Any one of these invariants must break in simulated storms.
- * @property {ReadonlyArray<string>} fails At most one file of tests.
+ * @property {ReadonlyArray<string>} fails At most one test file.
  * @property {ReadonlyArray<string>} with
  * @property {Array<Change>} changes
  *
@@ -57,7 +57,7 @@ const readInto = (mutants, file) => {
     else if (line.startsWith("  @ ")) mutant?.changes.push({ path: content, from: "", to: "" })
     else if (change !== undefined && line.startsWith("  -")) change.from += `${content}\n`
     else if (change !== undefined && line.startsWith("  +")) change.to += `${content}\n`
-    else throw new Error(`scripts/mutants/${file}:${i + 1} is not understood: ${line}`)
+    else throw new Error(`scripts/mutants/${file}:${i + 1} is invalid: ${line}`)
   })
 }
 
@@ -69,14 +69,16 @@ export const readMutants = () => {
   for (const mutant of mutants.values()) {
     for (const name of mutant.with) {
       const other = mutants.get(name)
-      if (other === undefined || other.with.length > 0) throw new Error(`${mutant.name} cannot be made with ${name}`)
-      mutant.changes.push(...other.changes)
+      if (other === undefined || other.with.length > 0) {
+        throw new Error(`${mutant.name} cannot be combined with ${name}`)
+      }
+      mutant.changes = [...mutant.changes, ...other.changes]
     }
   }
   return mutants
 }
 
-/** Whether `npm run mutants` tries it. @param {Mutant} mutant */
+/** True if `npm run mutants` tries it. @param {Mutant} mutant */
 export const isTried = ({ breaks, fails }) => breaks.length + fails.length > 0
 
 const escaped = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\/]/g, "\\$&")

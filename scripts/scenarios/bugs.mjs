@@ -1,4 +1,4 @@
-// Bugs that were found in other systems, as they are read from bugs.txt, and what plays each here.
+// Reads the bugs of other systems from bugs.txt, and finds the tests that cover them.
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -8,9 +8,9 @@ import { join } from "node:path"
 /**
  * @typedef {object} Bug
  * @property {string} id
- * @property {string} what
- * @property {string | null} absence Why it cannot happen here.
- * @property {string | null} besides Which tests play it besides scripts and mutants.
+ * @property {string} description
+ * @property {string | null} absence The reason why it cannot happen here.
+ * @property {string | null} otherTests Tests that cover it, other than scripts and mutants.
  */
 
 /** @returns {ReadonlyArray<Bug>} */
@@ -18,19 +18,19 @@ const readBugs = () => {
   /** @type {Array<Bug>} */
   const bugs = []
   for (const line of readFileSync(join(import.meta.dirname, "bugs.txt"), "utf8").split("\n")) {
-    const [, id, what] = /^(B\d\d) (.*)$/.exec(line) ?? []
-    if (id !== undefined && what !== undefined) bugs.push({ id, what, absence: null, besides: null })
+    const [, id, description] = /^(B\d\d) (.*)$/.exec(line) ?? []
+    if (id !== undefined && description !== undefined) bugs.push({ id, description, absence: null, otherTests: null })
     const last = bugs.at(-1)
     if (last === undefined || !/^[=~] /.test(line)) continue
-    last[line.startsWith("=") ? "absence" : "besides"] = line.slice(2)
+    last[line.startsWith("=") ? "absence" : "otherTests"] = line.slice(2)
   }
   return bugs
 }
 
-const scriptsOf = (/** @type {string} */ id, /** @type {ReadonlyArray<Play>} */ plays) =>
+const findScripts = (/** @type {string} */ id, /** @type {ReadonlyArray<Play>} */ plays) =>
   plays.filter(({ bugs }) => bugs.includes(id)).map(({ path }) => path.replace(/^.*\//, "").replace(/\.script$/, ""))
 
-const mutantsOf = (/** @type {string} */ id, /** @type {ReadonlyArray<Mutant>} */ mutants) =>
+const findMutants = (/** @type {string} */ id, /** @type {ReadonlyArray<Mutant>} */ mutants) =>
   mutants.filter(({ bug }) => bug.includes(id)).map(({ name }) => name)
 
 /**
@@ -47,12 +47,13 @@ export const missingBugs = (plays, mutants) => {
   const unlisted = naming.flatMap(({ by, named }) =>
     named.filter((id) => !bugs.some((bug) => bug.id === id)).map((id) => `${by}: there is no bug ${id}`)
   )
-  const unplayed = bugs.filter(({ absence, besides, id }) =>
-    absence === null && besides === null && scriptsOf(id, plays).length === 0 && mutantsOf(id, mutants).length === 0
+  const uncovered = bugs.filter(({ absence, otherTests, id }) =>
+    absence === null && otherTests === null && findScripts(id, plays).length === 0 &&
+    findMutants(id, mutants).length === 0
   )
   return [
     ...unlisted,
-    ...unplayed.map(({ id }) => `the bug ${id} has no test, and scripts/scenarios/bugs.txt gives no reason`)
+    ...uncovered.map(({ id }) => `the bug ${id} has no test, and scripts/scenarios/bugs.txt gives no reason`)
   ]
 }
 
@@ -65,16 +66,16 @@ export const bugLines = (plays, mutants) => {
   const lines = [
     "## Bugs of other systems",
     "",
-    "Found in systems in use. The scripts listed with a bug would find it here; the mutants bring it back.",
+    "Found in production systems. The scripts listed with a bug would find it here; the mutants reproduce it.",
     "",
     "| id | bug | scripts | mutants |",
     "|---|---|---|---|"
   ]
-  for (const { absence, besides, id, what } of readBugs()) {
-    const scripts = scriptsOf(id, plays).map((name) => `\`${name}\``)
-    const named = mutantsOf(id, mutants).map((name) => `\`${name}\``)
-    const where = [...scripts, ...(besides === null ? [] : [besides])].join("<br>")
-    lines.push(`| ${id} | ${what} | ${absence === null ? where : `– ${absence}`} | ${named.join("<br>")} |`)
+  for (const { absence, otherTests, id, description } of readBugs()) {
+    const scripts = findScripts(id, plays).map((name) => `\`${name}\``)
+    const named = findMutants(id, mutants).map((name) => `\`${name}\``)
+    const where = [...scripts, ...(otherTests === null ? [] : [otherTests])].join("<br>")
+    lines.push(`| ${id} | ${description} | ${absence === null ? where : `– ${absence}`} | ${named.join("<br>")} |`)
   }
   return lines
 }

@@ -1,4 +1,4 @@
-// The catalogue of scenarios, as it is read from catalogue.txt.
+// Reads the catalogue of scenarios from catalogue.txt.
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -6,9 +6,9 @@ import { join } from "node:path"
  * @typedef {object} Scenario
  * @property {string} id
  * @property {string} title
- * @property {boolean} isGrave A system in use has lost data, split, or hung for ever on it.
- * @property {string | null} absence Why nothing plays it.
- * @property {string | null} gap What of it is not played.
+ * @property {boolean} isGrave It has caused data loss, a split or a permanent hang in a production system.
+ * @property {string | null} absence The reason why no test covers it.
+ * @property {string | null} gap The part that is not covered.
  *
  * @typedef {{ title: string, scenarios: Array<Scenario> }} Chapter
  */

@@ -1,4 +1,4 @@
-// Makes mutants in a copy of the tree: each test and script that names one must fail with it.
+// Applies mutants to a copy of the tree: each test and script that names one must fail with it.
 import { execFileSync, spawnSync } from "node:child_process"
 import {
   cpSync,
@@ -18,8 +18,8 @@ import { mutate } from "../mutants/list.mjs"
 /** @import { Mutant } from "../mutants/list.mjs" */
 /** @import { Play } from "./tests.mjs" */
 
-/** The tree as it is now, without what is built; dependencies are links to the real ones. @param {string} root */
-const copyOf = (root) => {
+/** Copies the working tree without build output. Dependencies are linked. @param {string} root */
+const copyTree = (root) => {
   const copy = mkdtempSync(join(tmpdir(), "distkv-mutant-"))
   const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "-z"], {
     cwd: root,
@@ -43,7 +43,7 @@ const copyOf = (root) => {
 }
 
 /**
- * Links dependencies into the copy; those on packages of the tree lead to the copy's own.
+ * Links dependencies into the copy; workspace packages are linked to their copies.
  * @param {string} from
  * @param {string} to
  * @param {(name: string) => string | null} ownPackage
@@ -66,12 +66,12 @@ const linkDependencies = (from, to, ownPackage) => {
 const escaped = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
 
 /** The command that runs one test or script alone. @param {Play} play @returns {readonly [string, ...Array<string>]} */
-const commandOf = ({ kind, name, path }) => {
+const makeCommand = ({ kind, name, path }) => {
   if (kind === "script") {
     const script = path.replace(/^.*\//, "").replace(/\.script$/, "")
     return [process.execPath, "packages/core/test/scripts/play.ts", "--untraced", `=${script}`]
   }
-  // Parts of names that are made at run time are left open, or the whole name.
+  // Parts of a name that are computed at run time match anything, as does an unknown name.
   const pattern = name === "" ? ".*" : escaped(name).replace(/\\\$\\\{.*?\\\}/g, ".*")
   const project = /^packages\/([^/]+)/.exec(path)?.[1] ?? "examples"
   return [
@@ -87,8 +87,8 @@ const commandOf = ({ kind, name, path }) => {
 }
 
 /** @param {string} copy @param {Play} play */
-const outcome = (copy, play) => {
-  const [command, ...args] = commandOf(play)
+const runTest = (copy, play) => {
+  const [command, ...args] = makeCommand(play)
   const result = spawnSync(command, args, { cwd: copy, encoding: "utf8", timeout: 300_000 })
   const output = `${result.stdout}${result.stderr}`
   const ran = play.kind === "script" || / (passed|failed)\b/.test(output)
@@ -102,23 +102,25 @@ const outcome = (copy, play) => {
  * @param {ReadonlyArray<Mutant>} mutants
  */
 export const prove = (root, plays, mutants) => {
-  const copy = copyOf(root)
+  const copy = copyTree(root)
   let wrong = 0
-  /** What fails anyway shows nothing. @type {Map<Play, boolean>} */
-  const sound = new Map()
+  /** A test that fails without the mutant proves nothing. @type {Map<Play, boolean>} */
+  const passesUnchanged = new Map()
   try {
     for (const mutant of mutants) {
       const { name } = mutant
       const concerned = plays.filter((play) => play.failsWith.includes(name))
       if (concerned.length === 0) continue
-      for (const play of concerned) if (!sound.has(play)) sound.set(play, !outcome(copy, play).failed)
+      for (const play of concerned) {
+        if (!passesUnchanged.has(play)) passesUnchanged.set(play, !runTest(copy, play).failed)
+      }
       const changed = mutate(mutant, (path) => readFileSync(join(copy, path), "utf8"))
       for (const [path, source] of changed) writeFileSync(join(copy, path), source)
       for (const play of concerned) {
-        const { failed, output, ran } = outcome(copy, play)
-        const verdict = !sound.get(play) ? "fails anyway" : !ran ? "did not run" : failed ? "fails" : "PASSES"
+        const { failed, output, ran } = runTest(copy, play)
+        const verdict = !passesUnchanged.get(play) ? "fails anyway" : !ran ? "did not run" : failed ? "fails" : "PASSES"
         console.log(`${verdict.padEnd(12)} ${name.padEnd(32)} ${play.path}: ${play.name.slice(0, 60)}`)
-        if (failed && ran && sound.get(play)) {
+        if (failed && ran && passesUnchanged.get(play)) {
           const why = output.split("\n").find((line) => /Error|expected|I\d+:|VIOLATION|ScriptFailed/.test(line)) ?? ""
           if (process.env["DISTKV_SHOW"] !== undefined) console.log(output.split("\n").slice(0, 12).join("\n"))
           else console.log(`             ${why.trim().slice(0, 140)}`)

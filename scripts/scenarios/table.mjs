@@ -28,7 +28,7 @@ const mutantLines = (mutants, plays) => [
  * @param {ReadonlyArray<Play>} plays
  * @param {ReadonlyArray<Mutant>} mutants
  */
-export const tableOf = (chapters, plays, mutants) => {
+export const formatTable = (chapters, plays, mutants) => {
   const of = (/** @type {string} */ id) => plays.filter(({ ids }) => ids.includes(id))
   const all = chapters.flatMap(({ scenarios }) => scenarios)
   const played = all.filter(({ id }) => of(id).length > 0)
@@ -37,18 +37,18 @@ export const tableOf = (chapters, plays, mutants) => {
   const lines = [
     "# Scenarios",
     "",
-    "What can go wrong in a replicated store, and which test plays it. **!** marks what has made a system in use lose data,",
-    "split, or hang for ever. *Fails with* names the mutants of the program with which the test is shown to fail:",
-    "`npm run scenarios -- --prove` tries them all. In brackets: what of a scenario is not played, or is played otherwise.",
+    "Failures of a replicated store, and the tests that cover them. **!** marks those that have caused data loss, a split",
+    "or a permanent hang in a production system. *Fails with* names the mutants that make the test fail:",
+    "`npm run scenarios -- --prove` tries them all. Brackets give the parts that are not covered, or covered differently.",
     "",
-    `${played.length} of ${all.length} scenarios are played, ${
+    `${played.length} of ${all.length} scenarios are covered, ${
       played.filter(({ isGrave }) => isGrave).length
     } of the ` +
-    `${grave.length} that are marked; ${absent.length} concern what is not there.`,
+    `${grave.length} that are marked; ${absent.length} do not apply.`,
     ""
   ]
   for (const { scenarios, title: heading } of chapters) {
-    lines.push(`## ${heading}`, "", "| id | | scenario | played by | fails with |", "|---|---|---|---|---|")
+    lines.push(`## ${heading}`, "", "| id | | scenario | covered by | fails with |", "|---|---|---|---|---|")
     for (const { absence, gap, id, isGrave, title } of scenarios) {
       const found = of(id)
       const where = [...new Set(found.map(({ path }) => `\`${shortPath(path)}\``))].join("<br>")
@@ -59,6 +59,5 @@ export const tableOf = (chapters, plays, mutants) => {
     }
     lines.push("")
   }
-  lines.push(...bugLines(plays, mutants), "", ...mutantLines(mutants, plays))
-  return `${lines.join("\n")}\n`
+  return `${[...lines, ...bugLines(plays, mutants), "", ...mutantLines(mutants, plays)].join("\n")}\n`
 }

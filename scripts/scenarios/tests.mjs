@@ -1,10 +1,10 @@
-// Which test plays which scenario. A test says so in the first words of its name, in brackets at the name's end, or in
-// a comment before it; a script, or a program that is no test, in its head:
+// Finds the tests of each scenario. A test names its scenarios at the start of its name, in brackets at the end, or in
+// a comment before it:
 //
 //   // scenario: R09
 //   // fails-with: never-resumes
 //
-// stands before a test.
+// A script, or a program that is not a test, has such lines in its header.
 import { execFileSync } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -15,8 +15,8 @@ import { join } from "node:path"
  * @property {string} name
  * @property {"script" | "test" | "program"} kind
  * @property {ReadonlyArray<string>} ids Scenarios.
- * @property {ReadonlyArray<string>} failsWith Broken variants that make it fail.
- * @property {ReadonlyArray<string>} bugs Bugs of other systems that it would find, where it says so.
+ * @property {ReadonlyArray<string>} failsWith Mutants that make it fail.
+ * @property {ReadonlyArray<string>} bugs Bugs of other systems that it would find.
  */
 
 const idPattern = "[A-Z]{1,2}\\d{2}[a-z]?"
@@ -27,12 +27,12 @@ const tag = /^\s*(?:\/\/|\*|#)?\s*(scenario|fails-with|bug):\s*(.+?)\s*$/
 const testBegins = /^\s*(?:it|test)(?:\.\w+)*\(/
 const anyString = /(["`])((?:(?!\1).)*)\1/
 
-const filesOf = (/** @type {string} */ root) =>
+const listFiles = (/** @type {string} */ root) =>
   execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "-z"], { cwd: root, encoding: "utf8" })
     .split("\0")
 
 /** @param {string} path @param {ReadonlyArray<string>} lines @returns {ReadonlyArray<Play>} */
-const inTests = (path, lines) => {
+const parseTests = (path, lines) => {
   /** @type {Array<Play>} */
   const plays = []
   /** @type {Record<string, ReadonlyArray<string>>} */
@@ -56,7 +56,7 @@ const inTests = (path, lines) => {
  * @param {"script" | "program"} kind
  * @returns {ReadonlyArray<Play>}
  */
-const inHead = (path, lines, kind) => {
+const parseHeader = (path, lines, kind) => {
   const tagged = (/** @type {string} */ key) =>
     lines.flatMap((line) => {
       const [, name, value] = tag.exec(line) ?? []
@@ -69,13 +69,13 @@ const inHead = (path, lines, kind) => {
     : [{ path, name: title, kind, ids, failsWith: tagged("fails-with"), bugs: tagged("bug") }]
 }
 
-/** Everything that plays a scenario. @param {string} root @returns {ReadonlyArray<Play>} */
+/** All tests, scripts and programs that cover a scenario. @param {string} root @returns {ReadonlyArray<Play>} */
 export const findPlays = (root) =>
-  filesOf(root).sort().flatMap((path) => {
+  listFiles(root).sort().flatMap((path) => {
     const isTest = path.endsWith(".test.ts")
     const isScript = path.endsWith(".script")
     const isProgram = /^chaos\/.*\.(ts|mjs)$/.test(path)
     if (!isTest && !isScript && !isProgram) return []
     const lines = readFileSync(join(root, path), "utf8").split("\n")
-    return isTest ? inTests(path, lines) : inHead(path, lines, isScript ? "script" : "program")
+    return isTest ? parseTests(path, lines) : parseHeader(path, lines, isScript ? "script" : "program")
   })

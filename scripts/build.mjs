@@ -1,9 +1,9 @@
 /**
- * Builds what is published: each package's `dist`, made anew so that nothing of a removed file stays, the bundle of the
- * program, and from them the root's `dist`, the package `distkv`, which holds all of them.
+ * Builds what is published: each package's `dist`, the bundle of the program, and from these the root's `dist`, which
+ * is the package `distkv`. Old output is deleted first, so that nothing of a removed file stays.
  *
- * npm also runs this as `prepare` when somebody installs distkv from a git address. Then there is no workspace, and the
- * packages are linked here.
+ * npm also runs this as `prepare` when distkv is installed from a git URL. There is no workspace then, so this script
+ * links the packages.
  */
 import { execFileSync } from "node:child_process"
 import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
@@ -25,27 +25,27 @@ const linkPackages = () => {
   }
 }
 
-/** Where a module of one of the packages lies in the root's `dist`. @param {string} specifier */
-const placeOf = (specifier) => {
+/** The path of a package's entry point in the root's `dist`. @param {string} specifier */
+const resolveInDist = (specifier) => {
   const found = packages.find(({ manifest: { name } }) => specifier === name || specifier.startsWith(`${name}/`))
   const source = found?.manifest.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
   if (found === undefined || typeof source !== "string") {
-    throw new Error(`${specifier} leads to no entry point of a package`)
+    throw new Error(`${specifier} is not an entry point of a package`)
   }
   return join(dist, found.folder, relative("dist", toTarget(source).default))
 }
 
 /**
- * In one package the parts find each other by relative paths.
+ * Within `distkv`, the packages import each other by relative paths.
  * @param {string} specifier
  * @param {string} file
  */
 const toRelative = (specifier, file) => {
-  const path = relative(dirname(file), placeOf(specifier)).split(sep).join("/")
+  const path = relative(dirname(file), resolveInDist(specifier)).split(sep).join("/")
   return path.startsWith(".") ? path : `./${path}`
 }
 
-/** The program is in the bundle, so its modules need not be there once more. @param {string} path */
+/** The program's modules are left out, since the bundle contains them. @param {string} path */
 const isPublished = (path) => !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)/.test(path)
 
 const assemble = () => {
@@ -56,13 +56,13 @@ const assemble = () => {
   replaceImports(dist, toRelative)
 }
 
-/** `distkv` needs what the packages in it need, in the same versions. */
+/** `distkv` must list the dependencies of its packages, in the same versions. */
 const checkDependencies = () => {
   const own = manifestIn(root).dependencies ?? {}
   for (const { manifest } of packages) {
     for (const [name, version] of Object.entries(manifest.dependencies ?? {})) {
       if (version.startsWith("workspace:") || own[name] === version) continue
-      console.error(`${manifest.name} depends on ${name} ${version}: the root's package.json has to list it too`)
+      console.error(`${manifest.name} depends on ${name} ${version}: the root's package.json must list it too`)
       process.exit(1)
     }
   }
@@ -81,7 +81,7 @@ try {
   run("node_modules/typescript/bin/tsc", "-b", ...packages.map(({ path }) => path))
   run("scripts/bundle.mjs")
 } catch {
-  process.exit(1) // the command has said why
+  process.exit(1) // the command has printed the reason
 }
 const page = join(root, "packages", "server", "dist", "http", "routes", "DashboardPage.js")
 if (!existsSync(page)) throw new Error(`${page} was not built, so the dashboard cannot be put in its place`)

@@ -1,7 +1,7 @@
 /**
- * Makes `npm pack` and `npm publish` right in the folder of a package: `prepack` puts the published manifest in the
- * place of the repository's and gives internal entry points their private names, `postpack` undoes both.
- * `npm run pack` does without, since it packs copies.
+ * Supports `npm pack` and `npm publish` in a package's folder. `prepack` swaps in the published manifest, and gives
+ * internal entry points their private names. `postpack` undoes both. `npm run pack` does not need this, since it packs
+ * copies.
  *
  *   node ../../scripts/manifest.mjs publish|restore
  */
@@ -12,7 +12,7 @@ import { fromPrivate, manifestIn, publishedManifest, replaceImports, toPrivate }
 
 const directory = process.cwd()
 const manifest = join(directory, "package.json")
-/** The repository's own manifest meanwhile; below `dist`, which is neither committed nor missed. */
+/** The backup of the repository's manifest. It is in `dist`, which git ignores. */
 const kept = join(directory, "dist", "package.json.kept")
 
 const restore = () => {
@@ -24,7 +24,7 @@ const restore = () => {
 const publish = () => {
   restore() // an earlier run may have been killed in between
   if (!existsSync(join(directory, "dist", "index.js"))) {
-    console.error("there is nothing to pack: `npm run build` makes it")
+    console.error("there is nothing to pack: run `npm run build` first")
     process.exit(1)
   }
   const text = readFileSync(manifest, "utf8")

@@ -10,7 +10,7 @@ const { to = "packed" } = readArguments("npm run pack -- [--to DIRECTORY]", { to
 const target = resolve(root, to)
 const onWindows = process.platform === "win32"
 
-/** What npm may read of a package: no sources, and no links to dependencies. */
+/** The parts of a package that npm gets: no sources, and no links to dependencies. */
 const parts = /^(bin|dist|LICENSE|README\.md)$/
 
 /** @param {string} name @param {string} path @param {import("./published.mjs").Manifest} manifest */

@@ -3,7 +3,7 @@
  * to the sources, and packages depend on each other as parts of one workspace. npm knows neither `workspace:` nor
  * `publishConfig.exports`, which pnpm would put in their places.
  *
- * The `internal` entry points are closed to users. The package `distkv` does not need them: its parts find each other
+ * The `internal` entry points are closed to users. The package `distkv` does not need them: its parts import each other
  * by relative paths. The `@distkv/*` packages do, and Node cannot open an entry point to some packages only. So they
  * import it by a private name that changes with every version, such as `@distkv/core/private-1.2.3`.
  */
@@ -31,7 +31,7 @@ export const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 /** @param {string} directory @returns {Manifest} */
 export const manifestIn = (directory) => JSON.parse(readFileSync(join(directory, "package.json"), "utf8"))
 
-/** Everything below `packages`, by the names of the folders. */
+/** All packages below `packages`. */
 export const packages = readdirSync(join(root, "packages"), { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => ({ folder: name, path: join(root, "packages", name) }))
@@ -87,7 +87,7 @@ const listPrivateEntries = (exports = {}) =>
   )
 
 /** @param {string} name */
-const versionOf = (name) => {
+const findVersion = (name) => {
   const found = packages.find(({ manifest }) => manifest.name === name)
   if (found === undefined || found.manifest.private === true) throw new Error(`${name} is not published`)
   return found.manifest.version
@@ -98,7 +98,7 @@ const withVersions = (dependencies) =>
   Object.fromEntries(
     Object.entries(dependencies).map((
       [name, range]
-    ) => [name, range.startsWith("workspace:") ? versionOf(name) : range])
+    ) => [name, range.startsWith("workspace:") ? findVersion(name) : range])
   )
 
 /**

@@ -1,12 +1,12 @@
-// Rules of this repository that no linter has: a plugin for oxlint, named in `.oxlintrc.json`.
+// This repository's own lint rules: a plugin for oxlint, loaded by `.oxlintrc.json`.
 import { dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { arrows, doors, doorsForTests, placeOf, target, typesOnly } from "./modules.mjs"
+import { arrows, entryPoints, locateFile, target, testEntryPoints, typesOnly } from "./modules.mjs"
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..")
 
 /**
- * The parts of a syntax tree that these rules look at; the full ones are ESTree's.
+ * The parts of a syntax tree that these rules use; ESTree defines the rest.
  * @typedef {{ type: string, [field: string]: any }} Node
  * @typedef {{ filename: string, report: (problem: { node: Node, message: string }) => void }} Context
  */
@@ -38,20 +38,20 @@ const everyImport = (check) => {
   }
 }
 
-/** Imports follow the arrows of `modules.mjs`, and other packages come in by their doors only. */
+/** Imports follow the arrows of `modules.mjs`, and other packages are imported by their entry points. */
 const arrowsRule = {
   create: (/** @type {Context} */ context) => {
-    const here = placeOf(root, context.filename)
+    const here = locateFile(root, context.filename)
     const inSource = here.package !== null && here.folder === "src"
     return everyImport((node, specifier, typeOnly) => {
       const report = (/** @type {string} */ message) => context.report({ node, message })
       if (specifier.startsWith("@distkv/")) {
-        if (![...doors, ...doorsForTests].includes(specifier)) {
-          return report(`${specifier} is not a door of its package`)
+        if (![...entryPoints, ...testEntryPoints].includes(specifier)) {
+          return report(`${specifier} is not an entry point of its package`)
         }
         if (!inSource) return
         if (specifier.startsWith(`@distkv/${here.package}`)) {
-          return report("a package reaches its own files by their paths")
+          return report("import a package's own files by relative paths")
         }
         if (!(arrows[here.module] ?? []).includes(specifier)) {
           return report(`${here.module} must not import ${specifier}`)
@@ -59,43 +59,43 @@ const arrowsRule = {
         return
       }
       if (!specifier.startsWith(".")) return
-      if (!/\.(tsx?|mjs|json)$/.test(specifier)) return report("a relative import names the file with its ending")
-      const there = placeOf(root, target(context.filename, specifier))
+      if (!/\.(tsx?|mjs|json)$/.test(specifier)) return report("a relative import needs the file's extension")
+      const there = locateFile(root, target(context.filename, specifier))
       if (there.package !== here.package && there.package !== null) {
-        return report(`another package comes in by its door, @distkv/${there.package}`)
+        return report(`import another package by its name, @distkv/${there.package}`)
       }
       if (there.package === null || !inSource) return
       if (there.folder !== "src") return report(`src must not import from ${there.folder}`)
       if (there.module === here.module) return
       if (!(arrows[here.module] ?? []).includes(there.module)) {
         return report(
-          `${here.module} must not import ${there.module}: the arrows of scripts/lint/modules.mjs point the other way`
+          `${here.module} must not import ${there.module}: see scripts/lint/modules.mjs`
         )
       }
       if (typesOnly[here.module]?.includes(there.module) === true && !typeOnly) {
-        report(`${here.module} knows of ${there.module} only what its data look like: import types`)
+        report(`${here.module} may import only types from ${there.module}`)
       }
     })
   }
 }
 
-/** In core nothing escapes the scheduler, the clock, the random source or the scope that it is given. */
+/** The core must use only the scheduler, clock, random source and scope that it is given. */
 const forbiddenGlobals = new Map([
   ["Date", "time comes from Clock"],
   ["performance", "time comes from Clock"],
-  ["console", "say it with Effect's logger, or not at all"],
+  ["console", "use Effect's logger"],
   ["process", "the environment comes from Config"],
-  ["globalThis", "say what is needed from it"],
-  ["Promise", "what waits is an Effect"],
-  ["fetch", "the world is reached through ports"],
+  ["globalThis", "import what is needed"],
+  ["Promise", "use an Effect"],
+  ["fetch", "I/O goes through ports"],
   ["crypto", "random bytes come from effect/crypto/SecureRandom"]
 ])
 for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotask"]) {
-  forbiddenGlobals.set(timer, "waiting is Effect.sleep, or a deadline in a field")
+  forbiddenGlobals.set(timer, "use Effect.sleep, or keep a deadline in a field")
 }
 const allowedNodeModules = ["node:buffer", "node:zlib"]
 
-/** True where an identifier is a use of a variable, and not a property's or a declaration's name. @param {Node} node */
+/** True if an identifier refers to a variable, and does not name a property or a declaration. @param {Node} node */
 const isUse = (node) => {
   const parent = node["parent"]
   if (parent === undefined || parent === null) return true
@@ -114,19 +114,20 @@ const pureCoreRule = {
   create: (/** @type {Context} */ context) => {
     const report = (/** @type {Node} */ node, /** @type {string} */ message) => context.report({ node, message })
     const noAsync = (/** @type {Node} */ node) => {
-      if (node["async"] === true) report(node, "core has no async functions: what waits is an Effect")
+      if (node["async"] === true) report(node, "core has no async functions: use an Effect")
     }
     return {
       ...everyImport((node, specifier) => {
         if (specifier.startsWith("node:") && !allowedNodeModules.includes(specifier)) {
-          report(node, `core runs anywhere and reaches the world through its ports: no ${specifier}`)
+          report(node, `core runs anywhere, and does I/O only through its ports: no ${specifier}`)
         }
       }),
       FunctionDeclaration: noAsync,
       FunctionExpression: noAsync,
       ArrowFunctionExpression: noAsync,
-      AwaitExpression: (/** @type {Node} */ node) => report(node, "core awaits nothing: what waits is an Effect"),
-      CatchClause: (/** @type {Node} */ node) => report(node, "core catches nothing: failures are values, or defects"),
+      AwaitExpression: (/** @type {Node} */ node) => report(node, "core does not use await: use an Effect"),
+      CatchClause: (/** @type {Node} */ node) =>
+        report(node, "core does not use catch: failures are values or defects"),
       Identifier: (/** @type {Node} */ node) => {
         const why = forbiddenGlobals.get(node["name"])
         if (why !== undefined && isUse(node)) report(node, `core does not use ${node["name"]}: ${why}`)
@@ -134,16 +135,16 @@ const pureCoreRule = {
       MemberExpression: (/** @type {Node} */ node) => {
         const { object, property, computed } = node
         if (computed === true) return
-        if (object.name === "Math" && property.name === "random") report(node, "chance comes from Random")
+        if (object.name === "Math" && property.name === "random") report(node, "randomness comes from Random")
         if (object.name === "Effect" && String(property.name).startsWith("run")) {
-          report(node, "an Effect that is run here leaves the scheduler and the scope of its caller")
+          report(node, "an Effect that is run here escapes the scheduler and the scope of its caller")
         }
-        // `currentTimeMillis` and its kin are the wall clock, which may jump; Clock's monotonic readings do not.
+        // `currentTimeMillis` and similar members read the wall clock, which may jump. Monotonic time does not.
         // Spans need it for their timestamps, on which no decision depends.
         if (
-          String(property.name).startsWith("currentTime") && placeOf(root, context.filename).module !== "core/Spans"
+          String(property.name).startsWith("currentTime") && locateFile(root, context.filename).module !== "core/Spans"
         ) {
-          report(node, "deadlines use monotonicTimeNanosUnsafe: this one is the wall clock")
+          report(node, "deadlines use monotonicTimeNanosUnsafe: this is the wall clock")
         }
       }
     }
@@ -156,7 +157,7 @@ const effectful = new Set(
     .split(" ")
 )
 
-/** Plain code can be read beside the paper by someone who does not know Effect. */
+/** Someone who does not know Effect must be able to compare this code with the Raft paper. */
 const noEffectValuesRule = {
   create: (/** @type {Context} */ context) => ({
     ImportDeclaration: (/** @type {Node} */ node) => {
@@ -170,7 +171,7 @@ const noEffectValuesRule = {
   })
 }
 
-/** Effect's modules come in one way everywhere: `import { Effect, Layer } from "effect"`. */
+/** Effect's modules are always imported in one way: `import { Effect, Layer } from "effect"`. */
 const effectImportsRule = {
   create: (/** @type {Context} */ context) =>
     everyImport((node, specifier) => {

@@ -1,4 +1,4 @@
-// Which module of the repository may import which: the arrows point one way, answers come back as data.
+// The allowed imports between modules. A module may import those to its left, and returns results as data.
 //
 //   domain → formats → ports → store → raft → node → service → DistKvLayer → server
 //                            requests → recipes ↗
@@ -27,7 +27,7 @@ const machinery = [...replica, "core/node", "core/requests", "core/recipes", "co
 const core = [...machinery, "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
 
 /**
- * What each module may import beside itself. What stands for a package is its only door.
+ * The allowed imports of each module. Other packages are named by their entry points.
  * @type {Record<string, ReadonlyArray<string>>}
  */
 export const arrows = {
@@ -90,7 +90,7 @@ export const arrows = {
     "@distkv/client/internal",
     "@distkv/client/store-copy"
   ],
-  // The entry points of the package that users install, which has all that is published.
+  // The entry points of the package that users install, which contains all others.
   distkv: [
     "@distkv/core",
     "@distkv/core/testing",
@@ -103,14 +103,14 @@ export const arrows = {
 }
 
 /**
- * Of these, only types: `store` knows what the data behind a port looks like, and nothing else.
+ * Modules from which only types may be imported: `store` needs only the data types of the ports.
  * @type {Record<string, ReadonlyArray<string>>}
  */
 export const typesOnly = { "core/store": ["core/ports"] }
 
 /** Only code that is never published may import these. */
-export const doorsForTests = ["@distkv/core/testing", "@distkv/core/internal/testing", "@distkv/harness"]
-export const doors = [
+export const testEntryPoints = ["@distkv/core/testing", "@distkv/core/internal/testing", "@distkv/harness"]
+export const entryPoints = [
   "@distkv/core",
   "@distkv/core/internal",
   "@distkv/core/internal/contract",
@@ -133,11 +133,11 @@ export const doors = [
 ]
 
 /**
- * Where a file stands: its package, or null outside `packages`; its folder there (`src`, `test`, …); its module.
+ * Returns a file's package (null outside `packages`), its top folder there (`src`, `test`, …) and its module.
  * @param {string} root
  * @param {string} file
  */
-export const placeOf = (root, file) => {
+export const locateFile = (root, file) => {
   const path = (file.startsWith(root) ? file.slice(root.length + 1) : file).split(sep).join("/")
   const [top, name = "", folder = "", first = "", ...rest] = path.split("/")
   if (top !== "packages") return { path, package: null, folder: top ?? "", module: top ?? "" }
@@ -147,7 +147,7 @@ export const placeOf = (root, file) => {
 }
 
 /**
- * The file that a relative import leads to.
+ * The file that a relative import refers to.
  * @param {string} file
  * @param {string} specifier
  */

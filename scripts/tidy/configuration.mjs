@@ -1,6 +1,6 @@
 // Checks that the configurations of the linters still refer to existing files, modules and entry points.
 import { posix } from "node:path"
-import { arrows, doors, doorsForTests, placeOf, typesOnly } from "../lint/modules.mjs"
+import { arrows, entryPoints, locateFile, testEntryPoints, typesOnly } from "../lint/modules.mjs"
 import { checkGlobs } from "./paths.mjs"
 
 /** @import { File, Problem, Tree } from "./paths.mjs" */
@@ -11,13 +11,13 @@ import { checkGlobs } from "./paths.mjs"
  * @returns {ReadonlyArray<Problem>}
  */
 const checkImportRules = (tree, files) => {
-  const sources = tree.files.map((file) => placeOf("\0", file)).filter(({ folder }) => folder === "src")
-  const entryPoints = files.filter(({ path }) => posix.basename(path) === "package.json").flatMap(({ text }) => {
+  const sources = tree.files.map((file) => locateFile("\0", file)).filter(({ folder }) => folder === "src")
+  const exported = files.filter(({ path }) => posix.basename(path) === "package.json").flatMap(({ text }) => {
     const { exports = {}, name } = JSON.parse(text)
     return Object.keys(exports).map((entry) => posix.join(name, entry))
   })
-  const existing = new Set([...sources.map(({ module }) => module), ...entryPoints])
-  const named = new Set([...Object.entries(arrows), ...Object.entries(typesOnly), doors, doorsForTests].flat(2))
+  const existing = new Set([...sources.map(({ module }) => module), ...exported])
+  const named = new Set([...Object.entries(arrows), ...Object.entries(typesOnly), entryPoints, testEntryPoints].flat(2))
   return [...named].filter((name) => !existing.has(name))
     .map((name) => ({ path: "scripts/lint/modules.mjs", message: `${name} is neither a module nor an entry point` }))
 }

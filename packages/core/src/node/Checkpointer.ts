@@ -7,6 +7,7 @@
  */
 import { Clock, Duration, Effect, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { StateStore } from "../ports/StateStore.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -43,7 +44,7 @@ export const make = Effect.fnUntraced(function*(
   const store = yield* StateStore
   const clock = yield* Clock.Clock
   const counters = { count: 0, seconds: 0 }
-  const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e9
+  const now = () => monotonicMs(clock) / 1000
   const pause = clock.sleep(Duration.millis(Duration.toMillis(interval) / checksPerInterval))
 
   // Installing a snapshot also makes a checkpoint.

@@ -9,6 +9,7 @@
  */
 import { Clock, Duration, Effect, Queue } from "effect"
 import { StorageFailed } from "../DistKvError.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogWrite } from "../ports/LogStore.ts"
 import { LogStore } from "../ports/LogStore.ts"
 import { WriteBuffer } from "../raft/log/WriteBuffer.ts"
@@ -49,7 +50,7 @@ export const make = Effect.fnUntraced(function*(
   const queue = yield* Queue.unbounded<Submission>()
   const counters = { commits: 0, seconds: 0, bytes: 0 }
   let busySince: number | null = null
-  const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const now = () => monotonicMs(clock)
   const limitMs = Duration.toMillis(commitTimeout)
 
   // A separate watch costs nothing per commit, unlike a timeout around each, and also detects a commit that cannot be

@@ -8,6 +8,7 @@
 import { Clock, Duration, Effect, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import type { ClusterId, NodeId } from "../domain/Identity.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import { isSameSnapshot, type SnapshotId } from "../domain/Snapshot.ts"
 import { StateStore, type StoredSnapshot } from "../ports/StateStore.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
@@ -45,7 +46,7 @@ export const make = Effect.fnUntraced(function*(
   const store = yield* StateStore
   const clock = yield* Clock.Clock
   const counters = zeroSnapshotCounters()
-  const seconds = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e9
+  const seconds = () => monotonicMs(clock) / 1000
   const outgoing = yield* makeSender(store, options, counters, seconds)
   const incoming = yield* receiveSnapshots(store, options.offer, counters, seconds)
   return { tasks: { ...outgoing.tasks, ...incoming.tasks }, counters, loops: [...outgoing.loops, ...incoming.loops] }

@@ -1,6 +1,7 @@
 /** `DistKv.lease`, built on the service's own calls, so that nodes and remote clients share it. */
 import { Clock, Deferred, Effect, Fiber, Result } from "effect"
 import type { DistKv, HoldLease, Lease } from "../DistKv.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 
 type Calls = Pick<DistKv["Service"]["leases"], "grant" | "keepAlive" | "revoke">
@@ -17,7 +18,7 @@ const revokeMs = 2000
 export const leaseOver = (calls: Calls): HoldLease =>
   Effect.fnUntraced(function*(options, callOptions) {
     const clock = yield* Clock.Clock
-    const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+    const now = () => monotonicMs(clock)
     const renewed = { at: now() }
     const lost = yield* Deferred.make<void>()
     const revoke = ({ id, ttl }: Lease) => {

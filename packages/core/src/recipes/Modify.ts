@@ -9,6 +9,7 @@ import { type Clock, Deferred, Effect } from "effect"
 import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.ts"
 import { type CompareFailed, InvalidRequest, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import { invalid, keyOf, timeoutOf } from "../requests/Checks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { KeyWork, type ModifyCall, type StoreCalls, unserved } from "./ModifyQueue.ts"
@@ -48,7 +49,7 @@ export const modifyOver = (
     const timeout = timeoutOf(writeOptions.call, options)
     if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
     return Effect.clockWith((clock) => {
-      const deadline = Number(clock.monotonicTimeNanosUnsafe()) / 1e6 + timeout
+      const deadline = monotonicMs(clock) + timeout
       const answer = Deferred.makeUnsafe<ModifyResult<unknown>, Exclude<WriteError, CompareFailed> | LeaseNotFound>()
       const call: ModifyCall = { f, deadline, answer, isTaken: false, isOver: false }
       // Once the call is taken, the store's own calls end in time, and tell what happened.

@@ -4,6 +4,7 @@ import type { DistKv, ModifyResult } from "../DistKv.ts"
 import { type CompareFailed, DeadlineExceeded, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { withTtl } from "../domain/Lease.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
 import { changeTogether, type Decision, entryAfter, type Modifier, type NewValue } from "./SharedChange.ts"
@@ -105,7 +106,7 @@ export class KeyWork {
   }
 
   private now(): number {
-    return Number(this.clock.monotonicTimeNanosUnsafe()) / 1e6
+    return monotonicMs(this.clock)
   }
 
   /** The timeout of a call that has to end at this time. */

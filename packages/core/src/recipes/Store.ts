@@ -2,12 +2,12 @@
 import { Clock, Effect, Result } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
-import { maxTimerMs } from "../domain/Milliseconds.ts"
+import { maxTimerMs, monotonicMs } from "../domain/Milliseconds.ts"
 
 export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
 
 /** Milliseconds on the monotonic clock. */
-export const now: Effect.Effect<number> = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
+export const now: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(monotonicMs(clock)))
 
 /** Sleeps until a deadline, which may be postponed meanwhile. */
 export const sleepUntil = (deadline: () => number): Effect.Effect<void> =>

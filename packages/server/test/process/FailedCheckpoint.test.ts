@@ -7,12 +7,12 @@ import * as path from "node:path"
 import { clientOf } from "./TestCluster.ts"
 import { eventually, patience, startNode, temporaryDirectory, testLimitMs, within } from "./TestNode.ts"
 
-const MiB = 1024 * 1024
+const valueBytes = 1_000_000
 const hasPrlimit = spawnSync("prlimit", ["--version"]).status === 0
 
-/** Only so many values start a checkpoint. They outgrow a segment of the log, so the limit stops only the state. */
-const values = 17
-const env = { DISTKV_CHECKPOINT_INTERVAL: "1m", DISTKV_CHECKPOINT_BYTES: `${values}MiB` }
+/** This many values start a checkpoint. They outgrow a segment of the log, so the limit stops only the state. */
+const values = 18
+const env = { DISTKV_CHECKPOINT_INTERVAL: "10s", DISTKV_CHECKPOINT_BYTES: `${values * valueBytes}` }
 
 describe.runIf(hasPrlimit)("a checkpoint that cannot be written", () => {
   it.live("stops the node with status 1 and the cause, and loses no write", () =>
@@ -23,7 +23,7 @@ describe.runIf(hasPrlimit)("a checkpoint that cannot be written", () => {
       const client = yield* clientOf([node])
       let acknowledged = 0
       // Large values make lmdb's message long. Version 3.5.6 overflowed its buffer with it, and aborted the process.
-      const write = Effect.suspend(() => client.set(`k${acknowledged}`, new Uint8Array(MiB))).pipe(
+      const write = Effect.suspend(() => client.set(`k${acknowledged}`, new Uint8Array(valueBytes))).pipe(
         Effect.map(() => acknowledged++)
       )
       yield* Effect.replicateEffect(write, values)
@@ -31,7 +31,7 @@ describe.runIf(hasPrlimit)("a checkpoint that cannot be written", () => {
         "the first checkpoint is written",
         patience,
         Effect.sync(() => fs.statSync(path.join(dir, "state.mdb")).size).pipe(
-          Effect.map((bytes) => bytes > values * MiB ? bytes : undefined)
+          Effect.map((bytes) => bytes > values * valueBytes ? bytes : undefined)
         )
       )
       assert.strictEqual(spawnSync("prlimit", [`--pid=${node.pid}`, `--fsize=${size}`]).status, 0)
@@ -43,6 +43,6 @@ describe.runIf(hasPrlimit)("a checkpoint that cannot be written", () => {
 
       const restarted = yield* startNode(dir, [])
       yield* restarted.serves
-      assert.lengthOf((yield* (yield* clientOf([restarted])).get(`k${acknowledged - 1}`)).value, MiB)
+      assert.lengthOf((yield* (yield* clientOf([restarted])).get(`k${acknowledged - 1}`)).value, valueBytes)
     }), testLimitMs)
 })

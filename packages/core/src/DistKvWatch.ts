@@ -59,5 +59,8 @@ export type WatchMessage =
    */
   | { readonly _tag: "Started"; readonly revision: Revision }
   | Changes
-  /** Everything up to this revision was delivered. Only sent while the node is in contact with a leader. */
+  /**
+   * Everything up to this revision was delivered. It is at most the node's revision, and so may be below
+   * `sinceRevision`. Only sent while the node is in contact with a leader.
+   */
   | { readonly _tag: "Progress"; readonly revision: Revision }

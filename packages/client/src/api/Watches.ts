@@ -38,7 +38,7 @@ const watch = HttpApiEndpoint.get("watch", "/v1/watch", {
       Schema.String.annotate({
         description:
           "The `id` of the last event received. The stream goes on after it; `initial` and `sinceRevision` " +
-          "then mean nothing. Browsers send it when they connect again."
+          "then mean nothing. Browsers send it when they connect again. An id that this cluster has not reached gets 410."
       })
     )
   },

@@ -64,6 +64,8 @@ class Resumed {
   private readonly progressMs: number
   /** The time without a message, as the progress of the node tells it. */
   private quietMs = 0
+  /** The revision of the latest changes or progress. */
+  private reached = 0
 
   constructor(endpoints: ReadonlyArray<Endpoint>, range: WatchRange, options: WatchOptions) {
     this.endpoints = endpoints
@@ -161,6 +163,9 @@ class Resumed {
       return isFirst
     }
     this.since = Math.max(this.since ?? 0, revision + 1)
+    // A node that lags behind the previous one reports its own revision.
+    if (_tag === "Progress" && revision < this.reached) return false
+    this.reached = revision
     if (_tag === "Changes") {
       this.quietMs = 0
       return true

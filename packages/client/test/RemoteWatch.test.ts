@@ -49,6 +49,15 @@ describe("a watch over several nodes", () => {
       ])
     })))
 
+  it.live("reports no progress of a node that is behind the changes delivered so far", () =>
+    Effect.scoped(Effect.gen(function*() {
+      const one = yield* listening([], (_, response) => void begin(response).end(line("started", 4) + changes(6)))
+      const two = yield* listening([], (_, response) => {
+        begin(response).write(line("started", 5) + line("progress", 5) + line("progress", 6))
+      })
+      assert.deepStrictEqual(yield* first(3, [one, two], { progress: 50 }), ["Started 4", "Changes 6", "Progress 6"])
+    })))
+
   it.live("reads the rest of the present entries at another node, as of the same revision", () =>
     Effect.scoped(Effect.gen(function*() {
       const seen: Array<string> = []

@@ -93,9 +93,9 @@ layer(node, { excludeTestServices: true })("in a shell", (it) => {
 
   it.effect("a CA file can be a pipe, also for a command that makes several clients", () =>
     Effect.gen(function*() {
-      yield* (yield* DistKv).set("trusted", "yes")
       const { cert } = yield* issue({ isAuthority: true })
-      assert.strictEqual(yield* bash("distkv list trusted --ca-file <(cat ca)", { ca: cert }), "trusted\tyes\n")
+      const bench = "distkv bench --duration 1ms --warm-up 0s --clients 1 --ca-file <(cat ca)"
+      assert.match(yield* bash(bench, { ca: cert }), /^1 clients for /)
     }), testLimitMs)
 
   it.effect.runIf(isLinux)(

@@ -24,7 +24,7 @@ const parentIgnoresHangup = (): boolean => {
 
 /**
  * True if this process was started with SIGHUP ignored. Node resets ignored signals before any script runs, so only
- * traces remain: bash and zsh name the program that they start in `_`, and a script below `nohup` still ignores SIGHUP.
+ * traces remain: bash names the program that it starts in `_`, and a script below `nohup` still ignores SIGHUP.
  */
 export const isBelowNohup = (): boolean => basename(process.env["_"] ?? "") === "nohup" || parentIgnoresHangup()
 

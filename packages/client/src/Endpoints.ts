@@ -29,15 +29,22 @@ export class Unreachable extends Schema.TaggedError<Unreachable>()("Unreachable"
  */
 export type Kind = "read" | "write" | "keyed"
 
+export interface AskOptions {
+  /** Shortens the wait for a late reply. */
+  readonly graceMs?: number | undefined
+  /** Begins this many endpoints after the preferred one, which has not answered an earlier attempt yet. */
+  readonly skip?: number
+}
+
 export interface Endpoints {
   /** For calls whose reply is a stream. */
   readonly all: ReadonlyArray<Endpoint>
-  /** Returns the reply of the first endpoint that served the call. `graceMs` shortens the wait for a late reply. */
+  /** Returns the reply of the first endpoint that served the call. */
   readonly ask: (
     kind: Kind,
     timeout: Duration.Input | undefined,
     call: (timeoutMs: number) => Call,
-    graceMs?: number
+    options?: AskOptions
   ) => Effect.Effect<Reply, ServiceError | Unreachable>
 }
 
@@ -49,6 +56,19 @@ const mostGraceMs = 1000
 const isOk = (status: number): boolean => status >= 200 && status < 300
 
 const decoder = new TextDecoder()
+
+/**
+ * True if a node or a proxy gave up waiting for the request, as after a pause of its process. The request had no
+ * effect, and may be sent again. Older nodes call this `InvalidRequest`.
+ */
+export const wasNotRead = (status: number | undefined, body: string): boolean =>
+  status === 408 && errorOf(body)?._tag !== "LockTimeout"
+
+export const notRead = (endpoint: string): Unreachable =>
+  new Unreachable({ message: `${endpoint} did not receive the request in time` })
+
+/** A request that was not read gets this many more attempts, so that a single endpoint is asked again too. */
+export const maxResends = 2
 
 /** The error that a reply stands for. */
 const failureOf = (kind: Kind, endpoint: string, reply: Reply): ServiceError | Unreachable => {
@@ -100,26 +120,32 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
   let preferred = 0
   return {
     all: endpoints,
-    ask: Effect.fnUntraced(function*(kind, timeout, call, graceMs = mostGraceMs) {
+    ask: Effect.fnUntraced(function*(kind, timeout, call, { graceMs = mostGraceMs, skip = 0 } = {}) {
       const timeoutMs = yield* Effect.fromResult(parseTimeout(timeout))
       const deadline = (yield* monotonicMs) + timeoutMs
-      const first = preferred
+      const first = (preferred + skip) % endpoints.length
+      let attempts = endpoints.length
       let unknown: ServiceError | null = null
       let failure: ServiceError | Unreachable = new DeadlineExceeded({
         message: "the deadline passed before a reply arrived"
       })
-      for (let i = 0; i < endpoints.length; i++) {
+      for (let i = 0; i < attempts; i++) {
         const at = (first + i) % endpoints.length
         const endpoint = endpoints[at]!
         const leftMs = Math.floor(deadline - (yield* monotonicMs))
         if (leftMs < 1) break
-        const connectMs = Math.ceil(leftMs / (endpoints.length - i))
+        const connectMs = Math.ceil(leftMs / (attempts - i))
         const attempt = yield* Effect.result(
           exchange(endpoint, call(leftMs), Duration.millis(leftMs + Math.min(graceMs, mostGraceMs)), connectMs)
         )
         if (Result.isSuccess(attempt) && isOk(attempt.success.status)) {
           preferred = at
           return attempt.success
+        }
+        if (Result.isSuccess(attempt) && wasNotRead(attempt.success.status, decoder.decode(attempt.success.body))) {
+          failure = notRead(endpoint.url)
+          attempts = Math.min(attempts + 1, endpoints.length + maxResends)
+          continue
         }
         failure = Result.isSuccess(attempt)
           ? failureOf(kind, endpoint.url, attempt.success)
@@ -128,14 +154,14 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
         // Each node has its own list of SSH keys.
         if (Result.isFailure(attempt) && attempt.failure.isRefused) continue
         if (!mayGoOn(kind, failure)) break
-        if (failure._tag !== "Overloaded" || i + 1 === endpoints.length) continue
+        if (failure._tag !== "Overloaded" || i + 1 === attempts) continue
         // The next endpoint forwards to the same leader, so an immediate retry would only add to the overload.
         const { retryAfterMs } = failure
         if (retryAfterMs >= deadline - (yield* monotonicMs)) break
         yield* Effect.sleep(retryAfterMs)
       }
       // The next call begins with another endpoint, since this one may hang or be cut off.
-      if (unserved.has(failure._tag)) preferred = (first + 1) % endpoints.length
+      if (unserved.has(failure._tag) && preferred === first) preferred = (first + 1) % endpoints.length
       // An earlier attempt may have taken effect, even if the last one did not.
       return yield* Effect.fail(unknown !== null && failure.applied === "no" ? unknown : failure)
     })

@@ -9,7 +9,8 @@ import {
   type LeaseNotFound,
   type LeaseState,
   Requests,
-  type Revision
+  type Revision,
+  type ServiceError
 } from "@distkv/core/internal/contract"
 import { Duration, Effect, Schema } from "effect"
 import {
@@ -22,7 +23,7 @@ import {
   RevokedJson
 } from "./contract/LeaseWire.ts"
 import type { ClientError } from "./DistKvClient.ts"
-import type { Endpoints } from "./Endpoints.ts"
+import type { Endpoints, Unreachable } from "./Endpoints.ts"
 import { decodeBody, withQuery } from "./Replies.ts"
 
 const json = { "content-type": "application/json" }
@@ -49,6 +50,25 @@ const checkId = (id: number): Effect.Effect<LeaseId, InvalidRequest> => {
   return checked instanceof InvalidRequest ? Effect.fail(checked) : Effect.succeed(checked)
 }
 
+/** `LeaseClient.keepAlive`. It begins `skip` endpoints after the preferred one. */
+export const sendKeepAlive = Effect.fnUntraced(function*(
+  endpoints: Endpoints,
+  ids: ReadonlyArray<LeaseId>,
+  timeout: Duration.Input | undefined,
+  skip = 0
+): Effect.fn.Return<ReadonlyArray<number | null>, ServiceError | Unreachable> {
+  const body = encodeKeepAlive({ ids })
+  // A short lease would end while its holder waits for a stopped node.
+  const graceMs = timeout === undefined ? undefined : Duration.toMillis(timeout) / 2
+  const reply = yield* endpoints.ask("read", timeout, (ms) => ({
+    method: "POST",
+    target: withQuery("/v1/leases/keepalive", { timeout: `${ms}ms` }),
+    headers: json,
+    body
+  }), { graceMs, skip })
+  return (yield* decodeBody("read", RenewedLeasesJson, reply)).leases.map(({ ttl }) => ttl)
+})
+
 export const leaseCalls = (endpoints: Endpoints): LeaseClient =>
   ({
     grant: Effect.fnUntraced(function*(lease: GrantOptions, options: CallOptions = {}) {
@@ -65,18 +85,7 @@ export const leaseCalls = (endpoints: Endpoints): LeaseClient =>
       }))
       return yield* decodeBody("write", LeaseJson, reply)
     }),
-    keepAlive: Effect.fnUntraced(function*(ids: ReadonlyArray<LeaseId>, options: CallOptions = {}) {
-      const body = encodeKeepAlive({ ids })
-      // A short lease would end while its holder waits for a stopped node.
-      const graceMs = options.timeout === undefined ? undefined : Duration.toMillis(options.timeout) / 2
-      const reply = yield* endpoints.ask("read", options.timeout, (ms) => ({
-        method: "POST",
-        target: withQuery("/v1/leases/keepalive", { timeout: `${ms}ms` }),
-        headers: json,
-        body
-      }), graceMs)
-      return (yield* decodeBody("read", RenewedLeasesJson, reply)).leases.map(({ ttl }) => ttl)
-    }),
+    keepAlive: (ids, options) => sendKeepAlive(endpoints, ids, options?.timeout),
     revoke: Effect.fnUntraced(function*(given: number, options: CallOptions = {}) {
       const id = yield* checkId(given)
       const reply = yield* endpoints.ask("write", options.timeout, (ms) => ({

@@ -213,12 +213,12 @@ const make = Effect.fnUntraced(function*(
   const client = overHttp(open)
   const status = Effect.flatMap(Effect.mapError(client.cluster(), asShutdown), toStatus)
   const calls = entryCalls(client)
-  const leases = remoteLeases(client.leases, yield* Clock.Clock)
+  const leases = remoteLeases(open, yield* Clock.Clock)
   return withRecipes({
     ...calls,
     modify: modifyOver(calls, anyBytes),
     leases,
-    lease: leaseOver(leases),
+    lease: leaseOver(leases, Deferred.await(closed)),
     txn: ((txn: Txn, options?: WriteOptions) =>
       checked(
         [txnCommand(txn, anyBytes), deadlineOf("write", options), placeOf(options)],

@@ -3,16 +3,16 @@ import {
   type CallOptions,
   type DistKv,
   InvalidRequest,
-  LeaseQuestions,
+  KeepAliveBatch,
   Requests,
   type ServiceError
 } from "@distkv/core/internal/contract"
 import { type Clock, Effect } from "effect"
-import type { Unreachable } from "./Endpoints.ts"
-import type { LeaseClient } from "./LeaseCalls.ts"
+import type { Endpoints, Unreachable } from "./Endpoints.ts"
+import { leaseCalls, sendKeepAlive } from "./LeaseCalls.ts"
 import { asReadError, asWriteError, orLeaseNotFound } from "./RemoteErrors.ts"
 
-/** A node that does not answer in this time is left for the next one, in milliseconds. */
+/** After this time without an answer, the next node is asked too, in milliseconds. */
 const patienceMs = 1000
 
 /** Makes the call if its options are valid. */
@@ -24,11 +24,12 @@ const checked = <A, E>(
   return timeout instanceof InvalidRequest ? Effect.fail(timeout) : call({ timeout })
 }
 
-export const remoteLeases = (client: LeaseClient, clock: Clock.Clock): DistKv["Service"]["leases"] => {
-  const renewals = new LeaseQuestions({
+export const remoteLeases = (endpoints: Endpoints, clock: Clock.Clock): DistKv["Service"]["leases"] => {
+  const client = leaseCalls(endpoints)
+  const renewals = new KeepAliveBatch({
     now: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
     patience: patienceMs,
-    ask: (leases, timeout) => Effect.mapError(client.keepAlive(leases, { timeout }), asReadError)
+    ask: (leases, timeout, overdue) => Effect.mapError(sendKeepAlive(endpoints, leases, timeout, overdue), asReadError)
   })
   return {
     grant: (lease, options) =>

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers"
 import { type Endpoint, requestTo } from "./connections/Endpoint.ts"
 import { tlsFailureOf } from "./connections/TlsFailures.ts"
 import { errorOf } from "./contract/Problem.ts"
-import { Unreachable } from "./Endpoints.ts"
+import { maxResends, notRead, Unreachable, wasNotRead } from "./Endpoints.ts"
 
 /** The copy of one endpoint. */
 export interface StoreCopy {
@@ -98,7 +98,8 @@ export const askForStream = Effect.fnUntraced(function*(
   let failure: ServiceError | Unreachable = new Unreachable({ message: "there is no endpoint to ask" })
   // A node that is down must not hide what another has said.
   let refusal: ServiceError | undefined
-  for (const endpoint of endpoints) {
+  const line = [...endpoints]
+  for (const endpoint of line) {
     const asked = Effect.tryPromise({
       try: async (signal) => {
         const response = await begin(endpoint, target, AbortSignal.any([signal, abort.signal]), headers)
@@ -114,6 +115,9 @@ export const askForStream = Effect.fnUntraced(function*(
     if (reply._tag === "Failure") failure = reply.failure
     else if (!("text" in reply.success)) {
       return { endpoint: endpoint.url, headers: reply.success.headers, body: reply.success, untilDead: dead }
+    } else if (wasNotRead(reply.success.status, reply.success.text)) {
+      failure = notRead(endpoint.url)
+      if (line.length < endpoints.length + maxResends) line.push(endpoint)
     } else {
       refusal = errorOf(reply.success.text) ?? refusal
       failure = new Unreachable({

@@ -1,8 +1,9 @@
 /** The calls for leases of a remote client. */
 import { type CallOptions, DistKv, type LeaseId } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
-import { Effect, Fiber, Latch } from "effect"
+import { Effect, Fiber, Latch, Queue } from "effect"
 import { TestClock } from "effect/testing"
+import type { ServerResponse } from "node:http"
 import { DistKvClient, RemoteDistKv } from "../src/index.ts"
 import { listening } from "./listening.ts"
 
@@ -37,4 +38,20 @@ it.effect("a keep-alive leaves a stopped node soon enough for a short lease", ()
     yield* TestClock.adjust(400)
     yield* Fiber.join(first)
     assert.deepStrictEqual(yield* keepAlive, [1500])
+  }))
+
+it.effect("a keep-alive asks the next node too, and still takes a late answer of the first", () =>
+  Effect.gen(function*() {
+    const asked = yield* Queue.unbounded<ServerResponse>()
+    const seen: Array<Array<string>> = [[], []]
+    const node = (own: Array<string>) => listening(own, (_, response) => Queue.offerUnsafe(asked, response))
+    const endpoints = yield* Effect.forEach(seen, node)
+    yield* DistKv.use(Effect.fnUntraced(function*({ leases }) {
+      const call = yield* Effect.forkChild(leases.keepAlive(7, { timeout: 10_000 }))
+      const first = yield* Queue.take(asked)
+      yield* TestClock.adjust(1700)
+      yield* Queue.take(asked)
+      first.end('{"leases":[{"id":"7","ttl":1500}]}')
+      assert.deepStrictEqual([yield* Fiber.join(call), seen.map(({ length }) => length)], [{ ttl: 1500 }, [1, 1]])
+    })).pipe(Effect.provide(RemoteDistKv.layer({ endpoints })))
   }))

@@ -1,21 +1,22 @@
 /** `DistKv.lease`, built on the service's own calls, so that nodes and remote clients share it. */
 import { Clock, Deferred, Effect, Fiber, Result } from "effect"
 import type { DistKv, HoldLease, Lease } from "../DistKv.ts"
+import type { ServiceError } from "../DistKvError.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { revokeEventually, type Revoker } from "./Revocation.ts"
 
 type Calls = Pick<DistKv["Service"]["leases"], "grant" | "keepAlive" | "revoke">
 
-/** A lease is kept alive this often in its time to live, … */
+/** A lease is kept alive this often in its time to live. */
 const perTtl = 3
-/** … and each attempt may take this part of it, so that another one can follow, perhaps at another node. */
-const attemptsPerTtl = 6
-/** The pause after a failed attempt, in milliseconds. */
+/** The pause after a failed call, in milliseconds. */
 const pauseMs = 50
-/** How long closing the scope waits for the grant, and for the revocation. The lease ends by itself in any case. */
+/** The longest time that closing the scope waits, in milliseconds. The revocation then goes on in the background. */
 const revokeMs = 2000
 
-export const leaseOver = (calls: Calls): HoldLease =>
+/** `stopped` is that of the service. */
+export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease =>
   Effect.fnUntraced(function*(options, callOptions) {
     const clock = yield* Clock.Clock
     const now = () => monotonicMs(clock)
@@ -23,18 +24,17 @@ export const leaseOver = (calls: Calls): HoldLease =>
     const lost = yield* Deferred.make<void>()
     const revoke = ({ id, ttl }: Lease) => {
       // Once the lease has ended, another caller may have chosen the same id.
-      const mayBeAnothers = options.id !== undefined && now() >= renewed.at + ttl
-      return mayBeAnothers ? Effect.void : calls.revoke(id, { timeout: revokeMs })
+      const isOwn = () => options.id === undefined || now() < renewed.at + ttl
+      const mayRepeat = ({ applied }: ServiceError) => isOwn() && (options.id === undefined || applied === "no")
+      return isOwn() ? revokeEventually({ leases: calls, stopped }, id, { waitMs: revokeMs, mayRepeat }) : Effect.void
     }
     // The grant goes on if the caller is interrupted, so that its lease can be revoked.
     const granting = yield* Effect.acquireRelease(
       Effect.forkDetach(calls.grant(options, callOptions), { startImmediately: true }),
       (granting) =>
         Deferred.succeed(lost, undefined).pipe(
-          Effect.andThen(Effect.timeout(Fiber.join(granting), revokeMs)),
-          Effect.flatMap(revoke),
-          Effect.ignore,
-          Effect.andThen(Fiber.interrupt(granting))
+          Effect.andThen(Effect.forkDetach(Effect.flatMap(Fiber.join(granting), revoke), { startImmediately: true })),
+          Effect.flatMap((revoking) => Effect.timeoutOption(Fiber.await(revoking), revokeMs))
         )
     )
     const lease = yield* Fiber.join(granting)
@@ -59,7 +59,8 @@ const keepAlive = Effect.fnUntraced(function*(
     const at = now()
     const left = deadline - at
     if (left <= 0) return
-    const timeout = Math.min(maxCallMs, Math.max(1, Math.min(left, ttl / attemptsPerTtl)))
+    // Within this time, `keepAlive` makes several attempts.
+    const timeout = Math.min(maxCallMs, Math.max(1, left))
     const called = Effect.result(calls.keepAlive(id, { timeout }))
     // The call may take a little longer than its timeout, and the lease does not.
     const result = yield* Effect.raceFirst(called, Effect.as(Effect.sleep(left), null))

@@ -62,7 +62,7 @@ export const hold = Effect.fnUntraced(function*(
     const place = yield* queues.enter(claim, lease.id, startedAt + timeout)
     const enteredAt = yield* now
     yield* monitor(overdue(() => Math.max(enteredAt, lease.renewedAt) + lease.ttl))
-    yield* queues.turn(claim, place, startedAt + wait)
+    yield* queues.turn(claim, place, startedAt + wait, timeout)
     // The reply that granted the lock may be older than the lease's end.
     while ((yield* now) > lease.renewedAt + lease.ttl / 2) yield* renew(kv, lease)
     return place.own

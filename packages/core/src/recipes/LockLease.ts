@@ -1,18 +1,19 @@
 /**
  * The lease of one contender. Unlike `DistKv.lease`, it tells when it was last renewed, since a holder must stop well
- * before the end; and it retries the revocation, since other callers wait for that.
+ * before the end.
  */
 import { Effect, Result, type Scope } from "effect"
 import type { Lease } from "../DistKv.ts"
 import type { LeaseNotFound, ReadError } from "../DistKvError.ts"
 import type { LockError } from "../DistKvRecipes.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { revokeEventually } from "./Revocation.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
 /** A holder stops after two thirds of the ttl, so this rate lets it outlast an outage of half the ttl. */
 const renewalsPerTtl = 6
 
-/** A release tries for as long as the lease has left, within these bounds. */
+/** A release waits for as long as the lease has left, within these bounds. */
 const leastReleaseMs = 500
 const mostReleaseMs = 5000
 
@@ -34,24 +35,19 @@ export const grantLease = (
   return Effect.acquireRelease(retryUntil(kv, deadline, attempt), (lease) => revoke(kv, lease), { interruptible: true })
 }
 
-const revoke = (kv: Store, { id, renewedAt, ttl }: LockLease): Effect.Effect<void> =>
-  now.pipe(
-    Effect.map((at) => Math.max(at + leastReleaseMs, Math.min(at + mostReleaseMs, renewedAt + ttl))),
-    Effect.flatMap((deadline) => retryUntil(kv, deadline, (timeout) => kv.leases.revoke(id, { timeout }))),
-    Effect.asVoid,
-    Effect.catch((error) =>
-      error._tag === "LeaseNotFound"
-        ? Effect.void
-        : Effect.logWarning(`could not revoke lease ${id}, so its lock stays until it expires: ${error.message}`)
-    )
-  )
+const revoke = Effect.fnUntraced(function*(kv: Store, { id, renewedAt, ttl }: LockLease) {
+  const waitMs = Math.max(leastReleaseMs, Math.min(mostReleaseMs, renewedAt + ttl - (yield* now)))
+  const reason = yield* revokeEventually(kv, id, { waitMs })
+  if (reason !== null) yield* Effect.logWarning(`could not revoke lease ${id}, so its lock may stay: ${reason}`)
+})
 
 /** Renews the lease once, however many attempts that takes. */
 export const renew = Effect.fnUntraced(function*(
   kv: Store,
   lease: LockLease
 ): Effect.fn.Return<void, ReadError | LeaseNotFound> {
-  const timeout = Math.min(maxCallMs, Math.ceil(lease.ttl / 4))
+  // A later answer would be too late for a holder. Within this time, `keepAlive` makes several attempts.
+  const timeout = Math.min(maxCallMs, Math.ceil(lease.ttl / 2))
   while (true) {
     const sentAt = yield* now
     const result = yield* Effect.result(kv.leases.keepAlive(lease.id, { timeout }))

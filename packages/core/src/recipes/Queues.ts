@@ -27,6 +27,9 @@ const listedInTxn = 4
 /** A contender watches its own entry only after this time, so that short holds and waits need no watch. */
 const unwatchedMs = { holder: 250, waiter: 2000 }
 
+/** A short `timeout` for entering the queue must not make every later read fail. */
+const leastReadMs = 5000
+
 export const lockLost = ({ title }: QueueName, reason: string): LockLost =>
   new LockLost({ message: `${title} was lost: ${reason}` })
 
@@ -78,14 +81,19 @@ export class Queues {
     })
   }
 
-  /** Waits until one read shows both that the contender's entry exists and that it holds. */
-  turn(claim: Claim, { own, view }: Place, deadline: number): Effect.Effect<void, ReadError | LockLost | LockTimeout> {
+  /** Waits until one read shows both that the contender's entry exists and that it holds. `timeout` is per read. */
+  turn(
+    claim: Claim,
+    { own, view }: Place,
+    deadline: number,
+    timeout: number
+  ): Effect.Effect<void, ReadError | LockLost | LockTimeout> {
     if (holds(view, own)) return Effect.void
     const expired = Effect.flatMap(
       sleepUntil(() => deadline),
       () => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` })
     )
-    return Effect.raceAllFirst([expired, this.removal(claim, own, "waiter"), this.advance(claim, own, view)])
+    return Effect.raceAllFirst([expired, this.removal(claim, own, "waiter"), this.advance(claim, own, view, timeout)])
   }
 
   /** Fails when the contender's entry is gone. */
@@ -106,7 +114,12 @@ export class Queues {
     )
   }
 
-  private advance(claim: Claim, own: Queued, first: QueueView): Effect.Effect<void, ReadError | LockLost> {
+  private advance(
+    claim: Claim,
+    own: Queued,
+    first: QueueView,
+    timeout: number
+  ): Effect.Effect<void, ReadError | LockLost> {
     const { permits, prefix } = claim
     return Effect.gen({ self: this }, function*() {
       let view = first
@@ -117,7 +130,7 @@ export class Queues {
           ? this.changeOf(view.queue[position - 1]!, view.revision)
           : this.permits.turnOf(prefix, own)
         view = yield* woken.pipe(
-          Effect.flatMap(() => this.read(prefix, permits === 1)),
+          Effect.flatMap(() => this.read(prefix, permits === 1, Math.max(timeout, leastReadMs))),
           Effect.catch((error) => Effect.as(pauseAfter(this.kv, error), view))
         )
       }

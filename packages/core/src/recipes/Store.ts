@@ -29,6 +29,9 @@ const transient: ReadonlySet<ServiceError["_tag"]> = new Set([
   "StorageFailed"
 ])
 
+/** True if a later attempt may succeed. */
+export const isTransient = ({ _tag }: ServiceError): boolean => transient.has(_tag)
+
 const pauseMs = 100
 
 const pauseOf = (error: ServiceError): number =>
@@ -36,7 +39,7 @@ const pauseOf = (error: ServiceError): number =>
 
 /** Pauses before another attempt. Fails with the error if no attempt can succeed. */
 export const pauseAfter = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
-  transient.has(error._tag)
+  isTransient(error)
     ? Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(pauseOf(error)))
     : Effect.fail(error)
 
@@ -53,7 +56,7 @@ export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>
     const error = result.failure
     if (error.applied === "unknown") unknown = error
     // An earlier attempt may have taken effect, even if the last one did not.
-    const reported = transient.has(error._tag) ? unknown ?? error : error
+    const reported = isTransient(error) ? unknown ?? error : error
     if ((yield* now) + pauseOf(error) >= deadline) return yield* Effect.fail(reported)
     yield* Effect.mapError(pauseAfter(kv, error), () => reported)
   }

@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import type { Leases } from "../../src/DistKv.ts"
-import { LeaseNotFound } from "../../src/DistKvError.ts"
+import type { GrantOptions, Leases } from "../../src/DistKv.ts"
+import { LeaseNotFound, NoLeader, OutcomeUnknown, Shutdown, type WriteError } from "../../src/DistKvError.ts"
 import type { LeaseId } from "../../src/domain/Lease.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import { leaseOver } from "../../src/recipes/HeldLease.ts"
@@ -57,6 +57,33 @@ describe("a held lease", () => {
         assert.isTrue(yield* ends(Effect.timeoutOption(hold(lease), 100)))
         assert.deepStrictEqual(revoked, [...expected])
       }
+    }))
+
+  it.effect("is revoked after a grant that takes longer than the wait for it", () =>
+    Effect.gen(function*() {
+      const { hold, revoked } = store(4000)
+      assert.isTrue(yield* ends(Effect.timeoutOption(hold({ ttl: 30_000 }), 100)))
+      assert.deepStrictEqual(revoked, [7])
+    }))
+
+  it.effect("is revoked again after a failure, unless its id was chosen and may be another's by now", () =>
+    Effect.gen(function*() {
+      const [unknown, noLeader] = [new OutcomeUnknown({ message: "" }), new NoLeader({ message: "" })]
+      const attemptsOf = Effect.fnUntraced(function*(options: GrantOptions, errors: ReadonlyArray<WriteError>) {
+        let attempts = 0
+        const hold = leaseOver({
+          grant: () => Effect.succeed(lease),
+          keepAlive: () => Effect.succeed(lease),
+          revoke: () => Effect.suspend(() => Effect.fail(errors[attempts++] ?? new LeaseNotFound({ lease: lease.id })))
+        })
+        assert.isTrue(yield* ends(hold(options)))
+        return attempts
+      })
+      const outage = Array.from({ length: 9 }, () => noLeader)
+      assert.strictEqual(yield* attemptsOf({ ttl: 3000 }, [unknown, ...outage]), 11)
+      assert.strictEqual(yield* attemptsOf({ ttl: 3000 }, [noLeader, new Shutdown()]), 2)
+      assert.strictEqual(yield* attemptsOf(lease, [noLeader, unknown]), 2)
+      assert.strictEqual(yield* attemptsOf(lease, outage), 6)
     }))
 
   it.effect("is not revoked once it is lost, if its id was chosen and may be another's by now", () =>

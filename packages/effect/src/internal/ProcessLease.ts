@@ -5,6 +5,7 @@
  * survives an outage of the whole cluster, and a test's clock may jump.
  */
 import type { DistKv, Lease, LeaseId, ServiceError } from "@distkv/core"
+import { maxCallMs, revokeEventually } from "@distkv/core/internal"
 import { type Duration, Effect, FiberSet, type Scope, Semaphore } from "effect"
 import { untilAvailable } from "./Outages.ts"
 
@@ -15,7 +16,8 @@ export interface ProcessLease {
 }
 
 const renewalsPerTtl = 3
-const maxCallMs = 2000
+/** The longest time that closing the scope waits, in milliseconds. The revocation then goes on in the background. */
+const revokeMs = 2000
 
 /** Closing the scope revokes the lease. */
 export const makeProcessLease = Effect.fnUntraced(function*(
@@ -24,8 +26,9 @@ export const makeProcessLease = Effect.fnUntraced(function*(
 ): Effect.fn.Return<ProcessLease, never, Scope.Scope> {
   let current: LeaseId | null = null
   yield* Effect.addFinalizer(() =>
-    current === null ? Effect.void : kv.leases.revoke(current, { timeout: maxCallMs }).pipe(
-      Effect.catch(({ message }) => Effect.logDebug(`the process's lease is left to expire: ${message}`))
+    current === null ? Effect.void : Effect.flatMap(
+      revokeEventually(kv, current, { waitMs: revokeMs }),
+      (reason) => reason === null ? Effect.void : Effect.logDebug(`could not revoke the process's lease: ${reason}`)
     )
   )
   const fork = yield* FiberSet.makeRuntime()
@@ -37,7 +40,7 @@ export const makeProcessLease = Effect.fnUntraced(function*(
     })
   const keepAlive = ({ id, ttl }: Lease) => {
     const interval = Math.ceil(ttl / renewalsPerTtl)
-    return untilAvailable(kv, kv.leases.keepAlive(id, { timeout: Math.min(interval, maxCallMs) })).pipe(
+    return untilAvailable(kv, kv.leases.keepAlive(id, { timeout: Math.min(ttl, maxCallMs) })).pipe(
       Effect.delay(interval),
       Effect.repeat({ while: () => current === id }),
       Effect.catch(({ message }) => Effect.logWarning(`this process has lost its lease: ${message}`)),

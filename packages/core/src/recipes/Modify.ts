@@ -3,7 +3,7 @@
  *
  * One fiber works on each key that has calls. It applies the waiting calls to the entry in memory, one after the other,
  * and writes the result with a guard on the entry that it started from. Calls that arrive during a write share the next
- * one.
+ * one. Processes that compete for a key take turns.
  */
 import { type Clock, Deferred, Effect } from "effect"
 import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.ts"
@@ -12,10 +12,11 @@ import type { Entry, Key } from "../domain/Entry.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import { invalid, keyOf, timeoutOf } from "../requests/Checks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
-import { KeyWork, type ModifyCall, type StoreCalls, unserved } from "./ModifyQueue.ts"
+import { type ModifyCall, ModifyQueue, type StoreCalls, unserved } from "./ModifyQueue.ts"
+import { Tickets } from "./Tickets.ts"
 
 /** The keys that have calls at present. */
-export type KeysAtWork = Map<Key, KeyWork>
+export type KeysAtWork = Map<Key, ModifyQueue>
 
 /** Makes `modify` for a service. `valueBytes` is the limit for values. */
 export const modifyOver = (
@@ -23,6 +24,7 @@ export const modifyOver = (
   valueBytes: number,
   atWork: KeysAtWork = new Map()
 ): DistKv["Service"]["modify"] => {
+  const tickets = calls.list === undefined ? null : new Tickets(calls.list)
   /** Queues the call, and starts a fiber for its key if there is none. */
   const enter = (key: Key, call: ModifyCall, clock: Clock.Clock): Effect.Effect<unknown> =>
     Effect.uninterruptible(Effect.suspend(() => {
@@ -31,11 +33,11 @@ export const modifyOver = (
         present.add(call)
         return Effect.void
       }
-      const work = new KeyWork(calls, key, valueBytes, clock)
-      work.add(call)
-      atWork.set(key, work)
+      const queue = new ModifyQueue({ calls, tickets, key, valueBytes, clock })
+      queue.add(call)
+      atWork.set(key, queue)
       // Its calls belong to several callers, so it does not end with the one that started it.
-      return Effect.forkDetach(work.run(() => void atWork.delete(key)))
+      return Effect.forkDetach(queue.run(() => void atWork.delete(key)))
     }))
 
   return <A>(
@@ -52,7 +54,7 @@ export const modifyOver = (
       const deadline = monotonicMs(clock) + timeout
       const answer = Deferred.makeUnsafe<ModifyResult<unknown>, Exclude<WriteError, CompareFailed> | LeaseNotFound>()
       const call: ModifyCall = { f, deadline, answer, isTaken: false, isOver: false }
-      // Once the call is taken, the store's own calls end in time, and tell what happened.
+      // Once the call is taken, the store's own calls end in time, and report what happened.
       const untilLate = Effect.flatMap(Effect.sleep(timeout), () => {
         if (call.isTaken) return Effect.never
         // From now on, it must not be taken.

@@ -1,4 +1,4 @@
-/** The work on one key for all `modify` calls of this process. */
+/** Serves all `modify` calls of this process for one key. */
 import { Cause, type Clock, Deferred, Effect, Exit, Random, Result } from "effect"
 import type { DistKv, ModifyResult } from "../DistKv.ts"
 import { type CompareFailed, DeadlineExceeded, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
@@ -8,8 +8,19 @@ import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
 import { changeTogether, type Decision, entryAfter, type Modifier, type NewValue } from "./SharedChange.ts"
+import type { Tickets } from "./Tickets.ts"
+import { Turns } from "./Turns.ts"
 
-export type StoreCalls = Pick<DistKv["Service"], "get" | "set" | "delete">
+/** Without `list`, the process does not take turns with others. */
+export type StoreCalls = Pick<DistKv["Service"], "get" | "set" | "delete"> & Partial<Pick<DistKv["Service"], "list">>
+
+export interface ModifyQueueParts {
+  readonly calls: StoreCalls
+  readonly tickets: Tickets | null
+  readonly key: Key
+  readonly valueBytes: number
+  readonly clock: Clock.Clock
+}
 
 type ModifyError = Exclude<WriteError, CompareFailed> | LeaseNotFound
 
@@ -44,10 +55,10 @@ export const unserved = (): DeadlineExceeded =>
   new DeadlineExceeded({ message: "other changes of the key took until the deadline; nothing was done" })
 
 /** A new entry has nothing to keep. */
-const attachingOf = ({ attached }: NewValue, entry: Entry | null): NewValue["attached"] =>
+const chooseAttachment = ({ attached }: NewValue, entry: Entry | null): NewValue["attached"] =>
   entry === null && attached.keepLease === true ? {} : attached
 
-export class KeyWork {
+export class ModifyQueue {
   private waiting: Array<ModifyCall> = []
   /** Ends the wait for another call. */
   private idle: Deferred.Deferred<void> | null = null
@@ -63,12 +74,14 @@ export class KeyWork {
   private readonly key: Key
   private readonly valueBytes: number
   private readonly clock: Clock.Clock
+  private readonly turns: Turns | null
 
-  constructor(calls: StoreCalls, key: Key, valueBytes: number, clock: Clock.Clock) {
+  constructor({ calls, clock, key, tickets, valueBytes }: ModifyQueueParts) {
     this.calls = calls
     this.key = key
     this.valueBytes = valueBytes
     this.clock = clock
+    this.turns = tickets && new Turns({ calls, tickets, key, now: () => this.now() })
   }
 
   /** Serves calls until none is left, and then calls `end`. */
@@ -83,6 +96,7 @@ export class KeyWork {
           )
           this.taken = this.taken.filter(({ isOver }) => !isOver)
         }
+        if (this.turns !== null) yield* this.turns.end()
         if (this.waiting.length === 0) yield* this.linger()
       }
       end()
@@ -116,39 +130,50 @@ export class KeyWork {
 
   /**
    * Takes the first call, and those that have at least as much time left, but not more than twice as much: a write ends
-   * at the first deadline, and then its outcome may be unknown to all.
+   * at the first deadline, and then its outcome may be unknown to all. Calls that are taken already stay so.
    */
   private take(): void {
     this.waiting = this.waiting.filter(({ isOver }) => !isOver)
-    const [first] = this.waiting
+    const first = this.taken[0] ?? this.waiting[0]
     if (first === undefined) return
     const now = this.now()
     const latest = now + 2 * Math.max(0, first.deadline - now)
     for (const call of this.waiting) call.isTaken = call.deadline >= first.deadline && call.deadline <= latest
     first.isTaken = true
-    this.taken = this.waiting.filter(({ isTaken }) => isTaken)
+    this.taken = [...this.taken, ...this.waiting.filter(({ isTaken }) => isTaken)]
     this.waiting = this.waiting.filter(({ isTaken }) => !isTaken)
     if (this.known !== null) this.known = { ...this.known, isConfirmed: false }
   }
 
   /** Makes one call of the store, and answers the calls that it decides. */
   private attempt(): Effect.Effect<void> {
-    const { key, known, taken, valueBytes } = this
+    const { key, known, taken, turns, valueBytes } = this
     const now = this.now()
     const late = taken.filter(({ deadline }) => deadline <= now)
     if (late.length > 0) return Effect.sync(() => this.fail(Cause.fail(unserved()), late))
     const until = taken.reduce((least, { deadline }) => Math.min(least, deadline), Infinity)
-    if (known === null) return this.read("stale", until)
+    turns?.serveUntil(until)
+    if (known === null) return turns?.checkDuring(this.read("stale", until)) ?? this.read("stale", until)
     const { change, decisions } = changeTogether(taken, key, known.entry, valueBytes)
-    if (change !== null) return this.write(change, decisions, known, until)
+    if (change !== null) {
+      const write = Effect.suspend(() => this.write(change, decisions, known, until))
+      return turns?.writeOrWait(write, () => this.startOver()) ?? write
+    }
     // Another process may have changed the entry, so a decision to do nothing holds only for a confirmed one.
     if (!known.isConfirmed) return this.read("linearizable", until)
     return Effect.sync(() => this.succeed(decisions, known.revision))
   }
 
+  /** After a wait, the entry is read again, and the calls that came meanwhile share the turn. */
+  private startOver(): void {
+    this.known = null
+    this.take()
+  }
+
   private read(consistency: "stale" | "linearizable", until: number): Effect.Effect<void> {
     const isConfirmed = consistency === "linearizable"
-    return Effect.match(this.calls.get(this.key, { consistency, timeout: this.timeout(until) }), {
+    const options = { consistency, minRevision: this.turns?.revision, timeout: this.timeout(until) }
+    return Effect.match(this.calls.get(this.key, options), {
       onSuccess: ({ createRevision, key, leaseId, modRevision, revision, ttl, value, version }) => {
         const entry = withTtl<Entry>({ key, value, createRevision, modRevision, version, leaseId }, ttl)
         this.known = { entry, revision, isConfirmed }
@@ -166,31 +191,34 @@ export class KeyWork {
     { entry }: Known,
     until: number
   ): Effect.Effect<void> {
-    const { calls, key } = this
+    const { calls, key, turns } = this
     const began = this.now()
     const options = { ifRevision: entry?.modRevision ?? 0, timeout: this.timeout(until) }
     const call: Effect.Effect<{ readonly revision: Revision }, WriteError | LeaseNotFound> = change === "delete"
       ? calls.delete(key, options)
-      : calls.set(key, change.value, { ...options, ...attachingOf(change, entry) })
+      : calls.set(key, change.value, { ...options, ...chooseAttachment(change, entry) })
     return Effect.gen({ self: this }, function*() {
       const written = yield* Effect.result(call)
       this.writeMs = this.now() - began
+      turns?.noteWrite(this.writeMs)
       if (Result.isSuccess(written)) {
         const { revision } = written.success
         const after = change === "delete" ? null : entryAfter(key, entry, change, revision)
         this.known = { entry: after, revision, isConfirmed: true }
         this.failures = 0
         this.succeed(decisions, revision)
+        if (turns !== null) yield* turns.end()
       } else if (written.failure._tag === "CompareFailed") {
         const { current, revision } = written.failure
         this.failures++
+        if (turns !== null) yield* turns.enterIfLate()
         // Over HTTP, an empty value may stand for a large one.
         const isComplete = current === null || current.value.length > 0
         this.known = isComplete ? { entry: current, revision, isConfirmed: true } : null
         if (!isComplete) yield* this.read("linearizable", until)
       } else {
         const changing = decisions.filter((decision) => decision.change !== null).map(({ call }) => call)
-        // What the store finds invalid is the value of the last one.
+        // Only the last call's value and lease reached the store.
         const { _tag } = written.failure
         const isInvalid = _tag === "InvalidRequest" || _tag === "LeaseNotFound"
         return this.refuse(written.failure, isInvalid ? changing.slice(-1) : changing, until)
@@ -200,12 +228,12 @@ export class KeyWork {
   }
 
   /**
-   * Leaves other processes a chance. The leader's own calls would otherwise always be faster than theirs. The wait is
-   * random, and longer after several failures.
+   * Leaves a gap for nearby processes, so that they need no ticket, and for those of older versions, which take none.
+   * The wait is random, and longer after several failures.
    */
   private pause(until: number): Effect.Effect<void> {
     const most = Math.min((2 + this.failures) * this.writeMs, maxPauseMs, (until - this.now()) / 2)
-    if (most <= 0) return Effect.void
+    if (most <= 0 || this.turns?.isActive === true) return Effect.void
     // After failures, the entry will probably have changed again.
     if (this.failures > 0) this.known = null
     return Effect.flatMap(Random.nextBetween(0, most), (ms) => Effect.sleep(ms))

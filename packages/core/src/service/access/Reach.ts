@@ -3,6 +3,7 @@ import { InvalidRequest } from "../../DistKvError.ts"
 import { compareKeys } from "../../domain/Entry.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type AccessRole, hasRole, type Rights } from "../../domain/Rights.ts"
+import { ticketsPrefix } from "../../recipes/Tickets.ts"
 import { answered } from "../../requests/Answers.ts"
 import { invalid } from "../../requests/Checks.ts"
 import type { Op, Txn } from "../../Txn.ts"
@@ -28,9 +29,15 @@ export const denyRole = ({ name, role }: Rights, needed: AccessRole): Denial =>
 const outside = ({ name, prefixes }: Rights, what: string): InvalidRequest =>
   forbidden(`${what} is not within a prefix of ${name}: ${prefixes.map((one) => JSON.stringify(one)).join(", ")}`)
 
+/** Rights on keys include the tickets that `modify` takes for them. */
+const reachesTickets = ({ prefixes }: Rights, range: Selection): boolean =>
+  prefixes.some((prefix) => isInside(ticketsPrefix + prefix, range))
+
 export const denyKey = (rights: Rights, key: string): Denial => {
   for (const prefix of rights.prefixes) if (key.startsWith(prefix)) return null
-  return rights.prefixes.length === 0 ? null : outside(rights, `the key ${JSON.stringify(key)}`)
+  return rights.prefixes.length === 0 || reachesTickets(rights, { key })
+    ? null
+    : outside(rights, `the key ${JSON.stringify(key)}`)
 }
 
 export const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyKey(rights, key)
@@ -45,7 +52,8 @@ const isInside = (allowed: string, { all, from, key, prefix, to }: Selection): b
 }
 
 export const denyRange = (rights: Rights, range: Selection): Denial =>
-  rights.prefixes.length === 0 || rights.prefixes.some((prefix) => isInside(prefix, range))
+  rights.prefixes.length === 0 || rights.prefixes.some((prefix) => isInside(prefix, range)) ||
+    reachesTickets(rights, range)
     ? null
     : outside(rights, "the range")
 

@@ -2,6 +2,7 @@
 import type { Command, CommandOf, Outcome } from "../../domain/Command.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import { sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
+import { ticketsPrefix } from "../../recipes/Tickets.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 
 const noOp: Command = { _tag: "NoOp" }
@@ -41,8 +42,8 @@ export class AppliedHistory {
     const isExecuted = this.isFirst(entry, outcome)
     const command = isExecuted ? decodeCommand(entry.record) : noOp
     this.commands.push({ index: entry.index, isExecuted, command, outcome })
-    // The values of `LeaseClient.ts` and `LockClient.ts` are in no history of calls.
-    if ("key" in command && command.key.startsWith("l/")) return
+    // The values of `LeaseClient.ts` and `LockClient.ts`, and the tickets of `modify`, are in no history of calls.
+    if ("key" in command && (command.key.startsWith("l/") || command.key.startsWith(ticketsPrefix))) return
     if ("key" in command && command.key.startsWith("t/")) this.noteMarks(command, outcome, entry.index)
     else if (command._tag === "Put") this.noteValue(textOf(command.value), entry.index)
     if (command._tag === "GuardedTxn" && outcome._tag === "TxnDone") {

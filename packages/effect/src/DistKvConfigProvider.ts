@@ -3,7 +3,9 @@
  * copy in this process, which a watch keeps current.
  */
 import { DistKv, type LiveMap, type LiveMapState, type ReadError } from "@distkv/core"
-import { type Config, ConfigProvider, Effect, type Layer, Schema, type Scope, Stream } from "effect"
+import { type Config, ConfigProvider, Effect, type Layer, Result, Schema, type Scope, Stream } from "effect"
+import { isUtf8 } from "node:buffer"
+import { earlierEntries } from "./internal/EarlierEntries.ts"
 import type { PrefixOption } from "./internal/Keys.ts"
 
 /** The options of the provider. */
@@ -36,9 +38,14 @@ const nodeOf = (value: string | undefined, names: ReadonlySet<string> | undefine
   return isArray ? ConfigProvider.makeArray(names.size, value) : ConfigProvider.makeRecord(names, value)
 }
 
+interface Texts {
+  readonly values: ReadonlyMap<string, string>
+  readonly invalid: ReadonlyMap<string, { readonly message: string }>
+}
+
 /** A provider for the entries at one revision. */
 const providerAt = (
-  { invalid, values }: LiveMapState<string>,
+  { invalid, values }: Texts,
   { prefix = defaultPrefix, preserveEmptyStrings = false }: Options
 ): ConfigProvider.ConfigProvider => {
   const folders = foldersOf(prefix, [...values.keys(), ...invalid.keys()])
@@ -71,26 +78,45 @@ export const make = (
 /** Replaces the current `ConfigProvider`. Default prefix: `config/`. */
 export const layer = (options?: Options): Layer.Layer<never, ReadError, DistKv> => ConfigProvider.layer(make(options))
 
+const utf8 = new TextDecoder("utf-8", { fatal: true })
+
+const decodeAll = (entries: ReadonlyMap<string, Uint8Array>): Texts => {
+  const texts = { values: new Map<string, string>(), invalid: new Map<string, { readonly message: string }>() }
+  for (const [key, bytes] of entries) {
+    if (isUtf8(bytes)) texts.values.set(key, utf8.decode(bytes))
+    else texts.invalid.set(key, { message: "the value is not valid UTF-8" })
+  }
+  return texts
+}
+
+/** The newest valid value before `revision`, if the history has one. */
+const findEarlier = <A>(config: Config.Config<A>, options: Options, revision: number) =>
+  DistKv.use((kv) =>
+    earlierEntries(kv, options.prefix ?? defaultPrefix, revision).pipe(
+      Stream.filterMapEffect((entries) => Effect.result(config.parse(providerAt(decodeAll(entries), options)))),
+      Stream.take(1),
+      Stream.runCollect
+    )
+  )
+
 /**
  * The value of a `Config`, then each new one; a slow consumer skips to the latest. Each value is read at one revision.
- * The stream fails if the first value is invalid. Later invalid values are logged and skipped.
+ * Invalid values are logged and skipped. If the first one is invalid, the stream starts from the newest valid one in
+ * the history, and fails if there is none.
  */
 export const changes = <A>(
   config: Config.Config<A>,
   options: Options = {}
 ): Stream.Stream<A, Config.ConfigError | ReadError, DistKv> =>
   Stream.unwrap(Effect.map(copyOf(options), (copy) => copy.changes)).pipe(
-    Stream.mapEffect((state, index) =>
-      config.parse(providerAt(state, options)).pipe(
-        Effect.map((value): ReadonlyArray<A> => [value]),
-        Effect.catch((error) =>
-          index === 0 ? Effect.fail(error) : Effect.as(
-            Effect.logWarning(`ignoring the configuration of revision ${state.revision}`, error),
-            []
-          )
-        )
-      )
-    ),
+    Stream.mapEffect(Effect.fnUntraced(function*(state, index) {
+      const parsed = yield* Effect.result(config.parse(providerAt(state, options)))
+      if (Result.isSuccess(parsed)) return [parsed.success]
+      const earlier = index === 0 ? yield* findEarlier(config, options, state.revision) : []
+      if (index === 0 && earlier.length === 0) return yield* Effect.fail(parsed.failure)
+      yield* Effect.logWarning(`ignoring the configuration of revision ${state.revision}`, parsed.failure)
+      return earlier
+    })),
     Stream.flattenIterable,
     Stream.changes
   )

@@ -89,4 +89,20 @@ describe.each(stores())("the ConfigProvider on $name", (store) => {
       yield* write(other, prefix, { min: "3", max: "4" })
       assert.deepStrictEqual(yield* Queue.take(values), { min: 3, max: 4 })
     }))
+
+  it.live("starts a stream of an invalid Config from the newest valid value", () =>
+    Effect.gen(function*() {
+      const [kv] = yield* connect(store)
+      const prefix = freshPrefix()
+      const pool = Config.all({ min: Config.Int("min"), max: Config.Int("max") })
+      const { revision } = yield* kv.setMany([[`${prefix}min`, "1"], [`${prefix}max`, "2"]])
+      yield* kv.compact(revision)
+      yield* write(kv, prefix, { max: "3" })
+      yield* kv.delete(`${prefix}max`)
+      yield* write(kv, prefix, { min: "few" })
+      yield* kv.set(`${freshPrefix()}unrelated`, "")
+      const first = Stream.runCollect(Stream.take(DistKvConfigProvider.changes(pool, { prefix }), 1))
+      const values = yield* first.pipe(Effect.provideService(DistKv, kv), Effect.provide(Logger.layer([])))
+      assert.deepStrictEqual(values, [{ min: 1, max: 3 }])
+    }))
 })

@@ -1,6 +1,6 @@
 /** `live` and `liveMap`. */
-import { Deferred, Effect, Option, type Result, Schema, type Scope, Stream } from "effect"
-import type { WatchRange } from "../DistKv.ts"
+import { Deferred, Effect, Option, Result, Schema, type Scope, Stream } from "effect"
+import type { DistKv, WatchRange } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
 import type { LiveMapState, LiveOptions, LiveValueState, Recipes } from "../DistKvRecipes.ts"
 import type { Entry } from "../domain/Entry.ts"
@@ -8,11 +8,14 @@ import { checkOptions, millisWithin, refuse } from "./Arguments.ts"
 import { follow, type Update } from "./Follow.ts"
 import { inOwnScope } from "./Hold.ts"
 import { LiveCopy } from "./LiveCopy.ts"
-import { now, sleepUntil, type Store } from "./Store.ts"
+import { findEarlierValue } from "./LiveHistory.ts"
+import { now, pauseAfter, sleepUntil, type Store } from "./Store.ts"
+
+type LiveStore = Store & Pick<DistKv["Service"], "get">
 
 const utf8 = new TextDecoder("utf-8", { fatal: true })
 
-const decoderOf = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format: "json" | "text") => {
+const makeDecoder = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format: "json" | "text") => {
   const decode = Schema.decodeUnknownEffect(
     format === "json" ? Schema.fromJsonString(Schema.toCodecJson(schema)) : schema
   )
@@ -27,7 +30,7 @@ const decoderOf = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format: "
 
 /** Returns once the copy has the present entries. */
 const open = Effect.fnUntraced(function*<A, R>(
-  kv: Store,
+  kv: LiveStore,
   range: WatchRange,
   schema: Schema.Codec<A, unknown, R, unknown>,
   options: LiveOptions = {}
@@ -38,15 +41,25 @@ const open = Effect.fnUntraced(function*<A, R>(
   if (format !== "json" && format !== "text") return yield* refuse('format must be "json" or "text"')
   const silence = yield* millisWithin(staleAfter, 100, 3_600_000, "staleAfter must be from 100 milliseconds to 1 hour")
   const progress = Math.floor(silence / 3)
-  const decode = decoderOf(schema, format)
+  const decode = makeDecoder(schema, format)
   const copy = new LiveCopy<A>()
   const ready = yield* Deferred.make<void, ReadError>()
   let heardAt = yield* now
 
+  // Like the watch, this fails only at the start, and later outlasts outages.
+  const recall = (entry: Entry): Effect.Effect<ReadonlyArray<readonly [string, A]>, ReadError, R> =>
+    findEarlierValue(kv.get, entry, decode).pipe(
+      Effect.map((found) => Option.toArray(found).map((value) => [entry.key, value] as const)),
+      Effect.catch((error) =>
+        Deferred.isDoneUnsafe(ready) ? Effect.flatMap(pauseAfter(kv, error), () => recall(entry)) : Effect.fail(error)
+      )
+    )
   const take = Effect.fnUntraced(function*(update: Update) {
     const decoded = yield* Effect.forEach(update.entries, decode)
+    const invalid = update.isReset ? update.entries.filter((_, place) => Result.isFailure(decoded[place]!)) : []
+    const earlier = invalid.length === 0 ? [] : yield* Effect.forEach(invalid, recall, { concurrency: 16 })
     heardAt = yield* now
-    copy.apply(update, decoded)
+    copy.apply(update, decoded, earlier.flat())
     yield* Deferred.succeed(ready, undefined)
   })
   // A node reports progress only while it is in contact with a leader.
@@ -70,18 +83,18 @@ const open = Effect.fnUntraced(function*<A, R>(
 const lookUp = <A>(map: ReadonlyMap<string, A>, key: string): Option.Option<A> =>
   map.has(key) ? Option.some(map.get(key) as A) : Option.none()
 
-const stateOf = <A>(key: string, { invalid, values, ...status }: LiveMapState<A>): LiveValueState<A> => ({
+const selectKey = <A>(key: string, { invalid, values, ...status }: LiveMapState<A>): LiveValueState<A> => ({
   ...status,
   value: lookUp(values, key),
   invalid: lookUp(invalid, key)
 })
 
-export const liveOver = (kv: Store): Pick<Recipes, "live" | "liveMap"> => ({
+export const liveOver = (kv: LiveStore): Pick<Recipes, "live" | "liveMap"> => ({
   live: (key, schema, options) =>
     Effect.map(open(kv, { key }, schema, options), (copy) => ({
       get: Effect.sync(() => lookUp(copy.values, key)),
-      state: Effect.sync(() => stateOf(key, copy.state())),
-      changes: Stream.map(copy.changes(), (state) => stateOf(key, state))
+      state: Effect.sync(() => selectKey(key, copy.state())),
+      changes: Stream.map(copy.changes(), (state) => selectKey(key, state))
     })),
   liveMap: (prefix, schema, options) =>
     Effect.map(open(kv, { prefix }, schema, options), (copy) => ({

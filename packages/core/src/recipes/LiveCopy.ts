@@ -32,8 +32,15 @@ export class LiveCopy<A> {
     }))
   }
 
-  /** Applies a whole update. `decoded` has the value or the error message of each of its entries. */
-  apply({ deleted, entries, isReset, revision }: Update, decoded: ReadonlyArray<Result.Result<A, string>>): void {
+  /**
+   * Applies a whole update. `decoded` has the value or the error message of each of its entries, and `earlier` has
+   * values from the history for those that do not decode.
+   */
+  apply(
+    { deleted, entries, isReset, revision }: Update,
+    decoded: ReadonlyArray<Result.Result<A, string>>,
+    earlier: ReadonlyArray<readonly [key: string, value: A]>
+  ): void {
     if (!isReset && entries.length + deleted.length === 0 && this.hasLeader) return
     if (isReset) {
       const present = new Map<string, Revision>(entries.map(({ createRevision, key }) => [key, createRevision]))
@@ -47,6 +54,7 @@ export class LiveCopy<A> {
       if (Result.isSuccess(result)) this.values.set(key, result.success)
       else this.invalid.set(key, { revision: modRevision, message: result.failure })
     })
+    for (const [key, value] of earlier) this.values.set(key, value)
     this.revision = revision
     this.hasLeader = true
     this.publish()

@@ -174,6 +174,28 @@ describe("a live map", () => {
     assert.deepStrictEqual(seen, [true, false, true])
   })
 
+  it("starts from the newest values in the history that decode, but not from before a delete or a cut", () => {
+    const { atLeader, cluster, follower, kv, leader } = started()
+    const write = (key: string, ...values: ReadonlyArray<string | null>) => {
+      for (const value of values) {
+        cluster.call<unknown, unknown>(leader, value === null ? atLeader.delete(key) : set(key, value))
+      }
+    }
+    write("cut", "1", "x")
+    write("old", "2")
+    cluster.call(leader, atLeader.compact(cluster.call(leader, set("valid", "3")).revision))
+    write("old", "x")
+    write("spoiled", "4", "5", "x", "y")
+    write("deleted", "6", null, "x")
+    write("never", "x", "y")
+    const { invalid, values } = cluster.call(
+      follower,
+      Effect.flatMap(kept(kv.liveMap("", Schema.Int)), (it) => it.state)
+    )
+    assert.deepStrictEqual(Object.fromEntries(values), { old: 2, spoiled: 5, valid: 3 })
+    assert.deepStrictEqual([...invalid.keys()], ["cut", "deleted", "never", "old", "spoiled"])
+  })
+
   it("starts over when its history was cut", () => {
     const { atLeader, cluster, follower, kv, leader } = started()
     const { gate, slow } = lagging(kv)

@@ -32,6 +32,8 @@ export const distKvLiveLaws: ReadonlyArray<DistKvLaw> = [
       yield* expectEqual("kept", Option.getOrNull(value), { limit: 1 })
       yield* expectEqual("reported", Option.getOrNull(invalid)?.revision, revision)
     }
+    const later = yield* Effect.flatMap(kv.live("c", Schema.Struct({ limit: Schema.Int })), ({ state }) => state)
+    yield* expectEqual("a later start", [Option.getOrNull(later.value), later.invalid._tag], [{ limit: 1 }, "Some"])
     const { invalid, value } = yield* after(live, kv.set("c", '\ufeff{"limit":2}\r\n'))
     yield* expectEqual("corrected", [Option.getOrNull(value), Option.isSome(invalid)], [{ limit: 2 }, false])
     yield* expectEqual("deleted", Option.isNone((yield* after(live, kv.delete("c"))).value), true)

@@ -3,6 +3,7 @@ import { type AccessRole, DistKv, DistKvLayer } from "@distkv/core"
 import { Effect, Layer, Logger, Redacted, type Scope } from "effect"
 import { DistKvClient } from "../../src/client.ts"
 import { HttpServer, type HttpServerOptions } from "../../src/http/HttpServer.ts"
+import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
 
 export const operator = "dkv_operator_for_tests"
 
@@ -56,7 +57,7 @@ export type Guarded = Effect.Success<typeof guarded>
 
 export const onGuarded = (
   body: (node: Guarded) => Generator<Effect.Effect<unknown, unknown, Scope.Scope>, void, never>,
-  options: HttpServerOptions = {}
+  options: HttpServerOptions & HttpListenerOptions = {}
 ): Effect.Effect<void, unknown> =>
   Effect.scoped(Effect.flatMap(guarded, (node) => Effect.gen(() => body(node)))).pipe(Effect.provide(
     HttpServer.layerBound({ port: 0, drainTimeout: 0, operatorToken: Redacted.make(operator), ...options }).pipe(

@@ -1,0 +1,117 @@
+/**
+ * For each route of the table, a token with the role `read` and a caller without a token misuse the leader of three real
+ * nodes. Meanwhile another token is served and the operator revokes the first. The term stays, and so does the memory.
+ *
+ * `DISTKV_MISUSE=full` makes the floods 20 times larger, and takes about a quarter of an hour.
+ */
+import { assert, it } from "@effect/vitest"
+import { Context, Effect, Layer } from "effect"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { resources } from "../../src/http/routes/RouteTable.ts"
+import { send, type Sent } from "../access/Guarded.ts"
+import { samples } from "../access/Samples.ts"
+import { startCluster } from "../process/TestCluster.ts"
+import { eventually, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
+import { burstsFor, flood, type Size } from "./Flood.ts"
+
+const MiB = 1024 * 1024
+const isFull = process.env["DISTKV_MISUSE"] === "full"
+const size: Size = isFull ? { connections: 32, pipelined: 40 } : { connections: 4, pipelined: 16 }
+const limitMiB = 32
+/** The bound of `docs/NETWORK.md`. */
+const boundBytes = (512 + 2 * limitMiB + 4 * limitMiB) * MiB
+const flags = [
+  ["--http-body-memory", `${limitMiB}MiB`, "--http-reply-memory", `${limitMiB}MiB`],
+  // The usual test must also pass on a busy machine.
+  ["--election-timeout", isFull ? "1s" : "3s", "--heartbeat", "100ms"]
+].flat()
+
+const large = "x".repeat(MiB - 2)
+
+const makeLeader = Effect.gen(function*() {
+  const cluster = yield* startCluster(yield* temporaryDirectory, ["a", "b", "c"], { flags })
+  const id = yield* cluster.leader
+  const url = cluster.nodes.get(id)!.ready.http
+  const operator = readFileSync(join(cluster.dirOf(id), "operator.token"), "utf8").trim()
+  const ask = (token: string, line: string, sent?: Sent) =>
+    Effect.tap(
+      send(url, token, line, sent),
+      ({ status, text }) => Effect.sync(() => assert.strictEqual(status, 200, `${line}: ${text.slice(0, 300)}`))
+    )
+  const create = (name: string, role: string, prefixes: ReadonlyArray<string>) =>
+    Effect.map(
+      ask(operator, "POST /v1/tokens", { body: { name, role, prefixes } }),
+      ({ text }): string => JSON.parse(text).token
+    )
+  const metrics = Effect.map(ask(operator, "GET /metrics"), ({ text }) => (name: string): number => {
+    const found = new RegExp(`^${name} (.+)$`, "m").exec(text)
+    return found === null ? assert.fail(`there is no metric ${name}`) : Number(found[1])
+  })
+  yield* ask(operator, "POST /v1/leases", { body: { id: "1", ttl: "1h" } })
+  for (const key of ["in/k", "out/k", "election/in/1?lease=1", "lock/in/1?lease=1"]) {
+    yield* ask(operator, `PUT /v1/kv/${key}`, { body: large })
+  }
+  const term = Effect.map(ask(operator, "GET /v1/whoami"), ({ headers }) => headers.get("distkv-term"))
+  const other = yield* create("other", "write", ["out/"])
+  return { ask, create, metrics, operator, other, term, firstTerm: yield* term, port: Number(new URL(url).port) }
+})
+
+class Leader extends Context.Service<Leader, Effect.Success<typeof makeLeader>>()("test/Leader") {}
+
+/** A large read, a write, a list and a watch, each within the default timeout. */
+const serveOther = Leader.use(({ ask, other }) =>
+  Effect.all([
+    Effect.map(ask(other, "GET /v1/kv/out/k"), ({ text }) => assert.lengthOf(text, MiB)),
+    ask(other, "PUT /v1/kv/out/written", { body: "v" }),
+    ask(other, "GET /v1/kv?prefix=out/w"),
+    ask(other, "GET /v1/watch?key=out/written&initial=true")
+  ], { concurrency: "unbounded", discard: true })
+)
+
+const checkMemory = Leader.use(({ metrics }) =>
+  Effect.map(metrics, (metric) => {
+    assert.isAtMost(metric("distkv_http_body_bytes"), limitMiB * MiB * 3 / 4)
+    assert.isAtMost(metric("distkv_http_reply_bytes"), 2 * limitMiB * MiB * 3 / 4)
+    assert.isAtMost(metric("process_resident_memory_bytes"), boundBytes)
+  })
+)
+
+const untilZero = (...names: ReadonlyArray<string>) =>
+  Leader.use(({ metrics }) =>
+    eventually(
+      `${names.join(", ")} are 0`,
+      patience,
+      // The request for the metrics is in flight itself.
+      Effect.map(
+        metrics,
+        (metric) => names.every((name) => metric(name) === (name.endsWith("in_flight") ? 1 : 0)) || undefined
+      )
+    )
+  )
+
+const routes = [...resources].flatMap(([path, { routes }]) =>
+  [...routes].filter(([method]) => method !== "HEAD").map(([method, route]) => ({ line: `${method} ${path}`, route }))
+)
+
+it.layer(Layer.effect(Leader, makeLeader), { excludeTestServices: true, timeout: testLimitMs })(
+  "others are served while one caller misuses",
+  (it) =>
+    routes.forEach(({ line, route }, i) =>
+      it.effect(line, () =>
+        Effect.gen(function*() {
+          const { ask, create, firstTerm, operator, port, term } = yield* Leader
+          const reader = yield* create(`reader-${i}`, "read", ["in/", "lock/in/", "election/in/"])
+          yield* Effect.scoped(Effect.gen(function*() {
+            const bursts = [reader, null].flatMap((token) => burstsFor(line, route, samples[line]!, token, size))
+            yield* flood(port, bursts, size)
+            for (let round = 0; round < (isFull ? 20 : 2); round++) yield* Effect.andThen(serveOther, checkMemory)
+            yield* ask(operator, `DELETE /v1/tokens/reader-${i}`)
+            yield* untilZero("distkv_watches")
+            yield* checkMemory
+          }))
+          yield* untilZero("distkv_http_requests_in_flight", "distkv_http_body_bytes", "distkv_http_reply_bytes")
+          assert.strictEqual(yield* term, firstTerm)
+        }), testLimitMs)
+    )
+)

@@ -27,10 +27,13 @@ const flags = [
   ["--election-timeout", isFull ? "1s" : "3s", "--heartbeat", "100ms"]
 ].flat()
 
+/** On a large machine, V8 would let gigabytes of garbage gather. With this, the node ends if it really holds too much. */
+const env = { NODE_OPTIONS: "--max-old-space-size=256 --max-semi-space-size=16" }
+
 const large = "x".repeat(MiB - 2)
 
 const makeLeader = Effect.gen(function*() {
-  const cluster = yield* startCluster(yield* temporaryDirectory, ["a", "b", "c"], { flags })
+  const cluster = yield* startCluster(yield* temporaryDirectory, ["a", "b", "c"], { env, flags })
   const id = yield* cluster.leader
   const url = cluster.nodes.get(id)!.ready.http
   const operator = readFileSync(join(cluster.dirOf(id), "operator.token"), "utf8").trim()

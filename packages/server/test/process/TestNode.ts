@@ -160,7 +160,7 @@ export const startNode = Effect.fnUntraced(function*(
   const readyFile = path.join(dir, "ready.json")
   const drawn = [...flags.includes("--raft") ? [] : ["--raft", "127.0.0.1:0"], "--http", "127.0.0.1:0"]
   const program = yield* spawnProgram(
-    prepareStart(dir, readyFile, [...drawn, ...timing, ...flags]),
+    prepareStart(dir, readyFile, [...drawn, ...flags.includes("--election-timeout") ? [] : timing, ...flags]),
     { ...options, cwd: path.dirname(dir) }
   )
   const listens = Effect.tryPromise({

@@ -1,5 +1,5 @@
 /** Tries the limits of HTTP just below and above, then fills them all at once, on a node with capped memory. */
-import { parseHostPort } from "@distkv/core"
+import { parseHostPort } from "@distkv/core/internal"
 import { end, isAlive, pidOf } from "@distkv/harness"
 import { SshTunnels } from "@distkv/transport-ssh"
 import { Effect } from "effect"

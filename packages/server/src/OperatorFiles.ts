@@ -1,5 +1,6 @@
 /** The files in a data directory with which its owner reaches the running node, whatever tokens the cluster has. */
-import { formatHostPort, type HostPort } from "@distkv/core/internal"
+import type { HostPort } from "@distkv/core"
+import { formatHostPort } from "@distkv/core/internal"
 import { replaceFile } from "@distkv/files"
 import { Effect, Redacted } from "effect"
 import { rm } from "node:fs/promises"

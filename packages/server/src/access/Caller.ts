@@ -1,5 +1,5 @@
 /** One credential, for as long as it is valid on this server. */
-import type { Via } from "@distkv/client/contract"
+import type { Via } from "@distkv/client/internal"
 import { type AccessRole, type InvalidRequest, Overloaded, type Rights, Unauthorized } from "@distkv/core"
 import { type Backend, denyRole, type LeasedQueues, leasedQueues } from "@distkv/core/internal"
 import { Effect } from "effect"

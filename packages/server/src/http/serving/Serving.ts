@@ -1,5 +1,5 @@
 /** The state that the parts of an HTTP server share, and the view of it that a route gets for its caller. */
-import type { EncryptionJson } from "@distkv/client/contract"
+import type { EncryptionJson } from "@distkv/client/internal"
 import type { DistKv } from "@distkv/core"
 import type { Backend, Run } from "@distkv/core/internal"
 import type { Effect } from "effect"

@@ -73,7 +73,7 @@ export class RoundAudit {
       await until(
         `the watcher of ${id} sees revision ${revision}`,
         limitMs,
-        () => watchAudit.lastRevision(id) >= revision || watchAudit.hasEnded(id) || undefined
+        () => watchAudit.lastRevision(id) >= revision || undefined
       )
     }
   }

@@ -19,7 +19,7 @@ const write = (revision: number, value = `v${revision}`): Call => ({
 
 const seen = (...nodes: ReadonlyArray<ReadonlyArray<SeenRevision>>): WatchAudit => {
   const watched = new WatchAudit()
-  nodes.forEach((revisions, index) => watched.record(`n${index + 1}`, { after: 4, revisions }))
+  nodes.forEach((revisions, index) => watched.record(`n${index + 1}`, { started: { after: 4, at: 0 }, revisions }))
   return watched
 }
 
@@ -33,6 +33,16 @@ describe("the watch audit", () => {
   it("finds a gap and a repeated revision", () => {
     assert.deepStrictEqual(seen([set(5), set(7)]).check([]), ["the watcher of n1 saw revision 7 after 5"])
     assert.deepStrictEqual(seen([set(5), set(5)]).check([]), ["the watcher of n1 saw revision 5 after 5"])
+  })
+
+  it("lets a watcher skip only revisions that are old enough to be compacted", () => {
+    const skipAfter = (seconds: number) => {
+      const watched = seen([set(5), set(6), set(7)], [set(5)])
+      watched.record("n2", { started: { after: 6, at: seconds * 1e6 }, revisions: [set(7)] })
+      return watched.check([write(6)])
+    }
+    assert.deepStrictEqual(skipAfter(61), [])
+    assert.deepStrictEqual(skipAfter(5), ["revision 6 was compacted on n2, 5.0 s after it was first seen"])
   })
 
   it("finds a difference between nodes", () => {

@@ -1,6 +1,7 @@
 /**
  * Checks the watchers of all nodes. Each must see every revision once and in order, with the same changes as the
- * others, and every acknowledged write must be among the changes.
+ * others, and every acknowledged write must be among the changes. A watcher may skip revisions only if its node was
+ * behind for so long that they were compacted.
  *
  * scenario: CS15
  */
@@ -11,14 +12,19 @@ import { maxProblems } from "./Problems.ts"
 
 const format = (changes: SeenRevision["changes"]): string => JSON.stringify(changes)
 
+/** The history keeps at least the last minute. Half of that allows for the delay until a watcher saw a revision. */
+const minCompactedAgeMicros = 30_000_000
+
 export class WatchAudit {
   readonly leases = new LeaseAudit()
   /** The number of revisions that at least one watcher saw. */
   revisions = 0
+  /** The number of times that a watcher skipped compacted revisions. */
+  skips = 0
   private readonly problems: Array<string> = []
   private readonly last = new Map<string, number>()
-  private readonly ended = new Set<string>()
-  private readonly changes = new Map<number, string>()
+  /** The changes of each revision, and the time at which they were first seen. */
+  private readonly changes = new Map<number, { readonly text: string; readonly at: number }>()
   /** The earliest revision after which a watcher began. */
   private watchedAfter = Infinity
 
@@ -27,29 +33,21 @@ export class WatchAudit {
     return this.last.get(node) ?? -1
   }
 
-  /** True if the watcher of a node gave up, which `check` reports. */
-  hasEnded(node: string): boolean {
-    return this.ended.has(node)
-  }
-
-  record(node: string, { after, problem, revisions }: Seen): void {
-    if (after !== undefined) {
-      this.last.set(node, after)
-      this.watchedAfter = Math.min(this.watchedAfter, after)
-    }
-    if (problem !== undefined) {
-      this.ended.add(node)
-      this.report(`the watcher of ${node} ended: ${problem}`)
+  record(node: string, { revisions, started }: Seen): void {
+    if (started !== undefined) {
+      if (this.last.has(node)) this.checkSkip(node, started)
+      this.last.set(node, started.after)
+      this.watchedAfter = Math.min(this.watchedAfter, started.after)
     }
     for (const { at, changes, revision } of revisions) {
       const last = this.lastRevision(node)
       if (revision !== last + 1) this.report(`the watcher of ${node} saw revision ${revision} after ${last}`)
       this.last.set(node, revision)
       const seen = format(changes)
-      const known = this.changes.get(revision)
+      const known = this.changes.get(revision)?.text
       this.leases.record(changes, at, known === undefined)
       if (known === undefined) {
-        this.changes.set(revision, seen)
+        this.changes.set(revision, { text: seen, at })
         this.revisions++
       } else if (known !== seen) this.report(`revision ${revision} was ${seen} on ${node}, and ${known} elsewhere`)
     }
@@ -62,7 +60,7 @@ export class WatchAudit {
       const { output } = outcome
       if (!usedRevision(output) || output.revision <= this.watchedAfter) continue
       const expected = format([{ key: input.key, value: input.op === "set" ? input.value : null }])
-      const seen = this.changes.get(output.revision)
+      const seen = this.changes.get(output.revision)?.text
       if (seen !== expected) this.report(`${expected} got revision ${output.revision}, but watchers saw ${seen}`)
     }
     return this.problems
@@ -72,6 +70,13 @@ export class WatchAudit {
   clear(): void {
     this.changes.clear()
     this.leases.clear()
+  }
+
+  private checkSkip(node: string, { after, at }: NonNullable<Seen["started"]>): void {
+    const missed = this.lastRevision(node) + 1
+    const age = at - (this.changes.get(missed)?.at ?? at)
+    if (after >= missed && age >= minCompactedAgeMicros) this.skips++
+    else this.report(`revision ${missed} was compacted on ${node}, ${(age / 1e6).toFixed(1)} s after it was first seen`)
   }
 
   private report(problem: string): void {

@@ -45,11 +45,9 @@ export interface SeenRevision {
 
 /** The revisions that a watcher has seen since its last report. */
 export interface Seen {
-  /** Only in the first report: the revision after which the changes begin. */
-  readonly after?: number
+  /** Set if the watcher has started at the present: at first, or because its next revision was compacted. */
+  readonly started?: { readonly after: number; readonly at: number }
   readonly revisions: ReadonlyArray<SeenRevision>
-  /** The reason why the watcher gave up. */
-  readonly problem?: string
 }
 
 /** A key that was attached to a lease. */

@@ -1,4 +1,7 @@
-/** Watches all changes on one node over HTTP. After a lost connection, it resumes with the next revision. */
+/**
+ * Watches all changes on one node over HTTP. After a lost connection, it resumes with the next revision. If that is
+ * compacted, it starts again at the present, and `WatchAudit` judges the gap.
+ */
 import { nowMicros } from "@distkv/harness"
 import { type IncomingMessage, request } from "node:http"
 import { createInterface } from "node:readline"
@@ -52,12 +55,17 @@ const open = (base: string, since: number | null): Promise<IncomingMessage> =>
 export const watch = async (base: () => string | null, report: (seen: Seen) => void): Promise<void> => {
   let last: number | null = null
   let revisions: Array<SeenRevision> = []
-  setInterval(() => {
+  const flush = (): void => {
     if (revisions.length > 0) report({ revisions })
     revisions = []
-  }, reportMs)
+  }
+  setInterval(flush, reportMs)
   const handle = (message: MessageJson): void => {
-    if (message.type === "started" && last === null) report({ after: last = Number(message.revision), revisions: [] })
+    if (message.type === "started" && last === null) {
+      flush()
+      last = Number(message.revision)
+      report({ started: { after: last, at: nowMicros() }, revisions: [] })
+    }
     if (message.type === "failed") throw new Error(message.problem.code)
     if (message.type !== "changes") return
     const seen = decodeRevision(message)
@@ -69,9 +77,7 @@ export const watch = async (base: () => string | null, report: (seen: Seen) => v
     try {
       if (at !== null) {
         const response = await open(at, last === null ? null : last + 1)
-        if (response.statusCode === 410) {
-          return report({ revisions: [], problem: `the events after revision ${last} are compacted` })
-        }
+        if (response.statusCode === 410) last = null
         if (response.statusCode === 200) {
           for await (const line of createInterface({ input: response })) handle(JSON.parse(line) as MessageJson)
         } else response.resume()

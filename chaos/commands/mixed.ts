@@ -126,7 +126,9 @@ const advanceEpoch = ({ nodes }: Cluster, progress: Progress): void => {
   for (const node of nodes) node.send({ _tag: "Epoch", epoch })
 }
 
-/** Runs the load of one round, and injects faults until its time is over or there were enough kills. */
+/**
+ * Runs the load of one round. Injects at least one fault, and more until the time is over or there were enough kills.
+ */
 const runRound = async (context: FaultContext, plan: Plan, progress: Progress, round: number, seed: number) => {
   const { cluster, mayKill, random, tally } = context
   const among = plan.faults.filter(({ keepsProcesses }) => mayKill || keepsProcesses)
@@ -137,7 +139,7 @@ const runRound = async (context: FaultContext, plan: Plan, progress: Progress, r
   cluster.load({ clients: 24, holders: 8, writesPerSecond, shared: 0.4, timeoutMs, seed, round })
   try {
     await waitForWrites(cluster, 200, 30_000)
-    while (performance.now() < ends && tally.kills < plan.maxKills) {
+    do {
       const fault = drawFault(context, among)
       if (fault === undefined) throw new Violation("this machine supports none of the selected faults")
       tally.add(fault.name)
@@ -145,7 +147,7 @@ const runRound = async (context: FaultContext, plan: Plan, progress: Progress, r
       await waitForWrites(cluster, 50, 30_000)
       await sleep(random.between(0, 500))
       advanceEpoch(cluster, progress)
-    }
+    } while (performance.now() < ends && tally.kills < plan.maxKills)
   } catch (error) {
     // The audit still runs, since it may show what went wrong.
     progress.problems.push(describeError(error))
@@ -211,6 +213,7 @@ const report = (context: FaultContext, plan: Plan, progress: Progress, installs:
       info("calls refused", outcomes.Refused, ""),
       info("writes of unknown outcome", outcomes.Unknown, ""),
       info("revisions that watchers saw", watchAudit.revisions, ""),
+      info("watchers that skipped compacted history", watchAudit.skips, ""),
       info("keys that expired with their lease", watchAudit.leases.expiries, ""),
       smallLogs && countFaults(context, plan.faults) >= manyFaults
         ? atLeast("snapshots installed", installs, 1, "")

@@ -14,7 +14,7 @@ export interface Queued extends Contender {
 export const keyFor = (prefix: string, lease: number): string => prefix + lease.toString(16)
 
 /** Null for other entries below the prefix, such as the contenders for a longer name. */
-export const contenderOf = (prefix: string, { createRevision, key, leaseId, value }: Entry): Queued | null => {
+export const toContender = (prefix: string, { createRevision, key, leaseId, value }: Entry): Queued | null => {
   const id = key.slice(prefix.length)
   const competes = /^[0-9a-f]{1,16}$/i.test(id) && Number.parseInt(id, 16) === leaseId
   return competes && leaseId !== null ? { key, lease: leaseId, token: createRevision, value } : null
@@ -23,8 +23,8 @@ export const contenderOf = (prefix: string, { createRevision, key, leaseId, valu
 /** Another client can create several contenders in one txn. Their keys then decide. */
 export const inTurn = (a: Contender, b: Contender): number => a.token - b.token || compareKeys(a.key, b.key)
 
-export const queueOf = (prefix: string, entries: ReadonlyArray<Entry>): ReadonlyArray<Queued> =>
-  entries.flatMap((entry) => contenderOf(prefix, entry) ?? []).sort(inTurn)
+export const toQueue = (prefix: string, entries: ReadonlyArray<Entry>): ReadonlyArray<Queued> =>
+  entries.flatMap((entry) => toContender(prefix, entry) ?? []).sort(inTurn)
 
 /** The value of a lock's entry. */
 export const permitsText = (permits: number): string => permits === 1 ? "" : `{"permits":${permits}}`
@@ -32,7 +32,7 @@ export const permitsText = (permits: number): string => permits === 1 ? "" : `{"
 const decoder = new TextDecoder()
 
 /** Any other value stands for an exclusive lock. */
-export const permitsOf = ({ value }: Queued): number =>
+export const readPermits = ({ value }: Queued): number =>
   Number(/^\{"permits":([1-9][0-9]{0,15})\}$/.exec(decoder.decode(value))?.[1] ?? 1)
 
 /** The number of contenders at the head of a lock's queue that hold it: as many as each of them permits. */
@@ -40,7 +40,7 @@ export const holderCount = (queue: ReadonlyArray<Queued>): number => {
   let limit = Infinity
   let count = 0
   for (const contender of queue) {
-    limit = Math.min(limit, permitsOf(contender))
+    limit = Math.min(limit, readPermits(contender))
     if (count >= limit) break
     count++
   }
@@ -48,5 +48,5 @@ export const holderCount = (queue: ReadonlyArray<Queued>): number => {
 }
 
 /** The position in the queue, or -1. An entry that was deleted and created again is another contender. */
-export const positionOf = (queue: ReadonlyArray<Queued>, { key, token }: Contender): number =>
+export const findPosition = (queue: ReadonlyArray<Queued>, { key, token }: Contender): number =>
   queue.findIndex((other) => other.token === token && other.key === key)

@@ -4,7 +4,7 @@ import type { ElectedLeader, Election, HoldOptions, Leadership, LockOptions, Rec
 import { compareBytes } from "../domain/Bytes.ts"
 import { checkOptions, queueNamed, termsOf } from "./Arguments.ts"
 import { followQueue, type QueueView } from "./Follow.ts"
-import { bodyOf, hold, inOwnScope } from "./Hold.ts"
+import { hold, inOwnScope, runBody } from "./Hold.ts"
 import type { Queues } from "./Queues.ts"
 import { pauseAfter } from "./Store.ts"
 
@@ -78,7 +78,7 @@ export const whileLeaderOver = (queues: Queues): Recipes["whileLeader"] => (name
       (scope) =>
         Effect.flatMap(
           lead(queues, name, options?.value ?? "", options, scope),
-          ({ leadership, protect }) => protect(Effect.result(bodyOf(body, leadership)))
+          ({ leadership, protect }) => protect(Effect.result(runBody(body, leadership)))
         ),
       Scope.close
     )

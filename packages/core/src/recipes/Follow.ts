@@ -4,7 +4,7 @@ import type { WatchMessage, WatchRange } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
-import { contenderOf, inTurn, type Queued, queueOf } from "./Contenders.ts"
+import { inTurn, type Queued, toContender, toQueue } from "./Contenders.ts"
 import { pauseAfter, type Store } from "./Store.ts"
 
 export interface Update {
@@ -67,7 +67,7 @@ export const followQueue = (kv: Store, prefix: string): Stream.Stream<QueueView,
     return Stream.map(follow(kv, { prefix }), ({ deleted, entries, isReset, revision }) => {
       const changed = new Set([...deleted, ...entries.map(({ key }) => key)])
       const kept = isReset ? [] : queue.filter(({ key }) => !changed.has(key))
-      queue = [...kept, ...queueOf(prefix, entries)].sort(inTurn)
+      queue = [...kept, ...toQueue(prefix, entries)].sort(inTurn)
       return { revision, queue }
     })
   })
@@ -75,7 +75,7 @@ export const followQueue = (kv: Store, prefix: string): Stream.Stream<QueueView,
 /** Completes when the contender's entry is gone, or no longer attached to its lease. */
 export const whenRemoved = (kv: Store, prefix: string, own: Queued): Effect.Effect<void, ReadError> =>
   follow(kv, { key: own.key }).pipe(
-    Stream.takeUntil(({ entries }) => !entries.some((entry) => contenderOf(prefix, entry)?.token === own.token)),
+    Stream.takeUntil(({ entries }) => !entries.some((entry) => toContender(prefix, entry)?.token === own.token)),
     Stream.runDrain,
     Effect.catch((error) => Effect.flatMap(pauseAfter(kv, error), () => whenRemoved(kv, prefix, own)))
   )

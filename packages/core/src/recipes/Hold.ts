@@ -10,7 +10,7 @@ import type { Revision } from "../domain/Position.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { grantLease, keepRenewing, renew } from "./LockLease.ts"
-import { type Claim, entryGone, guardOf, lockLost, type Queues } from "./Queues.ts"
+import { type Claim, entryGone, lockLost, makeGuard, type Queues } from "./Queues.ts"
 import { now, sleepUntil } from "./Store.ts"
 
 export interface Hold {
@@ -23,7 +23,7 @@ export interface Hold {
 /** Why a contender had to stop. */
 type End = ReadError | LockLost | LeaseNotFound | "released" | "overdue"
 
-const lossOf = (claim: Claim, end: End): LockLost => {
+const toLockLost = (claim: Claim, end: End): LockLost => {
   if (end === "released") return lockLost(claim, "it was released")
   if (end === "overdue") return lockLost(claim, "its lease could not be renewed in time")
   return end._tag === "LockLost" ? end : end._tag === "LeaseNotFound" ? entryGone(claim) : lockLost(claim, end.message)
@@ -53,7 +53,7 @@ export const hold = Effect.fnUntraced(function*(
   const monitor = (check: Effect.Effect<never, End>) =>
     Effect.forkIn(Effect.catch(check, (end) => Deferred.succeed(ended, end)), scope)
   const overdue = (deadline: () => number) => Effect.andThen(sleepUntil(deadline), Effect.fail<End>("overdue"))
-  const loss = Effect.flatMap(Deferred.await(ended), (end) => lossOf(claim, end))
+  const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, end))
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   // Renewals continue after a loss: they may still protect a body that is slow to stop.
   yield* monitor(keepRenewing(kv, lease))
@@ -73,7 +73,7 @@ export const hold = Effect.fnUntraced(function*(
   yield* monitor(overdue(safeUntil))
   yield* monitor(queues.removal(claim, own, "holder"))
   // A blocked event loop also blocks the timer, so the clock is read before and after the body.
-  const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : lossOf(claim, "overdue"))
+  const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : toLockLost(claim, "overdue"))
   return {
     own,
     lock: {
@@ -81,7 +81,7 @@ export const hold = Effect.fnUntraced(function*(
       lease: own.lease,
       token: own.token,
       ttl: lease.ttl,
-      guard: guardOf(own),
+      guard: makeGuard(own),
       lost: Effect.asVoid(Deferred.await(ended)),
       release: Effect.uninterruptible(Effect.suspend(() => Scope.close(scope, Exit.void)))
     },
@@ -89,7 +89,7 @@ export const hold = Effect.fnUntraced(function*(
   }
 })
 
-export const bodyOf = <Held extends { readonly token: Revision }, A, E, R>(
+export const runBody = <Held extends { readonly token: Revision }, A, E, R>(
   body: Guarded<Held, A, E, R>,
   held: Held
 ): Effect.Effect<A, E, R> => Effect.isEffect(body) ? body : Effect.suspend(() => body(held.token, held))

@@ -10,7 +10,7 @@ import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type QueueKind, queueNamed, refuse, termsOf } from "./Arguments.ts"
-import { holderCount, keyFor, permitsOf, permitsText } from "./Contenders.ts"
+import { holderCount, keyFor, permitsText, readPermits } from "./Contenders.ts"
 import { electionOver } from "./Elections.ts"
 import { type Claim, type Place, Queues } from "./Queues.ts"
 import { now, type Store } from "./Store.ts"
@@ -52,7 +52,7 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
       const claim = { ...yield* queueNamed("lock", name), permits, value: permitsText(permits) }
       const startedAt = yield* now
       const place = yield* queues.enter(claim, lease, startedAt + timeout)
-      const queuedWith = permitsOf(place.own)
+      const queuedWith = readPermits(place.own)
       if (queuedWith !== permits) {
         return yield* refuse(`this lease is queued with permits ${queuedWith}: ask with the same, or release it first`)
       }

@@ -1,5 +1,5 @@
 /**
- * The lease of one contender. Unlike `DistKv.lease`, it tells when it was last renewed, since a holder must stop well
+ * The lease of one contender. Unlike `DistKv.lease`, it records its last renewal, since a holder must stop well
  * before the end.
  */
 import { Effect, Result, type Scope } from "effect"

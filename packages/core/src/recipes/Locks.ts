@@ -2,15 +2,15 @@
 import { Effect, Option, Scope } from "effect"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, queueNamed, termsOf } from "./Arguments.ts"
-import { permitsOf, permitsText } from "./Contenders.ts"
-import { bodyOf, hold, inOwnScope } from "./Hold.ts"
+import { permitsText, readPermits } from "./Contenders.ts"
+import { hold, inOwnScope, runBody } from "./Hold.ts"
 import type { Queues } from "./Queues.ts"
 import { now } from "./Store.ts"
 
 const tryNames = ["ttl", "permits", "timeout"]
 const lockNames = [...tryNames, "wait"]
 
-const requestOf = Effect.fnUntraced(
+const checkRequest = Effect.fnUntraced(
   function*(name: string, options: LockOptions | undefined, names: ReadonlyArray<string>) {
     yield* checkOptions(options, names)
     const terms = yield* termsOf(options)
@@ -22,21 +22,23 @@ const requestOf = Effect.fnUntraced(
 export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "withLock"> => {
   const take = (name: string, options: LockOptions | undefined) =>
     Effect.flatMap(
-      requestOf(name, options, lockNames),
+      checkRequest(name, options, lockNames),
       ({ claim, terms }) => inOwnScope((scope) => hold(queues, claim, terms, scope))
     )
   return {
     lock: (name, options) => Effect.map(take(name, options), ({ lock }) => lock),
     withLock: (name, options) => (body) =>
       Effect.scopedWith((scope) =>
-        Effect.flatMap(Scope.provide(take(name, options), scope), ({ lock, protect }) => protect(bodyOf(body, lock)))
+        Effect.flatMap(Scope.provide(take(name, options), scope), ({ lock, protect }) => protect(runBody(body, lock)))
       ),
     tryLock: Effect.fnUntraced(function*(name, options) {
-      const { claim, terms } = yield* requestOf(name, options, tryNames)
+      const { claim, terms } = yield* checkRequest(name, options, tryNames)
       const deadline = (yield* now) + terms.timeout
       // Without this read, the entries of failing attempts could keep a free lock from everyone.
       const { queue } = yield* queues.read(claim.prefix, claim.permits === 1, terms.timeout)
-      if (queue.length >= claim.permits || queue.some((other) => queue.length >= permitsOf(other))) return Option.none()
+      if (queue.length >= claim.permits || queue.some((other) => queue.length >= readPermits(other))) {
+        return Option.none()
+      }
       const timeout = deadline - (yield* now)
       return yield* inOwnScope((scope) => hold(queues, claim, { ...terms, timeout, wait: 0 }, scope)).pipe(
         Effect.map(({ lock }) => Option.some(lock)),

@@ -16,28 +16,28 @@ import { type ModifyCall, ModifyQueue, type StoreCalls, unserved } from "./Modif
 import { Tickets } from "./Tickets.ts"
 
 /** The keys that have calls at present. */
-export type KeysAtWork = Map<Key, ModifyQueue>
+export type QueuesByKey = Map<Key, ModifyQueue>
 
 /** Makes `modify` for a service. `valueBytes` is the limit for values. */
 export const modifyOver = (
   calls: StoreCalls,
   valueBytes: number,
-  atWork: KeysAtWork = new Map()
+  queues: QueuesByKey = new Map()
 ): DistKv["Service"]["modify"] => {
   const tickets = calls.list === undefined ? null : new Tickets(calls.list)
   /** Queues the call, and starts a fiber for its key if there is none. */
   const enter = (key: Key, call: ModifyCall, clock: Clock.Clock): Effect.Effect<unknown> =>
     Effect.uninterruptible(Effect.suspend(() => {
-      const present = atWork.get(key)
+      const present = queues.get(key)
       if (present !== undefined) {
         present.add(call)
         return Effect.void
       }
       const queue = new ModifyQueue({ calls, tickets, key, valueBytes, clock })
       queue.add(call)
-      atWork.set(key, queue)
+      queues.set(key, queue)
       // Its calls belong to several callers, so it does not end with the one that started it.
-      return Effect.forkDetach(queue.run(() => void atWork.delete(key)))
+      return Effect.forkDetach(queue.run(() => void queues.delete(key)))
     }))
 
   return <A>(

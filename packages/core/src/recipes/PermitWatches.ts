@@ -26,7 +26,7 @@ export class PermitWatches {
   }
 
   /** Completes when the contender's turn has come. */
-  turnOf(prefix: string, { token }: Contender): Effect.Effect<void, ReadError> {
+  awaitTurn(prefix: string, { token }: Contender): Effect.Effect<void, ReadError> {
     return Effect.uninterruptibleMask((restore) =>
       Effect.gen({ self: this }, function*() {
         const known = this.byPrefix.get(prefix)

@@ -4,12 +4,12 @@ import { type LeaseNotFound, LockLost, LockTimeout, type ReadError } from "../Di
 import type { LockError } from "../DistKvRecipes.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type QueueName, refuse } from "./Arguments.ts"
-import { contenderOf, holderCount, keyFor, positionOf, type Queued, queueOf } from "./Contenders.ts"
+import { findPosition, holderCount, keyFor, type Queued, toContender, toQueue } from "./Contenders.ts"
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { PermitWatches } from "./PermitWatches.ts"
 import { pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
-/** What a contender asks for. */
+/** A request for a lock or a leadership. */
 export interface Claim extends QueueName {
   readonly value: Uint8Array | string
   readonly permits: number
@@ -50,10 +50,10 @@ export class Queues {
     return Effect.flatMap(this.kv.list(range), ({ entries, more, revision }) =>
       more
         ? Stream.runCollect(this.kv.entries(range)).pipe(
-          Effect.map((all) => ({ revision, queue: queueOf(prefix, all) })),
+          Effect.map((all) => ({ revision, queue: toQueue(prefix, all) })),
           Effect.catchTag("Compacted", () => this.read(prefix, keysOnly, timeout))
         )
-        : Effect.succeed({ revision, queue: queueOf(prefix, entries) }))
+        : Effect.succeed({ revision, queue: toQueue(prefix, entries) }))
   }
 
   /** Enters the queue in one commit. A lease that is queued keeps its place, so a lost reply is safe to retry. */
@@ -70,13 +70,13 @@ export class Queues {
         Effect.catchTag(["CompareFailed", "Compacted"], Effect.die)
       )
       const [entry, page] = done.succeeded ? [done.responses[1], done.responses[2]] : done.responses
-      const own = entry === null ? null : contenderOf(prefix, entry)
+      const own = entry === null ? null : toContender(prefix, entry)
       if (own === null) {
         return yield* refuse(`${JSON.stringify(key)} exists without this lease: delete it, or use another lease`)
       }
       const view = page.more
         ? yield* retryUntil(kv, deadline, (timeout) => this.read(prefix, keysOnly, timeout))
-        : { revision: done.revision, queue: queueOf(prefix, page.entries) }
+        : { revision: done.revision, queue: toQueue(prefix, page.entries) }
       return { own, view }
     })
   }
@@ -106,7 +106,7 @@ export class Queues {
 
   /** Changes the value of a contender's entry. */
   update(name: QueueName, own: Queued, value: Uint8Array | string, timeout: number): Effect.Effect<void, LockError> {
-    const txn = { if: [guardOf(own)], then: [Op.set(own.key, value, { keepLease: true })] }
+    const txn = { if: [makeGuard(own)], then: [Op.set(own.key, value, { keepLease: true })] }
     return this.kv.txn(txn, { timeout }).pipe(
       // The guard makes sure that the entry and its lease exist.
       Effect.catchTag(["CompareFailed", "Compacted", "LeaseNotFound"], Effect.die),
@@ -124,11 +124,11 @@ export class Queues {
     return Effect.gen({ self: this }, function*() {
       let view = first
       while (!holds(view, own)) {
-        const position = positionOf(view.queue, own)
+        const position = findPosition(view.queue, own)
         if (position < 0) return yield* entryGone(claim)
         const woken = permits === 1
-          ? this.changeOf(view.queue[position - 1]!, view.revision)
-          : this.permits.turnOf(prefix, own)
+          ? this.awaitChange(view.queue[position - 1]!, view.revision)
+          : this.permits.awaitTurn(prefix, own)
         view = yield* woken.pipe(
           Effect.flatMap(() => this.read(prefix, permits === 1, Math.max(timeout, leastReadMs))),
           Effect.catch((error) => Effect.as(pauseAfter(this.kv, error), view))
@@ -138,7 +138,7 @@ export class Queues {
   }
 
   /** Completes when the predecessor may have changed after `revision`. */
-  private changeOf({ key }: Queued, revision: number): Effect.Effect<void, ReadError> {
+  private awaitChange({ key }: Queued, revision: number): Effect.Effect<void, ReadError> {
     return this.kv.watch({ key }, { sinceRevision: revision + 1 }).pipe(
       Stream.takeUntil(({ _tag }) => _tag === "Changes"),
       Stream.runDrain,
@@ -147,10 +147,10 @@ export class Queues {
   }
 }
 
-export const guardOf = ({ key, token }: Queued): Guard => Guard.createRevision(key, "=", token)
+export const makeGuard = ({ key, token }: Queued): Guard => Guard.createRevision(key, "=", token)
 
 /** An exclusive contender reads the queue without values, so only the first one holds. */
 const holds = ({ queue }: QueueView, own: Queued): boolean => {
-  const position = positionOf(queue, own)
+  const position = findPosition(queue, own)
   return position >= 0 && position < holderCount(queue)
 }

@@ -1,4 +1,4 @@
-/** What the functions of `modify` calls make of an entry, in memory. Calls that follow each other can share a write. */
+/** Applies the functions of `modify` calls to an entry in memory. Consecutive calls can share a write. */
 import { Exit, Result } from "effect"
 import type { AttachOptions, EntryChange, LeaseOption } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
@@ -7,9 +7,9 @@ import { type LeaseId, withTtl } from "../domain/Lease.ts"
 import { millisOf } from "../domain/Milliseconds.ts"
 import type { Revision } from "../domain/Position.ts"
 import { owned } from "../requests/Answers.ts"
-import { attachedOf, attachNames } from "../requests/AttachChecks.ts"
+import { attachNames, checkAttachment } from "../requests/AttachChecks.ts"
 import { type Checked, invalid, isObject } from "../requests/Checks.ts"
-import { valueOf } from "../requests/WriteChecks.ts"
+import { checkValue } from "../requests/WriteChecks.ts"
 
 export type Modifier = (entry: Entry | null) => readonly [result: unknown, change: EntryChange]
 
@@ -22,7 +22,7 @@ export interface NewValue {
 /** A new value, a deletion, or null for no change. */
 type Change = NewValue | "delete" | null
 
-/** What one call decided about the entry that it was shown. */
+/** The result of one call's function. */
 export interface Decision<Call> {
   readonly call: Call
   readonly change: Change
@@ -33,7 +33,7 @@ export interface Decision<Call> {
 export interface SharedChange<Call> {
   /** The decisions of the first calls, as many as can share a write. */
   readonly decisions: ReadonlyArray<Decision<Call>>
-  /** What has to be written for them. */
+  /** Their combined change. */
   readonly change: Change
 }
 
@@ -46,7 +46,7 @@ const maxPassedBytes = 64 * 1024
 
 /**
  * True if only `next` has to be written. A delete is written alone, because an entry that is created again starts with
- * a new `createRevision` and version 1. A lease must reach the store, which alone knows whether it exists.
+ * a new `createRevision` and version 1. A lease must reach the store, which checks that it exists.
  */
 const canReplace = (next: NonNullable<Change>, before: NonNullable<Change>): boolean =>
   next !== "delete" && before !== "delete" &&
@@ -78,7 +78,7 @@ export const changeTogether = <Call extends { readonly f: Modifier }>(
   return { decisions, change }
 }
 
-/** What the key is attached to after a change that follows on `before`. It may keep what that one has set. */
+/** The lease or ttl after two changes in a row. With `keepLease`, the second keeps that of the first. */
 const attachedAfter = (before: Change, attached: NewValue["attached"]): NewValue["attached"] =>
   attached.keepLease === true && before !== null && before !== "delete" ? before.attached : attached
 
@@ -105,7 +105,7 @@ export const entryAfter = (
       : Math.ceil(millisOf(attached.ttl))
   )
 
-/** A function that throws, or returns something else than a change, changes nothing. */
+/** A function that throws, or returns anything but a change, changes nothing. */
 const decide = <Call extends { readonly f: Modifier }>(
   call: Call,
   entry: Entry | null,
@@ -114,7 +114,7 @@ const decide = <Call extends { readonly f: Modifier }>(
   const decided = Result.try(() => {
     const returned: unknown = call.f(entry === null ? null : owned(entry))
     if (!Array.isArray(returned) || returned.length !== 2) return invalid("f must return [result, change]")
-    const change = changeOf(returned[1], valueBytes)
+    const change = checkChange(returned[1], valueBytes)
     return change instanceof InvalidRequest ? change : { result: returned[0] as unknown, change }
   })
   if (Result.isFailure(decided)) return { call, change: null, exit: Exit.die(decided.failure) }
@@ -126,16 +126,16 @@ const decide = <Call extends { readonly f: Modifier }>(
 
 const changeNames: ReadonlySet<string> = new Set(["value", ...attachNames])
 
-const changeOf = (change: unknown, valueBytes: number): Checked<Change> => {
+const checkChange = (change: unknown, valueBytes: number): Checked<Change> => {
   if (change === null || change === "delete") return change
   if (!isObject(change) || !("value" in change)) return invalid('a change must be { value }, "delete" or null')
   for (const name in change) {
     if (!changeNames.has(name)) return invalid(`unknown property ${JSON.stringify(name)} of a change`)
   }
   const { value: given, ...attached } = change as { readonly value: Uint8Array | string } & NewValue["attached"]
-  const value = valueOf(given, valueBytes)
+  const value = checkValue(given, valueBytes)
   if (value instanceof InvalidRequest) return value
-  const checked = attachedOf(attached)
+  const checked = checkAttachment(attached)
   // The caller may write to its array later. The `slice` of a Buffer would not copy it.
   return checked instanceof InvalidRequest ? checked : { value: new Uint8Array(value), attached }
 }

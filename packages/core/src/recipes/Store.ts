@@ -34,13 +34,13 @@ export const isTransient = ({ _tag }: ServiceError): boolean => transient.has(_t
 
 const pauseMs = 100
 
-const pauseOf = (error: ServiceError): number =>
+const choosePause = (error: ServiceError): number =>
   error._tag === "Overloaded" ? Math.max(pauseMs, error.retryAfterMs) : pauseMs
 
 /** Pauses before another attempt. Fails with the error if no attempt can succeed. */
 export const pauseAfter = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
   isTransient(error)
-    ? Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(pauseOf(error)))
+    ? Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(choosePause(error)))
     : Effect.fail(error)
 
 /** Repeats an idempotent call until the deadline. Each attempt gets the time that is left. */
@@ -57,7 +57,7 @@ export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>
     if (error.applied === "unknown") unknown = error
     // An earlier attempt may have taken effect, even if the last one did not.
     const reported = isTransient(error) ? unknown ?? error : error
-    if ((yield* now) + pauseOf(error) >= deadline) return yield* Effect.fail(reported)
+    if ((yield* now) + choosePause(error) >= deadline) return yield* Effect.fail(reported)
     yield* Effect.mapError(pauseAfter(kv, error), () => reported)
   }
 })

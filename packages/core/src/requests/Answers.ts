@@ -64,7 +64,7 @@ export const refusedOutcome = (outcome: Outcome, record: Uint8Array): Exit.Exit<
 const invalid = (message: string, reused?: true): Exit.Exit<never, InvalidRequest> =>
   Exit.fail(new InvalidRequest({ message, ...(reused && { reused }) }))
 
-/** The result of a seal. */
+/** The result of `outcome`, which seals the sequence number. */
 export const writeOutcomeOf = (outcome: Outcome): Exit.Exit<WriteOutcome, WriteError> => {
   const { revision } = outcome
   switch (outcome._tag) {

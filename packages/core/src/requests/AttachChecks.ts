@@ -1,4 +1,4 @@
-/** Checks what a set attaches its key to, and makes the fields of its command. */
+/** Checks the lease and ttl options of a set, and turns them into fields of its command. */
 import type { AttachOptions, LeaseOption, SetOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { CommandOf } from "../domain/Command.ts"
@@ -16,13 +16,13 @@ export const attachNames = ["lease", "ttl", "keepLease"] as const satisfies Read
   keyof (AttachOptions & LeaseOption)
 >
 
-/** True if a call names one of them, so that all members must know leases. */
+/** True if a call uses one of these options. All members must then support leases. */
 export const isAttaching = (options: SetAttachOptions | undefined): boolean =>
   isObject(options) &&
   (options.lease !== undefined || options.ttl !== undefined || options.keepLease !== undefined ||
     options.keepValue !== undefined)
 
-export const attachedOf = (options: (AttachOptions & LeaseOption) | undefined): Checked<Attached> => {
+export const checkAttachment = (options: (AttachOptions & LeaseOption) | undefined): Checked<Attached> => {
   if (options === undefined) return detached
   const { lease, ttl } = options
   const keepLease = flagOf("keepLease", options.keepLease)
@@ -41,11 +41,11 @@ export const attachedOf = (options: (AttachOptions & LeaseOption) | undefined): 
 }
 
 /** The same for a set, which can also keep its value. */
-export const attachedSetOf = (
+export const checkSetAttachment = (
   options: SetAttachOptions,
   value: Uint8Array
 ): Checked<Attached & Pick<CommandOf<"Put">, "keepValue">> => {
-  const attached = attachedOf(options)
+  const attached = checkAttachment(options)
   if (attached instanceof InvalidRequest) return attached
   const keepValue = flagOf("keepValue", options.keepValue)
   if (keepValue instanceof InvalidRequest) return keepValue

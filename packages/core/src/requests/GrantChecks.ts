@@ -4,7 +4,7 @@ import { InvalidRequest } from "../DistKvError.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import { type Checked, invalid, isObject, leaseOf, ttlOf } from "./Checks.ts"
 
-/** `id` is null if it has to be drawn. */
+/** `id` is null if the node chooses one. */
 export const grantOf = (lease: GrantOptions): Checked<{ readonly id: LeaseId | null; readonly ttl: number }> => {
   if (!isObject(lease)) return invalid("a lease must be an object with a ttl")
   for (const name in lease) if (name !== "ttl" && name !== "id") return invalid(`unknown field "${name}" in a lease`)

@@ -26,14 +26,14 @@ export const keyPlaceOf = (key: IdempotencyKey): Checked<Place> => {
   if (typeof key !== "object" || key === null) {
     return new InvalidRequest({ message: "an idempotency key must be an object with session and sequence" })
   }
-  const session = countOf(key.session)
-  const sequence = countOf(key.sequence)
+  const session = parseCount(key.session)
+  const sequence = parseCount(key.sequence)
   return session === null || sequence === null
     ? new InvalidRequest({ message: "session and sequence must be whole numbers from 1 to 2^53 - 1" })
     : { session: session as SessionId, sequence }
 }
 
-const countOf = (given: string | number): number | null => {
+const parseCount = (given: string | number): number | null => {
   if (typeof given === "string" && !/^[1-9]\d{0,15}$/.test(given)) return null
   const count = typeof given === "string" ? Number(given) : given
   return Number.isSafeInteger(count) && count > 0 ? count : null

@@ -4,10 +4,10 @@ import { type CommandOf, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
 import type { Guard, Op, Txn, TxnListOptions } from "../Txn.ts"
-import { attachedSetOf, attachNames, isAttaching } from "./AttachChecks.ts"
+import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import { type Checked, flagOf, invalid, isObject, keyOf, revisionOf } from "./Checks.ts"
 import { atOf, pageOf } from "./Requests.ts"
-import { deleteRangeCommand, valueOf } from "./WriteChecks.ts"
+import { checkValue, deleteRangeCommand } from "./WriteChecks.ts"
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -38,8 +38,8 @@ const guardNames = new Set(["key", "target", "op", "operand"])
 const rangeNames = new Set(ranges)
 const txnNames = new Set(["if", "then", "else"])
 
-/** The first flaw of an object's shape: it must have only these fields. */
-const flawOf = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
+/** Refuses anything but an object with only these fields. */
+const checkFields = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
   if (!isObject(value)) return invalid(`${what} must be an object`)
   const unknown = Object.keys(value).find((name) => !names.has(name))
   return unknown === undefined ? null : invalid(`${what} has the unknown option ${JSON.stringify(unknown)}`)
@@ -49,22 +49,23 @@ const isComparison = (value: unknown): value is Comparison => Comparison.literal
 const isNumberTarget = (value: unknown): value is GuardedNumber =>
   GuardedNumber.literals.includes(value as GuardedNumber)
 
-const guardOf = (guard: Guard): Checked<TxnGuard> => {
+const checkGuard = (guard: Guard): Checked<TxnGuard> => {
   if (isObject(guard) && "empty" in guard) {
-    const flaw = flawOf("a guard", guard, new Set(["empty"])) ?? flawOf("the range of a guard", guard.empty, rangeNames)
+    const flaw = checkFields("a guard", guard, new Set(["empty"])) ??
+      checkFields("the range of a guard", guard.empty, rangeNames)
     if (flaw !== null) return flaw
     const command = deleteRangeCommand(guard.empty)
     if (command instanceof InvalidRequest) return invalid(command.message.replace("a range delete", "an empty guard"))
     return command._tag === "DeleteRange" ? { _tag: "Empty", range: command.range } : invalid("a guard has no range")
   }
-  const flaw = flawOf("a guard", guard, guardNames)
+  const flaw = checkFields("a guard", guard, guardNames)
   if (flaw !== null) return flaw
   const key = keyOf(guard.key)
   if (key instanceof InvalidRequest) return key
   const { op: comparison } = guard
   if (!isComparison(comparison)) return invalid("the op of a guard must be =, !=, < or >")
   if (guard.target === "value") {
-    const operand = valueOf(guard.operand, Number.MAX_SAFE_INTEGER)
+    const operand = checkValue(guard.operand, Number.MAX_SAFE_INTEGER)
     return operand instanceof InvalidRequest ? operand : { _tag: "Value", key, comparison, operand }
   }
   const { target } = guard
@@ -76,7 +77,7 @@ const guardOf = (guard: Guard): Checked<TxnGuard> => {
   return operand === null ? invalid("a guard needs an operand") : { _tag: "Number", key, target, comparison, operand }
 }
 
-const operationOf = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
+const checkOperation = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
   const names = isObject(op) ? Object.keys(op) : []
   const name = names[0] ?? ""
   const known = Object.hasOwn(optionNames, name) ? optionNames[name] : undefined
@@ -84,7 +85,7 @@ const operationOf = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> =
     return invalid("an operation must be one of: set, delete, deleteRange, get, list")
   }
   const options: unknown = (op as unknown as Fields)[name]
-  const flaw = flawOf(`the operation ${name}`, options, known)
+  const flaw = checkFields(`the operation ${name}`, options, known)
   if (flaw !== null) return flaw
   if ("deleteRange" in op) {
     const command = deleteRangeCommand(op.deleteRange)
@@ -93,11 +94,11 @@ const operationOf = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> =
       ? { _tag: "DeleteRange", range: command.range, limit: command.limit ?? null }
       : invalid("a range delete needs a range")
   }
-  if ("list" in op) return listOf(op.list)
-  return keyedOf(op, maxValueBytes)
+  if ("list" in op) return checkList(op.list)
+  return checkKeyOperation(op, maxValueBytes)
 }
 
-const listOf = (options: TxnListOptions): Checked<TxnOperation> => {
+const checkList = (options: TxnListOptions): Checked<TxnOperation> => {
   const page = pageOf(options)
   if (page instanceof InvalidRequest) return page
   const at = atOf(options)
@@ -109,7 +110,7 @@ const listOf = (options: TxnListOptions): Checked<TxnOperation> => {
   return { _tag: "List", prefix: checkedPrefix, from, to, after, reverse, keysOnly, count, limit, at }
 }
 
-const keyedOf = (
+const checkKeyOperation = (
   op: Exclude<Op, { readonly deleteRange: unknown } | { readonly list: unknown }>,
   maxValueBytes: number
 ): Checked<TxnOperation> => {
@@ -122,16 +123,16 @@ const keyedOf = (
   const previous = flagOf("previous", "set" in op ? op.set.previous : op.delete.previous)
   if (previous instanceof InvalidRequest) return previous
   if ("delete" in op) return { _tag: "Delete", key, previous }
-  const value = valueOf(op.set.value, maxValueBytes)
+  const value = checkValue(op.set.value, maxValueBytes)
   if (value instanceof InvalidRequest) return value
   const set = { _tag: "Set", key, value, previous, leaseId: null } as const
   if (!isAttaching(op.set)) return set
-  const attached = attachedSetOf(op.set, value)
+  const attached = checkSetAttachment(op.set, value)
   return attached instanceof InvalidRequest ? attached : { ...set, ...attached }
 }
 
 /** Checks each part of a list, and says which one is refused. */
-const allOf = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, check: (part: A) => Checked<B>) => {
+const checkEach = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, check: (part: A) => Checked<B>) => {
   if (given === undefined) return []
   if (!Array.isArray(given)) return invalid(`${name} must be an array`)
   if (given.length > maxTxnOperations) {
@@ -153,13 +154,13 @@ const allOf = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, check
 }
 
 export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"GuardedTxn">> => {
-  const flaw = flawOf("a txn", txn, txnNames)
+  const flaw = checkFields("a txn", txn, txnNames)
   if (flaw !== null) return flaw
-  const guards = allOf("if", txn.if, guardOf)
+  const guards = checkEach("if", txn.if, checkGuard)
   if (guards instanceof InvalidRequest) return guards
-  const whenHeld = allOf("then", txn.then, operationOf(maxValueBytes))
+  const whenHeld = checkEach("then", txn.then, checkOperation(maxValueBytes))
   if (whenHeld instanceof InvalidRequest) return whenHeld
-  const otherwise = allOf("else", txn.else, operationOf(maxValueBytes))
+  const otherwise = checkEach("else", txn.else, checkOperation(maxValueBytes))
   if (otherwise instanceof InvalidRequest) return otherwise
   for (const [name, branch] of [["then", whenHeld], ["else", otherwise]] as const) {
     const key = conflictIn(branch)

@@ -7,7 +7,7 @@ import { type KeyInterval, keysWith, onlyKey } from "../domain/KeyInterval.ts"
 import type { Revision } from "../domain/Position.ts"
 import { boundOf, type Checked, flagOf, invalid, isObject, keyOf, revisionOf } from "./Checks.ts"
 
-/** What to watch: one key, or a range. */
+/** One key, or a range. */
 export interface WatchTarget {
   readonly interval: KeyInterval
   readonly wanted: (key: Key) => boolean
@@ -28,20 +28,20 @@ const optionNames = new Set<string>(
   ["sinceRevision", "initial", "previous", "progress"] satisfies ReadonlyArray<keyof WatchOptions>
 )
 
-const oneOf = "a watch needs exactly one of: a key, a prefix, from and/or to, all"
+const needsOneSelector = "a watch needs exactly one of: a key, a prefix, from and/or to, all"
 
 const unknownIn = (names: ReadonlySet<string>, given: object): InvalidRequest | null => {
   for (const name in given) if (!names.has(name)) return invalid(`unknown option ${JSON.stringify(name)}`)
   return null
 }
 
-const targetOf = (range: WatchRange): Checked<WatchTarget> => {
-  if (!isObject(range)) return invalid(oneOf)
+const checkTarget = (range: WatchRange): Checked<WatchTarget> => {
+  if (!isObject(range)) return invalid(needsOneSelector)
   const unknown = unknownIn(rangeNames, range)
   if (unknown !== null) return unknown
   const { all, from, key, prefix, to } = range
   const ways = [key !== undefined, prefix !== undefined, from !== undefined || to !== undefined, all !== undefined]
-  if (ways.filter(Boolean).length !== 1) return invalid(oneOf)
+  if (ways.filter(Boolean).length !== 1) return invalid(needsOneSelector)
   if (key !== undefined) {
     const checked = keyOf(key)
     return checked instanceof InvalidRequest
@@ -55,13 +55,13 @@ const targetOf = (range: WatchRange): Checked<WatchTarget> => {
       : { interval: keysWith(prefix), wanted: (other) => other.startsWith(prefix), present: { prefix } }
   }
   return all === undefined
-    ? betweenOf(from, to)
+    ? checkBounds(from, to)
     : all === true
     ? { interval: keysWith(""), wanted: () => true, present: {} }
     : invalid("all must be true")
 }
 
-const betweenOf = (from: string | undefined, to: string | undefined): Checked<WatchTarget> => {
+const checkBounds = (from: string | undefined, to: string | undefined): Checked<WatchTarget> => {
   const first = boundOf("from", from)
   if (first instanceof InvalidRequest) return first
   const end = boundOf("to", to)
@@ -74,7 +74,7 @@ const betweenOf = (from: string | undefined, to: string | undefined): Checked<Wa
   }
 }
 
-const progressOf = (progress: Duration.Input | undefined): Checked<number | null> => {
+const checkProgress = (progress: Duration.Input | undefined): Checked<number | null> => {
   if (progress === undefined) return null
   const duration = Duration.fromInput(progress)
   const ms = Option.isSome(duration) ? Duration.toMillis(duration.value) : Number.NaN
@@ -84,7 +84,7 @@ const progressOf = (progress: Duration.Input | undefined): Checked<number | null
 const maxProgressMs = 3_600_000
 
 export const watchOf = (range: WatchRange, options: WatchOptions = {}): Checked<CheckedWatch> => {
-  const target = targetOf(range)
+  const target = checkTarget(range)
   if (target instanceof InvalidRequest) return target
   if (!isObject(options)) return invalid("options must be an object")
   const unknown = unknownIn(optionNames, options)
@@ -98,7 +98,7 @@ export const watchOf = (range: WatchRange, options: WatchOptions = {}): Checked<
   }
   const previous = flagOf("previous", options.previous)
   if (typeof previous !== "boolean") return previous
-  const progressMs = progressOf(options.progress)
+  const progressMs = checkProgress(options.progress)
   if (progressMs instanceof InvalidRequest) return progressMs
   return { ...target, sinceRevision, initial, previous, progressMs }
 }

@@ -3,7 +3,7 @@ import type { DeleteOptions, DeleteRangeOptions, LeaseOption, SetOptions } from 
 import { InvalidRequest } from "../DistKvError.ts"
 import { type Command, type KeyRange, maxDeleteRange, maxTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
-import { attachedSetOf, attachNames, isAttaching } from "./AttachChecks.ts"
+import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import { boundOf, callNames, type Checked, flagOf, invalid, isObject, keyOf, revisionOf, writeNames } from "./Checks.ts"
 
 export const writeOptions = {
@@ -22,7 +22,7 @@ export const writeOptions = {
 
 const encoder = new TextEncoder()
 
-export const valueOf = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> => {
+export const checkValue = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> => {
   // Encoding would replace half a surrogate pair by U+FFFD, and so store a different value.
   if (typeof value === "string" && !value.isWellFormed()) return invalid("a text value must be a well-formed string")
   const bytes = typeof value === "string" ? encoder.encode(value) : value
@@ -43,7 +43,7 @@ export const setCommand = (
 ): Checked<Command> => {
   const checkedKey = keyOf(key)
   if (typeof checkedKey !== "string") return checkedKey
-  const bytes = valueOf(value, maxBytes)
+  const bytes = checkValue(value, maxBytes)
   if (bytes instanceof InvalidRequest) return bytes
   const ifRevision = revisionOf("ifRevision", options?.ifRevision, 0)
   if (ifRevision instanceof InvalidRequest) return ifRevision
@@ -51,7 +51,7 @@ export const setCommand = (
   if (typeof previous !== "boolean") return previous
   const put = { _tag: "Put", key: checkedKey, value: bytes, ifRevision, previous, leaseId: null } as const
   if (!isAttaching(options)) return put
-  const attached = attachedSetOf(options!, bytes)
+  const attached = checkSetAttachment(options!, bytes)
   return attached instanceof InvalidRequest ? attached : { ...put, ...attached }
 }
 
@@ -73,7 +73,7 @@ export const setManyCommand = (
     if (typeof checkedKey !== "string") return checkedKey
     if (seen.has(key)) return invalid(`one call cannot set the same key twice: ${JSON.stringify(key)}`)
     seen.add(key)
-    const bytes = valueOf(value, maxBytes)
+    const bytes = checkValue(value, maxBytes)
     if (bytes instanceof InvalidRequest) return bytes
     puts.push({ key: checkedKey, value: bytes })
   }
@@ -104,7 +104,7 @@ export const deleteRangeCommand = (options: DeleteRangeOptions): Checked<Command
     options.all !== undefined
   ].filter(Boolean).length
   if (given !== 1) return invalid("a range delete needs exactly one of: a prefix, from and/or to, all")
-  const range = rangeOf(options)
+  const range = checkRange(options)
   if (range instanceof InvalidRequest) return range
   const { limit } = options
   if (limit === undefined) return { _tag: "DeleteRange", range }
@@ -113,7 +113,7 @@ export const deleteRangeCommand = (options: DeleteRangeOptions): Checked<Command
     : invalid(`limit must be a whole number from 1 to ${maxDeleteRange}`)
 }
 
-const rangeOf = (options: DeleteRangeOptions): Checked<KeyRange> => {
+const checkRange = (options: DeleteRangeOptions): Checked<KeyRange> => {
   if (options.all !== undefined) return options.all === true ? { _tag: "All" } : invalid("all must be true")
   if (options.prefix !== undefined) {
     const prefix = keyOf(options.prefix)

@@ -4,7 +4,7 @@ import type { DistKv, EntryChange, ReadEntry, SetResult } from "../../src/DistKv
 import { CompareFailed, KeyNotFound, type WriteError } from "../../src/DistKvError.ts"
 import type { Entry, Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
-import { type KeysAtWork, modifyOver } from "../../src/recipes/Modify.ts"
+import { modifyOver, type QueuesByKey } from "../../src/recipes/Modify.ts"
 import { SimWorld } from "../../src/testing/world/SimWorld.ts"
 
 type Service = DistKv["Service"]
@@ -23,7 +23,7 @@ export const textOf = (entry: Entry | null): string => entry === null ? "" : Buf
 
 export class HeldStore {
   readonly world = new SimWorld({ seed: 1 })
-  readonly atWork: KeysAtWork = new Map()
+  readonly queues: QueuesByKey = new Map()
   /** The writes without an answer. */
   readonly writes: Array<Write> = []
   readonly reads: Array<string | undefined> = []
@@ -45,7 +45,7 @@ export class HeldStore {
       delete: (_, options) => this.hold(null, options)
     },
     100,
-    this.atWork
+    this.queues
   )
 
   /** Starts a call. */

@@ -27,9 +27,9 @@ describe("calls that wait for a key", () => {
       return endOf(call)
     }
     assert.deepStrictEqual(["a", "b"].map(addSlowly), [["", 1], ["a", 2]])
-    assert.deepStrictEqual([store.reads, store.atWork.size], [["stale"], 1])
+    assert.deepStrictEqual([store.reads, store.queues.size], [["stale"], 1])
     store.world.run(11)
-    assert.strictEqual(store.atWork.size, 0)
+    assert.strictEqual(store.queues.size, 0)
     assert.deepStrictEqual([addSlowly("c"), store.reads], [["ab", 3], ["stale", "stale"]])
   })
 
@@ -59,7 +59,7 @@ describe("calls that wait for a key", () => {
     assert.deepStrictEqual([first, second].map(endOf), ["waits", "DeadlineExceeded"])
     store.commit()
     store.world.run(100)
-    assert.deepStrictEqual([endOf(first), store.writes.length, store.atWork.size], [["", 1], 0, 0])
+    assert.deepStrictEqual([endOf(first), store.writes.length, store.queues.size], [["", 1], 0, 0])
   })
 
   it("share a write only if they have about as much time", () => {

@@ -6,6 +6,7 @@ import {
   type Lease,
   type LeaseExists,
   type LeaseId,
+  type LeaseListOptions,
   type LeaseNotFound,
   type LeaseState,
   Requests,
@@ -42,7 +43,7 @@ export interface LeaseClient {
     options?: CallOptions
   ) => Answer<{ readonly revision: Revision; readonly deleted: number }, LeaseNotFound>
   readonly get: (id: number, options?: CallOptions) => Answer<LeaseState, LeaseNotFound>
-  readonly list: (options?: CallOptions) => Answer<ReadonlyArray<Lease>>
+  readonly list: (options?: LeaseListOptions) => Answer<ReadonlyArray<Lease>>
 }
 
 const checkId = (id: number): Effect.Effect<LeaseId, InvalidRequest> => {
@@ -102,10 +103,10 @@ export const leaseCalls = (endpoints: Endpoints): LeaseClient =>
       }))
       return yield* decodeBody("read", LeaseStateJson, reply)
     }),
-    list: Effect.fnUntraced(function*(options: CallOptions = {}) {
-      const reply = yield* endpoints.ask("read", options.timeout, (ms) => ({
+    list: Effect.fnUntraced(function*({ after, limit, timeout }: LeaseListOptions = {}) {
+      const reply = yield* endpoints.ask("read", timeout, (ms) => ({
         method: "GET",
-        target: withQuery("/v1/leases", { timeout: `${ms}ms` })
+        target: withQuery("/v1/leases", { after, limit, timeout: `${ms}ms` })
       }))
       return (yield* decodeBody("read", LeasesJson, reply)).leases
     })

@@ -1,6 +1,7 @@
 /** `DistKv.leases` over HTTP. Keep-alives that are due at the same time share a request. */
 import {
   type CallOptions,
+  checkLeaseList,
   type DistKv,
   InvalidRequest,
   KeepAliveBatch,
@@ -48,6 +49,10 @@ export const remoteLeases = (endpoints: Endpoints, clock: Clock.Clock): DistKv["
       Effect.mapError(checked(options, (valid) => client.revoke(id, valid)), orLeaseNotFound(asWriteError)),
     get: (id, options) =>
       Effect.mapError(checked(options, (valid) => client.get(id, valid)), orLeaseNotFound(asReadError)),
-    list: (options) => Effect.mapError(checked(options, client.list), asReadError)
+    list: (options) => {
+      const list = checkLeaseList(options)
+      if (list instanceof InvalidRequest) return Effect.fail(list)
+      return Effect.mapError(client.list({ ...list.page, timeout: list.timeout }), asReadError)
+    }
   }
 }

@@ -37,8 +37,17 @@ export interface HeldLease extends Lease {
   readonly lost: Effect.Effect<void>
 }
 
+/** With `after` or `limit`, a list of leases is one page, in the order of their ids. */
+export interface LeaseListOptions extends CallOptions {
+  /** Continue after this id: that of the last lease of the previous page. */
+  readonly after?: number | undefined
+  /** The maximum number of leases. Default: 1,000; maximum: 10,000. */
+  readonly limit?: number | undefined
+}
+
 /** The calls for leases. */
 export interface Leases {
+  /** Fails with `Overloaded` if the cluster has 200,000 leases, or the caller's credential has its share of them. */
   readonly grant: (lease: GrantOptions, options?: CallOptions) => Effect.Effect<Lease, WriteError | LeaseExists>
   /** Gives the lease its whole time to live again. */
   readonly keepAlive: (
@@ -51,7 +60,8 @@ export interface Leases {
     options?: CallOptions
   ) => Effect.Effect<{ readonly revision: Revision; readonly deleted: number }, WriteError | LeaseNotFound>
   readonly get: (id: number, options?: CallOptions) => Effect.Effect<LeaseState, ReadError | LeaseNotFound>
-  readonly list: (options?: CallOptions) => Effect.Effect<ReadonlyArray<Lease>, ReadError>
+  /** All leases, or one page of them. A page with fewer leases than its `limit` is the last. */
+  readonly list: (options?: LeaseListOptions) => Effect.Effect<ReadonlyArray<Lease>, ReadError>
 }
 
 /**

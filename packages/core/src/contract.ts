@@ -56,7 +56,7 @@ export {
   Unauthorized,
   type WriteError
 } from "./DistKvError.ts"
-export type { GrantOptions, Lease, LeaseState } from "./DistKvLeases.ts"
+export type { GrantOptions, Lease, LeaseListOptions, LeaseState } from "./DistKvLeases.ts"
 export type { MemberStatus, NodeMetrics, Status } from "./DistKvStatus.ts"
 export type { ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 export { maxTxnOperations } from "./domain/Command.ts"
@@ -77,6 +77,7 @@ export { leaseOver } from "./recipes/HeldLease.ts"
 export { KeepAliveBatch } from "./recipes/KeepAliveBatch.ts"
 export { modifyOver } from "./recipes/Modify.ts"
 export { withRecipes } from "./recipes/Recipes.ts"
+export { checkLeaseList } from "./requests/LeaseListChecks.ts"
 export * as Requests from "./requests/Requests.ts"
 export { txnCommand } from "./requests/TxnChecks.ts"
 export { Spans } from "./Spans.ts"

@@ -66,7 +66,7 @@ export {
   type WriteError
 } from "./DistKvError.ts"
 export { checkSettings, DistKvLayer } from "./DistKvLayer.ts"
-export type { GrantOptions, HeldLease, HoldLease, Lease, Leases, LeaseState } from "./DistKvLeases.ts"
+export type { GrantOptions, HeldLease, HoldLease, Lease, LeaseListOptions, Leases, LeaseState } from "./DistKvLeases.ts"
 export type {
   Contender,
   ElectedLeader,

@@ -41,7 +41,8 @@ export const LeaseStateJson = Schema.Struct({
   keys: Schema.Array(Schema.String)
 })
 
-export const LeasesJson = Schema.Struct({ leases: Schema.Array(LeaseJson) })
+/** Only a page has `more`. */
+export const LeasesJson = Schema.Struct({ leases: Schema.Array(LeaseJson), more: Schema.optionalKey(Schema.Boolean) })
 
 export const RenewedJson = Schema.Struct({ ttl: Schema.Int })
 

@@ -49,7 +49,9 @@ export const feature = {
   /** Copies of a command are also answered from the past, after the event that set their entry was cut. */
   pastAnswers: 65_536,
   /** A new session replaces one of the credential that has the most, not the least recently used one of all. */
-  sessionShares: 131_072
+  sessionShares: 131_072,
+  /** A grant is refused if the cluster has too many leases, or the credential has its share of them. */
+  leaseLimit: 262_144
 } as const
 
 /**

@@ -7,6 +7,9 @@ export const LeaseId = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 
 )
 export type LeaseId = typeof LeaseId.Type
 
+/** The most leases of a cluster. Each node keeps all of them in memory. */
+export const maxLeases = 200_000
+
 /** The most keys that one lease holds. They are all deleted at one revision. */
 export const maxLeaseKeys = 10_000
 

@@ -1,20 +1,22 @@
 /** The calls for leases. */
 import { Duration, Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
-import type { CallOptions, DistKv } from "../DistKv.ts"
-import { InvalidRequest, LeaseExists, LeaseNotFound } from "../DistKvError.ts"
+import type { CallOptions, DistKv, Lease } from "../DistKv.ts"
+import { InvalidRequest, LeaseExists, LeaseNotFound, Overloaded } from "../DistKvError.ts"
 import type { Command } from "../domain/Command.ts"
-import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
+import { type LeaseId, maxLeases, maxLeasesAtOnce } from "../domain/Lease.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { LeaseQuestions, unanswered } from "../recipes/KeepAliveBatch.ts"
 import { answered, refusedOutcome } from "../requests/Answers.ts"
 import { type Checked, invalid, leaseOf, timeoutOf } from "../requests/Checks.ts"
 import { grantOf } from "../requests/GrantChecks.ts"
+import { checkLeaseList } from "../requests/LeaseListChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { ask } from "./Administration.ts"
 import type { Calls } from "./Calls.ts"
 import { whenAllKnow } from "./FeatureWait.ts"
+import { lookAtLeases } from "./LeaseList.ts"
 import type { ResultOf } from "./Writes.ts"
 
 type Leases = DistKv["Service"]["leases"]
@@ -52,6 +54,28 @@ export const checkKeepAlives = (ids: ReadonlyArray<LeaseId>, options: CallOption
 export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCalls["keepAlive"] => (ids, options) =>
   Effect.flatMap(whenAllKnow(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
 
+const tooManyLeases = (owner: string | null): Overloaded =>
+  new Overloaded({
+    message: `a cluster has at most ${maxLeases} leases` +
+      (owner === null ? "" : ", and a credential gets no more once it holds as many as are free") +
+      ". Revoke some or wait until they expire; keys can share a lease, or have a ttl of their own",
+    retryAfterMs: 1000
+  })
+
+const granted = (lease: Lease, owner: string | null): ResultOf<Lease, LeaseExists> => (outcome, record) => {
+  switch (outcome._tag) {
+    case "Done":
+      return Exit.succeed(lease)
+    case "LeaseExists":
+      return Exit.fail(new LeaseExists({ lease: lease.id }))
+    case "TooManyEntries":
+      return Exit.fail(answered(() => tooManyLeases(owner)))
+    default:
+      return refusedOutcome(outcome, record)
+  }
+}
+
+/** With an `owner`, new leases belong to that credential, and lists have only its leases. */
 export const leasesOf = (
   node: RaftNode,
   calls: Calls,
@@ -73,12 +97,7 @@ export const leasesOf = (
         if (checked instanceof InvalidRequest) return Effect.fail(checked)
         const id = checked.id ?? drawId()
         const ttl = Math.max(checked.ttl, Math.ceil(leastTimeouts * parts.electionTimeout))
-        return write({ _tag: "GrantLease", lease: id, ttl, owner }, options, (outcome, record) =>
-          outcome._tag === "Done"
-            ? Exit.succeed({ id, ttl })
-            : outcome._tag === "LeaseExists"
-            ? Exit.fail(new LeaseExists({ lease: id }))
-            : refusedOutcome(outcome, record))
+        return write({ _tag: "GrantLease", lease: id, ttl, owner }, options, granted({ id, ttl }, owner))
       }),
     keepAlive: (given, options) => {
       const id = leaseOf(given)
@@ -111,12 +130,13 @@ export const leasesOf = (
       })
       return { id, ttl, remainingMs: yield* questions.ask(id, left()), keys }
     }),
-    list: (options) =>
-      Effect.flatMap(
-        knowing(options),
-        (left) =>
-          calls.read(demandOf({}), left, () =>
-            Exit.succeed(Array.from(machine.leases.values(), ({ id, ttl }) => ({ id, ttl }))))
+    list: (options) => {
+      const checked = checkLeaseList(options)
+      if (checked instanceof InvalidRequest) return Effect.fail(checked)
+      return Effect.flatMap(
+        whenAllKnow(node, "leases", checked.timeout),
+        (left) => calls.read(demandOf({}), left, lookAtLeases(node.state, checked.page, owner))
       )
+    }
   }
 }

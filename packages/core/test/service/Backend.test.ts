@@ -55,7 +55,8 @@ test("no call bypasses a wrapper, which keeps the node's tokens", (kv) =>
       delete: noting("delete", kv.delete),
       txn: noting("txn", kv.txn),
       entries: noting("entries", kv.entries),
-      watch: noting("watch", kv.watch)
+      watch: noting("watch", kv.watch),
+      leases: { ...kv.leases, keepAlive: noting("keepAlive", kv.leases.keepAlive) }
     }, Effect.runFork)
     assert.isDefined(wrapped.access)
     assert.strictEqual(wrapped.access, backendFor(kv, Effect.runFork).access)
@@ -63,7 +64,9 @@ test("no call bypasses a wrapper, which keeps the node's tokens", (kv) =>
       yield* callEach(backend)
       yield* Effect.scoped(Effect.flatMap(backend.copy({ prefix: "a" }), ({ entries }) => Stream.runDrain(entries)))
       yield* Stream.runHead(backend.watch({ key: "a" }))
-      assert.deepStrictEqual(seen.splice(0), ["set", "get", "txn", "delete", "entries", "watch"])
+      const { id } = yield* backend.kv.leases.grant({ ttl: 60_000 })
+      yield* backend.keepAlive([id])
+      assert.deepStrictEqual(seen.splice(0), ["set", "get", "txn", "delete", "entries", "watch", "keepAlive"])
     }
   }))
 

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { fakeService, FakeStore } from "./FakeDistKv.ts"
-import { assertProblem, jsonOf, serving } from "./Harness.ts"
+import { assertProblem, jsonOf, onNode, serving } from "./Harness.ts"
 
 const json = ["Content-Type: application/json"]
 
@@ -34,6 +34,19 @@ describe("leases", () => {
       })
     ))
 
+  it.live("are listed in pages that tell whether there are more", () =>
+    onNode((ask, client) =>
+      Effect.gen(function*() {
+        for (const id of [3, 1, 2]) yield* client.leases.grant({ id, ttl: 60_000 })
+        const page = (query: string) => Effect.map(ask(`GET /v1/leases?${query}`), jsonOf)
+        const leases = (...ids: Array<string>) => ids.map((id) => ({ id, ttl: 60_000 }))
+        assert.deepStrictEqual(yield* page("limit=2"), { leases: leases("1", "2"), more: true })
+        assert.deepStrictEqual(yield* page("limit=2&after=1"), { leases: leases("2", "3"), more: false })
+        assert.deepStrictEqual(yield* page("after=3"), { leases: [], more: false })
+        assertProblem(yield* ask("GET /v1/leases?limit=10001"), 400, "InvalidRequest")
+      })
+    ))
+
   it.live("that do not exist are 404, and bad ids and times 400", () =>
     serving(({ ask }) =>
       Effect.gen(function*() {
@@ -59,7 +72,7 @@ describe("leases", () => {
           ["9007199254740992/keepalive", "", "whole number"],
           ["7/keepalive?ttl=5s", "", "unknown parameter"],
           ["keepalive?timeout=soon", '{"ids":[7]}', "timeout"],
-          ["keepalive", '{"ids":[7', "invalid JSON at line 1"],
+          ["keepalive", '{"ids":[7', "invalid JSON at line 1, column 10"],
           ["keepalive", '{"ids":[7,"07"]}', "ids[1]"],
           ["keepalive", JSON.stringify({ ids: Array.from({ length: 4097 }, () => 7) }), "at most 4096"]
         ] as const

@@ -23,6 +23,7 @@ it.live("keys end with a lease or a time to live from the command line", () =>
     assert.match((yield* run("lease", "keepalive", "7")).stdout, /^lease 7 lasts 3600s from now on\n$/)
     assert.match((yield* run("lease", "show", "7")).stdout, /^ends in .*, of 3600s\na\nd\n$/)
     assert.strictEqual((yield* run("lease", "list", "--json")).stdout, '[{"id":"7","ttl":3600000}]\n')
+    assert.strictEqual((yield* run("lease", "list", "--after", "7", "--limit", "1")).stdout, "")
     assert.strictEqual((yield* run("lease", "revoke", "7")).stdout, "revoked, with 2 keys\n")
     const gone = yield* run("lease", "revoke", "7", "--json")
     assert.strictEqual(gone.status, 1)

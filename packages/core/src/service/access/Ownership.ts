@@ -1,19 +1,18 @@
-/** The leases and write sessions of one credential. To it, those of others do not exist. */
+/** The leases and write sessions of one credential. Those of others do not exist for it. */
 import { Effect, Exit } from "effect"
-import type { DirectCalls } from "../../DirectCalls.ts"
-import type { CallOptions, DistKv, IdempotencyKey, Leases, WriteOptions } from "../../DistKv.ts"
+import type { CallOptions, DistKv, IdempotencyKey, WriteOptions } from "../../DistKv.ts"
 import { InvalidRequest, LeaseNotFound, type ReadError, type ServiceError, SessionExpired } from "../../DistKvError.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { isMemberSession } from "../../domain/Position.ts"
+import type { Rights } from "../../domain/Rights.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
 import { refusedOutcome } from "../../requests/Answers.ts"
-import { leaseOf } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
 import { whenAllKnow } from "../FeatureWait.ts"
-import { checkKeepAlives, keepAllAlive, leasesOf } from "../LeaseCalls.ts"
+import { OwnLeases, type UncheckedLeases } from "./OwnLeases.ts"
 import { forbidden } from "./Reach.ts"
 
 /** The most writes with an unknown outcome that are remembered. */
@@ -23,10 +22,9 @@ const unknownMost = 1024
 type Passed<O, E> = Effect.Effect<O, E | ReadError>
 
 export class Ownership {
-  readonly leases: Leases
   private readonly node: RaftNode
   private readonly calls: Calls
-  private readonly renew: DirectCalls["keepAlive"]
+  private readonly renewals: LeaseQuestions
   private readonly owner: string
   /** The places in this node's own session that an `OutcomeUnknown` has named to the owner. */
   private readonly unknown = new Set<string>()
@@ -34,37 +32,14 @@ export class Ownership {
   constructor(node: RaftNode, calls: Calls, renewals: LeaseQuestions, owner: string) {
     this.node = node
     this.calls = calls
+    this.renewals = renewals
     this.owner = owner
-    this.renew = keepAllAlive(node, renewals)
-    const all = leasesOf(node, calls, renewals, owner)
-    // Callers can choose ids, so a lease in an old state may by now be another's.
-    const own = (id: number, options: CallOptions = {}) => this.check(options, () => this.denyLease(id))
-    this.leases = {
-      grant: all.grant,
-      keepAlive: (id, options) =>
-        Effect.suspend(() =>
-          this.ownerOf(id) === owner
-            ? all.keepAlive(id, options)
-            : Effect.flatMap(own(id, options), (rest) => all.keepAlive(id, rest))
-        ),
-      revoke: (id, options) => Effect.flatMap(own(id, options), (rest) => all.revoke(id, rest)),
-      get: (id, options) => Effect.flatMap(own(id, options), (rest) => all.get(id, rest)),
-      list: (options) => Effect.map(all.list(options), (found) => found.filter(({ id }) => this.ownerOf(id) === owner))
-    }
   }
 
-  readonly keepAllAlive: DirectCalls["keepAlive"] = (ids, options = {}) => {
-    const isOwn = (id: LeaseId): boolean => this.ownerOf(id) === this.owner
-    if (ids.every(isOwn)) return this.renew(ids, options)
-    const timeout = checkKeepAlives(ids, options)
-    if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
-    return Effect.flatMap(this.check<CallOptions, never>(options, () => null), (rest) => {
-      const own = ids.filter(isOwn)
-      return Effect.map(own.length === 0 ? Effect.succeed([]) : this.renew(own, rest), (ttls) => {
-        const byId = new Map(own.map((id, place) => [id, ttls[place]]))
-        return ids.map((id) => byId.get(id) ?? null)
-      })
-    })
+  /** The owner's leases, as far as these rights reach their keys. */
+  leasesWithin(rights: Rights, unchecked: UncheckedLeases): OwnLeases {
+    const { calls, node, owner, renewals } = this
+    return new OwnLeases({ node, calls, renewals, owner }, rights, unchecked)
   }
 
   readonly openSession: DistKv["Service"]["openSession"] = (options) =>
@@ -110,7 +85,7 @@ export class Ownership {
     if (ids.every((id) => this.ownerOf(id) === this.owner)) return Effect.succeed(options)
     return this.check(options, () => {
       const foreign = ids.find((id) => this.ownerOf(id) !== undefined && this.ownerOf(id) !== this.owner)
-      return foreign === undefined ? null : this.denyLease(foreign)
+      return foreign === undefined ? null : new LeaseNotFound({ lease: foreign as LeaseId })
     })
   }
 
@@ -123,12 +98,6 @@ export class Ownership {
 
   private ownerOf(id: number): string | null | undefined {
     return this.node.state.machine.leases.find(id as LeaseId)?.owner
-  }
-
-  private denyLease(id: number): LeaseNotFound | InvalidRequest | null {
-    const lease = leaseOf(id)
-    if (lease instanceof InvalidRequest) return lease
-    return this.ownerOf(lease) === this.owner ? null : new LeaseNotFound({ lease })
   }
 
   /** Runs `deny` as a linearizable read. */

@@ -4,13 +4,14 @@
  */
 import { Cause, Effect, Exit, Option, Stream } from "effect"
 import type { DirectCalls, Done } from "../../DirectCalls.ts"
-import type { DistKv, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
+import type { DistKv, LeaseOption, SetOptions, WriteOptions } from "../../DistKv.ts"
 import type { InvalidRequest, ServiceError, WriteError } from "../../DistKvError.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import { leaseOver } from "../../recipes/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import type { Txn } from "../../Txn.ts"
+import { serverCalls } from "../backend/Fallback.ts"
 import { findNodeCalls, type NodeCalls, withNodeCalls } from "../backend/NodeCalls.ts"
 import type { Ownership } from "./Ownership.ts"
 import {
@@ -77,24 +78,13 @@ const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
   }
 }
 
-const leasesOf = (rights: Rights, { leases }: Ownership): Leases => {
-  const readOnly = denyRole(rights, "write")
-  return {
-    grant: (lease, options) => unless(readOnly, () => leases.grant(lease, options)),
-    keepAlive: (id, options) => unless(readOnly, () => leases.keepAlive(id, options)),
-    revoke: (id, options) => unless(readOnly, () => leases.revoke(id, options)),
-    // An admin can attach any key to the lease.
-    get: (id, options) =>
-      Effect.filterOrFail(
-        leases.get(id, options),
-        ({ keys }) => keys.every((key) => denyKey(rights, key) === null),
-        () => forbidden(`the lease has keys that are not within a prefix of ${rights.name}`)
-      ),
-    list: leases.list
-  }
-}
-
-const restrictNodeCalls = (direct: NodeCalls, restricted: Service, rights: Rights, own: Ownership): NodeCalls => {
+const restrictNodeCalls = (
+  direct: NodeCalls,
+  kv: Service,
+  restricted: Service,
+  rights: Rights,
+  own: Ownership
+): NodeCalls => {
   const noting = <A>(done: Done<A, WriteError>): Done<A, WriteError> => (exit) => {
     if (Exit.isFailure(exit)) {
       const error = Cause.findErrorOption(exit.cause)
@@ -128,7 +118,7 @@ const restrictNodeCalls = (direct: NodeCalls, restricted: Service, rights: Right
           (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : noted(own, rest))
         )
         : resume(restricted.txn(txn, options)),
-    keepAlive: (ids, options) => unless(denyRole(rights, "write"), () => own.keepAllAlive(ids, options)),
+    keepAlive: own.leasesWithin(rights, { leases: kv.leases, keepAlive: direct.keepAlive }).keepAllAlive,
     watch: watchOf(direct.watch, rights),
     feed: (range, options, served) => denyRange(rights, range) ?? direct.feed(range, options, served),
     copy: (options) => unless(denyRange(rights, options), () => direct.copy(options)),
@@ -147,7 +137,7 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
     list: (options) => unless(denyRange(rights, options ?? {}), () => kv.list(options))
   }
   const entryCalls = { ...reads, ...writesOf(kv, rights, own) }
-  const leases = leasesOf(rights, own)
+  const { leases } = own.leasesWithin(rights, { leases: kv.leases, keepAlive: serverCalls(kv).keepAlive })
   const service = withRecipes({
     ...entryCalls,
     entries: (options) =>
@@ -173,5 +163,5 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
     snapshot: () => Stream.fromEffect(noAdmin())
   })
   const direct = findNodeCalls(kv)
-  return direct === undefined ? service : withNodeCalls(service, restrictNodeCalls(direct, service, rights, own))
+  return direct === undefined ? service : withNodeCalls(service, restrictNodeCalls(direct, kv, service, rights, own))
 }

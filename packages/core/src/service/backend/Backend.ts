@@ -2,7 +2,8 @@
  * Everything that a server needs from a `DistKv` service, whatever its protocol.
  *
  * A node's own service answers the most frequent calls without a fiber. Any other service, such as `{ ...kv, get }`,
- * gets every call through its own members, and keeps the tokens of the node that it was copied from.
+ * gets every call through its own members, and keeps the tokens of the node that it was copied from. The exception is
+ * what only the node can do for a restricted caller: granting and listing its leases, and opening its sessions.
  */
 import { type Effect, Exit } from "effect"
 import type { NodeSummary } from "../../DirectCalls.ts"
@@ -12,7 +13,7 @@ import { isAttaching } from "../../requests/AttachChecks.ts"
 import { type Access, accessOf } from "../access/Access.ts"
 import { restrict } from "../access/Restricted.ts"
 import { type Callbacks, callInFibers, type Cancel, inFiber, type Run } from "./Callbacks.ts"
-import { fallbackCalls, pollStatus } from "./Fallback.ts"
+import { pollStatus, serverCalls } from "./Fallback.ts"
 import { findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
 
 type Service = DistKv["Service"]
@@ -37,11 +38,16 @@ export interface Backend extends Callbacks, ServerCalls {
 
 /** `run` forks the calls that need a fiber. */
 export const backendFor = (kv: Service, run: Run): Backend =>
-  assemble(kv, run, findNodeCalls(kv) ?? pollStatus(kv, run))
+  assemble(kv, run, findNodeCalls(kv) ?? pollStatus(kv, run), serverCalls(kv).keepAlive)
 
-const assemble = (kv: Service, run: Run, view: Pick<Backend, "summary" | "nextChange">): Backend => {
+const assemble = (
+  kv: Service,
+  run: Run,
+  view: Pick<Backend, "summary" | "nextChange">,
+  keepAlive: Backend["keepAlive"]
+): Backend => {
   const own = findNodeCalls(kv)
-  const { copy, feed, keepAlive, status, watch } = own ?? fallbackCalls(kv)
+  const { copy, feed, status, watch } = serverCalls(kv)
   const access = accessOf(kv)
   const backend: Backend = {
     ...(own === undefined ? callInFibers(kv, run) : callDirectly(own, callInFibers(kv, run), run)),
@@ -56,7 +62,10 @@ const assemble = (kv: Service, run: Run, view: Pick<Backend, "summary" | "nextCh
     access,
     restrict: (rights, owner) => {
       if (rights.role === "admin" && rights.prefixes.length === 0) return backend
-      return access && assemble(restrict(kv, rights, access.ownership(owner), access.maxValueBytes), run, view)
+      if (access === undefined) return undefined
+      const ownership = access.ownership(owner)
+      const { keepAllAlive } = ownership.leasesWithin(rights, { leases: kv.leases, keepAlive })
+      return assemble(restrict(kv, rights, ownership, access.maxValueBytes), run, view, keepAllAlive)
     },
     withFibers: (other) => ({ ...backend, ...callInFibers(kv, other) })
   }

@@ -7,12 +7,15 @@ import { checkKeepAlives } from "../LeaseCalls.ts"
 import { checkResumePoint } from "../ResumePoint.ts"
 import { watchOver } from "../Watching.ts"
 import type { Run } from "./Callbacks.ts"
-import type { ServerCalls } from "./NodeCalls.ts"
+import { findNodeCalls, type ServerCalls } from "./NodeCalls.ts"
 import { StreamFeed } from "./StreamFeed.ts"
 
 type Service = DistKv["Service"]
 
-export const fallbackCalls = (kv: Service): ServerCalls => {
+/** The node's own calls, or else their fallback. */
+export const serverCalls = (kv: Service): ServerCalls => findNodeCalls(kv) ?? fallbackCalls(kv)
+
+const fallbackCalls = (kv: Service): ServerCalls => {
   const feed: ServerCalls["feed"] = (range, options, served = {}) =>
     new StreamFeed(
       () => Stream.unwrap(Effect.map(checkResumePoint(kv, range, served), () => kv.watch(range, options))),

@@ -4,10 +4,8 @@ import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
-import { fallbackCalls } from "./Fallback.ts"
-import { findNodeCalls, type ServerCalls } from "./NodeCalls.ts"
-
-const serverCalls = (service: DistKv["Service"]): ServerCalls => findNodeCalls(service) ?? fallbackCalls(service)
+import { serverCalls } from "./Fallback.ts"
+import { findNodeCalls } from "./NodeCalls.ts"
 
 /** The direct calls of a node's own service; undefined for any other service. */
 export const directCalls = (service: DistKv["Service"]): DirectCalls | undefined => findNodeCalls(service)

@@ -2,13 +2,19 @@
 import { Schema } from "effect"
 import { putText, putU16, putU64, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf } from "../../domain/Command.ts"
-import { type LeaseId, LeaseOwner, maxTtlMs } from "../../domain/Lease.ts"
+import { type LeaseId, LeaseOwner, maxLeases, maxTtlMs } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
+import { hasFeature } from "../../domain/Membership.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
+import type { Leases } from "../tables/Leases.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { nothing } from "./KeyValue.ts"
 
 const isOwner = Schema.is(LeaseOwner)
+
+/** A credential must hold fewer leases than are free, so it always leaves room for others. Admins have no owner. */
+const hasRoom = (leases: Leases, owner: string | null): boolean =>
+  (owner === null ? 0 : leases.countOwnedBy(owner)) < maxLeases - leases.count
 
 export const grantLease: Definition<CommandOf<"GrantLease">> = {
   ...ordinary,
@@ -32,8 +38,11 @@ export const grantLease: Definition<CommandOf<"GrantLease">> = {
     return { _tag: "GrantLease", lease, ttl, owner: owner === "" ? null : owner }
   },
 
-  apply: (_view, { revision }, { lease, owner, ttl }, { leases }) => {
+  apply: (_view, { revision }, { lease, owner, ttl }, { leases, membership }) => {
     if (leases.find(lease) !== undefined) return nothing({ _tag: "LeaseExists", revision })
+    if (hasFeature(membership, "leaseLimit") && !hasRoom(leases, owner)) {
+      return nothing({ _tag: "TooManyEntries", revision, limit: maxLeases })
+    }
     leases.grant({ id: lease, ttl, owner })
     return nothing({ _tag: "Done", revision })
   },

@@ -49,6 +49,7 @@ export class Leases implements RowTable {
   clock: ClockTime = { term: 0 as Term, ms: 0 }
   observer: LeaseObserver | null = null
   private readonly all = new Map<LeaseId, Lease>()
+  private readonly owned = new Map<string, number>()
   private readonly fingerprint: Fingerprint
   private readonly changed = new Set<LeaseId>()
   private clockHasChanged = false
@@ -59,6 +60,10 @@ export class Leases implements RowTable {
 
   get count(): number {
     return this.all.size
+  }
+
+  countOwnedBy(owner: string): number {
+    return this.owned.get(owner) ?? 0
   }
 
   find(id: LeaseId): Lease | undefined {
@@ -72,12 +77,14 @@ export class Leases implements RowTable {
 
   grant(lease: Lease): void {
     this.all.set(lease.id, lease)
+    this.changeCount(lease.owner, 1)
     this.changed.add(lease.id)
     this.fingerprint.add(lease.id, lease.ttl)
     this.observer?.granted(lease)
   }
 
   end(id: LeaseId): void {
+    this.changeCount(this.all.get(id)?.owner ?? null, -1)
     this.all.delete(id)
     this.changed.add(id)
     this.fingerprint.add(id, 0)
@@ -113,14 +120,22 @@ export class Leases implements RowTable {
     if (id === 0) this.clock = { term: reader.u64() as Term, ms: reader.u64() }
     else {
       const ttl = reader.u64()
-      const owner = reader.text(reader.u8())
-      this.all.set(id, { id, ttl, owner: owner === "" ? null : owner })
+      const owner = reader.text(reader.u8()) || null
+      this.all.set(id, { id, ttl, owner })
+      this.changeCount(owner, 1)
     }
     reader.end()
     return reader.flaw
   }
 
   loaded(): void {}
+
+  private changeCount(owner: string | null, change: number): void {
+    if (owner === null) return
+    const count = this.countOwnedBy(owner) + change
+    if (count === 0) this.owned.delete(owner)
+    else this.owned.set(owner, count)
+  }
 }
 
 /** True for the row of the store's clock. */

@@ -1,6 +1,6 @@
 /** The laws of the `DistKv` service for leases and times to live. */
 import { Duration, Effect, Stream } from "effect"
-import type { DistKv } from "../../DistKv.ts"
+import type { DistKv, LeaseListOptions } from "../../DistKv.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
@@ -24,6 +24,23 @@ export const nowMs = Effect.clockWith((clock) => Effect.sync(() => Number(clock.
 export const hour = Duration.hours(1)
 
 const leaseLaws: ReadonlyArray<DistKvLaw> = [
+  law("leases are listed in pages, in the order of their ids", (kv) =>
+    Effect.gen(function*() {
+      // The highest ids, so that leases of other laws are not among them.
+      const after = Number.MAX_SAFE_INTEGER - 4
+      const ids = [3, 1, 4, 2].map((step) => after + step)
+      for (const id of ids) yield* kv.leases.grant({ ttl: hour, id })
+      const page = (options: LeaseListOptions) =>
+        Effect.map(kv.leases.list(options), (leases) => leases.map(({ id }) => id - after))
+      yield* expectEqual("the first page", yield* page({ after, limit: 3 }), [1, 2, 3])
+      yield* expectEqual("the next page", yield* page({ after: after + 3, limit: 3 }), [4])
+      yield* expectEqual("after the last", yield* page({ after: after + 4 }), [])
+      yield* expectEqual("from the start", (yield* page({ limit: 2 })).length, 2)
+      for (const options of [{ limit: 0 }, { limit: 10_001 }, { after: -1 }, { after: 0.5 }]) {
+        yield* expectEqual(JSON.stringify(options), yield* tagOf(page(options)), "InvalidRequest")
+      }
+      for (const id of ids) yield* kv.leases.revoke(id)
+    })),
   law(
     "a lease is granted once, shows its keys, and takes them with it at one revision",
     (kv, start) =>

@@ -65,10 +65,14 @@ const show = Command.make("show", { ...common, lease }, (flags) =>
     for (const key of keys) yield* printLine(escapeField(key))
   })).pipe(Command.withDescription("Show how long a lease lasts, and its keys"))
 
-const list = Command.make("list", common, (flags) =>
+const list = Command.make("list", {
+  ...common,
+  limit: count("limit", 1, "List at most this many leases, up to 10,000, in the order of their ids", "none"),
+  after: count("after", 0, "Continue after this id, with 1,000 leases unless --limit is given", "none")
+}, (flags) =>
   Effect.gen(function*() {
     const store = yield* connect(flags.endpoints)
-    const leases = yield* store.leases.list({ timeout: flags.timeout })
+    const leases = yield* store.leases.list({ timeout: flags.timeout, limit: flags.limit, after: flags.after })
     if (yield* Json) return yield* printJson(leases.map(({ id, ttl }) => ({ id: String(id), ttl })))
     for (const { id, ttl } of leases) yield* printLine(`${id}\t${timeText(ttl)}`)
   })).pipe(Command.withDescription("List the leases and their times to live"))

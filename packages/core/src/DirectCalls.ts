@@ -98,7 +98,7 @@ export interface DirectCalls {
     options?: CallOptions
   ) => Effect.Effect<ReadonlyArray<number | null>, ReadError>
   /**
-   * `DistKv.watch` for clients that can go on at another node: it fails with `NoLeader` once this node has had no
+   * `DistKv.watch` for clients that can continue at another node: it fails with `NoLeader` once this node has had no
    * leader for three election timeouts.
    */
   readonly watch: (

@@ -67,7 +67,7 @@ export { Address, ClusterId, Incarnation, NodeId, PublicKey, Refusal } from "./d
 export { LeaseId, maxLeasesAtOnce, Ttl } from "./domain/Lease.ts"
 export { SnapshotProgress } from "./domain/MemberReport.ts"
 export { Member, Standing } from "./domain/Membership.ts"
-export { millisOf } from "./domain/Milliseconds.ts"
+export { defaultTimeoutMs, millisOf } from "./domain/Milliseconds.ts"
 export { LogIndex, Revision, Term } from "./domain/Position.ts"
 export { AccessRole, type Rights } from "./domain/Rights.ts"
 export * as SettingText from "./domain/SettingText.ts"

@@ -28,7 +28,7 @@ export {
 } from "./domain/LogEntry.ts"
 export { snapshotText } from "./domain/MemberReport.ts"
 export { findMember, hasFeature, voterIds } from "./domain/Membership.ts"
-export { maxTimerMs, millisOf } from "./domain/Milliseconds.ts"
+export { defaultTimeoutMs, maxTimerMs, millisOf } from "./domain/Milliseconds.ts"
 export { maxCallMs, PeerMessageFields } from "./domain/PeerMessage.ts"
 export { flawOfRights, hasRole } from "./domain/Rights.ts"
 export type { Role } from "./domain/Role.ts"

@@ -14,3 +14,6 @@ export const millisOf = (input: Duration.Input): number =>
     onNone: () => Number.NaN,
     onSome: Duration.toMillis
   })
+
+/** The deadline of a call that has no `timeout`. */
+export const defaultTimeoutMs = 5000

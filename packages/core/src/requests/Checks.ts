@@ -4,11 +4,9 @@ import type { CallOptions, WriteOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import { isKey, type Key, keyRule } from "../domain/Entry.ts"
 import { type LeaseId, maxTtlMs } from "../domain/Lease.ts"
-import { millisOf } from "../domain/Milliseconds.ts"
+import { defaultTimeoutMs, millisOf } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
-
-const defaultTimeoutMs = 5000
 
 export const invalid = (message: string): InvalidRequest => new InvalidRequest({ message })
 

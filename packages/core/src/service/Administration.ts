@@ -23,7 +23,7 @@ import { deadlineOf } from "../requests/Requests.ts"
 import { explained } from "./NotJoined.ts"
 
 /** How often a joining node checks if it has been admitted. */
-const lookEvery = Duration.millis(10)
+const pollInterval = Duration.millis(10)
 
 /** The time in which a node that is being added must identify itself, in milliseconds. */
 const identifyMs = 2000
@@ -49,7 +49,7 @@ const memberNames = new Set<string>(
 const invalid = (message: string) => Effect.fail(new InvalidRequest({ message }))
 
 /** Fails once this node has stopped. Its role may have held the request, and would not answer it. */
-const ended = (node: RaftNode): Effect.Effect<never, ClusterError> =>
+const failWhenStopped = (node: RaftNode): Effect.Effect<never, ClusterError> =>
   Effect.flatMap(Effect.exit(node.stopped), () =>
     new OutcomeUnknown({
       message: "the node stopped while the change was in progress; list the members to see whether it took effect"
@@ -76,7 +76,7 @@ export const ask = (
     })
     if (request !== null) node.offer(request)
   })
-  return Effect.raceFirst(asked, ended(node))
+  return Effect.raceFirst(asked, failWhenStopped(node))
 }
 
 const clusterError = (error: DistKvError): ClusterError => {
@@ -169,30 +169,30 @@ const change = <A>(
   node: RaftNode,
   id: string,
   options: ChangeOptions | undefined,
-  commandOf: (id: NodeId, force: boolean) => AdminCommand,
-  valueOf: (result: AdminResult) => A | undefined
+  makeCommand: (id: NodeId, force: boolean) => AdminCommand,
+  pickValue: (result: AdminResult) => A | undefined
 ): Effect.Effect<A, ClusterError> => {
   const timeout = deadlineOf("change", options)
   if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
   const force = flagOf("force", options?.force)
   if (force instanceof InvalidRequest) return Effect.fail(force)
   if (!isNodeId(id)) return notANodeId(id)
-  return Effect.flatMap(ask(node, commandOf(id, force), timeout), (result) => {
-    const value = valueOf(result)
+  return Effect.flatMap(ask(node, makeCommand(id, force), timeout), (result) => {
+    const value = pickValue(result)
     return value === undefined ? unexpected(result) : Effect.succeed(value)
   })
 }
 
-const memberOf = (result: AdminResult): Member | undefined => result._tag === "Changed" ? result.member : undefined
+const changedMember = (result: AdminResult): Member | undefined => result._tag === "Changed" ? result.member : undefined
 
 const removeMember = (
   node: RaftNode,
   id: string,
   options: ChangeOptions | undefined
 ): Effect.Effect<void, ClusterError> => {
-  const commandOf = (id: NodeId, force: boolean): AdminCommand => ({ _tag: "RemoveMember", id, force })
+  const makeCommand = (id: NodeId, force: boolean): AdminCommand => ({ _tag: "RemoveMember", id, force })
   return Effect.asVoid(
-    change(node, id, options, commandOf, (result) => result._tag === "Removed" ? result.id : undefined)
+    change(node, id, options, makeCommand, (result) => result._tag === "Removed" ? result.id : undefined)
   )
 }
 
@@ -201,8 +201,8 @@ const promoteMember = (
   id: string,
   options: ChangeOptions | undefined
 ): Effect.Effect<Member, ClusterError> => {
-  const commandOf = (id: NodeId, force: boolean): AdminCommand => ({ _tag: "PromoteMember", id, force })
-  return change(node, id, options, commandOf, memberOf)
+  const makeCommand = (id: NodeId, force: boolean): AdminCommand => ({ _tag: "PromoteMember", id, force })
+  return change(node, id, options, makeCommand, changedMember)
 }
 
 const demoteMember = (
@@ -210,8 +210,8 @@ const demoteMember = (
   id: string,
   options: ChangeOptions | undefined
 ): Effect.Effect<Member, ClusterError> => {
-  const commandOf = (id: NodeId, force: boolean): AdminCommand => ({ _tag: "DemoteMember", id, force })
-  return change(node, id, options, commandOf, memberOf)
+  const makeCommand = (id: NodeId, force: boolean): AdminCommand => ({ _tag: "DemoteMember", id, force })
+  return change(node, id, options, makeCommand, changedMember)
 }
 
 const updateAddress = (
@@ -221,7 +221,7 @@ const updateAddress = (
   options: CallOptions | undefined
 ): Effect.Effect<Member, ClusterError> =>
   isAddress(address)
-    ? change(node, id, options, (id) => ({ _tag: "UpdateAddress", id, address }), memberOf)
+    ? change(node, id, options, (id) => ({ _tag: "UpdateAddress", id, address }), changedMember)
     : notAnAddress(address)
 
 export const transfer = (
@@ -282,7 +282,7 @@ export const join = Effect.fnUntraced(function*(
   while (state.parts.clock() < deadline) {
     const own = findMember(state.membership, state.id)
     if (own !== undefined && (learner || own.standing === "voter")) return own
-    yield* node.clock.sleep(lookEvery)
+    yield* node.clock.sleep(pollInterval)
   }
   return findMember(state.membership, state.id) ?? result.member
 })

@@ -16,7 +16,7 @@ import type { Checked } from "../requests/Checks.ts"
 /** The size of each piece, in bytes. */
 const pieceBytes = 64 * 1024
 /** How often to check for a new checkpoint. */
-const lookEvery = Duration.millis(20)
+const pollInterval = Duration.millis(20)
 
 /**
  * The current entries and sessions, without the history. They are those of the first checkpoint that includes the index
@@ -34,14 +34,14 @@ export const backup = (
     const deadline = clock() + timeout
     const index = yield* barrier
     yield* checkpointWith(node, index, deadline - clock())
-    const snapshot = yield* copying(node, node.stateStore.snapshot(node.state.clusterId, "present"))
+    const snapshot = yield* runCopyStep(node, node.stateStore.snapshot(node.state.clusterId, "present"))
     if (snapshot === null) return yield* new StorageFailed({ message: "there is no checkpoint to copy" })
-    return bytesOf(node, snapshot)
+    return readSnapshot(node, snapshot)
   }))
 
 /**
- * Waits for a checkpoint that holds everything up to `index`. The deadline is for it to begin; writing it takes as long
- * as it takes.
+ * Waits for a checkpoint that holds everything up to `index`. The deadline is for it to begin; writing it has no
+ * time limit.
  */
 export const checkpointWith = Effect.fnUntraced(function*(
   node: RaftNode,
@@ -51,7 +51,7 @@ export const checkpointWith = Effect.fnUntraced(function*(
   const { machine, parts } = node.state
   let deadline = parts.clock() + timeout
   while (machine.checkpointed < index) {
-    yield* alive(node)
+    yield* checkRunning(node)
     node.checkpointer.soon()
     if (machine.isFrozen) deadline = parts.clock() + timeout
     else if (parts.clock() > deadline) {
@@ -59,12 +59,12 @@ export const checkpointWith = Effect.fnUntraced(function*(
         message: "no checkpoint with all acknowledged writes was made within the deadline; allow a longer timeout"
       })
     }
-    yield* node.clock.sleep(lookEvery)
+    yield* node.clock.sleep(pollInterval)
   }
 })
 
 /** Runs a step of a copy. Without room for the copy, only the call fails. Damaged state stops the node. */
-export const copying = <A, R>(
+export const runCopyStep = <A, R>(
   node: RaftNode,
   step: Effect.Effect<A, SnapshotUnwritten | StorageFailed, R>
 ): Effect.Effect<A, Overloaded | StorageFailed, R> =>
@@ -73,17 +73,17 @@ export const copying = <A, R>(
     Effect.catchTag("SnapshotUnwritten", ({ message }) => Effect.fail(new Overloaded({ message, retryAfterMs: 1000 })))
   )
 
-export const alive = (node: RaftNode): Effect.Effect<void, Shutdown | StorageFailed> =>
+export const checkRunning = (node: RaftNode): Effect.Effect<void, Shutdown | StorageFailed> =>
   Effect.suspend(() => {
     const refusal = node.refusal()
     return refusal === null ? Effect.void : Effect.fail(refusal)
   })
 
-export const bytesOf = (node: RaftNode, snapshot: StoredSnapshot): Stream.Stream<Uint8Array, ReadError> =>
+export const readSnapshot = (node: RaftNode, snapshot: StoredSnapshot): Stream.Stream<Uint8Array, ReadError> =>
   Stream.unfold(0, (offset) =>
     Effect.gen(function*() {
-      yield* alive(node)
+      yield* checkRunning(node)
       if (offset >= snapshot.id.bytes) return undefined
-      const bytes = yield* copying(node, snapshot.read(offset, pieceBytes))
+      const bytes = yield* runCopyStep(node, snapshot.read(offset, pieceBytes))
       return [bytes, offset + bytes.length] as const
     }))

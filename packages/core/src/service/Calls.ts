@@ -57,17 +57,17 @@ export class Calls {
   write<A, E = never>(
     command: Checked<Command>,
     timeout: Checked<number>,
-    resultOf: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
+    toResult: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
     place: Checked<Place | null> = null
   ): Effect.Effect<A, WriteError | E> {
-    return Effect.callback<A, WriteError | E>((resume) => this.beginWrite(command, timeout, resultOf, place, resume))
+    return Effect.callback<A, WriteError | E>((resume) => this.beginWrite(command, timeout, toResult, place, resume))
   }
 
   /** Proposes a command; `answer` gets its outcome. */
   beginWrite<A, E = never>(
     command: Checked<Command>,
     timeout: Checked<number>,
-    resultOf: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
+    toResult: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
     place: Checked<Place | null>,
     answer: Done<A, WriteError | E>
   ): void {
@@ -92,8 +92,8 @@ export class Calls {
       this.admission.writes--
       this.admission.writeBytes -= record.length
       const exit = settlement._tag === "Applied"
-        ? resultOf(settlement.outcome, record)
-        : Exit.fail(explained(this.node.state, failureOf(settlement)))
+        ? toResult(settlement.outcome, record)
+        : Exit.fail(explained(this.node.state, toWriteError(settlement)))
       if (Exit.isFailure(exit)) this.counters.proposalsFailed++
       done(exit)
     }
@@ -208,7 +208,7 @@ export class Calls {
   }
 }
 
-const failureOf = (settlement: Exclude<WriteSettlement, { readonly _tag: "Applied" }>): WriteError =>
+const toWriteError = (settlement: Exclude<WriteSettlement, { readonly _tag: "Applied" }>): WriteError =>
   settlement._tag === "Failed"
     ? settlement.error
     : new StorageFailed({ message: "a write of this node was answered like a forwarded one" })

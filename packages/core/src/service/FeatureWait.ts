@@ -1,5 +1,5 @@
 /**
- * New calls wait until all members know them. So a cluster can be upgraded node by node while programs already use the
+ * A new call waits until all members support it. So a cluster can be upgraded node by node while programs already use the
  * new calls.
  */
 import { Duration, Effect } from "effect"
@@ -11,10 +11,10 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Checked } from "../requests/Checks.ts"
 import { awaitsJoin } from "./NotJoined.ts"
 
-const lookEvery = Duration.millis(50)
+const pollInterval = Duration.millis(50)
 
 /** Waits until all members have the feature. Returns the rest of the timeout. */
-export const whenAllKnow = (
+export const awaitFeature = (
   node: RaftNode,
   name: Feature,
   timeout: Checked<number>
@@ -37,12 +37,12 @@ const waitFor = Effect.fnUntraced(function*(
     if (refusal !== null) return yield* refusal
     const left = deadline - clock()
     if (hasFeature(state.membership, name)) return Math.max(1, left)
-    if (left <= 0) return yield* lateFor(state, name)
-    yield* node.clock.sleep(Duration.min(lookEvery, Duration.millis(left)))
+    if (left <= 0) return yield* explainWait(state, name)
+    yield* node.clock.sleep(Duration.min(pollInterval, Duration.millis(left)))
   }
 })
 
-const lateFor = (state: NodeState, name: Feature): DeadlineExceeded | NoLeader => {
+const explainWait = (state: NodeState, name: Feature): DeadlineExceeded | NoLeader => {
   if (state.clusterId === null) return new NoLeader({ message: awaitsJoin(state) })
   const { transport } = state.parts
   const connected = new Set(transport.links().filter((link) => link.connected).map((link) => link.id))

@@ -5,7 +5,7 @@ import type { AdminResult } from "../domain/PeerMessage.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 
 /** The time limit for the leader's answer, in milliseconds. After it, the report is null. */
-const patienceMs = 500
+const timeoutMs = 500
 
 export class LeaderReports {
   private readonly node: RaftNode
@@ -22,7 +22,7 @@ export class LeaderReports {
     if (this.node.refusal() !== null || !this.reachesLeader()) return resume(Effect.succeed(null))
     this.waiting.push((report) => resume(Effect.succeed(report)))
     if (this.waiting.length > 1) return
-    const deadline = state.parts.clock() + patienceMs
+    const deadline = state.parts.clock() + timeoutMs
     this.node.offer({ _tag: "Administer", command: { _tag: "Report" }, deadline, hops: 0, done: this.answer })
   })
 

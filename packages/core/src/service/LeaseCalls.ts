@@ -15,17 +15,17 @@ import { demandOf } from "../requests/Requests.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { ask } from "./Administration.ts"
 import type { Calls } from "./Calls.ts"
-import { whenAllKnow } from "./FeatureWait.ts"
+import { awaitFeature } from "./FeatureWait.ts"
 import { lookAtLeases } from "./LeaseList.ts"
-import type { ResultOf } from "./Writes.ts"
+import type { ToResult } from "./Writes.ts"
 
 type Leases = DistKv["Service"]["leases"]
 
 /** A shorter lease could end while a new leader is elected. */
-const leastTimeouts = 1.5
+const minTtlTimeouts = 1.5
 
-/** Questions to the leader, which alone knows how long leases last. Each keeps its lease alive if it `renews`. */
-export const questionsOf = (node: RaftNode, renews: boolean): LeaseQuestions =>
+/** Requests the remaining times of leases, which only the leader has. With `renews`, each request is a keep-alive. */
+export const makeLeaseQuestions = (node: RaftNode, renews: boolean): LeaseQuestions =>
   new LeaseQuestions({
     sleep: (ms) => node.clock.sleep(Duration.millis(ms)),
     now: node.state.parts.clock,
@@ -52,7 +52,7 @@ export const checkKeepAlives = (ids: ReadonlyArray<LeaseId>, options: CallOption
 }
 
 export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCalls["keepAlive"] => (ids, options) =>
-  Effect.flatMap(whenAllKnow(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
+  Effect.flatMap(awaitFeature(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
 
 const tooManyLeases = (owner: string | null): Overloaded =>
   new Overloaded({
@@ -62,7 +62,7 @@ const tooManyLeases = (owner: string | null): Overloaded =>
     retryAfterMs: 1000
   })
 
-const granted = (lease: Lease, owner: string | null): ResultOf<Lease, LeaseExists> => (outcome, record) => {
+const granted = (lease: Lease, owner: string | null): ToResult<Lease, LeaseExists> => (outcome, record) => {
   switch (outcome._tag) {
     case "Done":
       return Exit.succeed(lease)
@@ -76,18 +76,18 @@ const granted = (lease: Lease, owner: string | null): ResultOf<Lease, LeaseExist
 }
 
 /** With an `owner`, new leases belong to that credential, and lists have only its leases. */
-export const leasesOf = (
+export const makeLeaseCalls = (
   node: RaftNode,
   calls: Calls,
   renewals: LeaseQuestions,
   owner: string | null = null
 ): Leases => {
   const { machine, parts } = node.state
-  const questions = questionsOf(node, false)
-  const knowing = (options: CallOptions | undefined) =>
-    whenAllKnow(node, "leases", timeoutOf(writeOptions.call, options))
-  const write = <A, E>(command: Command, options: CallOptions | undefined, resultOf: ResultOf<A, E>) =>
-    Effect.flatMap(knowing(options), (left) => calls.write(command, left, resultOf))
+  const questions = makeLeaseQuestions(node, false)
+  const awaitLeases = (options: CallOptions | undefined) =>
+    awaitFeature(node, "leases", timeoutOf(writeOptions.call, options))
+  const write = <A, E>(command: Command, options: CallOptions | undefined, toResult: ToResult<A, E>) =>
+    Effect.flatMap(awaitLeases(options), (left) => calls.write(command, left, toResult))
   const drawId = () => 1 + Math.floor(parts.random() * Number.MAX_SAFE_INTEGER) as LeaseId
 
   return {
@@ -96,13 +96,13 @@ export const leasesOf = (
         const checked = grantOf(lease)
         if (checked instanceof InvalidRequest) return Effect.fail(checked)
         const id = checked.id ?? drawId()
-        const ttl = Math.max(checked.ttl, Math.ceil(leastTimeouts * parts.electionTimeout))
+        const ttl = Math.max(checked.ttl, Math.ceil(minTtlTimeouts * parts.electionTimeout))
         return write({ _tag: "GrantLease", lease: id, ttl, owner }, options, granted({ id, ttl }, owner))
       }),
     keepAlive: (given, options) => {
       const id = leaseOf(given)
       if (id instanceof InvalidRequest) return Effect.fail(id)
-      return Effect.map(Effect.flatMap(knowing(options), (left) => renewals.ask(id, left)), (ttl) => ({ ttl }))
+      return Effect.map(Effect.flatMap(awaitLeases(options), (left) => renewals.ask(id, left)), (ttl) => ({ ttl }))
     },
     revoke: (given, options) => {
       const id = leaseOf(given)
@@ -121,7 +121,7 @@ export const leasesOf = (
     get: Effect.fnUntraced(function*(given, options) {
       const id = leaseOf(given)
       if (id instanceof InvalidRequest) return yield* id
-      const deadline = parts.clock() + (yield* knowing(options))
+      const deadline = parts.clock() + (yield* awaitLeases(options))
       const left = () => Math.max(1, deadline - parts.clock())
       const { keys, ttl } = yield* calls.read(demandOf({}), left(), () => {
         const lease = machine.leases.find(id)
@@ -134,7 +134,7 @@ export const leasesOf = (
       const checked = checkLeaseList(options)
       if (checked instanceof InvalidRequest) return Effect.fail(checked)
       return Effect.flatMap(
-        whenAllKnow(node, "leases", checked.timeout),
+        awaitFeature(node, "leases", checked.timeout),
         (left) => calls.read(demandOf({}), left, lookAtLeases(node.state, checked.page, owner))
       )
     }

@@ -28,7 +28,7 @@ type Refused = Compacted | InvalidRequest
 
 /**
  * The demand of a read at revision `at`. The past is the same on all nodes, so a revision that this node has reached is
- * read at once. Otherwise a stale read waits for it, and others find out whether it exists.
+ * read at once. Otherwise a stale read waits for it, and other reads check whether it exists.
  */
 export const demandAt = ({ machine }: NodeState, demand: ReadDemand, at: Revision): ReadDemand =>
   at <= machine.revision
@@ -37,22 +37,22 @@ export const demandAt = ({ machine }: NodeState, demand: ReadDemand, at: Revisio
     ? { ...demand, minRevision: Math.max(at, demand.minRevision) as Revision }
     : demand
 
-/** Why the revision cannot be read here; null if it can. */
+/** The error if this node cannot read the revision; else null. */
 const refusalAt = ({ machine }: NodeState, at: Revision): Refused | null => {
   const { readableFrom, revision } = machine
   if (at < readableFrom) return answered(() => new Compacted({ compactRevision: readableFrom }))
   return at <= revision ? null : futureRevision(at, revision)
 }
 
-/** Work up to which a read continues in this turn, so that several reads can take turns. */
-export const workOf = ({ machine, parts }: NodeState): number => machine.work + parts.turnWork / 4
+/** The work counter at which a read pauses until the next turn, so that other reads can run. */
+export const workLimit = ({ machine, parts }: NodeState): number => machine.work + parts.turnWork / 4
 
 /** Turns' worth of work that a count may do at once if the past cannot be read: it begins again with each change. */
 const countTurns = 4
 
 /** The same for a count. */
-const countWorkOf = (node: NodeState): number =>
-  node.machine.hasPast ? workOf(node) : node.machine.work + countTurns * node.parts.turnWork
+const countWorkLimit = (node: NodeState): number =>
+  node.machine.hasPast ? workLimit(node) : node.machine.work + countTurns * node.parts.turnWork
 
 /** Adds the work of a look to the bytes that reads may take in one turn. */
 export const measured = <A, E>(node: NodeState, look: Look<A, E>): Look<A, E> => (consistency) => {
@@ -73,7 +73,7 @@ export const entryLook = (
   return measured<ReadEntry, KeyNotFound | Refused>(state, (consistency) => {
     const refusal = refusalAt(state, at)
     if (refusal !== null) return Exit.fail(refusal)
-    const found = find(state, key, at, from, workOf(state))
+    const found = find(state, key, at, from, workLimit(state))
     if (typeof found === "number") {
       from = found
       return null
@@ -119,7 +119,7 @@ export const manyLook = (
     const refusal = refusalAt(state, revision)
     if (refusal !== null) return Exit.fail(refusal)
     // Without the past, only the present revision can be read, so all keys are read in this turn.
-    const most = machine.hasPast ? workOf(state) : Number.POSITIVE_INFINITY
+    const most = machine.hasPast ? workLimit(state) : Number.POSITIVE_INFINITY
     while (entries.length < keys.length) {
       const found = find(state, keys[entries.length]!, revision, from, most)
       from = typeof found === "number" ? found : undefined
@@ -156,7 +156,7 @@ export const pageLook = (
     }
     const refusal = refusalAt(state, at ?? result?.revision ?? machine.revision)
     if (refusal !== null) return Exit.fail(refusal)
-    const most = machine.hasPast ? workOf(state) : Number.POSITIVE_INFINITY
+    const most = machine.hasPast ? workLimit(state) : Number.POSITIVE_INFINITY
     if (result === null) {
       if (at === null) result = listPage(node, page, consistency)
       else {
@@ -172,7 +172,7 @@ export const pageLook = (
     }
     if (!page.count) return Exit.succeed(result)
     count ??= new CountAt(state, page.scan, result.revision)
-    return count.goOn(countWorkOf(state)) ? Exit.succeed({ ...result, count: count.entries }) : null
+    return count.goOn(countWorkLimit(state)) ? Exit.succeed({ ...result, count: count.entries }) : null
   })
 }
 
@@ -189,7 +189,7 @@ class PageAt {
     this.range = new RangeAt(machine, narrowed(page), at)
   }
 
-  /** Reads on until the machine's work reaches `most`. Returns true if the page is complete. */
+  /** Reads until the machine's work reaches `most`. Returns true if the page is complete. */
   goOn(most: number): boolean {
     return this.range.take(most, this.take) !== "later"
   }

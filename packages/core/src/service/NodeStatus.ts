@@ -55,7 +55,7 @@ export const memberStatuses = (
   })
 }
 
-export const statusOf = (
+export const readStatus = (
   node: NodeState,
   address: Address,
   failed: boolean,
@@ -96,7 +96,7 @@ export interface CallCounters {
   overloaded: number
 }
 
-const storeMetricsOf = ({ applying: { counts }, machine }: NodeState, watches: number): StoreMetrics => ({
+const readStoreMetrics = ({ applying: { counts }, machine }: NodeState, watches: number): StoreMetrics => ({
   watches,
   leases: machine.leases.count,
   leasesExpired: counts.leasesExpired,
@@ -108,7 +108,7 @@ const storeMetricsOf = ({ applying: { counts }, machine }: NodeState, watches: n
   historyBytes: machine.counters.historyBytes - machine.counters.historyCutBytes
 })
 
-export const metricsOf = (
+export const readMetrics = (
   { checkpointer, committer, snapshots: { counters: snapshots }, state: node, watches }: RaftNode,
   calls: CallCounters
 ): NodeMetrics => ({
@@ -148,6 +148,6 @@ export const metricsOf = (
   snapshotReceiving: snapshots.receiving,
   keys: node.machine.counters.keys,
   diskAvailableBytes: node.diskSpace.left,
-  store: storeMetricsOf(node, watches.count),
+  store: readStoreMetrics(node, watches.count),
   peers: node.parts.transport.traffic()
 })

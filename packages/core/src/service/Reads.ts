@@ -13,10 +13,10 @@ import { type Checked, keyOf } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { atOf, deadlineOf, demandOf, keysOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
 import { type Calls, type Look, unsupportedYet } from "./Calls.ts"
-import { copyOf } from "./Entries.ts"
-import { whenAllKnow } from "./FeatureWait.ts"
+import { awaitFeature } from "./FeatureWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
 import { listPage } from "./Pages.ts"
+import { copyPages } from "./RangeCopies.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
@@ -51,7 +51,7 @@ const readAt = <A, E>(
   if (demand instanceof InvalidRequest) return Effect.fail(demand)
   if (at === null) return Effect.suspend(() => calls.read(demand, timeout, begin()))
   return Effect.flatMap(
-    whenAllKnow(node, "past", timeout),
+    awaitFeature(node, "past", timeout),
     (left) => calls.read(demandAt(node.state, demand, at), left, lookInPast(demand, begin()))
   )
 }
@@ -91,7 +91,7 @@ export const makeDirectGet = (node: RaftNode, calls: Calls): DirectCalls["get"] 
 
 type Reads = Pick<DistKv["Service"], "get" | "getMany" | "list">
 
-export const readsOf = (node: RaftNode, calls: Calls): Reads => {
+export const makeReads = (node: RaftNode, calls: Calls): Reads => {
   const get = (key: string, options?: Parameters<Reads["get"]>[1] & AtRevision) => {
     const checked = keyOf(key)
     if (checked instanceof InvalidRequest) return Effect.fail(checked)
@@ -134,7 +134,7 @@ export const readsOf = (node: RaftNode, calls: Calls): Reads => {
 }
 
 /** Copies ranges, for `entries`. */
-export const copiesOf =
+export const makeRangeCopies =
   (node: RaftNode, calls: Calls) =>
   (options: EntriesOptions): Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope> => {
     const timeout = deadlineOf("entries", options)
@@ -151,5 +151,5 @@ export const copiesOf =
     const page = pageOf(options)
     if (at instanceof InvalidRequest) return Effect.fail(at)
     if (page instanceof InvalidRequest) return Effect.fail(page)
-    return copyOf(node, { ...page, limit: node.entriesPage }, timeout, at, readPage)
+    return copyPages(node, { ...page, limit: node.entriesPage }, timeout, at, readPage)
   }

@@ -16,13 +16,13 @@ import { type NodeCalls, type ServerCalls, withNodeCalls } from "./backend/NodeC
 import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
 import { LeaderReports } from "./LeaderReports.ts"
-import { keepAllAlive, leasesOf, questionsOf } from "./LeaseCalls.ts"
-import { memberStatuses, metricsOf, nextChange, statusOf } from "./NodeStatus.ts"
-import { copiesOf, makeDirectGet, readsOf } from "./Reads.ts"
-import { directTxnOf, txnOver } from "./Txns.ts"
-import { feedsOf } from "./WatchFeeds.ts"
-import { watchOver } from "./Watching.ts"
-import { deleteResultOf, setResultOf, writesOf } from "./Writes.ts"
+import { keepAllAlive, makeLeaseCalls, makeLeaseQuestions } from "./LeaseCalls.ts"
+import { memberStatuses, nextChange, readMetrics, readStatus } from "./NodeStatus.ts"
+import { makeDirectGet, makeRangeCopies, makeReads } from "./Reads.ts"
+import { makeDirectTxn, txnOver } from "./Txns.ts"
+import { makeFeeds } from "./WatchFeeds.ts"
+import { watchOver } from "./WatchStreams.ts"
+import { makeWrites, toDeleteResult, toSetResult } from "./Writes.ts"
 
 /** Reads a node's state unless it is closed. A node that has failed still answers. */
 const whileOpen = (node: RaftNode) => <A>(look: () => A): Effect.Effect<A, Shutdown> =>
@@ -43,7 +43,7 @@ const makeNodeCalls = (
     calls.beginWrite(
       setCommand(key, value, options, valueBytes),
       deadlineOf("set", options),
-      setResultOf(options),
+      toSetResult(options),
       placeOf(options),
       done
     ),
@@ -51,7 +51,7 @@ const makeNodeCalls = (
     calls.beginWrite(
       deleteCommand(key, options),
       deadlineOf("delete", options),
-      deleteResultOf(options),
+      toDeleteResult(options),
       placeOf(options),
       done
     ),
@@ -67,28 +67,28 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const calls = new Calls(node)
   const { state } = node
   const { valueBytes } = state.parts.limits
-  const alive = whileOpen(node)
+  const ifOpen = whileOpen(node)
   const status = (report?: ClusterReport | null) =>
-    statusOf(state, node.address, node.refusal() !== null, node.isClosing(), report)
-  const entryCalls = { ...readsOf(node, calls), ...writesOf(node, calls, valueBytes) }
-  const renewals = questionsOf(node, true)
-  const leases = leasesOf(node, calls, renewals)
-  const txn = directTxnOf(node, calls, valueBytes)
-  const copy = copiesOf(node, calls)
+    readStatus(state, node.address, node.refusal() !== null, node.isClosing(), report)
+  const entryCalls = { ...makeReads(node, calls), ...makeWrites(node, calls, valueBytes) }
+  const renewals = makeLeaseQuestions(node, true)
+  const leases = makeLeaseCalls(node, calls, renewals)
+  const txn = makeDirectTxn(node, calls, valueBytes)
+  const copy = makeRangeCopies(node, calls)
   const watchReads = { copy, getMany: entryCalls.getMany, list: entryCalls.list }
   const service = withRecipes({
     ...entryCalls,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),
-    watch: watchOver(feedsOf(node, watchReads, false)),
+    watch: watchOver(makeFeeds(node, watchReads, false)),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
     lease: leaseOver(leases),
     txn: txnOver(txn),
-    status: alive(() => status()),
-    metrics: alive(() => metricsOf(node, calls.counters)),
+    status: ifOpen(() => status()),
+    metrics: ifOpen(() => readMetrics(node, calls.counters)),
     join: (address, options) => Administration.join(node, address, options),
     members: {
-      list: alive(() => memberStatuses(state)),
+      list: ifOpen(() => memberStatuses(state)),
       ...Administration.memberCalls(node)
     },
     transferLeadership: (to, options) => Administration.transfer(node, to, options),
@@ -99,14 +99,14 @@ export const make = (node: RaftNode): DistKv["Service"] => {
     stopped: node.stopped
   })
   addAccess(service, node, calls, renewals)
-  const feed = feedsOf(node, watchReads, true)
+  const feed = makeFeeds(node, watchReads, true)
   const nodeCalls = makeNodeCalls(node, calls, valueBytes, {
     txn,
     keepAlive: keepAllAlive(node, renewals),
     feed,
     watch: watchOver(feed),
     copy,
-    status: Effect.flatMap(new LeaderReports(node).latest, (report) => alive(() => status(report)))
+    status: Effect.flatMap(new LeaderReports(node).latest, (report) => ifOpen(() => status(report)))
   })
   return withNodeCalls(service, nodeCalls)
 }

@@ -11,7 +11,7 @@ export const withTime = <E extends Entry>({ state, storeClock }: ReadableNode, e
   const time = machine.ends.timeOf(entry.key, entry.modRevision)
   if (time === undefined) return entry
   const at = Math.max(now, parts.clock())
-  // Heartbeats tell the time only once the leader has applied a timed key.
+  // Heartbeats carry the time only once the leader has applied a timed key.
   storeClock.catchUp(machine.leases.clock, at)
   const left = Math.ceil(time.until - storeClock.time(at))
   return { ...entry, ttl: time.ttl, expiresInMs: Math.min(time.ttl, Math.max(0, left)) }

@@ -23,7 +23,7 @@ export const traceCall = (node: NodeId, name: string, attribute: string, value: 
   return new CallTrace(spans, span, node)
 }
 
-const outcomeOf = (exit: Exit.Exit<unknown, unknown>): string => {
+const nameOutcome = (exit: Exit.Exit<unknown, unknown>): string => {
   if (Exit.isSuccess(exit)) return "ok"
   const error = Cause.squash(exit.cause)
   return Predicate.hasProperty(error, "_tag") && typeof error._tag === "string" ? error._tag : "Defect"
@@ -31,6 +31,6 @@ const outcomeOf = (exit: Exit.Exit<unknown, unknown>): string => {
 
 /** Ends the trace before it answers the caller. */
 export const ending = <A, E>(trace: CallTrace, done: Done<A, E>): Done<A, E> => (exit) => {
-  trace.end(outcomeOf(exit))
+  trace.end(nameOutcome(exit))
   done(exit)
 }

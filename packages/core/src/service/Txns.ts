@@ -44,8 +44,8 @@ import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
-import { whenAllKnow } from "./FeatureWait.ts"
-import { measured, workOf } from "./LongReads.ts"
+import { awaitFeature } from "./FeatureWait.ts"
+import { measured, workLimit } from "./LongReads.ts"
 import { withTime } from "./TimeLeft.ts"
 import { type Refused, refusedTxn, tooLarge } from "./TxnRefusals.ts"
 
@@ -77,7 +77,7 @@ const txnLook = (node: NodeState, txn: Command, known?: Known): Look<Seen, Compa
       run = new TxnRun(machine, txn, { at: revision, ...known, revision, readableFrom, tables: null })
     }
     if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))
-    const finished = run.goOn(machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY)
+    const finished = run.goOn(machine.hasPast ? workLimit(node) : Number.POSITIVE_INFINITY)
     return finished === null ? null : Exit.succeed({ end: finished.end, revision: run.at })
   })
 }
@@ -92,7 +92,7 @@ const sizesLook = (node: NodeState, txn: Command): Look<PastReadSizes, never> =>
       readableFrom = machine.readableFrom
       measure = measurePastReads(machine, txn, readableFrom, machine.revision)
     }
-    const sizes = measure(machine.hasPast ? workOf(node) : Number.POSITIVE_INFINITY)
+    const sizes = measure(machine.hasPast ? workLimit(node) : Number.POSITIVE_INFINITY)
     return sizes === null ? null : Exit.succeed(sizes)
   })
 }
@@ -105,7 +105,7 @@ const copied = (response: TxnResponse, copy: (entry: Entry) => Entry): TxnRespon
   return "previous" in response && response.previous ? { ...response, previous: copy(response.previous) } : response
 }
 
-const resultOf = (
+const toResult = (
   node: RaftNode,
   succeeded: boolean,
   revision: Revision,
@@ -163,7 +163,7 @@ class TxnCall {
       Effect.suspend(() => calls.read(linearizable, this.left, txnLook(node.state, command))),
       ({ end, revision }) =>
         end._tag === "Executed"
-          ? Effect.succeed(resultOf(node, end.succeeded, revision, end.responses ?? []))
+          ? Effect.succeed(toResult(node, end.succeeded, revision, end.responses ?? []))
           : Effect.fail(refusedTxn(end, command))
     )
   }
@@ -173,8 +173,8 @@ class TxnCall {
     return Effect.gen({ self: this }, function*() {
       const { calls, command, node } = this
       const operations = [...command.whenHeld, ...command.otherwise]
-      yield* whenAllKnow(node, "txn", this.left)
-      if (operations.some(isAttachingSet)) yield* whenAllKnow(node, "leases", this.left)
+      yield* awaitFeature(node, "txn", this.left)
+      if (operations.some(isAttachingSet)) yield* awaitFeature(node, "leases", this.left)
       if (!operations.some(readsPast)) return command
       const pastReads = yield* calls.read(linearizable, this.left, sizesLook(node.state, command))
       if (hasFeature(node.state.membership, "measuredTxns")) return { ...command, pastReads }
@@ -211,8 +211,8 @@ class TxnCall {
         const { responses, revision, succeeded } = exit.value
         resume(
           responses
-            ? Exit.succeed(resultOf(node, succeeded, revision, responses))
-            : Effect.map(this.again(exit.value), (found) => resultOf(node, succeeded, revision, found))
+            ? Exit.succeed(toResult(node, succeeded, revision, responses))
+            : Effect.map(this.again(exit.value), (found) => toResult(node, succeeded, revision, found))
         )
       }
     )
@@ -248,7 +248,7 @@ class TxnCall {
   }
 }
 
-export const directTxnOf =
+export const makeDirectTxn =
   (node: RaftNode, calls: Calls, valueBytes: number): DirectCalls["txn"] => (given, options, resume) => {
     const command = txnCommand(given, valueBytes)
     if (command instanceof InvalidRequest) return resume(Exit.fail(command))

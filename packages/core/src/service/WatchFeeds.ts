@@ -3,13 +3,14 @@ import { Effect, type Scope, Stream } from "effect"
 import type { DirectCalls, ServedWatch, WatchFeed } from "../DirectCalls.ts"
 import type { DistKv, EntriesOptions, WatchMessage, WatchRange } from "../DistKv.ts"
 import { Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
+import { defaultTimeoutMs } from "../domain/Milliseconds.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { Watcher } from "../raft/watches/Watcher.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
 import { answered } from "../requests/Answers.ts"
 import { type CheckedWatch, watchOf } from "../requests/WatchChecks.ts"
-import { whenAllKnow } from "./FeatureWait.ts"
+import { awaitFeature } from "./FeatureWait.ts"
 import { checkResumePoint } from "./ResumePoint.ts"
 
 type WatchError = Compacted | ReadError
@@ -26,11 +27,8 @@ interface Source {
   readonly isRemote: boolean
 }
 
-/** Waits for a leader, or for the upgrade of the last member, as long as other calls do. */
-const patienceMs = 5000
-
-/** `isRemote` is true for a consumer that can go on at another node: its watch ends if this one has no leader. */
-export const feedsOf = (node: RaftNode, reads: Reads, isRemote: boolean): DirectCalls["feed"] => {
+/** `isRemote` is true for a consumer that can continue at another node: its watch ends if this one has no leader. */
+export const makeFeeds = (node: RaftNode, reads: Reads, isRemote: boolean): DirectCalls["feed"] => {
   const source = { node, reads, isRemote }
   return (range, options, served = {}) => {
     const watch = watchOf(range, options)
@@ -64,9 +62,11 @@ class Feed implements WatchFeed {
     const present = Effect.flatMap(prepare(source, range, watch, served), (copy) => {
       revision = copy?.revision ?? source.node.state.machine.revision
       const failure = this.open(watch.sinceRevision ?? (revision + 1) as Revision)
-      return failure === null ? Effect.succeed(copy === null ? Stream.empty : pagesOf(copy)) : Effect.fail(failure)
+      return failure === null
+        ? Effect.succeed(copy === null ? Stream.empty : toPresentMessages(copy))
+        : Effect.fail(failure)
     })
-    // The scope of the copy ends with its pages. The watch may go on for days, and must not keep the file.
+    // The scope of the copy ends with its pages. The watch may last for days, and must not keep the file.
     return Stream.concat(Stream.unwrap(present), Stream.sync((): WatchMessage => ({ _tag: "Started", revision })))
   }
 
@@ -110,7 +110,7 @@ const prepare = Effect.fnUntraced(function*(
   { node, reads }: Source,
   range: WatchRange,
   watch: CheckedWatch,
-  { resumedAt = 0, timeout = patienceMs }: ServedWatch
+  { resumedAt = 0, timeout = defaultTimeoutMs }: ServedWatch
 ): Effect.fn.Return<RangeCopy | null, WatchError, Scope.Scope> {
   const refusal = node.refusal()
   if (refusal !== null) return yield* refusal
@@ -123,10 +123,10 @@ const prepare = Effect.fnUntraced(function*(
   }
   if (watch.previous) {
     // Before all members keep the past, events lack the entries that they replaced.
-    left = yield* whenAllKnow(node, "past", left)
+    left = yield* awaitFeature(node, "past", left)
     if (!node.state.machine.hasPast) return yield* keepsNoPast
   }
-  return watch.initial ? yield* presentOf(reads, watch, left) : null
+  return watch.initial ? yield* readPresent(reads, watch, left) : null
 })
 
 const keepsNoPast = new InvalidRequest({
@@ -134,7 +134,7 @@ const keepsNoPast = new InvalidRequest({
 })
 
 /** The entries as of one revision. */
-const presentOf = (
+const readPresent = (
   { copy, getMany }: Reads,
   { present }: CheckedWatch,
   timeout: number
@@ -147,7 +147,7 @@ const presentOf = (
     }))
 
 /** There is always a page, so that a consumer knows that the range is empty. */
-const pagesOf = ({ entries, revision }: RangeCopy): Stream.Stream<WatchMessage, WatchError> => {
+const toPresentMessages = ({ entries, revision }: RangeCopy): Stream.Stream<WatchMessage, WatchError> => {
   let isEmpty = true
   const pages = Stream.mapArray(entries, (some): Messages => {
     isEmpty = false

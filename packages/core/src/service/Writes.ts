@@ -28,15 +28,15 @@ import {
   writeOptions
 } from "../requests/WriteChecks.ts"
 import type { Calls } from "./Calls.ts"
-import { whenAllKnow } from "./FeatureWait.ts"
+import { awaitFeature } from "./FeatureWait.ts"
 
 interface CompactResult {
   readonly compactRevision: Revision
 }
 
-export type ResultOf<A, E = never> = (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>
+export type ToResult<A, E = never> = (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>
 
-export const setResultOf = (options: SetOptions | undefined): ResultOf<SetResult> => (outcome, record) => {
+export const toSetResult = (options: SetOptions | undefined): ToResult<SetResult> => (outcome, record) => {
   if (outcome._tag !== "Put") return refusedOutcome(outcome, record)
   const { created, previous, revision } = outcome
   return Exit.succeed(
@@ -47,15 +47,15 @@ export const setResultOf = (options: SetOptions | undefined): ResultOf<SetResult
 }
 
 /** The same for a set that may name a lease. */
-const attachedResultOf =
-  (options: (SetOptions & LeaseOption) | undefined): ResultOf<SetResult, LeaseNotFound> => (outcome, record) =>
+const toAttachedSetResult =
+  (options: (SetOptions & LeaseOption) | undefined): ToResult<SetResult, LeaseNotFound> => (outcome, record) =>
     outcome._tag === "LeaseNotFound"
       ? Exit.fail(answered(() => new LeaseNotFound({ lease: options?.lease as LeaseId })))
       : outcome._tag === "TooManyEntries"
       ? Exit.fail(invalid(`a lease holds at most ${outcome.limit} keys`))
-      : setResultOf(options)(outcome, record)
+      : toSetResult(options)(outcome, record)
 
-export const deleteResultOf = (options: DeleteOptions | undefined): ResultOf<DeleteResult> => (outcome, record) => {
+export const toDeleteResult = (options: DeleteOptions | undefined): ToResult<DeleteResult> => (outcome, record) => {
   if (outcome._tag !== "Deleted") return refusedOutcome(outcome, record)
   const { previous = null, revision } = outcome
   const deleted = outcome.deleted > 0
@@ -66,7 +66,7 @@ export const deleteResultOf = (options: DeleteOptions | undefined): ResultOf<Del
   )
 }
 
-const compactResultOf = (revision: number): ResultOf<CompactResult, Compacted> => (outcome, record) => {
+const toCompactResult = (revision: number): ToResult<CompactResult, Compacted> => (outcome, record) => {
   switch (outcome._tag) {
     case "Done":
       return Exit.succeed({ compactRevision: revision as Revision })
@@ -79,8 +79,8 @@ const compactResultOf = (revision: number): ResultOf<CompactResult, Compacted> =
   }
 }
 
-/** Only calls with a limit are told whether there is more. */
-const deleteRangeResultOf = (options: DeleteRangeOptions): ResultOf<DeleteRangeResult> => (outcome, record) => {
+/** Only the result of a call with a limit has `more`. */
+const toDeleteRangeResult = (options: DeleteRangeOptions): ToResult<DeleteRangeResult> => (outcome, record) => {
   if (outcome._tag !== "Deleted" && outcome._tag !== "DeletedFirst") return refusedOutcome(outcome, record)
   const { deleted, revision } = outcome
   return Exit.succeed(
@@ -94,12 +94,12 @@ type Writes = Pick<
 >
 
 /** The calls that become entries of the log. */
-export const writesOf = (node: RaftNode, calls: Calls, valueBytes: number): Writes => ({
+export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Writes => ({
   set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) => {
     const timeout = timeoutOf(writeOptions.set, options)
     const write = (left: Checked<number>) =>
-      calls.write(setCommand(key, value, options, valueBytes), left, attachedResultOf(options), placeOf(options))
-    return isAttaching(options) ? Effect.flatMap(whenAllKnow(node, "leases", timeout), write) : write(timeout)
+      calls.write(setCommand(key, value, options, valueBytes), left, toAttachedSetResult(options), placeOf(options))
+    return isAttaching(options) ? Effect.flatMap(awaitFeature(node, "leases", timeout), write) : write(timeout)
   }) as DistKv["Service"]["set"],
   setMany: (entries, options) =>
     calls.write(
@@ -112,22 +112,22 @@ export const writesOf = (node: RaftNode, calls: Calls, valueBytes: number): Writ
   delete: (key, options) => {
     const timeout = timeoutOf(writeOptions.delete, options)
     const write = (left: Checked<number>) =>
-      calls.write(deleteCommand(key, options), left, deleteResultOf(options), placeOf(options))
-    return options?.previous === true ? Effect.flatMap(whenAllKnow(node, "past", timeout), write) : write(timeout)
+      calls.write(deleteCommand(key, options), left, toDeleteResult(options), placeOf(options))
+    return options?.previous === true ? Effect.flatMap(awaitFeature(node, "past", timeout), write) : write(timeout)
   },
   deleteRange: (options) =>
     calls.write<DeleteRangeResult>(
       deleteRangeCommand(options),
       timeoutOf(writeOptions.deleteRange, options),
-      deleteRangeResultOf(options),
+      toDeleteRangeResult(options),
       placeOf(options)
     ),
   compact: (revision, options) => {
     const command = compactCommand(revision)
     if (command instanceof InvalidRequest) return Effect.fail(command)
     return Effect.flatMap(
-      whenAllKnow(node, "past", timeoutOf(writeOptions.call, options)),
-      (left) => calls.write(command, left, compactResultOf(revision))
+      awaitFeature(node, "past", timeoutOf(writeOptions.call, options)),
+      (left) => calls.write(command, left, toCompactResult(revision))
     )
   },
   openSession: (options) =>

@@ -39,6 +39,7 @@ describe("a paused server", () => {
         }), limits))
   }
 
+  // fails-with: times-out-before-reading
   it.live("serves a request that arrived on an idle connection in time", () =>
     serving(({ port }) =>
       Effect.gen(function*() {
@@ -50,6 +51,7 @@ describe("a paused server", () => {
       }), { idleTimeoutMs: 1 }))
 })
 
+// fails-with: parses-after-a-refusal
 it.live("a request is not applied if its rest arrives after the answer 408", () =>
   serving(({ ask, port, store }) =>
     Effect.gen(function*() {

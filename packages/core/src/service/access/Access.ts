@@ -1,4 +1,4 @@
-/** What a server needs from its node to decide who may call. Calls inside the node's own process need no rights. */
+/** The tokens and owners with which a server checks its callers. Calls inside the node's own process need no rights. */
 import type { DistKv } from "../../DistKv.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
@@ -6,7 +6,7 @@ import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
 import { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
-import { type TokenCalls, tokenCallsOf } from "./TokenCalls.ts"
+import { makeTokenCalls, type TokenCalls } from "./TokenCalls.ts"
 
 export interface Access {
   readonly tokens: TokenCalls
@@ -19,7 +19,7 @@ export interface Access {
   readonly maxValueBytes: number
 }
 
-/** A property, so that a copy like `{ ...kv, get }` has it too, and its server still asks for tokens. */
+/** A property, so that a copy like `{ ...kv, get }` keeps it, and a server of that copy still requires tokens. */
 const key = Symbol.for("@distkv/core/Access")
 
 /** Undefined for a service that does not belong to a node. */
@@ -27,7 +27,7 @@ export const accessOf = (service: DistKv["Service"]): Access | undefined => Refl
 
 export const addAccess = (service: DistKv["Service"], node: RaftNode, calls: Calls, renewals: LeaseQuestions): void => {
   const access: Access = {
-    tokens: tokenCallsOf(node, calls),
+    tokens: makeTokenCalls(node, calls),
     maxValueBytes: node.state.parts.limits.valueBytes,
     known: new KnownTokens(node.state, calls),
     ownership: (owner) => new Ownership(node, calls, renewals, owner),

@@ -13,12 +13,12 @@ import type { Token } from "../../domain/Token.ts"
 import type { NodeState } from "../../raft/roles/NodeState.ts"
 import type { Calls } from "../Calls.ts"
 
-/** What a call needs: the leader, no entries at all, or this node's entries with at least a revision. */
+/** The requirement of a call: the leader, no entries at all, or this node's entries with at least a revision. */
 export type Need = "leader" | "status" | { readonly revision: number }
 
 /** After a start, calls that work without a leader wait this many election timeouts for one. */
 const graceTimeouts = 2
-const lookEveryMs = 20
+const pollIntervalMs = 20
 
 export class KnownTokens {
   private readonly state: NodeState
@@ -42,14 +42,14 @@ export class KnownTokens {
     return this.state.machine.tables.tokens.find(hash)
   }
 
-  /** Calls `listener` after each change, before any later entry is applied. Returns the function that ends this. */
+  /** Calls `listener` after each change, before any later entry is applied. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     const { listeners } = this.state.machine.tokenChanges
     listeners.add(listener)
     return () => void listeners.delete(listener)
   }
 
-  /** If this is false, `confirm` must succeed before a call is let in. */
+  /** If this is false, `confirm` must succeed before a call is admitted. */
   get isCurrent(): boolean {
     return this.hasCaughtUp && !this.isChanging && (this.state.leader !== null || this.isEmpty)
   }
@@ -71,7 +71,7 @@ export class KnownTokens {
       this.graceLeft()
       // After a failure, the next round tries again.
       if (this.state.leader !== null) yield* Effect.ignore(this.catchUp(this.state.parts.electionTimeout))
-      yield* Effect.sleep(lookEveryMs)
+      yield* Effect.sleep(pollIntervalMs)
     }
   })
 

@@ -1,7 +1,7 @@
 /**
  * The leases of one credential. Those of others do not exist for it.
  *
- * Renewing or revoking a lease decides the fate of its keys. So these calls need the rights for all of them, each time:
+ * Renewing a lease keeps its keys, and revoking it deletes them. So these calls need the rights for all of them, each time:
  * the prefixes of an SSH key can change after the grant, and an admin can attach any key.
  */
 import { Effect, Exit } from "effect"
@@ -15,7 +15,7 @@ import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
 import { leaseOf } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import type { Calls } from "../Calls.ts"
-import { checkKeepAlives, leasesOf } from "../LeaseCalls.ts"
+import { checkKeepAlives, makeLeaseCalls } from "../LeaseCalls.ts"
 import { denyKey, denyRole, forbidden } from "./Reach.ts"
 
 /** The work of checking one key of a lease, in bytes copied. */
@@ -57,7 +57,7 @@ export class OwnLeases {
     this.rights = rights
     this.renew = keepAlive
     // `DistKv` cannot name an owner, so grants and lists go to the node itself.
-    const { grant, list } = leasesOf(node, calls, renewals, owner)
+    const { grant, list } = makeLeaseCalls(node, calls, renewals, owner)
     this.leases = {
       grant: (lease, options) => this.asWriter(() => grant(lease, options)),
       keepAlive: (id, options) =>

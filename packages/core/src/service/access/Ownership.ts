@@ -11,12 +11,12 @@ import { refusedOutcome } from "../../requests/Answers.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
-import { whenAllKnow } from "../FeatureWait.ts"
+import { awaitFeature } from "../FeatureWait.ts"
 import { OwnLeases, type UncheckedLeases } from "./OwnLeases.ts"
 import { forbidden } from "./Reach.ts"
 
 /** The most writes with an unknown outcome that are remembered. */
-const unknownMost = 1024
+const maxUnknownOutcomes = 1024
 
 /** The options for the call that follows a check: with the rest of the timeout. */
 type Passed<O, E> = Effect.Effect<O, E | ReadError>
@@ -26,7 +26,7 @@ export class Ownership {
   private readonly calls: Calls
   private readonly renewals: LeaseQuestions
   private readonly owner: string
-  /** The places in this node's own session that an `OutcomeUnknown` has named to the owner. */
+  /** The sequence numbers of this node's own session that the owner got in an `OutcomeUnknown`. */
   private readonly unknown = new Set<string>()
 
   constructor(node: RaftNode, calls: Calls, renewals: LeaseQuestions, owner: string) {
@@ -44,7 +44,7 @@ export class Ownership {
 
   readonly openSession: DistKv["Service"]["openSession"] = (options) =>
     Effect.flatMap(
-      whenAllKnow(this.node, "tokens", deadlineOf("call", options)),
+      awaitFeature(this.node, "tokens", deadlineOf("call", options)),
       (left) =>
         this.calls.write({ _tag: "OpenOwnedSession", owner: this.owner }, left, (outcome, record) =>
           outcome._tag === "SessionOpened"
@@ -52,7 +52,7 @@ export class Ownership {
             : refusedOutcome(outcome, record))
     )
 
-  /** True if this node knows already that the session is the owner's. That never changes. */
+  /** True if this node's state already shows that the session is the owner's. That never changes. */
   hasSession(key: IdempotencyKey): boolean {
     const place = keyPlaceOf({ ...key, sequence: 1 })
     const { sessionOwners } = this.node.state.machine.tables
@@ -78,13 +78,13 @@ export class Ownership {
   }
 
   /**
-   * Fails if a write names the lease of another. A lease that has ended is left to the store: the write may be a
+   * Fails if a write names another credential's lease. A lease that has ended is left to the store: the write may be a
    * repeated one, or in a branch that is not taken.
    */
   checkLeases<O extends CallOptions>(ids: ReadonlyArray<number>, options: O): Passed<O, LeaseNotFound> {
-    if (ids.every((id) => this.ownerOf(id) === this.owner)) return Effect.succeed(options)
+    if (ids.every((id) => this.findOwner(id) === this.owner)) return Effect.succeed(options)
     return this.check(options, () => {
-      const foreign = ids.find((id) => this.ownerOf(id) !== undefined && this.ownerOf(id) !== this.owner)
+      const foreign = ids.find((id) => this.findOwner(id) !== undefined && this.findOwner(id) !== this.owner)
       return foreign === undefined ? null : new LeaseNotFound({ lease: foreign as LeaseId })
     })
   }
@@ -92,11 +92,11 @@ export class Ownership {
   /** Notes the failure of one of the owner's writes, so that it may ask for the outcome. */
   noteFailure(error: ServiceError): void {
     if (error._tag !== "OutcomeUnknown" || error.session === undefined) return
-    if (this.unknown.size >= unknownMost) this.unknown.delete(this.unknown.values().next().value!)
+    if (this.unknown.size >= maxUnknownOutcomes) this.unknown.delete(this.unknown.values().next().value!)
     this.unknown.add(`${error.session}:${error.sequence}`)
   }
 
-  private ownerOf(id: number): string | null | undefined {
+  private findOwner(id: number): string | null | undefined {
     return this.node.state.machine.leases.find(id as LeaseId)?.owner
   }
 

@@ -31,26 +31,27 @@ type Service = DistKv["Service"]
 const unless = <A, E, R>(denial: Denial, call: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | InvalidRequest, R> =>
   denial === null ? Effect.suspend(call) : Effect.fail(denial)
 
-const watchOf = (watch: DirectCalls["watch"], rights: Rights): DirectCalls["watch"] => (range, options, served) => {
-  const denial = denyRange(rights, range)
-  return denial === null ? watch(range, options, served) : Stream.fail(denial)
-}
+const restrictWatch =
+  (watch: DirectCalls["watch"], rights: Rights): DirectCalls["watch"] => (range, options, served) => {
+    const denial = denyRange(rights, range)
+    return denial === null ? watch(range, options, served) : Stream.fail(denial)
+  }
 
-const leasesIn = (txn: Txn): ReadonlyArray<number> =>
+const findLeases = (txn: Txn): ReadonlyArray<number> =>
   operationsOf(txn).flatMap((op) => "set" in op ? op.set.lease ?? [] : [])
 
-const noted = <A, E extends ServiceError>(own: Ownership, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+const notingFailure = <A, E extends ServiceError>(own: Ownership, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.tapError(write, (error) => Effect.sync(() => own.noteFailure(error)))
 
 type Writes = Pick<Service, "set" | "setMany" | "delete" | "deleteRange" | "txn" | "openSession" | "outcome">
 
-const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
+const restrictWrites = (kv: Service, rights: Rights, own: Ownership): Writes => {
   const readOnly = denyRole(rights, "write")
   const write = <O extends WriteOptions, A, E extends ServiceError>(
     denial: Denial,
     options: O,
     call: (options: O) => Effect.Effect<A, E>
-  ) => unless(denial, () => noted(own, Effect.flatMap(own.checkSession(options), call)))
+  ) => unless(denial, () => notingFailure(own, Effect.flatMap(own.checkSession(options), call)))
   return {
     set:
       ((key: string, value: Uint8Array | string, options: SetOptions & LeaseOption = {}) =>
@@ -66,7 +67,7 @@ const writesOf = (kv: Service, rights: Rights, own: Ownership): Writes => {
       write(
         denyTxn(rights, txn),
         options,
-        (checked) => Effect.flatMap(own.checkLeases(leasesIn(txn), checked), (rest) => kv.txn(txn, rest))
+        (checked) => Effect.flatMap(own.checkLeases(findLeases(txn), checked), (rest) => kv.txn(txn, rest))
       ),
     openSession: (options) => unless(readOnly, () => own.openSession(options)),
     outcome: (session, sequence, options) =>
@@ -111,15 +112,15 @@ const restrictNodeCalls = (
       return denial === null ? direct.delete(key, options, noting(done)) : done(Exit.fail(denial))
     },
     txn: (txn, options, resume) =>
-      accepts(options) && leasesIn(txn).length === 0 && denyTxn(rights, txn) === null
+      accepts(options) && findLeases(txn).length === 0 && denyTxn(rights, txn) === null
         ? direct.txn(
           txn,
           options,
-          (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : noted(own, rest))
+          (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : notingFailure(own, rest))
         )
         : resume(restricted.txn(txn, options)),
     keepAlive: own.leasesWithin(rights, { leases: kv.leases, keepAlive: direct.keepAlive }).keepAllAlive,
-    watch: watchOf(direct.watch, rights),
+    watch: restrictWatch(direct.watch, rights),
     feed: (range, options, served) => denyRange(rights, range) ?? direct.feed(range, options, served),
     copy: (options) => unless(denyRange(rights, options), () => direct.copy(options)),
     status: direct.status,
@@ -136,13 +137,13 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
     getMany: (keys, options) => unless(denyAny(keys, (key) => denyKey(rights, key)), () => kv.getMany(keys, options)),
     list: (options) => unless(denyRange(rights, options ?? {}), () => kv.list(options))
   }
-  const entryCalls = { ...reads, ...writesOf(kv, rights, own) }
+  const entryCalls = { ...reads, ...restrictWrites(kv, rights, own) }
   const { leases } = own.leasesWithin(rights, { leases: kv.leases, keepAlive: serverCalls(kv).keepAlive })
   const service = withRecipes({
     ...entryCalls,
     entries: (options) =>
       Stream.unwrap(unless(denyRange(rights, options ?? {}), () => Effect.succeed(kv.entries(options)))),
-    watch: watchOf(kv.watch, rights),
+    watch: restrictWatch(kv.watch, rights),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
     lease: leaseOver(leases),

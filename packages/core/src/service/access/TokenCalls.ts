@@ -12,9 +12,9 @@ import { refusedOutcome } from "../../requests/Answers.ts"
 import { invalid } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import type { Calls } from "../Calls.ts"
-import { whenAllKnow } from "../FeatureWait.ts"
+import { awaitFeature } from "../FeatureWait.ts"
 import { LeaderReports } from "../LeaderReports.ts"
-import type { ResultOf } from "../Writes.ts"
+import type { ToResult } from "../Writes.ts"
 
 interface TokenChange {
   /** The members that may not have the change yet, because they are down, cut off or too slow. */
@@ -30,10 +30,10 @@ export interface TokenCalls {
   readonly list: (options?: CallOptions) => Effect.Effect<ReadonlyArray<Token>, ReadError>
 }
 
-const lookEvery = Duration.millis(10)
+const pollInterval = Duration.millis(10)
 
-/** Waits until all live members have what this node has applied in their logs. `KnownTokens` does the rest there. */
-const spread = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Effect.fn.Return<TokenChange> {
+/** Waits until all live members have logged this node's applied entries. From then on `KnownTokens` enforces them. */
+const awaitReplication = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Effect.fn.Return<TokenChange> {
   const { machine: { applied }, membership, parts: { clock, electionTimeout } } = node.state
   const reports = new LeaderReports(node)
   const missing = new Set(membership.members.map(({ id }) => id))
@@ -45,12 +45,12 @@ const spread = Effect.fnUntraced(function*(node: RaftNode, deadline: number): Ef
       for (const { id, match } of report.members) if (match >= applied) missing.delete(id)
       if (!report.members.some((member) => missing.has(member.id) && isLive(member))) break
     }
-    yield* node.clock.sleep(lookEvery)
+    yield* node.clock.sleep(pollInterval)
   }
   return { unconfirmed: [...missing] }
 })
 
-const created = (name: string): ResultOf<void> => (outcome, record) => {
+const created = (name: string): ToResult<void> => (outcome, record) => {
   switch (outcome._tag) {
     case "Done":
       return Exit.void
@@ -65,19 +65,19 @@ const created = (name: string): ResultOf<void> => (outcome, record) => {
   }
 }
 
-const revoked = (name: string): ResultOf<void, NotFound> => (outcome, record) => {
+const revoked = (name: string): ToResult<void, NotFound> => (outcome, record) => {
   if (outcome._tag !== "Deleted") return refusedOutcome(outcome, record)
   return outcome.deleted > 0 ? Exit.void : Exit.fail(new NotFound({ message: `there is no token named ${name}` }))
 }
 
 const badName = `the name of a token must have ${tokenNameRule}`
 
-export const tokenCallsOf = (node: RaftNode, calls: Calls): TokenCalls => {
+export const makeTokenCalls = (node: RaftNode, calls: Calls): TokenCalls => {
   const { machine, parts } = node.state
-  const change = <E>(command: Command, options: CallOptions | undefined, resultOf: ResultOf<void, E>) =>
+  const change = <E>(command: Command, options: CallOptions | undefined, toResult: ToResult<void, E>) =>
     Effect.flatMap(
-      whenAllKnow(node, "tokens", deadlineOf("call", options)),
-      (left) => Effect.andThen(calls.write(command, left, resultOf), spread(node, parts.clock() + left))
+      awaitFeature(node, "tokens", deadlineOf("call", options)),
+      (left) => Effect.andThen(calls.write(command, left, toResult), awaitReplication(node, parts.clock() + left))
     )
   return {
     create: (token, options) => {

@@ -11,11 +11,11 @@ export const watchOver = (feedOf: DirectCalls["feed"]): DirectCalls["watch"] => 
     const feed = feedOf(range, options, served)
     if (feed instanceof InvalidRequest) return yield* feed
     yield* Effect.addFinalizer(() => Effect.sync(() => feed.close()))
-    return Stream.concat(Stream.suspend(() => feed.begin()), Stream.fromPull(Effect.succeed(nextOf(feed))))
+    return Stream.concat(Stream.suspend(() => feed.begin()), Stream.fromPull(Effect.succeed(takeNext(feed))))
   }))
 
 /** The next changes. They stay with the feed until they are taken, so an interruption loses none. */
-const nextOf = (feed: WatchFeed): Next => {
+const takeNext = (feed: WatchFeed): Next => {
   const news = Effect.callback<void>((resume) => {
     feed.ask(() => resume(Effect.void))
     return Effect.sync(() => feed.withdraw())

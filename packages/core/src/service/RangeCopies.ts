@@ -10,7 +10,7 @@ import type { EntryCopy, PastStore, Scan } from "../ports/StateStore.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
 import type { Checked } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
-import { alive, bytesOf, checkpointWith, copying } from "./Backup.ts"
+import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */
@@ -23,7 +23,7 @@ export type ReadPage = (
  * A range that fits on one page is read like a page. A larger one is copied from a checkpoint, so that neither writes
  * nor a cut of the history affect a slow reader. The past is read in pages, which a cut of the history can end.
  */
-export const copyOf = Effect.fnUntraced(function*(
+export const copyPages = Effect.fnUntraced(function*(
   node: RaftNode,
   page: Page,
   timeout: Checked<number>,
@@ -40,7 +40,7 @@ export const copyOf = Effect.fnUntraced(function*(
   yield* checkpointWith(node, applied, deadline - clock())
   const scan = scanAfter(page)
   const { past } = node.stateStore
-  const copy = past === undefined ? yield* filtered(node, scan) : yield* copied(node, past, scan)
+  const copy = past === undefined ? yield* copyFromSnapshot(node, scan) : yield* copyFromStore(node, past, scan)
   return { ...copy, entries: Stream.map(copy.entries, (entry) => withTime(node, entry)) }
 })
 
@@ -69,26 +69,26 @@ const scanAfter = ({ after, scan }: Page): Scan => {
 
 const noCheckpoint = (): StorageFailed => new StorageFailed({ message: "there is no checkpoint to copy" })
 
-const copied = Effect.fnUntraced(function*(
+const copyFromStore = Effect.fnUntraced(function*(
   node: RaftNode,
   past: PastStore,
   scan: Scan
 ): Effect.fn.Return<RangeCopy, ReadError, Scope.Scope> {
-  const copy = yield* copying(node, past.copy(scan))
+  const copy = yield* runCopyStep(node, past.copy(scan))
   if (copy === null) return yield* noCheckpoint()
-  return { revision: copy.revision, entries: entriesOf(node, copy) }
+  return { revision: copy.revision, entries: streamEntries(node, copy) }
 })
 
-const entriesOf = (node: RaftNode, copy: EntryCopy): Stream.Stream<Entry, ReadError> =>
+const streamEntries = (node: RaftNode, copy: EntryCopy): Stream.Stream<Entry, ReadError> =>
   Stream.paginate(null, () =>
     Effect.gen(function*() {
-      yield* alive(node)
-      const entries = yield* copying(node, copy.next)
+      yield* checkRunning(node)
+      const entries = yield* runCopyStep(node, copy.next)
       return [entries ?? [], entries === null ? Option.none<null>() : Option.some(null)] as const
     }))
 
 /** A store of the first release cannot copy a range, but it can copy the whole state. */
-const filtered = Effect.fnUntraced(function*(
+const copyFromSnapshot = Effect.fnUntraced(function*(
   node: RaftNode,
   scan: Scan
 ): Effect.fn.Return<RangeCopy, ReadError, Scope.Scope> {
@@ -98,7 +98,7 @@ const filtered = Effect.fnUntraced(function*(
     })
   }
   const stored = node.stateStore.snapshot(node.state.clusterId, "present")
-  const snapshot = yield* copying(node, stored)
+  const snapshot = yield* runCopyStep(node, stored)
   if (snapshot === null) return yield* noCheckpoint()
   let found: Array<Entry> = []
   const reader = new SnapshotReader({
@@ -109,7 +109,7 @@ const filtered = Effect.fnUntraced(function*(
       }
     }
   })
-  const entries = Stream.flattenIterable(Stream.map(bytesOf(node, snapshot), (bytes) => {
+  const entries = Stream.flattenIterable(Stream.map(readSnapshot(node, snapshot), (bytes) => {
     found = []
     reader.push(bytes)
     return found

@@ -11,9 +11,12 @@ import { Filter, Pager } from "../ui/Controls.tsx"
 import { Card, Table } from "../ui/Layout.tsx"
 import { Progress } from "../ui/Notices.tsx"
 import { Few } from "./Few.tsx"
-import { loadOwners } from "./Owners.ts"
+import { loadOwners, owners } from "./Owners.ts"
 
 const pageLeases = 20
+
+/** The node sends no more than these. */
+const maxLoaded = 10_000
 
 /** Asks for one lease at a time, to leave the browser's other connections free. */
 const load = async (filter: string, page: number, signal: AbortSignal) => {
@@ -58,6 +61,11 @@ export const LeaseTable = (): VNode => {
         />
       )}
       <Pager page={page} hasNext={(page + 1) * pageLeases < total} onTurn={(page) => set({ filter, page })} />
+      {owners.value.size >= maxLoaded && (
+        <p class="hint">
+          Only the first 10,000 leases are shown. <code>distkv lease list</code> lists all.
+        </p>
+      )}
       {rights.value?.role !== "admin" && <p class="hint">Only an admin sees the leases of other tokens.</p>}
     </Card>
   )

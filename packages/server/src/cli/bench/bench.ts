@@ -1,6 +1,7 @@
 /** Loads a running cluster with closed-loop clients, and measures throughput and latency. */
 import { type ClientError, type ClientOptions, DistKvClient } from "@distkv/client"
 import { type EncryptionJson, endpointsOf } from "@distkv/client/internal"
+import { defaultTimeoutMs } from "@distkv/core/internal"
 import { Clock, Duration, Effect, Fiber, Ref, Schedule, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { clientOptions } from "../Connection.ts"
@@ -28,8 +29,6 @@ export interface BenchFlags {
 
 /** The pause of a client after a failure, so that it does not flood an overloaded cluster. */
 const pauseAfterFailure = Duration.millis(50)
-
-const defaultTimeoutMs = 5000
 
 interface Load {
   readonly flags: BenchFlags

@@ -25,11 +25,11 @@ const counters = ({ kv, metrics, view }: Serving): Effect.Effect<Answer, Service
     return jsonAnswer(JSON.stringify(json), view.headers())
   })
 
-/** The id of each lease that the caller may see, with the name of its owner. */
+/** The id and the owner's name of each lease that the caller may see, up to 10,000. */
 export type LeaseOwners = ReadonlyArray<readonly [id: string, owner: string | null]>
 
 const leaseOwners = ({ backend, caller: { rights }, kv, view }: Serving): Effect.Effect<Answer, ServiceError> =>
-  Effect.map(kv.leases.list(), (leases) => {
+  Effect.map(kv.leases.list({ limit: 10_000 }), (leases) => {
     // Other roles see only their own leases.
     const nameOf = rights.role === "admin" ? backend.access?.ownerName : () => rights.name
     const json: LeaseOwners = leases.map(({ id }) => [String(id), nameOf?.(id) ?? null])

@@ -14,6 +14,7 @@ import {
   type SetResult,
   type WriteError
 } from "@distkv/core"
+import { defaultTimeoutMs } from "@distkv/core/internal"
 import { Clock, Effect, Result } from "effect"
 import { type Answer, jsonAnswer, jsonHeaders, noCache, problemAnswer } from "../protocol/Answer.ts"
 import type { HeaderLines } from "../protocol/Head.ts"

@@ -1,14 +1,12 @@
 /** Holds a request back until the node's tokens are recent enough to decide on it. */
 import type { ReadError } from "@distkv/core"
-import type { Need } from "@distkv/core/internal"
+import { defaultTimeoutMs, type Need } from "@distkv/core/internal"
 import { Effect, Result } from "effect"
 import type { IncomingMessage } from "node:http"
 import type { Gate } from "../../access/Gate.ts"
 import { timeoutOf } from "../protocol/Parameters.ts"
 import type { Query } from "../protocol/RequestTarget.ts"
 import type { Route } from "./Route.ts"
-
-const defaultTimeoutMs = 5000
 
 const needOf = (route: Route, { method }: IncomingMessage, query: Query): Need => {
   if (route.calls === "localCalls") return "status"

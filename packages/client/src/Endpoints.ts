@@ -6,6 +6,7 @@
  */
 import {
   DeadlineExceeded,
+  defaultTimeoutMs,
   Forbidden,
   InvalidRequest,
   OutcomeUnknown,
@@ -47,8 +48,6 @@ export interface Endpoints {
     options?: AskOptions
   ) => Effect.Effect<Reply, ServiceError | Unreachable>
 }
-
-const defaultTimeoutMs = 5000
 
 /** Extra time after the deadline in which the node can still report that it has passed. */
 const mostGraceMs = 1000

@@ -4,7 +4,7 @@ import { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions } from "../DistKvRecipes.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import { maxTtlMs } from "../domain/Lease.ts"
-import { millisOf } from "../domain/Milliseconds.ts"
+import { defaultTimeoutMs, millisOf } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 
 type Checked<A> = Effect.Effect<A, InvalidRequest>
@@ -51,7 +51,7 @@ export interface Terms {
 }
 
 export const termsOf = (
-  { permits = 1, timeout = 5000, ttl = 30_000, wait = Infinity }: LockOptions = {}
+  { permits = 1, timeout = defaultTimeoutMs, ttl = 30_000, wait = Infinity }: LockOptions = {}
 ): Checked<Terms> =>
   Effect.all({
     ttl: millisWithin(ttl, 1, maxTtlMs, "ttl must be more than 0 and at most ten years"),

@@ -1,6 +1,6 @@
 /**
- * A new call waits until all members support it. So a cluster can be upgraded node by node while programs already use the
- * new calls.
+ * A new call waits until all members support it. So a cluster can be upgraded node by node while programs already use
+ * the new calls.
  */
 import { Duration, Effect } from "effect"
 import { DeadlineExceeded, InvalidRequest, NoLeader, type ReadError } from "../DistKvError.ts"

@@ -1,7 +1,7 @@
 /**
  * The leases of one credential. Those of others do not exist for it.
  *
- * Renewing a lease keeps its keys, and revoking it deletes them. So these calls need the rights for all of them, each time:
+ * Renewing a lease keeps its keys, and revoking it deletes them. So each such call needs the rights for all of them:
  * the prefixes of an SSH key can change after the grant, and an admin can attach any key.
  */
 import { Effect, Exit } from "effect"

@@ -165,5 +165,3 @@ const whileHolding = Effect.fnUntraced(function*<A>(
     seen = attempt.failure
   }
 })
-
-const defaultTimeoutMs = 5000

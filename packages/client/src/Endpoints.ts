@@ -9,10 +9,11 @@ import {
   defaultTimeoutMs,
   Forbidden,
   InvalidRequest,
+  monotonicNow,
   OutcomeUnknown,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { Clock, Duration, Effect, Result, Schema } from "effect"
+import { Duration, Effect, Result, Schema } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { errorOf } from "./contract/Problem.ts"
@@ -112,8 +113,6 @@ const parseTimeout = (input: Duration.Input | undefined): Result.Result<number, 
     : Result.fail(new InvalidRequest({ message: `timeout must be between 1 ms and ${maxTimeoutMs} ms` }))
 }
 
-const monotonicMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
-
 const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
   // The endpoint that answered last is asked first, so that a dead one costs one attempt and not one per call.
   let preferred = 0
@@ -121,7 +120,7 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
     all: endpoints,
     ask: Effect.fnUntraced(function*(kind, timeout, call, { graceMs = mostGraceMs, skip = 0 } = {}) {
       const timeoutMs = yield* Effect.fromResult(parseTimeout(timeout))
-      const deadline = (yield* monotonicMs) + timeoutMs
+      const deadline = (yield* monotonicNow) + timeoutMs
       const first = (preferred + skip) % endpoints.length
       let attempts = endpoints.length
       let unknown: ServiceError | null = null
@@ -131,7 +130,7 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
       for (let i = 0; i < attempts; i++) {
         const at = (first + i) % endpoints.length
         const endpoint = endpoints[at]!
-        const leftMs = Math.floor(deadline - (yield* monotonicMs))
+        const leftMs = Math.floor(deadline - (yield* monotonicNow))
         if (leftMs < 1) break
         const connectMs = Math.ceil(leftMs / (attempts - i))
         const attempt = yield* Effect.result(
@@ -156,7 +155,7 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
         if (failure._tag !== "Overloaded" || i + 1 === attempts) continue
         // The next endpoint forwards to the same leader, so an immediate retry would only add to the overload.
         const { retryAfterMs } = failure
-        if (retryAfterMs >= deadline - (yield* monotonicMs)) break
+        if (retryAfterMs >= deadline - (yield* monotonicNow)) break
         yield* Effect.sleep(retryAfterMs)
       }
       // The next call begins with another endpoint, since this one may hang or be cut off.

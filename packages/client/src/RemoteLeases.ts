@@ -5,6 +5,7 @@ import {
   type DistKv,
   InvalidRequest,
   KeepAliveBatch,
+  monotonicMs,
   Requests,
   type ServiceError
 } from "@distkv/core/internal/contract"
@@ -28,7 +29,7 @@ const checked = <A, E>(
 export const remoteLeases = (endpoints: Endpoints, clock: Clock.Clock): DistKv["Service"]["leases"] => {
   const client = leaseCalls(endpoints)
   const renewals = new KeepAliveBatch({
-    now: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
+    now: () => monotonicMs(clock),
     patience: patienceMs,
     ask: (leases, timeout, overdue) => Effect.mapError(sendKeepAlive(endpoints, leases, timeout, overdue), asReadError)
   })

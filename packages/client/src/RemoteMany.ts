@@ -8,11 +8,12 @@ import {
   type Entry,
   InvalidRequest,
   type ManyResult,
+  monotonicNow,
   Op,
   type ReadError,
   type ReadOptions
 } from "@distkv/core/internal/contract"
-import { Clock, Duration, Effect } from "effect"
+import { Duration, Effect } from "effect"
 import type { DistKvClient } from "./DistKvClient.ts"
 import { asGetError, asReadError, orCompacted } from "./RemoteErrors.ts"
 
@@ -22,8 +23,6 @@ type Options = ReadOptions & AtRevision
 const manyBytes = 16 * 1024 * 1024
 const concurrency = 8
 const defaultTimeout = Duration.seconds(5)
-
-const nowMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
 
 const tooMuch = () =>
   new InvalidRequest({
@@ -41,8 +40,9 @@ export const getMany = (client: typeof DistKvClient.Service) =>
   options: Options = {}
 ): Effect.Effect<ManyResult, ReadError | Compacted> =>
   Effect.gen(function*() {
-    const deadline = (yield* nowMs) + Duration.toMillis(Duration.fromInputUnsafe(options.timeout ?? defaultTimeout))
-    const left = Effect.map(nowMs, (now) => Math.max(1, Math.floor(deadline - now)))
+    const deadline = (yield* monotonicNow) +
+      Duration.toMillis(Duration.fromInputUnsafe(options.timeout ?? defaultTimeout))
+    const left = Effect.map(monotonicNow, (now) => Math.max(1, Math.floor(deadline - now)))
     if (keys.length > 1 && suitsTxn(options)) {
       const txn = yield* Effect.result(client.txn({ then: keys.map((key) => Op.get(key)) }, { timeout: yield* left }))
       if (txn._tag === "Success") {

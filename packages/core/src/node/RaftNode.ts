@@ -7,6 +7,7 @@ import { type StartError, untrustedData } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
 import { ownFeatures } from "../domain/Features.ts"
 import type { Address, Identity, Incarnation } from "../domain/Identity.ts"
+import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex, Term } from "../domain/Position.ts"
 import { stamp } from "../formats/RecordCodec.ts"
 import { HistoryFloor } from "../ports/HistoryFloor.ts"
@@ -99,7 +100,7 @@ export const make = Effect.fnUntraced(function*(
     snapshots: snapshots.tasks,
     ...tasks,
     random: () => random.nextDoubleUnsafe(),
-    clock: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
+    clock: () => monotonicMs(clock),
     observer: yield* Observer
   }, yield* spans)
   const checkpointer = yield* Checkpointer.make({

@@ -1,5 +1,6 @@
 /** Effect's `RunnerStorage`, and the fence that ties replies to its locks. */
 import { DistKv, Guard } from "@distkv/core"
+import { monotonicMs } from "@distkv/core/internal"
 import { Cause, Clock, Effect, Stream } from "effect"
 import * as RunnerStorage from "effect/cluster/RunnerStorage"
 import { storageCall } from "./Failures.ts"
@@ -50,7 +51,7 @@ export const makeRunners = Effect.fnUntraced(function*(options: ClusterOptions, 
   const store: RunnerStore = { kv: yield* DistKv, keys: yield* layoutFor(options), ...yield* timesFor(options) }
   const scope = yield* Effect.scope
   const clock = yield* Clock.Clock
-  const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const now = () => monotonicMs(clock)
   const runners = new Map<string, LocalRunner>()
 
   const at = (address: string): LocalRunner => {

@@ -1,7 +1,7 @@
 /** Loads a running cluster with closed-loop clients, and measures throughput and latency. */
 import { type ClientError, type ClientOptions, DistKvClient } from "@distkv/client"
 import { type EncryptionJson, endpointsOf } from "@distkv/client/internal"
-import { defaultTimeoutMs } from "@distkv/core/internal"
+import { defaultTimeoutMs, monotonicMs } from "@distkv/core/internal"
 import { Clock, Duration, Effect, Fiber, Ref, Schedule, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { clientOptions } from "../Connection.ts"
@@ -195,7 +195,7 @@ const cleanUp = (store: typeof DistKvClient.Service, prefix: string) =>
 /** Runs the benchmark. Fails if no call succeeded. */
 export const bench = Effect.fnUntraced(function*(flags: BenchFlags) {
   const clock = yield* Clock.Clock
-  const nowMs = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const nowMs = () => monotonicMs(clock)
   const options = yield* clientOptions(flags.endpoints)
   const endpoints = yield* Effect.fromResult(endpointsOf(options))
   const store = yield* DistKvClient.make(options)

@@ -14,8 +14,8 @@ import {
   type SetResult,
   type WriteError
 } from "@distkv/core"
-import { defaultTimeoutMs } from "@distkv/core/internal"
-import { Clock, Effect, Result } from "effect"
+import { defaultTimeoutMs, monotonicNow } from "@distkv/core/internal"
+import { Effect, Result } from "effect"
 import { type Answer, jsonAnswer, jsonHeaders, noCache, problemAnswer } from "../protocol/Answer.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
 import { type Condition, holds, isKnown, isMatched, isPresence, tagOf } from "../protocol/Preconditions.ts"
@@ -149,13 +149,12 @@ const whileHolding = Effect.fnUntraced(function*<A>(
   timeout: Timeout,
   write: (seen: Seen, timeoutMs: number) => Effect.Effect<A, WriteError | LeaseNotFound>
 ): Effect.fn.Return<A, WriteError | LeaseNotFound> {
-  const nowMs = Effect.map(Clock.monotonicTimeNanos, (nanos) => Number(nanos) / 1e6)
   const timeoutMs = typeof timeout === "number" ? timeout : defaultTimeoutMs
-  const deadline = (yield* nowMs) + Math.min(timeoutMs, maxTimeoutMs)
+  const deadline = (yield* monotonicNow) + Math.min(timeoutMs, maxTimeoutMs)
   let seen = yield* read(kv, key, timeoutMs)
   while (true) {
     if (!holds(condition, seen.current?.modRevision ?? null)) return yield* new CompareFailed(seen)
-    const leftMs = Math.floor(deadline - (yield* nowMs))
+    const leftMs = Math.floor(deadline - (yield* monotonicNow))
     if (leftMs < 1) {
       return yield* new DeadlineExceeded({ message: "other clients kept changing the entry until the deadline" })
     }

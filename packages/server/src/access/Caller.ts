@@ -2,9 +2,10 @@
 import type { Via } from "@distkv/client/internal"
 import { type AccessRole, type InvalidRequest, Overloaded, type Rights, Unauthorized } from "@distkv/core"
 import { type Backend, denyRole, type LeasedQueues, leasedQueues } from "@distkv/core/internal"
-import { Effect } from "effect"
+import { Effect, Stream } from "effect"
 import type { Account } from "./admission/Account.ts"
 import { RateLimit } from "./RateLimit.ts"
+import { SharedValues } from "./SharedValues.ts"
 
 export interface Credential {
   readonly rights: Rights
@@ -13,6 +14,16 @@ export interface Credential {
   readonly expiresAt?: number | null | undefined
   /** The most requests per second. */
   readonly rateLimit?: number | undefined
+}
+
+const makeQueues = ({ kv, watch }: Backend): LeasedQueues => {
+  const { share } = new SharedValues()
+  // Recipes give up at once if the store has stopped. That is right here too: the client can ask another node.
+  return leasedQueues({
+    ...kv,
+    watch: (range, options) => Stream.map(watch(range, options), share),
+    stopped: Effect.void
+  })
 }
 
 export class Caller {
@@ -38,9 +49,7 @@ export class Caller {
 
   /** Locks and elections on the caller's leases. Its requests share the watches of semaphores. */
   get queues(): LeasedQueues {
-    const { kv, watch } = this.backend
-    // Recipes give up at once if the store has stopped. That is right here too: the client can ask another node.
-    return this.#queues ??= leasedQueues({ ...kv, watch, stopped: Effect.void })
+    return this.#queues ??= makeQueues(this.backend)
   }
 
   /** The reason why the credential is no longer valid; null while it is. */

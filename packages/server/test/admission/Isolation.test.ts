@@ -1,6 +1,8 @@
 /** One caller holds what it can, and another one is served all the same. */
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { setFlagsFromString } from "node:v8"
+import { runInNewContext } from "node:vm"
 import { HeartbeatMs } from "../../src/http/serving/OpenAnswer.ts"
 import { type Guarded, onGuarded, operator } from "../access/Guarded.ts"
 import { exchange, head, open, type RawConnection } from "../http/RawClient.ts"
@@ -38,6 +40,13 @@ const untilCut = (connection: RawConnection) =>
       return connection.closed || undefined
     })
   )
+
+/** The memory of all buffers that are in use. Their memory is freed by the collection after the one that finds them. */
+const countBufferBytes = (): number => {
+  setFlagsFromString("--expose-gc")
+  for (let i = 0; i < 2; i++) runInNewContext("gc()")
+  return process.memoryUsage().arrayBuffers
+}
 
 const watchesOf = (count: number, watch: object) => ({
   watches: Array.from({ length: count }, (_, i) => ({ id: `${i}`, ...watch }))
@@ -96,6 +105,20 @@ describe("a token that takes all it can", () => {
       yield* stream.until(() => stream.text.split('"id":"199"').length > 5 || undefined)
       // The last watch has begun, and has had four messages of progress.
       assert.isAtLeast(performance.now() - began, 3 * 200)
+    }))
+
+  // fails-with: observers-copy-values
+  it.live("keeps one copy of a candidate's value for all its observers", () =>
+    onGuarded(function*(node) {
+      const { id: lease } = yield* node.kv.leases.grant({ id: 1, ttl: "1 hour" })
+      yield* node.kv.set("election/a/1", new Uint8Array(MiB / 4), { lease })
+      const before = countBufferBytes()
+      for (let i = 0; i < 100; i++) {
+        const observer = yield* sending(node.port, head("GET /v1/elections/a", ["Accept: text/event-stream"]))
+        yield* observer.until(() => observer.text.endsWith("}}\n\n\r\n") || undefined)
+        observer.text = ""
+      }
+      assert.isBelow(countBufferBytes() - before, 10 * MiB)
     }))
 
   // fails-with: connections-first-come

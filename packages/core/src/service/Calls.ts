@@ -28,6 +28,7 @@ import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, missingFeature } from "../store/Commands.ts"
 import { type CallCounters } from "./NodeStatus.ts"
 import { explained } from "./NotJoined.ts"
+import { Share } from "./Share.ts"
 import { ending, traceCall } from "./TracedCalls.ts"
 
 /**
@@ -40,13 +41,22 @@ export type Look<A, E> = (consistency: Consistency) => Exit.Exit<A, E> | null
 const retryAfterMs = 100
 
 export class Calls {
-  readonly counters: CallCounters = { proposals: 0, proposalsFailed: 0, reads: 0, overloaded: 0 }
+  readonly counters: CallCounters
+  /** Undefined for the node's own process and for admins. */
+  readonly share: Share | undefined
   private readonly node: RaftNode
   private readonly admission: Admission
 
-  constructor(node: RaftNode) {
+  constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
+    this.counters = counters ?? { proposals: 0, proposalsFailed: 0, reads: 0, overloaded: 0 }
+    this.share = share
     this.node = node
     this.admission = node.state.parts.admission
+  }
+
+  /** The calls of one more credential. */
+  withShare(): Calls {
+    return new Calls(this.node, this.counters, new Share())
   }
 
   private now(): number {
@@ -85,12 +95,10 @@ export class Calls {
       const message = `the command is larger than ${maxCommandBytes} bytes; send fewer or smaller values`
       return done(Exit.fail(new InvalidRequest({ message, tooLarge: true })))
     }
-    this.admission.writes++
-    this.admission.writeBytes += record.length
+    this.countWrite(1, record.length)
     this.counters.proposals++
     const settle = (settlement: WriteSettlement) => {
-      this.admission.writes--
-      this.admission.writeBytes -= record.length
+      this.countWrite(-1, -record.length)
       const exit = settlement._tag === "Applied"
         ? toResult(settlement.outcome, record)
         : Exit.fail(explained(this.node.state, toWriteError(settlement)))
@@ -139,7 +147,7 @@ export class Calls {
       const exit = this.lookNow(() => look(consistency))
       if (exit !== null) return done(exit)
     }
-    this.admission.reads++
+    this.countRead(1)
     const deadline = this.now() + timeout
     let begun = false
     const read: PendingRead = {
@@ -147,9 +155,10 @@ export class Calls {
       minRevision: demand.minRevision,
       readIndex: null,
       settled: false,
+      share: this.share,
       local: stale || onLease,
       settle: (settlement: ReadSettlement) => {
-        this.admission.reads--
+        this.countRead(-1)
         if (settlement !== null) return done(Exit.fail(explained(state, settlement)))
         // The read has waited for its turn, and the lease may have ended.
         if (onLease && !begun && !holdsLease(state, this.now())) {
@@ -159,7 +168,7 @@ export class Calls {
         const exit = this.lookNow(() => look(stale || onLease ? consistency : "linearizable"))
         if (exit !== null) return done(exit)
         begun = true
-        this.admission.reads++
+        this.countRead(1)
         state.reads.again(read, settle)
       }
     }
@@ -183,17 +192,35 @@ export class Calls {
     return Exit.fail(failure)
   }
 
+  private countWrite(change: number, bytes: number): void {
+    const { admission, share } = this
+    admission.writes += change
+    admission.writeBytes += bytes
+    if (share === undefined) return
+    share.writes += change
+    share.writeBytes += bytes
+  }
+
+  private countRead(change: number): void {
+    this.admission.reads += change
+    if (this.share !== undefined) this.share.reads += change
+  }
+
   private refuseWrite(): NoLeader | Overloaded | Shutdown | StorageFailed | null {
     const refusal = this.refusal()
     if (refusal !== null) return refusal
-    return this.admission.takesWrite ? null : this.overloaded("writes")
+    const { admission, node, share } = this
+    const fits = admission.takesWrite && share?.takesWrite(admission, node.state.parts.limits) !== false
+    return fits ? null : this.overloaded("writes")
   }
 
   private refuseRead(stale: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {
     const refusal = this.refusal()
     // A refused node still serves stale reads.
     if (refusal !== null && !(stale && refusal._tag === "NoLeader")) return refusal
-    return this.admission.takesRead ? null : this.overloaded("reads")
+    const { admission, node, share } = this
+    const fits = admission.takesRead && share?.takesRead(admission, node.state.parts.limits) !== false
+    return fits ? null : this.overloaded("reads")
   }
 
   private refusal(): Shutdown | StorageFailed | NoLeader | null {

@@ -11,6 +11,7 @@ import type { RangeCopy } from "../RangeCopy.ts"
 import type { Checked } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
+import type { Share } from "./Share.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */
@@ -28,16 +29,21 @@ export const copyPages = Effect.fnUntraced(function*(
   page: Page,
   timeout: Checked<number>,
   at: Revision | null,
-  readPage: ReadPage
+  readPage: ReadPage,
+  share: Share | undefined
 ): Effect.fn.Return<RangeCopy, ReadError | Compacted, Scope.Scope> {
   if (timeout instanceof InvalidRequest) return yield* timeout
   const { clock } = node.state.parts
   const deadline = clock() + timeout
-  const { applied, result } = yield* readPage(page, at)
-  const { revision } = result
-  if (!result.more) return { revision, entries: Stream.fromArray(result.entries) }
-  if (at !== null) return { revision, entries: pagesFrom(page, result, at, readPage) }
-  yield* checkpointWith(node, applied, deadline - clock())
+  // The page is not kept during the waits below.
+  const first = yield* Effect.map(readPage(page, at), ({ applied, result }): RangeCopy | LogIndex => {
+    const { revision } = result
+    if (!result.more) return { revision, entries: Stream.fromArray(result.entries) }
+    return at === null ? applied : { revision, entries: pagesFrom(page, result, at, readPage) }
+  })
+  if (typeof first !== "number") return first
+  if (share !== undefined) yield* share.holdCopy(deadline - clock())
+  yield* checkpointWith(node, first, deadline - clock())
   const scan = scanAfter(page)
   const { past } = node.stateStore
   const copy = past === undefined ? yield* copyFromSnapshot(node, scan) : yield* copyFromStore(node, past, scan)

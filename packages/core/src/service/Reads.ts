@@ -151,5 +151,5 @@ export const makeRangeCopies =
     const page = pageOf(options)
     if (at instanceof InvalidRequest) return Effect.fail(at)
     if (page instanceof InvalidRequest) return Effect.fail(page)
-    return copyPages(node, { ...page, limit: node.entriesPage }, timeout, at, readPage)
+    return copyPages(node, { ...page, limit: node.entriesPage }, timeout, at, readPage, calls.share)
   }

@@ -11,6 +11,7 @@ import { deadlineOf } from "../requests/Requests.ts"
 import { placeOf } from "../requests/SessionChecks.ts"
 import { deleteCommand, setCommand } from "../requests/WriteChecks.ts"
 import { addAccess } from "./access/Access.ts"
+import { KnownTokens } from "./access/KnownTokens.ts"
 import * as Administration from "./Administration.ts"
 import { type NodeCalls, type ServerCalls, withNodeCalls } from "./backend/NodeCalls.ts"
 import { backup } from "./Backup.ts"
@@ -35,7 +36,7 @@ const makeNodeCalls = (
   node: RaftNode,
   calls: Calls,
   valueBytes: number,
-  others: ServerCalls & Pick<NodeCalls, "txn">
+  others: ServerCalls & Pick<NodeCalls, "txn" | "withShare">
 ): NodeCalls => ({
   ...others,
   get: makeDirectGet(node, calls),
@@ -62,9 +63,19 @@ const makeNodeCalls = (
   nextChange: () => nextChange(node.state)
 })
 
+/** The parts that the services of all credentials have in common. */
+interface Common {
+  readonly known: KnownTokens
+  readonly reports: LeaderReports
+}
+
 /** Makes the service of a running node. */
 export const make = (node: RaftNode): DistKv["Service"] => {
   const calls = new Calls(node)
+  return makeService(node, calls, { known: new KnownTokens(node.state, calls), reports: new LeaderReports(node) })
+}
+
+const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Service"] => {
   const { state } = node
   const { valueBytes } = state.parts.limits
   const ifOpen = whileOpen(node)
@@ -79,7 +90,7 @@ export const make = (node: RaftNode): DistKv["Service"] => {
   const service = withRecipes({
     ...entryCalls,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),
-    watch: watchOver(makeFeeds(node, watchReads, false)),
+    watch: watchOver(makeFeeds(node, watchReads, false, calls.share)),
     modify: modifyOver(entryCalls, valueBytes),
     leases,
     lease: leaseOver(leases),
@@ -98,15 +109,16 @@ export const make = (node: RaftNode): DistKv["Service"] => {
     },
     stopped: node.stopped
   })
-  addAccess(service, node, calls, renewals)
-  const feed = makeFeeds(node, watchReads, true)
+  addAccess(service, node, calls, renewals, common.known)
+  const feed = makeFeeds(node, watchReads, true, calls.share)
   const nodeCalls = makeNodeCalls(node, calls, valueBytes, {
     txn,
     keepAlive: keepAllAlive(node, renewals),
     feed,
     watch: watchOver(feed),
     copy,
-    status: Effect.flatMap(new LeaderReports(node).latest, (report) => ifOpen(() => status(report)))
+    status: Effect.flatMap(common.reports.latest, (report) => ifOpen(() => status(report))),
+    withShare: () => makeService(node, calls.withShare(), common)
   })
   return withNodeCalls(service, nodeCalls)
 }

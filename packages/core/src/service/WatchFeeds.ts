@@ -25,11 +25,17 @@ interface Source {
   readonly node: RaftNode
   readonly reads: Reads
   readonly isRemote: boolean
+  readonly share: object | undefined
 }
 
 /** `isRemote` is true for a consumer that can continue at another node: its watch ends if this one has no leader. */
-export const makeFeeds = (node: RaftNode, reads: Reads, isRemote: boolean): DirectCalls["feed"] => {
-  const source = { node, reads, isRemote }
+export const makeFeeds = (
+  node: RaftNode,
+  reads: Reads,
+  isRemote: boolean,
+  share: object | undefined
+): DirectCalls["feed"] => {
+  const source = { node, reads, isRemote, share }
   return (range, options, served = {}) => {
     const watch = watchOf(range, options)
     return watch instanceof InvalidRequest ? watch : new Feed(source, range, watch, served)
@@ -95,12 +101,12 @@ class Feed implements WatchFeed {
   }
 
   private open(since: Revision): WatchError | null {
-    const { isRemote, node } = this.source
+    const { isRemote, node, share } = this.source
     const { compactRevision } = node.state.machine.counters
     if (since <= compactRevision) return answered(() => new Compacted({ compactRevision }))
     const { interval, previous, wanted } = this.watch
     const { stream } = this.served
-    if (!this.isClosed) this.watcher = node.watches.open({ interval, wanted, previous, since, isRemote, stream })
+    if (!this.isClosed) this.watcher = node.watches.open({ interval, wanted, previous, since, isRemote, stream, share })
     return null
   }
 }

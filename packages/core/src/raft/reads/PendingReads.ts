@@ -9,6 +9,7 @@ import { DeadlineExceeded, NoLeader } from "../../DistKvError.ts"
 import type { LogIndex, Revision } from "../../domain/Position.ts"
 import { Deadlines } from "../roles/Deadlines.ts"
 import { Thresholds } from "../roles/Thresholds.ts"
+import { moveToBack } from "./TakingTurns.ts"
 
 /**
  * Bytes that callers may read in one turn, apart from the last read. Hundreds of pages at once would hold up
@@ -17,6 +18,9 @@ import { Thresholds } from "../roles/Thresholds.ts"
 const lookedMost = 4 * 1024 * 1024
 /** The cost of answering a read of any size, in bytes. */
 const answerWeight = 4096
+
+/** From so many unfinished reads on, they go first. Each holds a part of its answer, up to 16 MiB. */
+const unfinishedMost = 8
 
 /** Null if the read may be served from this node's state now. */
 export type ReadSettlement = ReadError | null
@@ -33,7 +37,11 @@ export interface PendingRead {
   /** The index that the state must have reached; null until the leader has answered. */
   readIndex: LogIndex | null
   settled: boolean
+  /** The credential that asks; undefined for the node's own process and for admins. */
+  readonly share?: object | undefined
 }
+
+const findShare = ({ share }: PendingRead): object | undefined => share
 
 export class PendingReads {
   private readonly deadlines = new Deadlines<PendingRead>()
@@ -49,6 +57,8 @@ export class PendingReads {
   private ready: Array<PendingRead> = []
   /** Reads that have begun in this turn and go on in the next one. */
   private unfinished: Array<PendingRead> = []
+  /** Reads that have begun and are not finished. */
+  private readonly begun = new Set<PendingRead>()
   /** Failed reads whose callers are not told yet. */
   private failed: Array<readonly [PendingRead, ReadError]> = []
   /** Bytes that callers have read in this turn. */
@@ -182,11 +192,12 @@ export class PendingReads {
     this.asked = null
   }
 
-  /** Calls `settle` of a read again in the next turn, after the reads that wait already. Its deadline stays. */
+  /** Calls `settle` of a read again in the next turn, normally after the reads that wait already. Its deadline stays. */
   again(read: PendingRead, settle: PendingRead["settle"]): void {
     read.settled = false
     read.settle = settle
     this.admit(read)
+    this.begun.add(read)
     this.unfinished.push(read)
   }
 
@@ -213,18 +224,28 @@ export class PendingReads {
       tell(read, null)
     }
     // If a read has found damaged data, the node has stopped and settled all others.
-    if (this.ready === ready) ready.splice(0, next)
-    if (this.unfinished.length > 0) {
-      for (const read of this.unfinished) this.ready.push(read)
-      this.unfinished = []
-    }
+    if (this.ready === ready) this.reorder(next)
     this.tellFailed()
     return this.ready.length > 0
+  }
+
+  /** Prepares `ready` for the next turn, after its first `served` reads were told. */
+  private reorder(served: number): void {
+    const { ready, unfinished } = this
+    const { share } = ready[served - 1]!
+    const isLeft = served < ready.length
+    ready.splice(0, served)
+    if (unfinished.length > 0) {
+      this.ready = this.begun.size < unfinishedMost ? ready.concat(unfinished) : unfinished.concat(ready)
+      this.unfinished = []
+    }
+    if (isLeft) moveToBack(this.ready, findShare, share)
   }
 
   private leave(read: PendingRead): void {
     read.settled = true
     this.count--
+    if (this.begun.size > 0) this.begun.delete(read)
     this.deadlines.remove(read)
   }
 

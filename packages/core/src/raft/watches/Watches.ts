@@ -9,6 +9,7 @@ import { type Compacted, NoLeader, type Shutdown, type StorageFailed } from "../
 import type { Key } from "../../domain/Entry.ts"
 import type { KeyInterval } from "../../domain/KeyInterval.ts"
 import type { Revision } from "../../domain/Position.ts"
+import { moveToBack } from "../reads/TakingTurns.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { IntervalIndex } from "./IntervalIndex.ts"
 import { SharedStream } from "./SharedStream.ts"
@@ -26,7 +27,11 @@ export interface Watch {
   readonly isRemote: boolean
   /** The same object for all watches that share a stream. */
   readonly stream?: object | undefined
+  /** The credential that watches; undefined for the node's own process and for admins. */
+  readonly share?: object | undefined
 }
+
+const findShare = ({ watch }: Watcher): object | undefined => watch.share
 
 export type WatchFailure = Compacted | NoLeader | Shutdown | StorageFailed
 
@@ -156,17 +161,21 @@ export class Watches {
     const { ready } = this
     let end = machine.work + parts.turnWork / 2
     let next = 0
+    let share: object | undefined
     this.isServing = true
     // A consumer may ask again at once, and then has its next turn after the others.
     while (next < ready.length && machine.work < end) {
       const watcher = ready[next]!
+      share = watcher.watch.share
       if (this.read(watcher, machine.work + parts.turnWork / 8)) next++
       this.admit(this.streamOf(watcher))
       end -= deliveryWork
     }
     this.isServing = false
     if (this.ready === ready) ready.splice(0, next)
-    if (this.ready.length > 0) turn.goOn()
+    if (this.ready.length === 0) return
+    moveToBack(this.ready, findShare, share)
+    turn.goOn()
   }
 
   /** Returns false if the watch keeps its turn to finish a revision, so that not all hold a large one at once. */

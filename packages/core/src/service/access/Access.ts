@@ -4,7 +4,7 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
-import { KnownTokens } from "./KnownTokens.ts"
+import type { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
 import { makeTokenCalls, type TokenCalls } from "./TokenCalls.ts"
 
@@ -25,15 +25,21 @@ const key = Symbol.for("@distkv/core/Access")
 /** Undefined for a service that does not belong to a node. */
 export const accessOf = (service: DistKv["Service"]): Access | undefined => Reflect.get(service, key)
 
-export const addAccess = (service: DistKv["Service"], node: RaftNode, calls: Calls, renewals: LeaseQuestions): void => {
+export const addAccess = (
+  service: DistKv["Service"],
+  node: RaftNode,
+  calls: Calls,
+  renewals: LeaseQuestions,
+  known: KnownTokens
+): void => {
   const access: Access = {
     tokens: makeTokenCalls(node, calls),
     maxValueBytes: node.state.parts.limits.valueBytes,
-    known: new KnownTokens(node.state, calls),
+    known,
     ownership: (owner) => new Ownership(node, calls, renewals, owner),
     ownerName: (lease) => {
       const owner = node.state.machine.leases.find(lease)?.owner ?? null
-      return owner === null || owner.startsWith("SHA256:") ? owner : access.known.find(owner)?.name ?? null
+      return owner === null || owner.startsWith("SHA256:") ? owner : known.find(owner)?.name ?? null
     }
   }
   Reflect.set(service, key, access)

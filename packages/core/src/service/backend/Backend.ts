@@ -63,9 +63,12 @@ const assemble = (
     restrict: (rights, owner) => {
       if (rights.role === "admin" && rights.prefixes.length === 0) return backend
       if (access === undefined) return undefined
-      const ownership = access.ownership(owner)
-      const { keepAllAlive } = ownership.leasesWithin(rights, { leases: kv.leases, keepAlive })
-      return assemble(restrict(kv, rights, ownership, access.maxValueBytes), run, view, keepAllAlive)
+      // A wrapper calls the node's own service, so its callers have no shares.
+      const shared = own?.withShare?.() ?? kv
+      const ownership = (accessOf(shared) ?? access).ownership(owner)
+      const renew = shared === kv ? keepAlive : serverCalls(shared).keepAlive
+      const { keepAllAlive } = ownership.leasesWithin(rights, { leases: shared.leases, keepAlive: renew })
+      return assemble(restrict(shared, rights, ownership, access.maxValueBytes), run, view, keepAllAlive)
     },
     withFibers: (other) => ({ ...backend, ...callInFibers(kv, other) })
   }

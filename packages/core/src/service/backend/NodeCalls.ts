@@ -13,7 +13,10 @@ export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "w
   readonly status: Effect.Effect<Status, Shutdown>
 }
 
-export interface NodeCalls extends DirectCalls, ServerCalls {}
+export interface NodeCalls extends DirectCalls, ServerCalls {
+  /** Makes the same service for one credential, which gets only a share of the node's queues (`Share.ts`). */
+  readonly withShare?: () => DistKv["Service"]
+}
 
 /** Keyed by identity: a service that wraps a node's must not have these calls, because they would bypass it. */
 const registered = new WeakMap<DistKv["Service"], NodeCalls>()

@@ -98,6 +98,55 @@ describe("reads that may be served", () => {
     assert.lengthOf(told, 5)
   })
 
+  /** Adds a read that looks at a whole turn's worth of bytes, in each of its steps. */
+  const addHeavy = (reads: PendingReads, share: object, steps: number, onStep: (isLast: boolean) => void) => {
+    const settle = () => {
+      reads.looked(4 * 1024 * 1024)
+      onStep(--steps === 0)
+      if (steps > 0) reads.again(read, settle)
+    }
+    const read = {
+      deadline: 100,
+      minRevision: 0 as Revision,
+      settle,
+      local: true,
+      readIndex: null,
+      settled: false,
+      share
+    }
+    reads.admit(read)
+    reads.confirm(read, 0 as LogIndex)
+    reads.serve(0 as LogIndex, 0 as Revision)
+  }
+
+  // fails-with: serves-shares-in-order-of-arrival
+  it("take turns by credential, however many one of them has", () => {
+    const reads = new PendingReads()
+    const told: Array<string> = []
+    for (const [name, count] of [["a", 5], ["b", 2], ["c", 1]] as const) {
+      const share = {}
+      for (let i = 0; i < count; i++) addHeavy(reads, share, 1, () => told.push(name))
+    }
+    while (reads.release(true));
+    assert.strictEqual(told.join(""), "abcabaaa")
+  })
+
+  // fails-with: begins-all-long-reads
+  it("are not all begun before the first is finished", () => {
+    const reads = new PendingReads()
+    const share = {}
+    const unfinished = new Set<number>()
+    let most = 0
+    for (let i = 0; i < 100; i++) {
+      addHeavy(reads, share, 3, (isLast) => {
+        if (isLast) unfinished.delete(i)
+        else most = Math.max(most, unfinished.add(i).size)
+      })
+    }
+    while (reads.release(true));
+    assert.deepStrictEqual([most, unfinished.size, reads.count], [8, 0, 0])
+  })
+
   it("wait while a snapshot takes the place of the state; what has failed is told", () => {
     const { reads, told } = reading(2, 1)
     const late = { deadline: 1, minRevision: 9 as Revision, local: true, readIndex: null, settled: false }

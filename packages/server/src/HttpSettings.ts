@@ -34,10 +34,10 @@ export const httpLimits = {
     name: "httpMaxConnectionsPerClient",
     flag: "The maximum number of HTTP connections of one IP address or SSH key (default: 0, no separate limit)"
   }),
-  /** The maximum size of all request bodies that are being received, in bytes. Default: 256 MiB. */
+  /** The maximum size of the bodies of all requests in progress, in bytes. Default: 256 MiB. */
   bodyMemory: Setting.bytes(256 * MiB, {
     name: "httpBodyMemory",
-    flag: "The total size of request bodies that are being received (default: 256MiB)"
+    flag: "The total size of the bodies of requests in progress (default: 256MiB)"
   }),
   /** The maximum size of all replies that clients have not read yet, in bytes. Default: 256 MiB. */
   replyMemory: Setting.bytes(256 * MiB, {

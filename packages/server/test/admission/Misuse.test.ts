@@ -1,6 +1,6 @@
 /**
- * For each route of the table, a token with the role `read` and a caller without a token misuse the leader of three real
- * nodes. Meanwhile another token is served and the operator revokes the first. The term stays, and so does the memory.
+ * For each route of the table, a token with the role `read` and a caller without a token misuse the leader of three
+ * real nodes. Meanwhile another token is served, the operator revokes the first, the term stays, and memory is bounded.
  *
  * `DISTKV_MISUSE=full` makes the floods 20 times larger, and takes about a quarter of an hour.
  */
@@ -27,7 +27,7 @@ const flags = [
   ["--election-timeout", isFull ? "1s" : "3s", "--heartbeat", "100ms"]
 ].flat()
 
-/** On a large machine, V8 would let gigabytes of garbage gather. With this, the node ends if it really holds too much. */
+/** V8 would let gigabytes of garbage gather on a large machine. With this, a node that holds too much ends. */
 const env = { NODE_OPTIONS: "--max-old-space-size=256 --max-semi-space-size=16" }
 
 const large = "x".repeat(MiB - 2)

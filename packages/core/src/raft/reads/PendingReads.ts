@@ -192,7 +192,7 @@ export class PendingReads {
     this.asked = null
   }
 
-  /** Calls `settle` of a read again in the next turn, normally after the reads that wait already. Its deadline stays. */
+  /** Calls `settle` of a read again in a later turn, normally after the reads that wait. Its deadline stays. */
   again(read: PendingRead, settle: PendingRead["settle"]): void {
     read.settled = false
     read.settle = settle

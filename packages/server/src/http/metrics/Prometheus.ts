@@ -236,8 +236,8 @@ const runtime = (out: Exposition, node: NodeMetrics, requests: RequestMetrics, s
     "Connections refused because the limit was reached.",
     requests.connectionsDropped
   )
-  out.gauge("http_body_bytes", "Bytes of request bodies being received.", sample.bodyBytes)
-  out.gauge("http_reply_bytes", "Bytes of replies that clients have not read yet.", sample.replyBytes)
+  out.gauge("http_body_bytes", "Bytes of the bodies of requests in progress.", sample.bodyBytes)
+  out.gauge("http_reply_bytes", "Bytes of replies and streams that clients have not read yet.", sample.replyBytes)
   out.gauge("process_resident_memory_bytes", "Deprecated: use process_resident_memory_bytes.", sample.residentBytes)
   out.gauge("process_heap_used_bytes", "Used JavaScript heap.", sample.heapUsedBytes)
 }

@@ -9,6 +9,7 @@
  */
 import {
   atExit,
+  bundleProgram,
   checkOut,
   describeError,
   describeUnknownRevision,
@@ -259,6 +260,7 @@ const tryDowngrade = async (): Promise<void> => {
 }
 
 try {
+  bundleProgram()
   await startOldCluster()
   await upgrade()
   for (const name of names) await audit(name)

@@ -1,5 +1,5 @@
 /** Starts nodes as processes, and waits for their ready files. */
-import type { ChildProcess } from "node:child_process"
+import { type ChildProcess, execFileSync } from "node:child_process"
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { programIn, repository } from "./Checkout.ts"
@@ -8,6 +8,11 @@ import { until, Violation } from "./Waiting.ts"
 
 /** The `distkv` program of this checkout. */
 export const programFile: string = programIn(repository)
+
+/** Bundles the current sources. `programFile` then runs the bundle, as it does for users, and starts much faster. */
+export const bundleProgram = (): void => {
+  execFileSync(process.execPath, [join(repository, "scripts", "bundle.mjs")], { stdio: ["ignore", 2, 2] })
+}
 
 /** The V8 options of `distkv start`. A process with an IPC channel cannot restart itself, so it needs them passed. */
 export const heapFlags: ReadonlyArray<string> = [

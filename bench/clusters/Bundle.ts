@@ -1,6 +1,5 @@
 /** The program as it is published: a bundle, which starts faster and needs less memory than the sources. */
-import { atExit, repository } from "@distkv/harness"
-import { execFileSync } from "node:child_process"
+import { atExit, bundleProgram, repository } from "@distkv/harness"
 import { existsSync, rmSync } from "node:fs"
 import { join } from "node:path"
 
@@ -22,7 +21,7 @@ export const withBundle = async <A>(use: () => Promise<A>): Promise<A> => {
     for (const path of [bundle, join(dist, "bundle")]) rmSync(path, { force: true, recursive: true })
   })
   try {
-    execFileSync(process.execPath, [join(repository, "scripts", "bundle.mjs")], { stdio: ["ignore", "ignore", 2] })
+    bundleProgram()
     return await use()
   } finally {
     remove?.()

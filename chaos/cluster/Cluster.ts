@@ -1,10 +1,10 @@
 /** A cluster of real nodes, started as users start them, with a process of clients beside each. */
 import type { SettingsInput } from "@distkv/core"
 import {
+  bundleProgram,
   heapFlags,
   pidOf,
   programFile,
-  repository,
   shareKeys,
   type SpawnedNode,
   spawnNode,
@@ -13,7 +13,6 @@ import {
 } from "@distkv/harness"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect } from "effect"
-import { execFileSync } from "node:child_process"
 import { existsSync, mkdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -60,7 +59,7 @@ export class Cluster {
 
   /** Bundles the program, creates the network and the keys, starts all nodes, and waits until they are voters. */
   static async start(options: ClusterOptions): Promise<Cluster> {
-    execFileSync(process.execPath, [join(repository, "scripts", "bundle.mjs")], { stdio: "inherit" })
+    bundleProgram()
     const network =
       await (options.network === "namespaces" ? makeNamespaces(options.nodes) : makeProxies(options.nodes))
     const cluster = new Cluster(options, network)

@@ -68,6 +68,7 @@ interface Verdict {
  * coins show fewer than k heads in about 2.5 % of all cases.
  */
 const judge = (name: string, pairs: ReadonlyArray<Pair>): Verdict => {
+  if (pairs.length === 0) throw new Violation(`${name}: no pair had stable leaders and completed calls on both sides`)
   const ratios = pairs.map(({ before, now }) => now / before).toSorted((a, b) => a - b)
   const n = ratios.length
   const k = Math.max(0, Math.floor(n / 2 - 0.98 * Math.sqrt(n)) - (n < 6 ? 1 : 0))
@@ -151,7 +152,8 @@ const compare = async (
       if (plan.warmUp > 0) await withStableLeader(match.clusters, () => match.load(level, plan.warmUp * 1000))
       for (let i = 0; i < Math.min(left, pairsPerStart); i++) {
         const pair = await withStableLeader(match.clusters, () => measurePair(match, level, plan.seconds))
-        if (pair === undefined) continue
+        // A side that completed no call has an infinite cost, which says nothing.
+        if (pair === undefined || !Number.isFinite(pair.before + pair.now)) continue
         pairs.push(pair)
         console.error(`${name}, pair ${pairs.length}: ${pair.before.toFixed(1)} and ${pair.now.toFixed(1)} µs`)
       }

@@ -23,7 +23,7 @@ export interface QueueName {
   readonly title: string
 }
 
-export const queueNamed = (kind: QueueKind, name: string): Checked<QueueName> =>
+export const checkQueueName = (kind: QueueKind, name: string): Checked<QueueName> =>
   typeof name === "string" && name !== "" && name.isWellFormed() && utf8Length(name) <= maxNameBytes
     ? Effect.succeed({ prefix: `${kind}/${name}/`, title: `${kind} ${JSON.stringify(name)}` })
     : refuse(`the ${kind}'s name must be a well-formed string of 1 to ${maxNameBytes} UTF-8 bytes`)
@@ -37,7 +37,7 @@ export const checkOptions = (options: unknown, names: ReadonlyArray<string>): Ch
     : refuse(`unknown option ${JSON.stringify(unknown)}; the options are: ${names.join(", ")}`)
 }
 
-export const millisWithin = (input: Duration.Input, least: number, most: number, rule: string): Checked<number> => {
+export const checkMillis = (input: Duration.Input, least: number, most: number, rule: string): Checked<number> => {
   const ms = Math.ceil(millisOf(input))
   return ms >= least && ms <= most ? Effect.succeed(ms) : refuse(rule)
 }
@@ -50,13 +50,13 @@ export interface Terms {
   readonly permits: number
 }
 
-export const termsOf = (
+export const checkTerms = (
   { permits = 1, timeout = defaultTimeoutMs, ttl = 30_000, wait = Infinity }: LockOptions = {}
 ): Checked<Terms> =>
   Effect.all({
-    ttl: millisWithin(ttl, 1, maxTtlMs, "ttl must be more than 0 and at most ten years"),
-    timeout: millisWithin(timeout, 1, maxCallMs, "timeout must be more than 0 and at most 60 seconds"),
-    wait: millisWithin(wait, 0, Infinity, "wait must be a duration of 0 or more"),
+    ttl: checkMillis(ttl, 1, maxTtlMs, "ttl must be more than 0 and at most ten years"),
+    timeout: checkMillis(timeout, 1, maxCallMs, "timeout must be more than 0 and at most 60 seconds"),
+    wait: checkMillis(wait, 0, Infinity, "wait must be a duration of 0 or more"),
     permits: Number.isSafeInteger(permits) && permits >= 1
       ? Effect.succeed(permits)
       : refuse("permits must be a whole number of at least 1")

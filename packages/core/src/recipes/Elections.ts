@@ -2,7 +2,7 @@
 import { Effect, Exit, Option, Result, Scope, Stream } from "effect"
 import type { ElectedLeader, Election, HoldOptions, Leadership, LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { compareBytes } from "../domain/Bytes.ts"
-import { checkOptions, queueNamed, termsOf } from "./Arguments.ts"
+import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
 import { followQueue, type QueueView } from "./Follow.ts"
 import { hold, inOwnScope, runBody } from "./Hold.ts"
 import type { Queues } from "./Queues.ts"
@@ -20,8 +20,8 @@ const lead = Effect.fnUntraced(function*(
   options: LockOptions | undefined,
   scope: Scope.Closeable
 ) {
-  const terms = yield* termsOf(options)
-  const claim = { ...yield* queueNamed("election", name), value, permits: 1 }
+  const terms = yield* checkTerms(options)
+  const claim = { ...yield* checkQueueName("election", name), value, permits: 1 }
   const { lock: { release, ...held }, own, protect } = yield* hold(queues, claim, terms, scope)
   const leadership: Leadership = {
     ...held,
@@ -41,7 +41,7 @@ export const electionOver = (queues: Queues) => (name: string, options?: HoldOpt
   const campaigns = new Set<Scope.Closeable>()
   const checked = Effect.flatMap(
     checkOptions(options, holdNames),
-    () => Effect.all([queueNamed("election", name), termsOf(options)])
+    () => Effect.all([checkQueueName("election", name), checkTerms(options)])
   )
   return {
     campaign: (value, waiting) =>

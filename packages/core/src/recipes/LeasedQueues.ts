@@ -9,7 +9,7 @@ import { compareBytes } from "../domain/Bytes.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Guard, Op } from "../Txn.ts"
-import { type QueueKind, queueNamed, refuse, termsOf } from "./Arguments.ts"
+import { checkQueueName, checkTerms, type QueueKind, refuse } from "./Arguments.ts"
 import { holderCount, keyFor, permitsText, readPermits } from "./Contenders.ts"
 import { electionOver } from "./Elections.ts"
 import { type Claim, type Place, Queues } from "./Queues.ts"
@@ -48,8 +48,8 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
     Effect.as(queues.turn(claim, place, deadline, timeout), place.own)
   return {
     lock: Effect.fnUntraced(function*(name, lease, options) {
-      const { permits, timeout, wait } = yield* termsOf(options)
-      const claim = { ...yield* queueNamed("lock", name), permits, value: permitsText(permits) }
+      const { permits, timeout, wait } = yield* checkTerms(options)
+      const claim = { ...yield* checkQueueName("lock", name), permits, value: permitsText(permits) }
       const startedAt = yield* now
       const place = yield* queues.enter(claim, lease, startedAt + timeout)
       const queuedWith = readPermits(place.own)
@@ -59,8 +59,8 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
       return yield* turn(claim, place, startedAt + wait, timeout)
     }),
     campaign: Effect.fnUntraced(function*(name, lease, value, options) {
-      const { timeout, wait } = yield* termsOf(options)
-      const claim = { ...yield* queueNamed("election", name), permits: 1, value }
+      const { timeout, wait } = yield* checkTerms(options)
+      const claim = { ...yield* checkQueueName("election", name), permits: 1, value }
       const startedAt = yield* now
       const place = yield* queues.enter(claim, lease, startedAt + timeout)
       if (compareBytes(place.own.value, value) !== 0) {
@@ -69,14 +69,14 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
       return yield* turn(claim, place, startedAt + wait, timeout)
     }),
     leave: Effect.fnUntraced(function*(kind, name, lease, timeout) {
-      const key = keyFor((yield* queueNamed(kind, name)).prefix, lease)
+      const key = keyFor((yield* checkQueueName(kind, name)).prefix, lease)
       const deletion = kv.txn({ if: [Guard.lease(key, "=", lease)], then: [Op.delete(key)] }, { timeout })
       // Only sets and reads of the past fail with these.
       const done = yield* Effect.catchTag(deletion, ["CompareFailed", "Compacted", "LeaseNotFound"], Effect.die)
       return { revision: done.revision, deleted: done.succeeded }
     }),
     queueOf: Effect.fnUntraced(function*(name, timeout) {
-      const { queue, revision } = yield* queues.read((yield* queueNamed("lock", name)).prefix, false, timeout)
+      const { queue, revision } = yield* queues.read((yield* checkQueueName("lock", name)).prefix, false, timeout)
       const count = holderCount(queue)
       return { revision, holders: queue.slice(0, count), waiters: queue.slice(count) }
     }),

@@ -4,7 +4,7 @@ import type { DistKv, WatchRange } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
 import type { LiveMapState, LiveOptions, LiveValueState, Recipes } from "../DistKvRecipes.ts"
 import type { Entry } from "../domain/Entry.ts"
-import { checkOptions, millisWithin, refuse } from "./Arguments.ts"
+import { checkMillis, checkOptions, refuse } from "./Arguments.ts"
 import { follow, type Update } from "./Follow.ts"
 import { inOwnScope } from "./Hold.ts"
 import { LiveCopy } from "./LiveCopy.ts"
@@ -39,7 +39,7 @@ const open = Effect.fnUntraced(function*<A, R>(
   const { format = "json", staleAfter = 3000 } = options
   if (!Schema.isSchema(schema)) return yield* refuse("the second argument must be a Schema, such as Schema.String")
   if (format !== "json" && format !== "text") return yield* refuse('format must be "json" or "text"')
-  const silence = yield* millisWithin(staleAfter, 100, 3_600_000, "staleAfter must be from 100 milliseconds to 1 hour")
+  const silence = yield* checkMillis(staleAfter, 100, 3_600_000, "staleAfter must be from 100 milliseconds to 1 hour")
   const progress = Math.floor(silence / 3)
   const decode = makeDecoder(schema, format)
   const copy = new LiveCopy<A>()

@@ -1,7 +1,7 @@
 /** `lock`, `tryLock` and `withLock`. */
 import { Effect, Option, Scope } from "effect"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
-import { checkOptions, queueNamed, termsOf } from "./Arguments.ts"
+import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
 import { permitsText, readPermits } from "./Contenders.ts"
 import { hold, inOwnScope, runBody } from "./Hold.ts"
 import type { Queues } from "./Queues.ts"
@@ -13,9 +13,9 @@ const lockNames = [...tryNames, "wait"]
 const checkRequest = Effect.fnUntraced(
   function*(name: string, options: LockOptions | undefined, names: ReadonlyArray<string>) {
     yield* checkOptions(options, names)
-    const terms = yield* termsOf(options)
+    const terms = yield* checkTerms(options)
     const { permits } = terms
-    return { terms, claim: { ...yield* queueNamed("lock", name), permits, value: permitsText(permits) } }
+    return { terms, claim: { ...yield* checkQueueName("lock", name), permits, value: permitsText(permits) } }
   }
 )
 

@@ -10,7 +10,7 @@ import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.t
 import { type CompareFailed, InvalidRequest, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
-import { invalid, keyOf, timeoutOf } from "../requests/Checks.ts"
+import { checkTimeout, invalid, keyOf } from "../requests/Checks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { type ModifyCall, ModifyQueue, type StoreCalls, unserved } from "./ModifyQueue.ts"
 import { Tickets } from "./Tickets.ts"
@@ -48,7 +48,7 @@ export const modifyOver = (
     const checkedKey = keyOf(key)
     if (checkedKey instanceof InvalidRequest) return Effect.fail(checkedKey)
     if (typeof f !== "function") return Effect.fail(invalid("modify needs a function"))
-    const timeout = timeoutOf(writeOptions.call, options)
+    const timeout = checkTimeout(writeOptions.call, options)
     if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
     return Effect.clockWith((clock) => {
       const deadline = monotonicMs(clock) + timeout

@@ -65,7 +65,7 @@ const invalid = (message: string, reused?: true): Exit.Exit<never, InvalidReques
   Exit.fail(new InvalidRequest({ message, ...(reused && { reused }) }))
 
 /** The result of `outcome`, which seals the sequence number. */
-export const writeOutcomeOf = (outcome: Outcome): Exit.Exit<WriteOutcome, WriteError> => {
+export const toWriteOutcome = (outcome: Outcome): Exit.Exit<WriteOutcome, WriteError> => {
   const { revision } = outcome
   switch (outcome._tag) {
     case "Put":

@@ -3,7 +3,7 @@ import type { AttachOptions, LeaseOption, SetOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { CommandOf } from "../domain/Command.ts"
 import type { LeaseId } from "../domain/Lease.ts"
-import { type Checked, flagOf, invalid, isObject, leaseOf, ttlOf } from "./Checks.ts"
+import { type Checked, checkFlag, invalid, isObject, leaseOf, ttlOf } from "./Checks.ts"
 
 export type Attached = Pick<CommandOf<"Put">, "leaseId" | "ttl" | "keepLease">
 
@@ -25,7 +25,7 @@ export const isAttaching = (options: SetAttachOptions | undefined): boolean =>
 export const checkAttachment = (options: (AttachOptions & LeaseOption) | undefined): Checked<Attached> => {
   if (options === undefined) return detached
   const { lease, ttl } = options
-  const keepLease = flagOf("keepLease", options.keepLease)
+  const keepLease = checkFlag("keepLease", options.keepLease)
   if (keepLease instanceof InvalidRequest) return keepLease
   if (Number(lease !== undefined) + Number(ttl !== undefined) + Number(keepLease) > 1) {
     return invalid("only one of lease, ttl and keepLease can be used")
@@ -47,7 +47,7 @@ export const checkSetAttachment = (
 ): Checked<Attached & Pick<CommandOf<"Put">, "keepValue">> => {
   const attached = checkAttachment(options)
   if (attached instanceof InvalidRequest) return attached
-  const keepValue = flagOf("keepValue", options.keepValue)
+  const keepValue = checkFlag("keepValue", options.keepValue)
   if (keepValue instanceof InvalidRequest) return keepValue
   if (!keepValue) return attached
   return value.length > 0 ? invalid("with keepValue, the value of the call must be empty") : { ...attached, keepValue }

@@ -18,7 +18,7 @@ export const callNames = ["timeout"] as const satisfies ReadonlyArray<keyof Call
 export const writeNames = [...callNames, "idempotencyKey"] as const satisfies ReadonlyArray<keyof WriteOptions>
 
 /** The time until the deadline in milliseconds. An option that is not among `names` is refused, never ignored. */
-export const timeoutOf = (names: ReadonlySet<string>, options: CallOptions | undefined): Checked<number> => {
+export const checkTimeout = (names: ReadonlySet<string>, options: CallOptions | undefined): Checked<number> => {
   if (options !== undefined && !isObject(options)) return invalid("options must be an object")
   for (const name in options) if (!names.has(name)) return invalid(`unknown option ${JSON.stringify(name)}`)
   if (options?.timeout === undefined) return defaultTimeoutMs
@@ -30,10 +30,10 @@ export const timeoutOf = (names: ReadonlySet<string>, options: CallOptions | und
 export const isObject = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value)
 
-export const flagOf = (name: string, value: boolean | undefined): Checked<boolean> =>
+export const checkFlag = (name: string, value: boolean | undefined): Checked<boolean> =>
   value === undefined || typeof value === "boolean" ? value ?? false : invalid(`${name} must be true or false`)
 
-export const revisionOf = (name: string, value: number | undefined, least: number): Checked<Revision | null> => {
+export const checkRevision = (name: string, value: number | undefined, least: number): Checked<Revision | null> => {
   if (value === undefined) return null
   return Number.isSafeInteger(value) && value >= least
     ? value as Revision
@@ -56,7 +56,7 @@ export const keyOf = (key: string): Checked<Key> =>
     ? key as Key
     : invalid(keyRule)
 
-export const boundOf = (name: string, bound: string | undefined): Checked<string | null> => {
+export const checkBound = (name: string, bound: string | undefined): Checked<string | null> => {
   if (bound === undefined) return null
   // A bound can be empty, unlike a key. It has the length limit of a key, so that it fits into a command.
   return typeof bound === "string" && (bound === "" || isKey(bound))

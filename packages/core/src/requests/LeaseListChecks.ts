@@ -1,7 +1,7 @@
 /** Checks the options of a list of leases. */
 import type { LeaseListOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
-import { callNames, type Checked, invalid, timeoutOf } from "./Checks.ts"
+import { callNames, type Checked, checkTimeout, invalid } from "./Checks.ts"
 
 export interface LeasePage {
   /** 0 for the first page. */
@@ -18,7 +18,7 @@ const names = new Set<string>([...callNames, "after", "limit"] satisfies Readonl
 export const checkLeaseList = (
   options: LeaseListOptions | undefined
 ): Checked<{ readonly timeout: number; readonly page: LeasePage | null }> => {
-  const timeout = timeoutOf(names, options)
+  const timeout = checkTimeout(names, options)
   if (timeout instanceof InvalidRequest) return timeout
   if (options?.after === undefined && options?.limit === undefined) return { timeout, page: null }
   const { after = 0, limit = defaultLeasePage } = options

@@ -12,7 +12,16 @@ import type {
 import { InvalidRequest } from "../DistKvError.ts"
 import type { Key } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
-import { boundOf, callNames, type Checked, flagOf, invalid, keyOf, revisionOf, timeoutOf } from "./Checks.ts"
+import {
+  callNames,
+  checkBound,
+  type Checked,
+  checkFlag,
+  checkRevision,
+  checkTimeout,
+  invalid,
+  keyOf
+} from "./Checks.ts"
 import type { Page } from "./Page.ts"
 import { writeOptions } from "./WriteChecks.ts"
 
@@ -51,7 +60,7 @@ const optionNames = {
 
 /** The time until a call's deadline in milliseconds. Refuses options that the call does not have. */
 export const deadlineOf = (call: keyof typeof optionNames, options: CallOptions | undefined): Checked<number> =>
-  timeoutOf(optionNames[call], options)
+  checkTimeout(optionNames[call], options)
 
 /** The requirements of a read. */
 export interface ReadDemand {
@@ -66,14 +75,14 @@ export const demandOf = (options: ReadOptions | undefined, isPage = false): Chec
   if (consistency !== "linearizable" && consistency !== "lease" && consistency !== "stale") {
     return invalid("consistency must be linearizable, lease or stale")
   }
-  const minRevision = revisionOf("minRevision", options?.minRevision, 0)
+  const minRevision = checkRevision("minRevision", options?.minRevision, 0)
   if (minRevision instanceof InvalidRequest) return minRevision
   return { consistency, minRevision: minRevision ?? (0 as Revision), isPage }
 }
 
 /** The revision that a read asks for; null for the present one. */
 export const atOf = (options: AtRevision | undefined): Checked<Revision | null> =>
-  revisionOf("atRevision", options?.atRevision, 0)
+  checkRevision("atRevision", options?.atRevision, 0)
 
 export const keysOf = (keys: ReadonlyArray<string>): Checked<ReadonlyArray<Key>> => {
   if (!Array.isArray(keys) || keys.length === 0 || keys.length > maxKeys) {
@@ -96,19 +105,19 @@ export const pageOf = (options: ListOptions | undefined): Checked<Page> => {
   if (options?.prefix !== undefined && (options.from !== undefined || options.to !== undefined)) {
     return invalid("a list takes either a prefix, or from and to")
   }
-  const prefix = boundOf("prefix", options?.prefix)
+  const prefix = checkBound("prefix", options?.prefix)
   if (prefix instanceof InvalidRequest) return prefix
-  const from = boundOf("from", options?.from)
+  const from = checkBound("from", options?.from)
   if (from instanceof InvalidRequest) return from
-  const to = boundOf("to", options?.to)
+  const to = checkBound("to", options?.to)
   if (to instanceof InvalidRequest) return to
-  const after = boundOf("after", options?.after)
+  const after = checkBound("after", options?.after)
   if (after instanceof InvalidRequest) return after
-  const reverse = flagOf("reverse", options?.reverse)
+  const reverse = checkFlag("reverse", options?.reverse)
   if (typeof reverse !== "boolean") return reverse
-  const keysOnly = flagOf("keysOnly", options?.keysOnly)
+  const keysOnly = checkFlag("keysOnly", options?.keysOnly)
   if (typeof keysOnly !== "boolean") return keysOnly
-  const count = flagOf("count", options?.count)
+  const count = checkFlag("count", options?.count)
   if (typeof count !== "boolean") return count
   return {
     scan: { from, to, prefix: prefix === "" ? null : prefix, reverse, keysOnly },

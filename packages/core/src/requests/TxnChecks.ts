@@ -5,7 +5,7 @@ import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
 import type { Guard, Op, Txn, TxnListOptions } from "../Txn.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
-import { type Checked, flagOf, invalid, isObject, keyOf, revisionOf } from "./Checks.ts"
+import { type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
 import { atOf, pageOf } from "./Requests.ts"
 import { checkValue, deleteRangeCommand } from "./WriteChecks.ts"
 
@@ -72,7 +72,7 @@ const checkGuard = (guard: Guard): Checked<TxnGuard> => {
   if (!isNumberTarget(target)) {
     return invalid("the target of a guard must be version, createRevision, modRevision, lease or value")
   }
-  const operand = revisionOf("the operand of a guard", guard.operand, 0)
+  const operand = checkRevision("the operand of a guard", guard.operand, 0)
   if (operand instanceof InvalidRequest) return operand
   return operand === null ? invalid("a guard needs an operand") : { _tag: "Number", key, target, comparison, operand }
 }
@@ -120,7 +120,7 @@ const checkKeyOperation = (
     const at = atOf(op.get)
     return at instanceof InvalidRequest ? at : { _tag: "Get", key, at }
   }
-  const previous = flagOf("previous", "set" in op ? op.set.previous : op.delete.previous)
+  const previous = checkFlag("previous", "set" in op ? op.set.previous : op.delete.previous)
   if (previous instanceof InvalidRequest) return previous
   if ("delete" in op) return { _tag: "Delete", key, previous }
   const value = checkValue(op.set.value, maxValueBytes)

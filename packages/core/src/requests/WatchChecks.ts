@@ -5,7 +5,7 @@ import { InvalidRequest } from "../DistKvError.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { type KeyInterval, keysWith, onlyKey } from "../domain/KeyInterval.ts"
 import type { Revision } from "../domain/Position.ts"
-import { boundOf, type Checked, flagOf, invalid, isObject, keyOf, revisionOf } from "./Checks.ts"
+import { checkBound, type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
 
 /** One key, or a range. */
 export interface WatchTarget {
@@ -49,7 +49,7 @@ const checkTarget = (range: WatchRange): Checked<WatchTarget> => {
       : { interval: onlyKey(checked), wanted: (other) => other === checked, present: checked }
   }
   if (prefix !== undefined) {
-    const checked = boundOf("prefix", prefix)
+    const checked = checkBound("prefix", prefix)
     return checked instanceof InvalidRequest
       ? checked
       : { interval: keysWith(prefix), wanted: (other) => other.startsWith(prefix), present: { prefix } }
@@ -62,9 +62,9 @@ const checkTarget = (range: WatchRange): Checked<WatchTarget> => {
 }
 
 const checkBounds = (from: string | undefined, to: string | undefined): Checked<WatchTarget> => {
-  const first = boundOf("from", from)
+  const first = checkBound("from", from)
   if (first instanceof InvalidRequest) return first
-  const end = boundOf("to", to)
+  const end = checkBound("to", to)
   if (end instanceof InvalidRequest) return end
   if (end !== null && compareKeys(first ?? "", end) >= 0) return invalid("the range is empty: from must be below to")
   return {
@@ -89,14 +89,14 @@ export const watchOf = (range: WatchRange, options: WatchOptions = {}): Checked<
   if (!isObject(options)) return invalid("options must be an object")
   const unknown = unknownIn(optionNames, options)
   if (unknown !== null) return unknown
-  const sinceRevision = revisionOf("sinceRevision", options.sinceRevision, 1)
+  const sinceRevision = checkRevision("sinceRevision", options.sinceRevision, 1)
   if (sinceRevision instanceof InvalidRequest) return sinceRevision
-  const initial = flagOf("initial", options.initial)
+  const initial = checkFlag("initial", options.initial)
   if (typeof initial !== "boolean") return initial
   if (initial && sinceRevision !== null) {
     return invalid("a watch begins either with the present entries (initial) or at a revision (sinceRevision)")
   }
-  const previous = flagOf("previous", options.previous)
+  const previous = checkFlag("previous", options.previous)
   if (typeof previous !== "boolean") return previous
   const progressMs = checkProgress(options.progress)
   if (progressMs instanceof InvalidRequest) return progressMs

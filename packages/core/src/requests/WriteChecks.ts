@@ -4,7 +4,17 @@ import { InvalidRequest } from "../DistKvError.ts"
 import { type Command, type KeyRange, maxDeleteRange, maxTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
-import { boundOf, callNames, type Checked, flagOf, invalid, isObject, keyOf, revisionOf, writeNames } from "./Checks.ts"
+import {
+  callNames,
+  checkBound,
+  type Checked,
+  checkFlag,
+  checkRevision,
+  invalid,
+  isObject,
+  keyOf,
+  writeNames
+} from "./Checks.ts"
 
 export const writeOptions = {
   call: new Set<string>(callNames),
@@ -45,9 +55,9 @@ export const setCommand = (
   if (typeof checkedKey !== "string") return checkedKey
   const bytes = checkValue(value, maxBytes)
   if (bytes instanceof InvalidRequest) return bytes
-  const ifRevision = revisionOf("ifRevision", options?.ifRevision, 0)
+  const ifRevision = checkRevision("ifRevision", options?.ifRevision, 0)
   if (ifRevision instanceof InvalidRequest) return ifRevision
-  const previous = flagOf("previous", options?.previous)
+  const previous = checkFlag("previous", options?.previous)
   if (typeof previous !== "boolean") return previous
   const put = { _tag: "Put", key: checkedKey, value: bytes, ifRevision, previous, leaseId: null } as const
   if (!isAttaching(options)) return put
@@ -83,15 +93,15 @@ export const setManyCommand = (
 export const deleteCommand = (key: string, options: DeleteOptions | undefined): Checked<Command> => {
   const checkedKey = keyOf(key)
   if (typeof checkedKey !== "string") return checkedKey
-  const ifRevision = revisionOf("ifRevision", options?.ifRevision, 1)
+  const ifRevision = checkRevision("ifRevision", options?.ifRevision, 1)
   if (ifRevision instanceof InvalidRequest) return ifRevision
-  const previous = flagOf("previous", options?.previous)
+  const previous = checkFlag("previous", options?.previous)
   if (typeof previous !== "boolean") return previous
   return { _tag: "Delete", key: checkedKey, ifRevision, ...(previous && { previous }) }
 }
 
 export const compactCommand = (revision: number): Checked<Command> => {
-  const checked = revisionOf("revision", revision, 0)
+  const checked = checkRevision("revision", revision, 0)
   if (checked === null) return invalid("a revision is needed")
   return checked instanceof InvalidRequest ? checked : { _tag: "Compact", revision: checked }
 }
@@ -121,9 +131,9 @@ const checkRange = (options: DeleteRangeOptions): Checked<KeyRange> => {
       ? { _tag: "Prefix", prefix }
       : invalid("prefix must be a well-formed string of 1 to 1024 UTF-8 bytes")
   }
-  const from = boundOf("from", options.from)
+  const from = checkBound("from", options.from)
   if (from instanceof InvalidRequest) return from
-  const to = boundOf("to", options.to)
+  const to = checkBound("to", options.to)
   if (to instanceof InvalidRequest) return to
   return { _tag: "Between", from, to }
 }

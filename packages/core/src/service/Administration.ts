@@ -18,7 +18,7 @@ import type { Term } from "../domain/Position.ts"
 import { parsePublicKey } from "../domain/PublicKeyText.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { counted } from "../raft/writes/ForwardedRequests.ts"
-import { flagOf, isObject } from "../requests/Checks.ts"
+import { checkFlag, isObject } from "../requests/Checks.ts"
 import { deadlineOf } from "../requests/Requests.ts"
 import { explained } from "./NotJoined.ts"
 
@@ -120,7 +120,7 @@ const addMember = (
   }
   const { address, id } = member
   const publicKey = typeof member.publicKey === "string" ? parsePublicKey(member.publicKey) : null
-  const learner = flagOf("learner", member.learner)
+  const learner = checkFlag("learner", member.learner)
   if (typeof learner !== "boolean") return Effect.fail(learner)
   if (!isNodeId(id)) return notANodeId(id)
   if (!isAddress(address)) return notAnAddress(address)
@@ -174,7 +174,7 @@ const change = <A>(
 ): Effect.Effect<A, ClusterError> => {
   const timeout = deadlineOf("change", options)
   if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
-  const force = flagOf("force", options?.force)
+  const force = checkFlag("force", options?.force)
   if (force instanceof InvalidRequest) return Effect.fail(force)
   if (!isNodeId(id)) return notANodeId(id)
   return Effect.flatMap(ask(node, makeCommand(id, force), timeout), (result) => {
@@ -261,7 +261,7 @@ export const join = Effect.fnUntraced(function*(
     return yield* new MembershipRejected({ reason: "this node already belongs to a cluster", final: true })
   }
   const deadline = state.parts.clock() + timeout
-  const learner = flagOf("learner", options?.learner)
+  const learner = checkFlag("learner", options?.learner)
   if (typeof learner !== "boolean") return yield* learner
   const result = yield* node.transport.call(address, {
     _tag: "Join",

@@ -6,9 +6,9 @@ import { InvalidRequest, LeaseExists, LeaseNotFound, Overloaded } from "../DistK
 import type { Command } from "../domain/Command.ts"
 import { type LeaseId, maxLeases, maxLeasesAtOnce } from "../domain/Lease.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { LeaseQuestions, unanswered } from "../recipes/KeepAliveBatch.ts"
+import { KeepAliveBatch, unanswered } from "../recipes/KeepAliveBatch.ts"
 import { answered, refusedOutcome } from "../requests/Answers.ts"
-import { type Checked, invalid, leaseOf, timeoutOf } from "../requests/Checks.ts"
+import { type Checked, checkTimeout, invalid, leaseOf } from "../requests/Checks.ts"
 import { grantOf } from "../requests/GrantChecks.ts"
 import { checkLeaseList } from "../requests/LeaseListChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
@@ -25,8 +25,8 @@ type Leases = DistKv["Service"]["leases"]
 const minTtlTimeouts = 1.5
 
 /** Requests the remaining times of leases, which only the leader has. With `renews`, each request is a keep-alive. */
-export const makeLeaseQuestions = (node: RaftNode, renews: boolean): LeaseQuestions =>
-  new LeaseQuestions({
+export const makeLeaseQuestions = (node: RaftNode, renews: boolean): KeepAliveBatch =>
+  new KeepAliveBatch({
     sleep: (ms) => node.clock.sleep(Duration.millis(ms)),
     now: node.state.parts.clock,
     patience: node.state.parts.electionTimeout,
@@ -48,10 +48,10 @@ export const checkKeepAlives = (ids: ReadonlyArray<LeaseId>, options: CallOption
     const checked = leaseOf(id)
     if (checked instanceof InvalidRequest) return checked
   }
-  return timeoutOf(writeOptions.call, options)
+  return checkTimeout(writeOptions.call, options)
 }
 
-export const keepAllAlive = (node: RaftNode, renewals: LeaseQuestions): DirectCalls["keepAlive"] => (ids, options) =>
+export const keepAllAlive = (node: RaftNode, renewals: KeepAliveBatch): DirectCalls["keepAlive"] => (ids, options) =>
   Effect.flatMap(awaitFeature(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
 
 const tooManyLeases = (owner: string | null): Overloaded =>
@@ -79,13 +79,13 @@ const granted = (lease: Lease, owner: string | null): ToResult<Lease, LeaseExist
 export const makeLeaseCalls = (
   node: RaftNode,
   calls: Calls,
-  renewals: LeaseQuestions,
+  renewals: KeepAliveBatch,
   owner: string | null = null
 ): Leases => {
   const { machine, parts } = node.state
   const questions = makeLeaseQuestions(node, false)
   const awaitLeases = (options: CallOptions | undefined) =>
-    awaitFeature(node, "leases", timeoutOf(writeOptions.call, options))
+    awaitFeature(node, "leases", checkTimeout(writeOptions.call, options))
   const write = <A, E>(command: Command, options: CallOptions | undefined, toResult: ToResult<A, E>) =>
     Effect.flatMap(awaitLeases(options), (left) => calls.write(command, left, toResult))
   const drawId = () => 1 + Math.floor(parts.random() * Number.MAX_SAFE_INTEGER) as LeaseId

@@ -34,7 +34,7 @@ import {
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { answered, owned, refusedOutcome } from "../requests/Answers.ts"
-import { timeoutOf } from "../requests/Checks.ts"
+import { checkTimeout } from "../requests/Checks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { txnCommand } from "../requests/TxnChecks.ts"
@@ -252,7 +252,7 @@ export const makeDirectTxn =
   (node: RaftNode, calls: Calls, valueBytes: number): DirectCalls["txn"] => (given, options, resume) => {
     const command = txnCommand(given, valueBytes)
     if (command instanceof InvalidRequest) return resume(Exit.fail(command))
-    const timeout = timeoutOf(writeOptions.write, options)
+    const timeout = checkTimeout(writeOptions.write, options)
     if (timeout instanceof InvalidRequest) return resume(Exit.fail(timeout))
     const place = placeOf(options)
     if (place instanceof InvalidRequest) return resume(Exit.fail(place))

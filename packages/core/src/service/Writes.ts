@@ -15,9 +15,9 @@ import type { Outcome } from "../domain/Command.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { answered, futureRevision, owned, refusedOutcome, writeOutcomeOf } from "../requests/Answers.ts"
+import { answered, futureRevision, owned, refusedOutcome, toWriteOutcome } from "../requests/Answers.ts"
 import { isAttaching } from "../requests/AttachChecks.ts"
-import { type Checked, invalid, timeoutOf } from "../requests/Checks.ts"
+import { type Checked, checkTimeout, invalid } from "../requests/Checks.ts"
 import { keyPlaceOf, placeOf } from "../requests/SessionChecks.ts"
 import {
   compactCommand,
@@ -96,7 +96,7 @@ type Writes = Pick<
 /** The calls that become entries of the log. */
 export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Writes => ({
   set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) => {
-    const timeout = timeoutOf(writeOptions.set, options)
+    const timeout = checkTimeout(writeOptions.set, options)
     const write = (left: Checked<number>) =>
       calls.write(setCommand(key, value, options, valueBytes), left, toAttachedSetResult(options), placeOf(options))
     return isAttaching(options) ? Effect.flatMap(awaitFeature(node, "leases", timeout), write) : write(timeout)
@@ -104,13 +104,13 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
   setMany: (entries, options) =>
     calls.write(
       setManyCommand(entries, valueBytes),
-      timeoutOf(writeOptions.write, options),
+      checkTimeout(writeOptions.write, options),
       (outcome, record) =>
         outcome._tag === "Done" ? Exit.succeed({ revision: outcome.revision }) : refusedOutcome(outcome, record),
       placeOf(options)
     ),
   delete: (key, options) => {
-    const timeout = timeoutOf(writeOptions.delete, options)
+    const timeout = checkTimeout(writeOptions.delete, options)
     const write = (left: Checked<number>) =>
       calls.write(deleteCommand(key, options), left, toDeleteResult(options), placeOf(options))
     return options?.previous === true ? Effect.flatMap(awaitFeature(node, "past", timeout), write) : write(timeout)
@@ -118,7 +118,7 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
   deleteRange: (options) =>
     calls.write<DeleteRangeResult>(
       deleteRangeCommand(options),
-      timeoutOf(writeOptions.deleteRange, options),
+      checkTimeout(writeOptions.deleteRange, options),
       toDeleteRangeResult(options),
       placeOf(options)
     ),
@@ -126,14 +126,14 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
     const command = compactCommand(revision)
     if (command instanceof InvalidRequest) return Effect.fail(command)
     return Effect.flatMap(
-      awaitFeature(node, "past", timeoutOf(writeOptions.call, options)),
+      awaitFeature(node, "past", checkTimeout(writeOptions.call, options)),
       (left) => calls.write(command, left, toCompactResult(revision))
     )
   },
   openSession: (options) =>
     calls.write(
       { _tag: "OpenSession", owner: null },
-      timeoutOf(writeOptions.call, options),
+      checkTimeout(writeOptions.call, options),
       (outcome, record) =>
         outcome._tag === "SessionOpened"
           ? Exit.succeed({ session: `${outcome.session}` })
@@ -142,9 +142,9 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
   outcome: (session, sequence, options) =>
     calls.write(
       { _tag: "Seal" },
-      timeoutOf(writeOptions.call, options),
+      checkTimeout(writeOptions.call, options),
       (outcome, record) =>
-        outcome._tag === "SessionExpired" ? refusedOutcome(outcome, record) : writeOutcomeOf(outcome),
+        outcome._tag === "SessionExpired" ? refusedOutcome(outcome, record) : toWriteOutcome(outcome),
       keyPlaceOf({ session, sequence })
     )
 })

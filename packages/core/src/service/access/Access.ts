@@ -2,7 +2,7 @@
 import type { DistKv } from "../../DistKv.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
-import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
+import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
 import type { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
@@ -29,7 +29,7 @@ export const addAccess = (
   service: DistKv["Service"],
   node: RaftNode,
   calls: Calls,
-  renewals: LeaseQuestions,
+  renewals: KeepAliveBatch,
   known: KnownTokens
 ): void => {
   const access: Access = {

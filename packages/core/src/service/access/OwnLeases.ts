@@ -11,7 +11,7 @@ import { InvalidRequest, LeaseNotFound, type ReadError } from "../../DistKvError
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
-import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
+import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
 import { leaseOf } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import type { Calls } from "../Calls.ts"
@@ -38,7 +38,7 @@ export interface UncheckedLeases {
 interface Parts {
   readonly node: RaftNode
   readonly calls: Calls
-  readonly renewals: LeaseQuestions
+  readonly renewals: KeepAliveBatch
   readonly owner: string
 }
 

@@ -6,7 +6,7 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import { isMemberSession } from "../../domain/Position.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
-import type { LeaseQuestions } from "../../recipes/KeepAliveBatch.ts"
+import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
 import { refusedOutcome } from "../../requests/Answers.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
@@ -24,12 +24,12 @@ type Passed<O, E> = Effect.Effect<O, E | ReadError>
 export class Ownership {
   private readonly node: RaftNode
   private readonly calls: Calls
-  private readonly renewals: LeaseQuestions
+  private readonly renewals: KeepAliveBatch
   private readonly owner: string
   /** The sequence numbers of this node's own session that the owner got in an `OutcomeUnknown`. */
   private readonly unknown = new Set<string>()
 
-  constructor(node: RaftNode, calls: Calls, renewals: LeaseQuestions, owner: string) {
+  constructor(node: RaftNode, calls: Calls, renewals: KeepAliveBatch, owner: string) {
     this.node = node
     this.calls = calls
     this.renewals = renewals

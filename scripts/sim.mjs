@@ -68,7 +68,8 @@ const print = (report) => {
  * @param {SimReport} report
  */
 const shrink = async (pool, report) => {
-  const { faultClasses, planOf, tokenOf: write } = await import("@distkv/core/testing")
+  const { faultClasses } = await import("@distkv/core/testing")
+  const { planOf, tokenOf: write } = await import("@distkv/core/internal/testing")
   let best = report
   const tryPlan = async (/** @type {import("../packages/core/src/testing/SimPlan.ts").PlanOverrides} */ overrides) => {
     const plan = planOf(best.token)

@@ -34,5 +34,5 @@ export const readArguments = (usage, options) => {
  * @param {string} name
  * @param {string} text
  */
-export const numberOf = (usage, name, text) =>
+export const parseNumber = (usage, name, text) =>
   /^\d+(\.\d+)?$/.test(text) ? Number(text) : endWithUsage(usage, `--${name} must be a number`)

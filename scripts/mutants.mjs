@@ -17,7 +17,7 @@ import { performance } from "node:perf_hooks"
 import { fileURLToPath, pathToFileURL } from "node:url"
 import { promisify } from "node:util"
 import { Worker } from "node:worker_threads"
-import { endWithUsage, numberOf, readArguments } from "./arguments.mjs"
+import { endWithUsage, parseNumber, readArguments } from "./arguments.mjs"
 import { Findings } from "./mutants/findings.mjs"
 import { isTried, mutate, readMutants } from "./mutants/list.mjs"
 
@@ -45,10 +45,10 @@ const options = readArguments(usage, {
   results: { type: "string" },
   fit: { type: "boolean", default: false }
 })
-const maxSeeds = numberOf(usage, "seeds", options.seeds)
+const maxSeeds = parseNumber(usage, "seeds", options.seeds)
 const workers = options.workers === undefined
   ? availableParallelism()
-  : Math.max(1, numberOf(usage, "workers", options.workers))
+  : Math.max(1, parseNumber(usage, "workers", options.workers))
 
 /** The changed files of a mutant; throws if it does not fit the source. @param {Mutant} mutant */
 const applyMutant = (mutant) => mutate(mutant, (path) => readFileSync(join(root, path), "utf8"))

@@ -15,7 +15,7 @@
 // A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
 // the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
 import { availableParallelism } from "node:os"
-import { numberOf, readArguments } from "./arguments.mjs"
+import { parseNumber, readArguments } from "./arguments.mjs"
 import { Pool } from "./sim-pool.mjs"
 import { Results } from "./sim-results.mjs"
 
@@ -38,7 +38,7 @@ const options = readArguments(usage, {
   "no-shrink": { type: "boolean", default: false }
 })
 const numbers = /** @type {const} */ (["seeds", "minutes", "hours", "power-cuts", "from", "nodes", "ms", "workers"])
-for (const name of numbers) numberOf(usage, name, options[name] ?? "0")
+for (const name of numbers) parseNumber(usage, name, options[name] ?? "0")
 
 /** The part of each token after the seed. */
 const kind = [

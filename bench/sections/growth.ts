@@ -174,7 +174,7 @@ const grow = async (testbed: Testbed, options: Options): Promise<void> => {
     ]
     const weights = growing.map((): Array<Usage> => [])
     const after = () => growing.forEach((cluster, i) => weights[i]?.push(measureUsage(cluster)))
-    measurements.push(...await run(testbed, groups, plan, after))
+    for (const measurement of await run(testbed, groups, plan, after)) measurements.push(measurement)
     const restarts = await restartAll(testbed, growing, plan.rounds)
     for (const [i, cluster] of growing.entries()) {
       const used = { name: cluster.name, keys, when: "used", fillSeconds: null } as const

@@ -213,7 +213,7 @@ export const limits: Section = {
             heads: ["", "trips/s", "p50 µs", "p99 µs"],
             rows: [["TCP", whole(trip.perSecond), whole(trip.p50), whole(trip.p99)]]
           },
-          summaryTable("A bare node:http server under wrk", "clients", summarize(measurements, () => "nobody"))
+          summaryTable("A bare node:http server under wrk", "clients", summarize(measurements, () => "none"))
         ],
         charts: [],
         raw: { commits, trip, measurements }

@@ -80,7 +80,7 @@ export class Cluster {
     const clients = start(this.network.at(index, [process.execPath, clientsFile, String(index)]), log)
     const node = new ChaosNode(index, directory, clients)
     this.nodes.push(node)
-    // Without its clients the run would wait for ever, so this error is left uncaught and ends it.
+    // Without its clients the run would wait forever, so this error is left uncaught and ends it.
     clients.once("exit", (code, signal) => {
       throw new Error(`the clients of ${node.id} ended with ${code ?? signal}:\n${readFileSync(log, "utf8")}`)
     })

@@ -16,10 +16,10 @@ interface Pipe {
 
 /** The inode of the socket that is connected from one loopback port to another. */
 const findInode = (fromPort: number, toPort: number): string | undefined => {
-  const portOf = (address = ""): number => Number.parseInt(address.split(":")[1] ?? "", 16)
+  const parsePort = (address = ""): number => Number.parseInt(address.split(":")[1] ?? "", 16)
   for (const line of readFileSync("/proc/net/tcp", "utf8").split("\n").slice(1)) {
     const fields = line.trim().split(/\s+/)
-    if (portOf(fields[1]) === fromPort && portOf(fields[2]) === toPort) return fields[9]
+    if (parsePort(fields[1]) === fromPort && parsePort(fields[2]) === toPort) return fields[9]
   }
   return undefined
 }
@@ -101,13 +101,13 @@ export const makeProxies = async (nodes: number): Promise<Network> => {
     atExit(() => server.close())
     return new Promise<typeof server>((resolve) => server.listen(0, "127.0.0.1", () => resolve(server)))
   }))
-  const portOf = (node: number): number => {
+  const proxyPort = (node: number): number => {
     const address = servers[node]?.address()
     return typeof address === "object" && address !== null ? address.port : 0
   }
   return {
     kind: "proxy",
-    raftFlags: (node) => ["--raft", `127.0.0.1:${ports[node]}`, "--advertise", `127.0.0.1:${portOf(node)}`],
+    raftFlags: (node) => ["--raft", `127.0.0.1:${ports[node]}`, "--advertise", `127.0.0.1:${proxyPort(node)}`],
     raftAddress: (node) => `127.0.0.1:${ports[node]}`,
     outside: { at: (command) => command, sources: Array.from({ length: 20 }, (_, i) => `127.0.0.${200 + i}`) },
     at: (_node, command) => command,

@@ -106,7 +106,7 @@ func main() {
 	serializable := flag.Bool("serializable", false, "read the local state of the node")
 	txn := flag.Bool("txn", false, "write with transactions that compare first")
 	lock := flag.String("lock", "", "instead take and release locks, with a lease that is new or kept")
-	from := flag.Int("from", 0, "with fill: leave out so many keys")
+	from := flag.Int("from", 0, "with fill: skip this many keys")
 	leases := flag.Int("leases", 0, "instead keep this many leases alive until the standard input ends")
 	ttl := flag.Int64("ttl", 30, "with leases: their time to live in seconds")
 	filling := flag.Bool("fill", false, "write every key once, and end")

@@ -93,6 +93,8 @@ const forbiddenGlobals = new Map([
 for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotask"]) {
   forbiddenGlobals.set(timer, "use Effect.sleep, or keep a deadline in a field")
 }
+/** Spans need the wall clock for their timestamps. Restores need it for their order, which nothing else shows. */
+const wallClockReaders = ["packages/core/src/Spans.ts", "packages/core/src/node/Offline.ts"]
 const allowedNodeModules = ["node:buffer", "node:zlib"]
 
 /** True if an identifier refers to a variable, and does not name a property or a declaration. @param {Node} node */
@@ -140,9 +142,9 @@ const pureCoreRule = {
           report(node, "an Effect that is run here escapes the scheduler and the scope of its caller")
         }
         // `currentTimeMillis` and similar members read the wall clock, which may jump. Monotonic time does not.
-        // Spans need it for their timestamps, on which no decision depends.
         if (
-          String(property.name).startsWith("currentTime") && locateFile(root, context.filename).module !== "core/Spans"
+          String(property.name).startsWith("currentTime") &&
+          !wallClockReaders.some((path) => context.filename === join(root, path))
         ) {
           report(node, "deadlines use monotonicTimeNanosUnsafe: this is the wall clock")
         }

@@ -1,4 +1,4 @@
-/** Connects a node's Raft state with the subjects that are built on it: watches, the store's clock, traces and tokens. */
+/** Connects a node's Raft state with the subjects built on it: watches, the store's clock, traces and tokens. */
 import { StoreClock } from "../raft/leases/StoreClock.ts"
 import { Follower } from "../raft/roles/Follower.ts"
 import { Leader } from "../raft/roles/Leader.ts"

@@ -265,7 +265,7 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const stateStore = yield* StateStore
   yield* logStore.saveIdentity(identity)
   const membership = { ...founding(self), features: ownFeatures }
-  // oxlint-disable-next-line distkv/pure-core -- Only the wall clock orders restores that do not know of each other.
+  // Only the wall clock orders restores that do not know of each other.
   const nowMs = yield* Clock.currentTimeMillis
   const renewal = new SnapshotRenewal({
     ...options,

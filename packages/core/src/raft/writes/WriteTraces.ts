@@ -129,7 +129,7 @@ export class WriteTraces {
     this.committed.add(entry, committed)
   }
 
-  /** Continues the trace of a forwarded write on the leader. Null if there is none, or the leader does not sample it. */
+  /** Continues the trace of a forwarded write on the leader. Null if there is none, or it is not sampled. */
   resume(context: TraceContext | undefined): CallTrace | null {
     const { node, spans } = this
     if (context === undefined || spans === null) return null

@@ -1,6 +1,7 @@
 /** The JSON shapes of locks and elections. Leases and tokens are decimal strings, and values are base64. */
-import { SettingText } from "@distkv/core/internal/contract"
+import { type ElectedLeader, SettingText } from "@distkv/core/internal/contract"
 import { Duration, Schema, SchemaTransformation } from "effect"
+import { toBase64 } from "./Base64.ts"
 import { LeaseInput } from "./LeaseWire.ts"
 import { maxTimeoutMs } from "./Timeout.ts"
 import { LeaseText, RevisionText } from "./Wire.ts"
@@ -42,5 +43,12 @@ export const LockQueueJson = Schema.Struct({
 export const ElectionJson = Schema.Struct({
   leader: Schema.NullOr(Schema.Struct({ ...contender, value: Schema.Uint8ArrayFromBase64 }))
 })
+
+/** The text of `ElectionJson`. */
+export const electionText = (leader: ElectedLeader | null): string => {
+  if (leader === null) return '{"leader":null}'
+  const { key, lease, token, value } = leader
+  return `{"leader":{"key":${JSON.stringify(key)},"lease":"${lease}","token":"${token}","value":"${toBase64(value)}"}}`
+}
 
 export const LeftQueueJson = Schema.Struct({ revision: RevisionText, deleted: Schema.Boolean })

@@ -22,6 +22,7 @@ import {
   type WriteOutcome
 } from "@distkv/core/internal/contract"
 import { Schema, SchemaTransformation } from "effect"
+import { toBase64 } from "./Base64.ts"
 
 const digits = Schema.String.check(
   Schema.isPattern(/^(0|[1-9][0-9]{0,15})$/, { expected: "a decimal number without leading zeros" })
@@ -257,7 +258,7 @@ export const TransferredJson = Schema.Struct({ leader: NodeId, term: TermText })
 /** Encodes an entry as JSON text. It does not use the Schema, because pages contain thousands of entries. */
 export const entryText = (entry: Entry, withValue = true): string => {
   const value = withValue
-    ? `"${Buffer.from(entry.value.buffer, entry.value.byteOffset, entry.value.byteLength).toString("base64")}"`
+    ? `"${toBase64(entry.value)}"`
     : "null"
   const lease = entry.leaseId === null ? "null" : `"${entry.leaseId}"`
   return `{"key":${JSON.stringify(entry.key)},"value":${value},"createRevision":"${entry.createRevision}",` +

@@ -41,11 +41,12 @@ const untilCut = (connection: RawConnection) =>
     })
   )
 
-/** The memory of all buffers that are in use. Their memory is freed by the collection after the one that finds them. */
-const countBufferBytes = (): number => {
+/** The memory in use. Buffers are freed by the collection after the one that finds them. */
+const countUsedBytes = (): number => {
   setFlagsFromString("--expose-gc")
   for (let i = 0; i < 2; i++) runInNewContext("gc()")
-  return process.memoryUsage().arrayBuffers
+  const { arrayBuffers, heapUsed } = process.memoryUsage()
+  return arrayBuffers + heapUsed
 }
 
 const watchesOf = (count: number, watch: object) => ({
@@ -107,18 +108,30 @@ describe("a token that takes all it can", () => {
       assert.isAtLeast(performance.now() - began, 3 * 200)
     }))
 
+  // fails-with: keeps-sent-answers
+  it.live("keeps no answers with its idle connections", () =>
+    onGuarded(function*(node) {
+      yield* node.kv.set("a", new Uint8Array(MiB))
+      const before = countUsedBytes()
+      for (let i = 0; i < 30; i++) {
+        const { reply } = yield* sending(node.port, request(null, "HEAD /v1/kv?prefix=a"))
+        assert.strictEqual((yield* reply(true)).status, 200)
+      }
+      assert.isBelow(countUsedBytes() - before, 15 * MiB)
+    }))
+
   // fails-with: observers-copy-values
   it.live("keeps one copy of a candidate's value for all its observers", () =>
     onGuarded(function*(node) {
       const { id: lease } = yield* node.kv.leases.grant({ id: 1, ttl: "1 hour" })
       yield* node.kv.set("election/a/1", new Uint8Array(MiB / 4), { lease })
-      const before = countBufferBytes()
+      const before = countUsedBytes()
       for (let i = 0; i < 100; i++) {
         const observer = yield* sending(node.port, head("GET /v1/elections/a", ["Accept: text/event-stream"]))
         yield* observer.until(() => observer.text.endsWith("}}\n\n\r\n") || undefined)
         observer.text = ""
       }
-      assert.isBelow(countBufferBytes() - before, 10 * MiB)
+      assert.isBelow(countUsedBytes() - before, 15 * MiB)
     }))
 
   // fails-with: connections-first-come

@@ -1,7 +1,7 @@
 /** `/v1/elections`: candidacies on the caller's lease, and the leader as JSON or as an event stream. */
-import { ElectionJson, parseTimeoutText, watchFailedText } from "@distkv/client/internal"
+import { electionText, parseTimeoutText, watchFailedText } from "@distkv/client/internal"
 import { type ElectedLeader, InvalidRequest, type ServiceError } from "@distkv/core"
-import { Effect, Option, Result, Schema, Stream } from "effect"
+import { Effect, Option, Result, Stream } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import { wantsEvents } from "../protocol/Negotiation.ts"
 import { checkNames } from "../protocol/Parameters.ts"
@@ -11,8 +11,7 @@ import type { Rows, Serve } from "../serving/Route.ts"
 import { sendStream } from "../serving/StreamedAnswer.ts"
 import { defaultWaitMs, leave, whenGranted } from "./Queueing.ts"
 
-const encode = Schema.encodeSync(Schema.fromJsonString(ElectionJson))
-const leaderText = (leader: Option.Option<ElectedLeader>): string => encode({ leader: Option.getOrNull(leader) })
+const leaderText = (leader: Option.Option<ElectedLeader>): string => electionText(Option.getOrNull(leader))
 const failedEvent = (error: ServiceError): string => `event: failed\ndata: ${watchFailedText(error, null)}\n\n`
 
 const allowed: ReadonlySet<string> = new Set(["timeout"])

@@ -103,7 +103,13 @@ export class Exchange implements Letter {
 
   /** Runs the call in its own fiber and answers with its result. */
   run(call: () => Effect.Effect<Answer, ServiceError>): void {
-    this.begin<Answer>((done) => inFiber(this.fork, call, done), (answer) => answer)
+    // The answer is not the fiber's result. A fiber that has waited is old, and would keep it until a full collection.
+    this.begin<Answer>((done) =>
+      inFiber(
+        this.fork,
+        () => Effect.map(call(), (answer) => done(Exit.succeed(answer))),
+        (exit) => Exit.isFailure(exit) && done(Exit.failCause(exit.cause))
+      ), (answer) => answer)
   }
 
   /**
@@ -128,7 +134,7 @@ export class Exchange implements Letter {
     this.#atOnce = true
     const begun = Result.try(() => call(done))
     if (Result.isFailure(begun)) done(Exit.die(begun.failure))
-    else this.#cancel = begun.success
+    else if (!this.#ended) this.#cancel = begun.success
     this.#atOnce = false
     if (this.#ended) return
     this.watch()
@@ -220,6 +226,8 @@ export class Exchange implements Letter {
   finish(outcome: string): void {
     if (this.#ended) return
     this.#ended = true
+    // The connection keeps its last exchange, which must not keep the call's fiber and so its result.
+    this.#cancel = null
     this.#abandonBody?.()
     this.ticket.give(this.route.calls)
     this.ticket.give("bodyBytes")
@@ -243,16 +251,17 @@ export class Exchange implements Letter {
 
   /** Ends the exchange, because the client has gone or has read everything. */
   abort(): void {
-    const isRunning = !this.#ended
+    const cancel = this.#cancel
     this.finish("aborted")
     this.ticket.close()
-    if (isRunning) this.#cancel?.()
+    cancel?.()
   }
 
   #abandon(reason: Unauthorized): void {
     if (this.#ended) return
+    const cancel = this.#cancel
     this.guard(() => this.fail(reason))
-    this.#cancel?.()
+    cancel?.()
   }
 
   #refuse(cause: Cause.Cause<ServiceError>): void {

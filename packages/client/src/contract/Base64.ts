@@ -1,0 +1,14 @@
+/** Encodes values for JSON. */
+
+/**
+ * Node keeps a string of a million characters or more outside the heap, where only a full garbage collection frees it.
+ * A flood of large reads would gather hundreds of them. A multiple of three, so that the parts need no padding.
+ */
+const partBytes = 3 * 128 * 1024
+
+export const toBase64 = (value: Uint8Array): string => {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
+  let text = ""
+  for (let at = 0; at < bytes.length; at += partBytes) text += bytes.toString("base64", at, at + partBytes)
+  return text
+}

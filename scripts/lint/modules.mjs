@@ -71,7 +71,7 @@ export const arrows = {
   files: [],
   "transport-ssh": ["@distkv/core", "@distkv/core/internal", "@distkv/files"],
   "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files"],
-  client: ["@distkv/core", "@distkv/core/internal", "@distkv/core/internal/contract"],
+  client: ["@distkv/core/internal/contract"],
   effect: ["@distkv/core", "@distkv/core/internal"],
   server: [
     "@distkv/core",
@@ -79,16 +79,11 @@ export const arrows = {
     "@distkv/files",
     "@distkv/transport-ssh",
     "@distkv/transport-ssh/internal",
-    "@distkv/transport-ssh/settings",
     "@distkv/storage-lmdb",
     "@distkv/storage-lmdb/internal",
-    "@distkv/storage-lmdb/settings",
     "@distkv/client",
     "@distkv/client/api",
-    "@distkv/client/connections",
-    "@distkv/client/contract",
-    "@distkv/client/internal",
-    "@distkv/client/store-copy"
+    "@distkv/client/internal"
   ],
   // The entry points of the package that users install, which contains all others.
   distkv: [

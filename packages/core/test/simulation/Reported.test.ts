@@ -24,6 +24,7 @@ const reported: ReadonlyArray<readonly [token: string, what: string]> = [
   ["405039", "an order to hand over leadership, replayed half a minute later, was blamed on the leader that obeyed it"],
   ["69.d12000", "a node continued after the copy of a range had found a damaged row"],
   ["43.d9000", "a watcher was blamed for changes that its node applied in the rest of the turn in which it crashed"],
+  ["9.d12000", "a watch was blamed for waiting for replaced entries in a cluster that was never upgraded"],
   ["300384", "a write of half a second was called stuck by a clock that ran twice as fast, and the node blamed for it"],
   [
     `71033.d7522.off-duplicate-replay-coup-clockRate-tight-fuzz-${later}`,

@@ -136,7 +136,8 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
       }),
       Effect.catch((error: ServiceError) => {
         if (parts.host.isDead) return Effect.never
-        if (error._tag === "InvalidRequest") place.previous = false
+        // The store or an older member cannot give replaced entries, and that may last until the end of the run.
+        if (error._tag === "InvalidRequest" || error.message.includes("must be upgraded")) place.previous = false
         if (error._tag !== "Compacted") return Effect.sleep(50)
         if (place.next !== null && place.next > error.compactRevision) {
           check.violate(`fails, since all is dropped up to ${error.compactRevision}, although ${place.next} is next`)

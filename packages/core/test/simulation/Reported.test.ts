@@ -16,7 +16,7 @@ const reported: ReadonlyArray<readonly [token: string, what: string]> = [
     `61599.off-${later}`,
     "a held-up node was blamed for a write that it began before it could hear of the last one's failure"
   ],
-  [`67761.off-${later}`, "a node gave its vote although it had been refused while its disk hung"],
+  [`67761.d20000.off-${later}`, "a node gave its vote although it had been refused while its disk hung"],
   [`102407.off-${later}`, "a node whose storage failed while it closed wrote its last checkpoint nevertheless"],
   ["401905", "a disk that had hung was blamed for what its node's log had dropped before it was committed elsewhere"],
   ["402567", "a node was blamed for following a leader of a term before the one in which an entry was committed"],

@@ -57,8 +57,11 @@ export const seedTests = (first: number, last: number): void => {
   })
 
   it("takes the same path when a seed is run again, and another for another seed", () => {
-    for (let i = 0; i < seeds; i += 25) {
-      const report = reports[i]!
+    // One run of typical length from each quarter. The longest ones take ten times as long.
+    for (let from = 0; from < seeds; from += 25) {
+      const quarter = reports.slice(from, from + 25).sort((a, b) => a.steps - b.steps)
+      const report = quarter[quarter.length >> 1]!
+      const i = reports.indexOf(report)
       const { hash, steps } = simulatePlan(planOf(first + i))
       assert.deepStrictEqual({ hash, steps }, { hash: report.hash, steps: report.steps }, report.token)
     }

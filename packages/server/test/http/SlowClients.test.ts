@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Latch } from "effect"
 import { fakeService, FakeStore } from "./FakeDistKv.ts"
 import { assertProblem, serving, untilMetric } from "./Harness.ts"
 import { head, open } from "./RawClient.ts"
@@ -78,12 +78,14 @@ describe("slow and idle clients (H02)", () => {
   it.live("replies that nobody reads have a limit, beyond which reads are 429 and writes go on", () => {
     const store = new FakeStore()
     store.put("large", new Uint8Array(256 * 1024), store.next())
+    const ended = Latch.makeUnsafe(false)
     return serving(
       ({ ask, port }) =>
         Effect.gen(function*() {
           const lazy = yield* open(port)
           lazy.socket.pause()
-          yield* lazy.send(head("GET /v1/kv/large", []).repeat(100))
+          // Behind a call that waits, no reply reaches the socket.
+          yield* lazy.send(head("POST /v1/sessions", []) + head("GET /v1/kv/large", []).repeat(100))
           yield* Effect.eventually(Effect.filterOrFail(
             Effect.map(ask("GET /v1/kv/large"), (reply) => reply),
             (reply) => reply.status === 429,
@@ -94,10 +96,14 @@ describe("slow and idle clients (H02)", () => {
           assert.strictEqual((yield* ask("GET /v1/kv/k")).body, "v")
           assert.strictEqual((yield* ask("HEAD /v1/kv/large")).status, 200)
           lazy.socket.destroy()
+          yield* ended.open
           yield* untilMetric(port, "distkv_http_reply_bytes", 0)
           assert.strictEqual((yield* ask("GET /v1/kv/large")).body.length, 256 * 1024)
         }),
-      { replaced: fakeService(store), maxReplyBytes: 8 * 1024 * 1024 }
+      {
+        replaced: { ...fakeService(store), openSession: () => Effect.andThen(ended.await, Effect.interrupt) },
+        maxReplyBytes: 8 * 1024 * 1024
+      }
     )
   })
 

@@ -126,9 +126,9 @@ export class Candidate implements RoleBehaviour {
     node.vote(node.id)
     const { term } = node
     const { lastId } = node.log
-    // Before the vote is durable, this node may already follow the winner, and its log may have changed.
+    // Before the vote is durable, this node may follow the winner, take its entries, and ask for pre-votes again.
     const ask = () => {
-      if (node.role === "Candidate") this.ask(term, false, lastId)
+      if (node.role === "Candidate" && node.log.lastId.term === lastId.term) this.ask(term, false, lastId)
     }
     node.whenDurable(ask)
   }

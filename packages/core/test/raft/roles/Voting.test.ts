@@ -77,6 +77,16 @@ describe("voting", () => {
     assert.deepStrictEqual([harness.node.role, harness.node.leader, harness.node.votedFor], ["Follower", id(3), id(1)])
   })
 
+  // fails-with: asks-with-a-replaced-log
+  it("does not ask for votes with a log that the winner has replaced, even as a candidate again", () => {
+    const harness = new NodeHarness({ log: [1, 2, 2, 2], term: 2 })
+    harness.elapse(2 * electionTimeout).deliver(due).deliver(vote({ from: 2, term: 3, preVote: true }))
+    harness.deliver(append({ from: 2, term: 3, previous: [1, 1], entries: [put(3, 2)] }))
+    harness.elapse(2 * electionTimeout).deliver(due)
+    assert.deepStrictEqual([harness.node.role, harness.node.term], ["Candidate", term(3)])
+    assert.deepStrictEqual(harness.persist(true).take("VoteRequest").filter(({ message }) => !message.preVote), [])
+  })
+
   it("no longer asks for votes once it follows the winner of its term, though only then its vote is durable", () => {
     const harness = new NodeHarness({ log: [1, 2, 2, 2], term: 2 })
     harness.elapse(2 * electionTimeout).deliver(due).deliver(vote({ from: 2, term: 3, preVote: true }))

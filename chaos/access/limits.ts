@@ -58,16 +58,16 @@ const afterIdling = async (socket: Duplex, seconds: number): Promise<string> => 
   return ask(socket, seconds, livez)
 }
 
-/** Asks for more than the buffers on the way can hold, and begins to read after a pause. */
+/** Asks for more than the buffers on the way hold, but less than its share, and begins to read after a pause. */
 const readLate = async (socket: Duplex, seconds: number): Promise<string> => {
-  socket.write(large.repeat(14))
+  socket.write(large.repeat(13))
   await sleep(seconds * 1000)
   let bytes = 0
   return new Promise((done) => {
     if (socket.destroyed) done("closed")
     socket.on("close", () => done("closed")).on(
       "data",
-      ({ length }: Buffer) => (bytes += length) > 14 * MiB && done("200")
+      ({ length }: Buffer) => (bytes += length) > 13 * MiB && done("200")
     )
   })
 }

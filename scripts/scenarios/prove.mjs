@@ -65,14 +65,21 @@ const linkDependencies = (from, to, ownPackage) => {
 
 const escaped = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
 
-/** The command that runs one test or script alone. @param {Play} play @returns {readonly [string, ...Array<string>]} */
-const makeCommand = ({ kind, name, path }) => {
+/** Parts of a name that are computed at run time match anything, as does an unknown name. @param {Play} play */
+const makePattern = ({ name }) => name === "" ? ".*" : escaped(name).replace(/\\\$\\\{.*?\\\}/g, ".*")
+
+/**
+ * The command that runs some scripts, or some tests of one file.
+ * @param {ReadonlyArray<Play>} plays
+ * @returns {readonly [string, ...Array<string>]}
+ */
+const makeCommand = (plays) => {
+  const { kind, path } = /** @type {Play} */ (plays[0])
   if (kind === "script") {
-    const script = path.replace(/^.*\//, "").replace(/\.script$/, "")
-    return [process.execPath, "packages/core/test/scripts/play.ts", "--untraced", `=${script}`]
+    const scripts = plays.map((play) => `=${play.path.replace(/^.*\//, "").replace(/\.script$/, "")}`)
+    return [process.execPath, "packages/core/test/scripts/play.ts", "--untraced", ...scripts]
   }
-  // Parts of a name that are computed at run time match anything, as does an unknown name.
-  const pattern = name === "" ? ".*" : escaped(name).replace(/\\\$\\\{.*?\\\}/g, ".*")
+  const pattern = plays.map(makePattern).join("|")
   const project = /^packages\/([^/]+)/.exec(path)?.[1] ?? "examples"
   return [
     "vitest",
@@ -86,14 +93,26 @@ const makeCommand = ({ kind, name, path }) => {
   ]
 }
 
-/** @param {string} copy @param {Play} play */
-const runTest = (copy, play) => {
-  const [command, ...args] = makeCommand(play)
+/** @param {string} copy @param {ReadonlyArray<Play>} plays */
+const runTests = (copy, plays) => {
+  const [command, ...args] = makeCommand(plays)
   const result = spawnSync(command, args, { cwd: copy, encoding: "utf8", timeout: 300_000 })
   const output = `${result.stdout}${result.stderr}`
-  const ran = play.kind === "script" || / (passed|failed)\b/.test(output)
+  const ran = plays[0]?.kind === "script" || / (passed|failed)\b/.test(output)
   return { failed: result.status !== 0, ran, output }
 }
+
+/**
+ * The tests that fail without a mutant, and so prove nothing. Those of one file share a process, unless one fails.
+ * @param {string} copy
+ * @param {ReadonlyArray<Play>} plays
+ */
+const findFailing = (copy, plays) =>
+  new Set(
+    [...Map.groupBy(plays, ({ kind, path }) => kind === "script" ? kind : path).values()].flatMap((group) =>
+      runTests(copy, group).failed ? group.filter((play) => runTests(copy, [play]).failed) : []
+    )
+  )
 
 /**
  * Tries every pair of a test and a mutant that it names; returns how many tests do not fail.
@@ -104,23 +123,22 @@ const runTest = (copy, play) => {
 export const prove = (root, plays, mutants) => {
   const copy = copyTree(root)
   let wrong = 0
-  /** A test that fails without the mutant proves nothing. @type {Map<Play, boolean>} */
-  const passesUnchanged = new Map()
   try {
+    const failing = findFailing(
+      copy,
+      plays.filter(({ failsWith }) => mutants.some(({ name }) => failsWith.includes(name)))
+    )
     for (const mutant of mutants) {
       const { name } = mutant
       const concerned = plays.filter((play) => play.failsWith.includes(name))
       if (concerned.length === 0) continue
-      for (const play of concerned) {
-        if (!passesUnchanged.has(play)) passesUnchanged.set(play, !runTest(copy, play).failed)
-      }
       const changed = mutate(mutant, (path) => readFileSync(join(copy, path), "utf8"))
       for (const [path, source] of changed) writeFileSync(join(copy, path), source)
       for (const play of concerned) {
-        const { failed, output, ran } = runTest(copy, play)
-        const verdict = !passesUnchanged.get(play) ? "fails anyway" : !ran ? "did not run" : failed ? "fails" : "PASSES"
+        const { failed, output, ran } = runTests(copy, [play])
+        const verdict = failing.has(play) ? "fails anyway" : !ran ? "did not run" : failed ? "fails" : "PASSES"
         console.log(`${verdict.padEnd(12)} ${name.padEnd(32)} ${play.path}: ${play.name.slice(0, 60)}`)
-        if (failed && ran && passesUnchanged.get(play)) {
+        if (failed && ran && !failing.has(play)) {
           const why = output.split("\n").find((line) => /Error|expected|I\d+:|VIOLATION|ScriptFailed/.test(line)) ?? ""
           if (process.env["DISTKV_SHOW"] !== undefined) console.log(output.split("\n").slice(0, 12).join("\n"))
           else console.log(`             ${why.trim().slice(0, 140)}`)

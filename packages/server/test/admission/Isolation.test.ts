@@ -101,11 +101,11 @@ describe("a token that takes all it can", () => {
       const began = performance.now()
       const stream = yield* sending(
         node.port,
-        request(null, "POST /v1/watch", watchesOf(200, { key: "a", progress: "1ms" }))
+        request(null, "POST /v1/watch", watchesOf(50, { key: "a", progress: "1ms" }))
       )
-      yield* stream.until(() => stream.text.split('"id":"199"').length > 5 || undefined)
-      // The last watch has begun, and has had four messages of progress.
-      assert.isAtLeast(performance.now() - began, 3 * 200)
+      yield* stream.until(() => stream.text.split('"id":"49"').length > 21 || undefined)
+      // The last watch has begun, and has had 20 messages of progress.
+      assert.isAtLeast(performance.now() - began, 18 * 50)
     }))
 
   // fails-with: keeps-sent-answers

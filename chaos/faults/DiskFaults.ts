@@ -83,6 +83,8 @@ const failLog = async (node: ChaosNode, error: string): Promise<Failing> => {
 /** Waits until a node exits after a failed write, and checks its message. The caller must restart it. */
 const expectExit = async (context: FaultContext, { from, node, injection }: Failing): Promise<void> => {
   try {
+    // A node that receives a snapshot writes no log until it has installed it.
+    await until(`${node.id} writes to its log`, 120_000, () => injection.hits() > 0 || !node.alive || undefined)
     await until(`${node.id} exits after a failed log write`, 15_000, () => node.alive ? undefined : true)
   } finally {
     await injection.stop()

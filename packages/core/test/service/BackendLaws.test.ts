@@ -8,7 +8,7 @@ import { distKvLaws } from "../../src/testing/laws/DistKvLaws.ts"
 type Service = DistKv["Service"]
 
 /** The caller casts the result to that of the service's call. */
-const call = <A = unknown>(begin: (done: Done<A, unknown>) => Cancel): Effect.Effect<A, unknown> =>
+const call = <A>(begin: (done: Done<A, unknown>) => Cancel): Effect.Effect<A, unknown> =>
   Effect.callback<A, unknown>((resume) => {
     const cancel = begin(resume)
     return Effect.sync(() => cancel?.())
@@ -24,7 +24,7 @@ const asService = (backend: Backend, node: Service): Service => ({
     )) as Service["get"],
   set: ((key, value, options) => call((done) => backend.set(key, value, options, done))) as Service["set"],
   delete: ((key, options) => call((done) => backend.delete(key, options, done))) as Service["delete"],
-  txn: ((txn, options) => call((done) => backend.txn(txn, options, done))) as Service["txn"],
+  txn: ((txn, options) => call<unknown>((done) => backend.txn(txn, options, done))) as Service["txn"],
   entries: (options = {}) => Stream.unwrap(Effect.map(backend.copy(options), ({ entries }) => entries)),
   watch: backend.watch,
   status: backend.status,

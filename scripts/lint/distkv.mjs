@@ -94,7 +94,9 @@ for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotas
   forbiddenGlobals.set(timer, "use Effect.sleep, or keep a deadline in a field")
 }
 /** Spans need the wall clock for their timestamps. Restores need it for their order, which nothing else shows. */
-const wallClockReaders = ["packages/core/src/Spans.ts", "packages/core/src/node/Offline.ts"]
+const wallClockReaders = ["Spans.ts", "node/Offline.ts", "node/ReplicaStart.ts"].map((path) =>
+  `packages/core/src/${path}`
+)
 const allowedNodeModules = ["node:buffer", "node:zlib"]
 
 /** True if an identifier refers to a variable, and does not name a property or a declaration. @param {Node} node */

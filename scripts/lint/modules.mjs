@@ -1,7 +1,7 @@
 // The allowed imports between modules. A module may import those to its left, and returns results as data.
 //
-//   domain → formats → ports → store → raft → node → service → DistKvLayer → server
-//                            requests → recipes ↗
+//   domain → formats → ports → store → raft → node → replicas → service → DistKvLayer → server
+//                                       requests → recipes ↗
 //
 // A module is a folder or a file at the top of a package's `src`, and `raft/rules`.
 import { dirname, join, posix, sep } from "node:path"
@@ -23,7 +23,7 @@ const contracts = [
   "core/DistKvSettings"
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
-const machinery = [...replica, "core/node", "core/requests", "core/recipes", "core/service"]
+const machinery = [...replica, "core/node", "core/replicas", "core/requests", "core/recipes", "core/service"]
 const core = [...machinery, "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
 
 /**
@@ -61,6 +61,7 @@ export const arrows = {
   "core/raft/rules": vocabulary,
   "core/raft": [...contracts, "core/store", "core/raft/rules"],
   "core/node": replica,
+  "core/replicas": [...replica, "core/node"],
   "core/service": machinery,
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": [...core, "core/deprecated"],

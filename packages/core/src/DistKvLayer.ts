@@ -10,8 +10,10 @@ import * as MemoryLogStore from "./ports/MemoryLogStore.ts"
 import * as MemoryStateStore from "./ports/MemoryStateStore.ts"
 import * as MemoryTransport from "./ports/MemoryTransport.ts"
 import type { StateStore } from "./ports/StateStore.ts"
-import type { Transport } from "./ports/Transport.ts"
+import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
+import * as Replica from "./replicas/Replica.ts"
+import { plainStart, resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
 import * as Service from "./service/Service.ts"
 import * as Setting from "./Setting.ts"
@@ -22,26 +24,37 @@ const invalid = (flaw: string) => new InvalidRequest({ message: `invalid setting
 export const checkSettings = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<Settings, InvalidRequest> {
-  const node = yield* Effect.mapError(Effect.fromResult(Setting.resolve(nodeSettings, input)), invalid)
+  const plain = { ...input, start: plainStart(input.start) }
+  const node = yield* Effect.mapError(Effect.fromResult(Setting.resolve(nodeSettings, plain)), invalid)
   const limits = yield* Effect.mapError(
     Effect.fromResult(Setting.resolve(limitSettings, input.limits, "limits.")),
     invalid
   )
   const flaw = flawOfTiming(node)
-  return flaw === undefined ? { ...node, limits } : yield* invalid(flaw)
+  if (flaw !== undefined) return yield* invalid(flaw)
+  yield* Effect.mapError(Effect.fromResult(resolveReplica(input, node.electionTimeout, true)), invalid)
+  return { ...node, limits }
 })
 
 const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
   const settings = yield* checkSettings(input)
-  const node = yield* RaftNode.make(settings)
+  const { hasSecret = false } = yield* Transport
+  const replica = yield* Effect.mapError(
+    Effect.fromResult(resolveReplica(input, settings.electionTimeout, hasSecret)),
+    invalid
+  )
+  const node = yield* RaftNode.make(settings, replica)
   const service = Service.make(node)
-  if (typeof settings.start === "object") {
+  if (node.state.replica !== null) yield* Replica.start(node, node.state.replica)
+  else if (typeof settings.start === "object") {
     // Its outcome is logged, and `status` shows whether the node is a member.
     yield* Effect.forkScoped(Effect.ignore(joinOneOf(service, settings.start.join, settings.electionTimeout)))
   }
-  if (settings.start === "await" && node.state.clusterId === null) yield* Effect.logInfo(awaitsJoin(node.state))
+  if (settings.start === "await" && replica?.mayFound !== true && node.state.clusterId === null) {
+    yield* Effect.logInfo(awaitsJoin(node.state))
+  }
   return service
 })
 

@@ -98,6 +98,8 @@ export interface LiveOptions {
   readonly format?: "json" | "text" | undefined
   /** `hasLeader` becomes false after this time without a sign of a leader. Default: 3 s. */
   readonly staleAfter?: Duration.Input | undefined
+  /** Wait like `awaitReady`, instead of failing if there is no leader at the start. Default: false. */
+  readonly awaitReady?: boolean | undefined
 }
 
 /** A stored value that the Schema rejects. */

@@ -5,7 +5,7 @@
  * its names in a file and in the environment, and its flag.
  */
 import { Duration, Schema } from "effect"
-import { parseHostPort } from "./domain/HostPort.ts"
+import { parseHostPort, parseReachable } from "./domain/HostPort.ts"
 import { Address, HttpAddress, NodeId } from "./domain/Identity.ts"
 import * as SettingText from "./domain/SettingText.ts"
 import * as Setting from "./Setting.ts"
@@ -16,6 +16,8 @@ const GivenAddress = Address.check(
     `${JSON.stringify(text)} is not an address of the form HOST:PORT, such as 127.0.0.1:12000`
   )
 )
+
+const ReachableAddress = Address.check(Schema.makeFilter((text: string) => parseReachable(text) !== undefined))
 
 /**
  * What a new node does at its first start:
@@ -88,7 +90,7 @@ export const nodeSettings = {
     value: Start,
     default: "await",
     text: SettingText.start,
-    expected: '"bootstrap", "await" or { join: [HOST:PORT, …] }'
+    expected: '{ peers: [HOST:PORT, …] }, { join: [HOST:PORT, …] }, "bootstrap" or "await"'
   }),
   /**
    * The address at which other nodes reach this one, if it differs from the one it listens on. With port 0, it is the
@@ -143,6 +145,60 @@ export const nodeSettings = {
   commitTimeout: Setting.duration({ minimum: "100 millis", maximum: "10 minutes", default: "10 seconds" })
 }
 
+/** The most voters that replicas can be told to keep. */
+const maxVoters = 15
+
+/** A time from 100 ms to 30 days, whose default depends on other settings. */
+const silence = (flag: string): Setting.Setting<Duration.Input, Schema.NullOr<Schema.Duration>> => {
+  const time = Setting.duration({ minimum: "100 millis", maximum: "30 days", default: "1 second" })
+  return { ...time, value: Schema.NullOr(time.value), default: null, flag }
+}
+
+/** The settings of a replica, which is a node with `peers` or with a secret. */
+export const replicaSettings = {
+  /** A voter that has been silent for this long changes places with a learner. Default: 10 election timeouts. */
+  replaceAfter: silence(
+    "Give the vote of a member that is silent for this long to a learner (default: 10 election timeouts)"
+  ),
+  /** A learner that has been silent for this long is dropped. If it returns, it joins again. Default: 10 minutes. */
+  forgetAfter: silence("Drop a learner that is silent for this long (default: 10m)")
+}
+
+/** The settings inside `start`. */
+export const startSettings = {
+  peers: Setting.define({
+    value: Schema.NullOr(Schema.NonEmptyArray(ReachableAddress)),
+    default: null,
+    text: SettingText.listOf(SettingText.address),
+    expected: "a list of one or more HOST:PORT"
+  }),
+  expect: Setting.define({
+    value: Schema.NullOr(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxVoters }))),
+    default: null,
+    text: SettingText.restricted(
+      SettingText.whole,
+      `a whole number from 1 to ${maxVoters}`,
+      (value) => value >= 1 && value <= maxVoters
+    ),
+    flag: "The number of voters that replicas keep (default with --peers: 3; with --join: that of the cluster)"
+  })
+}
+
+/** Starts identical replicas, which found a cluster or join theirs, and keep it whole. */
+export interface PeersStart {
+  /** The `host:port` of the replicas. A name stands for all its addresses. This replica may be among them. */
+  readonly peers: ReadonlyArray<string>
+  /** The number of voters, 1 to 15. Further replicas are learners. Default: 3. */
+  readonly expect?: number | undefined
+}
+
+/** Joins a cluster. If the transport has a secret, this is the same as `peers`, but never founds a cluster. */
+export interface JoinStart {
+  readonly join: ReadonlyArray<string>
+  /** Needs a secret. Default: the number of voters that the cluster keeps, if it keeps one. */
+  readonly expect?: number | undefined
+}
+
 /**
  * Explains why these times are incompatible; undefined if they are not. The message uses `names`, because users know
  * them as settings or as flags.
@@ -173,7 +229,11 @@ export type Settings = typeof Settings.Type
 export const defaultSettings: Settings = { ...Setting.defaultsOf(nodeSettings), limits: defaultLimits }
 
 /** The settings that a caller may set; see `Settings`. Durations can have any form that Effect accepts. */
-export interface SettingsInput extends Setting.Inputs<typeof nodeSettings> {
+export interface SettingsInput
+  extends Omit<Setting.Inputs<typeof nodeSettings>, "start">, Setting.Inputs<typeof replicaSettings>
+{
+  /** How the node finds its cluster: `{ peers }` for identical replicas, or one of `Start`. Default: `"await"`. */
+  readonly start?: "bootstrap" | "await" | JoinStart | PeersStart | undefined
   /** Limits on the work that the node accepts. */
   readonly limits?: Partial<Limits> | undefined
 }

@@ -1,7 +1,7 @@
 /** The reports of a node about itself and its cluster. */
 import type { Address, ClusterId, NodeId, PublicKey, Refusal } from "./domain/Identity.ts"
 import type { SnapshotProgress } from "./domain/MemberReport.ts"
-import type { Member } from "./domain/Membership.ts"
+import type { Member, MemberChange } from "./domain/Membership.ts"
 import type { LogIndex, Revision, Term } from "./domain/Position.ts"
 
 /** A learner is a member that does not vote. A node that is not a member (see `refused`) is a follower. */
@@ -57,6 +57,24 @@ export interface Status {
   readonly refused: Refusal | null
   /** The progress of the snapshot that this node is receiving; absent or null if there is none. */
   readonly snapshot?: SnapshotProgress | null | undefined
+  /** Absent unless the node is a replica: one with `peers` or with a secret. */
+  readonly replica?: ReplicaStatus | undefined
+}
+
+/** What a replica waits for, and what its cluster has changed by itself. */
+export interface ReplicaStatus {
+  /** The number of voters that the cluster keeps, or is to be founded with; null if there is none. */
+  readonly expect: number | null
+  /** What the replica or its cluster lacks, and the remedy; null if it lacks nothing. */
+  readonly waiting: string | null
+  /** The discovered addresses that do not answer, and the names that have no address. */
+  readonly missing: ReadonlyArray<{ readonly address: string; readonly reason: string }>
+  /** Members of other clusters that this member has met. Clusters never merge. */
+  readonly otherClusters: ReadonlyArray<{ readonly clusterId: ClusterId; readonly address: string }>
+  /** The latest changes that leaders have made by themselves, the oldest first. */
+  readonly changes: ReadonlyArray<MemberChange>
+  /** The number of all such changes. */
+  readonly changeCount: number
 }
 
 /** The readiness checks. The node is ready when all of them are true. */
@@ -71,6 +89,11 @@ export interface Readiness {
   readonly open: boolean
   /** This node is a member of a cluster that does not refuse it. */
   readonly member: boolean
+  /**
+   * Only on a replica: it votes, or it has seen all expected voters alive since its start. So a rolling update that
+   * waits for readiness does not stop a voter while another one has not been replaced yet.
+   */
+  readonly voters?: boolean
 }
 
 /** Watches, leases, transactions and history. The counters count the entries that this node has applied. */

@@ -90,8 +90,25 @@ export type {
   WaitOptions,
   WhileLeaderOptions
 } from "./DistKvRecipes.ts"
-export { defaultLimits, defaultSettings, Limits, Settings, type SettingsInput, Start } from "./DistKvSettings.ts"
-export type { MemberStatus, NodeMetrics, Readiness, RoleName, Status, StoreMetrics } from "./DistKvStatus.ts"
+export {
+  defaultLimits,
+  defaultSettings,
+  type JoinStart,
+  Limits,
+  type PeersStart,
+  Settings,
+  type SettingsInput,
+  Start
+} from "./DistKvSettings.ts"
+export type {
+  MemberStatus,
+  NodeMetrics,
+  Readiness,
+  ReplicaStatus,
+  RoleName,
+  Status,
+  StoreMetrics
+} from "./DistKvStatus.ts"
 export type { Changes, ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 export { maxDeleteRange, maxTxnOperations, Outcome, SessionOwner } from "./domain/Command.ts"
 export {
@@ -120,7 +137,7 @@ export {
 export { LeaseId, maxLeaseKeys, maxTtlMs } from "./domain/Lease.ts"
 export type { LogEntry } from "./domain/LogEntry.ts"
 export { SnapshotProgress } from "./domain/MemberReport.ts"
-export { emptyMembership, Member, Membership, Standing, Tombstone } from "./domain/Membership.ts"
+export { emptyMembership, Member, MemberChange, Membership, Standing, Tombstone } from "./domain/Membership.ts"
 export {
   directoryOf,
   envelopeOf,
@@ -171,6 +188,7 @@ export { entryAt, flawOfRecord, readRecord } from "./formats/RecordCodec.ts"
 export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.ts"
 export { SnapshotWriter } from "./formats/SnapshotWriter.ts"
 export { version } from "./node/RaftNode.ts"
+export { Discovery } from "./ports/Discovery.ts"
 export {
   flawOfWrite,
   type HardState,
@@ -203,7 +221,16 @@ export {
   type StoredSnapshot,
   withoutHistory
 } from "./ports/StateStore.ts"
-export { type DurableClaim, type OpenTransport, type PeerTraffic, type Timing, Transport } from "./ports/Transport.ts"
+export {
+  type DurableClaim,
+  type Meetings,
+  type Met,
+  type OpenTransport,
+  type PeerTraffic,
+  type Timing,
+  Transport
+} from "./ports/Transport.ts"
+export { awaitReady, type ReadyOptions } from "./recipes/Ready.ts"
 export {
   type DeleteOp,
   type DeleteRangeOp,

@@ -1,7 +1,7 @@
 /** `@distkv/core/internal`: for distkv's own packages, and closed to users. */
 export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
-export { flawOfTiming, limitSettings, nodeSettings } from "./DistKvSettings.ts"
+export { flawOfTiming, limitSettings, nodeSettings, replicaSettings, startSettings } from "./DistKvSettings.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
 export { isBound, keyRule, maxBoundBytes } from "./domain/Entry.ts"
 export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"
@@ -9,6 +9,7 @@ export {
   formatHostPort,
   type HostPort,
   isLoopback,
+  isWildcard,
   parseEndpoint,
   parseHostPort,
   parseReachable,
@@ -70,6 +71,7 @@ export {
 } from "./formats/RecordCodec.ts"
 export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
 export * as Offline from "./node/Offline.ts"
+export { answerProofs, isAnswerRight, type Mac, offerProofs } from "./ports/SecretProofs.ts"
 export { type FollowerView, type NodeObserver, type NodeView, Observer } from "./raft/roles/Observer.ts"
 export { type RangeCopy } from "./RangeCopy.ts"
 export { leaseOver } from "./recipes/HeldLease.ts"
@@ -80,6 +82,7 @@ export { modifyOver } from "./recipes/Modify.ts"
 export { withRecipes } from "./recipes/Recipes.ts"
 export { revokeEventually } from "./recipes/Revocation.ts"
 export { now as monotonicNow, pauseAfter } from "./recipes/Store.ts"
+export { describeChange, describeOtherCluster } from "./replicas/Report.ts"
 export { defaultLeasePage } from "./requests/LeaseListChecks.ts"
 export * as Requests from "./requests/Requests.ts"
 export { txnCommand } from "./requests/TxnChecks.ts"

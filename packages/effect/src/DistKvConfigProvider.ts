@@ -12,12 +12,16 @@ import type { PrefixOption } from "./internal/Keys.ts"
 export interface Options extends PrefixOption {
   /** By default, an empty value counts as missing, as in Effect's own providers. */
   readonly preserveEmptyStrings?: boolean | undefined
+  /** Wait until the node is ready, instead of failing if there is no leader at the start. Default: false. */
+  readonly awaitReady?: boolean | undefined
 }
 
 const defaultPrefix = "config/"
 
-const copyOf = (options: Options): Effect.Effect<LiveMap<string>, ReadError, DistKv | Scope.Scope> =>
-  DistKv.use((kv) => kv.liveMap(options.prefix ?? defaultPrefix, Schema.String, { format: "text" }))
+const copyOf = (
+  { awaitReady, prefix = defaultPrefix }: Options
+): Effect.Effect<LiveMap<string>, ReadError, DistKv | Scope.Scope> =>
+  DistKv.use((kv) => kv.liveMap(prefix, Schema.String, { format: "text", awaitReady }))
 
 /** The names directly below each folder. A folder is the prefix, or a longer part of a key that ends with `/`. */
 const foldersOf = (prefix: string, keys: Iterable<string>): ReadonlyMap<string, ReadonlySet<string>> => {

@@ -12,6 +12,7 @@ import {
   Key,
   LeaseId,
   LogIndex,
+  MemberChange,
   NodeId,
   PublicKey,
   Refusal,
@@ -188,7 +189,19 @@ export const ReadinessJson = Schema.Struct({
   applied: Schema.Boolean,
   storage: Schema.Boolean,
   open: Schema.Boolean,
-  member: Schema.Boolean
+  member: Schema.Boolean,
+  /** Only on a replica. */
+  voters: Schema.optionalKey(Schema.Boolean)
+})
+
+/** What a replica waits for, and what its cluster has changed by itself. */
+const ReplicaJson = Schema.Struct({
+  expect: Schema.NullOr(Schema.Int),
+  waiting: Schema.NullOr(Schema.String),
+  missing: Schema.Array(Schema.Struct({ address: Schema.String, reason: Schema.String })),
+  otherClusters: Schema.Array(Schema.Struct({ clusterId: ClusterId, address: Schema.String })),
+  changes: Schema.Array(MemberChange),
+  changeCount: Schema.Int
 })
 
 /** One node's view of its cluster, which is available without a quorum. */
@@ -213,6 +226,8 @@ export const ClusterJson = Schema.Struct({
   revision: Schema.optionalKey(RevisionText),
   /** The checks behind `/readyz`. */
   ready: Schema.optionalKey(ReadinessJson),
+  /** Absent unless the node is a replica. */
+  replica: Schema.optionalKey(ReplicaJson),
   members: Schema.Array(MemberJson)
 })
 export type ClusterJson = typeof ClusterJson.Type

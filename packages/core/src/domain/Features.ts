@@ -51,7 +51,9 @@ export const feature = {
   /** A new session replaces one of the credential that has the most, not the least recently used one of all. */
   sessionShares: 131_072,
   /** A grant is refused if the cluster has too many leases, or the credential has its share of them. */
-  leaseLimit: 262_144
+  leaseLimit: 262_144,
+  /** The leader keeps a number of voters (`upkeep` in a membership), and members say when they close (`leaving`). */
+  upkeep: 524_288
 } as const
 
 /**

@@ -56,6 +56,12 @@ export const parseEndpoint = (text: string): string | undefined => {
 export const isLoopback = (host: string): boolean =>
   host === "localhost" || host === "::1" || host === "[::1]" || /^127(?:\.\d{1,3}){3}$/.test(host)
 
+/** Tells whether a listener on this host listens on all interfaces. No other machine can connect to such a host. */
+export const isWildcard = (host: string): boolean => ["", "*", "0.0.0.0", "::", "0:0:0:0:0:0:0:0"].includes(host)
+
+/** The same for a `host:port`. */
+export const isWildcardAddress = (address: string): boolean => isWildcard(splitHostPort(address)?.host ?? address)
+
 const isIpv6 = (host: string): boolean => URL.canParse(`http://[${host.replace(/%[\w.-]+$/, "")}]`)
 
 const isIpv4 = (host: string): boolean => /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/.test(host)

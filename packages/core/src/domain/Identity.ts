@@ -1,28 +1,9 @@
 /** The identity of a node, and the cluster it belongs to. */
 import { Schema } from "effect"
+import { ClusterId, Incarnation, NodeId } from "./Ids.ts"
+import { Membership } from "./Membership.ts"
 
-/** A node's name within its cluster, fixed at its first start. */
-export const NodeId = Schema.String.check(Schema.isPattern(/^[A-Za-z0-9._-]{1,64}$/)).pipe(Schema.brand("NodeId"))
-export type NodeId = typeof NodeId.Type
-
-/** A random id of one data directory: 32 lower-case hexadecimal digits. A wiped directory is another node. */
-export const Incarnation = Schema.String.check(Schema.isPattern(/^[0-9a-f]{32}$/)).pipe(Schema.brand("Incarnation"))
-export type Incarnation = typeof Incarnation.Type
-
-/** A random id of one cluster: 32 lower-case hexadecimal digits, drawn when it is bootstrapped. */
-export const ClusterId = Schema.String.check(Schema.isPattern(/^[0-9a-f]{32}$/)).pipe(Schema.brand("ClusterId"))
-export type ClusterId = typeof ClusterId.Type
-
-/** The `host:port` on which a node listens for peers. It may change, so it never identifies a node. */
-export const Address = Schema.String.check(Schema.isPattern(/^\S{1,255}:\d{1,5}$/)).pipe(Schema.brand("Address"))
-export type Address = typeof Address.Type
-
-/** The URL of a node's HTTP interface. Every member stores those of all, so its length is limited. */
-export const HttpAddress = Schema.String.check(Schema.isMaxLength(1024))
-
-/** A public key as OpenSSH writes it, `type base64`, without a comment. */
-export const PublicKey = Schema.String.check(Schema.isPattern(/^\S+ \S+$/)).pipe(Schema.brand("PublicKey"))
-export type PublicKey = typeof PublicKey.Type
+export * from "./Ids.ts"
 
 /**
  * Why the cluster refuses a node for good.
@@ -42,13 +23,33 @@ export const refusalText: Readonly<Record<Refusal, string>> = {
     "ignores the node. Remove it from the cluster, then join as a new node with an empty directory"
 }
 
+/** One attempt to found a cluster. A replica never uses a round twice. */
+export const Ballot = Schema.Struct({ round: Schema.Int, by: Incarnation })
+export type Ballot = typeof Ballot.Type
+
+/** What an empty replica has promised to those that want to found a cluster with it (`replicas/Founding.ts`). */
+export const Pledge = Schema.Struct({
+  /** The replica takes part in no attempt before this one. */
+  promised: Ballot,
+  /** The first membership of the cluster, as the replica last accepted it. */
+  accepted: Schema.NullOr(Schema.Struct({ ballot: Ballot, membership: Membership }))
+})
+export type Pledge = typeof Pledge.Type
+
+/** Negative if `a` is the earlier ballot, 0 if both are the same. */
+export const compareBallots = (a: Ballot, b: Ballot): number =>
+  a.round - b.round || (a.by === b.by ? 0 : a.by < b.by ? -1 : 1)
+
+/** The pledge of a replica that has promised nothing. */
+export const noPledge = (own: Incarnation): Pledge => ({ promised: { round: 0, by: own }, accepted: null })
+
 /**
  * The identity of a data directory; durable before the node's first message.
  *
  * `clusterId` is null until the node founds a cluster or is admitted to one. `founding` is true from the start of a
  * bootstrap until its first entry is durable, so that after a crash in between the next start completes it. `raftPort`
  * is a port that was chosen at random, so that the address survives a restart. `refused` is set once the cluster has
- * refused this node for good.
+ * refused this node for good. `pledge` is set while a replica that may found a cluster belongs to none.
  */
 export const Identity = Schema.Struct({
   nodeId: NodeId,
@@ -56,6 +57,7 @@ export const Identity = Schema.Struct({
   clusterId: Schema.NullOr(ClusterId),
   founding: Schema.Boolean,
   raftPort: Schema.NullOr(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65535 }))),
-  refused: Schema.optionalKey(Refusal)
+  refused: Schema.optionalKey(Refusal),
+  pledge: Schema.optionalKey(Pledge)
 })
 export type Identity = typeof Identity.Type

@@ -1,13 +1,14 @@
 /** The members of a cluster. A config entry of the log holds a whole `Membership`. */
 import { Schema } from "effect"
 import { type Feature, feature } from "./Features.ts"
-import { Address, Incarnation, NodeId, PublicKey } from "./Identity.ts"
+import { Address, type ClusterId, Incarnation, NodeId, PublicKey } from "./Ids.ts"
 
 /**
  * How a member takes part.
  *
  * `voter` counts in quorums. `learner` only receives the log. `joining` is a learner that the leader promotes by
  * itself once it has caught up and every live voter reaches it; being part of the entry, the wish survives the leader.
+ * If the cluster has its expected number of voters, such a learner stands by.
  */
 export const Standing = Schema.Literals(["voter", "learner", "joining"])
 export type Standing = typeof Standing.Type
@@ -27,18 +28,32 @@ export type Member = typeof Member.Type
 export const Tombstone = Schema.Struct({ id: NodeId, publicKey: PublicKey })
 export type Tombstone = typeof Tombstone.Type
 
+/** A change of the membership that a leader made by itself. */
+export const MemberChange = Schema.Struct({
+  /** The leader's wall clock, in milliseconds since 1970. */
+  at: Schema.Int,
+  member: NodeId,
+  action: Schema.Literals(["promoted", "demoted", "forgotten"]),
+  reason: Schema.String
+})
+export type MemberChange = typeof MemberChange.Type
+
+/** The number of voters that leaders keep, the number of changes that they have made for it, and the latest ones. */
+const Upkeep = Schema.Struct({ expect: Schema.Int, changeCount: Schema.Int, changes: Schema.Array(MemberChange) })
+
 /**
  * The whole membership, in force from the moment its entry is appended (thesis §4.1).
  *
  * `members` is sorted by id, each id and each key once. `outgoing` is room for the outgoing voters of a joint
  * configuration; it is null, since voters change one at a time. `features` are the bits of `Features.ts` that all
- * members have announced; only an empty membership has none.
+ * members have announced; only an empty membership has none. `upkeep` is absent in a cluster that is managed by hand.
  */
 export const Membership = Schema.Struct({
   members: Schema.Array(Member),
   tombstones: Schema.Array(Tombstone),
   outgoing: Schema.NullOr(Schema.Array(NodeId)),
-  features: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2 ** 30 - 1 })))
+  features: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2 ** 30 - 1 }))),
+  upkeep: Schema.optionalKey(Upkeep)
 })
 export type Membership = typeof Membership.Type
 
@@ -56,3 +71,8 @@ export const hasFeature = (membership: Membership, name: Feature): boolean =>
 /** The ids of the voters, in order of id. */
 export const voterIds = (membership: Membership): ReadonlyArray<NodeId> =>
   membership.members.filter((member) => member.standing === "voter").map((member) => member.id)
+
+/** The id of the cluster that replicas found with this membership. It is as random as their incarnations. */
+export const foundedClusterId = ({ members }: Membership): ClusterId =>
+  members.reduce((id, { incarnation }) => id ^ BigInt(`0x${incarnation ?? 0}`), 0n).toString(16)
+    .padStart(32, "0") as ClusterId

@@ -105,6 +105,7 @@ const fields = {
    * program, and `full` means that its disk reserve is reached. `withholdsMs`: for so many milliseconds of its own
    * clock it grants no vote after contact with a leader, and after its own start, as leases need; absent if it does not
    * promise this. `watches`: its watches wait for entries, so it wants to be told of each commit at once.
+   * `leaving`: it is closing, and wants to lose its vote first.
    */
   LinkReport: {
     term: Term,
@@ -112,7 +113,8 @@ const fields = {
     version: Schema.String,
     full: Schema.Boolean,
     withholdsMs: Schema.optionalKey(count),
-    watches: Schema.optionalKey(Schema.Literal(true))
+    watches: Schema.optionalKey(Schema.Literal(true)),
+    leaving: Schema.optionalKey(Schema.Literal(true))
   },
   /**
    * A digest of the state after the entry at `index` (`store/StateDigest.ts`). A leader sends its own, and each

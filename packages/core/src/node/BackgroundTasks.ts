@@ -4,7 +4,7 @@
  */
 import { Duration, Effect, Queue } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
-import type { ClusterId, Identity, Refusal } from "../domain/Identity.ts"
+import type { ClusterId, Identity, Pledge, Refusal } from "../domain/Identity.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { LogStore } from "../ports/LogStore.ts"
 import type { OpenTransport } from "../ports/Transport.ts"
@@ -26,6 +26,8 @@ export interface BackgroundTasks {
   readonly adopt: (clusterId: ClusterId) => void
   /** Makes it durable that the cluster refuses this node. */
   readonly saveRefusal: (reason: Refusal) => void
+  /** Makes a pledge durable, unless this node belongs to a cluster by then, and calls `done`. */
+  readonly savePledge: (pledge: Pledge, done: () => void) => void
   /** The log has grown durably by this many bytes. Passes the message on to the node. */
   readonly persisted: (message: Persisted, bytes: number) => void
   /** Called when a request begins to wait. Deadlines are swept until none waits. */
@@ -38,15 +40,21 @@ export interface BackgroundTasks {
   ) => ReadonlyArray<Effect.Effect<never, StorageFailed>>
 }
 
-/** Changes of a node's identity. Each happens at most once in its life. */
-type News = { readonly clusterId: ClusterId } | { readonly refused: Refusal }
+/** Changes of a node's identity. */
+type News = { readonly clusterId: ClusterId } | { readonly refused: Refusal } | { readonly pledge: Pledge }
+
+/** A member of a cluster needs no pledge: it lets no other cluster be founded with it. */
+const withNews = (identity: Identity, news: News): Identity => {
+  const { pledge, ...changed } = { ...identity, ...news }
+  return pledge === undefined || changed.clusterId !== null ? changed : { ...changed, pledge }
+}
 
 export const make = Effect.fnUntraced(function*(
   offer: (message: NodeMessage) => void
 ): Effect.fn.Return<BackgroundTasks, never, LogStore> {
   const store = yield* LogStore
   const reads = yield* Queue.sliding<readonly [LogIndex, LogIndex]>(1)
-  const news = yield* Queue.unbounded<News>()
+  const news = yield* Queue.unbounded<readonly [change: News, done?: () => void]>()
   const sweeps = yield* Queue.sliding<true>(1)
   const space = yield* SpaceWatch.make(offer)
   const compactions = yield* Queue.sliding<LogIndex>(1)
@@ -67,9 +75,10 @@ export const make = Effect.fnUntraced(function*(
     Effect.gen(function*() {
       let identity = first
       while (true) {
-        const change = yield* Queue.take(news)
-        identity = { ...identity, ...change }
+        const [change, done] = yield* Queue.take(news)
+        identity = withNews(identity, change)
         yield* Effect.uninterruptible(store.saveIdentity(identity))
+        done?.()
         if (!("clusterId" in change)) continue
         transport.setClusterId(change.clusterId)
         offer({ _tag: "Adopted", clusterId: change.clusterId })
@@ -89,8 +98,9 @@ export const make = Effect.fnUntraced(function*(
   return {
     compact: (to) => void Queue.offerUnsafe(compactions, to),
     readForApply: (from, to) => void Queue.offerUnsafe(reads, [from, to] as const),
-    adopt: (clusterId) => void Queue.offerUnsafe(news, { clusterId }),
-    saveRefusal: (refused) => void Queue.offerUnsafe(news, { refused }),
+    adopt: (clusterId) => void Queue.offerUnsafe(news, [{ clusterId }]),
+    saveRefusal: (refused) => void Queue.offerUnsafe(news, [{ refused }]),
+    savePledge: (pledge, done) => void Queue.offerUnsafe(news, [{ pledge }, done]),
     persisted: (message, bytes) => {
       space.written(bytes)
       offer(message)

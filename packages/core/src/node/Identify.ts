@@ -5,6 +5,7 @@ import { InvalidRequest, type StorageFailed } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
 import type { ClusterId, Identity, Incarnation, NodeId } from "../domain/Identity.ts"
 import { LogStore, type RecoveredLog } from "../ports/LogStore.ts"
+import { Transport } from "../ports/Transport.ts"
 
 /** `count` random bytes as lower-case hexadecimal digits, from the `SecureRandom` in the context if there is one. */
 const randomHex = Effect.fnUntraced(function*(count: number): Effect.fn.Return<string> {
@@ -21,6 +22,12 @@ export const drawIncarnation: Effect.Effect<Incarnation> = Effect.map(randomHex(
 
 export const drawNodeId: Effect.Effect<NodeId> = Effect.map(randomHex(4), (hex) => `n-${hex}` as NodeId)
 
+/** A host that returns with an empty disk is a new node, with a readable name. */
+const drawReplicaId = (hostName: string | undefined): Effect.Effect<NodeId> => {
+  const name = hostName?.replace(/\..*/s, "").replaceAll(/[^\w-]/g, "").replace(/^-+/, "").slice(0, 56) ?? ""
+  return name === "" ? drawNodeId : Effect.map(randomHex(3), (hex) => `${name}-${hex}` as NodeId)
+}
+
 /** A number from 0 (inclusive) to 1 (exclusive) with 52 random bits. */
 export const drawChance: Effect.Effect<number> = Effect.map(
   randomHex(7),
@@ -33,8 +40,9 @@ export const drawChance: Effect.Effect<number> = Effect.map(
  */
 export const identify = Effect.fnUntraced(function*(
   settings: Settings,
-  recovered: RecoveredLog
-): Effect.fn.Return<Identity, InvalidRequest | StorageFailed, LogStore> {
+  recovered: RecoveredLog,
+  isReplica: boolean
+): Effect.fn.Return<Identity, InvalidRequest | StorageFailed, LogStore | Transport> {
   const { identity } = recovered
   if (identity !== null) {
     if (settings.nodeId === null || settings.nodeId === identity.nodeId) return identity
@@ -44,7 +52,7 @@ export const identify = Effect.fnUntraced(function*(
     })
   }
   const drawn: Identity = {
-    nodeId: settings.nodeId ?? (yield* drawNodeId),
+    nodeId: settings.nodeId ?? (yield* isReplica ? drawReplicaId((yield* Transport).hostName) : drawNodeId),
     incarnation: yield* drawIncarnation,
     clusterId: null,
     founding: settings.start === "bootstrap",

@@ -6,7 +6,7 @@ import { Clock, Duration, Effect, Random, type Scope } from "effect"
 import { type StartError, untrustedData } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
 import { ownFeatures } from "../domain/Features.ts"
-import type { Address, Identity, Incarnation } from "../domain/Identity.ts"
+import type { Address, Identity } from "../domain/Identity.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex, Term } from "../domain/Position.ts"
 import { stamp } from "../formats/RecordCodec.ts"
@@ -14,6 +14,7 @@ import { HistoryFloor } from "../ports/HistoryFloor.ts"
 import { type HardState, LogStore, type RecoveredLog } from "../ports/LogStore.ts"
 import { StateStore } from "../ports/StateStore.ts"
 import { type OpenTransport, Transport } from "../ports/Transport.ts"
+import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import { Admission } from "../raft/roles/Admission.ts"
 import { Observer } from "../raft/roles/Observer.ts"
 import { play } from "../raft/roles/play.ts"
@@ -28,6 +29,7 @@ import { EntriesPage } from "./EntriesPage.ts"
 import { drawClusterId, identify } from "./Identify.ts"
 import * as Lifecycle from "./Lifecycle.ts"
 import { recoverState } from "./Recovery.ts"
+import { beginPledge, introduce, makeReplicaState } from "./ReplicaStart.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
@@ -37,10 +39,9 @@ export const version = "0.3.0"
 export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
   /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */
   readonly clock: Clock.Clock
-  readonly address: Address
-  /** The URL at which clients reach this node's HTTP interface, or null. */
-  readonly http: string | null
-  readonly incarnation: Incarnation
+  /** The identity as it was at the start. */
+  readonly identity: Identity
+  readonly savePledge: BackgroundTasks.BackgroundTasks["savePledge"]
   readonly transport: OpenTransport
   readonly committer: Committer.Committer
   readonly checkpointer: Checkpointer.Checkpointer
@@ -52,21 +53,22 @@ export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecy
 
 /** Builds and starts a node. It closes with the scope. */
 export const make = Effect.fnUntraced(function*(
-  settings: Settings
+  settings: Settings,
+  replica: ReplicaSettings | null = null
 ): Effect.fn.Return<RaftNode, StartError, Scope.Scope | Transport | LogStore | StateStore> {
   const transportPort = yield* Transport
   const clock = yield* Clock.Clock
   const random = yield* Random.Random
   const recovered = yield* (yield* LogStore).recover
-  const drawn = yield* identify(settings, recovered)
+  const drawn = yield* identify(settings, recovered, replica !== null)
   const lifecycle = yield* Lifecycle.make
   const { offer } = lifecycle
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
   const transport = yield* transportPort.open(drawn, admission.door(offer), timing)
-  const address = settings.advertise ?? transport.address
-  transport.introduce({ address, http: settings.http })
-  const { hardState, identity, found } = yield* settle(settings, recovered, drawn, address, transport)
+  const address = yield* introduce(settings, replica, transport)
+  const pledged = replica?.mayFound === true ? yield* beginPledge(drawn) : drawn
+  const { hardState, identity, found } = yield* settle(settings, recovered, pledged, address, transport)
   const { log, machine, memberships } = yield* recoverState(found, settings.limits.logWindowBytes)
 
   const tasks = yield* BackgroundTasks.make(offer)
@@ -84,6 +86,7 @@ export const make = Effect.fnUntraced(function*(
     address,
     http: settings.http,
     refused: identity.refused ?? null,
+    replica: replica === null ? undefined : makeReplicaState(replica, clock),
     ...timing,
     admission,
     version,
@@ -117,9 +120,9 @@ export const make = Effect.fnUntraced(function*(
     ...snapshots.loops,
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
-  const introduction = { address, http: settings.http, incarnation: identity.incarnation }
+  const own = { identity, savePledge: tasks.savePledge }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
-  return { ...lifecycle, ...introduction, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
+  return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })
 
 const spans = Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber)))

@@ -19,7 +19,7 @@ import {
 import type { AdminCommand, AdminResult, Envelope, Link, PeerMessage } from "../domain/PeerMessage.ts"
 import { readMessage } from "../formats/MessageReader.ts"
 import { encodeMessage, SharedEncoding } from "../formats/PeerCodec.ts"
-import type { PeerTraffic } from "./Transport.ts"
+import type { Meetings, PeerTraffic } from "./Transport.ts"
 
 /** The most bytes in transit from one node to another; beyond it, messages are dropped. */
 export const defaultBufferBytes = 16 * 1024 * 1024
@@ -128,6 +128,10 @@ export class MemoryNode {
   private lastCall = 0
   private readonly encoding = new SharedEncoding()
   private introduced: Introduction | null = null
+  /** The addresses at which members were met. */
+  private readonly located = new Map<NodeId, Address>()
+  /** Null while this node answers no meetings. */
+  answerMeeting: Parameters<Meetings["answer"]>[0] | null = null
 
   constructor(
     wires: MemoryWires,
@@ -200,6 +204,7 @@ export class MemoryNode {
 
   setMembership(membership: Membership): void {
     this.membership = membership
+    for (const id of this.located.keys()) if (findMember(membership, id) === undefined) this.located.delete(id)
   }
 
   setClusterId(clusterId: PeerIdentity["clusterId"]): void {
@@ -276,6 +281,17 @@ export class MemoryNode {
       : `the node at ${address} does not accept this node's key ${this.own.publicKey}`
   }
 
+  /** The node at `address`, if both trust each other; a string says why it cannot be met. */
+  approach(address: Address): MemoryNode | string {
+    const target = this.wires.at(address)
+    if (target === undefined || !this.hears(target)) return "no trusted node can be reached there"
+    return target.hears(this) ? target : "it does not accept this node's key"
+  }
+
+  locate(id: NodeId, address: Address): void {
+    this.located.set(id, address)
+  }
+
   private accepts(key: PublicKey): boolean {
     return this.options.accepts?.(key) ?? true
   }
@@ -301,8 +317,8 @@ export class MemoryNode {
   }
 
   private find(id: NodeId): MemoryNode | undefined {
-    const known = findMember(this.membership, id)
-    const node = (known === undefined ? undefined : this.wires.at(known.address)) ?? this.heardFrom.get(id)
+    const address = this.located.get(id) ?? findMember(this.membership, id)?.address
+    const node = (address === undefined ? undefined : this.wires.at(address)) ?? this.heardFrom.get(id)
     return node?.identity.nodeId === id && this.wires.attached(node) ? node : undefined
   }
 

@@ -11,7 +11,7 @@ import type { Address, Identity, PublicKey } from "../domain/Identity.ts"
 import type { PeerIdentity } from "../domain/PeerDirectory.ts"
 import type { AdminCommand, AdminResult, Envelope } from "../domain/PeerMessage.ts"
 import { MemoryNode, type MemoryTransportOptions, MemoryWires, type Packet } from "./MemoryNetwork.ts"
-import { type OpenTransport, Transport } from "./Transport.ts"
+import { type Met, type OpenTransport, Transport } from "./Transport.ts"
 
 export type { MemoryTransportOptions } from "./MemoryNetwork.ts"
 
@@ -52,9 +52,30 @@ const openNode = Effect.fnUntraced(function*(
     traffic: () => node.traffic(),
     features: () => ownFeatures,
     call: (address, command, remainingMs) => callNode(node, address, command, remainingMs),
-    identify: (address, publicKey) => identifyNode(node, address, publicKey)
+    identify: (address, publicKey) => identifyNode(node, address, publicKey),
+    meetings: {
+      resolve: (peer) => Effect.succeed([peer as Address]),
+      meet: (address, request, timeoutMs) => meetNode(node, address, request, timeoutMs),
+      answer: (handler) => void (node.answerMeeting = handler),
+      locate: (id, address) => node.locate(id, address)
+    }
   }
 })
+
+const meetNode = (node: MemoryNode, address: Address, request: string, timeoutMs: number): Effect.Effect<Met, string> =>
+  Effect.callback<Met, string>((resume) => {
+    const target = node.approach(address)
+    if (typeof target === "string") return resume(Effect.fail(target))
+    if (target.answerMeeting === null) return resume(Effect.fail("it was started without peers"))
+    const { publicKey } = target.own
+    target.answerMeeting(
+      node.own.publicKey,
+      request,
+      (reply) => resume(Effect.succeed({ publicKey, reply, ownAddress: node.own.address }))
+    )
+  }).pipe(
+    Effect.timeoutOrElse({ duration: Duration.millis(timeoutMs), orElse: () => Effect.fail("it did not answer") })
+  )
 
 const identifyNode = (
   node: MemoryNode,

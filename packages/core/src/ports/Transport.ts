@@ -40,6 +40,31 @@ export interface Timing {
   readonly heartbeat: number
 }
 
+/** The answer of a node that was met at an address. */
+export interface Met {
+  /** The key that the node has proved to own. */
+  readonly publicKey: PublicKey
+  readonly reply: string
+  /** This node's own address on the network over which it reached the other one; null if that is unknown. */
+  readonly ownAddress: Address | null
+}
+
+/**
+ * The operations with which replicas find each other. A meeting is one request and its reply, as text that the
+ * transport does not read. Any two nodes that trust each other's key or share a secret can meet, whatever cluster they
+ * belong to. A node can meet itself.
+ */
+export interface Meetings {
+  /** The addresses that a `host:port` stands for. Fails with the reason if it has none. */
+  readonly resolve: (peer: string) => Effect.Effect<ReadonlyArray<Address>, string>
+  /** Fails with the reason if the node does not answer within `timeoutMs`. */
+  readonly meet: (address: Address, request: string, timeoutMs: number) => Effect.Effect<Met, string>
+  /** Sets the function that answers requests. It may never call `reply`. */
+  readonly answer: (handler: (publicKey: PublicKey, request: string, reply: (text: string) => void) => void) => void
+  /** A member was met at this address. The next attempt to connect to it goes there. */
+  readonly locate: (id: NodeId, address: Address) => void
+}
+
 /** The transport once it listens. */
 export interface OpenTransport {
   /** The address of this node for its peers. It differs from the setting if the port was chosen at random. */
@@ -55,7 +80,10 @@ export interface OpenTransport {
    * connection.
    */
   readonly setMembership: (membership: Membership, committed?: Membership) => void
-  /** Sets the addresses that this node states to others; called once, before anything else. */
+  /**
+   * Sets the addresses that this node states to others. It is called once, before anything else. Only a replica that
+   * listens on all interfaces calls it later, whenever it has found its address.
+   */
   readonly introduce: (own: Introduction) => void
   /** The addresses that connected members state. */
   readonly introductions: () => ReadonlyMap<NodeId, Introduction>
@@ -86,12 +114,18 @@ export interface OpenTransport {
     publicKey: PublicKey,
     remainingMs: number
   ) => Effect.Effect<PeerIdentity, NoLeader | InvalidRequest | MembershipRejected>
+  /** Optional; without it, nodes cannot start with `peers`. */
+  readonly meetings?: Meetings | undefined
 }
 
 /** The port to the other nodes. `transportLaws` tests an implementation. */
 export class Transport extends Context.Service<Transport, {
   /** This node's own public key. */
   readonly publicKey: PublicKey
+  /** True if a secret introduces unknown keys. The transport then has `meetings`, and the node is a replica. */
+  readonly hasSecret?: boolean | undefined
+  /** The name of this machine, with which the default id of a replica begins. */
+  readonly hostName?: string | undefined
   /**
    * Listens and keeps connections until the scope closes.
    *

@@ -9,9 +9,10 @@ import { follow, type Update } from "./Follow.ts"
 import { inOwnScope } from "./Hold.ts"
 import { LiveCopy } from "./LiveCopy.ts"
 import { findEarlierValue } from "./LiveHistory.ts"
-import { now, pauseAfter, sleepUntil, type Store } from "./Store.ts"
+import { awaitReadyOver, type ReadyStore } from "./Ready.ts"
+import { now, pauseAfter, sleepUntil } from "./Store.ts"
 
-type LiveStore = Store & Pick<DistKv["Service"], "get">
+type LiveStore = ReadyStore & Pick<DistKv["Service"], "get">
 
 const utf8 = new TextDecoder("utf-8", { fatal: true })
 
@@ -35,13 +36,30 @@ const open = Effect.fnUntraced(function*<A, R>(
   schema: Schema.Codec<A, unknown, R, unknown>,
   options: LiveOptions = {}
 ): Effect.fn.Return<LiveCopy<A>, ReadError, R | Scope.Scope> {
-  yield* checkOptions(options, ["format", "staleAfter"])
-  const { format = "json", staleAfter = 3000 } = options
+  yield* checkOptions(options, ["format", "staleAfter", "awaitReady"])
+  const { awaitReady = false, format = "json", staleAfter = 3000 } = options
+  if (typeof awaitReady !== "boolean") return yield* refuse("awaitReady must be true or false")
   if (!Schema.isSchema(schema)) return yield* refuse("the second argument must be a Schema, such as Schema.String")
   if (format !== "json" && format !== "text") return yield* refuse('format must be "json" or "text"')
   const silence = yield* checkMillis(staleAfter, 100, 3_600_000, "staleAfter must be from 100 milliseconds to 1 hour")
+  const begin = start(kv, range, makeDecoder(schema, format), silence)
+  while (awaitReady) {
+    yield* awaitReadyOver(kv)
+    // The leader may be lost again before the first read.
+    const begun = yield* Effect.result(begin)
+    if (Result.isSuccess(begun)) return begun.success
+    yield* pauseAfter(kv, begun.failure)
+  }
+  return yield* begin
+})
+
+const start = Effect.fnUntraced(function*<A, R>(
+  kv: LiveStore,
+  range: WatchRange,
+  decode: (entry: Entry) => Effect.Effect<Result.Result<A, string>, never, R>,
+  silence: number
+): Effect.fn.Return<LiveCopy<A>, ReadError, R | Scope.Scope> {
   const progress = Math.floor(silence / 3)
-  const decode = makeDecoder(schema, format)
   const copy = new LiveCopy<A>()
   const ready = yield* Deferred.make<void, ReadError>()
   let heardAt = yield* now

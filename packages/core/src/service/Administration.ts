@@ -260,16 +260,17 @@ export const join = Effect.fnUntraced(function*(
     if (own !== undefined && members.some((member) => member.address === address)) return own
     return yield* new MembershipRejected({ reason: "this node already belongs to a cluster", final: true })
   }
+  const { introduction } = state
+  if (introduction === null) return yield* new NoLeader({ message: "this replica has not found its own address yet" })
   const deadline = state.parts.clock() + timeout
   const learner = checkFlag("learner", options?.learner)
   if (typeof learner !== "boolean") return yield* learner
   const result = yield* node.transport.call(address, {
     _tag: "Join",
     id: state.id,
-    incarnation: node.incarnation,
+    incarnation: state.parts.incarnation,
     publicKey: state.parts.publicKey,
-    address: node.address,
-    http: node.http,
+    ...introduction,
     learner
   }, Math.ceil(timeout))
   if (result._tag === "Failed" && (result.error._tag === "Shutdown" || result.error._tag === "StorageFailed")) {

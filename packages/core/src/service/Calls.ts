@@ -27,7 +27,7 @@ import { demandOf, type ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, missingFeature } from "../store/Commands.ts"
 import { type CallCounters } from "./NodeStatus.ts"
-import { explained } from "./NotJoined.ts"
+import { awaitsJoin, explained } from "./NotJoined.ts"
 import { Share } from "./Share.ts"
 import { ending, traceCall } from "./TracedCalls.ts"
 
@@ -219,6 +219,10 @@ export class Calls {
     // A refused node still serves stale reads.
     if (refusal !== null && !(stale && refusal._tag === "NoLeader")) return refusal
     const { admission, node, share } = this
+    // An empty replica has no state that was ever the cluster's.
+    if (stale && node.state.replica !== null && node.state.clusterId === null) {
+      return new NoLeader({ message: awaitsJoin(node.state) })
+    }
     const fits = admission.takesRead && share?.takesRead(admission, node.state.parts.limits) !== false
     return fits ? null : this.overloaded("reads")
   }

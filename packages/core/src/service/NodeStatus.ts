@@ -2,11 +2,12 @@
 import type { Effect } from "effect"
 import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
 import type { StoreMetrics } from "../DistKvStatus.ts"
-import type { Address } from "../domain/Identity.ts"
 import { findMember } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import { hasPlace } from "../replicas/Place.ts"
+import { readReplicaStatus } from "../replicas/Report.ts"
 
 const roleName = (node: NodeState): RoleName => {
   if (node.role === "Leader") return "leader"
@@ -24,7 +25,8 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
     applied: node.receiving.progress === null && backlog.isWithin(parts.electionTimeout, commit, applied, now),
     storage: !failed && !node.diskSpace.isFull,
     open: !closing,
-    member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id)
+    member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id),
+    ...(node.replica !== null && { voters: hasPlace(node, node.replica) })
   }
 }
 
@@ -57,7 +59,6 @@ export const memberStatuses = (
 
 export const readStatus = (
   node: NodeState,
-  address: Address,
   failed: boolean,
   closing: boolean,
   report = node.leadership?.report() ?? null
@@ -65,7 +66,7 @@ export const readStatus = (
   clusterId: node.clusterId,
   nodeId: node.id,
   publicKey: node.parts.publicKey,
-  address,
+  address: node.address,
   role: roleName(node),
   term: node.term,
   leader: node.leader,
@@ -76,7 +77,8 @@ export const readStatus = (
   members: memberStatuses(node, report),
   ready: readiness(node, failed, closing),
   refused: node.ownMembership.refused,
-  snapshot: node.receiving.progress
+  snapshot: node.receiving.progress,
+  ...(node.replica !== null && { replica: readReplicaStatus(node, node.replica) })
 })
 
 /** See `DirectCalls.nextChange`. */

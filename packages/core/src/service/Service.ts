@@ -79,8 +79,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
   const { state } = node
   const { valueBytes } = state.parts.limits
   const ifOpen = whileOpen(node)
-  const status = (report?: ClusterReport | null) =>
-    readStatus(state, node.address, node.refusal() !== null, node.isClosing(), report)
+  const status = (report?: ClusterReport | null) => readStatus(state, node.refusal() !== null, node.isClosing(), report)
   const entryCalls = { ...makeReads(node, calls), ...makeWrites(node, calls, valueBytes) }
   const renewals = makeLeaseQuestions(node, true)
   const leases = makeLeaseCalls(node, calls, renewals)

@@ -6,10 +6,11 @@ import { Schema } from "effect"
 import { crc32 } from "node:zlib"
 import { describeCause, newerFormat } from "../io/Failure.ts"
 
-export const identityFormat = 1
+/** Format 2 has a pledge. A file without one has format 1, which all versions read. */
+export const identityFormat = 2
 
 const Content = Schema.Struct({
-  format: Schema.Literal(identityFormat),
+  format: Schema.Literals([1, identityFormat]),
   ...IdentitySchema.fields,
   /** CRC-32 of the identity's own JSON, so that a flipped bit does not turn it into another node's. */
   checksum: Schema.Int
@@ -19,15 +20,18 @@ const Versioned = Schema.fromJsonString(Schema.Struct({ format: Schema.Int }))
 const decodeVersion = Schema.decodeUnknownSync(Versioned)
 const decode = Schema.decodeUnknownSync(Schema.fromJsonString(Schema.toCodecJson(Content)))
 
+const inOrder = Schema.decodeSync(IdentitySchema.fields.pledge.schema)
+
 /** The fields in a fixed order, for the checksum. */
-const plain = ({ clusterId, founding, incarnation, nodeId, raftPort, refused }: Identity): Identity => ({
+const plain = ({ clusterId, founding, incarnation, nodeId, pledge, raftPort, refused }: Identity): Identity => ({
   nodeId,
   incarnation,
   clusterId,
   founding,
   raftPort,
   // Absent if the node was never refused, as in files written before refusals existed.
-  ...(refused === undefined ? {} : { refused })
+  ...(refused === undefined ? {} : { refused }),
+  ...(pledge === undefined ? {} : { pledge: inOrder(pledge) })
 })
 
 const computeChecksum = (identity: Identity): number => crc32(JSON.stringify(plain(identity)))
@@ -61,6 +65,7 @@ export const readIdentity = async (path: string): Promise<Identity | null> => {
 
 /** Resolves when the identity is durable. */
 export const writeIdentity = (path: string, identity: Identity): Promise<void> => {
-  const content = { format: identityFormat, ...plain(identity), checksum: computeChecksum(identity) }
+  const format = identity.pledge === undefined ? 1 : identityFormat
+  const content = { format, ...plain(identity), checksum: computeChecksum(identity) }
   return replaceFile(path, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
 }

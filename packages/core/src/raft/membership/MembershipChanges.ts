@@ -3,12 +3,13 @@
  * own term is committed. Other requests wait, up to their deadlines.
  *
  * On its own account, the leader promotes members that joined once they are ready, binds the incarnation of a member
- * that an operator added, and records the addresses that members report.
+ * that an operator added, and records the addresses that members report. The leader of replicas also keeps their
+ * number of voters (`Upkeep.ts`).
  */
 import { DeadlineExceeded, MembershipRejected, NotFound, OutcomeUnknown } from "../../DistKvError.ts"
 import { ownFeatures } from "../../domain/Features.ts"
 import type { Incarnation, NodeId } from "../../domain/Identity.ts"
-import { findMember, type Membership } from "../../domain/Membership.ts"
+import { findMember, type Member, type Membership } from "../../domain/Membership.ts"
 import type { AdminCommand, AdminResult } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { Replication } from "../log/Replication.ts"
@@ -17,6 +18,7 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { admit, bind, type Change, demote, promote, relocate, remove } from "../rules/Reconfiguration.ts"
 import type { LeadershipTransfer } from "./LeadershipTransfer.ts"
 import { PromotionCheck } from "./PromotionCheck.ts"
+import { expectedVoters, Upkeep } from "./Upkeep.ts"
 
 /** The commands that change the membership. */
 export type ChangeCommand = Exclude<AdminCommand, { readonly _tag: "Transfer" | "Report" | "LeaseTimes" }>
@@ -25,6 +27,7 @@ type Request = Administer & { readonly command: ChangeCommand }
 
 export class MembershipChanges {
   readonly promotion: PromotionCheck
+  readonly upkeep: Upkeep
   private readonly node: NodeState
   private readonly replication: Replication
   private readonly propose: (membership: Membership) => LogIndex
@@ -42,6 +45,7 @@ export class MembershipChanges {
     this.replication = replication
     this.propose = propose
     this.promotion = new PromotionCheck(node, replication)
+    this.upkeep = new Upkeep(node, replication, this.promotion)
     this.wasChanging = node.memberships.isChanging
   }
 
@@ -149,13 +153,24 @@ export class MembershipChanges {
       this.promotions = this.promotions.filter((request) => !ready.includes(request))
       this.queue.push(...ready)
     }
+    this.upkeep.count()
     if (!mayBegin || this.node.memberships.isChanging) return
+    if (!this.keepVoters(joining) && !this.raiseFeatures()) this.relocateNext()
+  }
+
+  /** Keeps the expected number of voters. If there is none, every member that is joining becomes one. */
+  private keepVoters(joining: ReadonlyArray<Member>): boolean {
+    const expect = expectedVoters(this.node)
+    if (expect !== null) {
+      const change = this.upkeep.next(expect)
+      return change !== null && this.append(change, null)
+    }
     const liveness = { isLive: this.promotion.hasAnswered, force: false }
     for (const { id } of joining) {
       if (this.promotion.obstacle(id) !== null) continue
-      if (this.append(promote(this.node.membership, id, liveness), null)) return
+      if (this.append(promote(this.node.membership, id, liveness), null)) return true
     }
-    if (!this.raiseFeatures()) this.relocateNext()
+    return false
   }
 
   /** This node no longer leads. Requests that were not appended go to the next leader. */
@@ -231,7 +246,7 @@ export class MembershipChanges {
     const { id: self, membership, parts } = this.node
     const introductions = parts.transport.introductions()
     for (const { id } of membership.members) {
-      const own = id === self ? parts : introductions.get(id)
+      const own = id === self ? this.node.introduction ?? undefined : introductions.get(id)
       if (own === undefined) continue
       if (this.append(relocate(membership, id, { address: own.address, http: own.http }), null)) return
     }

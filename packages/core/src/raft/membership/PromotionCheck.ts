@@ -43,6 +43,12 @@ export class PromotionCheck {
   watch(learners: ReadonlySet<NodeId>): void {
     for (const id of this.catchUps.keys()) if (!learners.has(id)) this.catchUps.delete(id)
     for (const id of learners) this.advance(id)
+    for (const id of this.reports.keys()) if (!this.replication.progress.has(id)) this.reports.delete(id)
+  }
+
+  /** True if `id` is one of those learners, and can become a voter now. */
+  isReady(id: NodeId): boolean {
+    return this.catchUps.has(id) && this.obstacle(id) === null
   }
 
   /** Why this learner cannot become a voter yet; null if it can. */

@@ -221,14 +221,23 @@ export class Follower implements RoleBehaviour {
       { _tag: "AppendReply", term: node.term, matched: true, index: durable, hint: logStart, round: this.round },
       { ...claim, index: durable }
     )
-    if (node.now >= this.reportAt) this.reportLinks()
+    const { replica } = node
+    if (node.now >= this.reportAt || (replica?.isLeaving === true && replica.told?.term !== node.term)) {
+      this.reportLinks()
+    }
   }
 
   /** Reports which members this node can reach. A leader promotes only learners that every live voter reaches. */
   private reportLinks(): void {
     const { node } = this
     if (node.leader === null || node.leader === node.id || !node.hardStateIsDurable) return
-    const watches = this.watched.report() && ((node.parts.transport.features(node.leader) ?? 0) & feature.watches) !== 0
+    const features = node.parts.transport.features(node.leader) ?? 0
+    const watches = this.watched.report() && (features & feature.watches) !== 0
+    const { replica } = node
+    if (replica?.isLeaving === true && replica.told?.term !== node.term) {
+      replica.told = { term: node.term, at: node.now }
+    }
+    const leaving = replica?.isLeaving === true && (features & feature.upkeep) !== 0
     this.reportAt = node.now + node.parts.electionTimeout / 2
     node.send(node.leader, {
       _tag: "LinkReport",
@@ -238,7 +247,8 @@ export class Follower implements RoleBehaviour {
       // This is stricter than a leader's own limit: a new leader must not be close to giving up.
       full: node.diskSpace.isFull || node.applying.isBehind(1),
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
-      ...(watches ? { watches } : {})
+      ...(watches ? { watches } : {}),
+      ...(leaving ? { leaving } : {})
     })
   }
 

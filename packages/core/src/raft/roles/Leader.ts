@@ -105,6 +105,7 @@ export class Leader implements Leadership, RoleBehaviour {
         return this.replication.snapshots.take(message)
       case "ElectionDue":
       case "Welcomed":
+      case "Enter":
       case "Adopted":
         return
       default:
@@ -302,8 +303,15 @@ export class Leader implements Leadership, RoleBehaviour {
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.takeParked()
     this.health.offer()
+    if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
     if (!this.transfer.isUnderWay) this.log.cutHistory()
     this.digestCheck.tick()
+  }
+
+  /** The next leader takes this node's vote, if a learner stands by. */
+  private handOverBeforeClosing(): void {
+    const { node } = this
+    if (this.mayChange && !node.memberships.isChanging) this.transfer.handTo((id) => !this.changes.upkeep.isLeaving(id))
   }
 
   private readonly withholdsMs = (id: NodeId): number => this.changes.promotion.reports.get(id)?.withholdsMs ?? 0

@@ -56,6 +56,8 @@ export type NodeMessage =
   | { readonly _tag: "GoOn" }
   /** A member has admitted this node, and says who the members are. */
   | { readonly _tag: "Welcomed"; readonly members: ReadonlyArray<Member> }
+  /** This replica is a voter of a cluster that may have no leader. `founding` is the whole of a new cluster's log. */
+  | { readonly _tag: "Enter"; readonly clusterId: ClusterId; readonly founding: LogEntry | null }
   /** The cluster id that a leader sent is durable now. */
   | { readonly _tag: "Adopted"; readonly clusterId: ClusterId }
   /** The disk has reached its reserve, or has free space again. */

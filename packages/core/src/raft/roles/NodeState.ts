@@ -10,9 +10,11 @@ import { StorageFailed } from "../../DistKvError.ts"
 import type { Limits } from "../../DistKvSettings.ts"
 import { commandKind } from "../../domain/Command.ts"
 import { flawOfFeatures } from "../../domain/Features.ts"
+import { isWildcardAddress } from "../../domain/HostPort.ts"
 import type { Address, ClusterId, Incarnation, NodeId, PublicKey } from "../../domain/Identity.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { Membership } from "../../domain/Membership.ts"
+import type { Introduction } from "../../domain/PeerDirectory.ts"
 import type { PeerMessage } from "../../domain/PeerMessage.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
 import type { Role } from "../../domain/Role.ts"
@@ -28,6 +30,7 @@ import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
 import type { MembershipLog } from "../membership/MembershipLog.ts"
 import { OwnMembership, type OwnMembershipParts } from "../membership/OwnMembership.ts"
 import { PendingChanges } from "../membership/PendingChanges.ts"
+import type { ReplicaState } from "../membership/ReplicaState.ts"
 import { PendingReads } from "../reads/PendingReads.ts"
 import { SnapshotReceiving } from "../snapshots/SnapshotReceiving.ts"
 import type { SnapshotTasks } from "../snapshots/SnapshotTasks.ts"
@@ -51,9 +54,11 @@ export interface NodeParts extends OwnMembershipParts, TurnParts, ElectionTimeou
   readonly incarnation: Incarnation
   readonly publicKey: PublicKey
   readonly clusterId: ClusterId | null
-  /** The addresses at which others reach this node and its HTTP interface. */
+  /** The addresses at which others reach this node and its HTTP interface. A replica may only know where it listens. */
   readonly address: Address
   readonly http: string | null
+  /** Absent unless the node is a replica. */
+  readonly replica?: ReplicaState | undefined
   /** The most work that one turn may apply, in the units of `Work.ts`. */
   readonly turnWork: number
   /** Milliseconds. */
@@ -111,7 +116,10 @@ export class NodeState {
   readonly forwardFilter: ForwardFilter
   readonly counters: Counters = zeroCounters()
   readonly conditions = new Conditions()
+  readonly replica: ReplicaState | null
 
+  /** The addresses that this node states to others. Null until a replica on all interfaces has found its own. */
+  introduction: Introduction | null
   role: Role = "Follower"
   clusterId: ClusterId | null
   term: Term
@@ -138,6 +146,9 @@ export class NodeState {
     this.parts = parts
     this.listener = listener
     this.id = parts.id
+    this.replica = parts.replica ?? null
+    const isKnown = this.replica === null || !isWildcardAddress(parts.address)
+    this.introduction = isKnown ? { address: parts.address, http: parts.http } : null
     this.log = parts.log
     this.machine = parts.machine
     this.memberships = parts.memberships
@@ -159,6 +170,11 @@ export class NodeState {
   /** Milliseconds (monotonic) at the beginning of the current turn. */
   get now(): number {
     return this.turn.now
+  }
+
+  /** The address at which others reach this node, or else the one that it listens on. */
+  get address(): Address {
+    return this.introduction?.address ?? this.parts.address
   }
 
   /** True if no request with a deadline is pending. */

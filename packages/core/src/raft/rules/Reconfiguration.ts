@@ -3,8 +3,8 @@
  *
  * Invariant: memberships follow one another by at most one voter, at most one of them is uncommitted, and none is
  * appended before the leader has committed an entry of its own term; so any two that could both elect or commit share
- * a voter. From its first contact on, an id, an incarnation and a key name the same member for ever, also after its
- * removal. No change leaves fewer live voters than a quorum, unless it is forced, and none leaves no voter at all.
+ * a voter. From its first contact on, an id, an incarnation and a key name the same member, also after its removal,
+ * unless it was a learner and is forgotten. No change leaves fewer live voters than a quorum, unless it is forced, and none leaves no voter at all.
  */
 import type { Address, Incarnation, NodeId, PublicKey } from "../../domain/Identity.ts"
 import type { Member, Membership, Standing } from "../../domain/Membership.ts"
@@ -92,6 +92,16 @@ export const promote = (membership: Membership, id: NodeId, liveness: Liveness):
 /** Makes a voter a learner; one that joins stays a learner. */
 export const demote = (membership: Membership, id: NodeId, liveness: Liveness): Change =>
   stand(membership, id, "learner", liveness)
+
+/** Makes a voter a learner that may be promoted again. */
+export const standBy = (membership: Membership, id: NodeId, liveness: Liveness): Change =>
+  stand(membership, id, "joining", liveness)
+
+/** Drops a learner without a tombstone, so that it may join again. */
+export const forget = (membership: Membership, id: NodeId): Change =>
+  findMember(membership, id)?.standing === "voter"
+    ? refused(`${id} is a voter`)
+    : change(membership, membership.members.filter((member) => member.id !== id))
 
 /**
  * Removes a member for good: its id and key are remembered, and refused from then on. One that has never connected (its

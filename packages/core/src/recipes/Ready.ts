@@ -1,0 +1,71 @@
+/** Waiting until a node is ready. */
+import { type Duration, Effect, Result } from "effect"
+import { DistKv } from "../DistKv.ts"
+import { NoLeader, type ReadError } from "../DistKvError.ts"
+import type { Readiness, Status } from "../DistKvStatus.ts"
+import { refusalText } from "../domain/Identity.ts"
+import { checkMillis, checkOptions } from "./Arguments.ts"
+import { now, pauseAfter, type Store } from "./Store.ts"
+
+/** The options of `awaitReady`. */
+export interface ReadyOptions {
+  /** Fail with `NoLeader` after this time. Default: no limit. */
+  readonly timeout?: Duration.Input | undefined
+}
+
+export type ReadyStore = Store & Pick<DistKv["Service"], "status">
+
+const pollMs = 50
+/** A shorter wait is not logged, and a new reason is logged no more often. */
+const quietMs = 2000
+
+const lacks: Readonly<Record<keyof Readiness, string>> = {
+  open: "the node is closing",
+  member: "the node is not a member of a cluster",
+  leader: "the cluster has no leader",
+  applied: "the node is catching up",
+  storage: "the node's disk is full or has failed",
+  voters: "a voter has to be replaced first"
+}
+
+/** Null if the node is ready. */
+const describeLack = ({ ready, replica }: Status): string | null => {
+  const failed = Object.entries(lacks).find(([name]) => ready[name as keyof Readiness] === false)
+  if (failed === undefined) return null
+  return replica?.waiting == null ? failed[1] : `${failed[1]} (${replica.waiting})`
+}
+
+export const awaitReadyOver = Effect.fnUntraced(function*(
+  kv: ReadyStore,
+  options?: ReadyOptions
+): Effect.fn.Return<void, ReadError> {
+  yield* checkOptions(options, ["timeout"])
+  const limit = yield* checkMillis(options?.timeout ?? Infinity, 0, Infinity, "timeout must be a duration of 0 or more")
+  const began = yield* now
+  let said = { reason: "", at: began }
+  while (true) {
+    const status = yield* Effect.result(kv.status)
+    if (Result.isSuccess(status) && status.success.refused !== null) {
+      return yield* new NoLeader({ message: refusalText[status.success.refused] })
+    }
+    const reason = Result.isSuccess(status) ? describeLack(status.success) : status.failure.message
+    if (reason === null) return said.reason === "" ? undefined : yield* Effect.logInfo("the store is ready")
+    const at = yield* now
+    if (at - began >= limit) return yield* new NoLeader({ message: `the store was not ready in time: ${reason}` })
+    if (reason !== said.reason && at - said.at >= quietMs) {
+      said = { reason, at }
+      yield* Effect.logInfo(`waiting for the store: ${reason}`)
+    }
+    // A remote node may come back. A node of this process that has stopped does not.
+    yield* Result.isFailure(status)
+      ? pauseAfter(kv, status.failure)
+      : Effect.raceFirst(Effect.sleep(pollMs), Effect.andThen(kv.stopped, Effect.never))
+  }
+})
+
+/**
+ * Waits until the node is ready, and logs what it waits for. Call it before a service's first call: a replica that
+ * exits because there is no leader yet takes its vote with it. Fails if the node has stopped, or its cluster refuses it.
+ */
+export const awaitReady = (options?: ReadyOptions): Effect.Effect<void, ReadError, DistKv> =>
+  DistKv.use((kv) => awaitReadyOver(kv, options))

@@ -1,0 +1,30 @@
+/** What a node's state says about the node itself, for its meetings and its report. */
+import { ownFeatures } from "../domain/Features.ts"
+import type { ClusterId, NodeId } from "../domain/Identity.ts"
+import { foundedClusterId } from "../domain/Membership.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+import type { Presence } from "./Meeting.ts"
+
+/** True if this node leads, or has heard from a leader within an election timeout. */
+export const hasLeader = ({ election, leader, parts, role }: NodeState): boolean =>
+  role === "Leader" || (leader !== null && parts.clock() - election.leaderContactAt < parts.electionTimeout)
+
+/** The node's cluster. A node that has the first entry belongs to it, even before the id is durable. */
+export const readClusterId = ({ clusterId, log, membership }: NodeState): ClusterId | null =>
+  clusterId ?? (log.last > 0 ? foundedClusterId(membership) : null)
+
+/** The members that this node is connected to, including itself. */
+export const listConnected = ({ id, parts }: NodeState): ReadonlySet<NodeId> =>
+  new Set([id, ...parts.transport.links().filter((link) => link.connected).map((link) => link.id)])
+
+export const readPresence = (node: NodeState): Presence => ({
+  id: node.id,
+  incarnation: node.parts.incarnation,
+  run: node.session.run,
+  address: node.introduction?.address ?? null,
+  http: node.parts.http,
+  features: ownFeatures,
+  clusterId: readClusterId(node),
+  hasLeader: node.ownMembership.refused === null && hasLeader(node),
+  expect: node.replica?.mayFound === true ? node.replica.expect : null
+})

@@ -1,0 +1,179 @@
+/**
+ * The fiber that finds a replica's cluster. It meets the discovered addresses again and again, and then founds a
+ * cluster, joins one, or tells the transport where the members are now. Raft's state changes only by its messages.
+ */
+import { Duration, Effect, Latch, Option, type Scope } from "effect"
+import type { ReplicaStatus } from "../DistKvStatus.ts"
+import { isWildcardAddress } from "../domain/HostPort.ts"
+import type { Address, ClusterId, PublicKey } from "../domain/Identity.ts"
+import { findMember } from "../domain/Membership.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import { Discovery } from "../ports/Discovery.ts"
+import type { Meetings } from "../ports/Transport.ts"
+import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import { Answering } from "./Answering.ts"
+import { Founding } from "./Founding.ts"
+import { Joining } from "./Joining.ts"
+import { leave } from "./Leaving.ts"
+import { type Presence, replyText, requestText } from "./Meeting.ts"
+import { chooseOwnAddress } from "./OwnAddress.ts"
+import { hasPlace } from "./Place.ts"
+import { hasLeader, listConnected, readClusterId } from "./Presence.ts"
+import { describeLack, readReplicaStatus } from "./Report.ts"
+import { makeReportLog } from "./ReportLog.ts"
+import { type Answer, Survey } from "./Survey.ts"
+
+/** How long results last, in election timeouts. */
+const lasts = {
+  /** While this replica lacks a cluster, a leader or a voter. */
+  searching: 1,
+  settled: 5,
+  /** The answer of this replica itself, or of a member that it is connected to. */
+  known: 60,
+  /** An empty replica founds nothing for this long after it has met a member, even if discovery drops its address. */
+  member: 10,
+  /** A member of another cluster that has come to this replica. It comes again after `settled`. */
+  visitor: 15
+}
+
+class Replica {
+  private readonly node: RaftNode
+  private readonly replica: ReplicaState
+  private readonly meetings: Meetings
+  private readonly answering: Answering
+  private readonly wake = Latch.makeUnsafe(false)
+  private readonly visitors = new Map<ClusterId, { readonly address: string; readonly until: number }>()
+
+  constructor(node: RaftNode, replica: ReplicaState, meetings: Meetings) {
+    this.node = node
+    this.replica = replica
+    this.meetings = meetings
+    this.answering = new Answering(node)
+  }
+
+  readonly start = Effect.fnUntraced(
+    { self: this },
+    function*(this: Replica): Effect.fn.Return<void, never, Scope.Scope> {
+      const { answering, meetings, node, replica, wake } = this
+      const { state } = node
+      const survey: Survey = yield* Survey.make({
+        node: state,
+        meetings,
+        discovery: Option.getOrUndefined(yield* Effect.serviceOption(Discovery)),
+        changed: (answer) => {
+          if (answer !== null) this.meet(survey, answer.publicKey, answer.from, answer.address, true)
+          wake.openUnsafe()
+        }
+      })
+      meetings.answer((publicKey, text, reply) => {
+        const request = requestText.decode(text)
+        if (request === null || node.refusal() !== null) return
+        this.meet(survey, publicKey, request.from, request.from.address, false)
+        answering.answer(publicKey, request, (answer) => reply(replyText.encode(answer)))
+      })
+      const steps = { founding: new Founding(state, survey, answering), joining: new Joining(node, survey) }
+      const log = makeReportLog(state)
+      const round = Effect.gen({ self: this }, function*() {
+        wake.closeUnsafe()
+        yield* this.refresh(survey)
+        this.findOwnAddress(survey)
+        const waiting = yield* this.step(survey, steps)
+        replica.report = { waiting, missing: survey.missing(false), otherClusters: this.listOtherClusters(survey) }
+        hasPlace(state, replica)
+        yield* log(readReplicaStatus(state, replica))
+        const pause = state.parts.electionTimeout / (replica.hasPlace && waiting === null ? 1 : 4)
+        yield* Effect.timeoutOption(wake.await, Duration.millis(pause))
+      })
+      yield* Effect.forkScoped(Effect.raceFirst(Effect.forever(round), Effect.exit(node.stopped)))
+      yield* Effect.addFinalizer(() =>
+        Effect.andThen(leave(node, replica), () => log(readReplicaStatus(state, replica)))
+      )
+    }
+  )
+
+  /** Notes a replica that this one has asked, or that has come to it. */
+  private meet(survey: Survey, key: PublicKey, from: Presence, address: Address | null, wasAsked: boolean): void {
+    const { state } = this.node
+    const { clock, electionTimeout } = state.parts
+    if (address === null || from.id === state.id) return
+    const own = readClusterId(state)
+    if (findMember(state.membership, from.id)?.publicKey === key) this.meetings.locate(from.id, address)
+    if (from.clusterId === null) return
+    if (own !== null && own !== from.clusterId) {
+      if (!wasAsked) this.visitors.set(from.clusterId, { address, until: clock() + lasts.visitor * electionTimeout })
+    } else if (own === null || (!wasAsked && !hasLeader(state))) {
+      survey.include(address, lasts.member * electionTimeout)
+      this.wake.openUnsafe()
+    }
+  }
+
+  private refresh(survey: Survey): Effect.Effect<void> {
+    const { state } = this.node
+    const { electionTimeout, publicKey } = state.parts
+    const connected = listConnected(state)
+    const isLed = hasLeader(state)
+    // The peers may all be gone, while the members still run.
+    for (const { address, id } of isLed ? [] : state.membership.members) {
+      if (id !== state.id && connected.has(id)) survey.include(address, lasts.searching * electionTimeout)
+    }
+    const isWhole = isLed &&
+      state.membership.members.every(({ id, standing }) => standing !== "voter" || connected.has(id))
+    const usual = electionTimeout * (isWhole ? lasts.settled : lasts.searching)
+    const isKnown = (answer: Answer) =>
+      answer.publicKey === publicKey || (isLed && answer.from.id !== state.id && connected.has(answer.from.id))
+    return survey.refresh(usual, (answer) => answer !== null && isKnown(answer) ? lasts.known * electionTimeout : usual)
+  }
+
+  private findOwnAddress(survey: Survey): void {
+    const { state, transport } = this.node
+    const { address: listening, http, publicKey } = state.parts
+    if (!isWildcardAddress(listening)) return
+    const address = chooseOwnAddress(survey.answers, publicKey, state.introduction?.address ?? null)
+    if (address === null || address === state.address) return
+    state.introduction = { address, http }
+    transport.introduce(state.introduction)
+  }
+
+  /** Founds or joins a cluster if that is needed and possible. Returns what this replica waits for. */
+  private step(
+    survey: Survey,
+    { founding, joining }: { readonly founding: Founding; readonly joining: Joining }
+  ): Effect.Effect<string | null> {
+    const { replica } = this
+    const { state } = this.node
+    const own = readClusterId(state)
+    const [member, ...more] = survey.answers.filter(({ from }) =>
+      from.id !== state.id && from.clusterId !== null && (own === null || (from.clusterId === own && from.hasLeader))
+    )
+    if (own !== null) {
+      const isLost = member !== undefined && !hasLeader(state) && state.ownMembership.refused === null
+      return isLost && !replica.isLeaving
+        ? joining.step([member, ...more])
+        : Effect.succeed(describeLack(state, replica))
+    }
+    if (replica.peers.length === 0) return Effect.succeed("this node has neither peers nor an address to join")
+    if (member !== undefined) return joining.step([member, ...more])
+    if (replica.mayFound && replica.expect !== null) return founding.step(replica.expect)
+    const missing = survey.missing(false).map(({ address, reason }) => `; ${address}: ${reason}`).join("")
+    return Effect.succeed(`no member of a cluster has answered at ${replica.peers.join(", ")}${missing}`)
+  }
+
+  private listOtherClusters(survey: Survey): ReplicaStatus["otherClusters"] {
+    const { state } = this.node
+    const own = readClusterId(state)
+    for (const [id, { until }] of this.visitors) if (until <= state.parts.clock()) this.visitors.delete(id)
+    const others = new Map([...this.visitors].map(([id, { address }]) => [id, address]))
+    for (const { address, from: { clusterId } } of own === null ? [] : survey.answers) {
+      if (clusterId !== null && clusterId !== own) others.set(clusterId, address)
+    }
+    return [...others].map(([clusterId, address]) => ({ clusterId, address }))
+  }
+}
+
+/** Runs the replica until the scope closes. It then gives up its vote, before its node closes. */
+export const start = (node: RaftNode, replica: ReplicaState): Effect.Effect<void, never, Scope.Scope> => {
+  const { meetings } = node.transport
+  return meetings === undefined
+    ? Effect.die("a replica was started on a transport without meetings")
+    : new Replica(node, replica, meetings).start().pipe(Effect.annotateLogs("node", node.state.id))
+}

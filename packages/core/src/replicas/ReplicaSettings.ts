@@ -1,0 +1,46 @@
+/** Decides from a node's settings and its transport if it is a replica, and with which settings. */
+import { Duration, Result } from "effect"
+import { replicaSettings, type SettingsInput, type Start, startSettings } from "../DistKvSettings.ts"
+import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
+import * as Setting from "../Setting.ts"
+
+const defaultExpect = 3
+const defaultForgetAfterMs = 600_000
+/** In election timeouts. */
+const defaultReplaceAfter = 10
+/** In election timeouts. A leader needs this long to tell a silent member from a late one. */
+const shortestSilence = 2
+
+/** `start` as `Settings` has it. A replica awaits its cluster, which it finds by itself. */
+export const plainStart = (start: SettingsInput["start"]): SettingsInput["start"] & (Start | undefined) =>
+  (typeof start === "object" && start !== null && "peers" in start ? "await" : start) as Start | undefined
+
+/** Checks the settings of a replica. Null if the node is none. Fails with the first flaw. */
+export const resolveReplica = (
+  input: SettingsInput,
+  electionTimeout: Duration.Duration,
+  hasSecret: boolean
+): Result.Result<ReplicaSettings | null, string> =>
+  Result.gen(function*() {
+    const start = typeof input.start === "object" && input.start !== null ? input.start : { join: [] }
+    if ("peers" in start && "join" in start) return yield* Result.fail("start must have peers or join, not both")
+    const given = "peers" in start ? { ...start, peers: start.peers ?? [] } : { expect: start.expect }
+    const { expect, peers } = yield* Setting.resolve(startSettings, given, "start.")
+    const times = yield* Setting.resolve(replicaSettings, input)
+    const timeoutMs = Duration.toMillis(electionTimeout)
+    for (const [name, time] of Object.entries(times)) {
+      if (time !== null && Duration.toMillis(time) < shortestSilence * timeoutMs) {
+        return yield* Result.fail(`${name} must be at least two election timeouts, ${shortestSilence * timeoutMs}ms`)
+      }
+    }
+    if (peers === null && !hasSecret) {
+      return expect === null ? null : yield* Result.fail("expect needs peers, or join and a secret for the transport")
+    }
+    return {
+      peers: "peers" in start ? start.peers : start.join,
+      mayFound: peers !== null,
+      expect: expect ?? (peers === null ? null : defaultExpect),
+      replaceAfterMs: Duration.toMillis(times.replaceAfter ?? defaultReplaceAfter * timeoutMs),
+      forgetAfterMs: Duration.toMillis(times.forgetAfter ?? defaultForgetAfterMs)
+    }
+  })

@@ -1,0 +1,52 @@
+/** The texts and the status with which a replica says what it waits for. */
+import type { ReplicaStatus } from "../DistKvStatus.ts"
+import { refusalText } from "../domain/Identity.ts"
+import { hasFeature, type MemberChange } from "../domain/Membership.ts"
+import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+import { isQuorum } from "../raft/rules/Quorum.ts"
+import { hasLeader, listConnected } from "./Presence.ts"
+
+export const quorumRemedy = "Start most of its voters with their disks. If those disks are lost, stop the member " +
+  "with the newest data, run distkv recover --force-new-cluster on it or restore a backup, and start it again with " +
+  "all other replicas empty"
+
+/** What a member or its cluster lacks; null if they lack nothing. */
+export const describeLack = (node: NodeState, replica: ReplicaState): string | null => {
+  const { membership, ownMembership: { refused } } = node
+  if (refused !== null) return refusalText[refused]
+  const connected = listConnected(node)
+  const voters = membership.members.filter(({ standing }) => standing === "voter")
+  const away = voters.filter(({ id }) => !connected.has(id)).map(({ id }) => id).join(", ")
+  if (!hasLeader(node)) {
+    return voters.length === 0 || isQuorum(membership, (id) => connected.has(id))
+      ? "the cluster is electing a leader"
+      : `the cluster has no quorum, because its voters ${away} cannot be reached. ${quorumRemedy}`
+  }
+  if (replica.expect !== null && !hasFeature(membership, "upkeep")) {
+    return "the cluster keeps its voters by itself only once all members run this version"
+  }
+  const expect = membership.upkeep?.expect
+  if (expect === undefined) return null
+  const hasSpare = membership.members.some(({ id, standing }) => standing === "joining" && connected.has(id))
+  const next = hasSpare ? "a learner is about to take over" : "start another replica"
+  if (away !== "") return `no contact with ${away}, of ${voters.length} voters: ${next}`
+  return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters: ${next}` : null
+}
+
+const verbs = { promoted: "is now a voter", demoted: "is now a learner", forgotten: "is no longer a member" } as const
+
+export const describeChange = ({ action, member, reason }: MemberChange): string =>
+  `${member} ${verbs[action]}: ${reason}`
+
+export const describeOtherCluster = ({ address, clusterId }: ReplicaStatus["otherClusters"][number]): string =>
+  `the node at ${address} belongs to another cluster, ${clusterId}. Clusters never merge: decide which data to keep, ` +
+  "and empty the directories of the other cluster's replicas, or give them other peers"
+
+export const readReplicaStatus = (node: NodeState, replica: ReplicaState): ReplicaStatus => {
+  const { changeCount = 0, changes = [], expect = replica.expect } = node.memberships.lastCommitted.upkeep ?? {}
+  const { report } = replica
+  // A member's own state is newer than the report.
+  const waiting = hasLeader(node) ? describeLack(node, replica) : report.waiting
+  return { ...report, expect, waiting, changes, changeCount }
+}

@@ -3,28 +3,33 @@ import { defaultSettings, type HostPort, InvalidRequest, type Rights, type Timin
 import {
   defaultDataDir,
   flawOfTiming,
+  isLoopback,
+  isWildcard,
   maxTimerMs,
   nodeSettings,
   parseHostPort,
   readSettings,
   Setting,
-  SettingText
+  SettingText,
+  startSettings
 } from "@distkv/core/internal"
-import { type Config, Effect, Schema } from "effect"
+import { type Config, Effect, Redacted, Schema } from "effect"
 import type { Duplex } from "node:stream"
 import type { NewKeyType } from "./keys/OwnKey.ts"
+import type { SecretOptions } from "./secrets/Secrets.ts"
 
 /** Which keys a node accepts: only those in its `authorized.keys` (`file`), or also those of cluster members. */
 export type Trust = "file" | "members"
 
 /** Settings that `distkv start` has too, as flags and as environment variables. */
 export const sshSettings = {
-  /** Which keys are accepted. Default: `file`. */
+  /** Which keys are accepted. Default: `file`. With a secret it is always `members`. */
   trust: Setting.define({
     value: Schema.Literals(["file", "members"]),
     default: "file",
     text: SettingText.oneOf("file", "members"),
-    flag: "Which keys to accept: only those in authorized.keys, or also those of cluster members (default: file)"
+    flag: "Which keys to accept: only those in authorized.keys, or also those of cluster members (default: file; " +
+      "with a secret always members)"
   }),
   /** The maximum number of SSH connections of keys in `authorized.clients`. Default: 256. */
   maxClients: Setting.count(256, {
@@ -72,10 +77,10 @@ const codeSettings = {
 const settingsTable = { ...sshSettings, ...codeSettings }
 
 /** The options of `SshTransport.layer`. */
-export interface SshTransportOptions extends Setting.Inputs<typeof settingsTable> {
+export interface SshTransportOptions extends Setting.Inputs<typeof settingsTable>, SecretOptions {
   /** The data directory, which holds the node's keys. They are created at the first start. */
   readonly dataDir: string
-  /** The interface to listen on. Default: `127.0.0.1`. A wildcard address requires `advertise`. */
+  /** The interface to listen on. Default: `127.0.0.1`. A wildcard address requires `advertise` or a secret. */
   readonly host?: string | undefined
   /** The port to listen on. Default: 0, which chooses a free port at the first start and keeps it. */
   readonly port?: number | undefined
@@ -92,16 +97,30 @@ export interface SshTransportOptions extends Setting.Inputs<typeof settingsTable
   readonly onTunnel?: ((socket: Duplex, client: Rights & { readonly id: string }) => void) | undefined
 }
 
+/** The port of `distkv start`. Replicas use the same one, because a name gives only their hosts. */
+export const defaultPort = 12000
+
+/** The interface on which a replica with a secret listens by default: all, unless its peers are on this machine. */
+export const chooseHost = (peers: ReadonlyArray<string>): string => {
+  const hosts = peers.map((peer) => parseHostPort(peer)?.host ?? "localhost")
+  if (hosts.every(isLoopback)) return "127.0.0.1"
+  return hosts.some((host) => host.includes(":")) ? "::" : "0.0.0.0"
+}
+
 /** The options that are configured, under the names that `distkv start` uses. */
 export const optionsConfig: Effect.Effect<SshTransportOptions, Config.ConfigError> = Effect.gen(function*() {
   const { advertise } = nodeSettings
-  const { dataDir = defaultDataDir, raft, ...options } = yield* readSettings({
+  const { dataDir = defaultDataDir, peers, raft, secret, ...options } = yield* readSettings({
     ...sshSettings,
+    peers: startSettings.peers,
+    secret: { text: SettingText.text },
+    secretFile: { text: SettingText.file },
     advertise,
     dataDir: { text: SettingText.directory },
     raft: { text: SettingText.hostPort }
   })
-  return { ...options, ...raft, dataDir }
+  const listen = raft ?? (peers === undefined ? {} : { host: chooseHost(peers), port: defaultPort })
+  return { ...options, ...listen, dataDir, ...(secret !== undefined && { secret: Redacted.make(secret) }) }
 })
 
 /** The options with their defaults. */
@@ -113,14 +132,12 @@ export interface SshSettings extends Setting.InMilliseconds<Setting.Values<typeo
   readonly onTunnel: SshTransportOptions["onTunnel"]
 }
 
-const isWildcard = (host: string): boolean => ["", "*", "0.0.0.0", "::", "0:0:0:0:0:0:0:0"].includes(host)
-
 /** The first problem that the checks of single settings do not find. */
-const findFlaw = (settings: SshSettings): string | undefined => {
+const findFlaw = (settings: SshSettings, hasSecret: boolean): string | undefined => {
   const { advertise, dataDir, electionTimeoutMs: electionTimeout, heartbeatMs: heartbeat, host, port } = settings
   if (dataDir === "") return "the path of the data directory is empty"
   if (!Number.isSafeInteger(port) || port < 0 || port > 65_535) return `port must be from 0 to 65535, not ${port}`
-  if (isWildcard(host) && advertise === null) {
+  if (isWildcard(host) && advertise === null && !hasSecret) {
     return `to listen on all interfaces (${host}), set advertise to the address that other nodes connect to`
   }
   if (advertise !== null && isWildcard(advertise.host)) {
@@ -141,15 +158,17 @@ export const resolveSettings = Effect.fnUntraced(function*(
     )
   }
   const values = yield* Effect.mapError(Effect.fromResult(Setting.resolve(settingsTable, options)), invalid)
+  const hasSecret = options.secret !== undefined || options.secretFile !== undefined
   const settings: SshSettings = {
     ...Setting.inMilliseconds(values),
+    ...(hasSecret && { trust: "members" }),
     dataDir: options.dataDir,
     host: options.host ?? "127.0.0.1",
     port: options.port ?? 0,
     advertise,
     onTunnel: options.onTunnel
   }
-  const flaw = findFlaw(settings)
+  const flaw = findFlaw(settings, hasSecret)
   return flaw === undefined ? settings : yield* invalid(flaw)
 })
 

@@ -15,13 +15,17 @@ import {
 import { formatHostPort, maxTimerMs } from "@distkv/core/internal"
 import { type Config, Context, Effect, Layer, Queue, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
-import { Acceptor } from "./accepting/Acceptor.ts"
+import { hostname } from "node:os"
+import { Acceptor, type AcceptorEvents } from "./accepting/Acceptor.ts"
 import { ClientGateway } from "./clients/ClientGateway.ts"
 import { prepare } from "./keys/Keys.ts"
 import { TrustedKeys } from "./keys/TrustedKeys.ts"
 import { identify } from "./links/Identify.ts"
 import { Links } from "./links/Links.ts"
-import { ask, type Dialling, parseTarget, reach } from "./links/Outgoing.ts"
+import { ask, credentialsFor, type Dialling, parseTarget, reach } from "./links/Outgoing.ts"
+import { SshMeetings } from "./meetings/SshMeetings.ts"
+import { Introduction } from "./secrets/Introduction.ts"
+import { deriveMac, readSecrets } from "./secrets/Secrets.ts"
 import { type Log, SshCounters } from "./SshLog.ts"
 import { computeTickMs, optionsConfig, resolveSettings, type SshTransportOptions, withTiming } from "./SshSettings.ts"
 import { encryption } from "./wire/Encryption.ts"
@@ -69,7 +73,8 @@ export class SshTransport extends Context.Service<SshTransport, {
 
   /**
    * The same layer, with options from Effect's `Config` under the names that `distkv start` uses: `DISTKV_DATA_DIR`
-   * (default `./raft`), `DISTKV_RAFT`, `DISTKV_ADVERTISE` and `DISTKV_TRUST`.
+   * (default `./raft`), `DISTKV_RAFT`, `DISTKV_ADVERTISE`, `DISTKV_TRUST`, and `DISTKV_SECRET` or
+   * `DISTKV_SECRET_FILE`.
    */
   static readonly config: Layer.Layer<Transport | SshTransport, StartError | Config.ConfigError> = Layer.effectContext(
     Effect.flatMap(optionsConfig, (options) => make(options))
@@ -82,7 +87,9 @@ const make = Effect.fnUntraced(function*(
   const settings = yield* resolveSettings(options)
   const run = Effect.runForkWith(yield* Effect.context())
   const log: Log = (level, message) => void run(writers[level](message))
+  const macs = yield* Effect.forEach(yield* readSecrets(options), deriveMac)
   const { created, key } = yield* prepare(settings.dataDir, options)
+  const introduction = macs.length === 0 ? undefined : new Introduction(macs, key.publicKey)
   const trusted = new TrustedKeys(settings.dataDir, log)
   trusted.refresh(true)
   if (trusted.unreadable !== null) {
@@ -90,7 +97,7 @@ const make = Effect.fnUntraced(function*(
       message: `${trusted.unreadable} cannot be read, so no other node could be trusted`
     })
   }
-  if (created) {
+  if (created && introduction === undefined) {
     log(
       "info",
       `created the key ${key.file}. For other nodes to trust this one, add this line to their authorized.keys: ` +
@@ -99,7 +106,7 @@ const make = Effect.fnUntraced(function*(
   }
   const counters = new SshCounters()
   const clients = new ClientGateway(settings, trusted, counters, log)
-  const parts: Parts = { settings, key, trusted, clients, counters, log, open: new Set() }
+  const parts: Parts = { settings, key, trusted, introduction, clients, counters, log, open: new Set() }
   const keyChanges = yield* Queue.sliding<true>(1)
   yield* every(settings.keyPollIntervalMs, () => {
     if (readKeys(parts, false)) Queue.offerUnsafe(keyChanges, true)
@@ -107,6 +114,8 @@ const make = Effect.fnUntraced(function*(
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(Queue.take(keyChanges), closeUntrusted(parts))))
   const transport = Transport.of({
     publicKey: key.publicKey,
+    hasSecret: introduction !== undefined,
+    hostName: hostname(),
     open: (identity, receive, timing) => {
       const { difference, settings: timed } = withTiming(settings, options, timing)
       if (difference !== null) log("warn", difference)
@@ -178,25 +187,13 @@ const openTransport = Effect.fnUntraced(function*(
     counters,
     log
   )
-  const acceptor = new Acceptor(
-    { ...settings, privateKey: key.privateKey },
-    {
-      isMember: (source) => links.addresses.has(source),
-      find: (blob) => {
-        trusted.refresh()
-        return trusted.find(blob)
-      },
-      clients: parts.clients,
-      connection: links.events,
-      connected: (connection) => links.adopt(connection)
-    },
-    counters,
-    log
-  )
+  let meetings: SshMeetings | undefined
+  const acceptor = makeAcceptor(parts, links, (channel, { publicKey }) => meetings?.serve(channel, publicKey))
   const entry = { links, acceptor }
   yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => parts.open.delete(entry)), close(entry)))
   const ports = settings.port === 0 && identity.raftPort !== null ? [identity.raftPort, 0] : [settings.port]
   const port = yield* acceptor.listen(ports)
+  if (parts.introduction !== undefined) meetings = new SshMeetings(parts, links, { host: acceptor.host, port })
   parts.open.add(entry)
   log("info", `listening for peers on port ${port}, SSH in ${encryption === "native" ? "native code" : encryption}`)
   yield* every(computeTickMs(settings), () => links.tick())
@@ -214,18 +211,30 @@ const openTransport = Effect.fnUntraced(function*(
     features: (id) => links.features(id),
     call: (address, command, remainingMs) => ask(parts, links, address, command, remainingMs),
     identify: (address, publicKey, remainingMs) =>
-      Effect.flatMap(parseTarget(address), (target) =>
-        identify({
-          address,
-          target,
-          publicKey,
-          remainingMs,
-          privateKey: key.privateKey,
-          ownLine: key.line,
-          events: links.events
-        }))
+      Effect.flatMap(
+        parseTarget(address),
+        (target) =>
+          identify({ address, target, publicKey, remainingMs, ...credentialsFor(parts), events: links.events })
+      ),
+    meetings
   }
 })
+
+const makeAcceptor = (parts: Parts, links: Links, meeting: AcceptorEvents["meeting"]): Acceptor => {
+  const { clients, counters, introduction, key, log, settings, trusted } = parts
+  const events: AcceptorEvents = {
+    isMember: (source) => links.addresses.has(source),
+    find: (blob) => {
+      trusted.refresh()
+      return trusted.find(blob)
+    },
+    clients,
+    connection: links.events,
+    connected: (connection) => links.adopt(connection),
+    ...(introduction !== undefined && { introduction, meeting })
+  }
+  return new Acceptor({ ...settings, privateKey: key.privateKey }, events, counters, log)
+}
 
 /** Closes all connections, waits briefly for them to end, and destroys the remaining sockets. */
 const close = Effect.fnUntraced(function*(

@@ -1,2 +1,3 @@
 /** `@distkv/transport-ssh/internal`: for the command line, and closed to users. It does not load SSH. */
-export { sshSettings } from "./SshSettings.ts"
+export { readSecrets } from "./secrets/Secrets.ts"
+export { chooseHost, defaultPort, sshSettings } from "./SshSettings.ts"

@@ -11,11 +11,22 @@ import { isClientKey } from "../clients/AuthorizedClients.ts"
 import type { Carrier } from "../clients/Carrier.ts"
 import type { ClientGateway } from "../clients/ClientGateway.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
+import { Refusals } from "../links/Refusals.ts"
+import type { Introduction } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
 import { filterBeforeLogin, filterMessages, isAllowedFromClient, kexInit } from "../wire/MessageFilter.ts"
 import { useFastCipher } from "../wire/PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
-import { algorithms, bulkLane, controlSubsystem, type LaneName, raftLane, sshIdent, sshUser } from "../wire/SshWire.ts"
+import {
+  algorithms,
+  bulkLane,
+  controlSubsystem,
+  type LaneName,
+  meetingSubsystem,
+  raftLane,
+  sshIdent,
+  sshUser
+} from "../wire/SshWire.ts"
 import { authenticate } from "./Authentication.ts"
 import { LoginLimiter, type LoginLimiterEvents, type LoginLimits, sourceAddress } from "./LoginLimiter.ts"
 
@@ -34,6 +45,9 @@ export interface AcceptorEvents {
   /** Events of authenticated connections. */
   readonly connection: ConnectionEvents
   readonly connected: (connection: PeerConnection) => void
+  /** Both are absent if this node has no secret. */
+  readonly introduction?: Introduction | undefined
+  readonly meeting?: ((channel: Duplex, key: AuthorizedKey) => void) | undefined
 }
 
 /** Maximum number of sessions per connection; the control lane needs one. */
@@ -44,6 +58,7 @@ export class Acceptor {
   private readonly events: AcceptorEvents
   private readonly counters: SshCounters
   private readonly log: Log
+  private readonly refusals: Refusals
   private readonly limiter: LoginLimiter
   private readonly ssh: ssh2.Server
   private readonly server: NetServer
@@ -55,6 +70,7 @@ export class Acceptor {
     this.events = events
     this.counters = counters
     this.log = log
+    this.refusals = new Refusals(log)
     this.ssh = new ssh2.Server({ hostKeys: [settings.privateKey], algorithms, ident: sshIdent })
     this.ssh.on("connection", (connection, info) => this.begin(connection, this.sockets.get(`${info.ip}:${info.port}`)))
     this.limiter = new LoginLimiter(settings, {
@@ -73,6 +89,12 @@ export class Acceptor {
 
   get unauthenticated(): number {
     return this.limiter.unauthenticated
+  }
+
+  /** The IP address that the listener is bound to. */
+  get host(): string {
+    const address = this.server.address()
+    return typeof address === "object" && address !== null ? address.address : this.settings.host
   }
 
   /** Listens on the first free one of these ports and returns it. */
@@ -157,10 +179,8 @@ export class Acceptor {
     }
     authenticate(connection, this.settings.maxAuthTries, {
       find: (blob, user) => this.find(blob, user),
-      rejected: () => {
-        this.counters.failedAuthentications++
-        this.log("info", `authentication from ${sourceAddress(socket)} failed`)
-      },
+      introduction: this.events.introduction,
+      rejected: (why) => this.rejected(sourceAddress(socket), why === "wrong secret"),
       cut,
       proved: (key) => (proved = key)
     })
@@ -183,6 +203,13 @@ export class Acceptor {
       this.serve(connection, peer)
       this.events.connected(peer)
     })
+  }
+
+  private rejected(source: string, hasWrongSecret: boolean): void {
+    this.counters.failedAuthentications++
+    if (!hasWrongSecret) return this.log("info", `authentication from ${source} failed`)
+    const message = `refused a node at ${source}: wrong secret, it has none of this node's. Give all replicas the same`
+    this.refusals.report(source, message)
   }
 
   /** Nodes have one user name. Clients may use any, since the key alone distinguishes clients from nodes. */
@@ -212,6 +239,11 @@ export class Acceptor {
       const session: Session = accept()
       session.on("error", (error: Error) => this.log("debug", `a session failed: ${error.message}`))
       session.on("subsystem", (open, deny, info) => {
+        const { meeting } = this.events
+        if (info.name === meetingSubsystem && meeting !== undefined && !peer.closed) {
+          const channel: Duplex | undefined = open()
+          return channel === undefined ? undefined : meeting(channel, peer.key)
+        }
         if (info.name !== controlSubsystem || peer.hasLane("control")) return refuse(deny, `subsystem ${info.name}`)
         this.use(peer, "control", open())
       })

@@ -1,35 +1,45 @@
 /** Connects to another node: TCP, then SSH with a check of the host key, then the lanes. */
 import type { HostPort } from "@distkv/core"
-import { connect } from "node:net"
+import { connect, type Socket } from "node:net"
 import ssh2, { type ClientErrorExtensions } from "ssh2"
 import { maxUnauthenticatedBytes, sourceAddress } from "../accepting/LoginLimiter.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
+import type { Introduction } from "../secrets/Introduction.ts"
 import type { Purpose } from "../wire/Hello.ts"
 import { filterMessages } from "../wire/MessageFilter.ts"
 import { useFastCipher } from "../wire/PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import { algorithms, bulkLane, controlSubsystem, raftLane, sshIdent, sshUser } from "../wire/SshWire.ts"
+import { Login } from "./Login.ts"
 
-export interface DialRequest {
+export interface LoginRequest {
   readonly target: HostPort
   readonly privateKey: string
   /** This node's public key with its comment, for messages that say what to add to a file. */
   readonly ownLine: string
-  readonly purpose: Purpose
+  /** Absent if this node has no secret. */
+  readonly introduction?: Introduction | undefined
   /** Timeout for the first answer, in milliseconds. The system resends a lost first packet only after a second. */
   readonly connectTimeoutMs: number
   /** Timeout from the first answer until authentication, in milliseconds. */
   readonly timeoutMs: number
-  /** Returns the trusted key that the host presented, or the reason to reject it. Called at each key exchange. */
+  /** Returns the key that the host presented, if it is trusted or may be introduced, or the reason to reject it. */
   readonly verify: (blob: Buffer) => AuthorizedKey | string
-  readonly events: ConnectionEvents
   /** A host has answered at this address, but has not proved its identity yet. */
   readonly found?: (source: string) => void
-  /** The connection is authenticated, and its lanes are being opened. */
-  readonly connected: (connection: PeerConnection) => void
   /** The attempt has failed. */
   readonly failed: (reason: string) => void
 }
+
+export interface DialRequest extends LoginRequest {
+  readonly purpose: Purpose
+  readonly events: ConnectionEvents
+  /** The connection is authenticated, and its lanes are being opened. */
+  readonly connected: (connection: PeerConnection) => void
+}
+
+/** Takes an authenticated connection, and returns the function to call if it fails later. */
+type Ready = (client: ssh2.Client, socket: Socket, key: AuthorizedKey) => (reason: string) => void
 
 /** A clearer message for a failed handshake, if ssh2's message does not explain it. */
 const explain = (error: Error & ClientErrorExtensions, ownLine: string): string =>
@@ -58,16 +68,15 @@ const openLanes = (client: ssh2.Client, connection: PeerConnection, purpose: Pur
 }
 
 /**
- * Dials once, and later calls either `connected` or `failed`. The returned function cancels the attempt without calling
- * either.
+ * Connects and authenticates once, and later calls either `ready` or `failed`. The returned function cancels the
+ * attempt without calling either.
  */
-export const dial = (request: DialRequest): () => void => {
+export const logIn = (request: LoginRequest, ready: Ready): () => void => {
   const client = new ssh2.Client()
   const socket = connect({ host: request.target.host, port: request.target.port, noDelay: true })
+  const login = new Login(request)
   let done = false
-  let key: AuthorizedKey | null = null
-  let refusal: string | null = null
-  let connection: PeerConnection | null = null
+  let failLater: ReturnType<Ready> | null = null
   const settle = (then: () => void): void => {
     if (done) return
     done = true
@@ -95,19 +104,16 @@ export const dial = (request: DialRequest): () => void => {
   // These listeners stay for the connection's lifetime, because ssh2 may report several errors, even late ones.
   socket.on("error", (error) => fail(error.message))
   client.on("error", (error) => {
-    fail(refusal ?? explain(error, request.ownLine))
-    connection?.destroy(refusal ?? error.message)
+    fail(login.refusal ?? explain(error, request.ownLine))
+    failLater?.(login.refusal ?? error.message)
   })
-  client.on("close", () => fail(refusal ?? "it closed the connection during the handshake"))
+  client.on("close", () => fail(login.refusal ?? "it closed the connection during the handshake"))
   client.on("handshake", () => useFastCipher(client))
-  client.on("ready", () =>
-    settle(() => {
-      const end = { socket, end: () => void client.end(), rekey: null }
-      if (key === null) return request.failed("its host key was never checked")
-      connection = new PeerConnection(end, key, request.purpose, request.events)
-      request.connected(connection)
-      openLanes(client, connection, request.purpose)
-    }))
+  client.on("ready", () => {
+    const key = login.trustedKey
+    if (key === null) fail("it has proved neither a trusted key nor a secret")
+    else settle(() => failLater = ready(client, socket, key))
+  })
   client.connect({
     sock: socket,
     username: sshUser,
@@ -115,19 +121,21 @@ export const dial = (request: DialRequest): () => void => {
     algorithms,
     ident: sshIdent,
     readyTimeout: 0,
-    authHandler: ["publickey"],
-    hostVerifier: (blob: Buffer): boolean => {
-      const verdict = request.verify(blob)
-      if (typeof verdict === "string") refusal = verdict
-      else key = verdict
-      return typeof verdict !== "string"
-    }
+    authHandler: login.nextMethod,
+    hostVerifier: login.verifyHost
   })
   filterMessages(client, () => true)
   // Attached only after ssh2 has paused the socket: bytes that arrived before ssh2 listens would be lost.
   socket.on("data", count)
-  return () =>
-    settle(() => {
-      socket.destroy()
-    })
+  return () => settle(() => socket.destroy())
 }
+
+/** Logs in, and opens the lanes of a link or a call. */
+export const dial = (request: DialRequest): () => void =>
+  logIn(request, (client, socket, key) => {
+    const end = { socket, end: () => void client.end(), rekey: null }
+    const connection = new PeerConnection(end, key, request.purpose, request.events)
+    request.connected(connection)
+    openLanes(client, connection, request.purpose)
+    return (reason) => connection.destroy(reason)
+  })

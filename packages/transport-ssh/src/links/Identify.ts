@@ -9,6 +9,7 @@ import {
 } from "@distkv/core"
 import { Effect } from "effect"
 import { type AuthorizedKey, findKey, fingerprintOf, parseAuthorizedKeys } from "../keys/AuthorizedKeys.ts"
+import type { Introduction } from "../secrets/Introduction.ts"
 import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import { dial } from "./Dialer.ts"
 
@@ -21,6 +22,7 @@ export interface IdentifyOptions {
   readonly privateKey: string
   /** This node's public key with its comment. */
   readonly ownLine: string
+  readonly introduction?: Introduction | undefined
   readonly events: ConnectionEvents
 }
 
@@ -60,6 +62,7 @@ export const identify = (options: IdentifyOptions): Effect.Effect<PeerIdentity, 
       target: options.target,
       privateKey: options.privateKey,
       ownLine: options.ownLine,
+      introduction: options.introduction,
       purpose: "call",
       connectTimeoutMs: remainingMs,
       timeoutMs: remainingMs,

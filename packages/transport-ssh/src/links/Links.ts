@@ -28,6 +28,7 @@ import {
 } from "@distkv/core"
 import { findMember } from "@distkv/core/internal"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
+import { isIntroduced } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
 import { computeTickMs, type SshSettings } from "../SshSettings.ts"
 import { type Hello, type Purpose, wireVersion } from "../wire/Hello.ts"
@@ -36,6 +37,7 @@ import { maxFrameBytes } from "../wire/SshWire.ts"
 import { MemberAddresses } from "./MemberAddresses.ts"
 import { MemberDialer } from "./MemberDialer.ts"
 import { PendingCalls } from "./PendingCalls.ts"
+import { Refusals } from "./Refusals.ts"
 
 /** Tries to connect to a member and reports whether that succeeded. The returned function cancels the attempt. */
 export type ReachMember = (id: NodeId, done: (reached: boolean) => void) => () => void
@@ -74,7 +76,7 @@ export class Links {
   private readonly unflushed = new Set<PeerConnection>()
   private readonly encoding = new SharedEncoding()
   private readonly calls = new PendingCalls()
-  private readonly refusals = new Map<string, string>()
+  private readonly refusals: Refusals
   private tickedAt = performance.now()
   private closing = false
 
@@ -96,6 +98,7 @@ export class Links {
     this.reach = reach
     this.counters = counters
     this.log = log
+    this.refusals = new Refusals(log)
     this.events = {
       hello: (purpose) => this.hello(purpose),
       judge: (peer) => this.judge(peer),
@@ -205,26 +208,25 @@ export class Links {
     const sameKey = [...this.connections].filter((one) => one.key.publicKey === connection.key.publicKey).length
     this.connections.add(connection)
     if (this.closing) connection.close("this node is closing")
-    else if (!this.trusted.has(connection.key.publicKey)) this.revoke(connection)
+    else if (!this.trusts(connection)) this.revoke(connection)
     else if (sameKey >= maxPerKey) {
       this.refused(connection, `its key already has ${maxPerKey} connections`)
       connection.close("too many connections with one key")
     }
   }
 
-  /** Logs a failed attempt to reach a member. A repeated reason is logged at debug level. */
+  /** Logs a failed attempt to reach a member. */
   unreached(id: NodeId, reason: string): void {
-    const known = this.refusals.get(id) === reason
-    this.refusals.set(id, reason)
-    this.log(known ? "debug" : "warn", `${id} cannot be reached: ${reason}`)
+    this.refusals.report(id, `${id} cannot be reached: ${reason}`)
   }
 
   /** Closes connections whose keys are no longer trusted. */
   recheckTrust(): void {
-    for (const connection of [...this.connections]) {
-      if (this.trusted.has(connection.key.publicKey)) continue
-      this.revoke(connection)
-    }
+    for (const connection of [...this.connections]) if (!this.trusts(connection)) this.revoke(connection)
+  }
+
+  private trusts({ key }: PeerConnection): boolean {
+    return isIntroduced(key) || this.trusted.has(key.publicKey)
   }
 
   private revoke(connection: PeerConnection): void {
@@ -320,8 +322,8 @@ export class Links {
     peer.link = connection
     peer.features = connection.peer.features ?? 0
     peer.dialer?.connected()
-    this.refusals.delete(connection.key.publicKey)
-    this.refusals.delete(peer.id)
+    this.refusals.clear(connection.key.publicKey)
+    this.refusals.clear(peer.id)
     if (old === null) return this.log("info", `connected to ${peer.id}`)
     this.counters.superseded++
     old.close("the pair has a better connection")
@@ -370,10 +372,7 @@ export class Links {
 
   private refused(connection: PeerConnection, reason: string): void {
     this.counters.refusedPeers++
-    // A repeated reason is logged at debug level.
-    const known = this.refusals.get(connection.key.publicKey) === reason
-    this.refusals.set(connection.key.publicKey, reason)
-    this.log(known ? "debug" : "warn", `refused ${describePeer(connection)}: ${reason}`)
+    this.refusals.report(connection.key.publicKey, `refused ${describePeer(connection)}: ${reason}`)
   }
 
   private closed(connection: PeerConnection, reason: string): void {

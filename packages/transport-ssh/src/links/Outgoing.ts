@@ -13,8 +13,9 @@ import { Effect } from "effect"
 import { type AuthorizedKey, fingerprintOf } from "../keys/AuthorizedKeys.ts"
 import type { OwnKey } from "../keys/OwnKey.ts"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
+import type { Introduction } from "../secrets/Introduction.ts"
 import type { SshSettings } from "../SshSettings.ts"
-import { dial } from "./Dialer.ts"
+import { dial, type LoginRequest } from "./Dialer.ts"
 import type { Links } from "./Links.ts"
 import { call } from "./RemoteCall.ts"
 
@@ -22,15 +23,33 @@ export interface Dialling {
   readonly settings: SshSettings
   readonly key: OwnKey
   readonly trusted: TrustedKeys
+  /** Absent if this node has no secret. */
+  readonly introduction: Introduction | undefined
 }
 
-/** The trusted key that a host presented, or the reason to reject it. */
-const verifyHost = (parts: Dialling, blob: Buffer): AuthorizedKey | string => {
+/** The parts of a request to log in that are this node's own. */
+export const credentialsFor = (
+  { introduction, key }: Dialling
+): Pick<LoginRequest, "privateKey" | "ownLine" | "introduction"> => ({
+  privateKey: key.privateKey,
+  ownLine: key.line,
+  introduction
+})
+
+/** The key that a host presented, if it is trusted or a secret may introduce it, or the reason to reject it. */
+export const findHostKey = (parts: Dialling, blob: Buffer): AuthorizedKey | string => {
   parts.trusted.refresh()
-  const key = parts.trusted.find(blob)
-  if (key?.publicKey === parts.key.publicKey) return "it is this node itself, or a node with a copy of its key"
-  return key ?? `its key ${fingerprintOf(blob)} is not in this node's ${parts.trusted.path}` +
+  return parts.trusted.find(blob) ?? parts.introduction?.readHostKey(blob) ??
+    `its key ${fingerprintOf(blob)} is not in this node's ${parts.trusted.path}` +
       (parts.settings.trust === "members" ? ", and no member has it" : "")
+}
+
+/** The same for a connection to another node. */
+const verifyHost = (parts: Dialling, blob: Buffer): AuthorizedKey | string => {
+  const key = findHostKey(parts, blob)
+  return typeof key !== "string" && key.publicKey === parts.key.publicKey
+    ? "it is this node itself, or a node with a copy of its key"
+    : key
 }
 
 /** Sends a request to the node at an address. */
@@ -47,8 +66,7 @@ export const ask = (
       target,
       command,
       remainingMs,
-      privateKey: parts.key.privateKey,
-      ownLine: parts.key.line,
+      ...credentialsFor(parts),
       verify: (blob) => verifyHost(parts, blob),
       events: links.events,
       adopt: (connection) => links.adopt(connection)
@@ -65,11 +83,13 @@ export const parseTarget = (address: Address): Effect.Effect<HostPort, InvalidRe
     : Effect.succeed(target)
 }
 
-/** Dials a member at its address in the membership, and accepts only the member's key. */
+/** Dials a member where it was last met or else at its address in the membership, and accepts only the member's key. */
 export const reach = (parts: Dialling, links: Links, id: NodeId, done: (reached: boolean) => void): () => void => {
   const member = findMember(links.membership, id)
-  const target = member === undefined ? undefined : splitHostPort(member.address)
+  const located = links.addresses.locationOf(id)
+  const target = member === undefined ? undefined : splitHostPort(located ?? member.address)
   const failed = (reason: string) => {
+    links.addresses.missedAt(id, located)
     links.unreached(id, reason)
     done(false)
   }
@@ -79,15 +99,14 @@ export const reach = (parts: Dialling, links: Links, id: NodeId, done: (reached:
   }
   if (member === undefined || target === undefined) return failSoon("its address is not of the form HOST:PORT")
   parts.trusted.refresh()
-  if (!parts.trusted.has(member.publicKey)) {
+  if (!parts.trusted.has(member.publicKey) && parts.introduction === undefined) {
     return failSoon(
       `its key is not in this node's ${parts.trusted.path}; add this line there: ${member.publicKey}`
     )
   }
   return dial({
     target,
-    privateKey: parts.key.privateKey,
-    ownLine: parts.key.line,
+    ...credentialsFor(parts),
     purpose: "link",
     connectTimeoutMs: Math.max(250, parts.settings.electionTimeoutMs),
     timeoutMs: Math.max(2000, 2 * parts.settings.electionTimeoutMs),

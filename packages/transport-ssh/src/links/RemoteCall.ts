@@ -10,6 +10,7 @@ import {
 } from "@distkv/core"
 import { Effect } from "effect"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
+import type { Introduction } from "../secrets/Introduction.ts"
 import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import { dial } from "./Dialer.ts"
 
@@ -21,6 +22,7 @@ export interface CallOptions {
   readonly privateKey: string
   /** This node's public key with its comment. */
   readonly ownLine: string
+  readonly introduction?: Introduction | undefined
   readonly verify: (blob: Buffer) => AuthorizedKey | string
   /** This node's handlers for all connections. The call replaces some of them to receive its answer. */
   readonly events: ConnectionEvents
@@ -87,6 +89,7 @@ export const call = (options: CallOptions): Effect.Effect<AdminResult, NoLeader>
       target: options.target,
       privateKey: options.privateKey,
       ownLine: options.ownLine,
+      introduction: options.introduction,
       purpose: "call",
       connectTimeoutMs: options.remainingMs,
       timeoutMs: options.remainingMs,

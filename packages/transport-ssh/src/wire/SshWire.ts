@@ -21,6 +21,9 @@ export const httpLane = { host: "http", port: 80 } as const
 /** Control requests use this subsystem, which is also available to `ssh -s`. */
 export const controlSubsystem = "distkv-control"
 
+/** Replicas meet over this subsystem. Only a node with a secret has it. */
+export const meetingSubsystem = "distkv-meeting"
+
 /** ML-KEM combined with X25519. ssh2's type declarations do not list it. */
 const postQuantumExchange = "mlkem768x25519-sha256" as KexAlgorithm
 

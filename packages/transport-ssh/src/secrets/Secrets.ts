@@ -1,0 +1,86 @@
+/** Reads and checks the secrets of a cluster. No message shows any part of one. */
+import { InvalidRequest } from "@distkv/core"
+import type { Mac } from "@distkv/core/internal"
+import { Effect, Redacted } from "effect"
+import { createHmac, scrypt } from "node:crypto"
+import { createReadStream } from "node:fs"
+import { buffer } from "node:stream/consumers"
+
+/** One secret, or several separated by commas or line breaks. */
+type SecretText = string | Redacted.Redacted
+
+/** Where the secrets come from. Give at most one of the two. */
+export interface SecretOptions {
+  /**
+   * The secret with which replicas introduce their keys to each other, of at least 32 characters: `distkv secret` makes
+   * one. To change it, give up to four for a while. With a secret, the keys of all members are trusted.
+   */
+  readonly secret?: SecretText | ReadonlyArray<SecretText> | undefined
+  /** A file with the secrets, one in each line. It is read at the start. */
+  readonly secretFile?: string | undefined
+}
+
+const shortest = 32
+export const maxSecrets = 4
+/** The file may be a device without an end. */
+const maxFileBytes = 16 * 1024
+
+const remedy = "make one with distkv secret, and give all replicas the same"
+
+const invalid = (message: string): InvalidRequest => new InvalidRequest({ message })
+
+/** PowerShell writes redirected output as UTF-16. */
+const detectEncoding = ([first, second]: Buffer): string =>
+  first === 0xff || second === 0 ? "utf-16le" : first === 0xfe || first === 0 ? "utf-16be" : "utf-8"
+
+const readFile = Effect.fnUntraced(function*(file: string): Effect.fn.Return<string, InvalidRequest> {
+  // The secret itself may have been given in place of the name.
+  const name = /^dkv_\w+$/.test(file) ? "that was named" : file
+  const bytes = yield* Effect.tryPromise({
+    try: () => buffer(createReadStream(file, { end: maxFileBytes })),
+    catch: (cause) => invalid(`the secret file ${name} cannot be read (${(cause as NodeJS.ErrnoException).code})`)
+  })
+  if (bytes.length > maxFileBytes) return yield* invalid(`the secret file ${name} is larger than 16 KiB; ${remedy}`)
+  return yield* Effect.try({
+    // Bytes that are not text would all be read as the same character.
+    try: () => new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes),
+    catch: () => invalid(`the secret file ${name} does not contain text; ${remedy}`)
+  })
+})
+
+/** A comment must not count: it would be a secret that everybody knows. */
+const split = (text: string): ReadonlyArray<string> =>
+  text.split(/[\r\n]/).filter((line) => !line.trim().startsWith("#")).flatMap((line) => line.split(","))
+    .map((secret) => secret.trim()).filter((secret) => secret !== "")
+
+/** The secrets that the options give; none if they give none. */
+export const readSecrets = Effect.fnUntraced(function*(
+  { secret, secretFile }: SecretOptions
+): Effect.fn.Return<ReadonlyArray<Redacted.Redacted>, InvalidRequest> {
+  if (secret === undefined && secretFile === undefined) return []
+  if (secret !== undefined && secretFile !== undefined) {
+    return yield* invalid("give a secret or a secret file, not both")
+  }
+  const given: ReadonlyArray<unknown> = secretFile === undefined ? [secret].flat() : [yield* readFile(secretFile)]
+  const texts = given.map((one) => Redacted.isRedacted(one) ? Redacted.value(one) : one)
+  if (!texts.every((text) => typeof text === "string")) return yield* invalid(`a secret must be a string; ${remedy}`)
+  const secrets = [...new Set(texts.flatMap(split))]
+  const source = secretFile === undefined ? "the secret" : `the secret in ${secretFile}`
+  if (secrets.length === 0) return yield* invalid(`${source} is empty; ${remedy}`)
+  if (secrets.length > maxSecrets) return yield* invalid(`at most ${maxSecrets} secrets can be given at a time`)
+  if (secrets.some((one) => one.length < shortest)) {
+    return yield* invalid(`${source} is too short: each needs at least ${shortest} characters; ${remedy}`)
+  }
+  return secrets.map((one) => Redacted.make(one))
+})
+
+/** scrypt makes it expensive to guess a weak secret from a proof, which any host that this node dials is sent. */
+export const deriveMac = (secret: Redacted.Redacted): Effect.Effect<Mac> =>
+  Effect.callback((resume) =>
+    scrypt(Redacted.value(secret), "distkv cluster secret", 32, (error, key) =>
+      resume(
+        error === null
+          ? Effect.succeed((text) => createHmac("sha256", key).update(text).digest("hex"))
+          : Effect.die(error)
+      ))
+  )

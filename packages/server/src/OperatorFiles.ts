@@ -1,11 +1,14 @@
 /** The files in a data directory with which its owner reaches the running node, whatever tokens the cluster has. */
-import type { HostPort } from "@distkv/core"
+import { type HostPort, InvalidRequest } from "@distkv/core"
 import { formatHostPort } from "@distkv/core/internal"
 import { replaceFile } from "@distkv/files"
+import { readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, Redacted } from "effect"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
 import { newSecret, operatorStart } from "./access/Secrets.ts"
+import { readTokenText } from "./access/TokenFile.ts"
+import type { ServerOptions } from "./ServerConfig.ts"
 
 export const operatorFiles = { token: "operator.token", url: "operator.url", listen: "operator.listen" } as const
 
@@ -15,14 +18,37 @@ const write = async (file: string, text: string): Promise<void> => {
   await replaceFile(file, `${text}\n`, { mode: 0o600 })
 }
 
+/** A token as `distkv secret` prints it has 64 characters after its prefix. */
+const isStrongToken = (text: string): boolean => /^dkv_\w{32,200}$/.test(text)
+
+/** The token in `operatorTokenFile`, or else a new one. */
+export const chooseOperatorToken = Effect.fnUntraced(function*(
+  options: ServerOptions
+): Effect.fn.Return<Redacted.Redacted, InvalidRequest> {
+  const { operatorTokenFile: file, secret, secretFile, transport } = options
+  if (file === undefined) return Redacted.make(newSecret(operatorStart))
+  const invalid = (flaw: string) => new InvalidRequest({ message: `the operator's token file ${flaw}` })
+  if (isStrongToken(file)) return yield* invalid("must be given by its name, not by the token")
+  const token = yield* Effect.mapError(readTokenText(file), (code) => invalid(`${file} cannot be read (${code})`))
+  if (!isStrongToken(token)) {
+    return yield* invalid(
+      `${file} must contain only a token: dkv_ and 32 to 200 letters or digits, as distkv secret prints it`
+    )
+  }
+  const secrets = yield* readSecrets({ secret, secretFile, ...transport })
+  return secrets.some((one) => Redacted.value(one) === token)
+    ? yield* invalid(`${file} contains the cluster's secret, which must not cross the network: run distkv secret again`)
+    : Redacted.make(token)
+})
+
 /** The node must hold the directory's lock. It also runs without the files, so that it can start on a full disk. */
-export const newOperatorToken = Effect.fnUntraced(function*(
+export const writeOperatorFiles = Effect.fnUntraced(function*(
   dataDir: string,
-  listener: HostPort & { readonly url: string }
-): Effect.fn.Return<Redacted.Redacted> {
-  const secret = newSecret(operatorStart)
+  listener: HostPort & { readonly url: string },
+  token: Redacted.Redacted
+): Effect.fn.Return<void> {
   const written = Effect.tryPromise(async () => {
-    await write(join(dataDir, operatorFiles.token), secret)
+    await write(join(dataDir, operatorFiles.token), Redacted.value(token))
     await write(join(dataDir, operatorFiles.url), listener.url)
     await write(join(dataDir, operatorFiles.listen), formatHostPort(listener))
   })
@@ -30,5 +56,4 @@ export const newOperatorToken = Effect.fnUntraced(function*(
     written,
     ({ cause }) => Effect.logWarning(`commands cannot use --data-dir ${dataDir} until the next start: ${String(cause)}`)
   )
-  return Redacted.make(secret)
 })

@@ -1,7 +1,7 @@
 /** The configuration of a node with its HTTP interface. */
 import type { SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
-import type { SshTransportOptions, Trust } from "@distkv/transport-ssh"
+import type { SecretOptions, SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
 import type { AccessOptions } from "./access/Gate.ts"
 import type { HttpLimits } from "./HttpSettings.ts"
@@ -49,11 +49,27 @@ export interface ServerConfig {
 
 /** The options of `ServerLayer.layer`. The defaults are those of `distkv start`. */
 export interface ServerOptions
-  extends AccessOptions, Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift">
+  extends
+    AccessOptions,
+    SecretOptions,
+    Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift">,
+    Pick<SettingsInput, "replaceAfter" | "forgetAfter">
 {
   /** The data directory, which holds the node's keys, identity, log and state. It is created at the first start. */
   readonly dataDir: string
-  /** The address to listen on for other nodes, over SSH. Default: 127.0.0.1:12000. */
+  /**
+   * The `host:port` of identical replicas, which found a cluster or join theirs, and keep it whole. A name stands for
+   * all its addresses. Needs `secret` or `secretFile`.
+   */
+  readonly peers?: ReadonlyArray<string> | undefined
+  /** The number of voters that replicas keep. Default with `peers`: 3; with `join`: that of the cluster. */
+  readonly expect?: number | undefined
+  /** A file with the operator's token, so that all replicas have the same. Default: a new token at each start. */
+  readonly operatorTokenFile?: string | undefined
+  /**
+   * The address to listen on for other nodes, over SSH. Default: 127.0.0.1:12000; with a secret and peers on other
+   * machines, port 12000 on all interfaces.
+   */
   readonly raft?: Listen | undefined
   /** The address to listen on for clients, over HTTP. Default: 127.0.0.1:11000. */
   readonly http?: Listen | undefined
@@ -67,7 +83,10 @@ export interface ServerOptions
   readonly httpLimits?: HttpLimits | undefined
   /** Create a new cluster with this node as its only member. Ignored once the node is a member. */
   readonly bootstrap?: boolean | undefined
-  /** The `host:port` of members, tried in turn until one admits this node. Ignored once the node is a member. */
+  /**
+   * The `host:port` of members, tried in turn until one admits this node. Ignored once the node is a member. With a
+   * secret, it is the same as `peers`, but never founds a cluster.
+   */
   readonly join?: ReadonlyArray<string> | undefined
   /** Which keys are accepted: only those in `authorized.keys` (`file`, the default), or also those of members. */
   readonly trust?: Trust | undefined

@@ -1,9 +1,9 @@
 /** Finds the token of a command. Flags come before environment variables. No message shows a secret. */
 import { environmentName } from "@distkv/core/internal"
 import { Config, Effect, Option, Redacted } from "effect"
-import { createReadStream, existsSync } from "node:fs"
+import { existsSync } from "node:fs"
 import { join } from "node:path"
-import { buffer } from "node:stream/consumers"
+import { readTokenText } from "../access/TokenFile.ts"
 import { operatorFiles } from "../OperatorFiles.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import type { EndpointFlags } from "./Flags.ts"
@@ -19,20 +19,8 @@ export interface Credentials {
 
 type Found = Effect.Effect<Credentials, CommandFailed>
 
-/** Enough for any token. The file may be a device without an end. */
-const maxBytes = 4096
-
-/** PowerShell writes redirected output as UTF-16. */
-const detectEncoding = ([first]: Buffer): string => first === 0xff ? "utf-16le" : first === 0xfe ? "utf-16be" : "utf-8"
-
 const readText = (file: string, remedy: string): Effect.Effect<string, CommandFailed> =>
-  Effect.tryPromise({
-    try: async () => {
-      const bytes = await buffer(createReadStream(file, { end: maxBytes }))
-      return new TextDecoder(detectEncoding(bytes)).decode(bytes).trim()
-    },
-    catch: (cause) => misused(`${file} cannot be read (${(cause as NodeJS.ErrnoException).code}): ${remedy}`)
-  })
+  Effect.mapError(readTokenText(file), (code) => misused(`${file} cannot be read (${code}): ${remedy}`))
 
 const isToken = (text: string): boolean => /^dkv_\w{1,200}$/.test(text)
 

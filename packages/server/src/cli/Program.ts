@@ -5,7 +5,7 @@ import { Cause, Effect, Exit, Layer } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 import { benchCommand } from "./commands/BenchCommand.ts"
 import { memberCommand, statusCommand, transferCommand } from "./commands/ClusterCommands.ts"
-import { initCommand, keysCommand } from "./commands/KeyCommands.ts"
+import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
 import { electCommand, lockCommand } from "./commands/LockCommands.ts"
 import { demoCommand, startCommand } from "./commands/NodeCommands.ts"
@@ -29,6 +29,7 @@ export const command = Command.make("distkv").pipe(
   Command.withDescription("A strongly consistent key-value store, replicated over SSH"),
   Command.withSubcommands([
     demoCommand,
+    secretCommand,
     initCommand,
     startCommand,
     statusCommand,

@@ -1,6 +1,7 @@
-/** `init` and `keys`: manage a node's own key and its trusted keys. They need no running node. */
+/** `secret`, `init` and `keys`: make a secret, and manage a node's keys. They need no running node. */
 import { Effect } from "effect"
 import { Argument, Command } from "effect/cli"
+import { newSecret } from "../../access/Secrets.ts"
 import { failed } from "../ExitStatus.ts"
 import { choice, dataDir, Json, orUndefined } from "../Flags.ts"
 import { noteLine, printJson, printLine, table } from "../Output.ts"
@@ -18,6 +19,14 @@ export const keyExchangeSteps = (dataDir: string, line: string): ReadonlyArray<s
   line,
   `Add the other nodes' public keys to ${dataDir}/authorized.keys (distkv keys authorize FILE --data-dir ${dataDir}).`
 ]
+
+export const secretCommand = Command.make("secret", {}, () =>
+  Effect.gen(function*() {
+    const secret = newSecret()
+    yield* (yield* Json) ? printJson({ secret }) : printLine(secret)
+  })).pipe(
+    Command.withDescription("Print a new random secret, for DISTKV_SECRET, --secret-file or --operator-token-file")
+  )
 
 export const initCommand = Command.make("init", {
   dataDir,

@@ -3,11 +3,12 @@ import type { HostPort } from "@distkv/core"
 import { flawOfTiming, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
-import { Effect } from "effect"
+import { Effect, type Redacted } from "effect"
 import { Command, Flag } from "effect/cli"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { choice, count, dataDir, Json, orUndefined, repeated, settingFlags, toggle, valued } from "../Flags.ts"
 import { listenerFlags, listenerOptions } from "../node/ListenerFlags.ts"
+import { findSecrets, replicaFlags } from "../node/ReplicaFlags.ts"
 import { traceFlags } from "../node/TraceSettings.ts"
 
 const levels = { debug: "Debug", info: "Info", warn: "Warn", error: "Error", none: "None" } as const
@@ -30,11 +31,13 @@ const listenHttp: SettingText.Notation<HostPort> = {
 
 const startFlags = {
   dataDir,
-  raft: valued(
+  replica: replicaFlags,
+  raft: orUndefined(valued(
     "raft",
     SettingText.hostPort,
-    "The address to listen on for other nodes, over SSH (default: 127.0.0.1:12000)"
-  ).pipe(Flag.withDefault({ host: "127.0.0.1", port: 12000 })),
+    "The address to listen on for other nodes, over SSH (default: 127.0.0.1:12000; 0.0.0.0:12000 with a secret and " +
+      "peers on other machines)"
+  )),
   http: valued(
     "http",
     listenHttp,
@@ -49,7 +52,8 @@ const startFlags = {
     repeated(
       "join",
       SettingText.address,
-      "Join the cluster of the member at this address, retrying until it admits this node"
+      "Join the cluster of the member at this address, retrying until it admits this node; with a secret, like " +
+        "--peers, but never found one"
     )
   ),
   trustLoopback: toggle("trust-loopback", "If --http is a loopback address, let callers without a token act as admin"),
@@ -78,13 +82,22 @@ const checkHttp = ({ host }: HostPort): Effect.Effect<void, CommandFailed> =>
 
 /** Checks combinations of flags. */
 const checkFlags = Effect.fnUntraced(function*(
-  flags: Command.Command.Config.Infer<typeof startFlags>
+  flags: Command.Command.Config.Infer<typeof startFlags>,
+  hasSecret: boolean
 ): Effect.fn.Return<void, CommandFailed> {
   if (flags.bootstrap && flags.join !== undefined) {
     return yield* misused("--bootstrap and --join cannot be used together")
   }
+  const { peers } = flags.replica
+  if (peers !== undefined && (flags.bootstrap || flags.join !== undefined)) {
+    return yield* misused("--peers replaces --bootstrap and --join: use only one of them")
+  }
+  if (peers !== undefined && !hasSecret) {
+    return yield* misused("--peers needs a secret: make one with distkv secret, and set DISTKV_SECRET or --secret-file")
+  }
   yield* listenerOptions(flags.http, flags.listener)
-  if (["0.0.0.0", "::"].includes(flags.raft.host) && flags.settings.advertise === undefined) {
+  const findsItself = hasSecret && !flags.bootstrap
+  if (["0.0.0.0", "::"].includes(flags.raft?.host ?? "") && flags.settings.advertise === undefined && !findsItself) {
     return yield* misused(
       "to listen on all interfaces, add --advertise HOST:PORT with the address at which other nodes reach this one"
     )
@@ -95,22 +108,26 @@ const checkFlags = Effect.fnUntraced(function*(
 
 export const startCommand = Command.make("start", startFlags, (flags) =>
   Effect.gen(function*() {
-    yield* checkFlags(flags)
+    const secrets = yield* findSecrets(flags.replica)
+    yield* checkFlags(flags, secrets !== undefined)
     const { start } = yield* Effect.promise(() => import("../node/start.ts"))
-    yield* start({ ...flags, json: yield* Json })
+    yield* start({ ...flags, secrets, json: yield* Json })
   })).pipe(
     Command.withDescription("Run a node until it is stopped"),
     Command.withExamples([
-      { command: "distkv start --data-dir n1 --bootstrap", description: "Create a cluster" },
       {
-        command: "distkv start --data-dir n2 --raft 127.0.0.1:12001 --http 127.0.0.1:11001 --join 127.0.0.1:12000",
-        description: "Add a second node to it"
-      }
+        command: "distkv start --secret-file secret --peers kv:12000 --expect 3",
+        description: "Run one of several identical replicas, which the name kv stands for"
+      },
+      { command: "distkv start --data-dir n1 --bootstrap", description: "Create a cluster of one node" }
     ])
   )
 
 /** The arguments of `start`. */
-export type StartFlags = Command.Command.Config.Infer<typeof startFlags> & { readonly json: boolean }
+export type StartFlags = Command.Command.Config.Infer<typeof startFlags> & {
+  readonly secrets: ReadonlyArray<Redacted.Redacted> | undefined
+  readonly json: boolean
+}
 
 const demoFlags = {
   nodes: count("nodes", 1, "The number of nodes (default: as in the last run, or 3)"),

@@ -1,7 +1,8 @@
 /** The status of a cluster as text for a terminal. */
 import type { ClusterJson, MemberJson } from "@distkv/client/internal"
-import { snapshotText } from "@distkv/core/internal"
+import { describeChange, describeOtherCluster, snapshotText } from "@distkv/core/internal"
 import { styled, table } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
 
 const orDash = (value: string | number | null): string => value === null ? "-" : String(value)
 
@@ -91,6 +92,25 @@ const snapshots = (cluster: ClusterJson): ReadonlyArray<string> => {
   ]
 }
 
+/** What a replica waits for, and the other clusters that it has met. */
+const replicaLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
+  replica === undefined ? [] : [
+    ...(replica.expect === null ? [] : [`expect    ${replica.expect} voters`]),
+    ...(replica.waiting === null ? [] : [`waiting   ${styled("yellow", escapeField(replica.waiting))}`]),
+    ...replica.missing.map(({ address, reason }) => `missing   ${escapeField(`${address}: ${reason}`)}`),
+    ...replica.otherClusters.map((other) => `SPLIT     ${styled("red", escapeField(describeOtherCluster(other)))}`)
+  ]
+
+/** The changes that the cluster has made by itself. */
+const changeLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
+  replica === undefined || replica.changes.length === 0 ? [] : [
+    "",
+    ...table([
+      ["TIME", "CHANGE"],
+      ...replica.changes.map((change) => [new Date(change.at).toISOString(), describeChange(change)])
+    ])
+  ]
+
 /** The status of the contacted node, its cluster and the members. */
 export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   ...alarm(cluster),
@@ -102,5 +122,7 @@ export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   }, term ${cluster.term}`,
   `log       committed ${cluster.commit}, applied ${cluster.applied}`,
   ...snapshots(cluster),
-  ...(cluster.members.length === 0 ? [] : [`quorum    ${tolerance(cluster)}`, "", ...memberTable(cluster)])
+  ...replicaLines(cluster),
+  ...(cluster.members.length === 0 ? [] : [`quorum    ${tolerance(cluster)}`, "", ...memberTable(cluster)]),
+  ...changeLines(cluster)
 ]

@@ -7,6 +7,7 @@ import * as fs from "node:fs"
 import * as path from "node:path"
 import { HttpServer } from "../../http/HttpServer.ts"
 import { HttpListener } from "../../http/listener/HttpListener.ts"
+import { chooseOperatorToken } from "../../OperatorFiles.ts"
 import * as ServerLayer from "../../ServerLayer.ts"
 import { keyExchangeSteps } from "../commands/KeyCommands.ts"
 import type { StartFlags } from "../commands/NodeCommands.ts"
@@ -30,8 +31,22 @@ const joinPause = Duration.millis(500)
 const asFailure = (error: { readonly message: string }): CommandFailed => failed(error.message)
 
 /** How a new node starts. `DISTKV_START` means what `--bootstrap` or `--join` would. */
-const chooseStart = (flags: StartFlags, configured: SettingsInput["start"]): NonNullable<SettingsInput["start"]> =>
-  flags.bootstrap ? "bootstrap" : flags.join === undefined ? configured ?? "await" : { join: flags.join }
+const chooseStart = (
+  { bootstrap, join, replica: { expect, peers }, secrets }: StartFlags,
+  configured: SettingsInput["start"]
+): Effect.Effect<NonNullable<SettingsInput["start"]>, CommandFailed> => {
+  const start = peers !== undefined
+    ? { peers }
+    : bootstrap
+    ? "bootstrap"
+    : join === undefined
+    ? configured ?? "await"
+    : { join }
+  if (expect === undefined) return Effect.succeed(start)
+  return typeof start === "object" && secrets !== undefined
+    ? Effect.succeed({ ...start, expect })
+    : Effect.fail(misused("--expect needs --peers, or --join and a secret"))
+}
 
 /** Refuses settings that cannot work, and a second cluster, before any file is changed. */
 const check = Effect.fnUntraced(function*(
@@ -46,9 +61,11 @@ const check = Effect.fnUntraced(function*(
   }
 })
 
-const makeKeys = Effect.fnUntraced(function*(dataDir: string): Effect.fn.Return<void, CommandFailed> {
+const makeKeys = Effect.fnUntraced(function*({ dataDir, secrets }: StartFlags): Effect.fn.Return<void, CommandFailed> {
   const { created, key } = yield* Effect.mapError(Keys.init(dataDir), asFailure)
-  if (created) { for (const line of keyExchangeSteps(dataDir, key.line)) yield* noteLine(line) }
+  if (created && secrets === undefined) {
+    for (const line of keyExchangeSteps(dataDir, key.line)) yield* noteLine(line)
+  }
 })
 
 /** Waits until the node is ready, or until the cluster permanently refuses it, and returns its status. */
@@ -74,16 +91,18 @@ const printReady = (flags: StartFlags, status: Status, http: string): Effect.Eff
 const printRefused = (flags: StartFlags, status: Status, http: string): Effect.Effect<void> =>
   flags.json ? printJson({ ...describeReady(status, http), refused: status.refused }) : Effect.void
 
-const enterCluster = Effect.fnUntraced(function*(flags: StartFlags, start: SettingsInput["start"], http: string) {
+const enterCluster = Effect.fnUntraced(function*(flags: StartFlags, join: ReadonlyArray<string> | null, http: string) {
   const kv = yield* DistKv
-  if (typeof start === "object") yield* Effect.mapError(joinOneOf(kv, start.join, joinPause), asFailure)
+  if (join !== null) yield* Effect.mapError(joinOneOf(kv, join, joinPause), asFailure)
   const status = yield* Effect.mapError(awaitSettled, asFailure)
   yield* (status.refused === null ? printReady : printRefused)(flags, status, http)
 })
 
 const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.LoggedNode) {
   const { settings: { start: configuredStart, ...settings }, storage, transport } = yield* readVariableSettings
-  const start = chooseStart(flags, configuredStart)
+  const start = yield* chooseStart(flags, configuredStart)
+  // Without a secret, `enterCluster` joins instead of the node, since this process ends if it is refused.
+  const join = typeof start === "object" && "join" in start && flags.secrets === undefined ? start.join : null
   const options = {
     dataDir: flags.dataDir,
     trustLoopback: flags.trustLoopback,
@@ -91,8 +110,9 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
     raft: flags.raft,
     http: flags.http,
     ...(yield* listenerOptions(flags.http, flags.listener)),
-    // `enterCluster` joins instead of the node, since this process ends if it is refused.
-    settings: { ...settings, ...flags.settings, start: typeof start === "object" ? { join: [] } : start },
+    secret: flags.secrets,
+    operatorTokenFile: flags.replica.operatorTokenFile,
+    settings: { ...settings, ...flags.settings, ...flags.replica.times, start: join === null ? start : { join: [] } },
     transport: { ...transport, ...flags.transport },
     storage: { ...storage, ...flags.storage }
   }
@@ -100,7 +120,8 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   yield* ignoreHangup
   if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
   yield* check(flags, options.settings)
-  yield* makeKeys(flags.dataDir)
+  yield* Effect.mapError(chooseOperatorToken(options), (error) => misused(error.message))
+  yield* makeKeys(flags)
   const withReplacementSteps = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
     effect.pipe(
       Effect.tapError((error) => printReplacementSteps(error, flags.dataDir, flags.storage.markFile)),
@@ -119,7 +140,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   yield* onHangup(Context.get(context, HttpListener).reload)
   // Once the node is closed, `stopped` has the reason.
   const loggingChanges = Effect.catchTag(logStatusChanges, "Shutdown", () => Effect.never)
-  const work = Effect.all([enterCluster(flags, start, http), loggingChanges], { concurrency: "unbounded" })
+  const work = Effect.all([enterCluster(flags, join, http), loggingChanges], { concurrency: "unbounded" })
   yield* Effect.raceFirst(Effect.provideContext(work, context), withReplacementSteps(kv.stopped))
 }, Effect.scoped)
 

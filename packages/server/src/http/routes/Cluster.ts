@@ -59,6 +59,7 @@ const clusterJson = (status: Status, encryption: EncryptionJson | null): Cluster
   publicKey: status.publicKey,
   revision: status.revision,
   ready: status.ready,
+  ...(status.replica === undefined ? {} : { replica: status.replica }),
   members: status.members.map((member) => memberJson(status, member))
 })
 

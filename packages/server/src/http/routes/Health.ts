@@ -25,8 +25,10 @@ export const ready = (shared: Shared, verbose: boolean): Effect.Effect<Probe> =>
     const failed = all.filter(([, holds]) => !holds).map(([name]) => name)
     const ok = failed.length === 0
     const arriving = Result.isSuccess(status) ? status.success.snapshot ?? null : null
-    const reasonOf = (name: string) =>
-      name === "applied" && arriving !== null ? `: receiving a snapshot, ${snapshotText(arriving)}` : ""
+    const reasonOf = (name: string) => {
+      if (name === "voters") return ": waiting until the cluster has all its voters"
+      return name === "applied" && arriving !== null ? `: receiving a snapshot, ${snapshotText(arriving)}` : ""
+    }
     const text = verbose
       ? all.map(([name, holds]) => (holds ? `[+]${name} ok\n` : `[-]${name} failed${reasonOf(name)}\n`)).join("")
       : ok

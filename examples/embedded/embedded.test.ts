@@ -1,15 +1,19 @@
 import { assert, describe, it } from "@effect/vitest"
-import { DistKv, DistKvLayer } from "distkv"
+import { awaitReady, DistKv, DistKvLayer } from "distkv"
 import { HttpServer } from "distkv/server"
-import { Duration, Effect } from "effect"
+import { ConfigProvider, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
 import { fileURLToPath } from "node:url"
+import { freePort } from "../workflow/Processes.ts"
+import { discoverWith } from "./discovery.ts"
 import { fruits } from "./keys.ts"
-import { store, visit } from "./main.ts"
+import { Store, visit } from "./main.ts"
 import { server } from "./server.ts"
 import { threeNodes } from "./threeNodes.ts"
+
+const host = "127.0.0.1"
 
 const temporaryDirectory = Effect.acquireRelease(
   Effect.sync(() => fs.mkdtempSync(path.join(os.tmpdir(), "distkv-embedded-"))),
@@ -22,7 +26,8 @@ describe("distkv inside a service", () => {
   it.each([
     ["README.md", "main.ts"],
     ["docs/CALLS.md", "keys.ts"],
-    ["docs/GUIDE.md", "server.ts"]
+    ["docs/GUIDE.md", "server.ts"],
+    ["docs/CLUSTER.md", "discovery.ts"]
   ])("%s shows %s as it is", (page, file) => {
     assert.include(textOf(`../../${page}`), `\`\`\`ts\n${textOf(`./${file}`)}\`\`\`\n`)
   })
@@ -38,25 +43,44 @@ describe("distkv inside a service", () => {
       assert.isEmpty((yield* (yield* DistKv).list()).entries)
     }).pipe(Effect.provide(DistKvLayer.memory)))
 
-  it.live("the server has the program's entries, a status and a backup", () =>
-    Effect.gen(function*() {
-      const program = Effect.gen(function*() {
-        const { url } = yield* HttpServer
-        const get = (route: string) => Effect.promise(async () => (await fetch(url + route)).text())
-        yield* visit
-        assert.strictEqual(yield* get("/v1/kv/visits"), "1")
-        assert.lengthOf(JSON.parse(yield* get("/v1/cluster")).members, 1)
-        assert.include(yield* get("/v1/snapshot"), "visits")
-      })
-      yield* Effect.provide(program, server(yield* temporaryDirectory, 0, 0))
-    }), 30_000)
+  it.live(
+    "the server is found by its own discovery, and has entries, a status and a backup",
+    () =>
+      Effect.gen(function*() {
+        const program = Effect.gen(function*() {
+          const { url } = yield* HttpServer
+          const get = (route: string) => Effect.promise(async () => (await fetch(url + route)).text())
+          yield* Effect.andThen(awaitReady(), visit)
+          assert.strictEqual(yield* get("/v1/kv/visits"), "1")
+          assert.lengthOf(JSON.parse(yield* get("/v1/cluster")).members, 1)
+          assert.include(yield* get("/v1/snapshot"), "visits")
+        })
+        const dataDir = yield* temporaryDirectory
+        const secretFile = path.join(dataDir, "secret")
+        fs.writeFileSync(secretFile, crypto.randomUUID())
+        const raft = { host, port: Number(yield* freePort) }
+        const node = server({ dataDir, secretFile, expect: 1, raft, http: { host, port: 0 } })
+        // The peer's name never reaches the system's resolver.
+        const discovery = discoverWith(async (peer) => peer === "kv:12000" ? [`${host}:${raft.port}`] : [])
+        yield* Effect.provide(program, Layer.provide(node, discovery))
+      }),
+    30_000
+  )
 
   it.live("the example counts, and goes on counting when it is started again", () =>
     Effect.gen(function*() {
-      const directory = yield* temporaryDirectory
-      const twice = Effect.all([visit, visit])
-      assert.deepStrictEqual(yield* Effect.provide(twice, store(directory)), [1, 2])
-      assert.deepStrictEqual(yield* Effect.provide(twice, store(directory)), [3, 4])
+      const address = `${host}:${yield* freePort}`
+      const env = {
+        DISTKV_SECRET: crypto.randomUUID(),
+        DISTKV_PEERS: address,
+        DISTKV_EXPECT: "1",
+        DISTKV_RAFT: address,
+        DISTKV_DATA_DIR: yield* temporaryDirectory
+      }
+      const store = Layer.provide(Store, ConfigProvider.layer(ConfigProvider.fromEnv({ env })))
+      const twice = Effect.provide(Effect.andThen(awaitReady(), Effect.all([visit, visit])), store)
+      assert.deepStrictEqual(yield* twice, [1, 2])
+      assert.deepStrictEqual(yield* twice, [3, 4])
     }), 30_000)
 
   it.live(

@@ -1,14 +1,11 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { DistKv, DistKvLayer } from "distkv"
+import { awaitReady, DistKv, DistKvLayer } from "distkv"
 import { LmdbStorage } from "distkv/lmdb"
 import { SshTransport } from "distkv/ssh"
 import { Console, Effect, Layer } from "effect"
 
-/** The first node of a cluster, with its keys and data in `directory`. Other nodes use `start: { join: [...] }`. */
-export const store = (directory: string) =>
-  DistKvLayer({ start: "bootstrap" }).pipe(
-    Layer.provide([SshTransport.layer({ dataDir: directory }), LmdbStorage.layer({ directory })])
-  )
+/** The node in this process. `DISTKV_SECRET` and `DISTKV_PEERS` are the same for all replicas. */
+export const Store = DistKvLayer.config.pipe(Layer.provide([SshTransport.config, LmdbStorage.config]))
 
 /** Increments a counter that all nodes share, atomically. */
 export const visit = Effect.gen(function*() {
@@ -21,6 +18,6 @@ export const visit = Effect.gen(function*() {
 })
 
 if (import.meta.main) {
-  const program = Effect.flatMap(visit, (count) => Console.log(`visit ${count}`))
-  NodeRuntime.runMain(Effect.provide(program, store("./visits")))
+  const program = awaitReady().pipe(Effect.andThen(visit), Effect.flatMap((count) => Console.log(`visit ${count}`)))
+  NodeRuntime.runMain(Effect.provide(program, Store))
 }

@@ -1,10 +1,4 @@
-import { ServerLayer } from "distkv/server"
+import { ServerLayer, type ServerOptions } from "distkv/server"
 
-export const server = (dataDir: string, raftPort: number, httpPort: number, join?: ReadonlyArray<string>) =>
-  ServerLayer.layer({
-    dataDir,
-    raft: { host: "127.0.0.1", port: raftPort },
-    http: { host: "127.0.0.1", port: httpPort },
-    bootstrap: join === undefined,
-    join
-  })
+export const server = (overrides?: Partial<ServerOptions>) =>
+  ServerLayer.layer({ dataDir: "./data", peers: ["kv:12000"], expect: 3, secretFile: "./secret", ...overrides })

@@ -3,29 +3,23 @@
  *
  * Use it to test a service on a cluster without ports, keys or files.
  */
-import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "distkv"
-import { Context, Duration, Effect, Layer } from "effect"
+import { awaitReady, DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "distkv"
+import { Context, Effect, Layer } from "effect"
 
-const addressOf = (id: string): string => `${id}.memory:1`
+const peers = ["n1.memory:1", "n2.memory:1", "n3.memory:1"]
 
-/** The node `founder` creates the cluster, and the others join it. `Layer.fresh` gives each its own disks. */
-const node = (id: string, founder: string) =>
+/** One of three identical replicas. `Layer.fresh` gives each its own disks. */
+const node = (address: string) =>
   Layer.fresh(
-    DistKvLayer({
-      nodeId: id,
-      start: id === founder ? "bootstrap" : { join: [addressOf(founder)] },
-      electionTimeout: Duration.millis(150),
-      heartbeat: Duration.millis(30)
-    }).pipe(
-      Layer.provide([MemoryTransport.layer({ address: addressOf(id) }), MemoryLogStore.layer, MemoryStateStore.layer])
+    DistKvLayer({ start: { peers }, electionTimeout: "150 millis", heartbeat: "30 millis" }).pipe(
+      Layer.provide([MemoryTransport.layer({ address }), MemoryLogStore.layer, MemoryStateStore.layer])
     )
   )
 
-/** The `DistKv` services of three nodes on one network. The nodes close with the scope. */
+/** The `DistKv` services of three nodes on one network, once all are ready. The nodes close with the scope. */
 export const threeNodes = Effect.gen(function*() {
   const network = Layer.succeedContext(yield* Layer.build(MemoryTransport.network))
-  return yield* Effect.forEach(
-    ["n1", "n2", "n3"],
-    (id) => Effect.map(Layer.build(Layer.provide(node(id, "n1"), network)), (context) => Context.get(context, DistKv))
-  )
+  const nodes = yield* Effect.forEach(peers, (address) => Layer.build(Layer.provide(node(address), network)))
+  for (const context of nodes) yield* Effect.provideContext(awaitReady(), context)
+  return nodes.map((context) => Context.get(context, DistKv))
 })

@@ -32,9 +32,7 @@ it("the guide shows each file of this folder as it is, or links to it", () => {
   assert.sameMembers(snippets, files.filter((name) => !guide.includes(`examples/migrating/${name})`)).map(read))
 })
 
-const joined = Effect.tap(threeNodes, Effect.forEach((kv) => kv.list({ timeout: "60 seconds" })))
-
-layer(Layer.effect(Nodes, joined), { excludeTestServices: true, timeout: 60_000 })("on three nodes", (it) => {
+layer(Layer.effect(Nodes, threeNodes), { excludeTestServices: true, timeout: 60_000 })("on three nodes", (it) => {
   const store = on(0, DistKv)
 
   it.effect("the lock lets one process at a time publish, and not one that has lost it", () =>

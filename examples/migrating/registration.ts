@@ -9,4 +9,6 @@ export const register = (id: string, url: string) =>
     yield* lease.lost
   }).pipe(Effect.scoped, Effect.catch(Effect.logWarning), Effect.repeat(Schedule.spaced("1 second")))
 
-export const instances = DistKv.use((kv) => kv.liveMap("services/api/", Schema.String, { format: "text" }))
+export const instances = DistKv.use((kv) =>
+  kv.liveMap("services/api/", Schema.String, { format: "text", awaitReady: true })
+)

@@ -1,5 +1,4 @@
 /** Starts three processes of the shop on this machine, in a temporary directory. They end with the scope. */
-import { Keys } from "distkv/ssh"
 import { Effect, Schedule } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
@@ -18,7 +17,7 @@ export const waitFor = <A, E>(effect: Effect.Effect<A, E>, until: (result: A) =>
 /** Below the ports that the system assigns to outgoing connections. */
 let lastPort = 20_000 + Math.floor(Math.random() * 10_000)
 
-const freePort = Effect.tryPromise(async () => {
+export const freePort = Effect.tryPromise(async () => {
   const port = ++lastPort
   const server = net.createServer().listen(port, host)
   await once(server, "listening")
@@ -26,12 +25,13 @@ const freePort = Effect.tryPromise(async () => {
   return String(port)
 }).pipe(Effect.retry({ times: 100 }))
 
-const start = Effect.fn(function*(directory: string, raftPort: string, join: string) {
+const start = Effect.fn(function*(directory: string, raft: string, shared: Readonly<Record<string, string>>) {
   const name = path.basename(directory)
   const env = {
-    DATA_DIR: directory,
-    RAFT_PORT: raftPort,
-    JOIN: join,
+    ...shared,
+    // Only replicas on one machine need directories and ports that differ.
+    DISTKV_DATA_DIR: directory,
+    DISTKV_RAFT: raft,
     HTTP_PORT: yield* freePort,
     HOST: host,
     PORT: yield* freePort,
@@ -64,14 +64,12 @@ export const startThree = Effect.gen(function*() {
     Effect.sync(() => fs.mkdtempSync(path.join(os.tmpdir(), "distkv-shop-"))),
     (directory) => Effect.sync(() => fs.rmSync(directory, { recursive: true, force: true }))
   )
-  const directories = [path.join(root, "shop1"), path.join(root, "shop2"), path.join(root, "shop3")] as const
-  const keys = yield* Effect.forEach(directories, (directory) => Keys.init(directory))
-  for (const directory of directories) for (const { key } of keys) yield* Keys.authorize(directory, key.line)
-  const first = yield* freePort
-  const founder = yield* start(directories[0], first, "")
-  const others = yield* Effect.all([
-    start(directories[1], yield* freePort, `${host}:${first}`),
-    start(directories[2], yield* freePort, `${host}:${first}`)
-  ], { concurrency: 2 })
-  return [founder, ...others] as const
+  const address = Effect.map(freePort, (port) => `${host}:${port}`)
+  const peers = yield* Effect.all([address, address, address])
+  const shared = { DISTKV_SECRET: crypto.randomUUID(), DISTKV_PEERS: peers.join(",") }
+  return yield* Effect.all([
+    start(path.join(root, "shop1"), peers[0], shared),
+    start(path.join(root, "shop2"), peers[1], shared),
+    start(path.join(root, "shop3"), peers[2], shared)
+  ], { concurrency: "unbounded" })
 })

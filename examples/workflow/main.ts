@@ -2,11 +2,11 @@
 import * as NodeClusterSocket from "@effect/platform-node/NodeClusterSocket"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { DistKv, DistKvLayer } from "distkv"
+import { awaitReady, DistKvLayer } from "distkv"
 import { DistKvCluster, DistKvRateLimiter } from "distkv/effect"
 import { LmdbStorage } from "distkv/lmdb"
 import { SshTransport } from "distkv/ssh"
-import { Config, Console, Cron, DateTime, Effect, Layer, Schedule } from "effect"
+import { Config, Console, Cron, DateTime, Layer } from "effect"
 import { ClusterCron } from "effect/cluster"
 import { HttpRouter } from "effect/http"
 import { createServer } from "node:http"
@@ -15,23 +15,8 @@ import { Routes } from "./Routes.ts"
 
 const host = "127.0.0.1"
 
-/** The node in this process. The first one creates the cluster, and the others join it. */
-const Store = Layer.unwrap(Effect.gen(function*() {
-  const directory = yield* Config.String("DATA_DIR")
-  const port = yield* Config.Port("RAFT_PORT")
-  const member = yield* Config.String("JOIN").pipe(Config.withDefault(""))
-  return DistKvLayer({ start: member === "" ? "bootstrap" : { join: [member] } }).pipe(
-    Layer.provide([SshTransport.layer({ dataDir: directory, host, port }), LmdbStorage.layer({ directory })])
-  )
-}))
-
-/** A new process waits until its node has joined. */
-const Joined = Layer.effectDiscard(DistKv.use((kv) =>
-  Effect.repeat(kv.status, {
-    until: ({ members, nodeId }) => members.some(({ id, standing }) => id === nodeId && standing === "voter"),
-    schedule: Schedule.spaced("100 millis")
-  })
-))
+/** The node in this process. `DISTKV_SECRET` and `DISTKV_PEERS` are the same for all replicas. */
+const Store = DistKvLayer.config.pipe(Layer.provide([SshTransport.config, LmdbStorage.config]))
 
 /** Effect's cluster reads its settings from the environment. Its runners reach each other at `HOST` and `PORT`. */
 const Workflows = DistKvCluster.layerWorkflows().pipe(
@@ -55,7 +40,7 @@ const Http = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
 const Main = Http.pipe(
   Layer.provide([OrderLive, Report]),
   Layer.provide([Workflows, DistKvRateLimiter.layer()]),
-  Layer.provide(Joined),
+  Layer.provide(Layer.effectDiscard(awaitReady())),
   Layer.provide(Store)
 )
 

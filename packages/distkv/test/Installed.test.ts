@@ -1,6 +1,8 @@
 /** What users install: packed as for a release, in folders outside the checkout, with npm and the registry. */
 import { execFileSync, spawnSync } from "node:child_process"
+import { randomInt } from "node:crypto"
 import * as fs from "node:fs"
+import * as net from "node:net"
 import * as os from "node:os"
 import * as path from "node:path"
 import { fileURLToPath } from "node:url"
@@ -24,11 +26,11 @@ const environment = {
   PATH: path.dirname(process.execPath) + path.delimiter + (process.env["PATH"] ?? "")
 }
 
-const run = (directory: string, command: string, args: ReadonlyArray<string>): string => {
+const run = (directory: string, command: string, args: ReadonlyArray<string>, variables = {}): string => {
   const { error, status, stderr, stdout } = spawnSync(command, args, {
     cwd: directory,
     encoding: "utf8",
-    env: environment,
+    env: { ...environment, ...variables },
     shell: process.platform === "win32"
   })
   assert.strictEqual(status, 0, `${command} ${args.join(" ")}: ${error?.message ?? ""}\n${stdout}\n${stderr}`)
@@ -54,6 +56,20 @@ const readmeExample = (): string => {
   return example
 }
 
+/** A free port below those that the system assigns to outgoing connections. */
+const drawPort = (): Promise<number> =>
+  new Promise((resolve) => {
+    const port = randomInt(20_000, 32_768)
+    const server = net.createServer().once("error", () => resolve(drawPort()))
+    server.listen(port, "127.0.0.1", () => server.close(() => resolve(port)))
+  })
+
+/** The variables with which the README runs its example, but on a port that is free. */
+const drawVariables = async (): Promise<Readonly<Record<string, string>>> => {
+  const address = `127.0.0.1:${await drawPort()}`
+  return { DISTKV_SECRET: crypto.randomUUID(), DISTKV_PEERS: address, DISTKV_EXPECT: "1", DISTKV_RAFT: address }
+}
+
 const typeChecks = (directory: string, module: string, moduleResolution: string): void => {
   const compilerOptions = {
     strict: true,
@@ -70,7 +86,7 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
 }
 
 /** Checks the types of all entry points, and answers with what two runs of the README's example print. */
-const visits = (directory: string, without?: string): string => {
+const visits = async (directory: string, without?: string): Promise<string> => {
   fs.writeFileSync(path.join(directory, "main.ts"), readmeExample())
   const entries = fs.readdirSync(path.join(root, "packages/distkv/src")).map((file) => path.basename(file, ".ts"))
     .filter((entry) => entry !== without)
@@ -79,7 +95,9 @@ const visits = (directory: string, without?: string): string => {
   run(directory, process.execPath, ["entries.ts"])
   typeChecks(directory, "nodenext", "nodenext")
   run(directory, "npm", ["ls"]) // fails where a dependency is missing or does not fit
-  const output = run(directory, process.execPath, ["main.ts"]) + run(directory, process.execPath, ["main.ts"])
+  const variables = await drawVariables()
+  const visit = () => run(directory, process.execPath, ["main.ts"], variables)
+  const output = visit() + visit()
   return output.split("\n").filter((line) => line.startsWith("visit")).join(", ")
 }
 
@@ -152,7 +170,7 @@ describe("an installed distkv", () => {
       "@effect/platform-node",
       "@types/node@24"
     ])
-    assert.strictEqual(visits(directory), "visit 1, visit 2")
+    assert.strictEqual(await visits(directory), "visit 1, visit 2")
     typeChecks(directory, "esnext", "bundler")
     assert.include(dashboard(directory), "Sign in to distkv")
     const { version } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
@@ -167,7 +185,7 @@ describe("an installed distkv", () => {
     assert.notInclude(tryImports(directory, ["distkv/internal", "distkv/dist/core/internal.js"]), "loaded")
   })
 
-  it("runs it with the oldest effect that it takes", () => {
+  it("runs it with the oldest effect that it takes", async () => {
     const { peerDependencies } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
     const oldest = (name: string) => `${name}@${peerDependencies[name].replace("^", "")}`
     const platform = oldest("@effect/platform-node")
@@ -175,7 +193,7 @@ describe("an installed distkv", () => {
     const shared = platform.replace("platform-node", "platform-node-shared")
     const packages = [...tarballs(/^distkv-\d/), oldest("effect"), platform, shared, "@types/node@24"]
     // `distkv/effect` implements unstable interfaces, and needs the version that has them.
-    assert.strictEqual(visits(install("oldest", packages), "effect"), "visit 1, visit 2")
+    assert.strictEqual(await visits(install("oldest", packages), "effect"), "visit 1, visit 2")
   })
 
   it("works beside the packages that it is made of, which know its service and errors as theirs", () => {

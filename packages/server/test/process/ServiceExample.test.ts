@@ -1,38 +1,38 @@
-/** Tests `examples/service`: three processes with an embedded node each, started with the documented commands. */
+/** Tests `examples/service`: three identical replicas, started with the documented variables. */
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { fileURLToPath } from "node:url"
 import { drawPorts } from "../../src/FreePorts.ts"
-import { eventually, type Program, runProgram, spawnProgram, temporaryDirectory, within } from "./TestNode.ts"
+import { eventually, type Program, spawnProgram, temporaryDirectory, within } from "./TestNode.ts"
 
 const file = fileURLToPath(new URL("../../../../examples/service/main.ts", import.meta.url))
 const limit = Duration.minutes(2)
 
 interface Place {
-  readonly DATA_DIR: string
-  readonly RAFT_PORT: string
+  readonly DISTKV_DATA_DIR: string
   readonly PORT: string
-  readonly JOIN: string
 }
 
-/** Creates directories whose nodes trust each other, through one file with all public keys, as documented. */
+/** The environments of three replicas. They differ only in directory and ports. */
 const places = Effect.gen(function*() {
   const home = yield* temporaryDirectory
-  const names = ["n1", "n2", "n3"]
-  const ports = yield* drawPorts("127.0.0.1", 6)
-  for (const name of names) yield* runProgram(["init", "--data-dir", name], { cwd: home })
-  const keys = names.map((name) => fs.readFileSync(path.join(home, name, "id_ed25519.pub"), "utf8")).join("")
-  return names.map((name, i): Place => {
-    fs.writeFileSync(path.join(home, name, "authorized.keys"), keys)
-    return {
-      DATA_DIR: path.join(home, name),
-      RAFT_PORT: String(ports?.[i]),
-      PORT: String(ports?.[i + 3]),
-      JOIN: i === 0 ? "" : `127.0.0.1:${ports?.[0]}`
-    }
-  })
+  const ports = (yield* drawPorts("127.0.0.1", 6)) ?? []
+  const peers = ports.slice(3).map((port) => `127.0.0.1:${port}`)
+  const shared = {
+    DISTKV_SECRET: crypto.randomUUID(),
+    DISTKV_PEERS: peers.join(","),
+    DISTKV_ELECTION_TIMEOUT: "300ms",
+    DISTKV_HEARTBEAT: "60ms",
+    DISTKV_REPLACE_AFTER: "600ms"
+  }
+  return peers.map((address, i) => ({
+    ...shared,
+    DISTKV_DATA_DIR: path.join(home, `n${i}`),
+    DISTKV_RAFT: address,
+    PORT: String(ports[i])
+  }))
 })
 
 const start = (place: Place) => spawnProgram([], { file, env: { ...place } })
@@ -67,40 +67,50 @@ const answered = (place: Place, process: Program, name: string, url?: string) =>
     () => process.stdout() + process.stderr()
   )
 
-/** Waits until the node is a voter. Only a cluster with three voters survives the loss of one. */
-const isVoter = (process: Program) =>
-  eventually(
-    "the node votes",
-    limit,
-    Effect.sync(() => process.stdout().includes("admitted to the cluster as voter") ? true : undefined),
-    process.stdout
+/** Waits until the replica says why it founds no cluster. Its service must not listen meanwhile. */
+const waitsToFound = Effect.fnUntraced(function*(place: Place, process: Program) {
+  const hasSaid = () => process.stdout().includes("no cluster can be founded yet: no answer from") || undefined
+  yield* eventually("the replica waits", limit, Effect.sync(hasSaid), () => process.stdout() + process.stderr())
+  assert.isUndefined(yield* ask(place, "a"))
+})
+
+describe("a service of three identical replicas", () => {
+  it.live(
+    "forms one cluster from late starts, and keeps it when the first loses its directory",
+    () =>
+      Effect.gen(function*() {
+        const [one, two, three] = yield* places
+        if (one === undefined || two === undefined || three === undefined) return assert.fail("there are three")
+        const first = yield* start(one)
+        yield* waitsToFound(one, first)
+        const second = yield* start(two)
+        yield* waitsToFound(two, second)
+        const third = yield* start(three)
+
+        const link = { status: 200, body: JSON.stringify({ url: "https://example.org/a" }) }
+        assert.deepStrictEqual(yield* answered(three, third, "a", "https://example.org/a"), link)
+        assert.strictEqual((yield* answered(one, first, "a", "https://example.org/b")).status, 409)
+        assert.deepStrictEqual(yield* answered(two, second, "a"), link)
+
+        yield* first.signal("SIGKILL")
+        yield* within("the killed process is gone", limit, first.ended)
+        fs.rmSync(one.DISTKV_DATA_DIR, { recursive: true })
+        assert.strictEqual((yield* answered(two, second, "none")).status, 404)
+        assert.strictEqual((yield* answered(two, second, "b", "https://example.org/b")).status, 200)
+
+        // The empty replica founds nothing even while no member answers.
+        for (const process of [second, third]) yield* process.signal("SIGSTOP")
+        const again = yield* start(one)
+        yield* waitsToFound(one, again)
+        for (const process of [second, third]) yield* process.signal("SIGCONT")
+        assert.deepStrictEqual(yield* answered(one, again, "a"), link)
+        assert.strictEqual((yield* answered(one, again, "b")).status, 200)
+
+        for (const process of [again, second, third]) yield* process.signal("SIGTERM")
+        for (const process of [again, second, third]) {
+          yield* within("the service stops", limit, process.ended, process.stderr)
+        }
+      }),
+    600_000
   )
-
-describe("a service of three processes that embed a node each", () => {
-  it.live("shares its data, outlives a killed process, and takes it back", () =>
-    Effect.gen(function*() {
-      const [one, two, three] = yield* places
-      if (one === undefined || two === undefined || three === undefined) return assert.fail("there are three")
-      const first = yield* start(one)
-      const second = yield* start(two)
-      const third = yield* start(three)
-
-      const link = { status: 200, body: JSON.stringify({ url: "https://example.org/a" }) }
-      assert.deepStrictEqual(yield* answered(three, third, "a", "https://example.org/a"), link)
-      assert.strictEqual((yield* answered(one, first, "a", "https://example.org/b")).status, 409)
-      assert.deepStrictEqual(yield* answered(two, second, "a"), link)
-      assert.strictEqual((yield* answered(two, second, "none")).status, 404)
-
-      yield* Effect.all([isVoter(second), isVoter(third)])
-      yield* first.signal("SIGKILL")
-      yield* within("the killed process is gone", limit, first.ended)
-      assert.strictEqual((yield* answered(two, second, "b", "https://example.org/b")).status, 200)
-      const again = yield* start(one)
-      assert.strictEqual((yield* answered(one, again, "b")).status, 200)
-
-      for (const process of [again, second, third]) {
-        yield* process.signal("SIGTERM")
-        yield* within("the service stops", limit, process.ended, process.stderr)
-      }
-    }), 600_000)
 })

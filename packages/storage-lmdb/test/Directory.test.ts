@@ -205,7 +205,7 @@ describe("a newer format", () => {
   it.live("of the identity file is refused, whatever else differs in it", () =>
     Effect.gen(function*() {
       const directory = yield* usedDirectory()
-      yield* Effect.promise(() => writeFile(join(directory, "identity.json"), '{"format": 2, "name": [1]}'))
-      yield* expectRefusal({ directory }, /has format 2, .* use the newer version/)
+      yield* Effect.promise(() => writeFile(join(directory, "identity.json"), '{"format": 3, "name": [1]}'))
+      yield* expectRefusal({ directory }, /has format 3, .* use the newer version/)
     }))
 })

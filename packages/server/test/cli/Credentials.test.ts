@@ -1,12 +1,13 @@
 /** Tests which servers get the operator's token. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Redacted } from "effect"
 import * as fs from "node:fs"
 import * as http from "node:http"
 import type * as net from "node:net"
 import * as path from "node:path"
+import { newSecret, operatorStart } from "../../src/access/Secrets.ts"
 import { reachesNode } from "../../src/cli/LocalNode.ts"
-import { newOperatorToken } from "../../src/OperatorFiles.ts"
+import { writeOperatorFiles } from "../../src/OperatorFiles.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
 import { runInProcess } from "./InProcess.ts"
 
@@ -30,7 +31,8 @@ describe("the operator's token", () => {
   it.live("goes to another server only if a flag asks for it", () =>
     Effect.gen(function*() {
       const [dir, own, other] = [yield* temporaryDirectory, yield* recorder, yield* recorder]
-      yield* newOperatorToken(dir, { url: "http://kv1.invalid:11000", host: "0.0.0.0", port: own.port })
+      const token = Redacted.make(newSecret(operatorStart))
+      yield* writeOperatorFiles(dir, { url: "http://kv1.invalid:11000", host: "0.0.0.0", port: own.port }, token)
       const env = { DISTKV_DATA_DIR: dir, DISTKV_ENDPOINT: `${other.url},${own.url}` }
       for (const args of [["get", "k"], ["list"], ["status"]]) {
         yield* runInProcess(args, { env })

@@ -15,7 +15,9 @@ const free = new Set([
   "ca-file",
   "ssh-key",
   "ssh-known-hosts",
-  "token-file"
+  "token-file",
+  "secret-file",
+  "operator-token-file"
 ])
 
 /**

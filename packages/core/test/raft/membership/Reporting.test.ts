@@ -1,6 +1,5 @@
 /** Reports of nodes about themselves and their cluster. */
 import { assert, describe, it } from "@effect/vitest"
-import type { Address } from "../../../src/domain/Identity.ts"
 import { readiness, readStatus } from "../../../src/service/NodeStatus.ts"
 import { put } from "../Entries.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
@@ -12,7 +11,7 @@ import { installed, kept, piece, prepared, snapshot } from "../SnapshotMessages.
 
 const beat = { _tag: "HeartbeatDue" } as const
 const ready = (harness: NodeHarness) => readiness(harness.node, false, false)
-const status = (harness: NodeHarness) => readStatus(harness.node, "n1:7000" as Address, false, false)
+const status = (harness: NodeHarness) => readStatus(harness.node, false, false)
 const entries = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => put(2, from + i))
 
 describe("a follower", () => {

@@ -2,6 +2,7 @@
  * `@distkv/client`: clients of a node's HTTP interface, which fail over between endpoints. `DistKvClient` has the calls
  * of the interface, `RemoteDistKv` provides the service `DistKv`.
  */
+export { awaitReady, type ReadyOptions } from "@distkv/core/internal/contract"
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"
 export {
   AddMemberJson,

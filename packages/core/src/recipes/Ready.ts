@@ -18,6 +18,8 @@ export type ReadyStore = Store & Pick<DistKv["Service"], "status">
 const pollMs = 50
 /** A shorter wait is not logged, and a new reason is logged no more often. */
 const quietMs = 2000
+/** The least time that a node gets to answer, however short the timeout is. */
+const answerMs = 500
 
 const lacks: Readonly<Record<keyof Readiness, string>> = {
   open: "the node is closing",
@@ -35,6 +37,9 @@ const describeLack = ({ ready, replica }: Status): string | null => {
   return replica?.waiting == null ? failed[1] : `${failed[1]} (${replica.waiting})`
 }
 
+const unanswered = (): Effect.Effect<never, NoLeader> =>
+  Effect.fail(new NoLeader({ message: "the node has not answered" }))
+
 export const awaitReadyOver = Effect.fnUntraced(function*(
   kv: ReadyStore,
   options?: ReadyOptions
@@ -44,7 +49,8 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
   const began = yield* now
   let said = { reason: "", at: began }
   while (true) {
-    const status = yield* Effect.result(kv.status)
+    const left = Math.max(answerMs, began + limit - (yield* now))
+    const status = yield* Effect.result(Effect.timeoutOrElse(kv.status, { duration: left, orElse: unanswered }))
     if (Result.isSuccess(status) && status.success.refused !== null) {
       return yield* new NoLeader({ message: refusalText[status.success.refused] })
     }
@@ -65,7 +71,7 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
 
 /**
  * Waits until the node is ready, and logs what it waits for. Call it before a service's first call: a replica that
- * exits because there is no leader yet takes its vote with it. Fails if the node has stopped, or its cluster refuses it.
+ * exits because there is no leader yet takes its vote with it. Fails if the node has stopped or is refused.
  */
 export const awaitReady = (options?: ReadyOptions): Effect.Effect<void, ReadError, DistKv> =>
   DistKv.use((kv) => awaitReadyOver(kv, options))

@@ -71,7 +71,8 @@ export class PromotionCheck {
   /** The members whose keys `id` lacks, and those that it cannot reach for no other known reason. */
   missingOf(id: NodeId): ReadonlyArray<NodeId> {
     const links = this.linksOf(id)
-    if (links === undefined) return []
+    // The last report of a member that is down says nothing about the members that came later.
+    if (links === undefined || !this.isLive(id)) return []
     const refuses = (one: ReadonlyArray<Link> | undefined, other: NodeId) =>
       one?.some((link) => link.id === other && !link.accepts) ?? false
     // A member that is down cannot be reached either, and one that lacks this node's key is reported for that.

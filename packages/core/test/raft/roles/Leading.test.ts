@@ -91,6 +91,7 @@ describe("what a leader knows of its members' keys", () => {
       harness.elapse(100).deliver(beat, accepted({ from: 2, term: 2, index: 1, round: i + 1 }))
     }
     assert.deepStrictEqual(missing(harness, 2), [])
+    assert.deepStrictEqual(missing(harness, 3), [], "its last report is out of date")
   })
 })
 

@@ -13,7 +13,7 @@ import {
   SettingText,
   startSettings
 } from "@distkv/core/internal"
-import { type Config, Effect, Redacted, Schema } from "effect"
+import { Config, ConfigProvider, Effect, Redacted, Schema } from "effect"
 import type { Duplex } from "node:stream"
 import type { NewKeyType } from "./keys/OwnKey.ts"
 import type { SecretOptions } from "./secrets/Secrets.ts"
@@ -103,24 +103,37 @@ export const defaultPort = 12000
 /** The interface on which a replica with a secret listens by default: all, unless its peers are on this machine. */
 export const chooseHost = (peers: ReadonlyArray<string>): string => {
   const hosts = peers.map((peer) => parseHostPort(peer)?.host ?? "localhost")
-  if (hosts.every(isLoopback)) return "127.0.0.1"
-  return hosts.some((host) => host.includes(":")) ? "::" : "0.0.0.0"
+  const ipv6 = hosts.filter((host) => host.includes(":"))
+  if (hosts.every(isLoopback)) return hosts.length > 0 && ipv6.length === hosts.length ? "::1" : "127.0.0.1"
+  return ipv6.length > 0 ? "::" : "0.0.0.0"
 }
 
 /** The options that are configured, under the names that `distkv start` uses. */
 export const optionsConfig: Effect.Effect<SshTransportOptions, Config.ConfigError> = Effect.gen(function*() {
-  const { advertise } = nodeSettings
-  const { dataDir = defaultDataDir, peers, raft, secret, ...options } = yield* readSettings({
+  const { advertise, start: startSetting } = nodeSettings
+  const { dataDir = defaultDataDir, join, peers, raft, secret, secretFile, start, ...options } = yield* readSettings({
     ...sshSettings,
     peers: startSettings.peers,
+    join: { text: startSettings.peers.text },
+    start: startSetting,
     secret: { text: SettingText.text },
     secretFile: { text: SettingText.file },
     advertise,
     dataDir: { text: SettingText.directory },
     raft: { text: SettingText.hostPort }
   })
-  const listen = raft ?? (peers === undefined ? {} : { host: chooseHost(peers), port: defaultPort })
-  return { ...options, ...listen, dataDir, ...(secret !== undefined && { secret: Redacted.make(secret) }) }
+  const secrets = secretFile !== undefined
+    ? { secretFile }
+    : secret === undefined
+    ? null
+    : { secret: Redacted.make(secret) }
+  if (peers !== undefined && secrets === null) {
+    const message = "DISTKV_PEERS needs DISTKV_SECRET or DISTKV_SECRET_FILE: make a secret with distkv secret"
+    return yield* Effect.fail(new Config.ConfigError(new ConfigProvider.SourceError({ message })))
+  }
+  const others = secrets === null ? undefined : peers ?? join ?? (typeof start === "object" ? start.join : undefined)
+  const listen = raft ?? (others === undefined ? {} : { host: chooseHost(others), port: defaultPort })
+  return { ...options, ...listen, ...secrets, dataDir }
 })
 
 /** The options with their defaults. */

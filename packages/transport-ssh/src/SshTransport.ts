@@ -73,8 +73,9 @@ export class SshTransport extends Context.Service<SshTransport, {
 
   /**
    * The same layer, with options from Effect's `Config` under the names that `distkv start` uses: `DISTKV_DATA_DIR`
-   * (default `./raft`), `DISTKV_RAFT`, `DISTKV_ADVERTISE`, `DISTKV_TRUST`, and `DISTKV_SECRET` or
-   * `DISTKV_SECRET_FILE`.
+   * (default `./raft`), `DISTKV_RAFT`, `DISTKV_ADVERTISE`, `DISTKV_TRUST`, and `DISTKV_SECRET_FILE` or
+   * else `DISTKV_SECRET`. With a secret and `DISTKV_PEERS` or `DISTKV_JOIN`, the default address is that of
+   * `distkv start`.
    */
   static readonly config: Layer.Layer<Transport | SshTransport, StartError | Config.ConfigError> = Layer.effectContext(
     Effect.flatMap(optionsConfig, (options) => make(options))

@@ -4,6 +4,7 @@ import { formatHostPort, splitHostPort } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { isIP, type Socket } from "node:net"
 import type { Duplex } from "node:stream"
+import type { Client } from "ssh2"
 import { logIn } from "../links/Dialer.ts"
 import type { Links } from "../links/Links.ts"
 import { credentialsFor, type Dialling, findHostKey } from "../links/Outgoing.ts"
@@ -16,6 +17,25 @@ const findOwnAddress = ({ localAddress }: Socket, { host, port }: HostPort): Add
   localAddress !== undefined && (host === "::" || isIP(host) === isIP(localAddress))
     ? formatHostPort({ host: localAddress, port }) as Address
     : null
+
+const unanswered = Effect.fail("it closed the connection without an answer")
+
+/** Sends the request on a new channel, and calls `done` with the reply or with the reason why there is none. */
+const ask = (client: Client, request: string, done: (reply: Effect.Effect<string, string>) => void): void => {
+  try {
+    client.subsys(meetingSubsystem, (error, channel) => {
+      if (error !== undefined) {
+        const isRefused = error.message.startsWith("Unable to start subsystem")
+        return done(isRefused ? Effect.fail("it has no secret, or runs a version before 0.3.0") : unanswered)
+      }
+      readLine(channel, (line) => done(line === null ? unanswered : Effect.succeed(decodeLine(line))))
+      writeLine(channel, request)
+    })
+  } catch {
+    // ssh2 throws if the connection has just been lost.
+    done(unanswered)
+  }
+}
 
 export class SshMeetings implements Meetings {
   readonly resolve: Meetings["resolve"]
@@ -68,21 +88,13 @@ export class SshMeetings implements Meetings {
         failed: (reason) => end(Effect.fail(reason))
       }, (client, socket, { publicKey }) => {
         close = () => {
+          close = () => undefined
           client.end()
           socket.destroySoon()
           setTimeout(() => socket.destroy(), 500).unref()
         }
         const ownAddress = findOwnAddress(socket, this.listening)
-        client.subsys(meetingSubsystem, (error, channel) => {
-          if (error !== undefined) return end(Effect.fail("it has no secret, or runs a version before 0.3.0"))
-          readLine(channel, (line) =>
-            end(
-              line === null
-                ? Effect.fail("it closed the connection without an answer")
-                : Effect.succeed({ publicKey, reply: decodeLine(line), ownAddress })
-            ))
-          writeLine(channel, request)
-        })
+        ask(client, request, (reply) => end(Effect.map(reply, (reply) => ({ publicKey, reply, ownAddress }))))
         return (reason) => end(Effect.fail(reason))
       })
       return Effect.sync(stop)

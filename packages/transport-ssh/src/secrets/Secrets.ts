@@ -33,9 +33,11 @@ const invalid = (message: string): InvalidRequest => new InvalidRequest({ messag
 const detectEncoding = ([first, second]: Buffer): string =>
   first === 0xff || second === 0 ? "utf-16le" : first === 0xfe || first === 0 ? "utf-16be" : "utf-8"
 
+/** A secret may have been given in place of a file's name: one of `distkv secret`, or in hexadecimal or base64. */
+const mayBeSecret = (name: string): boolean => /dkv_\w{28}|^(?!\/)[\w+/=,-]{32,}\s*$/.test(name)
+
 const readFile = Effect.fnUntraced(function*(file: string): Effect.fn.Return<string, InvalidRequest> {
-  // The secret itself may have been given in place of the name.
-  const name = /^dkv_\w+$/.test(file) ? "that was named" : file
+  const name = mayBeSecret(file) ? "that was named" : file
   const bytes = yield* Effect.tryPromise({
     try: () => buffer(createReadStream(file, { end: maxFileBytes })),
     catch: (cause) => invalid(`the secret file ${name} cannot be read (${(cause as NodeJS.ErrnoException).code})`)
@@ -52,6 +54,9 @@ const readFile = Effect.fnUntraced(function*(file: string): Effect.fn.Return<str
 const split = (text: string): ReadonlyArray<string> =>
   text.split(/[\r\n]/).filter((line) => !line.trim().startsWith("#")).flatMap((line) => line.split(","))
     .map((secret) => secret.trim()).filter((secret) => secret !== "")
+
+/** As in `NAME="dkv_…" # new`. All of it would count, and differ from the secret of the other replicas. */
+const hasSurroundings = (secret: string): boolean => /dkv_[0-9a-f]{64}/.test(secret) && /[\s"'=;#]/.test(secret)
 
 /** The secrets that the options give; none if they give none. */
 export const readSecrets = Effect.fnUntraced(function*(
@@ -70,6 +75,11 @@ export const readSecrets = Effect.fnUntraced(function*(
   if (secrets.length > maxSecrets) return yield* invalid(`at most ${maxSecrets} secrets can be given at a time`)
   if (secrets.some((one) => one.length < shortest)) {
     return yield* invalid(`${source} is too short: each needs at least ${shortest} characters; ${remedy}`)
+  }
+  if (secrets.some(hasSurroundings)) {
+    return yield* invalid(
+      `${source} has other text around it: leave out quotes, names and comments, and separate secrets by commas or lines`
+    )
   }
   return secrets.map((one) => Redacted.make(one))
 })

@@ -2,13 +2,11 @@
 import { type HostPort, InvalidRequest } from "@distkv/core"
 import { formatHostPort } from "@distkv/core/internal"
 import { replaceFile } from "@distkv/files"
-import { readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, Redacted } from "effect"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
 import { newSecret, operatorStart } from "./access/Secrets.ts"
 import { readTokenText } from "./access/TokenFile.ts"
-import type { ServerOptions } from "./ServerConfig.ts"
 
 export const operatorFiles = { token: "operator.token", url: "operator.url", listen: "operator.listen" } as const
 
@@ -21,21 +19,20 @@ const write = async (file: string, text: string): Promise<void> => {
 /** A token as `distkv secret` prints it has 64 characters after its prefix. */
 const isStrongToken = (text: string): boolean => /^dkv_\w{32,200}$/.test(text)
 
-/** The token in `operatorTokenFile`, or else a new one. */
+/** The token in the file, which must be none of the cluster's secrets. Without a file, a new token. */
 export const chooseOperatorToken = Effect.fnUntraced(function*(
-  options: ServerOptions
+  file: string | undefined,
+  secrets: ReadonlyArray<Redacted.Redacted>
 ): Effect.fn.Return<Redacted.Redacted, InvalidRequest> {
-  const { operatorTokenFile: file, secret, secretFile, transport } = options
   if (file === undefined) return Redacted.make(newSecret(operatorStart))
   const invalid = (flaw: string) => new InvalidRequest({ message: `the operator's token file ${flaw}` })
-  if (isStrongToken(file)) return yield* invalid("must be given by its name, not by the token")
+  if (isStrongToken(file.trim())) return yield* invalid("must be given by its name, not by the token")
   const token = yield* Effect.mapError(readTokenText(file), (code) => invalid(`${file} cannot be read (${code})`))
   if (!isStrongToken(token)) {
     return yield* invalid(
       `${file} must contain only a token: dkv_ and 32 to 200 letters or digits, as distkv secret prints it`
     )
   }
-  const secrets = yield* readSecrets({ secret, secretFile, ...transport })
   return secrets.some((one) => Redacted.value(one) === token)
     ? yield* invalid(`${file} contains the cluster's secret, which must not cross the network: run distkv secret again`)
     : Redacted.make(token)

@@ -34,7 +34,9 @@ export const resolveReplica = (
       }
     }
     if (peers === null && !hasSecret) {
-      return expect === null ? null : yield* Result.fail("expect needs peers, or join and a secret for the transport")
+      if (expect !== null) return yield* Result.fail("expect needs peers, or join and a secret for the transport")
+      const [unused] = Object.entries(times).find(([, time]) => time !== null) ?? []
+      return unused === undefined ? null : yield* Result.fail(`${unused} needs peers, or a secret for the transport`)
     }
     return {
       peers: "peers" in start ? start.peers : start.join,

@@ -155,6 +155,7 @@ describe("a listener", () => {
     const tls = { certFile: "c", keyFile: "k" }
     const all = { host: "0.0.0.0", port: 11 }
     assert.strictEqual(urlOf({ ...all, tls, nodeHost: "fd00::1" }, all), "https://[fd00::1]:11")
+    for (const nodeHost of ["0.0.0.0", "::"]) assert.strictEqual(urlOf({ ...all, nodeHost }, all), urlOf(all, all))
     assert.strictEqual(urlOf({ ...all, tls, advertise: "kv.test:80" }, all), "https://kv.test:80")
     assert.strictEqual(urlOf({ host: "localhost", tls }, { host: "::1", port: 11 }), "https://localhost:11")
     assert.include(flawOfExposure(all), "--tls-cert")

@@ -88,12 +88,15 @@ const checkFlags = Effect.fnUntraced(function*(
   if (flags.bootstrap && flags.join !== undefined) {
     return yield* misused("--bootstrap and --join cannot be used together")
   }
-  const { peers } = flags.replica
+  const { peers, times } = flags.replica
   if (peers !== undefined && (flags.bootstrap || flags.join !== undefined)) {
     return yield* misused("--peers replaces --bootstrap and --join: use only one of them")
   }
   if (peers !== undefined && !hasSecret) {
     return yield* misused("--peers needs a secret: make one with distkv secret, and set DISTKV_SECRET or --secret-file")
+  }
+  if (!hasSecret && (times.replaceAfter !== undefined || times.forgetAfter !== undefined)) {
+    return yield* misused("--replace-after and --forget-after are for replicas, which need a secret")
   }
   yield* listenerOptions(flags.http, flags.listener)
   const findsItself = hasSecret && !flags.bootstrap

@@ -7,8 +7,8 @@ import * as fs from "node:fs"
 import * as path from "node:path"
 import { HttpServer } from "../../http/HttpServer.ts"
 import { HttpListener } from "../../http/listener/HttpListener.ts"
-import { chooseOperatorToken } from "../../OperatorFiles.ts"
-import * as ServerLayer from "../../ServerLayer.ts"
+import { assembleServer } from "../../ServerAssembly.ts"
+import { planServer } from "../../ServerPlan.ts"
 import { keyExchangeSteps } from "../commands/KeyCommands.ts"
 import type { StartFlags } from "../commands/NodeCommands.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
@@ -120,7 +120,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   yield* ignoreHangup
   if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
   yield* check(flags, options.settings)
-  yield* Effect.mapError(chooseOperatorToken(options), (error) => misused(error.message))
+  const plan = yield* Effect.mapError(planServer(options), (error) => misused(error.message))
   yield* makeKeys(flags)
   const withReplacementSteps = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
     effect.pipe(
@@ -128,7 +128,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
       Effect.mapError(asFailure)
     )
   const context = yield* withReplacementSteps(
-    Layer.build(Layer.provide(ServerLayer.layer(options), TraceExport.layer(flags.traces)))
+    Layer.build(Layer.provide(assembleServer(plan), TraceExport.layer(flags.traces)))
   )
   const kv = Context.get(context, DistKv)
   logged.id = (yield* Effect.mapError(kv.status, asFailure)).nodeId

@@ -39,7 +39,7 @@ export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }:
 export const urlOf = ({ advertise, host, nodeHost, tls }: Exposure, bound: HostPort): string => {
   const scheme = tls === undefined ? "http://" : "https://"
   if (advertise !== undefined) return new URL(advertise.includes("://") ? advertise : scheme + advertise).origin
-  const machine = nodeHost === undefined || isLoopback(nodeHost) ? hostname() : nodeHost
+  const machine = nodeHost === undefined || isLoopback(nodeHost) || isWildcard(nodeHost) ? hostname() : nodeHost
   // A certificate is for the name that was given, not for the address behind it.
   const given = tls === undefined || host === undefined || host.includes(":") ? bound.host : host
   return scheme + formatHostPort({ host: isWildcard(bound.host) ? machine : given, port: bound.port })

@@ -1,0 +1,44 @@
+/** Builds the layers of a server from its plan. */
+import { type DistKv, DistKvLayer, type StartError } from "@distkv/core"
+import { LmdbStorage } from "@distkv/storage-lmdb"
+import { encryption, SshTransport } from "@distkv/transport-ssh"
+import { Effect, Layer } from "effect"
+import { HttpServer } from "./http/HttpServer.ts"
+import { HttpListener } from "./http/listener/HttpListener.ts"
+import { writeOperatorFiles } from "./OperatorFiles.ts"
+import { type ServerPlan, settingsOf } from "./ServerPlan.ts"
+
+export type Services = DistKv | HttpListener | HttpServer | SshTransport
+
+const nodeLayer = (
+  { options, transport }: ServerPlan,
+  listener: HttpListener["Service"]
+): Layer.Layer<DistKv | SshTransport, StartError> => {
+  const settings = settingsOf(options, listener.url)
+  return DistKvLayer(settings).pipe(
+    Layer.provideMerge(SshTransport.layer({ onTunnel: listener.tunnel, ...transport })),
+    Layer.provide(LmdbStorage.layer({
+      directory: options.dataDir,
+      markFile: options.markFile,
+      reserveBytes: options.diskReserveBytes,
+      commitTimeout: settings.commitTimeout,
+      ...options.storage
+    }))
+  )
+}
+
+const httpLayer = ({ http, operatorToken, options: { dataDir, rateLimit, settings, trustLoopback } }: ServerPlan) =>
+  Layer.unwrap(Effect.gen(function*() {
+    yield* writeOperatorFiles(dataDir, yield* HttpListener, operatorToken)
+    const maxValueBytes = settings?.limits?.valueBytes
+    return HttpServer.layer({ ...http, encryption, maxValueBytes, operatorToken, rateLimit, trustLoopback })
+  }))
+
+/**
+ * The HTTP port is bound first, so that the node can announce its address even if the port was chosen by the system.
+ */
+export const assembleServer = (plan: ServerPlan): Layer.Layer<Services, StartError> =>
+  httpLayer(plan).pipe(
+    Layer.provideMerge(Layer.unwrap(Effect.map(HttpListener, (listener) => nodeLayer(plan, listener)))),
+    Layer.provideMerge(HttpListener.layer(plan.http))
+  )

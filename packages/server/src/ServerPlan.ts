@@ -1,0 +1,93 @@
+/** Checks the options of a server and reads its secrets, before any file is changed. */
+import { checkSettings, InvalidRequest, type SettingsInput } from "@distkv/core"
+import { isWildcard } from "@distkv/core/internal"
+import type { SshTransportOptions } from "@distkv/transport-ssh"
+import { chooseHost, defaultPort, readSecrets } from "@distkv/transport-ssh/internal"
+import { Effect, type Redacted } from "effect"
+import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
+import { chooseOperatorToken } from "./OperatorFiles.ts"
+import type { ServerOptions } from "./ServerConfig.ts"
+
+/** Options that can be combined, with the contents of their files. A file is read once, since it may be a pipe. */
+export interface ServerPlan {
+  readonly options: ServerOptions
+  readonly http: HttpOptions
+  readonly transport: SshTransportOptions
+  readonly operatorToken: Redacted.Redacted
+}
+
+const startOf = ({ bootstrap, expect, join, peers }: ServerOptions): NonNullable<SettingsInput["start"]> => {
+  const voters = expect === undefined ? {} : { expect }
+  if (peers !== undefined) return { peers, ...voters }
+  return join !== undefined ? { join, ...voters } : bootstrap === true ? "bootstrap" : "await"
+}
+
+/** The settings of the node itself. Members tell each other its HTTP address. */
+export const settingsOf = (options: ServerOptions, http: string): SettingsInput => ({
+  nodeId: options.nodeId,
+  start: startOf(options),
+  advertise: options.advertise,
+  http,
+  electionTimeout: options.electionTimeout,
+  heartbeat: options.heartbeat,
+  clockDrift: options.clockDrift,
+  ...(options.replaceAfter !== undefined && { replaceAfter: options.replaceAfter }),
+  ...(options.forgetAfter !== undefined && { forgetAfter: options.forgetAfter }),
+  ...options.settings
+})
+
+/** The reason why these ways to start cannot be combined; undefined if they can. */
+const findConflict = ({ bootstrap, expect, join, peers, settings }: ServerOptions): string | undefined => {
+  if (bootstrap === true && join !== undefined) {
+    return "bootstrap creates a cluster, and join enters an existing one: set only one of them"
+  }
+  if ((peers !== undefined || expect !== undefined) && settings?.start !== undefined) {
+    return "settings.start replaces peers and expect: set only one of them"
+  }
+  if (peers === undefined) return expect !== undefined && join === undefined ? "expect needs peers or join" : undefined
+  return bootstrap === true || join !== undefined ? "peers replace bootstrap and join: set only one of them" : undefined
+}
+
+/** The first of the settings that only a replica has; undefined if there is none. */
+const findReplicaSetting = ({ forgetAfter, replaceAfter, start }: SettingsInput): string | undefined => {
+  if (typeof start === "object" && "peers" in start) return "peers"
+  const given = { expect: typeof start === "object" ? start.expect : undefined, replaceAfter, forgetAfter }
+  return Object.entries(given).find(([, value]) => value != null)?.[0]
+}
+
+const listPeers = ({ start }: SettingsInput): ReadonlyArray<string> =>
+  typeof start !== "object" ? [] : "peers" in start ? start.peers : start.join
+
+export const planServer = Effect.fnUntraced(function*(
+  options: ServerOptions
+): Effect.fn.Return<ServerPlan, InvalidRequest> {
+  const conflict = findConflict(options)
+  if (conflict !== undefined) return yield* new InvalidRequest({ message: conflict })
+  const settings = settingsOf(options, "")
+  yield* checkSettings(settings)
+  const { secret = options.secret, secretFile = options.secretFile, ...given } = options.transport ?? {}
+  const secrets = yield* readSecrets({ secret, secretFile })
+  const hasSecret = secrets.length > 0
+  const unusable = hasSecret ? undefined : findReplicaSetting(settings)
+  if (unusable !== undefined) {
+    const message = `the setting ${unusable} needs a secret or a secretFile: make a secret with distkv secret`
+    return yield* new InvalidRequest({ message })
+  }
+  // Without a secret, a node listens on loopback unless it is told otherwise.
+  const peers = hasSecret ? listPeers(settings) : []
+  const transport: SshTransportOptions = {
+    dataDir: options.dataDir,
+    ...(options.raft ?? { host: chooseHost(peers), port: defaultPort }),
+    ...(hasSecret && { secret: secrets }),
+    advertise: settings.advertise,
+    trust: options.trust,
+    ...given
+  }
+  const { advertise, host = "127.0.0.1" } = transport
+  if (hasSecret && isWildcard(host) && advertise == null && peers.length === 0) {
+    const message = `to listen on all interfaces (${host}), set advertise, or start with peers or join`
+    return yield* new InvalidRequest({ message })
+  }
+  const operatorToken = yield* chooseOperatorToken(options.operatorTokenFile, secrets)
+  return { options, http: yield* httpOptionsOf(options), transport, operatorToken }
+})

@@ -7,9 +7,9 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
 import { hasLeader, listConnected } from "./Presence.ts"
 
-export const quorumRemedy = "Start most of its voters with their disks. If those disks are lost, stop the member " +
-  "with the newest data, run distkv recover --force-new-cluster on it or restore a backup, and start it again with " +
-  "all other replicas empty"
+export const quorumRemedy = "Start most of its voters with their disks. If those disks are lost, stop all replicas, " +
+  "run distkv recover --force-new-cluster on the member with the newest data or restore a backup, start that " +
+  "replica, and then the others with empty directories"
 
 /** What a member or its cluster lacks; null if they lack nothing. */
 export const describeLack = (node: NodeState, replica: ReplicaState): string | null => {

@@ -6,8 +6,9 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 export const awaitsJoin = ({ address, id, parts: { publicKey }, replica }: NodeState): string =>
   replica !== null && replica.peers.length > 0
     ? `${id} does not belong to a cluster yet: ${replica.report.waiting ?? "it is looking for other replicas"}`
-    : `${id} does not belong to a cluster yet. To add it to one, run this command on the machine of a member ` +
-      `(or add --endpoint URL): distkv member add ${id} --address ${address} --public-key '${publicKey}'`
+    : `${id} does not belong to a cluster yet. Start it with peers and a secret (DISTKV_PEERS, DISTKV_SECRET). ` +
+      "To add it to a cluster made by hand, run this command on the machine of a member (or add --endpoint URL): " +
+      `distkv member add ${id} --address ${address} --public-key '${publicKey}'`
 
 /** Explains a missing leader if the reason is that this node belongs to no cluster. Other errors stay the same. */
 export const explained = <E extends { readonly _tag: string }>(node: NodeState, error: E): E | NoLeader =>

@@ -15,7 +15,8 @@ const onFiles = <A, E extends { readonly _tag: string; readonly message: string 
 
 /** Instructions for exchanging keys by hand. */
 export const keyExchangeSteps = (dataDir: string, line: string): ReadonlyArray<string> => [
-  "This node's public key. Add this line to the authorized.keys of every other node in the cluster:",
+  "This node's public key. Replicas with a secret and --peers exchange their keys by themselves. In a cluster made " +
+  "by hand, add this line to the authorized.keys of every other node:",
   line,
   `Add the other nodes' public keys to ${dataDir}/authorized.keys (distkv keys authorize FILE --data-dir ${dataDir}).`
 ]

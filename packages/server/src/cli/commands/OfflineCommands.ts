@@ -54,7 +54,7 @@ export const restoreCommand = Command.make("restore", {
     Command.withExamples([
       {
         command: "distkv restore monday.backup --data-dir n1",
-        description: "Then run distkv start --data-dir n1, and add the other nodes with empty directories"
+        description: "Then start the node in n1, and after it the others with empty directories"
       }
     ])
   )

@@ -16,34 +16,50 @@ const readNodeId = (dataDir: string): string => {
   return "ID"
 }
 
-/** The commands. URL and HOST:PORT stand for the addresses of another member. */
-export const replacementSteps = (dataDir: string, markFile: string | undefined): ReadonlyArray<string> => {
+/** How the node's cluster was made. A directory does not show it, and neither does `--join` with a secret. */
+export type ClusterKind = "replicas" | "byHand" | "unknown"
+
+/** The steps. URL and HOST:PORT stand for the addresses of another member. */
+export const replacementSteps = (
+  dataDir: string,
+  markFile: string | undefined,
+  kind: ClusterKind = "unknown"
+): ReadonlyArray<string> => {
   const home = path.resolve(dataDir)
   const [place, kept] = [shellWord(home), shellWord(`${home}.damaged`)]
-  const mark = markFile === undefined ? [] : [`  mv ${shellWord(path.resolve(markFile))} ${kept}/`]
-  const start = markFile === undefined ? place : `${place} --mark-file ${shellWord(path.resolve(markFile))}`
-  return [
-    "No data is lost while most members are healthy. Replace this node with a new one, which gets a new id.",
-    "URL is the HTTP address of another member, and HOST:PORT its SSH address:",
+  const mark = markFile === undefined ? undefined : shellWord(path.resolve(markFile))
+  const moves = [`  mv ${place} ${kept}`, ...(mark === undefined ? [] : [`  mv ${mark} ${kept}/`])]
+  const forReplicas = [
+    "In a cluster of replicas (--peers), give it an empty volume, or move its data away:",
+    ...moves,
+    "Then start it as before, without --node-id. The cluster replaces the old member by itself."
+  ]
+  const byHand = [
+    "In a cluster made by hand, with URL as the HTTP address of another member, and HOST:PORT as its SSH address:",
     `  distkv member remove ${shellWord(readNodeId(home))} --endpoint URL`,
-    `  mv ${place} ${kept}`,
-    ...mark,
+    ...moves,
     `  distkv init --data-dir ${place}`,
     `  distkv keys authorize ${kept}/authorized.keys --data-dir ${place}`,
     "For each other member, with its data directory as DIR:",
     `  distkv keys authorize ${place}/id_ed25519.pub --data-dir DIR`,
     "Then start the new node, with the same --raft and --http as before:",
-    `  distkv start --data-dir ${start} --join HOST:PORT`,
+    `  distkv start --data-dir ${place}${mark === undefined ? "" : ` --mark-file ${mark}`} --join HOST:PORT`
+  ]
+  return [
+    "No data is lost while most voters are healthy. Replace this node with a new one, which gets a new id.",
+    ...(kind === "byHand" ? [] : forReplicas),
+    ...(kind === "replicas" ? [] : byHand),
     "If no majority is left: run distkv restore with a backup, or distkv recover on the most up-to-date member left."
   ]
 }
 
-/** Prints the commands if `error` requires a replacement. */
+/** Prints the steps if `error` requires a replacement. */
 export const printReplacementSteps = (
   error: { readonly message: string },
   dataDir: string,
-  markFile: string | undefined
+  markFile: string | undefined,
+  kind?: ClusterKind
 ): Effect.Effect<void> =>
   error instanceof StorageFailed && isToBeReplaced(error)
-    ? Effect.forEach(replacementSteps(dataDir, markFile), noteLine, { discard: true })
+    ? Effect.forEach(replacementSteps(dataDir, markFile, kind), noteLine, { discard: true })
     : Effect.void

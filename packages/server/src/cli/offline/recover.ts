@@ -57,8 +57,8 @@ export const recover = (flags: Flags) =>
           `${names} still ${
             alive.length === 1 ? "responds" : "respond"
           }, so the old cluster may still be running, and there ` +
-            "would be two. Stop every other member first; or, if the old cluster has a quorum, remove the lost " +
-            "members with distkv member remove"
+            "would be two. Stop every other node first, empty replicas too; or, if the old cluster has a quorum, " +
+            "replace the lost members"
         )
       }
       const address = self?.address ??
@@ -99,8 +99,8 @@ export const recover = (flags: Flags) =>
     if (done.others.length > 0) {
       const names = done.others.map(({ id }) => id).join(", ")
       yield* noteLine(
-        `Never start ${names} with the old directories again. To add them to this cluster, start them as new nodes, ` +
-          "with empty directories."
+        `Never start ${names} with the old directories again. Start this node first, and then the others with ` +
+          "empty directories. Replicas need only their usual settings."
       )
     }
   }))

@@ -7,7 +7,7 @@ import { Keys } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { tokenTable } from "../commands/TokenCommands.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
-import { noteLine, printJson, printLine } from "../Output.ts"
+import { noteLine, printJson, printLine, shellWord } from "../Output.ts"
 import { openBackup } from "./BackupFile.ts"
 import { checkWithoutData } from "./directories.ts"
 
@@ -55,6 +55,13 @@ export const fillDirectory = Effect.fnUntraced(function*(
   return { header, clusterId }
 })
 
+/** Empty replicas that start first may found an empty cluster without the restored node. */
+const startSteps = (dataDir: string, raft: string): ReadonlyArray<string> => [
+  "Start this node first, and then the others with empty directories. Replicas need only their usual settings:",
+  `  distkv start --data-dir ${shellWord(dataDir)} --secret-file FILE --peers HOST:PORT`,
+  `In a cluster made by hand, start this node with --raft ${raft}, and the others with --join ${raft}.`
+]
+
 export const restore = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
     const { dataDir, file, raft } = flags
@@ -83,6 +90,5 @@ export const restore = (flags: Flags) =>
         : "These tokens are valid, even if they were revoked after the backup (--no-tokens drops them):"
       yield* printLine(`${heading}\n${tokenTable(tokens)}`)
     }
-    yield* noteLine(`start it with: distkv start --data-dir ${dataDir} --raft ${raft}`)
-    yield* noteLine("Add the other nodes with empty directories: distkv start --data-dir DIR --join " + raft)
+    for (const line of startSteps(dataDir, raft)) yield* noteLine(line)
   }))

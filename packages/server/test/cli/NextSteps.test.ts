@@ -20,6 +20,18 @@ describe("the steps that replace a damaged node", () => {
     })
     assert.deepStrictEqual(found, [[true, false], [false, true], [true, true]])
   })
+
+  it.live("leave out keys and members if start has --peers", () =>
+    Effect.gen(function*() {
+      const dir = yield* temporaryDirectory
+      fs.writeFileSync(path.join(dir, "identity.json"), "damaged")
+      const addresses = ["--raft", "127.0.0.1:0", "--http", "127.0.0.1:0", "--peers", "127.0.0.1:1"]
+      const env = { DISTKV_SECRET: crypto.randomUUID() }
+      const { status, stderr } = yield* runProgram(["start", "--data-dir", dir, ...addresses], { env })
+      assert.strictEqual(status, 1)
+      assert.match(stderr, emptyVolume)
+      assert.notMatch(stderr, byHand)
+    }), testLimitMs)
 })
 
 describe("the way of replicas is named", () => {

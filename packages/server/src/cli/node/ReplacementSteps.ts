@@ -58,7 +58,7 @@ export const printReplacementSteps = (
   error: { readonly message: string },
   dataDir: string,
   markFile: string | undefined,
-  kind?: ClusterKind
+  kind: ClusterKind
 ): Effect.Effect<void> =>
   error instanceof StorageFailed && isToBeReplaced(error)
     ? Effect.forEach(replacementSteps(dataDir, markFile, kind), noteLine, { discard: true })

@@ -18,7 +18,7 @@ import { listenerOptions } from "./ListenerFlags.ts"
 import * as Logging from "./Logging.ts"
 import { logStatusChanges } from "./logStatusChanges.ts"
 import { clearReadyFile, describeReady, writeReadyFile } from "./ReadyFile.ts"
-import { printReplacementSteps } from "./ReplacementSteps.ts"
+import { type ClusterKind, printReplacementSteps } from "./ReplacementSteps.ts"
 import * as TraceExport from "./TraceExport.ts"
 import { readVariableSettings } from "./VariableSettings.ts"
 
@@ -47,6 +47,9 @@ const chooseStart = (
     ? Effect.succeed({ ...start, expect })
     : Effect.fail(misused("--expect needs --peers, or --join and a secret"))
 }
+
+const inferKind = ({ replica, secrets }: StartFlags): ClusterKind =>
+  replica.peers !== undefined ? "replicas" : secrets === undefined ? "byHand" : "unknown"
 
 /** Refuses settings that cannot work, and a second cluster, before any file is changed. */
 const check = Effect.fnUntraced(function*(
@@ -124,7 +127,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   yield* makeKeys(flags)
   const withReplacementSteps = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
     effect.pipe(
-      Effect.tapError((error) => printReplacementSteps(error, flags.dataDir, flags.storage.markFile)),
+      Effect.tapError((error) => printReplacementSteps(error, flags.dataDir, flags.storage.markFile, inferKind(flags))),
       Effect.mapError(asFailure)
     )
   const context = yield* withReplacementSteps(

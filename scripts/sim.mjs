@@ -6,6 +6,8 @@
 //   npm run sim -- --seeds N --twice
 //   npm run sim -- --power-cuts N
 //   npm run sim -- --replay TOKEN
+//   npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
+//   npm run sim -- --replacements N [--from S]
 //
 // Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. With a results file, a
 // later call resumes where the last one stopped, for whatever reason. Seeds, hours and power cuts then count over all
@@ -14,13 +16,17 @@
 //
 // A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
 // the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
+//
+// `--replicas` runs identical replicas, which found and keep their cluster, on one core; with `--founding` only until
+// it is whole. `--replacements` replaces three replicas so often.
 import { availableParallelism } from "node:os"
 import { parseNumber, readArguments } from "./arguments.mjs"
 import { Pool } from "./sim-pool.mjs"
 import { Results } from "./sim-results.mjs"
 
 const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--results FILE] [--from S] [--nodes N] [--ms N] " +
-  "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --replay TOKEN"
+  "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --replay TOKEN | " +
+  "--replicas [--founding] | --replacements N"
 
 const options = readArguments(usage, {
   seeds: { type: "string" },
@@ -34,10 +40,14 @@ const options = readArguments(usage, {
   ms: { type: "string" },
   off: { type: "string" },
   replay: { type: "string" },
+  replicas: { type: "boolean", default: false },
+  founding: { type: "boolean", default: false },
+  replacements: { type: "string" },
   workers: { type: "string" },
   "no-shrink": { type: "boolean", default: false }
 })
-const numbers = /** @type {const} */ (["seeds", "minutes", "hours", "power-cuts", "from", "nodes", "ms", "workers"])
+const numbers =
+  /** @type {const} */ (["seeds", "minutes", "hours", "power-cuts", "from", "nodes", "ms", "workers", "replacements"])
 for (const name of numbers) parseNumber(usage, name, options[name] ?? "0")
 
 /** The part of each token after the seed. */
@@ -159,8 +169,18 @@ const many = async () => {
   return totals.violations === 0 && missing.length === 0 ? 0 : 1
 }
 
+const replicas = async () => {
+  const { replayStorm, runReplacements, runStorms } = await import("./sim-replicas.mjs")
+  const { founding, minutes, replacements, seeds = minutes === undefined ? 200 : Infinity } = options
+  const from = Number(options.from)
+  if (replacements !== undefined) return runReplacements(Number(replacements), from)
+  if (options.replay !== undefined) return replayStorm(parseNumber(usage, "replay", options.replay), founding)
+  return runStorms({ from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity), foundingOnly: founding })
+}
+
 try {
-  process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
+  if (options.replicas || options.founding || options.replacements !== undefined) process.exitCode = await replicas()
+  else process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
 } catch (error) {
   console.error(error)
   process.exit(2)

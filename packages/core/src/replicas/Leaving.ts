@@ -6,11 +6,11 @@ import { Duration, Effect } from "effect"
 import { findMember, voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
-import { listConnected } from "./Presence.ts"
 
-/** In election timeouts: the longest wait for the next change of the membership, and for all of them. */
+/** In election timeouts: the longest wait for the next change, and for all of them or if the quorum is at stake. */
 const patience = 4
 const longest = 16
 
@@ -27,6 +27,12 @@ const mustWait = (node: NodeState, { told }: ReplicaState, expect: number): bool
     membership.members.some((member) => member.standing === "joining" && connected.has(member.id))
 }
 
+/** True if the other voters that this node reaches are no quorum. */
+const isNeeded = (node: NodeState): boolean => {
+  const connected = listConnected(node)
+  return !isQuorum(node.membership, (voter) => voter !== node.id && connected.has(voter))
+}
+
 export const leave = Effect.fnUntraced(function*(node: RaftNode, replica: ReplicaState): Effect.fn.Return<void> {
   const { state } = node
   const { clock, electionTimeout, heartbeat } = state.parts
@@ -37,7 +43,7 @@ export const leave = Effect.fnUntraced(function*(node: RaftNode, replica: Replic
   let changed = { index: state.memberships.index, at: clock() }
   while (node.refusal() === null && mustWait(state, replica, expect)) {
     if (state.memberships.index !== changed.index) changed = { index: state.memberships.index, at: clock() }
-    if (clock() >= Math.min(end, changed.at + patience * electionTimeout)) {
+    if (clock() >= end || (clock() >= changed.at + patience * electionTimeout && !isNeeded(state))) {
       return state.isVoter
         ? yield* Effect.logWarning("closing as a voter: no learner has taken over in time")
         : undefined

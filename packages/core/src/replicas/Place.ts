@@ -7,8 +7,9 @@
  */
 import { findMember, voterIds } from "../domain/Membership.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
-import { hasLeader, listConnected } from "./Presence.ts"
+import { hasLeader } from "./Presence.ts"
 
 const isPlaced = (node: NodeState, expect: number): boolean => {
   const { backlog, commit, id, membership, memberships } = node

@@ -1,6 +1,6 @@
 /** What a node's state says about the node itself, for its meetings and its report. */
 import { ownFeatures } from "../domain/Features.ts"
-import type { ClusterId, NodeId } from "../domain/Identity.ts"
+import type { ClusterId } from "../domain/Identity.ts"
 import { foundedClusterId } from "../domain/Membership.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Presence } from "./Meeting.ts"
@@ -12,10 +12,6 @@ export const hasLeader = ({ election, leader, parts, role }: NodeState): boolean
 /** The node's cluster. A node that has the first entry belongs to it, even before the id is durable. */
 export const readClusterId = ({ clusterId, log, membership }: NodeState): ClusterId | null =>
   clusterId ?? (log.last > 0 ? foundedClusterId(membership) : null)
-
-/** The members that this node is connected to, including itself. */
-export const listConnected = ({ id, parts }: NodeState): ReadonlySet<NodeId> =>
-  new Set([id, ...parts.transport.links().filter((link) => link.connected).map((link) => link.id)])
 
 export const readPresence = (node: NodeState): Presence => ({
   id: node.id,

@@ -11,6 +11,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { Discovery } from "../ports/Discovery.ts"
 import type { Meetings } from "../ports/Transport.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import { listConnected } from "../raft/membership/Upkeep.ts"
 import { Answering } from "./Answering.ts"
 import { Founding } from "./Founding.ts"
 import { Joining } from "./Joining.ts"
@@ -18,7 +19,7 @@ import { leave } from "./Leaving.ts"
 import { type Presence, replyText, requestText } from "./Meeting.ts"
 import { chooseOwnAddress } from "./OwnAddress.ts"
 import { hasPlace } from "./Place.ts"
-import { hasLeader, listConnected, readClusterId } from "./Presence.ts"
+import { hasLeader, readClusterId } from "./Presence.ts"
 import { describeLack, readReplicaStatus } from "./Report.ts"
 import { makeReportLog } from "./ReportLog.ts"
 import { type Answer, Survey } from "./Survey.ts"
@@ -33,7 +34,9 @@ const lasts = {
   /** An empty replica founds nothing for this long after it has met a member, even if discovery drops its address. */
   member: 10,
   /** A member of another cluster that has come to this replica. It comes again after `settled`. */
-  visitor: 15
+  visitor: 15,
+  /** After the loss of a leader, answers may still say that there is one. */
+  leader: 3
 }
 
 class Replica {
@@ -146,7 +149,9 @@ class Replica {
       from.id !== state.id && from.clusterId !== null && (own === null || (from.clusterId === own && from.hasLeader))
     )
     if (own !== null) {
-      const isLost = member !== undefined && !hasLeader(state) && state.ownMembership.refused === null
+      const silentMs = state.parts.clock() - state.election.leaderContactAt
+      const isLost = member !== undefined && !hasLeader(state) && state.ownMembership.refused === null &&
+        silentMs >= lasts.leader * state.parts.electionTimeout
       return isLost && !replica.isLeaving
         ? joining.step([member, ...more])
         : Effect.succeed(describeLack(state, replica))

@@ -3,9 +3,10 @@ import type { ReplicaStatus } from "../DistKvStatus.ts"
 import { refusalText } from "../domain/Identity.ts"
 import { hasFeature, type MemberChange } from "../domain/Membership.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
-import { hasLeader, listConnected } from "./Presence.ts"
+import { hasLeader } from "./Presence.ts"
 
 export const quorumRemedy = "Start most of its voters with their disks. If those disks are lost, stop all replicas, " +
   "run distkv recover --force-new-cluster on the member with the newest data or restore a backup, start that " +

@@ -11,6 +11,8 @@ export {
 export { addCounts, Coverage, type CoverageTotals, missingFrom, wholeRunClasses } from "./Coverage.ts"
 export { PastScript } from "./laws/PastScript.ts"
 export * as TransportStation from "./laws/TransportStation.ts"
+export { simulateReplacements } from "./replicas/Rolling.ts"
+export { simulateReplicas } from "./replicas/Storm.ts"
 export {
   clockRates,
   drawPlan,

@@ -46,13 +46,15 @@ export class PromotionCheck {
     for (const id of this.reports.keys()) if (!this.replication.progress.has(id)) this.reports.delete(id)
   }
 
-  /** True if `id` is one of those learners, and can become a voter now. */
-  isReady(id: NodeId): boolean {
-    return this.catchUps.has(id) && this.obstacle(id) === null
+  /** True if `id` is one of those learners, keeps up, and is reached by the live voters among `connected`. */
+  isReady(id: NodeId, connected: ReadonlySet<NodeId>): boolean {
+    const { now, parts } = this.node
+    const keepsUp = this.replication.progress.get(id)?.keepsUp(now, parts.electionTimeout) === true
+    return this.catchUps.has(id) && keepsUp && this.obstacle(id, (voter) => connected.has(voter)) === null
   }
 
-  /** Why this learner cannot become a voter yet; null if it can. */
-  obstacle(id: NodeId): string | null {
+  /** Why this learner cannot become a voter yet; null if it can. Voters for which `counts` is false need not reach it. */
+  obstacle(id: NodeId, counts: (voter: NodeId) => boolean = () => true): string | null {
     const { log, parts } = this.node
     if (!this.isLive(id)) return `${id} is not in contact with the leader`
     const lag = log.last - this.replication.match(id)
@@ -62,7 +64,7 @@ export class PromotionCheck {
       const needsSnapshot = this.replication.match(id) < log.base.index
       return `${id} has not caught up: it ${needsSnapshot ? "needs a snapshot first" : `is ${lag} entries behind`}`
     }
-    const missing = this.missingAt(id)
+    const missing = this.missingAt(id).filter(counts)
     return missing.length === 0
       ? null
       : `${missing.join(", ")} cannot reach ${id}, or do not accept its key`

@@ -24,6 +24,10 @@ interface Silence {
 export const expectedVoters = ({ membership, replica }: NodeState): number | null =>
   replica === null || !hasFeature(membership, "upkeep") ? null : replica.expect ?? membership.upkeep?.expect ?? null
 
+/** The members that this node is connected to, including itself. */
+export const listConnected = ({ id, parts }: NodeState): ReadonlySet<NodeId> =>
+  new Set([id, ...parts.transport.links().filter((link) => link.connected).map((link) => link.id)])
+
 export class Upkeep {
   private readonly node: NodeState
   private readonly replication: Replication
@@ -76,12 +80,13 @@ export class Upkeep {
   private plan(expect: number): Step | null {
     const { id: leader, membership, parts, replica } = this.node
     if (replica === null) return null
-    const connected = new Set(parts.transport.links().filter((link) => link.connected).map((link) => link.id))
+    const connected = listConnected(this.node)
     const conditionOf = (id: NodeId): Condition => ({
       silentMs: this.silences.get(id)?.ms ?? 0,
-      isConnected: id === leader || connected.has(id),
+      isConnected: connected.has(id),
       isLeaving: this.isLeaving(id),
-      isFit: connected.has(id) && this.promotion.reports.get(id)?.full === false && this.promotion.isReady(id)
+      isFit: connected.has(id) && this.promotion.reports.get(id)?.full === false &&
+        this.promotion.isReady(id, connected)
     })
     const { forgetAfterMs, replaceAfterMs } = replica
     const limits = { expect, lateMs: parts.electionTimeout, replaceAfterMs, forgetAfterMs }

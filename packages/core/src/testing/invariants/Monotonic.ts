@@ -29,6 +29,10 @@ export const monotonic = (world: GlobalView): Invariant => {
       if (view.progress === null) return
       let known = matches.get(node.id)
       if (known?.term !== view.term) matches.set(node.id, known = { term: view.term, match: new Map() })
+      // A learner that was forgotten begins anew.
+      if (known.match.size > view.progress.size) {
+        for (const peer of known.match.keys()) if (!view.progress.has(peer)) known.match.delete(peer)
+      }
       for (const [peer, { match }] of view.progress) {
         const last = known.match.get(peer) ?? 0
         if (match < last) world.violate("I8", `${node.id}: match of ${peer} goes from ${last} back to ${match}`)

@@ -56,7 +56,8 @@ export const entriesPage = 4
 
 export class SimNode<App = never> {
   readonly id: NodeId
-  readonly address: Address
+  /** The address of its next run. */
+  address: Address
   readonly disk: SimDisk
   condition: Condition = "down"
   /** The reason why the node stopped itself. */

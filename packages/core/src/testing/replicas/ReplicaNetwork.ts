@@ -1,0 +1,177 @@
+/**
+ * A simulated network in which addresses matter: two members have a link only if one of them knows where the other is.
+ * It also has the meetings of replicas, which are lost, delayed and cut like messages.
+ */
+import { Effect } from "effect"
+import type { Address, NodeId } from "../../domain/Identity.ts"
+import { emptyMembership, findMember, type Membership } from "../../domain/Membership.ts"
+import { firstCallId } from "../../domain/PeerDirectory.ts"
+import type { PeerMessage } from "../../domain/PeerMessage.ts"
+import type { Mac } from "../../ports/SecretProofs.ts"
+import type { DurableClaim, Meetings, Met, OpenTransport, Transport } from "../../ports/Transport.ts"
+import { type Endpoint, publicKeyOf } from "../world/SimEndpoint.ts"
+import type { SimHost } from "../world/SimHost.ts"
+import { SimNetwork } from "../world/SimNetwork.ts"
+import { macFor, SimSecrets } from "./SimSecrets.ts"
+
+/** One process of a replica. */
+interface Station {
+  readonly id: NodeId
+  readonly address: Address
+  readonly host: SimHost
+  readonly macs: ReadonlyArray<Mac>
+  readonly located: Map<NodeId, Address>
+  readonly linked: WeakSet<Station>
+  membership: Membership
+  handler: Parameters<Meetings["answer"]>[0] | null
+}
+
+/** Decides about a meeting's request or reply. True if it is lost. */
+export type MeetingFilter = (from: string, to: string, text: string, isReply: boolean) => boolean
+
+export class ReplicaNetwork extends SimNetwork {
+  readonly secrets = new SimSecrets(this.world)
+  /** The addresses at which a stranger listens. */
+  readonly strangers = new Set<string>()
+  /** The number of meetings that were begun. */
+  meetingCount = 0
+  /** True if replicas listen on all interfaces, and have to find their addresses. */
+  isWildcard = false
+  dropsMeeting: MeetingFilter | null = null
+  resolve: (node: NodeId, host: SimHost) => Effect.Effect<ReadonlyArray<Address>, string> = () => Effect.succeed([])
+  secretsOf: (node: NodeId) => ReadonlyArray<string> = () => ["the secret"]
+  private readonly stations = new Map<string, Station>()
+  private readonly open = new Map<string, Endpoint>()
+  /** True while a call is sent, which needs no link. */
+  private isCalling = false
+  private readonly chance = this.world.random.fork("meetings")
+
+  override transport(id: NodeId, address: string, host: SimHost): Transport["Service"] {
+    const plain = super.transport(id, address, host)
+    const station: Station = {
+      id,
+      address: address as Address,
+      host,
+      macs: this.secretsOf(id).map(macFor),
+      located: new Map(),
+      linked: new WeakSet(),
+      membership: emptyMembership,
+      handler: null
+    }
+    return {
+      ...plain,
+      hasSecret: true,
+      open: (...args) => Effect.map(plain.open(...args), (port) => this.withMeetings(port, station))
+    }
+  }
+
+  override register(endpoint: Endpoint): void {
+    super.register(endpoint)
+    this.open.set(endpoint.identity.nodeId, endpoint)
+  }
+
+  /** Drops all that is kept for a replica that will never run again. */
+  retire(id: string): void {
+    const endpoint = this.open.get(id)
+    if (endpoint !== undefined) this.unregister(endpoint)
+    this.open.delete(id)
+    this.stations.delete(id)
+  }
+
+  /** True if no fault separates two running replicas. */
+  reaches(a: string, b: string): boolean {
+    return super.isConnected(a, b) && super.isConnected(b, a)
+  }
+
+  override isConnected(a: string, b: string): boolean {
+    if (this.isCalling) return this.reaches(a, b)
+    const [one, other] = [this.stations.get(a), this.stations.get(b)]
+    if (one === undefined || other === undefined) return false
+    const finds = (from: Station, to: Station) =>
+      (from.located.get(to.id) ?? findMember(from.membership, to.id)?.address) === to.address
+    const isLinked = super.isConnected(a, b) && (one.linked.has(other) || finds(one, other) || finds(other, one))
+    for (const [from, to] of [[one, other], [other, one]] as const) from.linked[isLinked ? "add" : "delete"](to)
+    return isLinked
+  }
+
+  override send(endpoint: Endpoint, to: NodeId, message: PeerMessage, claim?: DurableClaim): boolean {
+    const isCall = (message._tag === "AdminRequest" || message._tag === "AdminReply") && message.id >= firstCallId
+    const from = endpoint.identity.nodeId
+    this.isCalling = isCall
+    const isSent = this.isConnected(from, to) && super.send(endpoint, to, message, claim)
+    this.isCalling = false
+    return isSent
+  }
+
+  /** Lets the stranger dial every running replica. */
+  intrude(): void {
+    for (const { host, id, macs } of this.stations.values()) {
+      if (!host.isDead) this.secrets.intrude(publicKeyOf(id), macs)
+    }
+  }
+
+  private withMeetings(port: OpenTransport, station: Station): OpenTransport {
+    this.stations.set(station.id, station)
+    return {
+      ...port,
+      address: this.isWildcard ? "0.0.0.0:7000" as Address : port.address,
+      setMembership: (membership, committed) => {
+        station.membership = membership
+        for (const id of station.located.keys()) if (!findMember(membership, id)) station.located.delete(id)
+        port.setMembership(membership, committed)
+      },
+      meetings: {
+        resolve: () => Effect.suspend(() => this.resolve(station.id, station.host)),
+        meet: (address, request, timeoutMs) => this.meet(station, address, request, timeoutMs),
+        answer: (handler) => void (station.handler = handler),
+        locate: (id, address) => void station.located.set(id, address)
+      }
+    }
+  }
+
+  private meet(from: Station, address: Address, request: string, timeoutMs: number): Effect.Effect<Met, string> {
+    return Effect.callback((resume) => {
+      this.meetingCount++
+      const fail = (reason: string) => () => resume(Effect.fail(reason))
+      const timer = from.host.after(timeoutMs, fail("it did not answer"))
+      const to = this.stations.get(this.endpointAt(address)?.identity.nodeId ?? "")
+      const ends = { dialer: publicKeyOf(from.id), acceptor: publicKeyOf(to?.id ?? "") }
+      if (this.strangers.has(address)) {
+        this.secrets.pose(ends.dialer, from.macs)
+        from.host.after(this.delayMs(), fail("wrong secret"))
+      } else if (to === undefined) {
+        // An address without a host gives no answer at all.
+        if (this.chance.chance(0.5)) from.host.after(this.delayMs(), fail("the connection was refused"))
+      } else if (!this.secrets.introduce(ends, from.macs, to.macs)) {
+        from.host.after(this.delayMs(), fail("wrong secret"))
+      } else {
+        const met = (reply: string) =>
+          resume(Effect.succeed({ publicKey: ends.acceptor, reply, ownAddress: from.address }))
+        const reply = (text: string) => this.pass(to, from, text, true, () => met(text))
+        this.pass(from, to, request, false, () => to.handler?.(ends.dialer, request, reply))
+      }
+      return Effect.sync(timer.cancel)
+    })
+  }
+
+  /** A request that has left arrives even if its sender has crashed since. */
+  private pass(from: Station, to: Station, text: string, isReply: boolean, arrive: () => void): void {
+    const isLost = from.host.isDead || !this.reaches(from.id, to.id) || this.chance.chance(this.faults.dropChance) ||
+      this.dropsMeeting?.(from.id, to.id, text, isReply) === true
+    if (isLost) return
+    this.world.timeline.mixText(text)
+    this.world.after(this.delayMs() * (isReply ? 1 : 5), () => {
+      this.world.timeline.record(this.world.now, to.id, () => `<= ${from.id}: ${describeMeeting(text)}`)
+      to.host.arrive(arrive)
+    })
+  }
+
+  private delayMs(): number {
+    const { meanDelayMs, minDelayMs, spikeChance, spikeMs } = this.faults
+    const spike = this.chance.chance(spikeChance) ? this.chance.between(0, spikeMs) : 0
+    return minDelayMs + this.chance.exponential(meanDelayMs) + spike
+  }
+}
+
+const describeMeeting = (text: string): string =>
+  [/"_tag":"(\w+)"/.exec(text)?.[1] ?? "reply", /"round":(\d+)/.exec(text)?.[1] ?? ""].join(" ")

@@ -1,0 +1,109 @@
+/** The invariants of replicas, beside those of Raft. */
+import { commandKind, type Outcome } from "../../domain/Command.ts"
+import type { NodeId } from "../../domain/Identity.ts"
+import type { LogEntry } from "../../domain/LogEntry.ts"
+import { emptyMembership, findMember, type Membership, voterIds } from "../../domain/Membership.ts"
+import type { PeerMessage } from "../../domain/PeerMessage.ts"
+import type { LogId } from "../../domain/Position.ts"
+import type { NodeView } from "../../raft/roles/Observer.ts"
+import { GlobalView, majority } from "../invariants/GlobalView.ts"
+import { allInvariants } from "../invariants/index.ts"
+import type { SimWorld } from "../world/SimWorld.ts"
+
+export interface ReplicaViewOptions {
+  /** False if the run is too long for Raft's invariants, which keep all logs, or has several clusters on purpose. */
+  readonly checksRaft: boolean
+  readonly expect: number
+  /** The longest time from a member's answer to a change of the voters that relies on it. */
+  readonly freshMs: number
+}
+
+export class ReplicaView extends GlobalView {
+  /** The views of the running replicas. */
+  readonly views = new Map<NodeId, NodeView>()
+  /** The largest number of members in any membership. */
+  mostMembers = 0
+  /** Called when a leader has appended a change of its own. */
+  onChange: (view: NodeView) => void = () => {}
+  private readonly options: ReplicaViewOptions
+  private first: string | null = null
+  private readonly before = new Map<NodeId, Membership>()
+  /** When each replica last acknowledged anything. */
+  private readonly answeredAt = new Map<NodeId, number>()
+
+  constructor(world: SimWorld, options: ReplicaViewOptions) {
+    super(world)
+    this.options = options
+    if (options.checksRaft) { for (const invariant of allInvariants) this.add(invariant(this)) }
+  }
+
+  override started(id: NodeId): void {
+    if (this.options.checksRaft) super.started(id)
+  }
+
+  override ended(id: NodeId): void {
+    for (const known of [this.views, this.before]) known.delete(id)
+    if (this.options.checksRaft) super.ended(id)
+  }
+
+  override installed(view: NodeView, last: LogId, keepsLog: boolean): void {
+    if (this.options.checksRaft) super.installed(view, last, keepsLog)
+  }
+
+  override appliedEntry(view: NodeView, entry: LogEntry, outcome: Outcome): void {
+    if (this.options.checksRaft) super.appliedEntry(view, entry, outcome)
+  }
+
+  override stepped(view: NodeView): void {
+    this.views.set(view.id, view)
+    this.before.set(view.id, view.membership)
+    if (this.options.checksRaft) super.stepped(view)
+  }
+
+  override sent(...args: Parameters<GlobalView["sent"]>): void {
+    const [from, , message]: [NodeId, NodeId, PeerMessage, unknown] = args
+    if (message._tag === "AppendReply") this.answeredAt.set(from, this.world.now)
+    super.sent(...args)
+  }
+
+  override appended(view: NodeView, entries: ReadonlyArray<LogEntry>): void {
+    if (entries[0]?.index === 1) this.checkFirst(view, entries[0])
+    if (this.options.checksRaft) super.appended(view, entries)
+    if (view.role !== "Leader" || !entries.some(({ kind }) => kind === commandKind.Configure)) return
+    const before = this.before.get(view.id) ?? emptyMembership
+    this.before.set(view.id, view.membership)
+    this.mostMembers = Math.max(this.mostMembers, view.membership.members.length)
+    if (view.membership.upkeep?.changeCount === before.upkeep?.changeCount) return
+    this.checkChange(view, before)
+    this.onChange(view)
+  }
+
+  private checkFirst({ id, last, membership }: NodeView, entry: LogEntry): void {
+    const text = Buffer.from(entry.record).toString("latin1")
+    this.first ??= text
+    if (this.options.checksRaft && text !== this.first) this.violate("I61", `${id} begins the log of a second cluster`)
+    const voters = voterIds(membership).length
+    if (last === 1 && voters !== this.options.expect) this.violate("I62", `${id} founds a cluster of ${voters} voters`)
+  }
+
+  private checkChange({ id: leader, membership }: NodeView, before: Membership): void {
+    const { action, member } = membership.upkeep?.changes.at(-1) ?? {}
+    if (action === undefined || member === undefined) return
+    const fail = (what: string) => this.violate("I63", `${leader} has ${action} ${member}, ${what}`)
+    const [standing, voters] = [findMember(before, member)?.standing, voterIds(membership)]
+    if (action === "forgotten") {
+      if (standing === "voter" || membership.tombstones.length > before.tombstones.length) fail("a voter, or for good")
+      return
+    }
+    const isLive = (id: NodeId) =>
+      id === leader || this.world.now - (this.answeredAt.get(id) ?? Number.NEGATIVE_INFINITY) <= this.options.freshMs
+    const { expect = 0 } = membership.upkeep ?? {}
+    if (voters.filter(isLive).length < majority(voters)) fail(`but most of ${voters.join()} have not answered lately`)
+    else if (action === "promoted" && (standing !== "joining" || !isLive(member))) fail("which was not standing by")
+    else if (voters.length > expect + 1) fail(`and has ${voters.length} voters`)
+    else if (action === "demoted" && voters.length < expect) {
+      const spares = before.members.filter(({ id, standing }) => standing === "joining" && this.answeredAt.has(id))
+      if (spares.length < expect - voters.length) fail("but no learner can take its place")
+    }
+  }
+}

@@ -1,0 +1,312 @@
+/** Identical replicas found one cluster, or say what they wait for. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit } from "effect"
+import type { Address } from "../../src/domain/Identity.ts"
+import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
+import type { SimNode } from "../../src/testing/world/SimNode.ts"
+import { clustersOf, followerOf, waitingOf, wholeCluster } from "./worlds.ts"
+
+/** Each replica discovers only those that `view` lists for it. */
+const discover = (replicas: ReplicaWorld, view: Readonly<Record<string, ReadonlyArray<string>>>): void => {
+  replicas.network.resolve = (id) => Effect.succeed((view[id] ?? []).map((one) => replicas.node(one).address))
+}
+
+const hasAccepted = ({ disk }: SimNode): boolean => disk.identity?.pledge?.accepted != null
+
+describe("empty replicas", () => {
+  for (const [count, expect] of [[1, 1], [2, 2], [3, 1], [15, 5]] as const) {
+    it(`${count} of them found a cluster of ${expect} voters within 5 T`, () => {
+      const replicas = new ReplicaWorld({ expect })
+      replicas.network.isWildcard = true
+      replicas.add(count)
+      replicas.awaitWhole(5 * T)
+      replicas.call("r1", (kv) => kv.set("k", "v"))
+      assert.lengthOf(clustersOf(replicas), 1)
+      assert.isUndefined(replicas.node("r1").disk.identity?.pledge)
+    })
+  }
+
+  it("serve no call, not even a stale read, while they are too few", () => {
+    const replicas = new ReplicaWorld()
+    replicas.add(2)
+    replicas.run(10 * T)
+    assert.include(waitingOf(replicas, "r1"), "only 2 of 3 replicas")
+    for (
+      const exit of [
+        replicas.exit("r1", (kv) => Effect.flip(kv.set("k", "v"))),
+        replicas.exit("r1", (kv) => Effect.flip(kv.get("k", { consistency: "stale" })))
+      ]
+    ) assert.include(Exit.isSuccess(exit) ? exit.value.message : "", "only 2 of 3 replicas")
+    replicas.add()
+    replicas.awaitWhole(5 * T)
+  })
+
+  it("wait for every discovered address, and name it", () => {
+    const replicas = new ReplicaWorld()
+    replicas.add(3)
+    const late = replicas.create()
+    replicas.run(10 * T)
+    assert.isEmpty(clustersOf(replicas))
+    assert.include(waitingOf(replicas, "r1"), `no answer from ${late.address}`)
+    assert.deepStrictEqual(replicas.status("r2")?.replica?.missing.map(({ address }) => address), [late.address])
+    late.start()
+    replicas.awaitWhole(8 * T)
+  })
+
+  it("wait while a name does not resolve, although its earlier addresses answer", () => {
+    const replicas = new ReplicaWorld()
+    const { resolve } = replicas.network
+    const nodes = [replicas.create(), replicas.create(), replicas.create()]
+    for (const node of nodes.slice(1)) node.start()
+    replicas.run(T)
+    replicas.network.resolve = () => Effect.fail("no such name")
+    replicas.run(2 * T)
+    nodes[0]!.start()
+    replicas.run(10 * T)
+    assert.isEmpty(clustersOf(replicas))
+    assert.include(waitingOf(replicas, "r2"), "kv:7000 (no such name)")
+    replicas.network.resolve = resolve
+    replicas.awaitWhole(5 * T)
+  })
+
+  it("do not found with one that expects another number", () => {
+    const replicas = new ReplicaWorld()
+    replicas.add(3)
+    const odd = replicas.create(undefined, { start: { peers: ["kv:7000"], expect: 5 } })
+    odd.start()
+    replicas.run(10 * T)
+    assert.isEmpty(clustersOf(replicas))
+    assert.include(waitingOf(replicas, "r1"), `${odd.address} expects 5 voters`)
+  })
+
+  it("never found if they were told to join", () => {
+    const replicas = new ReplicaWorld({ settings: { start: { join: ["kv:7000"], expect: 3 } } })
+    replicas.add(3)
+    replicas.run(10 * T)
+    assert.isEmpty(clustersOf(replicas))
+    assert.include(waitingOf(replicas, "r1"), "no member of a cluster has answered")
+  })
+})
+
+describe("two groups with one replica in common", () => {
+  const view = { r1: ["r2", "r3"], r2: ["r1", "r3"], r3: ["r3"], r4: ["r5", "r3"], r5: ["r4", "r3"] }
+
+  it("found one cluster, whatever the order of their steps", () => {
+    for (let seed = 1; seed <= 12; seed++) {
+      const replicas = new ReplicaWorld({ seed })
+      Object.assign(replicas.network.faults, { meanDelayMs: 20 })
+      discover(replicas, view)
+      replicas.add(5)
+      replicas.until("a leader (I66)", () => replicas.leader !== undefined, 20 * T)
+      replicas.run(2 * T)
+      assert.lengthOf(clustersOf(replicas), 1)
+    }
+  })
+
+  /** The first group has a cluster, of which the common replica has only accepted the proposal. */
+  const foundedUnseen = (): ReplicaWorld => {
+    const replicas = new ReplicaWorld()
+    discover(replicas, view)
+    const [, , common] = replicas.add(3)
+    replicas.network.dropsMeeting = (from, to) => hasAccepted(common!) && to === "r3" && from !== "r3"
+    replicas.network.filter = ({ to }) => to === "r3" ? "drop" : "deliver"
+    replicas.until("a leader", () => replicas.leader !== undefined, 10 * T)
+    replicas.network.partition(["r1", "r2"], ["r3", "r4", "r5"])
+    replicas.network.dropsMeeting = null
+    replicas.network.filter = null
+    assert.isNull(common!.disk.identity?.clusterId)
+    return replicas
+  }
+
+  it("the second continues the first one's cluster, even if the common replica has lost power", () => {
+    const replicas = foundedUnseen()
+    replicas.node("r3").crash()
+    replicas.node("r3").start()
+    replicas.add(2)
+    replicas.run(10 * T)
+    assert.lengthOf(clustersOf(replicas), 1)
+    replicas.network.heal()
+    replicas.awaitWhole()
+    assert.sameMembers([...replicas.voters], ["r1", "r2", "r3"])
+  })
+
+  it("a proposal does not count before the common replica has it on its disk", () => {
+    const replicas = new ReplicaWorld()
+    discover(replicas, view)
+    const [, , { disk }] = replicas.add(3) as [SimNode, SimNode, SimNode]
+    disk.logDevice.faults.onCrash = "none"
+    replicas.network.dropsMeeting = (_from, to, text) => {
+      if (to === "r3" && text.includes('"Accept"')) disk.logDevice.hang()
+      return false
+    }
+    replicas.run(8 * T)
+    assert.isTrue(disk.logDevice.faults.hangs)
+    assert.isEmpty(clustersOf(replicas))
+  })
+
+  it("a late proposal is refused by a replica that has promised another founder", () => {
+    const replicas = new ReplicaWorld()
+    discover(replicas, view)
+    const first = replicas.add(3)
+    replicas.network.dropsMeeting = (from, _to, text) => {
+      // The founder has the promises, and is paused before its own disk has accepted.
+      if (from === "r3" && /"promised":\{"round":1/.test(text)) { for (const node of first.slice(0, 2)) node.pause() }
+      return false
+    }
+    replicas.until("a promise", () => first[0]!.isPaused, 10 * T)
+    replicas.add(2)
+    replicas.network.dropsMeeting = (from, _to, text) => {
+      const isAccepted = from === "r3" && text.includes('"accepted":{')
+      if (isAccepted) replicas.world.after(0, () => replicas.network.partition(["r4", "r5"], ["r1", "r2", "r3"]))
+      return false
+    }
+    replicas.until("the second group's leader", () => replicas.leader !== undefined, 10 * T)
+    replicas.network.dropsMeeting = null
+    assert.isNull(first[2]!.disk.identity?.clusterId)
+    for (const node of first) node.resume()
+    replicas.run(3 * T)
+    assert.lengthOf(clustersOf(replicas), 1)
+    assert.sameMembers([...replicas.voters], ["r3", "r4", "r5"])
+  })
+})
+
+describe("a replica that is lost with its disk during founding", () => {
+  const steps = ['"Prepare"', '"accepted":null', '"Accept"', '"accepted":{', '"Founded"']
+  for (const step of steps) {
+    for (const who of ["sender", "receiver"]) {
+      it(`as the ${who} of ${step} does not keep the cluster from serving`, () => {
+        const replicas = new ReplicaWorld({ settings: { replaceAfter: 2 * T } })
+        let isDone = false
+        replicas.network.dropsMeeting = (from, to, text) => {
+          if (from === to || !text.includes(step) || text.includes('"round":0')) return false
+          // Only the first message of this step arrives.
+          if (isDone) return !replicas.replicas.has("r4") && text.includes('"Founded"')
+          isDone = true
+          replicas.world.after(15, () => {
+            replicas.lose(who === "sender" ? from : to)
+            replicas.add()
+          })
+          return false
+        }
+        replicas.add(3)
+        replicas.until("the loss", () => replicas.replicas.has("r4"), 10 * T)
+        replicas.awaitWhole(20 * T)
+      })
+    }
+  }
+
+  it("is named with the remedy if it was the only voter", () => {
+    const replicas = new ReplicaWorld({ expect: 1 })
+    replicas.network.dropsMeeting = (from, _to, text) => {
+      if (text.includes('"Founded"') && replicas.all.length === 3) replicas.world.after(0, () => replicas.lose(from))
+      if (text.includes('"Founded"')) replicas.network.dropsMeeting = null
+      return text.includes('"Founded"')
+    }
+    replicas.add(3)
+    replicas.run(20 * T)
+    assert.isEmpty(clustersOf(replicas))
+    assert.include(replicas.all.map(({ id }) => waitingOf(replicas, id)).join(), "empty their directories")
+  })
+})
+
+describe("a first voter", () => {
+  it("that loses power between its first entry and the cluster's id continues that cluster", () => {
+    const replicas = new ReplicaWorld({ expect: 1 })
+    const [node] = replicas.add()
+    node!.armCrash("term or vote written", 1, () => {})
+    replicas.until("the crash", () => !node!.isRunning, 5 * T)
+    assert.deepStrictEqual([node!.disk.last, node!.disk.identity?.clusterId], [1, null])
+    node!.start()
+    replicas.awaitWhole(5 * T)
+  })
+
+  it("that has missed the founding votes, although the cluster has had a leader", () => {
+    const replicas = new ReplicaWorld({ settings: { replaceAfter: 2 * T } })
+    discover(replicas, { r1: ["r2", "r3"], r2: ["r1", "r3"], r3: ["r3"] })
+    const [, , late] = replicas.add(3)
+    replicas.network.dropsMeeting = (_from, to, text) => {
+      if (to === "r3" && text.includes('"Founded"')) late!.crash()
+      return false
+    }
+    replicas.until("a leader", () => replicas.leader?.commit === 2, 10 * T)
+    replicas.run(T)
+    replicas.network.dropsMeeting = null
+    replicas.lose(replicas.leader!.id)
+    replicas.network.resolve = () => Effect.succeed(replicas.all.map(({ address }) => address))
+    late!.start()
+    replicas.add()
+    replicas.awaitWhole()
+  })
+})
+
+describe("a cluster that exists", () => {
+  it("is not founded again if two of three lose their disks, and all say what to do", () => {
+    const replicas = wholeCluster(3)
+    const before = clustersOf(replicas)
+    replicas.lose("r1")
+    replicas.lose("r2")
+    replicas.add(3)
+    replicas.run(30 * T)
+    assert.deepStrictEqual(clustersOf(replicas), before)
+    assert.isNull(replicas.status("r4")?.clusterId)
+    for (const id of ["r3", "r4"]) assert.include(waitingOf(replicas, id), "distkv recover --force-new-cluster")
+  })
+
+  it("is remembered for a while by empty replicas whose discovery drops its last member", () => {
+    const replicas = wholeCluster(3)
+    replicas.lose("r1")
+    replicas.lose("r2")
+    const empty = replicas.add(3).map(({ address }) => address)
+    replicas.run(3 * T)
+    replicas.node("r3").crash()
+    replicas.network.resolve = () => Effect.succeed(empty)
+    replicas.run(7 * T)
+    assert.lengthOf(clustersOf(replicas), 1)
+  })
+
+  it("is found again when all addresses change at once", () => {
+    const replicas = wholeCluster(4)
+    replicas.network.isWildcard = true
+    replicas.call("r1", (kv) => kv.set("k", "v"))
+    const old = replicas.all.map(({ address }) => address)
+    for (const node of replicas.all) node.crash()
+    // Two of them swap their addresses.
+    const moved: ReadonlyArray<Address> = [old[1]!, old[0]!, replicas.newAddress(), replicas.newAddress()]
+    replicas.all.forEach((node, place) => void (node.address = moved[place]!))
+    for (const node of replicas.all) node.start()
+    replicas.awaitWhole(8 * T)
+    assert.strictEqual(replicas.call("r4", (kv) => kv.get("k")).version, 1)
+  })
+
+  it("admits a replica without waiting for an address that hangs", () => {
+    const replicas = wholeCluster(5, { expect: 5 })
+    replicas.node(followerOf(replicas)).pause()
+    const [fresh] = replicas.add()
+    replicas.until("the admission", () => replicas.status(fresh!.id)?.ready.member === true, T)
+  })
+
+  it("never merges with another one, and both say so, even if only one discovers the other", () => {
+    const replicas = new ReplicaWorld({ checksRaft: false, expect: 1 })
+    discover(replicas, { r1: ["r1"], r2: ["r2"] })
+    replicas.add(2)
+    replicas.run(3 * T)
+    const [first, second] = clustersOf(replicas)
+    const othersOf = (id: string) => replicas.status(id)?.replica?.otherClusters.map(({ clusterId }) => clusterId)
+    discover(replicas, { r1: ["r1", "r2"], r2: ["r2"] })
+    replicas.run(30 * T)
+    assert.deepStrictEqual([othersOf("r1"), othersOf("r2")], [[second], [first]])
+    assert.deepStrictEqual(["r1", "r2"].map((id) => replicas.status(id)?.members.length), [1, 1])
+    assert.lengthOf(replicas.world.timeline.last().filter(({ text }) => /another cluster/.test(String(text))), 2)
+    discover(replicas, { r1: ["r1"], r2: ["r2"] })
+    replicas.run(25 * T)
+    assert.deepStrictEqual([othersOf("r1"), othersOf("r2")], [[], []])
+  })
+
+  it("costs no meetings while it is whole, but one a minute", () => {
+    const replicas = wholeCluster(5)
+    replicas.run(10 * T)
+    const before = replicas.network.meetingCount
+    replicas.run(60 * T)
+    assert.isAtMost(replicas.network.meetingCount - before, 5 * 5)
+  })
+})

@@ -1,0 +1,20 @@
+/** Random runs of replicas. `npm run sim -- --replicas` runs more. */
+import { assert, it } from "@effect/vitest"
+import { simulateReplicas } from "../../src/testing/replicas/Storm.ts"
+
+it("replicas found one cluster under faults, and it serves within 20 T", () => {
+  const reports = Array.from({ length: 12 }, (_, i) => simulateReplicas(i + 1, { foundingOnly: true }))
+  assert.isAbove(reports.filter(({ counts }) => counts.has("crash in founding")).length, 2)
+})
+
+it("their cluster becomes whole after faults, with all acknowledged writes", () => {
+  const reports = [1, 2].map((seed) => simulateReplicas(seed))
+  assert.isTrue(reports.every(({ acknowledged }) => acknowledged > 20))
+  assert.isTrue(reports.some(({ counts }) => counts.has("promoted")))
+})
+
+it("a seed always gives the same run", () => {
+  const [first, again, other] = [1, 1, 2].map((seed) => simulateReplicas(seed, { foundingOnly: true }).hash)
+  assert.strictEqual(first, again)
+  assert.notStrictEqual(first, other)
+})

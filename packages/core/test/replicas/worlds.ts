@@ -1,0 +1,31 @@
+/** Simulated replicas in the states from which tests begin. */
+import type { Member } from "../../src/domain/Membership.ts"
+import { ReplicaWorld, type ReplicaWorldOptions } from "../../src/testing/replicas/ReplicaWorld.ts"
+
+/** A whole cluster of so many replicas, three of which vote unless the options say otherwise. */
+export const wholeCluster = (count: number, options: ReplicaWorldOptions = {}): ReplicaWorld => {
+  const replicas = new ReplicaWorld(options)
+  replicas.add(count)
+  replicas.awaitWhole()
+  return replicas
+}
+
+export const waitingOf = (replicas: ReplicaWorld, id: string): string => replicas.status(id)?.replica?.waiting ?? ""
+
+/** The clusters that replicas have on their disks. */
+export const clustersOf = (
+  { all }: ReplicaWorld
+): ReadonlyArray<string> => [...new Set(all.flatMap(({ disk }) => disk.identity?.clusterId ?? []))]
+
+export const standingOf = ({ leader }: ReplicaWorld, id: string): Member["standing"] | undefined =>
+  leader?.membership.members.find((member) => member.id === id)?.standing
+
+/** A voter that does not lead. */
+export const followerOf = ({ leader, voters }: ReplicaWorld): string => voters.find((id) => id !== leader?.id)!
+
+export const sparesOf = ({ all, voters }: ReplicaWorld): ReadonlyArray<string> =>
+  all.map(({ id }): string => id).filter((id) => !voters.includes(id))
+
+/** The leaders' own changes so far, as `demoted r1`. */
+export const changesOf = ({ leader }: ReplicaWorld): ReadonlyArray<string> =>
+  leader?.membership.upkeep?.changes.map(({ action, member }) => `${action} ${member}`) ?? []

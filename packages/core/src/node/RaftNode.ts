@@ -61,8 +61,7 @@ export const make = Effect.fnUntraced(function*(
   const random = yield* Random.Random
   const recovered = yield* (yield* LogStore).recover
   const drawn = yield* identify(settings, recovered, replica !== null)
-  const lifecycle = yield* Lifecycle.make
-  const { offer } = lifecycle
+  const { inbox, offer, start, ...lifecycle } = yield* Lifecycle.make
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
   const transport = yield* transportPort.open(drawn, admission.door(offer), timing)
@@ -112,15 +111,15 @@ export const make = Effect.fnUntraced(function*(
     bytes: settings.checkpointBytes,
     succeeded: () => offer({ _tag: "Checkpointed" })
   })
-  const { fail } = yield* lifecycle.start({ state, watches }, checkpointer, [
-    play(state, roles, lifecycle.inbox),
+  const { fail } = yield* start({ state, watches }, checkpointer, [
+    play(state, roles, inbox),
     committer.run,
     committer.watch,
     checkpointer.run,
     ...snapshots.loops,
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
-  const own = { identity, savePledge: tasks.savePledge }
+  const own = { identity, offer, savePledge: tasks.savePledge }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })

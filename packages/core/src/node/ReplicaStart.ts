@@ -27,7 +27,7 @@ export const introduce = (
   return Effect.succeed(address)
 }
 
-/** Gives an empty replica its first pledge, and checks that the store keeps it: one that is older than pledges may not. */
+/** Gives an empty replica its first pledge, and checks that the store keeps it. One written for 0.2.0 may not. */
 export const beginPledge = Effect.fnUntraced(function*(
   identity: Identity
 ): Effect.fn.Return<Identity, StartError, LogStore> {

@@ -1,4 +1,4 @@
-/** The discovered addresses, and the latest answer from each. Every address is asked on its own, so none delays another. */
+/** The discovered addresses, and the latest answer from each. Each is asked on its own, so none delays another. */
 import { Duration, Effect, FiberMap, Result, type Scope } from "effect"
 import { parseReachable } from "../domain/HostPort.ts"
 import type { Address, PublicKey } from "../domain/Identity.ts"

@@ -36,5 +36,6 @@ it("a replica with the new and the old secret joins members that have either", (
   replicas.awaitWhole()
   replicas.network.secretsOf = () => ["the new secret"]
   const [fresh] = replicas.add()
-  replicas.until("its admission", () => replicas.status(fresh!.id)?.ready.member === true, 5 * T)
+  replicas.run(2 * T)
+  assert.isTrue(replicas.status(fresh!.id)?.ready.member)
 })

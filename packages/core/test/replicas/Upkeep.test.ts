@@ -141,6 +141,7 @@ describe("a voter that closes", () => {
     replicas.lose(voter)
     replicas.add()
     replicas.awaitWhole()
+    assert.notInclude(replicas.voters, voter)
   })
 
   it("does not wait if all close at once", () => {
@@ -213,6 +214,7 @@ describe("a silent learner", () => {
       replicas.close(id)
       replicas.lose(id)
     }
+    assert.isUndefined(standingOf(replicas, spare))
     replicas.node(spare).start()
     replicas.awaitWhole(5 * T)
   })

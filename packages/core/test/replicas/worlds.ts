@@ -1,4 +1,5 @@
 /** Simulated replicas in the states from which tests begin. */
+import { Effect } from "effect"
 import type { Member } from "../../src/domain/Membership.ts"
 import { ReplicaWorld, type ReplicaWorldOptions } from "../../src/testing/replicas/ReplicaWorld.ts"
 
@@ -29,3 +30,8 @@ export const sparesOf = ({ all, voters }: ReplicaWorld): ReadonlyArray<string> =
 /** The leaders' own changes so far, as `demoted r1`. */
 export const changesOf = ({ leader }: ReplicaWorld): ReadonlyArray<string> =>
   leader?.membership.upkeep?.changes.map(({ action, member }) => `${action} ${member}`) ?? []
+
+/** Each replica discovers only those that `view` lists for it. */
+export const discover = (replicas: ReplicaWorld, view: Readonly<Record<string, ReadonlyArray<string>>>): void => {
+  replicas.network.resolve = (id) => Effect.succeed((view[id] ?? []).map((one) => replicas.node(one).address))
+}

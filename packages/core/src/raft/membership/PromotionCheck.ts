@@ -53,7 +53,7 @@ export class PromotionCheck {
     return this.catchUps.has(id) && keepsUp && this.obstacle(id, (voter) => connected.has(voter)) === null
   }
 
-  /** Why this learner cannot become a voter yet; null if it can. Voters for which `counts` is false need not reach it. */
+  /** Why this learner cannot become a voter yet; null if it can. Only voters that `counts` accepts must reach it. */
   obstacle(id: NodeId, counts: (voter: NodeId) => boolean = () => true): string | null {
     const { log, parts } = this.node
     if (!this.isLive(id)) return `${id} is not in contact with the leader`

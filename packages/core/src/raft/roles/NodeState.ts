@@ -306,7 +306,7 @@ export class NodeState {
 
   /** Drops what is kept for removed members, whose messages are ignored from now on. */
   forgetStrangers(): void {
-    this.forwardFilter.keep(this.ownMembership.isCommittedMember)
+    this.forwardFilter.keep(this.ownMembership.isCommittedMember, this.now)
     this.parts.admission.keep(this.ownMembership.isCommittedMember)
   }
 

@@ -4,7 +4,8 @@
  * Invariant: memberships follow one another by at most one voter, at most one of them is uncommitted, and none is
  * appended before the leader has committed an entry of its own term; so any two that could both elect or commit share
  * a voter. From its first contact on, an id, an incarnation and a key name the same member, also after its removal,
- * unless it was a learner and is forgotten. No change leaves fewer live voters than a quorum, unless it is forced, and none leaves no voter at all.
+ * unless it was a learner and is forgotten. No change leaves fewer live voters than a quorum, unless it is
+ * forced, and none leaves no voter at all.
  */
 import type { Address, Incarnation, NodeId, PublicKey } from "../../domain/Identity.ts"
 import type { Member, Membership, Standing } from "../../domain/Membership.ts"

@@ -1,5 +1,6 @@
 /**
- * The next change with which a leader keeps the expected number of voters, and the membership small.
+ * The next change with which a leader keeps the expected number of voters, and the membership small (the changes
+ * are those of thesis §4.1; §4.4 discusses making them without an operator).
  *
  * A voter that is gone loses its vote before its successor gets one: the other way round, the quorum would depend on
  * the newcomer too. A voter that still runs loses its vote afterwards, so that the cluster tolerates as many failures

@@ -6,6 +6,7 @@
  * `OutcomeUnknown`.
  */
 import type { NodeId } from "../../domain/Identity.ts"
+import { maxCallMs } from "../../domain/PeerMessage.ts"
 import type { Term } from "../../domain/Position.ts"
 
 /** Ids that differ by a multiple of this number share a place. */
@@ -17,6 +18,7 @@ const runsKept = 16
 
 export class ForwardFilter {
   private readonly senders = new Map<NodeId, Map<number, Float64Array>>()
+  private readonly goneAt = new Map<NodeId, number>()
   private readonly firstTerm: Term
 
   /** `firstTerm` is the term at the start of the process. */
@@ -52,9 +54,18 @@ export class ForwardFilter {
     return this.runOf(from, run)[id % places] === id + 1 + refused
   }
 
-  /** Forgets senders that are no longer members. */
-  keep(isMember: (id: NodeId) => boolean): void {
-    for (const id of this.senders.keys()) if (!isMember(id)) this.senders.delete(id)
+  /**
+   * Forgets senders that have not been members for a while. A forgotten learner may join again while its writes still
+   * wait, and ask about them. `now` is in milliseconds.
+   */
+  keep(isMember: (id: NodeId) => boolean, now: number): void {
+    for (const id of this.senders.keys()) {
+      const since = isMember(id) ? undefined : this.goneAt.get(id) ?? now
+      const isOver = since !== undefined && now - since > 2 * maxCallMs
+      if (isOver) this.senders.delete(id)
+      if (since === undefined || isOver) this.goneAt.delete(id)
+      else this.goneAt.set(id, since)
+    }
   }
 
   private runOf(from: NodeId, run: number): Float64Array {

@@ -29,7 +29,7 @@ export class FaultyDiscovery {
         ...shown.map(({ address }) => address),
         ...random.chance(0.1) ? replicas.network.strangers : []
       ]
-      answer = { addresses: addresses as ReadonlyArray<Address>, until: replicas.now + random.exponential(3 * T) }
+      answer = { addresses, until: replicas.now + random.exponential(3 * T) }
       this.cached.set(id, answer)
     }
     const delayMs = random.chance(0.1) ? random.between(0, 3 * T) : random.between(0, 5)

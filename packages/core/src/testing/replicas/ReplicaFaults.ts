@@ -110,7 +110,7 @@ export class ReplicaFaults {
     moveAll: () => this.move(this.replicas.all),
     loseDisk: (node) => {
       if (!this.lose(node)) return false
-      this.restart(this.replicas.create(this.random.chance(0.5) ? node.address : undefined))
+      return this.restart(this.replicas.create(this.random.chance(0.5) ? node.address : undefined))
     },
     scaleUp: () => this.replicas.all.length < mostReplicas ? void this.replicas.add() : false,
     scaleDown: (node) => {

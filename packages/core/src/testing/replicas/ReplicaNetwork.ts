@@ -32,7 +32,7 @@ export type MeetingFilter = (from: string, to: string, text: string, isReply: bo
 export class ReplicaNetwork extends SimNetwork {
   readonly secrets = new SimSecrets(this.world)
   /** The addresses at which a stranger listens. */
-  readonly strangers = new Set<string>()
+  readonly strangers = new Set<Address>()
   /** The number of meetings that were begun. */
   meetingCount = 0
   /** True if replicas listen on all interfaces, and have to find their addresses. */

@@ -14,7 +14,7 @@ export interface ReplicaViewOptions {
   /** False if the run is too long for Raft's invariants, which keep all logs, or has several clusters on purpose. */
   readonly checksRaft: boolean
   readonly expect: number
-  /** The longest time from a member's answer to a change of the voters that relies on it. */
+  /** The longest time from the arrival of a member's answer to a change of the voters that relies on it. */
   readonly freshMs: number
 }
 
@@ -28,8 +28,9 @@ export class ReplicaView extends GlobalView {
   private readonly options: ReplicaViewOptions
   private first: string | null = null
   private readonly before = new Map<NodeId, Membership>()
-  /** When each replica last acknowledged anything. */
-  private readonly answeredAt = new Map<NodeId, number>()
+  /** For each running replica, when the last acknowledgement of each other one has reached it. */
+  private readonly heard = new Map<NodeId, Map<NodeId, number>>()
+  private readonly senders = new WeakMap<PeerMessage, NodeId>()
 
   constructor(world: SimWorld, options: ReplicaViewOptions) {
     super(world)
@@ -42,7 +43,7 @@ export class ReplicaView extends GlobalView {
   }
 
   override ended(id: NodeId): void {
-    for (const known of [this.views, this.before]) known.delete(id)
+    for (const known of [this.views, this.before, this.heard]) known.delete(id)
     if (this.options.checksRaft) super.ended(id)
   }
 
@@ -62,8 +63,14 @@ export class ReplicaView extends GlobalView {
 
   override sent(...args: Parameters<GlobalView["sent"]>): void {
     const [from, , message]: [NodeId, NodeId, PeerMessage, unknown] = args
-    if (message._tag === "AppendReply") this.answeredAt.set(from, this.world.now)
+    if (message._tag === "AppendReply") this.senders.set(message, from)
     super.sent(...args)
+  }
+
+  override received(to: NodeId, message: PeerMessage): void {
+    const from = this.senders.get(message)
+    if (from !== undefined) this.heard.set(to, (this.heard.get(to) ?? new Map()).set(from, this.world.now))
+    super.received(to, message)
   }
 
   override appended(view: NodeView, entries: ReadonlyArray<LogEntry>): void {
@@ -95,14 +102,15 @@ export class ReplicaView extends GlobalView {
       if (standing === "voter" || membership.tombstones.length > before.tombstones.length) fail("a voter, or for good")
       return
     }
+    const heard = this.heard.get(leader) ?? new Map<NodeId, number>()
     const isLive = (id: NodeId) =>
-      id === leader || this.world.now - (this.answeredAt.get(id) ?? Number.NEGATIVE_INFINITY) <= this.options.freshMs
+      id === leader || this.world.now - (heard.get(id) ?? Number.NEGATIVE_INFINITY) <= this.options.freshMs
     const { expect = 0 } = membership.upkeep ?? {}
     if (voters.filter(isLive).length < majority(voters)) fail(`but most of ${voters.join()} have not answered lately`)
     else if (action === "promoted" && (standing !== "joining" || !isLive(member))) fail("which was not standing by")
     else if (voters.length > expect + 1) fail(`and has ${voters.length} voters`)
     else if (action === "demoted" && voters.length < expect) {
-      const spares = before.members.filter(({ id, standing }) => standing === "joining" && this.answeredAt.has(id))
+      const spares = before.members.filter(({ id, standing }) => standing === "joining" && heard.has(id))
       if (spares.length < expect - voters.length) fail("but no learner can take its place")
     }
   }

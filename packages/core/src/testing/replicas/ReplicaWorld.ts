@@ -23,8 +23,8 @@ export interface ReplicaWorldOptions {
   readonly settings?: SettingsInput | undefined
   /** See `ReplicaViewOptions`. Default: true. */
   readonly checksRaft?: boolean | undefined
-  /** The longest delay of an answer, including pauses of the leader. Default: that of a calm network. */
-  readonly delayMs?: number | undefined
+  /** See `ReplicaViewOptions`. Default: a heartbeat, which holds in a calm network. */
+  readonly freshMs?: number | undefined
   readonly fuzz?: boolean | undefined
   readonly events?: number | undefined
   readonly replay?: string | undefined
@@ -42,11 +42,11 @@ export class ReplicaWorld {
   private addresses = 0
 
   constructor(options: ReplicaWorldOptions = {}) {
-    const { checksRaft = true, delayMs = 20, events, expect = 3, fuzz, seed = 1 } = options
+    const { checksRaft = true, events, expect = 3, freshMs = heartbeat, fuzz, seed = 1 } = options
     this.options = options
     this.expect = expect
     this.world = new SimWorld({ seed, events, fuzz })
-    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs: heartbeat + delayMs })
+    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs })
     this.network = new ReplicaNetwork(this.world, this.view)
     this.network.resolve = () => Effect.succeed(this.all.map(({ address }) => address))
   }

@@ -35,7 +35,7 @@ export const simulateReplacements = (
   seed = 1,
   told: (done: number) => void = () => {}
 ): ReplacementReport => {
-  const settings = { replaceAfter: 3 * T, limits: { logEntries: 64, historyRevisions: 64 } }
+  const settings = { replaceAfter: 3 * T, limits: { logEntries: 4, historyRevisions: 64 } }
   const replicas = new ReplicaWorld({ seed, settings, checksRaft: count <= 200 })
   const random = replicas.world.random.fork("replacements")
   replicas.add(3)
@@ -49,7 +49,7 @@ export const simulateReplacements = (
       replicas.awaitWhole()
       order = order === "stop first" ? "start first" : "stop first"
     }
-    replaceOldest(replicas, { order, stop: random.chance(0.2) ? "kill" : "close" })
+    replaceOldest(replicas, { order, stop: random.chance(0.1) ? "kill" : "close" })
     // Beside those that run, a few have not been silent for long enough yet.
     const { mostMembers } = replicas.view
     if (mostMembers > 4 + mostSilentLearners + 4) replicas.world.violate("I64", `there are ${mostMembers} members`)

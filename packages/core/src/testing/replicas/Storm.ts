@@ -41,8 +41,7 @@ export const simulateReplicas = (seed: number, { events, foundingOnly = false }:
     expect,
     events,
     settings: { replaceAfter, forgetAfter, limits },
-    // A paused leader reads old answers when it resumes.
-    delayMs: Number.POSITIVE_INFINITY,
+    freshMs: T + 1,
     fuzz: random.chance(0.3),
     replay: `npm run sim -- --replicas ${foundingOnly ? "--founding " : ""}--replay ${seed}`
   })

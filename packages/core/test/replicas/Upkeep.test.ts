@@ -122,7 +122,19 @@ describe("a voter that closes", () => {
     assert.isEmpty(changesOf(replicas))
   })
 
-  it("does not give its vote to a learner that closes too: seven shrink to three without any of the voters", () => {
+  it("does not give its vote to a learner that is slow to close", () => {
+    const replicas = wholeCluster(4)
+    const [voter, spare] = [followerOf(replicas), replicas.node(sparesOf(replicas)[0]!)]
+    spare.disk.stateDevice.hang()
+    replicas.call(voter, (kv) => kv.set("k", "v"))
+    spare.close()
+    replicas.run(T)
+    replicas.close(voter)
+    assert.isTrue(spare.isRunning)
+    assert.isEmpty(changesOf(replicas))
+  })
+
+  it("keeps the quorum when seven shrink to three without any of the voters", () => {
     for (let seed = 1; seed <= 3; seed++) {
       const replicas = wholeCluster(7, { seed })
       const going = [...replicas.voters, sparesOf(replicas)[0]!]
@@ -214,6 +226,7 @@ describe("a silent learner", () => {
       replicas.close(id)
       replicas.lose(id)
     }
+    replicas.run(3 * T)
     assert.isUndefined(standingOf(replicas, spare))
     replicas.node(spare).start()
     replicas.awaitWhole(5 * T)

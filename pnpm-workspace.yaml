@@ -4,6 +4,7 @@ packages:
   - scripts
   - bench
   - chaos
+  - deploy/check
   - harness
   - reference
 # The root is the package that users install, and lists only what building it needs. The tools are in scripts/package.json,

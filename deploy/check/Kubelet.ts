@@ -1,0 +1,118 @@
+/** Turns a pod into a replica. This is a model of the kubelet: its variables, probes, and the modes of its volumes. */
+import assert from "node:assert/strict"
+import { chmodSync, chownSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import type { Probe, Replica, Site } from "./Deployment.ts"
+import { probeByRequest } from "./Probes.ts"
+import { system } from "./Run.ts"
+import type { Environment, Mount } from "./Sandbox.ts"
+
+interface HttpProbe {
+  readonly httpGet: { readonly scheme: string; readonly port: string; readonly path: string }
+}
+
+interface Container {
+  readonly image: string
+  readonly args?: ReadonlyArray<string>
+  readonly env: ReadonlyArray<
+    { readonly name: string; readonly value?: string; readonly valueFrom?: { fieldRef: { fieldPath: string } } }
+  >
+  readonly ports: ReadonlyArray<{ readonly name: string; readonly containerPort: number }>
+  readonly startupProbe: HttpProbe
+  readonly livenessProbe: HttpProbe
+  readonly readinessProbe: HttpProbe
+  readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: ReadonlyArray<string> } } }
+  readonly securityContext: { readonly readOnlyRootFilesystem?: boolean }
+  readonly volumeMounts: ReadonlyArray<{ readonly name: string; readonly mountPath: string }>
+}
+
+export interface Pod {
+  readonly metadata: { readonly name: string; readonly namespace: string }
+  readonly spec: {
+    readonly hostname: string
+    readonly containers: readonly [Container]
+    readonly terminationGracePeriodSeconds: number
+    readonly securityContext: {
+      readonly runAsUser: number
+      readonly runAsGroup: number
+      readonly fsGroup: number
+      readonly fsGroupChangePolicy?: string
+    }
+    readonly volumes: ReadonlyArray<
+      { readonly name: string; readonly secret?: { readonly secretName: string; readonly defaultMode: number } }
+    >
+  }
+}
+
+/** The files of each Secret. */
+export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>
+
+/** A variable may refer to those before it. */
+const resolveVariables = ({ metadata, spec: { containers: [{ env }] } }: Pod): Environment => {
+  const fields: Environment = { "metadata.name": metadata.name, "metadata.namespace": metadata.namespace }
+  const resolved: Record<string, string> = {}
+  for (const { name, value = "", valueFrom } of env) {
+    resolved[name] = valueFrom === undefined
+      ? value.replaceAll(/\$\((\w+)\)/g, (text, other: string) => resolved[other] ?? text)
+      : fields[valueFrom.fieldRef.fieldPath] ?? assert.fail(`the check does not know ${valueFrom.fieldRef.fieldPath}`)
+  }
+  return resolved
+}
+
+/** The files belong to root and `fsGroup`, and are reached through links. */
+const writeSecret = (directory: string, files: Secrets[string], mode: number, fsGroup: number): void => {
+  mkdirSync(join(directory, "..version"), { recursive: true })
+  symlinkSync("..version", join(directory, "..data"))
+  for (const [name, text] of Object.entries(files)) {
+    const file = join(directory, "..version", name)
+    writeFileSync(file, text)
+    chownSync(file, 0, fsGroup)
+    chmodSync(file, mode | 0o440)
+    symlinkSync(join("..data", name), join(directory, name))
+  }
+}
+
+/** Before each start, a persistent volume's files are opened to `fsGroup`, unless the policy finds that done. */
+const applyFsGroup = (directory: string, { fsGroup, fsGroupChangePolicy }: Pod["spec"]["securityContext"]): void => {
+  const { gid, mode } = statSync(directory)
+  if (fsGroupChangePolicy === "OnRootMismatch" && gid === fsGroup && (mode & 0o2770) === 0o2770) return
+  system("chgrp", "--recursive", String(fsGroup), directory)
+  system("chmod", "--recursive", "ug+rwX", directory)
+  system("find", directory, "-type", "d", "-exec", "chmod", "g+s", "{}", "+")
+}
+
+export const describePod = ({ directory, image, network }: Site, pod: Pod, secrets: Secrets): Replica => {
+  const { containers: [container], hostname, securityContext, terminationGracePeriodSeconds, volumes } = pod.spec
+  const { fsGroup, runAsGroup, runAsUser } = securityContext
+  assert.equal(container.image, image.tag)
+  assert.equal(container.securityContext.readOnlyRootFilesystem, true)
+  const mounts = container.volumeMounts.map(({ mountPath, name }): Mount => {
+    const source = join(directory, `${hostname}-${name}`)
+    const secret = volumes.find((volume) => volume.name === name)?.secret
+    // A new file system has this folder.
+    if (secret === undefined) mkdirSync(join(source, "lost+found"), { recursive: true })
+    else writeSecret(source, secrets[secret.secretName] ?? {}, secret.defaultMode, fsGroup)
+    return { source, target: mountPath, isWritable: secret === undefined }
+  })
+  const probe = ({ httpGet: { path, port, scheme } }: HttpProbe): Probe => {
+    const number = container.ports.find(({ name }) => name === port)?.containerPort
+    return probeByRequest(network.hub, (address) => `${scheme.toLowerCase()}://${address}:${number}${path}`)
+  }
+  return {
+    sandbox: {
+      root: image.root,
+      hostname,
+      user: { uid: runAsUser, gid: runAsGroup, group: fsGroup },
+      env: { ...image.env, ...resolveVariables(pod) },
+      mounts
+    },
+    command: [...image.entrypoint, ...container.args ?? image.command],
+    prepare: () => {
+      for (const { isWritable, source } of mounts) if (isWritable) applyFsGroup(source, securityContext)
+    },
+    liveness: [probe(container.startupProbe), probe(container.livenessProbe)],
+    readiness: probe(container.readinessProbe),
+    preStop: container.lifecycle?.preStop.exec.command,
+    graceMs: 1000 * terminationGracePeriodSeconds
+  }
+}

@@ -1,0 +1,126 @@
+/** The replicas of the manifests: the pods that the real controllers create, with the names that they publish. */
+import { until } from "@distkv/harness"
+import assert from "node:assert/strict"
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { type ControlPlane, makeCertificate, namespace } from "./ControlPlane.ts"
+import type { Deployment, Site } from "./Deployment.ts"
+import { describePod, type Pod, type Secrets } from "./Kubelet.ts"
+import { probeByCommand } from "./Probes.ts"
+import { deployFolder, patienceMs, step } from "./Run.ts"
+
+type Kubectl = ControlPlane["kubectl"]
+
+interface Endpoint {
+  readonly addresses: readonly [string]
+  readonly hostname?: string
+  readonly conditions: { readonly ready: boolean }
+}
+
+const list = async <A>(kubectl: Kubectl, ...what: ReadonlyArray<string>): Promise<ReadonlyArray<A>> =>
+  JSON.parse(await kubectl("get", ...what, "--output=json")).items
+
+/** Retries an assertion, because controllers work in the background. */
+const eventually = <A>(condition: string, check: () => Promise<A>): Promise<A> =>
+  until(condition, patienceMs, check, 1000)
+
+/** Waits until a service leads to exactly these addresses. */
+const awaitEndpoints = (kubectl: Kubectl, service: string, addresses: ReadonlyArray<string>) =>
+  eventually(`the service ${service} has ${addresses.length} ready addresses`, async () => {
+    const selector = `--selector=kubernetes.io/service-name=${service}`
+    const slices = await list<{ endpoints: ReadonlyArray<Endpoint> | null }>(kubectl, "endpointslices", selector)
+    const ready = slices.flatMap(({ endpoints }) => endpoints ?? []).filter(({ conditions }) => conditions.ready)
+    assert.deepEqual(new Set(ready.flatMap((endpoint) => endpoint.addresses)), new Set(addresses))
+    return ready
+  })
+
+const createNamespace = async (kubectl: Kubectl): Promise<void> => {
+  await kubectl("create", "namespace", namespace)
+  const levels = ["enforce", "warn"].map((mode) => `pod-security.kubernetes.io/${mode}=restricted`)
+  await kubectl("label", "namespace", namespace, ...levels)
+  await eventually("the namespace has its account", () => kubectl("get", "serviceaccount", "default"))
+  await assert.rejects(kubectl("run", "unrestricted", "--image=distkv", "--dry-run=server"), /violates PodSecurity/)
+}
+
+/** Does a scheduler's work. A service that is not headless ignores pods without a node. */
+const bindPods = async (kubectl: Kubectl, directory: string, pods: ReadonlyArray<Pod>): Promise<void> => {
+  const node = { apiVersion: "v1", kind: "Node", metadata: { name: "machine" } }
+  const bindings = pods.map(({ metadata: { name } }) => ({
+    apiVersion: "v1",
+    kind: "Binding",
+    metadata: { name },
+    target: { kind: "Node", name: node.metadata.name }
+  }))
+  const file = join(directory, "bindings.json")
+  writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items: [node, ...bindings] }))
+  await kubectl("create", "--filename", file)
+}
+
+const makeTlsSecret = (directory: string): Secrets[string] => {
+  mkdirSync(directory)
+  const files = makeCertificate(directory, `DNS:*.distkv-peers.${namespace}.svc,DNS:distkv.${namespace}.svc`)
+  const certificate = readFileSync(files.certificate, "utf8")
+  return { "tls.crt": certificate, "ca.crt": certificate, "tls.key": readFileSync(files.key, "utf8") }
+}
+
+export const readKubernetes = async (site: Site, kubectl: Kubectl, variant: "base" | "tls"): Promise<Deployment> => {
+  const apply = ["apply", "--kustomize", join(deployFolder, "kubernetes", variant), "--validate=strict"]
+  await step("a namespace enforces the pod security level restricted", () => createNamespace(kubectl))
+  await step(
+    "a server-side dry run accepts the manifests, without a warning",
+    () => kubectl(...apply, "--dry-run=server")
+  )
+  const pods = await step("the StatefulSet creates all pods before one is ready", async () => {
+    await kubectl(...apply)
+    return eventually("there are three pods", async () => {
+      const found = await list<Pod>(kubectl, "pods")
+      assert.equal(found.length, 3)
+      return found
+    })
+  })
+  await bindPods(kubectl, site.directory, pods)
+
+  let addresses: ReadonlyArray<string> = []
+  const report = async (ready: "True" | "False"): Promise<void> => {
+    for (const [i, { metadata }] of pods.entries()) {
+      const ip = addresses[i]
+      const podIPs = [{ ip }]
+      const status = { phase: "Running", podIP: ip, podIPs, conditions: [{ type: "Ready", status: ready }] }
+      await kubectl(
+        "patch",
+        "pod",
+        metadata.name,
+        "--subresource=status",
+        "--type=merge",
+        "-p",
+        JSON.stringify({ status })
+      )
+    }
+  }
+  const tls = join(site.directory, "tls")
+  const secrets = { distkv: site.secrets, "distkv-tls": makeTlsSecret(tls) }
+  return {
+    replicas: pods.map((pod) => describePod(site, pod, secrets))
+      // Kubernetes ignores the image's health check. It runs here too, as this is the only trial with TLS.
+      .map((replica) => ({ ...replica, liveness: [...replica.liveness, probeByCommand(site.image.healthcheck)] })),
+    isExposed: true,
+    authority: variant === "tls" ? { source: join(tls, "tls.crt"), target: "/etc/ca.crt" } : undefined,
+    publish: async (assigned) => {
+      addresses = assigned
+      await report("False")
+      const endpoints = await awaitEndpoints(kubectl, "distkv-peers", addresses)
+      await awaitEndpoints(kubectl, "distkv", [])
+      const name = `distkv-peers.${namespace}.svc`
+      return endpoints.map(({ addresses: [address], hostname }) => `${address} ${hostname}.${name} ${name}`)
+    },
+    checkReady: async () => {
+      await report("True")
+      await awaitEndpoints(kubectl, "distkv", addresses)
+      await eventually("the budget allows one disruption", async () => {
+        const [budget] = await list<{ status: { disruptionsAllowed: number } }>(kubectl, "poddisruptionbudgets")
+        assert.equal(budget?.status.disruptionsAllowed, 1)
+        return true
+      })
+    }
+  }
+}

@@ -1,0 +1,114 @@
+/** `npm run deploy:check`: checks the files in `deploy` with their real parsers, and runs them as processes. */
+import { atExit, describeError, endAll, readOutput } from "@distkv/harness"
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { delimiter, join } from "node:path"
+import { parseArgs } from "node:util"
+import { readCompose } from "./Compose.ts"
+import { startControlPlane } from "./ControlPlane.ts"
+import type { Site } from "./Deployment.ts"
+import { buildImage, makeContext } from "./Image.ts"
+import { readKubernetes } from "./Kubernetes.ts"
+import { makeNetwork } from "./Network.ts"
+import { step } from "./Run.ts"
+import { enter } from "./Sandbox.ts"
+import { readSystemd } from "./Systemd.ts"
+import { runTrial } from "./Trial.ts"
+
+const help = `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [systemd] [options]
+
+Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all.
+
+  --packed DIRECTORY   use the output of npm run pack, instead of packing again
+  --keep               keep the logs and data, as after a failure
+
+It needs Linux, root for the namespaces, the npm registry, and these programs, but no container engine:
+
+  apt-get install bubblewrap curl iproute2 openssl systemd
+  micromamba create -p DIR -c conda-forge docker-compose etcd kubernetes-client=1.34 kubernetes-server=1.34
+
+Put DIR/bin first in PATH.`
+
+interface Platform {
+  readonly programs: ReadonlyArray<string>
+  readonly check: (site: Site) => Promise<void>
+}
+
+const kubernetes = (variant: "base" | "tls"): Platform => ({
+  programs: ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "curl", "openssl"],
+  check: async (site) => {
+    const { kubectl, stop } = await step("an API server starts", () => startControlPlane(site))
+    await runTrial(site, await readKubernetes(site, kubectl, variant))
+    await stop()
+  }
+})
+
+const platforms = new Map<string, Platform>([
+  ["compose", { programs: ["docker-compose"], check: async (site) => runTrial(site, await readCompose(site)) }],
+  ["kubernetes", kubernetes("base")],
+  ["kubernetes-tls", kubernetes("tls")],
+  ["systemd", { programs: ["systemd-analyze", "curl"], check: async (site) => runTrial(site, await readSystemd(site)) }]
+])
+
+const refuse = (mistake: string): never => {
+  console.error(`${mistake}\n\n${help}`)
+  return process.exit(2)
+}
+
+const readArguments = () => {
+  const options = { help: { type: "boolean" }, keep: { type: "boolean" }, packed: { type: "string" } } as const
+  try {
+    return parseArgs({ options, allowPositionals: true })
+  } catch (error) {
+    return refuse((error as Error).message)
+  }
+}
+
+const isInstalled = (program: string): boolean =>
+  (process.env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)))
+
+const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>, packed?: string): Promise<void> => {
+  console.log("image")
+  const context = await step("the package is packed", () => makeContext(directory, packed))
+  const image = await step("the steps of the Dockerfile succeed", () => buildImage(directory, context))
+  const network = makeNetwork(3)
+  const sandbox = { ...image, namespace: network.hub, hostname: "secret", mounts: [] }
+  const makeSecret = (): Promise<string> => readOutput(enter(sandbox, [...image.entrypoint, "secret"]))
+  const secrets = await step(
+    "the image makes secrets",
+    async () => ({ secret: await makeSecret(), "operator-token": await makeSecret() })
+  )
+  for (const [name, { check }] of chosen) {
+    console.log(name)
+    mkdirSync(join(directory, name))
+    await check({ directory: join(directory, name), image, network, secrets })
+  }
+}
+
+const { positionals, values } = readArguments()
+if (values.help) {
+  console.log(help)
+  process.exit(0)
+}
+const chosen = positionals.length === 0
+  ? platforms
+  : new Map(positionals.map((name) => [name, platforms.get(name) ?? refuse(`there is no check ${name}`)]))
+const needed = new Set(["bwrap", "ip", "npm", "setpriv", ...[...chosen.values()].flatMap(({ programs }) => programs)])
+const missing = [...needed].filter((program) => !isInstalled(program))
+if (missing.length > 0) refuse(`these programs are missing: ${missing.join(", ")}`)
+if (process.getuid?.() !== 0) refuse("only root can create the namespaces")
+
+// The replicas run as other users, and must be able to read the image.
+process.umask(0o022)
+const directory = mkdtempSync(join(tmpdir(), "distkv-deploy-"))
+atExit(() => {
+  if (values.keep || process.exitCode === 1) console.log(`the logs are in ${directory}`)
+  else rmSync(directory, { recursive: true, force: true })
+})
+try {
+  await checkAll(directory, chosen, values.packed)
+} catch (error) {
+  console.error(describeError(error))
+  process.exitCode = 1
+}
+await endAll()

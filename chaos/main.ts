@@ -10,6 +10,7 @@ import { locks } from "./commands/locks.ts"
 import { mixed } from "./commands/mixed.ts"
 import { stability } from "./commands/stability.ts"
 import { transfer } from "./commands/transfer.ts"
+import { replicas } from "./replicas/replicas.ts"
 import { UsageError } from "./run/Options.ts"
 
 const commands = new Map([
@@ -19,6 +20,7 @@ const commands = new Map([
   ["stability", stability],
   ["install", install],
   ["locks", locks],
+  ["replicas", replicas],
   ["access", access],
   ["limits", limits],
   ["flood", flood],

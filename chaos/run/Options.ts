@@ -42,10 +42,10 @@ export const parsePositive = (text: string | undefined, name: string): number =>
   return value
 }
 
-/** Parses the common options and those of `more`. For `--help`, prints `help` and returns undefined. */
-export const readOptions = <O extends ParseArgsOptionsConfig>(
+/** Parses only these options. For `--help`, prints `help` and returns undefined. */
+export const readOwnOptions = <O extends ParseArgsOptionsConfig>(
   args: ReadonlyArray<string>,
-  more: O,
+  options: O,
   help: string
 ) => {
   if (args.includes("--help")) {
@@ -53,11 +53,15 @@ export const readOptions = <O extends ParseArgsOptionsConfig>(
     return undefined
   }
   try {
-    return parseArgs({ args: [...args], options: { ...common, ...more } }).values
+    return parseArgs({ args: [...args], options }).values
   } catch (error) {
     throw new UsageError(`${error instanceof Error ? error.message : String(error)}\n\n${help}`)
   }
 }
+
+/** The same with the common options too. */
+export const readOptions = <O extends ParseArgsOptionsConfig>(args: ReadonlyArray<string>, more: O, help: string) =>
+  readOwnOptions(args, { ...common, ...more }, help)
 
 /** Removes the leftovers of killed runs, and creates the directory of this one. */
 export const prepareRun = (values: {

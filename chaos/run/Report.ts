@@ -54,25 +54,32 @@ export const percentile = (values: ReadonlyArray<number>, percent: number): numb
   return sorted[Math.min(sorted.length - 1, Math.max(0, Math.ceil(sorted.length * percent / 100) - 1))] ?? Number.NaN
 }
 
-/** Prints a report and saves it as JSON. Sets the exit status to 1 if the run failed. */
-export const conclude = (report: Report): void => {
+export const isPassed = ({ figures, problems }: Pick<Report, "figures" | "problems">): boolean =>
+  problems.length === 0 && figures.every(({ kept }) => kept !== false)
+
+export const printFigures = (figures: ReadonlyArray<Figure>): void => {
+  for (const { bound, kept, name, unit, value } of figures) {
+    const shown = Number.isInteger(value) ? String(value) : value.toFixed(1)
+    const verdict = bound === undefined ? "" : `  (${`${bound} ${unit}`.trim()}: ${kept === true ? "ok" : "FAILED"})`
+    console.log(`  ${name.padEnd(44)} ${shown} ${unit}${verdict}`)
+  }
+}
+
+/** Prints a report, and saves it as JSON with all its figures. Sets the exit status to 1 if the run failed. */
+export const conclude = (report: Report, isShown: (figure: Figure) => boolean = () => true): void => {
   const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? "", arch: arch(), kernel: release() }
   mkdirSync(results, { recursive: true })
   const file = join(results, `${report.command}-${new Date().toISOString().replaceAll(":", "")}.json`)
   writeFileSync(file, JSON.stringify({ ...report, machine, load: loadavg() }, null, 2))
   const seed = report.seed === null ? "" : `, seed ${report.seed}`
   console.log(`\n${report.command}: ${report.seconds.toFixed(0)} s${seed}`)
-  for (const { bound, kept, name, unit, value } of report.figures) {
-    const shown = Number.isInteger(value) ? String(value) : value.toFixed(1)
-    const verdict = bound === undefined ? "" : `  (${bound} ${unit}: ${kept === true ? "ok" : "FAILED"})`
-    console.log(`  ${name.padEnd(44)} ${shown} ${unit}${verdict}`)
-  }
+  printFigures(report.figures.filter(isShown))
   for (const [name, count] of Object.entries(report.counts)) console.log(`  ${name.padEnd(44)} ${count}`)
   for (const line of report.timeline ?? []) console.log(`  ${line}`)
   for (const one of report.skipped ?? []) console.log(`  SKIPPED ${one}`)
   for (const problem of report.problems.slice(0, 20)) console.error(`  PROBLEM ${problem.slice(0, 6000)}`)
   if (report.problems.length > 20) console.error(`  … and ${report.problems.length - 20} more`)
-  const passed = report.problems.length === 0 && report.figures.every(({ kept }) => kept !== false)
+  const passed = isPassed(report)
   console.log(passed ? "  passed" : "  FAILED")
   console.log(`  ${file}`)
   if (!passed) process.exitCode = 1

@@ -1,0 +1,84 @@
+/** `npm run chaos -- replicas`: identical replicas form a cluster and keep it whole, without an operator. */
+import { bundleProgram, checkOut, spawnChild } from "@distkv/harness"
+import { once } from "node:events"
+import { mkdirSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join, resolve } from "node:path"
+import { workIn } from "../access/Setup.ts"
+import { readOwnOptions, UsageError } from "../run/Options.ts"
+import { conclude, type Figure, isPassed, printFigures } from "../run/Report.ts"
+import { makeDirectory, removeLeftovers, trySystem } from "../run/Resources.ts"
+import { bundleService } from "./Bundle.ts"
+import { inSandbox } from "./Sandbox.ts"
+import { scenarios } from "./Scenarios.ts"
+import { type Outcome, secondsSince, type TrialSetup } from "./Trial.ts"
+
+const help = `usage: npm run chaos -- replicas [options]
+
+  --only NAME   run only this scenario; repeatable
+  --dir DIR     the parent of the data directories (default: the system's temporary directory)
+  --keep        keep the data and the logs of the replicas (they are always kept after a failure)
+
+${[...scenarios].map(([name, { description }]) => `  ${name.padEnd(13)} ${description}`).join("\n")}
+`
+
+const options = {
+  only: { type: "string", multiple: true },
+  dir: { type: "string", default: tmpdir() },
+  keep: { type: "boolean", default: false }
+} as const
+
+/** Runs a scenario, and prints its figures. The outcome has the scenario's name before each figure and problem. */
+const play = async (name: string, setup: TrialSetup): Promise<Outcome> => {
+  const began = performance.now()
+  mkdirSync(setup.directory)
+  const command = inSandbox([process.execPath, join(import.meta.dirname, "play.ts"), name, JSON.stringify(setup)])
+  const child = spawnChild(command, { stdio: ["ignore", "inherit", "inherit", "ipc"] })
+  let outcome: Outcome = { figures: [], problems: ["the scenario ended without a result"] }
+  child.once("message", (message: Outcome) => outcome = message)
+  await once(child, "close")
+  console.log(`${name}: ${isPassed(outcome) ? "passed" : "FAILED"} in ${secondsSince(began).toFixed(0)} s`)
+  printFigures(outcome.figures)
+  for (const problem of outcome.problems) console.error(`  PROBLEM ${problem}`)
+  return {
+    figures: outcome.figures.map((figure): Figure => ({ ...figure, name: `${name}, ${figure.name}` })),
+    problems: outcome.problems.map((problem) => `${name}: ${problem}`)
+  }
+}
+
+export const replicas = async (args: ReadonlyArray<string>): Promise<void> => {
+  const values = readOwnOptions(args, options, help)
+  if (values === undefined) return
+  const unknown = values.only?.find((name) => !scenarios.has(name))
+  if (unknown !== undefined) throw new UsageError(`there is no scenario ${unknown}\n\n${help}`)
+  if (trySystem(...inSandbox(["ip", "link", "add", "br0", "type", "bridge"])) === undefined) {
+    throw new UsageError("replicas needs root on Linux, with the programs unshare and ip")
+  }
+  const began = performance.now()
+  const chosen = [...scenarios].filter(([name]) => values.only?.includes(name) ?? true)
+  const parent = resolve(values.dir)
+  removeLeftovers(parent)
+  let isKept = values.keep
+  const directory = makeDirectory(parent, () => isKept)
+  bundleProgram()
+  const service = await bundleService(directory)
+  const oldProgram = chosen.some(([, { needsOldProgram }]) => needsOldProgram === true) ? checkOut("0.2.0").program : ""
+  workIn(directory)
+
+  const outcomes: Array<Promise<Outcome>> = []
+  for (const [name, { isIdle }] of chosen) {
+    outcomes.push(play(name, { directory: join(directory, name), service, oldProgram }))
+    if (isIdle !== true) await outcomes.at(-1)
+  }
+  const all = await Promise.all(outcomes)
+  isKept ||= !all.every(isPassed)
+  if (isKept) console.log(`the data and logs are kept in ${directory}`)
+  conclude({
+    command: "replicas",
+    seed: null,
+    seconds: secondsSince(began),
+    figures: all.flatMap(({ figures }) => figures),
+    counts: { scenarios: all.length },
+    problems: all.flatMap(({ problems }) => problems)
+  }, ({ kept }) => kept === false)
+}

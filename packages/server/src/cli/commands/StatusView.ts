@@ -95,7 +95,7 @@ const snapshots = (cluster: ClusterJson): ReadonlyArray<string> => {
 /** What a replica waits for, and the other clusters that it has met. */
 const replicaLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
   replica === undefined ? [] : [
-    ...(replica.expect === null ? [] : [`expect    ${replica.expect} voters`]),
+    ...(replica.expect === null ? [] : [`expect    ${replica.expect} ${replica.expect === 1 ? "voter" : "voters"}`]),
     ...(replica.waiting === null ? [] : [`waiting   ${styled("yellow", escapeField(replica.waiting))}`]),
     ...replica.missing.map(({ address, reason }) => `missing   ${escapeField(`${address}: ${reason}`)}`),
     ...replica.otherClusters.map((other) => `SPLIT     ${styled("red", escapeField(describeOtherCluster(other)))}`)

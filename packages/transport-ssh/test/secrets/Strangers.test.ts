@@ -83,7 +83,7 @@ describe("a host without the secret", () => {
       assert.deepStrictEqual([seen.passwords.length, seen.keys, seen.channels], [1, 0, 0])
     }))
 
-  // fails-with: any-answer-will-do, proof-of-either-side, proof-for-any-acceptor
+  // fails-with: any-answer-will-do, proof-for-any-side, proof-for-any-acceptor
   it.live("is not trusted for the dialer's own proof, or for the proof of another host", () =>
     Effect.gen(function*() {
       const replica = yield* makeReplica("n1", { secret })

@@ -5,13 +5,13 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import { describeChange, describeOtherCluster } from "./Report.ts"
 
 /** In election timeouts. A shorter wait is not logged, and a new reason is logged no more often. */
-const settlesIn = 2
+const settlesIn = 3
 
 /** Returns the function to call with each new status. */
 export const makeReportLog = (node: NodeState): (status: ReplicaStatus) => Effect.Effect<void> => {
   const { clock, electionTimeout } = node.parts
   let said: string | null = null
-  let quietUntil = clock() + electionTimeout
+  let quietUntil = clock() + settlesIn * electionTimeout
   let clusters: ReadonlyArray<string> = []
   // A replica that catches up passes changes that others have logged long ago.
   let changeCount: number | null = null

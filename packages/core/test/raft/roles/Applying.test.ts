@@ -116,6 +116,7 @@ describe("a turn", () => {
     const harness = new NodeHarness({ term: 1, turnWork: 10 * 1024 })
     const { machine } = harness.node
     harness.deliver(append({ from: 2, term: 1, previous: [0, 0], entries, committed: 40 }))
+    assert.isAtMost(Number(machine.applied), 10)
     for (let turns = 1; machine.applied < 40; turns++) {
       assert.isAtMost(Number(machine.applied), 10 * turns)
       const { applied } = machine

@@ -103,10 +103,18 @@ tests:
     input_series:
       - { series: 'distkv_peer_match_lag_entries{job="bad",instance="n1",peer="n3"}', values: 10001x30 }
       - { series: 'distkv_peer_match_lag_entries{job="good",instance="n1",peer="n3"}', values: 10000x30 }
+      - { series: 'distkv_peer_connected{job="bad",instance="n1",peer="n3"}', values: 0x30 }
+      - { series: 'distkv_peer_match_lag_entries{job="replicas",instance="n1",peer="n3"}', values: 10001x30 }
+      - { series: 'distkv_peer_connected{job="replicas",instance="n1",peer="n3"}', values: 1x30 }
+      - { series: 'distkv_cluster_expected_voters{job="replicas",instance="n1"}', values: 3x30 }
     alert_rule_test:
       - alertname: DistkvFollowerBehind
         eval_time: 20m
         exp_alerts:
+          - exp_labels: { severity: warning, job: replicas, instance: n1, peer: n3 }
+            exp_annotations:
+              summary: "n3 is more than 10,000 entries behind the leader."
+              description: "Check its disk and its network."
           - exp_labels: { severity: warning, job: bad, instance: n1, peer: n3 }
             exp_annotations:
               summary: "n3 is more than 10,000 entries behind the leader."
@@ -255,3 +263,117 @@ tests:
             exp_annotations:
               summary: "n1 could not load a new certificate."
               description: "Its log says what is wrong with the files."
+
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_replica_other_clusters{job="bad",instance="n1"}', values: 0x19 1 }
+      - { series: 'distkv_replica_other_clusters{job="bad",instance="n2"}', values: 0x30 }
+      - { series: 'distkv_replica_other_clusters{job="good",instance="n1"}', values: 0x30 }
+    alert_rule_test:
+      - alertname: DistkvClustersMet
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: bad }
+            exp_annotations:
+              summary: "Replicas of bad have met another cluster. Both may accept writes and grant locks."
+              description: "Run distkv status. Keep one cluster, and empty the other's directories or give it other peers."
+
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_replica_waiting{job="bad",instance="n1"}', values: 1x30 }
+      - { series: 'distkv_ready_check{job="bad",instance="n1",check="member"}', values: 0x30 }
+      - { series: 'distkv_snapshot_receiving{job="bad",instance="n1"}', values: 0x30 }
+      - { series: 'distkv_replica_waiting{job="good",instance="new"}', values: _x17 1x3 }
+      - { series: 'distkv_ready_check{job="good",instance="new",check="member"}', values: _x17 0x3 }
+      - { series: 'distkv_replica_waiting{job="good",instance="member"}', values: 1x30 }
+      - { series: 'distkv_ready_check{job="good",instance="member",check="member"}', values: 1x30 }
+      - { series: 'distkv_replica_waiting{job="good",instance="copying"}', values: 1x30 }
+      - { series: 'distkv_ready_check{job="good",instance="copying",check="member"}', values: 0x30 }
+      - { series: 'distkv_snapshot_receiving{job="good",instance="copying"}', values: 1x30 }
+    alert_rule_test:
+      - alertname: DistkvReplicaWithoutCluster
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, instance: n1 }
+            exp_annotations:
+              summary: "n1 has not formed or joined a cluster."
+              description: "Its log and distkv status say what it waits for."
+
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_replica_waiting{job="bad",instance="n1"}', values: 0x30 }
+      - { series: 'up{job="bad",instance="n2"}', values: 0x30 }
+      - { series: 'distkv_replica_waiting{job="good",instance="n1"}', values: 0x30 }
+      - { series: 'up{job="good",instance="new"}', values: _x17 0x3 }
+      - { series: 'up{job="good",instance="down"}', values: 1 0x30 }
+      - { series: 'distkv_raft_term{job="good",instance="down"}', values: 1 stale }
+      - { series: 'up{job="other",instance="n1"}', values: 0x30 }
+    alert_rule_test:
+      - alertname: DistkvReplicaNeverScraped
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, instance: n2 }
+            exp_annotations:
+              summary: "n2 has not been scraped yet. It may not have joined the cluster."
+              description: "Check its process. Its log says what it waits for."
+
+  # The leader of "bad" changes meanwhile.
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_cluster_expected_voters{job="bad",instance="n1"}', values: 5x30 }
+      - { series: 'distkv_cluster_healthy_voters{job="bad",instance="n1"}', values: 4x14 stale }
+      - { series: 'distkv_cluster_expected_voters{job="bad",instance="n2"}', values: 5x30 }
+      - { series: 'distkv_cluster_healthy_voters{job="bad",instance="n2"}', values: _x15 4x15 }
+      - { series: 'distkv_cluster_expected_voters{job="good",instance="n1"}', values: 3x30 }
+      - { series: 'distkv_cluster_healthy_voters{job="good",instance="n1"}', values: 3x14 2x15 }
+      - { series: 'distkv_cluster_expected_voters{job="good",instance="empty"}', values: 5x30 }
+    alert_rule_test:
+      - alertname: DistkvTooFewVoters
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: "bad has fewer healthy voters than expected."
+              description: "Run distkv status, and start another replica."
+
+  # "good" has a rolling update of 20 minutes, and drops the old replicas in 10 more. Then n2 restarts with an old count.
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_cluster_automatic_changes_total{job="bad",instance="n1"}', values: 0+1x70 }
+      - { series: 'distkv_cluster_automatic_changes_total{job="good",instance="n1"}', values: 90x15 93+3x19 151+1x9 160x30 }
+      - { series: 'distkv_cluster_automatic_changes_total{job="good",instance="n2"}', values: 90x15 93+3x19 151+1x9 160x9 0 160x20 }
+    alert_rule_test:
+      - alertname: DistkvMembershipKeepsChanging
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: "bad keeps replacing its members."
+              description: "distkv status lists the reasons. Look for replicas that crash, or raise --replace-after."
+      - alertname: DistkvMembershipKeepsChanging
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: "bad keeps replacing its members."
+              description: "distkv status lists the reasons. Look for replicas that crash, or raise --replace-after."
+
+  # An ordinary replacement raises no alert: n3 goes, n4 takes over, and n3 stays a silent learner for 10 minutes.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="good",instance="n1"}', values: 1x30 }
+      - { series: 'distkv_raft_term{job="good",instance="n1"}', values: 1x30 }
+      - { series: 'up{job="good",instance="n3"}', values: 1x4 0 stale }
+      - { series: 'distkv_raft_term{job="good",instance="n3"}', values: 1x4 stale }
+      - { series: 'up{job="good",instance="n4"}', values: _x5 0 1x24 }
+      - { series: 'distkv_raft_term{job="good",instance="n4"}', values: _x6 1x24 }
+      - { series: 'distkv_replica_waiting{job="good",instance="n1"}', values: 0x4 1 0x24 }
+      - { series: 'distkv_cluster_expected_voters{job="good",instance="n1"}', values: 3x30 }
+      - { series: 'distkv_cluster_voters{job="good",instance="n1"}', values: 3x30 }
+      - { series: 'distkv_cluster_healthy_voters{job="good",instance="n1"}', values: 3x4 2 3x24 }
+      - { series: 'distkv_cluster_failure_tolerance{job="good",instance="n1"}', values: 1x4 0 1x24 }
+      - { series: 'distkv_cluster_automatic_changes_total{job="good",instance="n1"}', values: 0x5 2x9 3x14 }
+      - { series: 'distkv_peer_connected{job="good",instance="n1",peer="n3"}', values: 1x4 0x10 stale }
+      - { series: 'distkv_peer_match_lag_entries{job="good",instance="n1",peer="n3"}', values: 0x4 60000+60000x10 stale }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: [] }

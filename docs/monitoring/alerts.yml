@@ -34,6 +34,53 @@ groups:
           summary: "{{ $labels.job }} loses its quorum if one more voter fails."
           description: "Run distkv status, and repair, replace or add a voter."
 
+      - alert: DistkvClustersMet
+        expr: max by (job) (distkv_replica_other_clusters) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Replicas of {{ $labels.job }} have met another cluster. Both may accept writes and grant locks."
+          description: "Run distkv status. Keep one cluster, and empty the other's directories or give it other peers."
+
+      - alert: DistkvReplicaWithoutCluster
+        expr: |
+          distkv_replica_waiting == 1 and on (job, instance) distkv_ready_check{check="member"} == 0
+            unless distkv_snapshot_receiving == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not formed or joined a cluster."
+          description: "Its log and distkv status say what it waits for."
+
+      # A replica learns the scraper's token from its cluster. Until it has joined, its metrics may be out of reach.
+      - alert: DistkvReplicaNeverScraped
+        expr: |
+          up == 0 and on (job) distkv_replica_waiting
+            unless on (job, instance) last_over_time(distkv_raft_term[1d])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not been scraped yet. It may not have joined the cluster."
+          description: "Check its process. Its log says what it waits for."
+
+      - alert: DistkvTooFewVoters
+        expr: max by (job) (distkv_cluster_expected_voters - distkv_cluster_healthy_voters) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} has fewer healthy voters than expected."
+          description: "Run distkv status, and start another replica."
+
+      # One replacement makes three changes. A rolling update of up to 20 minutes ends before this fires.
+      - alert: DistkvMembershipKeepsChanging
+        expr: |
+          max by (job) (distkv_cluster_automatic_changes_total)
+            - max by (job) (distkv_cluster_automatic_changes_total offset 15m) > 3
+        for: 45m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} keeps replacing its members."
+          description: "distkv status lists the reasons. Look for replicas that crash, or raise --replace-after."
+
       - alert: DistkvNotReady
         expr: distkv_raft_ready == 0
         for: 5m
@@ -57,8 +104,11 @@ groups:
           summary: "{{ $labels.instance }} stalled while it was the leader."
           description: "Look for CPU throttling, swapping, or code that blocks the event loop."
 
+      # A replica that was replaced stays a silent learner until --forget-after.
       - alert: DistkvFollowerBehind
-        expr: distkv_peer_match_lag_entries > 10000
+        expr: |
+          distkv_peer_match_lag_entries > 10000
+            unless (distkv_peer_connected == 0 and on (job, instance) distkv_cluster_expected_voters)
         for: 5m
         labels: { severity: warning }
         annotations:

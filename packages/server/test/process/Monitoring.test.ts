@@ -6,8 +6,8 @@ import * as fs from "node:fs"
 import * as https from "node:https"
 import * as path from "node:path"
 import { text as textOf } from "node:stream/consumers"
+import { drawPorts } from "../../src/FreePorts.ts"
 import { issue, writePair } from "../network/Certificates.ts"
-import { exchangeKeys } from "./TestCluster.ts"
 import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 
 const folder = path.join(import.meta.dirname, "../../../../docs/monitoring")
@@ -31,7 +31,7 @@ const scrape = ({ ready }: NodeProcess, ca: string): Effect.Effect<string> =>
     })
   )
 
-/** The metrics of a leader with TLS and a follower. */
+/** The metrics of the leader of two replicas with TLS. */
 let page = ""
 
 beforeAll(() =>
@@ -40,13 +40,19 @@ beforeAll(() =>
     const pair = yield* issue()
     const { certFile, keyFile } = writePair(dir, pair)
     const tls = ["--tls-cert", certFile, "--tls-key", keyFile]
-    const [one, two] = [path.join(dir, "n1"), path.join(dir, "n2")]
-    yield* exchangeKeys([one, two])
-    const first = yield* startNode(one, ["--bootstrap", ...tls])
-    const nodes = [first, yield* startNode(two, ["--join", first.ready.raft, ...tls])]
-    const isComplete = (text: string) => text.includes("distkv_peer_match_lag") && text.includes("distkv_kv_requests")
+    const peers = (yield* drawPorts("127.0.0.1", 2))!.map((port) => `127.0.0.1:${port}`)
+    const flags = ["--peers", peers.join(), "--expect", "2", ...tls]
+    const env = { DISTKV_SECRET: "s".repeat(32) }
+    const nodes = yield* Effect.forEach(
+      peers,
+      (raft, i) => startNode(path.join(dir, `n${i}`), ["--raft", raft, ...flags], { env }),
+      { concurrency: 2 }
+    )
+    const isComplete = (text: string) =>
+      ["distkv_peer_match_lag", "distkv_kv_requests", "distkv_raft_ready 1"].every((part) => text.includes(part))
     const pages = Effect.forEach(nodes, (node) => scrape(node, pair.cert))
-    page = yield* eventually("a leader", patience, Effect.map(pages, (all) => all.find(isComplete)), first.stderr)
+    const logs = () => nodes.map((node) => node.stderr()).join("\n")
+    page = yield* eventually("a leader", patience, Effect.map(pages, (all) => all.find(isComplete)), logs)
   }))), testLimitMs)
 
 it("the certificate's end is a Unix time", () => {
@@ -67,7 +73,10 @@ it.each(["alerts.yml", "grafana.json"])("a node has every metric and label that 
 })
 
 it("every alert has a test", () => {
-  assert.sameMembers(found(read("alerts.test.yml"), /alertname: (\w+)/g), found(read("alerts.yml"), /alert: (\w+)/g))
+  assert.sameMembers(
+    [...new Set(found(read("alerts.test.yml"), /alertname: (\w+)/g))],
+    found(read("alerts.yml"), /alert: (\w+)/g)
+  )
 })
 
 it.runIf(hasPromtool)(

@@ -2,6 +2,7 @@
 import { type NodeMetrics, type Status, version } from "@distkv/core"
 import type { HttpListener } from "../listener/HttpListener.ts"
 import { Exposition, type Labels } from "./Exposition.ts"
+import { writeReplicaMetrics } from "./ReplicaMetrics.ts"
 import { bucketBounds, type Durations, type RequestMetrics } from "./RequestMetrics.ts"
 
 /** The media type of the format. */
@@ -32,6 +33,7 @@ export const render = (
 ): string => {
   const out = new Exposition("distkv_")
   cluster(out, status)
+  writeReplicaMetrics(out, status)
   raft(out, status, node)
   peers(out, status, node)
   storage(out, node)
@@ -61,7 +63,13 @@ const cluster = (out: Exposition, status: Status): void => {
   const checks = Object.entries(ready).map(([check, passes]) => [check, flag(passes === true)] as const)
   out.labelled("ready_check", "gauge", "1 when this check of /readyz passes.", "check", checks)
   out.gauge("cluster_members", "Members, including learners.", members.length)
-  out.gauge("cluster_voters", "Members that vote.", members.filter(({ standing }) => standing === "voter").length)
+  const voters = members.filter(({ standing }) => standing === "voter")
+  out.gauge("cluster_voters", "Members that vote.", voters.length)
+  out.gauge(
+    "cluster_healthy_voters",
+    "Voters that are in contact and keep up, as known to the leader.",
+    failureTolerance === null ? null : voters.filter(({ healthy }) => healthy === true).length
+  )
   out.gauge("cluster_failure_tolerance", "How many more voters may fail, as known to the leader.", failureTolerance)
 }
 

@@ -22,7 +22,8 @@ export const SignIn = ({ refusal }: { readonly refusal: Error }): VNode => {
         <button class="primary">Sign in</button>
         <p class="hint">
           Create a token with <code>distkv token create</code>, or use <code>operator.token</code>{" "}
-          from this node's data directory. Only this tab keeps it.
+          from this node's data directory. Only this tab keeps it. A node that has not joined a cluster knows only the
+          operator's token.
         </p>
       </Form>
     </main>

@@ -1,6 +1,6 @@
 /** What is wrong and what to do about it, above every view. */
 import type { VNode } from "preact"
-import { clock } from "../model/Format.ts"
+import { clock, visible } from "../model/Format.ts"
 import type { Cluster } from "../model/Wire.ts"
 import { status } from "../state/Monitor.ts"
 import { Failure, Notice } from "../ui/Notices.tsx"
@@ -32,7 +32,7 @@ export const Alerts = ({ urgentOnly }: { readonly urgentOnly: boolean }): VNode 
     <section class="alerts" aria-label="Problems">
       {goneSince !== undefined && <Gone cluster={cluster} since={goneSince} />}
       <Failure error={error} />
-      {findings.filter(({ tone }) => !urgentOnly || tone === "bad").map(({ remedy, title, tone }) => (
+      {findings.filter(({ tone }) => !urgentOnly || tone === "bad").map(({ remedy, report, title, tone }) => (
         <Notice key={title} tone={tone}>
           <strong>{title}</strong>
           <p>
@@ -40,6 +40,7 @@ export const Alerts = ({ urgentOnly }: { readonly urgentOnly: boolean }): VNode 
               i % 2 === 0 ? part : <code key={i}>{part}</code>
             )}
           </p>
+          {report !== undefined && <p>Reason: {visible(report)}.</p>}
         </Notice>
       ))}
     </section>

@@ -8,16 +8,19 @@ import { Card, Facts } from "../ui/Layout.tsx"
 import { Failure } from "../ui/Notices.tsx"
 import { Chart } from "./Chart.tsx"
 import { Members } from "./Members.tsx"
+import { Changes, MissingAddresses } from "./Replicas.tsx"
 import { Ring } from "./Ring.tsx"
 
 const Overview = ({ cluster }: { readonly cluster: Cluster }): VNode => {
-  const { failureTolerance, leader, members, revision, term } = cluster
+  const { failureTolerance, leader, members, replica, revision, term } = cluster
   const keys = useStore(traffic).samples.at(-1)?.node.keys
-  const voters = plural(members.filter(({ voter }) => voter).length, "voter")
+  const voters = members.filter(({ voter }) => voter).length
+  const expect = replica?.expect ?? null
   const facts = {
     "Leader": leader ?? "none",
     "Term": count(term),
-    "May fail": failureTolerance === null ? "–" : `${failureTolerance} of ${voters}`,
+    "Voters": expect === null ? null : `${voters} (expect ${expect})`,
+    "May fail": failureTolerance === null ? "–" : `${failureTolerance} of ${plural(voters, "voter")}`,
     "Keys": keys === undefined ? "–" : count(keys),
     "Revision": revision === undefined ? "–" : count(revision)
   }
@@ -76,8 +79,10 @@ export const ClusterView = (): VNode => {
       <h1 class="unseen">Cluster</h1>
       <div class={isLive ? "stack" : "stack outdated"}>
         {cluster !== undefined && <Overview cluster={cluster} />}
+        {cluster?.replica !== undefined && <MissingAddresses replica={cluster.replica} />}
         {isLive && <Failure error={counters.error} />}
         <Charts />
+        {cluster?.replica !== undefined && <Changes replica={cluster.replica} />}
       </div>
       <Events />
     </>

@@ -2,6 +2,7 @@
 import type { VNode } from "preact"
 import { duration, plural } from "../model/Format.ts"
 import { healthOf, toneOf } from "../model/Health.ts"
+import { nameRole } from "../model/Replicas.ts"
 import type { Cluster, Member } from "../model/Wire.ts"
 import { Table } from "../ui/Layout.tsx"
 import { Badge } from "../ui/Notices.tsx"
@@ -16,7 +17,7 @@ export const Members = ({ cluster }: { readonly cluster: Cluster }): VNode => (
     empty="This node knows no members yet."
     rows={cluster.members.map((member) => {
       const { address, id, lag, lastContactMs, role, version } = member
-      const health = healthOf(member)
+      const health = healthOf(member, cluster)
       const href = id === cluster.nodeId ? undefined : dashboardOf(member)
       return {
         id,
@@ -26,7 +27,7 @@ export const Members = ({ cluster }: { readonly cluster: Cluster }): VNode => (
             {id === cluster.nodeId && <span class="hint">this node</span>}
             <div class="hint mono">{address}</div>
           </>,
-          <Badge tone={role === "leader" ? "accent" : "plain"}>{role}</Badge>,
+          <Badge tone={role === "leader" ? "accent" : "plain"}>{nameRole(member, cluster)}</Badge>,
           <Badge tone={toneOf[health]} dot>{health}</Badge>,
           lag === null ? "–" : plural(lag, "entry", "entries"),
           lastContactMs === null || role === "leader" ? "–" : `${duration(lastContactMs)} ago`,

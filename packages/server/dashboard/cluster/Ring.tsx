@@ -1,14 +1,17 @@
-/** The members on a circle, with lines from the leader. The table beside it says the same in words. */
+/** The members on a circle, with lines from the leader. The table beside it also lists silent learners. */
 import type { VNode } from "preact"
 import { healthOf, toneOf } from "../model/Health.ts"
 import type { Cluster } from "../model/Wire.ts"
 
-export const Ring = ({ cluster: { leader, members } }: { readonly cluster: Cluster }): VNode => {
+export const Ring = ({ cluster }: { readonly cluster: Cluster }): VNode => {
+  const { leader } = cluster
+  const members = cluster.members.filter((member) => healthOf(member, cluster) !== "silent")
   const orbit = members.length === 1 ? 0 : 72
   const radius = Math.min(23, 180 / members.length)
   const spots = members.map((member, i) => {
     const angle = 2 * Math.PI * i / members.length
-    return { id: member.id, tone: toneOf[healthOf(member)], x: orbit * Math.sin(angle), y: -orbit * Math.cos(angle) }
+    const tone = toneOf[healthOf(member, cluster)]
+    return { id: member.id, tone, x: orbit * Math.sin(angle), y: -orbit * Math.cos(angle) }
   })
   const centre = spots.find(({ id }) => id === leader)
   return (

@@ -1,6 +1,8 @@
 /** The state of the cluster in a word, and the findings behind it. */
-import { type Finding, findingsOf } from "../model/Findings.ts"
+import type { Finding } from "../model/Finding.ts"
+import { findingsOf } from "../model/Findings.ts"
 import type { Tone } from "../model/Health.ts"
+import type { Cluster } from "../model/Wire.ts"
 import { status, traffic } from "../state/Monitor.ts"
 import { useStore } from "../state/Store.ts"
 
@@ -8,6 +10,12 @@ export interface Verdict {
   readonly tone: Tone
   readonly word: string
   readonly findings: ReadonlyArray<Finding>
+}
+
+const nameFailure = ({ leader, members, replica }: Cluster): string => {
+  if (replica !== undefined && replica.otherClusters.length > 0) return "Two clusters"
+  if (replica !== undefined && members.length === 0) return "Waiting"
+  return leader === null ? "No leader" : "Failing"
 }
 
 export const useVerdict = (): Verdict => {
@@ -19,5 +27,5 @@ export const useVerdict = (): Verdict => {
   const findings = findingsOf(cluster, samples)
   const tone = findings[0]?.tone ?? "plain"
   if (tone === "plain") return { tone: "good", word: "Healthy", findings }
-  return { tone, word: tone === "warn" ? "Degraded" : cluster.leader === null ? "No leader" : "Failing", findings }
+  return { tone, word: tone === "warn" ? "Degraded" : nameFailure(cluster), findings }
 }

@@ -1,43 +1,41 @@
-/** Finds what is wrong with a cluster, and says what to do. Text in backticks is shown as code. */
+/** Finds what is wrong with a cluster, and says what to do. */
+import { advice, bad, type Finding, warn } from "./Finding.ts"
 import { duration, plural, size } from "./Format.ts"
 import { healthOf } from "./Health.ts"
+import { findOtherClusters, findWait, keepsVoters } from "./Replicas.ts"
 import type { Cluster, Counters, Member } from "./Wire.ts"
-
-export interface Finding {
-  readonly tone: "bad" | "warn" | "plain"
-  readonly title: string
-  readonly remedy: string
-}
-
-const finding = (tone: Finding["tone"]) => (title: string, remedy: string): Finding => ({ tone, title, remedy })
-const bad = finding("bad")
-const warn = finding("warn")
-const advice = finding("plain")
 
 const replace = (id: string): string => `\`distkv member remove ${id}\`, and join a new node with an empty directory.`
 
-function* ofQuorum({ failureTolerance, leader, members, nodeId }: Cluster): Generator<Finding> {
+const regainQuorum = "Restart the missing nodes or repair the network: no acknowledged write is lost. Only if most " +
+  "voters are gone for good, run `distkv recover --force-new-cluster` on the most up-to-date node."
+
+function* ofQuorum(cluster: Cluster): Generator<Finding> {
+  const { failureTolerance, leader, members, nodeId, replica } = cluster
+  const waiting = leader === null ? replica?.waiting : null
   const voters = members.filter((member) => member.voter)
   const reached = voters.filter((member) => member.connected !== false).length
   if (failureTolerance === null && reached <= voters.length / 2) {
     yield bad(
       `Quorum lost: ${nodeId} reaches only ${reached} of ${voters.length} voters`,
-      "Writes fail, and keys shown here may be out of date. Restart the missing nodes or repair the network: no " +
-        "acknowledged write is lost. Only if most voters are gone for good, run `distkv recover --force-new-cluster` " +
-        "on the most up-to-date node."
+      `Writes fail, and keys shown here may be out of date.${typeof waiting === "string" ? "" : ` ${regainQuorum}`}`,
+      waiting
     )
   } else if (leader === null) {
     yield bad(
       "There is no leader",
       "Writes wait for the election, and keys shown here may be out of date. If this lasts more than a few " +
-        "seconds, check the network and the nodes' logs."
+        "seconds, check the network and the nodes' logs.",
+      waiting
     )
   } else if (failureTolerance === null) {
     yield warn(`The leader ${leader} does not report`, "If this lasts, check its load, its version and the network.")
-  } else if (voters.length < 3) {
+  } else if (Math.max(voters.length, replica?.expect ?? 0) < 3) {
     yield advice(
       `With ${plural(voters.length, "voter")}, the cluster survives no failure`,
-      "Run three voters to survive the loss of one. Add a node with `distkv start --join HOST:PORT`."
+      keepsVoters(cluster)
+        ? "Run three replicas with `--expect 3` to survive the loss of one."
+        : "Run three voters to survive the loss of one. Add a node with `distkv start --join HOST:PORT`."
     )
   } else if (failureTolerance === 0) {
     yield warn(
@@ -47,13 +45,15 @@ function* ofQuorum({ failureTolerance, leader, members, nodeId }: Cluster): Gene
   }
 }
 
-function* ofMember(member: Member, { leader }: Cluster): Generator<Finding> {
+function* ofMember(member: Member, cluster: Cluster): Generator<Finding> {
   const { address, id, lag, missingKeys, snapshot } = member
-  const health = healthOf(member)
+  const health = healthOf(member, cluster)
   if (health === "refused") {
     yield bad(`${id} runs on an older copy of its directory`, `Run ${replace(id)}`)
   } else if (health === "unreachable") {
-    const otherwise = leader === null ? "" : ` If it is gone for good, run ${replace(id)}`
+    const otherwise = cluster.leader === null || keepsVoters(cluster)
+      ? ""
+      : ` If it is gone for good, run ${replace(id)}`
     yield warn(`${id} is unreachable`, `Start it again, or check the network to ${address}.${otherwise}`)
   } else if (health === "behind") {
     const entries = lag === null ? "" : ` by ${plural(lag, "entry", "entries")}`
@@ -67,18 +67,25 @@ function* ofMember(member: Member, { leader }: Cluster): Generator<Finding> {
   if (missingKeys !== null && missingKeys.length > 0) {
     yield warn(
       `${id} does not trust or cannot reach ${missingKeys.join(", ")}`,
-      `Add their public keys to \`authorized.keys\` on ${id}, and check the network between them.`
+      cluster.replica === undefined
+        ? `Add their public keys to \`authorized.keys\` on ${id}, and check the network between them.`
+        : "Check the network between them, and their logs."
     )
   }
 }
 
 function* ofCluster(cluster: Cluster): Generator<Finding> {
-  const { members, nodeId, ready, refused } = cluster
+  const { members, nodeId, ready, refused, replica } = cluster
+  yield* findOtherClusters(cluster)
   if (refused === "removed") {
     return yield bad(`${nodeId} was removed from the cluster`, "Stop it, delete its directory, and use another node.")
   }
   if (refused !== undefined) {
     return yield bad(`${nodeId} runs on an older copy of its directory`, `Run ${replace(nodeId)}`)
+  }
+  if (members.length === 0 && replica !== undefined) {
+    const title = `${nodeId} is waiting for a cluster`
+    return yield bad(title, "It serves no calls until it has founded or joined one.", replica.waiting)
   }
   if (members.length === 0) {
     return yield bad(
@@ -86,7 +93,10 @@ function* ofCluster(cluster: Cluster): Generator<Finding> {
       "Start it with `--join HOST:PORT`, or with `--bootstrap` if it is the first node. Its log says what it waits for."
     )
   }
-  for (const member of members) yield* ofMember(member, cluster)
+  // The leader's data on a silent learner is outdated.
+  const current = members.filter((member) => healthOf(member, cluster) !== "silent")
+  for (const member of current) yield* ofMember(member, cluster)
+  yield* findWait(cluster)
   yield* ofQuorum(cluster)
   if (ready?.storage === false) {
     yield bad(`The disk of ${nodeId} is full or has failed`, "Free space on it, and read the node's log.")
@@ -97,7 +107,7 @@ function* ofCluster(cluster: Cluster): Generator<Finding> {
       "If this lasts, check its processor and disk, or write less."
     )
   }
-  const versions = new Set(members.flatMap(({ version }) => version ?? []))
+  const versions = new Set(current.flatMap(({ version }) => version ?? []))
   if (versions.size > 1) {
     yield advice(
       `Members run different versions: ${[...versions].join(", ")}`,

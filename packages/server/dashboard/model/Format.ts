@@ -24,6 +24,10 @@ export const duration = (ms: number): string => {
 
 export const clock = (at: number): string => new Date(at).toTimeString().slice(0, 8)
 
+/** In the browser's time zone, like `clock`. */
+export const dateAndClock = (at: number): string =>
+  `${new Date(at).toLocaleDateString("en", { month: "short", day: "numeric" })}, ${clock(at)}`
+
 /** Escapes characters that are invisible or reorder text, so that one key cannot pass for another. */
 export const visible = (text: string): string =>
   text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]| $/gu, (found) => `\\u{${found.codePointAt(0)?.toString(16)}}`)

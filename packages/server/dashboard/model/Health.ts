@@ -1,14 +1,16 @@
 /** The health of a member, and the events between two views of a cluster. */
+import { keepsVoters } from "./Replicas.ts"
 import type { Cluster, Member } from "./Wire.ts"
 
 export type Tone = "good" | "warn" | "bad" | "plain" | "accent"
-export type Health = "healthy" | "behind" | "catching up" | "unreachable" | "refused" | "unknown"
+export type Health = "healthy" | "behind" | "catching up" | "unreachable" | "silent" | "refused" | "unknown"
 
 export const toneOf: Readonly<Record<Health, Tone>> = {
   "healthy": "good",
   "behind": "warn",
   "catching up": "warn",
   "unreachable": "bad",
+  "silent": "plain",
   "refused": "bad",
   "unknown": "plain"
 }
@@ -16,12 +18,19 @@ export const toneOf: Readonly<Record<Health, Tone>> = {
 /** The connection of a frozen or cut-off member stays open for a while, so silence counts too. */
 const silentMs = 2000
 
-export const healthOf = (member: Member): Health => {
+const judge = (member: Member): Health => {
   if (member.rolledBack === true) return "refused"
   if (member.connected === false && member.healthy !== true) return "unreachable"
   if (member.snapshot !== undefined) return "catching up"
   if (member.healthy !== false) return member.healthy === null ? "unknown" : "healthy"
   return member.lastContactMs === null || member.lastContactMs > silentMs || member.lag === 0 ? "unreachable" : "behind"
+}
+
+/** A replica that was replaced stays a learner until the leader drops it. That is no fault, so it is only `silent`. */
+export const healthOf = (member: Member, cluster: Cluster): Health => {
+  const health = judge(member)
+  const isSpare = keepsVoters(cluster) && !member.voter && member.id !== cluster.nodeId
+  return health === "unreachable" && isSpare ? "silent" : health
 }
 
 export interface ClusterEvent {
@@ -47,13 +56,15 @@ export class EventFinder {
         const verb = before === undefined ? "joined as" : "became"
         events.push({ tone: "plain", text: `${id} ${verb} a ${voter ? "voter" : "learner"}` })
       }
-      const health = healthOf(member)
+      const health = healthOf(member, cluster)
       if (health === "unknown" || health === (this.#health.get(id) ?? "healthy")) continue
       this.#health.set(id, health)
       events.push({ tone: toneOf[health], text: `${id} is ${health}` })
     }
     for (const { id } of last?.members ?? []) {
-      if (!members.some((one) => one.id === id)) events.push({ tone: "plain", text: `${id} was removed` })
+      if (members.some((one) => one.id === id)) continue
+      this.#health.delete(id)
+      events.push({ tone: "plain", text: `${id} was removed` })
     }
     if (leader === null) {
       if (last?.leader !== null) events.push({ tone: "bad", text: "No leader is known" })

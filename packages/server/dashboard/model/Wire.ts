@@ -5,6 +5,8 @@ export type { Counters, LeaseOwners } from "../../src/http/routes/Dashboard.ts"
 
 export type Cluster = typeof Contract.ClusterJson.Encoded
 export type Member = typeof Contract.MemberJson.Encoded
+export type Replica = NonNullable<Cluster["replica"]>
+export type MemberChange = Replica["changes"][number]
 export type Entry = typeof Contract.EntryJson.Encoded
 export type Listed = typeof Contract.ListJson.Encoded
 export type Lease = typeof Contract.LeaseStateJson.Encoded

@@ -4,8 +4,9 @@ import { visible } from "../../dashboard/model/Format.ts"
 import { EventFinder } from "../../dashboard/model/Health.ts"
 import { queuesOf } from "../../dashboard/model/Queues.ts"
 import { ratesBetween, type Sample } from "../../dashboard/model/Rates.ts"
+import { nameRole } from "../../dashboard/model/Replicas.ts"
 import { type Format, formats, fromEditable, indentedTokens, toEditable } from "../../dashboard/model/Value.ts"
-import type { Cluster, Entry, Member } from "../../dashboard/model/Wire.ts"
+import type { Cluster, Entry, Member, Replica } from "../../dashboard/model/Wire.ts"
 
 const member = (id: string): Member => ({
   id,
@@ -140,5 +141,72 @@ describe("the dashboard's model", () => {
     }))
     assert.deepStrictEqual(queuesOf({ entries, more: true }).map(({ name }) => name), ["a"])
     assert.lengthOf(queuesOf({ entries, more: false }), 2)
+  })
+})
+
+describe("the dashboard's model of replicas", () => {
+  const whole: Replica = { expect: 3, waiting: null, missing: [], otherClusters: [], changes: [], changeCount: 0 }
+  const replicas = (replica: Partial<Replica>, changes: Partial<Cluster> = {}, third: Partial<Member> = {}): Cluster =>
+    cluster(third, { replica: { ...whole, ...replica }, ...changes })
+  const standby: Member = { ...member("d"), role: "learner", voter: false, standing: "joining" }
+  const down = { healthy: false, connected: false }
+  const replaced: Member = { ...standby, ...down, version: "0", missingKeys: ["c"] }
+  const beside = (learner: Member): Partial<Cluster> => ({ members: [...cluster().members, learner] })
+  const leaderless = { leader: null, failureTolerance: null }
+  const waiting = "`x` <b>"
+  const otherClusters = [{ clusterId: "2", address: "e:1" }]
+
+  it.each<[string, string, Cluster]>([
+    ["a standby learner", "", replicas({}, beside(standby))],
+    ["a replaced replica", "", replicas({ missing: [{ address: "d:1", reason: "refused" }] }, beside(replaced))],
+    ["a silent learner by hand", "d is unreachable", replicas({ expect: null }, beside({ ...standby, ...down }))],
+    [
+      "its own silence",
+      "d is unreachable",
+      replicas({}, { ...beside({ ...standby, healthy: false }), nodeId: "d" })
+    ],
+    ["a silent voter", `c is unreachable,a is waiting (${waiting})`, replicas({ waiting }, {}, down)],
+    [
+      "too few voters",
+      `a is waiting (${waiting}),One more failure stops the cluster`,
+      replicas({ waiting }, { failureTolerance: 0 }, { voter: false })
+    ],
+    ["no cluster", `a is waiting for a cluster (${waiting})`, replicas({ waiting }, { ...leaderless, members: [] })],
+    ["no leader", `There is no leader (${waiting})`, replicas({ waiting }, leaderless)],
+    [
+      "another cluster",
+      "a has met another cluster (this is cluster 1, but e:1 belongs to cluster 2),There is no leader",
+      replicas({ otherClusters }, { ...leaderless, clusterId: "1" })
+    ]
+  ])("judges %s", (_, expected, view) => {
+    const found = findingsOf(view, []).map(({ report, title }) => report === undefined ? title : `${title} (${report})`)
+    assert.strictEqual(found.join(), expected)
+  })
+
+  it("advises no changes by hand", () => {
+    const views = [
+      replicas({}, {}, down),
+      replicas({}, {}, { missingKeys: ["b"] }),
+      replicas({ expect: 2 }, {}, { voter: false })
+    ]
+    const remedies = views.flatMap((view) => findingsOf(view, [])).map(({ remedy }) => remedy)
+    assert.lengthOf(remedies, 3)
+    assert.notMatch(remedies.join(), /member remove|authorized\.keys|--join/)
+  })
+
+  it("tells a standby learner from a learner on purpose, and from one that joins by hand", () => {
+    assert.strictEqual(nameRole(standby, replicas({})), "standby")
+    assert.strictEqual(nameRole({ ...standby, standing: "learner" }, replicas({})), "learner")
+    assert.strictEqual(nameRole(standby, cluster()), "learner")
+  })
+
+  it("reports a silent learner as no fault, and forgets its health with it", () => {
+    const finder = new EventFinder()
+    finder.next(replicas({}, beside(standby)))
+    const views = [beside(replaced), {}, beside(standby)].map((changes) => replicas({}, changes))
+    assert.deepStrictEqual(
+      views.flatMap((view) => finder.next(view)).map(({ text, tone }) => `${tone}: ${text}`),
+      ["plain: d is silent", "plain: d was removed", "plain: d joined as a learner"]
+    )
   })
 })

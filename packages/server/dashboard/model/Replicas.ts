@@ -1,0 +1,36 @@
+/** The parts of the model that apply only to identical replicas. */
+import { bad, type Finding, warn } from "./Finding.ts"
+import type { Cluster, Member, MemberChange } from "./Wire.ts"
+
+/** True if the cluster keeps its number of voters by itself. */
+export const keepsVoters = ({ replica }: Cluster): boolean => typeof replica?.expect === "number"
+
+/** A standby learner may take a voter's place. One that is a learner on purpose never does. */
+export const nameRole = ({ role, standing }: Member, cluster: Cluster): string =>
+  role === "learner" && standing === "joining" && keepsVoters(cluster) ? "standby" : role
+
+const verbs: Readonly<Record<MemberChange["action"], string>> = {
+  promoted: "became a voter",
+  demoted: "became a learner",
+  forgotten: "was dropped"
+}
+
+export const describeChange = ({ action, member }: MemberChange): string => `${member} ${verbs[action]}`
+
+export function* findOtherClusters({ clusterId, nodeId, replica }: Cluster): Generator<Finding> {
+  const others = replica?.otherClusters ?? []
+  if (others.length === 0) return
+  yield bad(
+    `${nodeId} has met another cluster`,
+    "Clusters never merge: each has its own data, and grants its own locks. Decide which one to keep. Then stop the " +
+      "replicas of the other and empty their directories, or give them other `--peers`.",
+    `this is cluster ${clusterId}, but ${
+      others.map((other) => `${other.address} belongs to cluster ${other.clusterId}`).join(", and ")
+    }`
+  )
+}
+
+/** For a member that knows a leader. Without a leader, the finding of the quorum has the report. */
+export function* findWait({ leader, nodeId, replica }: Cluster): Generator<Finding> {
+  if (leader !== null && typeof replica?.waiting === "string") yield warn(`${nodeId} is waiting`, "", replica.waiting)
+}

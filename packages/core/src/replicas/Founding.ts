@@ -10,7 +10,7 @@
  * membership is ever accepted by a whole set. A member of a cluster promises and accepts nothing.
  */
 import { Effect, Random } from "effect"
-import { type Address, type Ballot, compareBallots } from "../domain/Identity.ts"
+import { type Address, type Ballot, compareBallots, type Pledge } from "../domain/Identity.ts"
 import { findMember, type Member, type Membership } from "../domain/Membership.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Answering } from "./Answering.ts"
@@ -18,7 +18,10 @@ import type { Question } from "./Meeting.ts"
 import { readPresence } from "./Presence.ts"
 import type { Answer, Survey } from "./Survey.ts"
 
-/** In election timeouts. Replicas wait for the one with the lowest incarnation, so that ballots rarely collide. */
+/**
+ * Replicas wait for the one with the lowest incarnation, so that ballots rarely collide. They wait for this many
+ * election timeouts, or durations of a meeting if those are longer, and anew after each step of another founder.
+ */
 const yieldsFor = 3
 
 /** One answer of each replica. A replica may have several addresses. */
@@ -75,6 +78,8 @@ export class Founding {
   private readonly answering: Answering
   /** The time of the next attempt (milliseconds, monotonic); null while there is an obstacle. */
   private dueAt: number | null = null
+  /** This replica's own pledge at the last step. */
+  private pledge: Pledge | null = null
   /** The first membership, if this replica has seen all accept it. */
   private founded: Membership | null = null
 
@@ -98,7 +103,13 @@ export class Founding {
         return `no cluster can be founded yet: ${obstacle}`
       }
       const isFirst = answers.every(({ from }) => from.incarnation >= incarnation)
-      const drawPause = Effect.map(Random.next, (chance) => electionTimeout * (chance + (isFirst ? 0 : yieldsFor)))
+      const drawPause = Effect.map(
+        Random.next,
+        (chance) => Math.max(electionTimeout, survey.slowestMs) * (chance + (isFirst ? 0 : yieldsFor))
+      )
+      const pledge = answers[0]?.pledge ?? null
+      if (pledge !== this.pledge && pledge?.promised.by !== incarnation) this.dueAt = clock() + (yield* drawPause)
+      this.pledge = pledge
       this.dueAt ??= clock() + (isFirst ? 0 : yield* drawPause)
       if (clock() >= this.dueAt) {
         yield* Effect.catch(this.attempt(answers, expect), (reason) => Effect.logDebug(`founding failed: ${reason}`))

@@ -24,6 +24,7 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
       ? "the cluster is electing a leader"
       : `the cluster has no quorum, because its voters ${away} cannot be reached. ${quorumRemedy}`
   }
+  if (!node.ownMembership.isCommittedMember(node.id)) return "this replica is catching up with the leader"
   if (replica.expect !== null && !hasFeature(membership, "upkeep")) {
     return "the cluster keeps its voters by itself only once all members run this version"
   }

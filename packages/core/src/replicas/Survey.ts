@@ -25,6 +25,8 @@ export interface Missing {
 interface Finding {
   /** Milliseconds, monotonic. */
   readonly at: number
+  /** The duration of the meeting; 0 if it failed. */
+  readonly tookMs: number
   readonly result: Result.Result<Answer, string>
 }
 
@@ -46,7 +48,7 @@ export interface SurveyParts {
 const pending = "no answer yet"
 
 /** The time limit of a meeting or a lookup, in milliseconds. A connection needs several round trips. */
-export const meetingMs = (node: NodeState): number => Math.max(2000, 3 * node.parts.electionTimeout)
+export const meetingMs = (node: NodeState): number => Math.max(5000, 3 * node.parts.electionTimeout)
 
 export class Survey {
   private readonly parts: SurveyParts
@@ -78,6 +80,11 @@ export class Survey {
       const result = this.findings.get(address)?.result
       return result !== undefined && Result.isSuccess(result) ? [result.success] : []
     })
+  }
+
+  /** The duration of the slowest meeting that gave one of the answers, in milliseconds. */
+  get slowestMs(): number {
+    return Math.max(0, ...[...this.findings.values()].map(({ tookMs }) => tookMs))
   }
 
   /** The names and addresses that have failed. With `untried`, also those that have had no result yet. */
@@ -118,7 +125,9 @@ export class Survey {
     }
     for (const address of addresses) {
       const found = findings.get(address)
-      if (found !== undefined && now - found.at < maxAgeMs(Result.getOrNull(found.result))) continue
+      // Slow meetings are a sign of busy processors, which more meetings would slow down further.
+      const restMs = found === undefined ? 0 : Math.max(3 * found.tookMs, maxAgeMs(Result.getOrNull(found.result)))
+      if (found !== undefined && now - found.at < restMs) continue
       yield* FiberMap.run(running, address, Effect.ignore(this.ask(address, { _tag: "Greet" })), {
         onlyIfMissing: true
       })
@@ -128,9 +137,11 @@ export class Survey {
   /** Meets the replica at an address, and notes the result. */
   ask(address: Address, question: Question): Effect.Effect<Answer, string> {
     const { changed, meetings, node } = this.parts
-    const meet = Effect.suspend(() =>
-      meetings.meet(address, requestText.encode({ from: readPresence(node), question }), meetingMs(node))
-    )
+    let began = 0
+    const meet = Effect.suspend(() => {
+      began = node.parts.clock()
+      return meetings.meet(address, requestText.encode({ from: readPresence(node), question }), meetingMs(node))
+    })
     return meet.pipe(
       Effect.flatMap(({ ownAddress, publicKey, reply: text }) => {
         const reply = replyText.decode(text)
@@ -141,7 +152,8 @@ export class Survey {
       }),
       Effect.result,
       Effect.flatMap((result) => {
-        this.findings.set(address, { at: node.parts.clock(), result })
+        const at = node.parts.clock()
+        this.findings.set(address, { at, tookMs: Result.isSuccess(result) ? at - began : 0, result })
         changed(Result.getOrNull(result))
         return Effect.fromResult(result)
       })

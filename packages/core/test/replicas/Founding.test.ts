@@ -20,6 +20,21 @@ describe("empty replicas", () => {
     })
   }
 
+  it("do not outbid each other if a meeting takes many election timeouts", () => {
+    for (let seed = 1; seed <= 3; seed++) {
+      const replicas = new ReplicaWorld({ seed, settings: { electionTimeout: 200, heartbeat: 50 } })
+      replicas.network.handshakeMs = 3000
+      let round = 0
+      replicas.network.dropsMeeting = (_from, _to, text) => {
+        round = Math.max(round, Number(/"round":(\d+)/.exec(text)?.[1] ?? 0))
+        return false
+      }
+      replicas.add(5)
+      replicas.until("a leader (I66)", () => replicas.leader !== undefined, 5 * 3000)
+      assert.strictEqual(round, 1)
+    }
+  })
+
   it("serve no call, not even a stale read, while they are too few", () => {
     const replicas = new ReplicaWorld()
     replicas.add(2)

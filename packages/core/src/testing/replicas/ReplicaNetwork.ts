@@ -37,6 +37,8 @@ export class ReplicaNetwork extends SimNetwork {
   meetingCount = 0
   /** True if replicas listen on all interfaces, and have to find their addresses. */
   isWildcard = false
+  /** The longest time that the processors add to a meeting. They add at least half of it. */
+  handshakeMs = 0
   dropsMeeting: MeetingFilter | null = null
   resolve: (node: NodeId, host: SimHost) => Effect.Effect<ReadonlyArray<Address>, string> = () => Effect.succeed([])
   secretsOf: (node: NodeId) => ReadonlyArray<string> = () => ["the secret"]
@@ -160,7 +162,8 @@ export class ReplicaNetwork extends SimNetwork {
       this.dropsMeeting?.(from.id, to.id, text, isReply) === true
     if (isLost) return
     this.world.timeline.mixText(text)
-    this.world.after(this.delayMs() * (isReply ? 1 : 5), () => {
+    const busyMs = isReply || this.handshakeMs === 0 ? 0 : this.handshakeMs * this.chance.between(0.5, 1)
+    this.world.after(busyMs + this.delayMs() * (isReply ? 1 : 5), () => {
       this.world.timeline.record(this.world.now, to.id, () => `<= ${from.id}: ${describeMeeting(text)}`)
       to.host.arrive(arrive)
     })

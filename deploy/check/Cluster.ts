@@ -7,7 +7,7 @@ import { join } from "node:path"
 import type { Deployment, Probe, Replica, Site } from "./Deployment.ts"
 import { searchPath } from "./Image.ts"
 import { patienceMs } from "./Run.ts"
-import { enter, type Mount, type Sandbox } from "./Sandbox.ts"
+import { enter, findCommand, type Mount, type Sandbox } from "./Sandbox.ts"
 
 /** One replica, across its restarts. */
 export class Instance {
@@ -44,9 +44,7 @@ export class Instance {
     assert(child !== undefined)
     const deadline = performance.now() + graceMs
     if (preStop !== undefined) await readOutput(enter(sandbox, preStop))
-    const outer = pidOf(child)
-    const inner = Number.parseInt(readFileSync(`/proc/${outer}/task/${outer}/children`, "utf8"), 10)
-    process.kill(inner, "SIGTERM")
+    process.kill(findCommand(pidOf(child)), "SIGTERM")
     await until(`${sandbox.hostname} exits`, deadline - performance.now(), () => isAlive(child) ? undefined : true)
     assert.equal(child.exitCode, 0)
   }

@@ -3,7 +3,7 @@
  * files, which are read-only. The programs and libraries of the base image are those of this machine.
  */
 import type { Command } from "@distkv/harness"
-import { existsSync, lstatSync, readlinkSync } from "node:fs"
+import { existsSync, lstatSync, readFileSync, readlinkSync } from "node:fs"
 import { dirname } from "node:path"
 
 export type Environment = Readonly<Record<string, string>>
@@ -42,15 +42,17 @@ const mountSystem = (root: string): ReadonlyArray<string> =>
 
 /** The start of a command that runs as root in the image's files, and may change them. */
 export const enterRoot = (root: string, mounts: ReadonlyArray<Mount>): Command => [
-  "bwrap",
-  ...["--die-with-parent", "--unshare-pid", "--bind", root, "/", "--proc", "/proc", "--dev", "/dev", "--chdir", "/"],
+  // This ends the command with the check. bwrap alone cannot: it gives up the right to signal another user's process.
+  "unshare",
+  ...["--pid", "--mount-proc", "--kill-child"],
+  ...["bwrap", "--unshare-pid", "--bind", root, "/", "--proc", "/proc", "--dev", "/dev", "--chdir", "/"],
   ...mountSystem(root),
   // Without `--dir`, only root could enter the folders above a mount.
   ...mounts.flatMap(({ target }) => ["--dir", dirname(target)]),
   ...mounts.flatMap(({ isWritable, source, target }) => [isWritable ? "--bind" : "--ro-bind", source, target])
 ]
 
-/** The command that runs `command` in the sandbox. It is the only child of the process that is started. */
+/** The command that runs `command` in the sandbox. */
 export const enter = (sandbox: Sandbox, command: ReadonlyArray<string>): Command => {
   const { env, hostname, mounts, namespace, root, user } = sandbox
   return [
@@ -60,7 +62,13 @@ export const enter = (sandbox: Sandbox, command: ReadonlyArray<string>): Command
     ...["--remount-ro", "/", "--as-pid-1", "--unshare-uts", "--hostname", hostname, "--clearenv"],
     ...Object.entries(env).flatMap((variable) => ["--setenv", ...variable]),
     ...["setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, "--bounding-set=-all", "--inh-caps=-all"],
-    ...[user.group === undefined ? "--clear-groups" : `--groups=${user.group}`, "--no-new-privs", "--pdeathsig=KILL"],
+    ...[user.group === undefined ? "--clear-groups" : `--groups=${user.group}`, "--no-new-privs"],
     ...command
   ]
 }
+
+const findChild = (pid: number): number =>
+  Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"), 10)
+
+/** The id of the command's process, from that of the process that was started with `enter`. */
+export const findCommand = (pid: number): number => findChild(findChild(pid))

@@ -93,7 +93,14 @@ if (values.help) {
 const chosen = positionals.length === 0
   ? platforms
   : new Map(positionals.map((name) => [name, platforms.get(name) ?? refuse(`there is no check ${name}`)]))
-const needed = new Set(["bwrap", "ip", "npm", "setpriv", ...[...chosen.values()].flatMap(({ programs }) => programs)])
+const needed = new Set([
+  "bwrap",
+  "ip",
+  "npm",
+  "setpriv",
+  "unshare",
+  ...[...chosen.values()].flatMap(({ programs }) => programs)
+])
 const missing = [...needed].filter((program) => !isInstalled(program))
 if (missing.length > 0) refuse(`these programs are missing: ${missing.join(", ")}`)
 if (process.getuid?.() !== 0) refuse("only root can create the namespaces")

@@ -55,7 +55,7 @@ export const startControlPlane = async ({ directory, network }: Site): Promise<C
     ...["--etcd-servers=http://127.0.0.1:2379", "--service-cluster-ip-range=10.96.0.0/24"],
     ...[`--tls-cert-file=${certificate}`, `--tls-private-key-file=${key}`, `--token-auth-file=${tokens}`],
     ...[`--service-account-key-file=${key}`, `--service-account-signing-key-file=${key}`],
-    ...["--service-account-issuer=check", "--authorization-mode=RBAC", `--cert-dir=${directory}`]
+    ...["--service-account-issuer=check", "--watch-cache=false", `--cert-dir=${directory}`]
   )
   await until("the API server is ready", patienceMs, () => kubectl("get", "--raw", "/readyz"), 2000)
   const controllers = launch(

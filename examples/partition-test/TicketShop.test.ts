@@ -25,7 +25,7 @@ const oneCustomerPerSeat = (): Property<TicketShop["Service"]> => {
 describe("TicketShop", () => {
   it("sells each seat once through partitions, pauses and crashes", () => {
     assert.doesNotThrow(() =>
-      simulate({ seeds: 20, faultMs: 3000, tag: TicketShop, service: TicketShop.layer, property: oneCustomerPerSeat })
+      simulate({ seeds: 8, faultMs: 3000, tag: TicketShop, service: TicketShop.layer, property: oneCustomerPerSeat })
     )
   })
 

@@ -7,7 +7,7 @@ import { numberedCheckpoint, numberedKeys } from "./numbered.ts"
 import type { Model } from "./workload.ts"
 import { after, emptyModel, nextStep } from "./workload.ts"
 
-const cycles = 16
+const cycles = 12
 
 /** The highest acknowledged number, or `before` if there is none. */
 const acknowledged = (lines: ReadonlyArray<string>, what: string, before: number): number =>

@@ -1,0 +1,90 @@
+/**
+ * Random runs, one per seed: everything goes wrong, then the cluster has to recover, serve and agree. A failure names
+ * the invariant and prints the command that replays it. `npm run sim` runs more, and each to its end.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { addCounts, missingFrom } from "../../src/testing/Coverage.ts"
+import { drawPlan, type SimPlan } from "../../src/testing/SimPlan.ts"
+import { replayCommand, type SimReport, simulatePlan } from "../../src/testing/Simulation.ts"
+
+const perTest = 10
+const minSeeds = 40
+/** A change of the program changes the path of each seed, so more seeds are played if a rare event is missing. */
+const maxSeeds = 150
+
+/** Quiet stretches last for up to seven minutes. Here they end once a leader has had time for this many heartbeats. */
+const quietHeartbeats = 1500
+
+const drawShortPlan = (seed: number): SimPlan => {
+  const plan = drawPlan(seed)
+  const followers = Math.max(1, plan.nodes - 1)
+  const faultMs = plan.pace.stormMs + Math.round(quietHeartbeats * plan.heartbeatMs / followers)
+  return plan.faultMs <= faultMs ? plan : drawPlan(seed, { faultMs })
+}
+
+/** Runs a seed and adds its report to `reports`. Returns the text of its violation, or undefined. */
+const play = (seed: number, reports: Array<SimReport>): string | undefined => {
+  const plan = drawShortPlan(seed)
+  const report = simulatePlan(plan)
+  reports.push(report)
+  const { timeline, violation } = report
+  return violation === null
+    ? undefined
+    : `${violation.invariant}: ${violation.message}\n${timeline}\n${replayCommand(plan)}`
+}
+
+const listMissing = (reports: ReadonlyArray<SimReport>): ReadonlyArray<string> => {
+  const totals = { faults: new Map(), transitions: new Map(), meetings: new Map(), happenings: new Map() }
+  for (const { faults, happenings, meetings, transitions } of reports) {
+    addCounts(totals.faults, faults)
+    addCounts(totals.transitions, transitions)
+    addCounts(totals.meetings, meetings)
+    addCounts(totals.happenings, happenings)
+  }
+  return missingFrom(totals, 2)
+}
+
+describe("random runs", () => {
+  /** The report of seed n is at n - 1. */
+  const reports: Array<SimReport> = []
+
+  for (let from = 1; from <= minSeeds; from += perTest) {
+    it(`seeds ${from} to ${from + perTest - 1} break no invariant, recover and agree`, () => {
+      for (let seed = from; seed < from + perTest; seed++) {
+        const failure = play(seed, reports)
+        assert.isUndefined(failure, failure)
+      }
+    })
+  }
+
+  it("saw every kind of fault, elections and changes of leader, and served all the while", () => {
+    assert.lengthOf(reports, minSeeds)
+    while (reports.length < maxSeeds && listMissing(reports).length > 0) {
+      const failure = play(reports.length + 1, reports)
+      assert.isUndefined(failure, failure)
+    }
+    assert.deepStrictEqual(listMissing(reports), [])
+    const seeds = reports.length
+    const sum = (count: (report: SimReport) => number) => reports.reduce((total, report) => total + count(report), 0)
+    const plannedMs = reports.reduce((total, _, i) => total + drawShortPlan(i + 1).faultMs, 0)
+    assert.isAbove(sum((report) => report.countedMs), 0.955 * plannedMs)
+    assert.isAbove(sum((report) => report.elections), 1.5 * seeds)
+    assert.isAbove(sum((report) => report.leaderChanges), seeds / 2)
+    assert.isAbove(sum((report) => report.answered), 100 * seeds)
+    assert.isAbove(sum((report) => report.crashes), seeds)
+    assert.isTrue(reports.every((report) => report.answered >= 10), "a run without traffic proves nothing")
+  })
+
+  it("takes the same path when a seed is run again, and another for another seed", () => {
+    assert.isAtLeast(reports.length, minSeeds)
+    // One run of typical length from each quarter. The longest ones take ten times as long.
+    const perQuarter = Math.ceil(minSeeds / 4)
+    for (let from = 0; from < minSeeds; from += perQuarter) {
+      const quarter = reports.slice(from, from + perQuarter).sort((a, b) => a.steps - b.steps)
+      const report = quarter[quarter.length >> 1]!
+      const { hash, steps } = simulatePlan(drawShortPlan(reports.indexOf(report) + 1))
+      assert.deepStrictEqual({ hash, steps }, { hash: report.hash, steps: report.steps }, report.token)
+    }
+    assert.strictEqual(new Set(reports.map((report) => report.hash)).size, reports.length)
+  })
+})

@@ -1,6 +1,0 @@
-import { describe } from "@effect/vitest"
-import { seedTests } from "./seeds.ts"
-
-describe("random runs", () => {
-  seedTests(1, 100)
-})

@@ -5,6 +5,6 @@ export default defineConfig({
     name: "chaos",
     include: ["**/*.test.ts"],
     testTimeout: 120_000,
-    maxWorkers: 2
+    maxWorkers: 3
   }
 })

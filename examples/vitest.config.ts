@@ -4,7 +4,9 @@ export default defineConfig({
   test: {
     name: "examples",
     include: ["**/*.test.ts"],
-    maxWorkers: 2,
+    maxWorkers: 3,
+    // Node loads the sources itself: they run faster without Vite's getters around imports.
+    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
     testTimeout: 60_000
   }
 })

@@ -4,6 +4,6 @@ export default defineConfig({
   test: {
     name: "harness",
     include: ["**/*.test.ts"],
-    maxWorkers: 2
+    maxWorkers: 3
   }
 })

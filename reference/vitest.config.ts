@@ -5,6 +5,6 @@ export default defineConfig({
     name: "reference",
     include: ["*.test.ts"],
     hookTimeout: 120_000,
-    maxWorkers: 2
+    maxWorkers: 3
   }
 })

@@ -50,6 +50,8 @@ const stages = (vitestArgs) => [
     finds: "a scenario has neither a test nor a reason, or a mutant does not fit the source",
     command: ["node", "scripts/scenarios.mjs", "--check"]
   },
+  // After a change of the sources, the tests' processes would run from them, and start three times as slowly.
+  { name: "bundle", finds: "the program cannot be bundled", command: ["node", "scripts/bundle.mjs"] },
   { name: "tests", finds: "a test failed", command: vitest(vitestArgs), live: true }
 ]
 
@@ -92,7 +94,7 @@ const only = first === "--only" ? (second ?? "").split(",") : undefined
 const vitestArgs = only === undefined ? process.argv.slice(first === "--no-tests" ? 3 : 2) : others
 const all = stages(vitestArgs)
 const chosen = only === undefined
-  ? all.filter(({ name }) => first !== "--no-tests" || !["scenarios", "tests"].includes(name))
+  ? all.filter(({ name }) => first !== "--no-tests" || !["scenarios", "bundle", "tests"].includes(name))
   : all.filter(({ name }) => only.includes(name))
 const usage =
   "npm test -- [--only a,b | --no-tests] [arguments of vitest …], or one of npm run verify, types, lint, format"

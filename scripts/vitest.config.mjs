@@ -4,6 +4,6 @@ export default defineConfig({
   test: {
     name: "scripts",
     include: ["**/*.test.mjs"],
-    maxWorkers: 2
+    maxWorkers: 3
   }
 })

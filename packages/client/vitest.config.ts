@@ -5,6 +5,6 @@ export default defineConfig({
     name: "client",
     include: ["test/**/*.test.ts"],
     testTimeout: 30_000,
-    maxWorkers: 2
+    maxWorkers: 3
   }
 })

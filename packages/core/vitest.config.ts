@@ -9,7 +9,10 @@ export default defineConfig({
     name: "core",
     include: ["test/**/*.test.ts"],
     maxWorkers: 2,
+    sequence: { groupOrder: 1 },
     isolate: false,
+    // Most objects of a simulation die young, so a larger young generation saves time.
+    execArgv: ["--max-semi-space-size=64"],
     // Node loads the sources itself: simulations run faster without Vite's getters around imports.
     server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
     testTimeout: 0

@@ -7,7 +7,9 @@ export default defineConfig({
     globalSetup: "test/dashboard/Chromium.ts",
     testTimeout: 120_000,
     hookTimeout: 60_000,
-    maxWorkers: 2,
+    // Node loads the sources itself: they run faster without Vite's getters around imports.
+    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
+    maxWorkers: 3,
     isolate: false
   }
 })

@@ -4,7 +4,7 @@ export default defineConfig({
   test: {
     name: "storage-lmdb",
     include: ["test/**/*.test.ts"],
-    maxWorkers: 2,
+    maxWorkers: 3,
     testTimeout: 30_000,
     hookTimeout: 30_000
   }

@@ -4,7 +4,7 @@ export default defineConfig({
   test: {
     name: "transport-ssh",
     include: ["test/**/*.test.ts"],
-    maxWorkers: 2,
+    maxWorkers: 3,
     testTimeout: 30_000,
     hookTimeout: 30_000
   }

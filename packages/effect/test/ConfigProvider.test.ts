@@ -1,6 +1,20 @@
-import { DistKv } from "@distkv/core"
+import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Config, ConfigProvider, Deferred, Effect, Logger, Queue, Record, Schema, type Scope, Stream } from "effect"
+import {
+  Config,
+  ConfigProvider,
+  Context,
+  Deferred,
+  Effect,
+  Fiber,
+  Layer,
+  Logger,
+  Queue,
+  Record,
+  Schema,
+  type Scope,
+  Stream
+} from "effect"
 import { DistKvConfigProvider } from "../src/index.ts"
 import { connect, type Kv, over, until, withGap } from "./Processes.ts"
 import { freshPrefix, stores } from "./Stores.ts"
@@ -106,3 +120,24 @@ describe.each(stores())("the ConfigProvider on $name", (store) => {
       assert.deepStrictEqual(values, [{ min: 1, max: 3 }])
     }))
 })
+
+it.live("the Layer of the ConfigProvider waits for a cluster if it is asked to", () =>
+  Effect.gen(function*() {
+    const network = yield* Layer.build(MemoryTransport.network)
+    const startNode = (start: "await" | "bootstrap") =>
+      DistKvLayer({ start, electionTimeout: 150, heartbeat: 30 }).pipe(
+        Layer.provide([MemoryTransport.layer(), MemoryLogStore.layer, MemoryStateStore.layer]),
+        Layer.fresh,
+        Layer.build,
+        Effect.provide(network),
+        Effect.map(Context.get(DistKv))
+      )
+    const [member, late] = [yield* startNode("bootstrap"), yield* startNode("await")]
+    yield* member.set("config/port", "80", { timeout: "1 minute" })
+    const read = (awaitReady: boolean) =>
+      Effect.provide(Config.Port("port"), over(late, DistKvConfigProvider.layer({ awaitReady })))
+    const waiting = yield* Effect.forkChild(read(true))
+    assert.strictEqual((yield* Effect.flip(read(false)))._tag, "NoLeader")
+    yield* late.join((yield* member.status).address)
+    assert.strictEqual(yield* Fiber.join(waiting), 80)
+  }).pipe(Effect.provide(Logger.layer([]))))

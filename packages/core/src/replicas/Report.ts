@@ -32,7 +32,9 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
   if (expect === undefined) return null
   const hasSpare = membership.members.some(({ id, standing }) => standing === "joining" && connected.has(id))
   const next = hasSpare ? "a learner is about to take over" : "start another replica"
-  if (away !== "") return `no contact with ${away}, of ${voters.length} voters: ${next}`
+  if (away !== "") {
+    return `no contact with ${away}, of ${voters.length} voters. Unless that is only a restart, ${next}`
+  }
   return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters: ${next}` : null
 }
 

@@ -38,7 +38,7 @@ const checkMode = (file: string, { mode, uid }: Stats): Effect.Effect<void, Inva
   uid === process.getuid?.() && (mode & 0o077) !== 0
     ? Effect.fail(invalid(
       `the private key ${file} is accessible to other users (mode ${(mode & 0o777).toString(8).padStart(4, "0")}): ` +
-        `run chmod 600 ${file}`
+        `run chmod 600 ${file}. In Kubernetes, also set fsGroupChangePolicy: OnRootMismatch`
     ))
     : Effect.void
 

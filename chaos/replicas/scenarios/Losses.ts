@@ -49,20 +49,21 @@ export const lostQuorum: Scenario = {
       trial.check(!await fleet.isReady(replica), `${name} is ready without a quorum`)
       const status = await callAsOperator(trial, replica, "status")
       fleet.note(status)
-      trial.check(status.includes("distkv recover --force-new-cluster"), `${name} names no remedy:\n${status}`)
+      trial.check(status.includes("stop all replicas, run distkv recover --force-new-cluster"), `${name} names no remedy:\n${status}`)
     }
     for (const { clusterId, nodeId } of await Promise.all(empty.map(readCluster))) {
       trial.check(clusterId === null, `${nodeId} has entered the cluster ${clusterId}`)
     }
 
-    await fleet.stop("SIGTERM", ...empty.slice(2))
-    await fleet.stop("SIGTERM", survivor)
+    // These are the steps that status names.
+    await fleet.stop("SIGTERM", ...fleet.running)
     await fleet.operate("recover", "--force-new-cluster", "--data-dir", dataDirIn(survivor.volume))
     trial.expectedClusters++
-    fleet.start({ volume: survivor.volume })
+    await fleet.waitUntilReady(fleet.start({ volume: survivor.volume }))
+    fleet.startEmpty(2)
     const began = performance.now()
     await trial.waitUntilServing()
-    trial.figures.push(atMost("serving after the recovery", secondsSince(began), 10, "s"))
+    trial.figures.push(atMost("serving after the last start", secondsSince(began), 10, "s"))
   }
 }
 

@@ -1,6 +1,6 @@
 /** Replicas come and go while a majority lives. */
 import { maximum, until } from "@distkv/harness"
-import { atLeast, atMost, info, percentile } from "../../run/Report.ts"
+import { atLeast, info, percentile } from "../../run/Report.ts"
 import { readCluster } from "../Calls.ts"
 import { patienceMs, type Replica, type Stop } from "../Fleet.ts"
 import { readJobEvents } from "../JobAudit.ts"
@@ -53,14 +53,16 @@ export const replace: Scenario = {
         await trial.waitUntilServing()
       })
     }
-    const { members } = await readCluster(await trial.findLeader())
+    const members = await until("at most eight silent learners are kept", patienceMs, async () => {
+      const { length } = (await readCluster(await trial.findLeader())).members
+      return length <= 3 + 8 ? length : undefined
+    }, 200)
     trial.figures.push(
       atLeast("replacements", seconds.length, 30, ""),
       info("of them without SIGTERM", 2 * updates.flat().filter((how) => how !== "SIGTERM").length, ""),
       info("time of one, median", percentile(seconds, 50), "s"),
       info("time of one, longest", maximum(seconds), "s"),
-      // Three voters, eight silent learners, and the last one that has stopped.
-      atMost("members at the end", members.length, 12, "")
+      info("members at the end", members, "")
     )
   }
 }

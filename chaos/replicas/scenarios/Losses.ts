@@ -49,7 +49,10 @@ export const lostQuorum: Scenario = {
       trial.check(!await fleet.isReady(replica), `${name} is ready without a quorum`)
       const status = await callAsOperator(trial, replica, "status")
       fleet.note(status)
-      trial.check(status.includes("stop all replicas, run distkv recover --force-new-cluster"), `${name} names no remedy:\n${status}`)
+      trial.check(
+        status.includes("stop all replicas, run distkv recover --force-new-cluster"),
+        `${name} names no remedy:\n${status}`
+      )
     }
     for (const { clusterId, nodeId } of await Promise.all(empty.map(readCluster))) {
       trial.check(clusterId === null, `${nodeId} has entered the cluster ${clusterId}`)

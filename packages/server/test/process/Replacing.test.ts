@@ -68,7 +68,8 @@ describe("a node whose log is damaged in the middle", () => {
       assert.strictEqual(verified.status, 1, verified.stderr)
       const other = cluster.nodes.get("n1")!.ready
       const commands = commandsOf(started.stderr, other)
-      assert.deepStrictEqual(commandsOf(verified.stderr, other), commands, "both say the same")
+      // A directory does not show how its cluster was made, so `verify` first prints the step for replicas.
+      assert.deepStrictEqual(commandsOf(verified.stderr, other), [`mv ${dir} ${dir}.damaged`, ...commands])
       assert.lengthOf(commands, 6, started.stderr)
 
       const others = [cluster.dirOf("n1"), cluster.dirOf("n2")]

@@ -3,7 +3,7 @@ import { Effect, Result } from "effect"
 import { findMember } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { enterFounded } from "./Answering.ts"
-import { quorumRemedy } from "./Report.ts"
+import { describeRemedy } from "./Report.ts"
 import { type Answer, meetingMs, type Survey } from "./Survey.ts"
 
 /** The member to ask: one that has a leader, in the cluster that has the most of them. */
@@ -45,7 +45,7 @@ export class Joining {
     if (member === undefined) {
       const [{ address, from }] = members
       return `${from.id} at ${address} belongs to cluster ${from.clusterId}, which has no leader, so this replica ` +
-        `cannot join it yet. ${quorumRemedy}`
+        `cannot join it yet. ${describeRemedy(state)}`
     }
     if (member.standing !== null) {
       return `this replica is a member, but the leader has not reached it at ${state.address}`

@@ -8,9 +8,17 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
 import { hasLeader } from "./Presence.ts"
 
-export const quorumRemedy = "Start most of its voters with their disks. If those disks are lost, stop all replicas, " +
-  "run distkv recover --force-new-cluster on the member with the newest data or restore a backup, start that " +
-  "replica, and then the others with empty directories"
+/** In election timeouts. Recovery can lose writes, so it is not suggested during an ordinary start or election. */
+const recoveryAfter = 10
+
+/** What to do about a cluster without a leader. */
+export const describeRemedy = ({ election, parts }: NodeState): string => {
+  const start = "Start most of its voters with their disks"
+  const silentMs = parts.clock() - Math.max(election.leaderContactAt, election.startedAt)
+  if (silentMs < recoveryAfter * parts.electionTimeout) return start
+  return `${start}. If those disks are lost, stop all replicas, run distkv recover --force-new-cluster on the member ` +
+    "with the newest data or restore a backup, start that replica, and then the others with empty directories"
+}
 
 /** What a member or its cluster lacks; null if they lack nothing. */
 export const describeLack = (node: NodeState, replica: ReplicaState): string | null => {
@@ -22,7 +30,7 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
   if (!hasLeader(node)) {
     return voters.length === 0 || isQuorum(membership, (id) => connected.has(id))
       ? "the cluster is electing a leader"
-      : `the cluster has no quorum, because its voters ${away} cannot be reached. ${quorumRemedy}`
+      : `the cluster has no quorum, because its voters ${away} cannot be reached. ${describeRemedy(node)}`
   }
   if (!node.ownMembership.isCommittedMember(node.id)) return "this replica is catching up with the leader"
   if (replica.expect !== null && !hasFeature(membership, "upkeep")) {

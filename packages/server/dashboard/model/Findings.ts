@@ -8,7 +8,7 @@ import type { Cluster, Counters, Member } from "./Wire.ts"
 const replace = (id: string): string => `\`distkv member remove ${id}\`, and join a new node with an empty directory.`
 
 const regainQuorum = "Restart the missing nodes or repair the network: no acknowledged write is lost. Only if most " +
-  "voters are gone for good, run `distkv recover --force-new-cluster` on the most up-to-date node."
+  "voters are gone for good, stop all nodes, and run `distkv recover --force-new-cluster` on the most up-to-date one."
 
 function* ofQuorum(cluster: Cluster): Generator<Finding> {
   const { failureTolerance, leader, members, nodeId, replica } = cluster

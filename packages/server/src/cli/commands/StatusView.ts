@@ -64,7 +64,8 @@ const alarm = (cluster: ClusterJson): ReadonlyArray<string> => {
     ),
     `Unreachable: ${missing.map(({ address, id }) => `${id} (${address})`).join(", ")}`,
     "Restart these nodes, or repair the network between them and this node. No acknowledged write is lost.",
-    "Only if most voters are permanently lost: run distkv recover --force-new-cluster on the most up-to-date node.",
+    "Only if most voters are permanently lost: stop all nodes, and run distkv recover --force-new-cluster on the " +
+    "most up-to-date one.",
     ""
   ]
 }

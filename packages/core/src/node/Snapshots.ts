@@ -5,7 +5,7 @@
  * If a file cannot be written, the unfinished snapshot is discarded and tried again later. A damaged state stops the
  * node.
  */
-import { Clock, Duration, Effect, Queue, type Scope } from "effect"
+import { Clock, Duration, Effect, Option, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import type { ClusterId, NodeId } from "../domain/Identity.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
@@ -84,6 +84,9 @@ const makeSender = Effect.fnUntraced(function*(
         yield* Effect.logWarning(`building a snapshot failed, trying again: ${built.failure.message}`)
         yield* Effect.sleep(buildAgainAfter)
       }
+      // This build also answers a later leadership that has asked meanwhile. Another build would discard this snapshot
+      // before the leader sees it, so that it asks again during every build, and never sends one.
+      if (Option.contains(yield* Queue.poll(builds), "drop")) yield* held.release
       offer({ _tag: "SnapshotBuilt" })
     }
   })

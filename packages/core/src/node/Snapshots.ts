@@ -52,6 +52,11 @@ export const make = Effect.fnUntraced(function*(
   return { tasks: { ...outgoing.tasks, ...incoming.tasks }, counters, loops: [...outgoing.loops, ...incoming.loops] }
 })
 
+const countBuilt = (counters: SnapshotCounters, { last }: SnapshotId): void => {
+  counters.built++
+  counters.lastIndex = last.index
+}
+
 const makeSender = Effect.fnUntraced(function*(
   store: StateStore["Service"],
   { bytesPerSecond, clusterId, offer }: SnapshotsOptions,
@@ -74,18 +79,15 @@ const makeSender = Effect.fnUntraced(function*(
       counters.building = false
       counters.buildSeconds += seconds() - began
       if (built._tag === "Success") {
-        if (built.success !== null) {
-          counters.built++
-          counters.lastIndex = built.success.id.last.index
-        }
+        if (built.success !== null) countBuilt(counters, built.success.id)
       } else if (built.failure._tag === "StorageFailed") return yield* built.failure
       else {
         counters.failed++
         yield* Effect.logWarning(`building a snapshot failed, trying again: ${built.failure.message}`)
         yield* Effect.sleep(buildAgainAfter)
       }
-      // This build also answers a later leadership that has asked meanwhile. Another build would discard this snapshot
-      // before the leader sees it, so that it asks again during every build, and never sends one.
+      // This build also answers a later leadership that has asked meanwhile. Another build would discard the
+      // snapshot before the leader sees it: it would ask again during every build, and never send one.
       if (Option.contains(yield* Queue.poll(builds), "drop")) yield* held.release
       offer({ _tag: "SnapshotBuilt" })
     }

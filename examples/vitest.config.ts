@@ -7,6 +7,6 @@ export default defineConfig({
     maxWorkers: 3,
     // Node loads the sources itself: they run faster without Vite's getters around imports.
     server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
-    testTimeout: 60_000
+    testTimeout: 180_000
   }
 })

@@ -159,11 +159,12 @@ it.live("unread pages of callers without a token take a sixteenth of the memory 
     const reader = yield* node.create("reader", "read")
     yield* node.kv.set("a", new Uint8Array(100_000))
     const { text: { length } } = yield* node.ask(null, "GET /")
-    const stranger = yield* sendingUnread(node.port, request(null, "GET /").repeat(Math.ceil(40 * MiB / length)))
+    // Less than the share of a token, but far more than the 36 MiB that the buffers of two sockets can grow to.
+    const stranger = yield* sendingUnread(node.port, request(null, "GET /").repeat(Math.ceil(80 * MiB / length)))
     yield* untilCut(stranger)
     assert.strictEqual((yield* node.ask(reader, "GET /v1/kv/a")).status, 200)
     assert.strictEqual((yield* node.ask(null, "GET /")).status, 200)
-  }, { writeTimeout: "10 minutes" }))
+  }, { maxReplyBytes: 128 * MiB, writeTimeout: "10 minutes" }))
 
 describe("a revocation", () => {
   // fails-with: revoked-reads-wait-on

@@ -13,17 +13,15 @@ import {
   OutcomeUnknown,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { Duration, Effect, Result, Schema } from "effect"
+import { Duration, Effect, Result } from "effect"
+import { Unreachable } from "./calls/Unreachable.ts"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { errorOf } from "./contract/Problem.ts"
 import { maxTimeoutMs } from "./contract/Timeout.ts"
 import { type Call, exchange, type NoReply, type Reply } from "./exchange.ts"
 
-/** No endpoint could be reached, or none replied as a distkv node. The call had no effect. */
-export class Unreachable extends Schema.TaggedError<Unreachable>()("Unreachable", { message: Schema.String }) {
-  readonly applied = "no"
-}
+export { Unreachable }
 
 /**
  * A `read` can be repeated safely. A `write` could take effect twice. A `keyed` write has an idempotency key, so it

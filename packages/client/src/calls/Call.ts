@@ -1,0 +1,85 @@
+/**
+ * The calls of the service as data, so that any protocol can carry them, and any node can be asked again.
+ *
+ * The arguments have passed the client's checks. A link ignores `timeout` and `idempotencyKey` in the options, and
+ * takes both from the attempt.
+ */
+import type {
+  AddMember,
+  AtRevision,
+  CallOptions,
+  ChangeOptions,
+  DeleteOptions,
+  DeleteRangeOptions,
+  DeleteRangeResult,
+  DeleteResult,
+  GrantOptions,
+  Lease,
+  LeaseId,
+  LeaseListOptions,
+  LeaseOption,
+  LeaseState,
+  ListOptions,
+  ListResult,
+  ManyResult,
+  Member,
+  NodeId,
+  NodeMetrics,
+  ReadEntry,
+  ReadOptions,
+  Revision,
+  SetOptions,
+  SetResult,
+  Status,
+  Term,
+  Txn,
+  TxnResult,
+  WriteOptions,
+  WriteOutcome
+} from "@distkv/core/internal/contract"
+
+/** Each call's arguments before its options, its options, and its result. */
+interface Signatures {
+  get: [[key: string], ReadOptions & AtRevision, ReadEntry]
+  getMany: [[keys: ReadonlyArray<string>], ReadOptions & AtRevision, ManyResult]
+  list: [[], ListOptions & AtRevision, ListResult]
+  set: [[key: string, value: Uint8Array | string], SetOptions & LeaseOption, SetResult]
+  setMany: [
+    [entries: ReadonlyArray<readonly [key: string, value: Uint8Array | string]>],
+    WriteOptions,
+    { readonly revision: Revision }
+  ]
+  delete: [[key: string], DeleteOptions, DeleteResult]
+  deleteRange: [[], DeleteRangeOptions, DeleteRangeResult]
+  txn: [[txn: Txn], WriteOptions, TxnResult]
+  openSession: [[], CallOptions, { readonly session: string }]
+  outcome: [[session: string, sequence: number | string], CallOptions, WriteOutcome]
+  compact: [[revision: number], CallOptions, { readonly compactRevision: Revision }]
+  grantLease: [[lease: GrantOptions], CallOptions, Lease]
+  keepAlive: [[ids: ReadonlyArray<LeaseId>], CallOptions, ReadonlyArray<number | null>]
+  revokeLease: [[id: number], CallOptions, { readonly revision: Revision; readonly deleted: number }]
+  getLease: [[id: number], CallOptions, LeaseState]
+  listLeases: [[], LeaseListOptions, ReadonlyArray<Lease>]
+  status: [[], CallOptions, Status]
+  metrics: [[], CallOptions, NodeMetrics]
+  /** Only a node in the caller's own process serves it. */
+  join: [[address: string], CallOptions & { readonly learner?: boolean | undefined }, Member]
+  addMember: [[member: AddMember], CallOptions, Member]
+  removeMember: [[id: string], ChangeOptions, void]
+  promoteMember: [[id: string], ChangeOptions, Member]
+  demoteMember: [[id: string], ChangeOptions, Member]
+  updateAddress: [[id: string, address: string], CallOptions, Member]
+  transferLeadership: [[to: string | undefined], CallOptions, { readonly leader: NodeId; readonly term: Term }]
+}
+
+export type CallName = keyof Signatures
+
+export type Call<Name extends CallName = CallName> = {
+  [N in Name]: {
+    readonly name: N
+    readonly args: Readonly<Signatures[N][0]>
+    readonly options: Signatures[N][1] | undefined
+  }
+}[Name]
+
+export type CallResult<Name extends CallName> = Signatures[Name][2]

@@ -37,6 +37,8 @@ export class SnapshotSending {
   private readonly progress: ReadonlyMap<NodeId, Progress>
   private readonly transfers = new Map<NodeId, Transfer>()
   private building = false
+  /** True from a heartbeat until the end of its turn. */
+  private mayDrop = false
   /**
    * Followers that found a snapshot damaged: how often in a row, and until when they get none (milliseconds,
    * monotonic).
@@ -69,12 +71,17 @@ export class SnapshotSending {
       : { receivedBytes: transfer.acknowledged, sizeBytes: transfer.id.bytes }
   }
 
-  /** Sends pieces to the followers that may get some now. */
+  /** Sends pieces to the followers that may get some now. After a heartbeat, it drops a snapshot that none needs. */
   flush(): void {
     for (const [id, progress] of this.progress) {
       if (progress.state === "Snapshot" && !progress.forgot) this.serve(id)
       else this.transfers.delete(id)
     }
+    if (!this.mayDrop) return
+    this.mayDrop = false
+    // This comes after serving, since a snapshot that was built in this turn had no transfer before.
+    const { snapshots } = this.node.parts
+    if (this.transfers.size === 0 && !this.building && snapshots.current() !== null) snapshots.drop()
   }
 
   /** Called with every heartbeat: sends lost pieces again, and asks silent followers for their progress. */
@@ -96,9 +103,7 @@ export class SnapshotSending {
       // meanwhile.
       this.send(id, transfer, transfer.id.bytes, new Uint8Array(0))
     }
-    if (this.transfers.size === 0 && !this.building && node.parts.snapshots.current() !== null) {
-      node.parts.snapshots.drop()
-    }
+    this.mayDrop = true
   }
 
   /** Handles a snapshot that was built, or bytes that were read. */
@@ -157,7 +162,8 @@ export class SnapshotSending {
 
   /** This node no longer leads. */
   end(): void {
-    if (this.transfers.size > 0 || this.building) this.node.parts.snapshots.drop()
+    const { snapshots } = this.node.parts
+    if (this.building || snapshots.current() !== null) snapshots.drop()
   }
 
   private serve(id: NodeId): void {

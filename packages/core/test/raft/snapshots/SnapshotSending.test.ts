@@ -165,3 +165,42 @@ describe("a follower that finds its snapshot damaged", () => {
     assert.deepStrictEqual(waits, [1, 2, 4, 1])
   })
 })
+
+describe("a snapshot that has just been built", () => {
+  const built = () => {
+    const harness = new NodeHarness({ log: [1] }).lead([2])
+    const needing = new Progress(index(1), 0)
+    needing.needSnapshot(index(10))
+    const progress = new Map([[id(3), needing]])
+    const sending = new SnapshotSending(harness.node, progress)
+    sending.flush()
+    assert.deepStrictEqual(harness.asked.splice(0), ["build"])
+    harness.snapshot = snapshot
+    sending.take({ _tag: "SnapshotBuilt" })
+    return { harness, progress, sending }
+  }
+
+  it("is sent even if a heartbeat is due in the same turn", () => {
+    const { harness, sending } = built()
+    sending.retry()
+    sending.flush()
+    assert.deepStrictEqual(harness.asked, ["read n3 0"])
+  })
+
+  it("is dropped with the next heartbeat if no follower needs it any more", () => {
+    const { harness, progress, sending } = built()
+    progress.clear()
+    sending.flush()
+    assert.deepStrictEqual(harness.asked, [])
+    sending.retry()
+    sending.flush()
+    sending.flush()
+    assert.deepStrictEqual(harness.asked, ["drop"])
+  })
+
+  it("is dropped if the leadership ends in the same turn", () => {
+    const { harness, sending } = built()
+    sending.end()
+    assert.deepStrictEqual(harness.asked, ["drop"])
+  })
+})

@@ -59,6 +59,8 @@ export interface LoadResult {
   readonly seconds: number
   /** Not corrected for coordinated omission. */
   readonly latency: Latency
+  /** The processor time of a generator that measures its own, for all calls. */
+  readonly generatorMicros?: number
 }
 
 /**

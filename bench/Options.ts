@@ -8,6 +8,7 @@ export interface Options {
   readonly seconds: number | undefined
   readonly warmUp: number | undefined
   readonly only: ReadonlyArray<string> | undefined
+  readonly rows: ReadonlyArray<string> | undefined
   readonly at: "leader" | "all"
   readonly keys: ReadonlyArray<number> | undefined
   readonly writes: number | undefined
@@ -30,7 +31,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
 
   --quick          short turns on shared clusters; only shows that everything works
   --clients LIST   numbers of concurrent clients
-  --keys LIST      growth, ttl: numbers of keys
+  --keys LIST      growth, ttl: numbers of keys; client: number of idle watches
   --mib N          stress: size of the snapshot that a follower installs (default 256)
   --minutes N      start no further section after this time
   --writes N       endurance, history: number of writes (default 10 million, 1.5 million)
@@ -38,6 +39,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --seconds N      duration of each measurement
   --warm-up N      seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders
+  --rows LIST      client: some of writes, reads, locks, watches
   --at leader|all  commit: the nodes that the clients of http and etcd call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;
@@ -58,6 +60,7 @@ const config = {
   seconds: { type: "string" },
   "warm-up": { type: "string" },
   only: { type: "string" },
+  rows: { type: "string" },
   at: { type: "string", default: "leader" },
   quick: { type: "boolean", default: false },
   dir: { type: "string", default: tmpdir() },
@@ -94,6 +97,7 @@ export const parseOptions = (args: ReadonlyArray<string>): Options => {
     seconds: number("seconds"),
     warmUp: number("warm-up"),
     only: values.only?.split(","),
+    rows: values.rows?.split(","),
     at: values.at,
     quick: values.quick,
     dir: values.dir,

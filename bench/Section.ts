@@ -40,7 +40,7 @@ export interface Comparison {
 }
 
 /** Drops contenders that were not selected, or whose programs are missing. */
-const selectContenders = (groups: ReadonlyArray<Group>, options: Options): ReadonlyArray<Group> => {
+export const selectContenders = (groups: ReadonlyArray<Group>, options: Options): ReadonlyArray<Group> => {
   const tools = findTools()
   const isAvailable = ({ clusters, describe, name }: Contender) =>
     (options.only?.includes(name) ?? true) && (tools.wrk || !describe.includes("wrk")) &&

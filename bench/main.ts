@@ -6,6 +6,7 @@ import { help, type Options, parseOptions } from "./Options.ts"
 import { closeShared } from "./Rounds.ts"
 import type { Section } from "./Section.ts"
 import { check } from "./sections/check.ts"
+import { client } from "./sections/client.ts"
 import { commit, embedded, linearizable, mixed, stale, writes } from "./sections/comparisons.ts"
 import { cost } from "./sections/cost.ts"
 import { endurance } from "./sections/endurance.ts"
@@ -29,6 +30,7 @@ import { installTools } from "./Tools.ts"
 /** In the order in which they run. */
 const everything: ReadonlyArray<Section> = [
   peers,
+  client,
   writes,
   linearizable,
   stale,

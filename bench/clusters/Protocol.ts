@@ -27,3 +27,19 @@ export type ServiceReply =
   | { readonly answer: "filled" }
   | { readonly answer: "load"; readonly result: CallerResult }
   | { readonly answer: "failed"; readonly message: string }
+
+/** The client in a process of `client.ts`. */
+export type ClientKind = "client" | "etcd3"
+
+export type ClientRequest =
+  & { readonly endpoints: ReadonlyArray<string> }
+  & (
+    | { readonly ask: "load"; readonly level: Level; readonly ms: number }
+    | { readonly ask: "watch"; readonly count: number }
+  )
+
+export type ClientReply =
+  | { readonly answer: "load"; readonly result: CallerResult }
+  /** `ended` counts all watches of the process that have ended so far. */
+  | { readonly answer: "watch"; readonly ended: number }
+  | { readonly answer: "failed"; readonly message: string }

@@ -14,7 +14,7 @@ import { mergeHistograms, summarizeLatency } from "../load/Percentiles.ts"
 import type { EtcdCluster } from "./EtcdCluster.ts"
 import { defaultLimitMs, longLimitMs } from "./Limits.ts"
 import { ownPrograms, startScript } from "./Programs.ts"
-import type { Assignment, NodeReport, ServiceReply, ServiceRequest } from "./Protocol.ts"
+import type { Assignment, ClientReply, ClientRequest, NodeReport, ServiceReply, ServiceRequest } from "./Protocol.ts"
 
 /** n1, n2, … */
 export const nodeIds = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i + 1}`)
@@ -33,7 +33,12 @@ export const makeDirectories = async (folder: string, nodes: number): Promise<Re
 const launch = (assignment: Assignment, program = ownPrograms.service, env: Readonly<Record<string, string>> = {}) =>
   startScript(program, [JSON.stringify(assignment)], env)
 
-const request = (child: ChildProcess, message: ServiceRequest, limitMs = longLimitMs): Promise<ServiceReply> =>
+/** Sends a request to a service or a client, and waits for the reply. A reply of failure becomes an error. */
+export const request = <Reply extends ServiceReply | ClientReply = ServiceReply>(
+  child: ChildProcess,
+  message: ServiceRequest | ClientRequest,
+  limitMs = longLimitMs
+): Promise<Reply> =>
   new Promise((resolve, reject) => {
     const settle = (settled: () => void) => {
       clearTimeout(timer)
@@ -41,7 +46,7 @@ const request = (child: ChildProcess, message: ServiceRequest, limitMs = longLim
       settled()
     }
     const gone = (code: number | null) => settle(() => reject(new Error(`a service ended with ${String(code)}`)))
-    const answered = (answer: ServiceReply) =>
+    const answered = (answer: Reply) =>
       settle(() => answer.answer === "failed" ? reject(new Error(answer.message)) : resolve(answer))
     const timer = setTimeout(
       () => settle(() => reject(new Error(`a service does not answer: ${message.ask}`))),
@@ -58,7 +63,7 @@ const requestStatus = async (child: ChildProcess): Promise<NodeReport> => {
 }
 
 /** Merges the results of processes that ran at the same time. */
-const mergeResults = (all: ReadonlyArray<CallerResult>): LoadResult => ({
+export const mergeResults = (all: ReadonlyArray<CallerResult>): LoadResult => ({
   operations: all.reduce((sum, { operations }) => sum + operations, 0),
   errors: all.reduce((sum, { errors }) => sum + errors, 0),
   seconds: maximum(all.map(({ seconds }) => seconds)),

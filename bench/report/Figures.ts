@@ -5,6 +5,7 @@ import type { HistorySize } from "../sections/history.ts"
 import type { IdleRound } from "../sections/idle.ts"
 import type { Holding } from "../sections/leases.ts"
 import { bareKind, type Committed } from "../sections/limits.ts"
+import type { WatchRound } from "./ClientTables.ts"
 import { computeInterval } from "./Interval.ts"
 import { median, millis, whole } from "./Summary.ts"
 
@@ -62,6 +63,25 @@ export const findRatio =
         errors: countErrors(pairs.flat())
       }
   }
+
+/** The same for rates, with the 95 % confidence interval as the detail. */
+export const findRatioWithInterval =
+  (label: string, contender: string, rival: string) => (raw: unknown): Found | undefined => {
+    const found = findRatio(label, contender, rival)(raw)
+    if (found === undefined || found.rounds === 1) return found
+    const ratios = pairByRound(raw, label, contender, rival).map(([own, other]) => rate(own) / rate(other))
+    const { high, low } = computeInterval(ratios)
+    return { ...found, detail: `${low.toFixed(2)} to ${high.toFixed(2)}` }
+  }
+
+/** The processors that a client's idle watches take, in the client and all servers. */
+export const findWatchCost = (raw: unknown): Found | undefined => {
+  const { watchRounds = [] } = raw as { readonly watchRounds?: ReadonlyArray<WatchRound> }
+  const costs = watchRounds.map(({ plain, watched }) => watched.client + watched.servers - plain.client - plain.servers)
+  if (costs.length === 0) return undefined
+  const detail = `${whole(watchRounds[0]?.watches ?? 0)} watches; highest ${maximum(costs).toFixed(3)}`
+  return { value: median(costs), rounds: costs.length, errors: 0, detail }
+}
 
 /** The 99th percentile divided by the rival's, with both values as the detail. */
 export const findLatencyRatio =

@@ -7,8 +7,10 @@ import {
   findLeaseCpuRatio,
   findMedian,
   findRatio,
+  findRatioWithInterval,
   findStartUpTime,
   findStateFileSize,
+  findWatchCost,
   findWatchedRatio,
   type Found,
   memoryAtMillion,
@@ -54,6 +56,20 @@ const atMost = (section: string, description: string, most: Figures, of: Target[
   figures: most,
   of
 })
+
+/** The load of the section `client`, the rival, and the least ratio. */
+const clientRatios: ReadonlyArray<readonly [label: string, rival: "etcd" | "etcd3", least: number]> = [
+  ["64 writing", "etcd", 3],
+  ["256 writing", "etcd", 3],
+  ["64 reading", "etcd", 4],
+  ["256 reading", "etcd", 4],
+  ["64 writing", "etcd3", 5],
+  ["64 reading", "etcd3", 10],
+  ["1 writing", "etcd3", 1.3],
+  ["1 reading", "etcd3", 1.3],
+  ["1 locking", "etcd", 1],
+  ["65 locking", "etcd", 1]
+]
 
 const targets: ReadonlyArray<Target> = [
   atLeast(
@@ -140,6 +156,23 @@ const targets: ReadonlyArray<Target> = [
     figures(35, 28),
     findMedian("64 writing", "http", cpuTime("follower"))
   ),
+  ...clientRatios.map(([label, rival, least]) =>
+    atLeast(
+      "client",
+      `client, ${label} / ${rival === "etcd" ? "etcd's Go client" : rival}`,
+      same(least),
+      findRatioWithInterval(label, "client", rival)
+    )
+  ),
+  ...["64 writing", "64 reading"].map((label) =>
+    atLeast(
+      "client",
+      `Promise API, ${label} / Effect API`,
+      same(0.85),
+      findRatioWithInterval(label, "promises", "client")
+    )
+  ),
+  atMost("client", "processors for the idle watches of one client", same(0.05), findWatchCost),
   atLeast(
     "commit",
     "writes in memory, three nodes in one process, 256 callers, per second",

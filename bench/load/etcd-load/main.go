@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
@@ -30,6 +31,16 @@ type result struct {
 	Errors     int     `json:"errors"`
 	Seconds    float64 `json:"seconds"`
 	Latency    latency `json:"latency"`
+	Micros     int64   `json:"generatorMicros"`
+}
+
+// The processor time of this process so far.
+func usedMicros() int64 {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		panic(err)
+	}
+	return (usage.Utime.Nano() + usage.Stime.Nano()) / 1000
 }
 
 // Sets a key if it exists, and fails otherwise.
@@ -141,7 +152,7 @@ func main() {
 	took := make([][]float64, *clients)
 	failed := make([]int, *clients)
 	var group sync.WaitGroup
-	began := time.Now()
+	began, usedBefore := time.Now(), usedMicros()
 	for writer := 0; writer < *clients; writer++ {
 		group.Add(1)
 		go func(writer int) {
@@ -169,7 +180,7 @@ func main() {
 	}
 	group.Wait()
 
-	done := result{Seconds: time.Since(began).Seconds()}
+	done := result{Seconds: time.Since(began).Seconds(), Micros: usedMicros() - usedBefore}
 	var millis []float64
 	for writer := range took {
 		millis = append(millis, took[writer]...)

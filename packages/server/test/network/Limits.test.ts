@@ -89,14 +89,19 @@ it.live("one pipelined request too many closes its connection, which frees the p
   Effect.gen(function*() {
     const { listener, open } = yield* reachableNode("plain")
     const waiting = head("GET /v1/watch?key=a", [])
+    const read = head("GET /v1/kv/a?minRevision=99&timeout=60s", [])
     // An admin may hold three times as many as stay free. The first request does not wait.
     const share = maxPipelined * 3 / 4
     for (let round = 0; round < 2; round++) {
       let parsed = 0
       listener.server.on("request", () => parsed++)
       const { end, send } = yield* open
-      yield* Effect.andThen(send(waiting + head("GET /v1/kv/a?minRevision=99", []).repeat(share + 100)), end)
+      yield* Effect.andThen(send(waiting + read.repeat(share + 100)), end)
       assert.strictEqual(parsed, share + 2)
+      // A request that still waits for its time slice keeps its place until then. This one gets its slice after them.
+      const next = yield* open
+      yield* next.send(head("GET /v1/kv/app/a", ["Connection: close"]))
+      assert.strictEqual((yield* next.reply()).status, 200)
       yield* listener.connections.closed
     }
   }))

@@ -7,10 +7,12 @@
 import {
   DeadlineExceeded,
   defaultTimeoutMs,
+  type DurationInput,
   Forbidden,
   InvalidRequest,
   monotonicNow,
   OutcomeUnknown,
+  readMillis,
   type ServiceError
 } from "@distkv/core/internal/contract"
 import { Duration, Effect, Result } from "effect"
@@ -42,7 +44,7 @@ export interface Endpoints {
   /** Returns the reply of the first endpoint that served the call. */
   readonly ask: (
     kind: Kind,
-    timeout: Duration.Input | undefined,
+    timeout: DurationInput | undefined,
     call: (timeoutMs: number) => Call,
     options?: AskOptions
   ) => Effect.Effect<Reply, ServiceError | Unreachable>
@@ -104,8 +106,10 @@ const mayGoOn = (kind: Kind, failure: ServiceError | Unreachable): boolean => {
 /** The failures of a call that no endpoint served in time. */
 const unserved: ReadonlySet<string> = new Set(["Unreachable", "DeadlineExceeded", "NoLeader", "OutcomeUnknown"])
 
-const parseTimeout = (input: Duration.Input | undefined): Result.Result<number, InvalidRequest> => {
-  const ms = input === undefined ? defaultTimeoutMs : Math.ceil(Duration.toMillis(input))
+const parseTimeout = (input: DurationInput | undefined): Result.Result<number, InvalidRequest> => {
+  const exact = readMillis("timeout", input ?? defaultTimeoutMs)
+  if (typeof exact !== "number") return Result.fail(exact)
+  const ms = Math.ceil(exact)
   return ms >= 1 && ms <= maxTimeoutMs
     ? Result.succeed(ms)
     : Result.fail(new InvalidRequest({ message: `timeout must be between 1 ms and ${maxTimeoutMs} ms` }))

@@ -1,6 +1,7 @@
 /** The calls under `/v1/leases`. */
 import {
   type CallOptions,
+  type DurationInput,
   type GrantOptions,
   InvalidRequest,
   type Lease,
@@ -9,11 +10,12 @@ import {
   type LeaseListOptions,
   type LeaseNotFound,
   type LeaseState,
+  millisOf,
   Requests,
   type Revision,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { Duration, Effect, Schema } from "effect"
+import { Effect, Schema } from "effect"
 import {
   GrantJson,
   KeepAliveJson,
@@ -55,12 +57,12 @@ const checkId = (id: number): Effect.Effect<LeaseId, InvalidRequest> => {
 export const sendKeepAlive = Effect.fnUntraced(function*(
   endpoints: Endpoints,
   ids: ReadonlyArray<LeaseId>,
-  timeout: Duration.Input | undefined,
+  timeout: DurationInput | undefined,
   skip = 0
 ): Effect.fn.Return<ReadonlyArray<number | null>, ServiceError | Unreachable> {
   const body = encodeKeepAlive({ ids })
   // A short lease would end while its holder waits for a stopped node.
-  const graceMs = timeout === undefined ? undefined : Duration.toMillis(timeout) / 2
+  const graceMs = timeout === undefined ? undefined : millisOf(timeout) / 2
   const reply = yield* endpoints.ask("read", timeout, (ms) => ({
     method: "POST",
     target: withQuery("/v1/leases/keepalive", { timeout: `${ms}ms` }),

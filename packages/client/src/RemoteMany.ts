@@ -8,6 +8,7 @@ import {
   type Entry,
   InvalidRequest,
   type ManyResult,
+  millisOf,
   monotonicNow,
   Op,
   type ReadError,
@@ -41,7 +42,7 @@ export const getMany = (client: typeof DistKvClient.Service) =>
 ): Effect.Effect<ManyResult, ReadError | Compacted> =>
   Effect.gen(function*() {
     const deadline = (yield* monotonicNow) +
-      Duration.toMillis(Duration.fromInputUnsafe(options.timeout ?? defaultTimeout))
+      millisOf(options.timeout ?? defaultTimeout)
     const left = Effect.map(monotonicNow, (now) => Math.max(1, Math.floor(deadline - now)))
     if (keys.length > 1 && suitsTxn(options)) {
       const txn = yield* Effect.result(client.txn({ then: keys.map((key) => Op.get(key)) }, { timeout: yield* left }))

@@ -4,6 +4,7 @@ import {
   type EntriesOptions,
   type Entry,
   InvalidRequest,
+  millisOf,
   Requests,
   type ServiceError
 } from "@distkv/core/internal/contract"
@@ -53,7 +54,7 @@ const read = ({ endpoints, failures, options }: Rest): Stream.Stream<Entry, Serv
     ...query,
     ...(timeout === undefined
       ? {}
-      : { timeout: `${Math.ceil(Duration.toMillis(Duration.fromInputUnsafe(timeout)))}ms` })
+      : { timeout: `${Math.ceil(millisOf(timeout))}ms` })
   })
   const lines = Effect.gen(function*() {
     const reply = yield* askForStream(endpoints, target, { accept: "application/x-ndjson" }, probing)

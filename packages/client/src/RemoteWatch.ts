@@ -8,6 +8,7 @@ import {
   type DistKv,
   type Entry,
   InvalidRequest,
+  millisOf,
   Requests,
   type Revision,
   type ServiceError,
@@ -74,7 +75,7 @@ class Resumed {
     this.since = options.sinceRevision ?? null
     this.progressMs = options.progress === undefined
       ? Number.POSITIVE_INFINITY
-      : Duration.toMillis(Duration.fromInputUnsafe(options.progress))
+      : millisOf(options.progress)
   }
 
   private get hasBegun(): boolean {

@@ -4,7 +4,7 @@
  * Writes, and reads at the default consistency, are linearizable. Each call has one deadline, which covers queueing,
  * forwarding and commit, so no call hangs. See `docs/ARCHITECTURE.md`.
  */
-import { Context, type Duration, type Effect, type Stream } from "effect"
+import { Context, type Effect, type Stream } from "effect"
 import type {
   ClusterError,
   Compacted,
@@ -24,6 +24,7 @@ import type { WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 import type { Entry } from "./domain/Entry.ts"
 import type { NodeId } from "./domain/Identity.ts"
 import type { Member } from "./domain/Membership.ts"
+import type { DurationInput } from "./domain/Milliseconds.ts"
 import type { Revision, Term } from "./domain/Position.ts"
 import type { Guards, Ops, Txn, TxnResult } from "./Txn.ts"
 
@@ -44,7 +45,7 @@ export type Consistency = "linearizable" | "lease" | "stale"
 /** Options of every call. */
 export interface CallOptions {
   /** The deadline of the whole call. Default: 5 s; maximum: 60 s. */
-  readonly timeout?: Duration.Input | undefined
+  readonly timeout?: DurationInput | undefined
 }
 
 /** The options of all reads. */
@@ -135,7 +136,7 @@ export interface SetOptions extends WriteOptions, AttachOptions {
  */
 export interface AttachOptions {
   /** Delete the key after this time, up to ten years. A set with `ttl` begins it anew. */
-  readonly ttl?: Duration.Input | undefined
+  readonly ttl?: DurationInput | undefined
   /** Keep the lease that the key has, or what is left of its time to live. The key must exist. */
   readonly keepLease?: boolean | undefined
 }

@@ -1,14 +1,15 @@
 /** Leases, as callers of the service see them. A lease that is not kept alive ends, and its keys are deleted. */
-import type { Duration, Effect, Scope } from "effect"
+import type { Effect, Scope } from "effect"
 import type { CallOptions } from "./DistKv.ts"
 import type { LeaseExists, LeaseNotFound, ReadError, WriteError } from "./DistKvError.ts"
 import type { LeaseId } from "./domain/Lease.ts"
+import type { DurationInput } from "./domain/Milliseconds.ts"
 import type { Revision } from "./domain/Position.ts"
 
 /** The lease to grant. */
 export interface GrantOptions {
   /** The lease ends if it is not kept alive for this long, up to ten years. At least 1.5 election timeouts. */
-  readonly ttl: Duration.Input
+  readonly ttl: DurationInput
   /** From 1 to 2^53 - 1. Default: drawn at random. */
   readonly id?: number | undefined
 }

@@ -1,7 +1,8 @@
 /** Locks, elections and live values, as callers of the service see them. See `docs/RECIPES.md`. */
-import type { Duration, Effect, Option, Schema, Scope, Stream } from "effect"
+import type { Effect, Option, Schema, Scope, Stream } from "effect"
 import type { CompareFailed, LockLost, LockTimeout, ReadError, WriteError } from "./DistKvError.ts"
 import type { LeaseId } from "./domain/Lease.ts"
+import type { DurationInput } from "./domain/Milliseconds.ts"
 import type { Revision } from "./domain/Position.ts"
 import type { Guard } from "./Txn.ts"
 
@@ -11,15 +12,15 @@ export type LockError = Exclude<WriteError, CompareFailed> | LockLost
 /** The options that locks and elections share. */
 export interface HoldOptions {
   /** A holder that dies blocks the others for this long. Default: 30 s. */
-  readonly ttl?: Duration.Input | undefined
+  readonly ttl?: DurationInput | undefined
   /** The deadline for entering the queue, not for waiting in it. Default: 5 s; maximum: 60 s. */
-  readonly timeout?: Duration.Input | undefined
+  readonly timeout?: DurationInput | undefined
 }
 
 /** The limit on waiting for a lock or for leadership. */
 export interface WaitOptions {
   /** Leave the queue after this time, and fail with `LockTimeout`. Default: no limit. */
-  readonly wait?: Duration.Input | undefined
+  readonly wait?: DurationInput | undefined
 }
 
 /** The options of `tryLock`. */
@@ -97,7 +98,7 @@ export interface LiveOptions {
   /** `json` parses the stored text before the Schema decodes it; `text` passes it as a string. Default: `json`. */
   readonly format?: "json" | "text" | undefined
   /** `hasLeader` becomes false after this time without a sign of a leader. Default: 3 s. */
-  readonly staleAfter?: Duration.Input | undefined
+  readonly staleAfter?: DurationInput | undefined
   /** Wait like `awaitReady`, instead of failing if there is no leader at the start. Default: false. */
   readonly awaitReady?: boolean | undefined
 }
@@ -126,7 +127,7 @@ export interface LiveValueState<A> extends LiveStatus {
 
 /** The state of a `LiveMap` at one revision. */
 export interface LiveMapState<A> extends LiveStatus {
-  /** The last value that decoded, by full key. */
+  /** The last value that decoded, by full key; in a `Collection`, by relative key. */
   readonly values: ReadonlyMap<string, A>
   /** The keys whose stored value does not decode. */
   readonly invalid: ReadonlyMap<string, InvalidValue>

@@ -7,6 +7,7 @@
 import { Duration, Schema } from "effect"
 import { parseHostPort, parseReachable } from "./domain/HostPort.ts"
 import { Address, HttpAddress, NodeId } from "./domain/Identity.ts"
+import { type DurationInput, millisOf } from "./domain/Milliseconds.ts"
 import * as SettingText from "./domain/SettingText.ts"
 import * as Setting from "./Setting.ts"
 
@@ -149,7 +150,7 @@ export const nodeSettings = {
 const maxVoters = 15
 
 /** A time from 100 ms to 30 days, whose default depends on other settings. */
-const silence = (flag: string): Setting.Setting<Duration.Input, Schema.NullOr<Schema.Duration>> => {
+const silence = (flag: string): Setting.Setting<DurationInput, Schema.NullOr<Schema.Duration>> => {
   const time = Setting.duration({ minimum: "100 millis", maximum: "30 days", default: "1 second" })
   return { ...time, value: Schema.NullOr(time.value), default: null, flag }
 }
@@ -210,8 +211,8 @@ export const flawOfTiming = (
     heartbeat: "heartbeat"
   }
 ): string | undefined => {
-  const electionTimeout = Duration.fromInputUnsafe(timing.electionTimeout ?? nodeSettings.electionTimeout.default)
-  const heartbeat = Duration.fromInputUnsafe(timing.heartbeat ?? nodeSettings.heartbeat.default)
+  const electionTimeout = Duration.millis(millisOf(timing.electionTimeout ?? nodeSettings.electionTimeout.default))
+  const heartbeat = Duration.millis(millisOf(timing.heartbeat ?? nodeSettings.heartbeat.default))
   const least = Duration.times(heartbeat, 3)
   if (Duration.isGreaterThanOrEqualTo(electionTimeout, least)) return undefined
   const { durationText } = SettingText
@@ -228,7 +229,7 @@ export type Settings = typeof Settings.Type
 /** The settings of a node that is given none. */
 export const defaultSettings: Settings = { ...Setting.defaultsOf(nodeSettings), limits: defaultLimits }
 
-/** The settings that a caller may set; see `Settings`. Durations can have any form that Effect accepts. */
+/** The settings that a caller may set; see `Settings`. A duration can be any `DurationInput`. */
 export interface SettingsInput
   extends Omit<Setting.Inputs<typeof nodeSettings>, "start">, Setting.Inputs<typeof replicaSettings>
 {

@@ -1,6 +1,6 @@
 /** The options and messages of `DistKv.watch`. */
-import type { Duration } from "effect"
 import type { Entry, Key } from "./domain/Entry.ts"
+import type { DurationInput } from "./domain/Milliseconds.ts"
 import type { Revision } from "./domain/Position.ts"
 
 /** Selects the keys to watch by exactly one of: `key`, `prefix`, `from` and/or `to`, `all`. */
@@ -23,7 +23,7 @@ export interface WatchOptions {
   /** Add to each event the entry that it replaced or deleted. */
   readonly previous?: boolean | undefined
   /** After this time without a message, send `Progress`. */
-  readonly progress?: Duration.Input | undefined
+  readonly progress?: DurationInput | undefined
 }
 
 /** An entry before a change. The value is null beyond 16 MiB in one revision; a read with `atRevision` returns it. */

@@ -2,7 +2,8 @@
  * A setting is defined once. The type of what callers give, the check, the default, the names in a file and in the
  * environment, and the flag of `distkv start` follow from its definition.
  */
-import { Duration, Formatter, Option, Result, Schema } from "effect"
+import { Duration, Formatter, Result, Schema } from "effect"
+import { type DurationInput, parseDuration } from "./domain/Milliseconds.ts"
 import * as SettingText from "./domain/SettingText.ts"
 
 export interface Setting<out Input, out Value extends Schema.Top = Schema.Top> {
@@ -52,7 +53,7 @@ export const define = <Input, Value extends Schema.Top>(
   { convert = (input) => input, expected, flag, name, text, ...rest }: Definition<Input, Value>
 ): Setting<Input, Value> => ({ ...rest, expected: expected ?? text.expected, text, flag, name, convert })
 
-/** A finite duration within bounds, both included. Callers can give it in any form that Effect accepts. */
+/** A finite duration within bounds, both included. Callers can give it as any `DurationInput`. */
 export const duration = (
   { flag, ...given }: {
     readonly minimum: Duration.Input
@@ -60,7 +61,7 @@ export const duration = (
     readonly default: Duration.Input
     readonly flag?: string
   }
-): Setting<Duration.Input, Schema.Duration> => {
+): Setting<DurationInput, Schema.Duration> => {
   const minimum = Duration.fromInputUnsafe(given.minimum)
   const maximum = Duration.fromInputUnsafe(given.maximum ?? Duration.infinity)
   const initial = Duration.fromInputUnsafe(given.default)
@@ -72,9 +73,7 @@ export const duration = (
     default: initial,
     text,
     ...(flag === undefined ? {} : { flag: `${flag} (default: ${SettingText.durationText(initial)})` }),
-    // Effect reads NaN as zero.
-    convert: (input) =>
-      Number.isNaN(input) ? undefined : Option.getOrUndefined(Duration.fromInput(input as Duration.Input))
+    convert: (input) => parseDuration(input as DurationInput)
   })
 }
 

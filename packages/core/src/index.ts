@@ -138,6 +138,7 @@ export { LeaseId, maxLeaseKeys, maxTtlMs } from "./domain/Lease.ts"
 export type { LogEntry } from "./domain/LogEntry.ts"
 export { SnapshotProgress } from "./domain/MemberReport.ts"
 export { emptyMembership, Member, MemberChange, Membership, Standing, Tombstone } from "./domain/Membership.ts"
+export type { DurationInput } from "./domain/Milliseconds.ts"
 export {
   directoryOf,
   envelopeOf,

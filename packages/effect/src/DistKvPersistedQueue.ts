@@ -2,8 +2,8 @@
  * Effect's `PersistedQueue`: durable queues that deliver each element at least once. A worker's claims are attached to
  * its process's lease, so the elements of a lost process become available again without a sweeper.
  */
-import { DistKv } from "@distkv/core"
-import { type Duration, Effect, Layer, type Scope } from "effect"
+import { DistKv, type DurationInput } from "@distkv/core"
+import { Effect, Layer, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { type PrefixOption, segment } from "./internal/Keys.ts"
 import { makeProcessLease } from "./internal/ProcessLease.ts"
@@ -15,7 +15,7 @@ import { makeTake } from "./internal/queue/Take.ts"
 /** The options of the queues' store. */
 export interface Options extends PrefixOption {
   /** The elements of a lost process are delivered again after this time. Handlers may run longer. Default: 30 s. */
-  readonly leaseTtl?: Duration.Input | undefined
+  readonly leaseTtl?: DurationInput | undefined
 }
 
 const failsTo = (action: string, name: string) =>

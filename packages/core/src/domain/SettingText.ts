@@ -2,6 +2,7 @@
 import { ByteSize, Duration, Option, Schema } from "effect"
 import { formatHostPort, type HostPort, parseHostPort, parseReachable } from "./HostPort.ts"
 import { NodeId } from "./Identity.ts"
+import { parseShortDuration } from "./Milliseconds.ts"
 
 /** One way to write a value. */
 export interface Notation<out A> {
@@ -34,12 +35,10 @@ export const restricted = <A>(
   }
 })
 
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-
 /** `300ms`, `1s`, `1.5s`, `2m`, and the notation of Effect (`300 millis`). */
 export const duration: Notation<Duration.Duration> = notation("duration", "a duration such as 300ms or 1s", (text) => {
-  const short = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text)
-  if (short !== null) return Duration.millis(Number(short[1]) * units[short[2]!]!)
+  const short = parseShortDuration(text)
+  if (short !== undefined) return short
   const long = Option.getOrUndefined(Schema.decodeUnknownOption(Schema.DurationFromString)(text))
   return long !== undefined && Duration.isFinite(long) && !Duration.isNegative(long) ? long : undefined
 })

@@ -1,15 +1,18 @@
 /** Checks the arguments of recipes. Callers without types may pass anything. */
-import { type Duration, Effect, Predicate } from "effect"
+import { Effect, Predicate } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions } from "../DistKvRecipes.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import { maxTtlMs } from "../domain/Lease.ts"
-import { defaultTimeoutMs, millisOf } from "../domain/Milliseconds.ts"
+import { defaultTimeoutMs, type DurationInput } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { readMillis } from "../requests/Checks.ts"
 
 type Checked<A> = Effect.Effect<A, InvalidRequest>
 
 export const refuse = (message: string): Checked<never> => Effect.fail(new InvalidRequest({ message }))
+
+export const schemaRule = 'must be a Schema of Effect, such as Schema.String; for Zod and others, use "distkv/promises"'
 
 /** Leaves room in a key for `election/`, a slash and a lease id. */
 const maxNameBytes = 1000
@@ -37,9 +40,18 @@ export const checkOptions = (options: unknown, names: ReadonlyArray<string>): Ch
     : refuse(`unknown option ${JSON.stringify(unknown)}; the options are: ${names.join(", ")}`)
 }
 
-export const checkMillis = (input: Duration.Input, least: number, most: number, rule: string): Checked<number> => {
-  const ms = Math.ceil(millisOf(input))
-  return ms >= least && ms <= most ? Effect.succeed(ms) : refuse(rule)
+/** `range` completes "it must be …". */
+export const checkMillis = (
+  name: string,
+  input: DurationInput,
+  least: number,
+  most: number,
+  range: string
+): Checked<number> => {
+  const exact = readMillis(name, input)
+  if (typeof exact !== "number") return Effect.fail(exact)
+  const ms = Math.ceil(exact)
+  return ms >= least && ms <= most ? Effect.succeed(ms) : refuse(`${name} must be ${range}`)
 }
 
 /** Checked options with their defaults. Times are in milliseconds. */
@@ -54,9 +66,9 @@ export const checkTerms = (
   { permits = 1, timeout = defaultTimeoutMs, ttl = 30_000, wait = Infinity }: LockOptions = {}
 ): Checked<Terms> =>
   Effect.all({
-    ttl: checkMillis(ttl, 1, maxTtlMs, "ttl must be more than 0 and at most ten years"),
-    timeout: checkMillis(timeout, 1, maxCallMs, "timeout must be more than 0 and at most 60 seconds"),
-    wait: checkMillis(wait, 0, Infinity, "wait must be a duration of 0 or more"),
+    ttl: checkMillis("ttl", ttl, 1, maxTtlMs, "more than 0 and at most ten years"),
+    timeout: checkMillis("timeout", timeout, 1, maxCallMs, "more than 0 and at most 60 seconds"),
+    wait: checkMillis("wait", wait, 0, Infinity, "a duration of 0 or more"),
     permits: Number.isSafeInteger(permits) && permits >= 1
       ? Effect.succeed(permits)
       : refuse("permits must be a whole number of at least 1")

@@ -3,8 +3,9 @@ import { Effect, Exit, Option, Result, Scope, Stream } from "effect"
 import type { ElectedLeader, Election, HoldOptions, Leadership, LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { compareBytes } from "../domain/Bytes.ts"
 import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
+import { admitBody, runBody } from "./Body.ts"
 import { followQueue, type QueueView } from "./Follow.ts"
-import { hold, inOwnScope, runBody } from "./Hold.ts"
+import { hold, inOwnScope } from "./Hold.ts"
 import type { Queues } from "./Queues.ts"
 import { pauseAfter } from "./Store.ts"
 
@@ -72,13 +73,14 @@ export const electionOver = (queues: Queues) => (name: string, options?: HoldOpt
 export const whileLeaderOver = (queues: Queues): Recipes["whileLeader"] => (name, options) =>
   Effect.fnUntraced(function*(body) {
     yield* checkOptions(options, [...holdNames, "value"])
+    yield* admitBody("whileLeader", body)
     // The body's own errors stay apart, since the loss of another lock is no reason to campaign again.
     const term = Effect.acquireUseRelease(
       Scope.make(),
       (scope) =>
         Effect.flatMap(
           lead(queues, name, options?.value ?? "", options, scope),
-          ({ leadership, protect }) => protect(Effect.result(runBody(body, leadership)))
+          ({ leadership, protect }) => protect(Effect.result(runBody("whileLeader", body, leadership)))
         ),
       Scope.close
     )

@@ -5,8 +5,7 @@
  */
 import { Deferred, Effect, Exit, Scope } from "effect"
 import type { LeaseNotFound, LockLost, LockTimeout, ReadError } from "../DistKvError.ts"
-import type { Guarded, Lock, LockError } from "../DistKvRecipes.ts"
-import type { Revision } from "../domain/Position.ts"
+import type { Lock, LockError } from "../DistKvRecipes.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { grantLease, keepRenewing, renew } from "./LockLease.ts"
@@ -88,8 +87,3 @@ export const hold = Effect.fnUntraced(function*(
     protect: (body) => Effect.raceFirst(loss, inTime.pipe(Effect.andThen(body), Effect.tap(inTime)))
   }
 })
-
-export const runBody = <Held extends { readonly token: Revision }, A, E, R>(
-  body: Guarded<Held, A, E, R>,
-  held: Held
-): Effect.Effect<A, E, R> => Effect.isEffect(body) ? body : Effect.suspend(() => body(held.token, held))

@@ -2,9 +2,9 @@
 import { Deferred, Effect, Option, Result, Schema, type Scope, Stream } from "effect"
 import type { DistKv, WatchRange } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
-import type { LiveMapState, LiveOptions, LiveValueState, Recipes } from "../DistKvRecipes.ts"
-import type { Entry } from "../domain/Entry.ts"
-import { checkMillis, checkOptions, refuse } from "./Arguments.ts"
+import type { LiveMap, LiveMapState, LiveOptions, LiveValue, LiveValueState, Recipes } from "../DistKvRecipes.ts"
+import type { Entry, Key } from "../domain/Entry.ts"
+import { checkMillis, checkOptions, refuse, schemaRule } from "./Arguments.ts"
 import { follow, type Update } from "./Follow.ts"
 import { inOwnScope } from "./Hold.ts"
 import { LiveCopy } from "./LiveCopy.ts"
@@ -15,6 +15,9 @@ import { now, pauseAfter, sleepUntil } from "./Store.ts"
 type LiveStore = ReadyStore & Pick<DistKv["Service"], "get">
 
 const utf8 = new TextDecoder("utf-8", { fatal: true })
+
+/** Decodes an entry's value, or tells why it does not decode. */
+export type LiveDecoder<A, R> = (entry: Entry) => Effect.Effect<Result.Result<A, string>, never, R>
 
 const makeDecoder = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format: "json" | "text") => {
   const decode = Schema.decodeUnknownEffect(
@@ -29,7 +32,6 @@ const makeDecoder = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format:
     )
 }
 
-/** Returns once the copy has the present entries. */
 const open = Effect.fnUntraced(function*<A, R>(
   kv: LiveStore,
   range: WatchRange,
@@ -37,12 +39,23 @@ const open = Effect.fnUntraced(function*<A, R>(
   options: LiveOptions = {}
 ): Effect.fn.Return<LiveCopy<A>, ReadError, R | Scope.Scope> {
   yield* checkOptions(options, ["format", "staleAfter", "awaitReady"])
-  const { awaitReady = false, format = "json", staleAfter = 3000 } = options
-  if (typeof awaitReady !== "boolean") return yield* refuse("awaitReady must be true or false")
-  if (!Schema.isSchema(schema)) return yield* refuse("the second argument must be a Schema, such as Schema.String")
+  const { format = "json" } = options
+  if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
   if (format !== "json" && format !== "text") return yield* refuse('format must be "json" or "text"')
-  const silence = yield* checkMillis(staleAfter, 100, 3_600_000, "staleAfter must be from 100 milliseconds to 1 hour")
-  const begin = start(kv, range, makeDecoder(schema, format), silence)
+  return yield* openCopy(kv, range, "", makeDecoder(schema, format), options)
+})
+
+/** Returns once the copy has the present entries. Its keys are relative to `prefix`. */
+export const openCopy = Effect.fnUntraced(function*<A, R>(
+  kv: LiveStore,
+  range: WatchRange,
+  prefix: string,
+  decode: LiveDecoder<A, R>,
+  { awaitReady = false, staleAfter = 3000 }: LiveOptions = {}
+): Effect.fn.Return<LiveCopy<A>, ReadError, R | Scope.Scope> {
+  if (typeof awaitReady !== "boolean") return yield* refuse("awaitReady must be true or false")
+  const silence = yield* checkMillis("staleAfter", staleAfter, 100, 3_600_000, "from 100 milliseconds to 1 hour")
+  const begin = start(kv, range, prefix, decode, silence)
   while (awaitReady) {
     yield* awaitReadyOver(kv)
     // The leader may be lost again before the first read.
@@ -53,10 +66,20 @@ const open = Effect.fnUntraced(function*<A, R>(
   return yield* begin
 })
 
+const warn = ({ key }: Entry, reason: string): Effect.Effect<void> =>
+  Effect.logWarning(`the value of ${JSON.stringify(key)} does not decode, so its live copy ignores it: ${reason}`)
+
+const removePrefix = (update: Update, { length }: string): Update => ({
+  ...update,
+  deleted: update.deleted.map((key) => key.slice(length) as Key),
+  entries: update.entries.map((entry) => ({ ...entry, key: entry.key.slice(length) as Key }))
+})
+
 const start = Effect.fnUntraced(function*<A, R>(
   kv: LiveStore,
   range: WatchRange,
-  decode: (entry: Entry) => Effect.Effect<Result.Result<A, string>, never, R>,
+  prefix: string,
+  decode: LiveDecoder<A, R>,
   silence: number
 ): Effect.fn.Return<LiveCopy<A>, ReadError, R | Scope.Scope> {
   const progress = Math.floor(silence / 3)
@@ -76,8 +99,15 @@ const start = Effect.fnUntraced(function*<A, R>(
     const decoded = yield* Effect.forEach(update.entries, decode)
     const invalid = update.isReset ? update.entries.filter((_, place) => Result.isFailure(decoded[place]!)) : []
     const earlier = invalid.length === 0 ? [] : yield* Effect.forEach(invalid, recall, { concurrency: 16 })
+    for (const [place, result] of decoded.entries()) {
+      if (Result.isFailure(result)) yield* warn(update.entries[place]!, result.failure)
+    }
     heardAt = yield* now
-    copy.apply(update, decoded, earlier.flat())
+    copy.apply(
+      prefix === "" ? update : removePrefix(update, prefix),
+      decoded,
+      earlier.flat().map(([key, value]) => [key.slice(prefix.length), value])
+    )
     yield* Deferred.succeed(ready, undefined)
   })
   // A node reports progress only while it is in contact with a leader.
@@ -107,17 +137,19 @@ const selectKey = <A>(key: string, { invalid, values, ...status }: LiveMapState<
   invalid: lookUp(invalid, key)
 })
 
+export const viewValue = <A>(copy: LiveCopy<A>, key: string): LiveValue<A> => ({
+  get: Effect.sync(() => lookUp(copy.values, key)),
+  state: Effect.sync(() => selectKey(key, copy.state())),
+  changes: Stream.map(copy.changes(), (state) => selectKey(key, state))
+})
+
+export const viewMap = <A>(copy: LiveCopy<A>): LiveMap<A> => ({
+  get: (key) => Effect.sync(() => lookUp(copy.values, key)),
+  state: Effect.sync(() => copy.state()),
+  changes: copy.changes()
+})
+
 export const liveOver = (kv: LiveStore): Pick<Recipes, "live" | "liveMap"> => ({
-  live: (key, schema, options) =>
-    Effect.map(open(kv, { key }, schema, options), (copy) => ({
-      get: Effect.sync(() => lookUp(copy.values, key)),
-      state: Effect.sync(() => selectKey(key, copy.state())),
-      changes: Stream.map(copy.changes(), (state) => selectKey(key, state))
-    })),
-  liveMap: (prefix, schema, options) =>
-    Effect.map(open(kv, { prefix }, schema, options), (copy) => ({
-      get: (key) => Effect.sync(() => lookUp(copy.values, key)),
-      state: Effect.sync(() => copy.state()),
-      changes: copy.changes()
-    }))
+  live: (key, schema, options) => Effect.map(open(kv, { key }, schema, options), (copy) => viewValue(copy, key)),
+  liveMap: (prefix, schema, options) => Effect.map(open(kv, { prefix }, schema, options), viewMap)
 })

@@ -2,8 +2,9 @@
 import { Effect, Option, Scope } from "effect"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
+import { admitBody, runBody } from "./Body.ts"
 import { permitsText, readPermits } from "./Contenders.ts"
-import { hold, inOwnScope, runBody } from "./Hold.ts"
+import { hold, inOwnScope } from "./Hold.ts"
 import type { Queues } from "./Queues.ts"
 import { now } from "./Store.ts"
 
@@ -29,7 +30,10 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
     lock: (name, options) => Effect.map(take(name, options), ({ lock }) => lock),
     withLock: (name, options) => (body) =>
       Effect.scopedWith((scope) =>
-        Effect.flatMap(Scope.provide(take(name, options), scope), ({ lock, protect }) => protect(runBody(body, lock)))
+        Effect.flatMap(
+          Effect.andThen(admitBody("withLock", body), Scope.provide(take(name, options), scope)),
+          ({ lock, protect }) => protect(runBody("withLock", body, lock))
+        )
       ),
     tryLock: Effect.fnUntraced(function*(name, options) {
       const { claim, terms } = yield* checkRequest(name, options, tryNames)

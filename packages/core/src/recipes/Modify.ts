@@ -10,7 +10,8 @@ import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.t
 import { type CompareFailed, InvalidRequest, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
-import { checkTimeout, invalid, keyOf } from "../requests/Checks.ts"
+import { checkTimeout, keyOf } from "../requests/Checks.ts"
+import { checkChanger } from "../requests/FunctionChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { type ModifyCall, ModifyQueue, type StoreCalls, unserved } from "./ModifyQueue.ts"
 import { Tickets } from "./Tickets.ts"
@@ -47,7 +48,8 @@ export const modifyOver = (
   ) => {
     const checkedKey = keyOf(key)
     if (checkedKey instanceof InvalidRequest) return Effect.fail(checkedKey)
-    if (typeof f !== "function") return Effect.fail(invalid("modify needs a function"))
+    const refusal = checkChanger("modify", f)
+    if (refusal !== null) return Effect.fail(refusal)
     const timeout = checkTimeout(writeOptions.call, options)
     if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
     return Effect.clockWith((clock) => {

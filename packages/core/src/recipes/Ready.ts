@@ -1,16 +1,17 @@
 /** Waiting until a node is ready. */
-import { type Duration, Effect, Result } from "effect"
+import { Effect, Result } from "effect"
 import { DistKv } from "../DistKv.ts"
 import { NoLeader, type ReadError } from "../DistKvError.ts"
 import type { Readiness, Status } from "../DistKvStatus.ts"
 import { refusalText } from "../domain/Identity.ts"
+import type { DurationInput } from "../domain/Milliseconds.ts"
 import { checkMillis, checkOptions } from "./Arguments.ts"
 import { now, pauseAfter, type Store } from "./Store.ts"
 
 /** The options of `awaitReady`. */
 export interface ReadyOptions {
   /** Fail with `NoLeader` after this time. Default: no limit. */
-  readonly timeout?: Duration.Input | undefined
+  readonly timeout?: DurationInput | undefined
 }
 
 export type ReadyStore = Store & Pick<DistKv["Service"], "status">
@@ -45,7 +46,7 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
   options?: ReadyOptions
 ): Effect.fn.Return<void, ReadError> {
   yield* checkOptions(options, ["timeout"])
-  const limit = yield* checkMillis(options?.timeout ?? Infinity, 0, Infinity, "timeout must be a duration of 0 or more")
+  const limit = yield* checkMillis("timeout", options?.timeout ?? Infinity, 0, Infinity, "a duration of 0 or more")
   const began = yield* now
   let said = { reason: "", at: began }
   while (true) {

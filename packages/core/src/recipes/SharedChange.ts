@@ -9,6 +9,7 @@ import type { Revision } from "../domain/Position.ts"
 import { owned } from "../requests/Answers.ts"
 import { attachNames, checkAttachment } from "../requests/AttachChecks.ts"
 import { type Checked, invalid, isObject } from "../requests/Checks.ts"
+import { isDeferred, refuseAsyncChange } from "../requests/FunctionChecks.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 
 export type Modifier = (entry: Entry | null) => readonly [result: unknown, change: EntryChange]
@@ -113,7 +114,9 @@ const decide = <Call extends { readonly f: Modifier }>(
 ): Decision<Call> => {
   const decided = Result.try(() => {
     const returned: unknown = call.f(entry === null ? null : owned(entry))
-    if (!Array.isArray(returned) || returned.length !== 2) return invalid("f must return [result, change]")
+    if (!Array.isArray(returned) || returned.length !== 2) {
+      return isDeferred(returned) ? refuseAsyncChange("modify") : invalid("f must return [result, change]")
+    }
     const change = checkChange(returned[1], valueBytes)
     return change instanceof InvalidRequest ? change : { result: returned[0] as unknown, change }
   })

@@ -1,10 +1,9 @@
 /** Checks of callers' arguments. Callers without types may pass anything. */
-import { Duration, Option } from "effect"
 import type { CallOptions, WriteOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import { isKey, type Key, keyRule } from "../domain/Entry.ts"
 import { type LeaseId, maxTtlMs } from "../domain/Lease.ts"
-import { defaultTimeoutMs, millisOf } from "../domain/Milliseconds.ts"
+import { defaultTimeoutMs, type DurationInput, millisOf } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
 
@@ -17,13 +16,23 @@ export type Checked<A> = A | InvalidRequest
 export const callNames = ["timeout"] as const satisfies ReadonlyArray<keyof CallOptions>
 export const writeNames = [...callNames, "idempotencyKey"] as const satisfies ReadonlyArray<keyof WriteOptions>
 
+/** Reads a caller's duration as milliseconds. `name` is the option's name. The range is not checked. */
+export const readMillis = (name: string, input: DurationInput): Checked<number> => {
+  const ms = millisOf(input)
+  if (!Number.isNaN(ms)) return ms
+  const given = typeof input === "string" ? ` ${JSON.stringify(input.slice(0, 40))}` : ""
+  return invalid(
+    `${name}${given} is not a duration: write "500ms", "30s", "5m", "1h", "7 days" or milliseconds as a number`
+  )
+}
+
 /** The time until the deadline in milliseconds. An option that is not among `names` is refused, never ignored. */
 export const checkTimeout = (names: ReadonlySet<string>, options: CallOptions | undefined): Checked<number> => {
   if (options !== undefined && !isObject(options)) return invalid("options must be an object")
   for (const name in options) if (!names.has(name)) return invalid(`unknown option ${JSON.stringify(name)}`)
   if (options?.timeout === undefined) return defaultTimeoutMs
-  const duration = Duration.fromInput(options.timeout)
-  const ms = Option.isSome(duration) ? Duration.toMillis(duration.value) : Number.NaN
+  const ms = readMillis("timeout", options.timeout)
+  if (typeof ms !== "number") return ms
   return ms > 0 && ms <= maxCallMs ? ms : invalid("timeout must be more than 0 and at most 60 seconds")
 }
 
@@ -41,8 +50,10 @@ export const checkRevision = (name: string, value: number | undefined, least: nu
 }
 
 /** A time to live in whole milliseconds. */
-export const ttlOf = (ttl: Duration.Input): Checked<number> => {
-  const ms = Math.ceil(millisOf(ttl))
+export const ttlOf = (ttl: DurationInput): Checked<number> => {
+  const exact = readMillis("ttl", ttl)
+  if (typeof exact !== "number") return exact
+  const ms = Math.ceil(exact)
   return ms >= 1 && ms <= maxTtlMs ? ms : invalid("ttl must be more than 0 and at most ten years")
 }
 

@@ -1,11 +1,11 @@
 /** Checks of the arguments of `watch`. Clients use them too. */
-import { Duration, Option } from "effect"
 import type { WatchOptions, WatchRange } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { type KeyInterval, keysWith, onlyKey } from "../domain/KeyInterval.ts"
+import type { DurationInput } from "../domain/Milliseconds.ts"
 import type { Revision } from "../domain/Position.ts"
-import { checkBound, type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
+import { checkBound, type Checked, checkFlag, checkRevision, invalid, isObject, keyOf, readMillis } from "./Checks.ts"
 
 /** One key, or a range. */
 export interface WatchTarget {
@@ -74,10 +74,10 @@ const checkBounds = (from: string | undefined, to: string | undefined): Checked<
   }
 }
 
-const checkProgress = (progress: Duration.Input | undefined): Checked<number | null> => {
+const checkProgress = (progress: DurationInput | undefined): Checked<number | null> => {
   if (progress === undefined) return null
-  const duration = Duration.fromInput(progress)
-  const ms = Option.isSome(duration) ? Duration.toMillis(duration.value) : Number.NaN
+  const ms = readMillis("progress", progress)
+  if (typeof ms !== "number") return ms
   return ms >= 1 && ms <= maxProgressMs ? ms : invalid("progress must be from 1 millisecond to 1 hour")
 }
 

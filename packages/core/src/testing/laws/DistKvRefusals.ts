@@ -1,7 +1,9 @@
 /** The laws of the `DistKv` service about refused calls: they fail with the right error and change nothing. */
-import { Effect, type Result, Stream } from "effect"
+import { Effect, type Result, Schema, type Scope, Stream } from "effect"
 import type { DistKv } from "../../DistKv.ts"
-import type { DistKvLaw } from "./DistKvLaw.ts"
+import type { DurationInput } from "../../domain/Milliseconds.ts"
+import { Op } from "../../Txn.ts"
+import { type DistKvLaw, law } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
 type Store = DistKv["Service"]
@@ -93,7 +95,49 @@ const unknownOptions = areInvalid((kv) => {
   }
 })
 
+/** Each call that takes a duration, with this duration. */
+const useDuration = (kv: DistKv["Service"], time: DurationInput) => {
+  const [timeout, ttl] = [{ timeout: time }, { ttl: time }]
+  const calls: Record<string, Effect.Effect<unknown, { readonly message: string }, Scope.Scope>> = {
+    set: kv.set("a", "1", timeout),
+    "set with a ttl": kv.set("a", "1", ttl),
+    get: kv.get("a", timeout),
+    getMany: kv.getMany(["a", "b"], timeout),
+    setMany: kv.setMany([["a", "1"]], timeout),
+    list: kv.list(timeout),
+    entries: Stream.runDrain(kv.entries(timeout)),
+    watch: Stream.runHead(kv.watch({ key: "a" }, { progress: time })),
+    snapshot: Stream.runDrain(kv.snapshot(timeout)),
+    txn: kv.txn({ then: [Op.set("a", "1", ttl)] }),
+    modify: kv.modify("a", () => [0, { value: "1", ...ttl }]),
+    "modify with a timeout": kv.modify("a", () => [0, null], timeout),
+    delete: kv.delete("a", timeout),
+    deleteRange: kv.deleteRange({ prefix: "a", ...timeout }),
+    lease: kv.lease(ttl),
+    keepAlive: Effect.flatMap(kv.lease({ ttl: "1h" }), ({ id }) => kv.leases.keepAlive(id, timeout)),
+    lock: kv.lock("a", { ...ttl, ...timeout }),
+    "lock with a wait": kv.lock("b", { wait: time }),
+    campaign: kv.election("a", ttl).campaign("", { wait: time }),
+    live: kv.live("a", Schema.String, { staleAfter: time })
+  }
+  return Object.entries(calls).map(([name, call]) => [name, Effect.scoped(call)] as const)
+}
+
 export const refusalLaws: ReadonlyArray<DistKvLaw> = [
+  law(
+    "a duration may be spelled as on the command line, and an unreadable one is refused as such",
+    (kv) =>
+      Effect.gen(function*() {
+        for (const [, call] of useDuration(kv, "30s")) yield* call
+        yield* kv.set("a", "1", { ttl: "1.5h" })
+        yield* expectEqual("the ttl", (yield* kv.get("a")).ttl, 5_400_000)
+        for (const [name, call] of useDuration(kv, "30 secs" as DurationInput)) {
+          const { message } = yield* Effect.flip(call)
+          yield* expectEqual(`${name}: ${message}`, message.includes('"30 secs" is not a duration'), true)
+        }
+      })
+  ),
+
   { name: "calls outside the limits are refused and change nothing", check: outsideLimits },
   { name: "unknown options are refused instead of ignored", check: unknownOptions },
   {

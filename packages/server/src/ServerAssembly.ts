@@ -6,17 +6,18 @@ import { Effect, Layer } from "effect"
 import { HttpServer } from "./http/HttpServer.ts"
 import { HttpListener } from "./http/listener/HttpListener.ts"
 import { writeOperatorFiles } from "./OperatorFiles.ts"
-import { type ServerPlan, settingsOf } from "./ServerPlan.ts"
+import { type NodePlan, type ServerPlan, settingsOf } from "./ServerPlan.ts"
 
-export type Services = DistKv | HttpListener | HttpServer | SshTransport
+export type NodeServices = DistKv | SshTransport
+export type Services = NodeServices | HttpListener | HttpServer
 
-const nodeLayer = (
-  { options, transport }: ServerPlan,
-  listener: HttpListener["Service"]
-): Layer.Layer<DistKv | SshTransport, StartError> => {
-  const settings = settingsOf(options, listener.url)
+export const assembleNode = (
+  { options, transport }: NodePlan,
+  listener?: HttpListener["Service"]
+): Layer.Layer<NodeServices, StartError> => {
+  const settings = settingsOf(options, listener?.url)
   return DistKvLayer(settings).pipe(
-    Layer.provideMerge(SshTransport.layer({ onTunnel: listener.tunnel, ...transport })),
+    Layer.provideMerge(SshTransport.layer({ onTunnel: listener?.tunnel, ...transport })),
     Layer.provide(LmdbStorage.layer({
       directory: options.dataDir,
       markFile: options.markFile,
@@ -39,6 +40,6 @@ const httpLayer = ({ http, operatorToken, options: { dataDir, rateLimit, setting
  */
 export const assembleServer = (plan: ServerPlan): Layer.Layer<Services, StartError> =>
   httpLayer(plan).pipe(
-    Layer.provideMerge(Layer.unwrap(Effect.map(HttpListener, (listener) => nodeLayer(plan, listener)))),
+    Layer.provideMerge(Layer.unwrap(Effect.map(HttpListener, (listener) => assembleNode(plan, listener)))),
     Layer.provideMerge(HttpListener.layer(plan.http))
   )

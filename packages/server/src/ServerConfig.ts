@@ -100,4 +100,15 @@ export interface ServerOptions
   readonly transport?: Partial<SshTransportOptions> | undefined
   /** Other settings of the stores. They take precedence over the fields above. */
   readonly storage?: Partial<LmdbStorage.LmdbSettings> | undefined
+  /**
+   * Run the node and its HTTP interface in a worker thread, so that they go on while the service blocks its event loop.
+   * The other options must then be data, not functions. Default: false.
+   */
+  readonly thread?: boolean | undefined
 }
+
+/** The options of `ServerLayer.layerWithoutHttp`. */
+export type NodeOptions = Omit<
+  ServerOptions,
+  keyof AccessOptions | "http" | "tls" | "insecureHttp" | "advertiseHttp" | "httpLimits" | "operatorTokenFile"
+>

@@ -1,9 +1,9 @@
 /** One node as a server: the store over SSH and LMDB, and its HTTP interface. */
 import type { StartError } from "@distkv/core"
 import { Effect, Layer } from "effect"
-import { assembleServer, type Services } from "./ServerAssembly.ts"
-import type { ServerOptions } from "./ServerConfig.ts"
-import { planServer } from "./ServerPlan.ts"
+import { assembleNode, assembleServer, type NodeServices, type Services } from "./ServerAssembly.ts"
+import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
+import { planNode, planServer } from "./ServerPlan.ts"
 
 export { settingsOf } from "./ServerPlan.ts"
 
@@ -14,3 +14,7 @@ export { settingsOf } from "./ServerPlan.ts"
  */
 export const layer = (options: ServerOptions): Layer.Layer<Services, StartError> =>
   Layer.unwrap(Effect.map(planServer(options), assembleServer))
+
+/** The same node without an HTTP interface: only its own service and other nodes reach it. */
+export const layerWithoutHttp = (options: NodeOptions): Layer.Layer<NodeServices, StartError> =>
+  Layer.unwrap(Effect.map(planNode(options), (plan) => assembleNode(plan)))

@@ -6,13 +6,17 @@ import { chooseHost, defaultPort, readSecrets } from "@distkv/transport-ssh/inte
 import { Effect, type Redacted } from "effect"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 import { chooseOperatorToken } from "./OperatorFiles.ts"
-import type { ServerOptions } from "./ServerConfig.ts"
+import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 
 /** Options that can be combined, with the contents of their files. A file is read once, since it may be a pipe. */
-export interface ServerPlan {
+export interface NodePlan {
+  readonly options: NodeOptions
+  readonly transport: SshTransportOptions
+}
+
+export interface ServerPlan extends NodePlan {
   readonly options: ServerOptions
   readonly http: HttpOptions
-  readonly transport: SshTransportOptions
   readonly operatorToken: Redacted.Redacted
 }
 
@@ -22,8 +26,8 @@ const startOf = ({ bootstrap, expect, join, peers }: ServerOptions): NonNullable
   return join !== undefined ? { join, ...voters } : bootstrap === true ? "bootstrap" : "await"
 }
 
-/** The settings of the node itself. Members tell each other its HTTP address. */
-export const settingsOf = (options: ServerOptions, http: string): SettingsInput => ({
+/** The settings of the node itself. Members tell each other its HTTP address, if it has one. */
+export const settingsOf = (options: ServerOptions, http?: string): SettingsInput => ({
   nodeId: options.nodeId,
   start: startOf(options),
   advertise: options.advertise,
@@ -58,12 +62,15 @@ const findReplicaSetting = ({ forgetAfter, replaceAfter, start }: SettingsInput)
 const listPeers = ({ start }: SettingsInput): ReadonlyArray<string> =>
   typeof start !== "object" ? [] : "peers" in start ? start.peers : start.join
 
-export const planServer = Effect.fnUntraced(function*(
-  options: ServerOptions
-): Effect.fn.Return<ServerPlan, InvalidRequest> {
+export const planNode = Effect.fnUntraced(function*(
+  options: NodeOptions
+): Effect.fn.Return<NodePlan & { readonly secrets: ReadonlyArray<Redacted.Redacted> }, InvalidRequest> {
+  if (typeof (options.thread ?? false) !== "boolean") {
+    return yield* new InvalidRequest({ message: "thread must be true or false" })
+  }
   const conflict = findConflict(options)
   if (conflict !== undefined) return yield* new InvalidRequest({ message: conflict })
-  const settings = settingsOf(options, "")
+  const settings = settingsOf(options)
   yield* checkSettings(settings)
   const { secret = options.secret, secretFile = options.secretFile, ...given } = options.transport ?? {}
   const secrets = yield* readSecrets({ secret, secretFile })
@@ -88,6 +95,13 @@ export const planServer = Effect.fnUntraced(function*(
     const message = `to listen on all interfaces (${host}), set advertise, or start with peers or join`
     return yield* new InvalidRequest({ message })
   }
+  return { options, transport, secrets }
+})
+
+export const planServer = Effect.fnUntraced(function*(
+  options: ServerOptions
+): Effect.fn.Return<ServerPlan, InvalidRequest> {
+  const { secrets, transport } = yield* planNode(options)
   const operatorToken = yield* chooseOperatorToken(options.operatorTokenFile, secrets)
   return { options, http: yield* httpOptionsOf(options), transport, operatorToken }
 })

@@ -57,6 +57,15 @@ describe("a server as a Layer", () => {
       assert.strictEqual(yield* Effect.provide(written, ServerLayer.layer(options)), "hello")
     }), 30_000)
 
+  it.live("can go without HTTP", () =>
+    Effect.gen(function*() {
+      const dataDir = yield* temporaryDirectory
+      const status = DistKv.use((kv) => Effect.andThen(kv.set("greeting", "hello"), kv.status))
+      const layer = ServerLayer.layerWithoutHttp({ dataDir, raft: config.raft, bootstrap: true })
+      assert.deepStrictEqual((yield* Effect.provide(status, layer)).members.map(({ http }) => http), [null])
+      assert.isFalse(fs.existsSync(path.join(dataDir, "operator.url")))
+    }), 30_000)
+
   it.effect("refuses to found a cluster and to join one", () =>
     Effect.gen(function*() {
       const layer = ServerLayer.layer({ dataDir: "unused", bootstrap: true, join: ["127.0.0.1:1"] })

@@ -1,0 +1,60 @@
+/** Tells which calls can be repeated, and which need a leader. */
+import type { IdempotencyKey, Op, ReadOptions, Txn, WriteOptions } from "@distkv/core/internal/contract"
+import type { Call, CallName } from "./Call.ts"
+
+/**
+ * - `read`: has no effect.
+ * - `keyed`: takes effect once even if it is repeated.
+ * - `numberable`: becomes `keyed` with an idempotency key.
+ * - `write`: could take effect twice.
+ */
+export type CallKind = "read" | "keyed" | "numberable" | "write"
+
+const kinds: Readonly<Record<CallName, CallKind>> = {
+  get: "read",
+  getMany: "read",
+  list: "read",
+  set: "numberable",
+  setMany: "numberable",
+  delete: "numberable",
+  deleteRange: "numberable",
+  txn: "numberable",
+  // An unused session only takes up a place.
+  openSession: "keyed",
+  outcome: "keyed",
+  compact: "write",
+  grantLease: "write",
+  keepAlive: "read",
+  revokeLease: "write",
+  getLease: "read",
+  listLeases: "read",
+  status: "read",
+  metrics: "read",
+  join: "write",
+  addMember: "write",
+  removeMember: "write",
+  promoteMember: "write",
+  demoteMember: "write",
+  updateAddress: "write",
+  transferLeadership: "write"
+}
+
+const isRead = (op: Op): boolean => "get" in op || "list" in op
+
+const onlyReads = (txn: Txn): boolean => (txn.then?.every(isRead) ?? true) && (txn.else?.every(isRead) ?? true)
+
+/** The caller's own idempotency key. */
+export const readKey = (call: Call): IdempotencyKey | undefined =>
+  (call.options as WriteOptions | undefined)?.idempotencyKey
+
+export const findKind = (call: Call): CallKind => {
+  const kind = kinds[call.name]
+  if (call.name === "txn" && onlyReads(call.args[0])) return "read"
+  // A lease whose id is not known to anybody ends by itself.
+  if (call.name === "grantLease" && call.args[0].id === undefined) return "keyed"
+  return kind === "numberable" && readKey(call) !== undefined ? "keyed" : kind
+}
+
+/** False if a node answers from its own state. */
+export const needsLeader = ({ name, options }: Call): boolean =>
+  name !== "status" && name !== "metrics" && (options as ReadOptions | undefined)?.consistency !== "stale"

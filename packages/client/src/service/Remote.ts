@@ -1,0 +1,17 @@
+/** The nodes behind a service: a cluster with failover, or one node in another thread. */
+import type { EntriesOptions, Entry, WatchMessage, WatchOptions, WatchRange } from "@distkv/core/internal/contract"
+import type { Effect, Stream } from "effect"
+import type { Call, CallResult } from "../calls/Call.ts"
+import type { Failure } from "../calls/Link.ts"
+
+/** All arguments have passed the client's checks. */
+export interface Remote {
+  call<C extends Call, E>(
+    call: C,
+    timeoutMs: number,
+    toError: (failure: Failure) => E
+  ): Effect.Effect<CallResult<C["name"]>, E>
+  watch(range: WatchRange, options: WatchOptions): Stream.Stream<WatchMessage, Failure>
+  entries(options: EntriesOptions): Stream.Stream<Entry, Failure>
+  snapshot(timeoutMs: number): Stream.Stream<Uint8Array, Failure>
+}

@@ -72,5 +72,9 @@ export const asClusterError = (error: Failure): ClusterError => {
 }
 
 /** `status` and `metrics` declare no other error. */
-export const asShutdown = (error: Failure): Shutdown =>
-  error._tag === "Shutdown" ? error : new Shutdown({ detail: error.message })
+export const asShutdown = (error: Failure): Shutdown => {
+  if (error._tag === "Shutdown") return error
+  const known = asReadError(error)
+  const denied = known._tag === "InvalidRequest" ? known.denied : undefined
+  return new Shutdown({ detail: error.message, ...(denied !== undefined && { denied }) })
+}

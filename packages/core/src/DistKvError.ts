@@ -306,9 +306,13 @@ export class NotFound
   readonly applied: Applied = "no"
 }
 
-/** The node has shut down or is shutting down. A remote client also fails with it if no endpoint answers. */
+/**
+ * The node has shut down or is shutting down. A remote client also fails with it if no endpoint answers. With `denied`,
+ * it stands for the error of this name in a call that declares no other, such as `status`.
+ */
 export class Shutdown extends Schema.TaggedError<Shutdown>()("Shutdown", {
-  detail: Schema.optionalKey(Schema.String)
+  detail: Schema.optionalKey(Schema.String),
+  denied: Schema.optionalKey(Schema.Literals(["Unauthorized", "Forbidden"]))
 }, { httpApiStatus: httpStatus.Shutdown }) {
   [respondable](): Effect.Effect<HttpServerResponse> {
     return answerOf(this)

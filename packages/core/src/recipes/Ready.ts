@@ -1,7 +1,7 @@
 /** Waiting until a node is ready. */
 import { Effect, Result } from "effect"
 import { DistKv } from "../DistKv.ts"
-import { NoLeader, type ReadError } from "../DistKvError.ts"
+import { InvalidRequest, NoLeader, type ReadError, type Shutdown } from "../DistKvError.ts"
 import type { Readiness, Status } from "../DistKvStatus.ts"
 import { refusalText } from "../domain/Identity.ts"
 import type { DurationInput } from "../domain/Milliseconds.ts"
@@ -41,6 +41,21 @@ const describeLack = ({ ready, replica }: Status): string | null => {
 const unanswered = (): Effect.Effect<never, NoLeader> =>
   Effect.fail(new NoLeader({ message: "the node has not answered" }))
 
+/**
+ * Fails if a remote node refuses the caller for good. A node that has not caught up refuses its status even to a valid
+ * token, so a read, for which it first catches up, must confirm that.
+ */
+const failIfDenied = (kv: Store, { denied, message }: Shutdown): Effect.Effect<void, InvalidRequest> => {
+  if (denied === undefined) return Effect.void
+  const refusal = Effect.fail(new InvalidRequest({ message, denied }))
+  return denied === "Forbidden" ?
+    refusal :
+    Effect.matchEffect(kv.list({ limit: 1, keysOnly: true, timeout: answerMs }), {
+      onSuccess: () => Effect.void,
+      onFailure: (error) => error._tag === "InvalidRequest" && error.denied === denied ? refusal : Effect.void
+    })
+}
+
 export const awaitReadyOver = Effect.fnUntraced(function*(
   kv: ReadyStore,
   options?: ReadyOptions
@@ -55,6 +70,7 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
     if (Result.isSuccess(status) && status.success.refused !== null) {
       return yield* new NoLeader({ message: refusalText[status.success.refused] })
     }
+    if (Result.isFailure(status) && status.failure._tag === "Shutdown") yield* failIfDenied(kv, status.failure)
     const reason = Result.isSuccess(status) ? describeLack(status.success) : status.failure.message
     if (reason === null) return said.reason === "" ? undefined : yield* Effect.logInfo("the store is ready")
     const at = yield* now
@@ -72,7 +88,8 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
 
 /**
  * Waits until the node is ready, and logs what it waits for. Call it before a service's first call: a replica that
- * exits because there is no leader yet takes its vote with it. Fails if the node has stopped or is refused.
+ * exits because there is no leader yet takes its vote with it. Fails if the node has stopped or is refused, or if a
+ * remote node refuses the caller's credentials.
  */
 export const awaitReady = (options?: ReadyOptions): Effect.Effect<void, ReadError, DistKv> =>
   DistKv.use((kv) => awaitReadyOver(kv, options))

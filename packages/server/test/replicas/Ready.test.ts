@@ -1,16 +1,16 @@
 /** Waiting for a node that has no leader yet, in its process and from a client. */
 import { DistKv, Shutdown, type Status } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Fiber, Layer, Option, Schema } from "effect"
+import { Context, Effect, Fiber, Layer, Option, Redacted, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import { awaitReady, RemoteDistKv } from "../../src/client.ts"
+import { awaitReady, DistKvClient, RemoteDistKv } from "../../src/client.ts"
 import { logInto } from "../network/ReachableNode.ts"
 import { makeGroup } from "./Replicas.ts"
 
 const on = (kv: DistKv["Service"]) => Effect.provideService(DistKv, kv)
 
-const connect = (url: string) =>
-  Effect.map(Layer.build(Layer.fresh(RemoteDistKv.layer({ endpoints: [url] }))), Context.get(DistKv))
+const connect = (url: string, token?: Redacted.Redacted) =>
+  Effect.map(Layer.build(Layer.fresh(RemoteDistKv.layer({ endpoints: [url], token }))), Context.get(DistKv))
 
 /** A service that only has a status. */
 const withStatus = (status: Effect.Effect<Partial<Status>, Shutdown>) =>
@@ -54,6 +54,26 @@ describe("awaitReady", () => {
         assert.strictEqual((yield* Fiber.join(fiber))._tag, "Shutdown")
       }
     }))
+
+  it.live("and live values fail if the token is refused, but not while the node cannot know it", () =>
+    Effect.gen(function*() {
+      const group = yield* makeGroup()
+      const first = yield* group.start({ expect: 1 })
+      yield* first.ready
+      const admin = Context.get(yield* Layer.build(DistKvClient.layer({ endpoints: [first.url] })), DistKvClient)
+      const { token: secret } = yield* admin.tokens.create({ name: "app", role: "read", prefixes: ["app/"] })
+      for (const token of [Redacted.make(`dkv_${"0".repeat(64)}`), undefined]) {
+        const kv = yield* connect(first.url, token)
+        for (const wait of [on(kv)(awaitReady()), Effect.asVoid(kv.live("k", Schema.String, { awaitReady: true }))]) {
+          const error = yield* Effect.flip(Effect.timeout(wait, "100 seconds"))
+          assert.strictEqual(error._tag === "InvalidRequest" && error.denied, "Unauthorized")
+        }
+      }
+      const alone = yield* group.start({ peers: undefined, secret: undefined })
+      const early = yield* Effect.flip(on(yield* connect(alone.url, secret))(awaitReady({ timeout: 300 })))
+      assert.strictEqual(early._tag, "NoLeader")
+      yield* on(yield* connect(first.url, secret))(awaitReady())
+    }).pipe(Effect.provide(logInto([]))))
 
   it.effect("outlasts a node that cannot be reached, and logs each reason once", () =>
     Effect.gen(function*() {

@@ -24,7 +24,7 @@ const contracts = [
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
 const machinery = [...replica, "core/node", "core/replicas", "core/requests", "core/recipes", "core/service"]
-const core = [...machinery, "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
+const core = [...machinery, "core/collections", "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
 
 /**
  * The allowed imports of each module. Other packages are named by their entry points.
@@ -48,6 +48,7 @@ export const arrows = {
   "core/DistKvRecipes": [...vocabulary, "core/Txn"],
   "core/requests": contracts,
   "core/recipes": [...contracts, "core/requests"],
+  "core/collections": [...contracts, "core/requests", "core/recipes"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
@@ -66,7 +67,7 @@ export const arrows = {
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": [...core, "core/deprecated"],
   "core/deprecated": ["core/internal"],
-  "core/contract": [...contracts, "core/requests", "core/recipes"],
+  "core/contract": [...contracts, "core/requests", "core/recipes", "core/collections"],
   "core/internal": core,
   "core/testing": core,
   files: [],

@@ -2,7 +2,25 @@
  * `@distkv/client`: clients of a node's HTTP interface, which fail over between endpoints. `DistKvClient` has the calls
  * of the interface, `RemoteDistKv` provides the service `DistKv`.
  */
-export { awaitReady, type ReadyOptions } from "@distkv/core/internal/contract"
+export {
+  awaitReady,
+  Collection,
+  type CollectionEntriesOptions,
+  type CollectionEntry,
+  type CollectionEvent,
+  type CollectionListOptions,
+  type CollectionMessage,
+  type CollectionPage,
+  type CollectionRange,
+  type CollectionWatchOptions,
+  DecodeFailed,
+  type DurationInput,
+  type ReadyOptions,
+  type UpdateError,
+  type UpdateOptions,
+  type UpdateResult,
+  type ValueFormat
+} from "@distkv/core/internal/contract"
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"
 export {
   AddMemberJson,

@@ -1,4 +1,20 @@
 /** `@distkv/core`: the public interface. Names that only our own packages need belong in `internal.ts`. */
+export type { ValueFormat } from "./collections/Codec.ts"
+export { Collection } from "./collections/Collection.ts"
+export type {
+  CollectionEntriesOptions,
+  CollectionEntry,
+  CollectionEvent,
+  CollectionListOptions,
+  CollectionMessage,
+  CollectionPage,
+  CollectionRange,
+  CollectionWatchOptions,
+  UpdateError,
+  UpdateOptions,
+  UpdateResult
+} from "./collections/CollectionCalls.ts"
+export { DecodeFailed } from "./collections/DecodeFailed.ts"
 export * from "./deprecated.ts"
 export {
   type AddMember,

@@ -123,6 +123,8 @@ const checkKeyOperation = (
   const previous = checkFlag("previous", "set" in op ? op.set.previous : op.delete.previous)
   if (previous instanceof InvalidRequest) return previous
   if ("delete" in op) return { _tag: "Delete", key, previous }
+  // The `op.set` of a collection carries the error of a value that does not encode.
+  if (op.set.value instanceof InvalidRequest) return op.set.value
   const value = checkValue(op.set.value, maxValueBytes)
   if (value instanceof InvalidRequest) return value
   const set = { _tag: "Set", key, value, previous, leaseId: null } as const

@@ -4,6 +4,7 @@
  */
 import { Effect, Fiber, Schema, Stream } from "effect"
 import { SnapshotReader } from "../../formats/SnapshotReader.ts"
+import { distKvCollectionLaws } from "./DistKvCollectionLaws.ts"
 import { distKvCornerLaws } from "./DistKvCornerLaws.ts"
 import { distKvElectionLaws } from "./DistKvElectionLaws.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
@@ -228,6 +229,7 @@ export const distKvLaws: ReadonlyArray<DistKvLaw> = [
   ...distKvLockLaws,
   ...distKvElectionLaws,
   ...distKvLiveLaws,
+  ...distKvCollectionLaws,
   ...distKvPastLaws,
   ...distKvTxnLaws,
   ...distKvTxnLeaseLaws,

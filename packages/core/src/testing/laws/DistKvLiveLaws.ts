@@ -1,5 +1,5 @@
 /** The laws of the `DistKv` service for live values and live maps. */
-import { Effect, Option, Schema, Stream } from "effect"
+import { Effect, Logger, Option, Schema, Stream } from "effect"
 import type { Live, LiveStatus } from "../../DistKv.ts"
 import { Op } from "../../Txn.ts"
 import type { DistKvLaw } from "./DistKvLaw.ts"
@@ -7,8 +7,14 @@ import { tagOf } from "./DistKvLeaseLaws.ts"
 import { scopedLaw } from "./DistKvLockLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
+/** A law that stores bad values on purpose, and so needs no warnings of them. */
+export const quietLaw: typeof scopedLaw = (name, body) => {
+  const { check } = scopedLaw(name, body)
+  return { name, check: (kv) => Effect.provide(check(kv), Logger.layer([])) }
+}
+
 /** The first state that includes the write. */
-const after = <State extends LiveStatus, E>(
+export const after = <State extends LiveStatus, E>(
   live: Live<State>,
   write: Effect.Effect<{ readonly revision: number }, E>
 ) =>
@@ -23,7 +29,7 @@ const after = <State extends LiveStatus, E>(
   )
 
 export const distKvLiveLaws: ReadonlyArray<DistKvLaw> = [
-  scopedLaw("a live value keeps the last value that decodes, and reports a newer one that does not", function*(kv) {
+  quietLaw("a live value keeps the last value that decodes, and reports a newer one that does not", function*(kv) {
     yield* kv.set("c", '{"limit":1}')
     const live = yield* kv.live("c", Schema.Struct({ limit: Schema.Int }))
     yield* expectEqual("at first", Option.getOrNull(yield* live.get), { limit: 1 })
@@ -40,7 +46,7 @@ export const distKvLiveLaws: ReadonlyArray<DistKvLaw> = [
     yield* expectEqual("a bad key", yield* tagOf(kv.live("", Schema.String)), "InvalidRequest")
   }),
 
-  scopedLaw("a live map follows a prefix by whole revisions, and ends with its scope", function*(kv) {
+  quietLaw("a live map follows a prefix by whole revisions, and ends with its scope", function*(kv) {
     yield* kv.setMany([["s/a", "1"], ["s/b", "x"], ["t", "3"]])
     const open = kv.liveMap("s/", Schema.FiniteFromString, { format: "text" })
     const live = yield* open

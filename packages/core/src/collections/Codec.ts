@@ -1,0 +1,103 @@
+/** Converts the values of a collection to bytes and back. */
+import { Cause, type Context, Effect, Exit, Result, Schema } from "effect"
+import { InvalidRequest } from "../DistKvError.ts"
+import { type Checked, invalid } from "../requests/Checks.ts"
+import { checkValue } from "../requests/WriteChecks.ts"
+
+/**
+ * Reads values of type `A` and writes values of type `In`. The error is the reason, as text.
+ *
+ * A codec returns an `Exit` if it has the result at once, as `Effect.succeed` and `Effect.fail` do. Only then can
+ * `op.set` use it, and updates share commits.
+ */
+export interface Codec<A, In = A> {
+  readonly encode: (value: In) => Effect.Effect<Uint8Array, string>
+  readonly decode: (bytes: Uint8Array) => Effect.Effect<A, string>
+}
+
+/** How a value is stored: as JSON, as the string that it encodes to, or as the bytes that it encodes to. */
+export type ValueFormat = "json" | "text" | "bytes"
+
+const attempt = <A>(f: () => A, describe: (thrown: unknown) => string): Effect.Effect<A, string> => {
+  const result = Result.try(f)
+  return Result.isSuccess(result) ? Effect.succeed(result.success) : Effect.fail(describe(result.failure))
+}
+
+/** A byte order mark is part of a text. Before JSON, which an editor may have written, it is skipped. */
+const exactUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
+const utf8 = new TextDecoder("utf-8", { fatal: true })
+const notUtf8 = (): string => "the value is not valid UTF-8"
+
+const toBytes = (value: Uint8Array | string): Effect.Effect<Uint8Array, string> => {
+  const bytes = checkValue(value, Infinity)
+  return bytes instanceof InvalidRequest ? Effect.fail(bytes.message) : Effect.succeed(bytes)
+}
+
+const plainCodecs: Readonly<Record<ValueFormat, Codec<unknown>>> = {
+  json: {
+    encode: (value) =>
+      Effect.flatMapEager(
+        attempt((): string | undefined => JSON.stringify(value), String),
+        (text) => text === undefined ? Effect.fail(`JSON has no value of the type ${typeof value}`) : toBytes(text)
+      ),
+    // The parser's own message quotes the value, which may be a secret.
+    decode: (bytes) =>
+      Effect.flatMapEager(
+        attempt(() => utf8.decode(bytes), notUtf8),
+        (text) => attempt((): unknown => JSON.parse(text), () => "the value is not valid JSON")
+      )
+  },
+  text: {
+    encode: (value) => typeof value === "string" ? toBytes(value) : Effect.fail('the format "text" needs a string'),
+    decode: (bytes) => attempt(() => exactUtf8.decode(bytes), notUtf8)
+  },
+  bytes: {
+    encode: (value) =>
+      value instanceof Uint8Array ? Effect.succeed(value) : Effect.fail('the format "bytes" needs a Uint8Array'),
+    decode: Effect.succeed
+  }
+}
+
+/** The codec of a format, without a schema. */
+export const plainCodec = (format: ValueFormat = "json"): Checked<Codec<unknown>> =>
+  Object.hasOwn(plainCodecs, format) ? plainCodecs[format] : invalid('format must be "json", "text" or "bytes"')
+
+/** Turns whatever a codec throws into a reason, so that one value cannot end a watch. */
+export const runCodec = <From, To>(
+  convert: (from: From) => Effect.Effect<To, string>,
+  from: From
+): Effect.Effect<To, string> => {
+  const converted = Effect.flatMapEager(attempt(() => convert(from), String), (effect) => effect)
+  const isSettled = Exit.isExit(converted) && !Exit.hasDies(converted)
+  return isSettled ? converted : Effect.catchDefect(converted, (defect) => Effect.fail(String(defect)))
+}
+
+/** Tries a Schema synchronously. One that waits or needs a service dies there, and is run again as an Effect. */
+const preferSync = <From, To, R>(
+  now: (from: From) => Exit.Exit<To, Schema.SchemaError>,
+  later: (from: From) => Effect.Effect<To, Schema.SchemaError, R>,
+  context: Context.Context<R>
+) =>
+(from: From): Effect.Effect<To, string> => {
+  const exit = now(from)
+  const isFinal = Exit.isSuccess(exit) || !Cause.hasDies(exit.cause)
+  return Effect.mapErrorEager(isFinal ? exit : Effect.provideContext(later(from), context), ({ message }) => message)
+}
+
+/** With JSON, types that JSON lacks, such as `Date`, `Option` and `bigint`, get the JSON form of their Schema. */
+export const schemaCodec = <A, R>(
+  schema: Schema.Codec<A, unknown, R, R>,
+  format: ValueFormat,
+  context: Context.Context<R>
+): Checked<Codec<A>> => {
+  const plain = plainCodec(format)
+  if (plain instanceof InvalidRequest) return plain
+  const stored: Schema.Codec<A, unknown, R, R> = format === "json" ? Schema.toCodecJson(schema) : schema
+  const pure = stored as Schema.Codec<A, unknown>
+  const encode = preferSync(Schema.encodeUnknownExit(pure), Schema.encodeUnknownEffect(stored), context)
+  const decode = preferSync(Schema.decodeUnknownExit(pure), Schema.decodeUnknownEffect(stored), context)
+  return {
+    encode: (value) => Effect.flatMapEager(encode(value), plain.encode),
+    decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), decode)
+  }
+}

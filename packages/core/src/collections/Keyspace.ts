@@ -1,0 +1,62 @@
+/** Translates between the keys and values of a collection and those of the store. */
+import { Effect } from "effect"
+import type { InvalidRequest } from "../DistKvError.ts"
+import type { Entry } from "../domain/Entry.ts"
+import { keysWith } from "../domain/KeyInterval.ts"
+import { invalid } from "../requests/Checks.ts"
+import { type Codec, runCodec } from "./Codec.ts"
+import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
+import { DecodeFailed } from "./DecodeFailed.ts"
+
+export class Keyspace<A, In> {
+  readonly prefix: string
+  private readonly codec: Codec<A, In>
+
+  constructor(prefix: string, codec: Codec<A, In>) {
+    this.prefix = prefix
+    this.codec = codec
+  }
+
+  /** Anything but a string is passed on, so that the store refuses it, and no key ends in "undefined". */
+  toFull<Key extends string | undefined>(key: Key): Key {
+    return typeof key === "string" ? this.prefix + key as Key : key
+  }
+
+  toRelative(key: string): string {
+    return key.slice(this.prefix.length)
+  }
+
+  /** The same options, with a range of the store that lies within the collection. */
+  toFullRange<Options extends CollectionRange & { readonly after?: string | undefined }>(options: Options): Options {
+    const { after, from, prefix, to } = options
+    const range = from === undefined && to === undefined ? { prefix: this.toFull(prefix ?? "") } : {
+      prefix: this.toFull(prefix),
+      from: this.toFull(from ?? ""),
+      to: to === undefined ? keysWith(this.prefix).to ?? undefined : this.toFull(to)
+    }
+    return { ...options, ...range, ...after !== undefined && { after: this.toFull(after) } }
+  }
+
+  /** Returns an `Exit` if the codec does. */
+  encode(key: string, value: In): Effect.Effect<Uint8Array, InvalidRequest> {
+    return Effect.mapErrorEager(
+      runCodec(this.codec.encode, value),
+      (reason) => invalid(`the value for ${JSON.stringify(this.toFull(key))} does not encode: ${reason}`)
+    )
+  }
+
+  /** Returns an `Exit` if the codec does. */
+  decode<Read extends Entry>(entry: Read): Effect.Effect<CollectionEntry<A> & Omit<Read, keyof Entry>, DecodeFailed> {
+    const { prefix } = this
+    const { modRevision: revision } = entry
+    if (!entry.key.startsWith(prefix)) {
+      const reason = `the key does not begin with ${JSON.stringify(prefix)}`
+      return Effect.fail(new DecodeFailed({ prefix: "", key: entry.key, revision, reason }))
+    }
+    const key = this.toRelative(entry.key)
+    return Effect.mapBothEager(runCodec(this.codec.decode, entry.value), {
+      onFailure: (reason) => new DecodeFailed({ prefix, key, revision, reason }),
+      onSuccess: (value) => ({ ...entry, key, value })
+    })
+  }
+}

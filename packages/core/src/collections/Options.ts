@@ -1,0 +1,18 @@
+/** The options of a collection's calls. Those of `DistKv` that return or keep raw bytes are not among them. */
+import { attachNames } from "../requests/AttachChecks.ts"
+import { callNames, writeNames } from "../requests/Checks.ts"
+
+const range = ["prefix", "from", "to"]
+const entries = [...callNames, ...range, "after", "reverse", "consistency", "minRevision", "atRevision", "onInvalid"]
+
+export const optionNames: Readonly<
+  Record<"set" | "update" | "delete" | "entries" | "list" | "watch" | "live", ReadonlyArray<string>>
+> = {
+  set: [...writeNames, ...attachNames, "ifRevision"],
+  update: [...callNames, ...attachNames, "initial"],
+  delete: [...writeNames, "ifRevision"],
+  entries,
+  list: [...entries, "limit", "count"],
+  watch: [...range, "key", "initial", "sinceRevision", "progress"],
+  live: ["staleAfter", "awaitReady"]
+}

@@ -1,0 +1,114 @@
+/** A collection's `list`, `entries` and `watch`. */
+import { Effect, Predicate, Stream } from "effect"
+import type { DistKv, WatchEvent, WatchMessage } from "../DistKv.ts"
+import type { Compacted, InvalidRequest, ReadError } from "../DistKvError.ts"
+import type { Entry } from "../domain/Entry.ts"
+import { checkOptions, refuse } from "../recipes/Arguments.ts"
+import type {
+  CollectionEntriesOptions,
+  CollectionEntry,
+  CollectionEvent,
+  CollectionListOptions,
+  CollectionMessage,
+  CollectionPage,
+  CollectionWatchOptions
+} from "./CollectionCalls.ts"
+import type { DecodeFailed } from "./DecodeFailed.ts"
+import type { Keyspace } from "./Keyspace.ts"
+import { optionNames } from "./Options.ts"
+
+type Store = DistKv["Service"]
+type OnInvalid = CollectionEntriesOptions["onInvalid"]
+
+const checkRangeOptions = (
+  options: CollectionEntriesOptions,
+  names: ReadonlyArray<string>
+): Effect.Effect<void, InvalidRequest> =>
+  Effect.flatMap(
+    checkOptions(options, names),
+    () =>
+      options.onInvalid === undefined || Predicate.isFunction(options.onInvalid)
+        ? Effect.void
+        : refuse("onInvalid must be a function")
+  )
+
+/** Returns no entry if the value was reported to `onInvalid`. */
+const decodeOrReport =
+  <A, In>(keys: Keyspace<A, In>, onInvalid: OnInvalid) =>
+  (entry: Entry): Effect.Effect<ReadonlyArray<CollectionEntry<A>>, DecodeFailed> =>
+    Effect.catchEager(Effect.mapEager(keys.decode(entry), (decoded) => [decoded]), (error) => {
+      if (onInvalid === undefined) return Effect.fail(error)
+      const report = onInvalid(error)
+      return Effect.isEffect(report) ? Effect.as(report, []) : Effect.succeed([])
+    })
+
+const decodeAll = <A, In>(
+  keys: Keyspace<A, In>,
+  entries: ReadonlyArray<Entry>,
+  onInvalid: OnInvalid
+): Effect.Effect<ReadonlyArray<CollectionEntry<A>>, DecodeFailed> =>
+  Effect.map(Effect.forEach(entries, decodeOrReport(keys, onInvalid)), (decoded) => decoded.flat())
+
+export const list = Effect.fnUntraced(function*<A, In>(
+  kv: Store,
+  keys: Keyspace<A, In>,
+  options: CollectionListOptions = {}
+): Effect.fn.Return<CollectionPage<A>, ReadError | Compacted | DecodeFailed> {
+  yield* checkRangeOptions(options, optionNames.list)
+  const { onInvalid, ...range } = options
+  const page = yield* kv.list(keys.toFullRange(range))
+  const last = page.more ? page.entries.at(-1) : undefined
+  const entries = yield* decodeAll(keys, page.entries, onInvalid)
+  return { ...page, entries, ...last !== undefined && { next: keys.toRelative(last.key) } }
+})
+
+export const entries = <A, In>(
+  kv: Store,
+  keys: Keyspace<A, In>,
+  options: CollectionEntriesOptions = {}
+): Stream.Stream<CollectionEntry<A>, ReadError | Compacted | DecodeFailed> =>
+  Stream.unwrap(Effect.map(checkRangeOptions(options, optionNames.entries), () => {
+    const { onInvalid, ...range } = options
+    // One by one, so that the entries before a bad value are delivered wherever a page ends.
+    return Stream.flattenIterable(
+      Stream.mapEffect(kv.entries(keys.toFullRange(range)), decodeOrReport(keys, onInvalid))
+    )
+  }))
+
+const warn = ({ message }: DecodeFailed): Effect.Effect<void> => Effect.logWarning(message)
+
+const decodeEvent = <A, In>(keys: Keyspace<A, In>, event: WatchEvent): Effect.Effect<CollectionEvent<A>> =>
+  event._tag !== "Put"
+    ? Effect.succeed({ _tag: event._tag, key: keys.toRelative(event.key) })
+    : Effect.matchEffect(keys.decode(event.entry), {
+      onSuccess: (entry) => Effect.succeed({ _tag: "Put", key: entry.key, entry } as const),
+      onFailure: (error) => Effect.as(warn(error), { _tag: "Invalid", key: error.key, error } as const)
+    })
+
+const decodeMessage = <A, In>(keys: Keyspace<A, In>, message: WatchMessage): Effect.Effect<CollectionMessage<A>> => {
+  if (message._tag !== "Present" && message._tag !== "Changes") return Effect.succeed(message)
+  if (message._tag === "Changes") {
+    const decoded = Effect.forEach(message.events, (event) => decodeEvent(keys, event))
+    return Effect.map(decoded, (events) => ({ ...message, events }))
+  }
+  const decoded = Effect.forEach(message.entries, (entry) => decodeEvent(keys, { _tag: "Put", entry }))
+  return Effect.map(decoded, (events) => ({
+    ...message,
+    entries: events.flatMap((event) => event._tag === "Put" ? [event.entry] : []),
+    invalid: events.flatMap((event) => event._tag === "Invalid" ? [event.error] : [])
+  }))
+}
+
+export const watch = <A, In>(
+  kv: Store,
+  keys: Keyspace<A, In>,
+  options: CollectionWatchOptions = {}
+): Stream.Stream<CollectionMessage<A>, ReadError | Compacted> =>
+  Stream.unwrap(Effect.map(checkOptions(options, optionNames.watch), () => {
+    const { from, key, prefix, to, ...rest } = options
+    // The store refuses a key together with a range.
+    const range = key === undefined
+      ? keys.toFullRange({ from, prefix, to })
+      : { key: keys.toFull(key), from, prefix, to }
+    return Stream.mapEffect(kv.watch(range, rest), (message) => decodeMessage(keys, message))
+  }))

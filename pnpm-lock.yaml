@@ -190,6 +190,9 @@ importers:
       '@distkv/effect':
         specifier: workspace:*
         version: link:../effect
+      '@distkv/promises':
+        specifier: workspace:*
+        version: link:../promises
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
@@ -236,6 +239,31 @@ importers:
       vitest:
         specifier: 5.1.1
         version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/promises:
+    dependencies:
+      '@distkv/client':
+        specifier: workspace:*
+        version: link:../client
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../core
+      '@distkv/server':
+        specifier: workspace:*
+        version: link:../server
+      '@distkv/transport-ssh':
+        specifier: workspace:*
+        version: link:../transport-ssh
+    devDependencies:
+      effect:
+        specifier: 4.2.1
+        version: 4.2.1
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/server:
     dependencies:

@@ -73,7 +73,7 @@ export {
   type WriteError
 } from "./DistKvError.ts"
 export type { GrantOptions, Lease, LeaseListOptions, LeaseState } from "./DistKvLeases.ts"
-export type { ElectedLeader } from "./DistKvRecipes.ts"
+export type { ElectedLeader, Leadership, Live, LiveMap, LiveValue, LiveValueState, Lock } from "./DistKvRecipes.ts"
 export type { MemberStatus, NodeMetrics, Status } from "./DistKvStatus.ts"
 export type { ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 export { maxTxnOperations } from "./domain/Command.ts"

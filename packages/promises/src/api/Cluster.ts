@@ -1,0 +1,177 @@
+/** The members of a cluster, and the reports of a node. `docs/MONITORING.md` explains the reports. */
+import type { Abortable, CallOptions } from "./Keys.ts"
+
+/** A member of a cluster. */
+export interface Member {
+  readonly id: string
+  /** The id of its data directory; null until the first contact. */
+  readonly incarnation: string | null
+  readonly publicKey: string
+  /** The `host:port` at which other nodes reach it. */
+  readonly address: string
+  /** The URL of its HTTP interface. */
+  readonly http: string | null
+  /** A `joining` member is a learner that becomes a voter by itself, if the cluster lacks one. */
+  readonly standing: "voter" | "learner" | "joining"
+}
+
+/** The progress of a snapshot that a member is receiving. */
+export interface SnapshotProgress {
+  readonly receivedBytes: number
+  readonly sizeBytes: number | null
+}
+
+/** A member as this node sees it. Fields that only the leader knows are null on other nodes. */
+export interface MemberStatus extends Member {
+  /** True if it is in contact with the leader and keeps up with the log. */
+  readonly healthy: boolean | null
+  readonly connected?: boolean | undefined
+  readonly lastContactMs: number | null
+  /** The highest log index known to be durable on it. */
+  readonly match: number | null
+  /** The number of log entries that it lacks. */
+  readonly lag: number | null
+  readonly version: string | null
+  /** Members whose key it does not accept, or that it cannot reach. */
+  readonly missingKeys: ReadonlyArray<string> | null
+  /** True if its directory is an older copy that lacks acknowledged entries. */
+  readonly rolledBack: boolean | null
+  readonly snapshot?: SnapshotProgress | null | undefined
+}
+
+/** The state of a node and its cluster, as the node sees them. Available without a quorum. */
+export interface Status {
+  readonly clusterId: string | null
+  readonly nodeId: string
+  readonly publicKey: string
+  readonly address: string
+  readonly role: "leader" | "follower" | "candidate" | "learner"
+  readonly term: number
+  readonly leader: string | null
+  readonly commit: number
+  readonly applied: number
+  readonly revision: number
+  /** How many more voters may fail before the cluster loses its quorum; null if unknown. */
+  readonly failureTolerance: number | null
+  readonly members: ReadonlyArray<MemberStatus>
+  /** The node is ready when all of these are true. */
+  readonly ready: {
+    readonly leader: boolean
+    readonly applied: boolean
+    readonly storage: boolean
+    readonly open: boolean
+    readonly member: boolean
+    readonly voters?: boolean
+  }
+  /** Why the cluster permanently refuses this node; null if it does not. */
+  readonly refused: "removed" | "rolledBack" | null
+  readonly snapshot?: SnapshotProgress | null | undefined
+  /** Absent unless the node has `peers` or a secret. */
+  readonly replica?: ReplicaStatus | undefined
+}
+
+/** The state of a replica, and the changes that its cluster has made by itself. */
+export interface ReplicaStatus {
+  readonly expect: number | null
+  /** The thing that the replica or its cluster lacks, and the remedy. */
+  readonly waiting: string | null
+  readonly missing: ReadonlyArray<{ readonly address: string; readonly reason: string }>
+  readonly otherClusters: ReadonlyArray<{ readonly clusterId: string; readonly address: string }>
+  readonly changes: ReadonlyArray<{
+    readonly at: number
+    readonly member: string
+    readonly action: "promoted" | "demoted" | "forgotten"
+    readonly reason: string
+  }>
+  readonly changeCount: number
+}
+
+/** The counters and gauges of a node. They are those of `NodeMetrics` in `distkv`, which describes them. */
+export interface NodeMetrics {
+  readonly electionsStarted: number
+  readonly leaderChanges: number
+  readonly preVotesRejected: number
+  readonly leaderPauses: number
+  readonly disagreements: number
+  readonly proposalsPending: number
+  readonly proposals: number
+  readonly proposalsFailed: number
+  readonly readsPending: number
+  readonly reads: number
+  readonly readRounds: number
+  readonly forwarded: number
+  readonly retried: number
+  readonly sessions: number
+  readonly overloaded: number
+  readonly peerMessagesDropped: number
+  readonly peerWritesRefused: number
+  readonly logCommits: number
+  readonly logCommitSeconds: number
+  readonly logBytes: number
+  readonly logEntries: number
+  readonly checkpoints: number
+  readonly checkpointSeconds: number
+  readonly overlayBytes: number
+  readonly snapshotsBuilt: number
+  readonly snapshotBuildSeconds: number
+  readonly snapshotSentBytes: number
+  readonly snapshotReceivedBytes: number
+  readonly snapshotsInstalled: number
+  readonly snapshotInstallSeconds: number
+  readonly snapshotsFailed: number
+  readonly snapshotLastIndex: number
+  readonly snapshotBuilding: boolean
+  readonly snapshotReceiving: boolean
+  readonly keys: number
+  readonly diskAvailableBytes?: number | null | undefined
+  readonly store?: {
+    readonly watches: number
+    readonly leases: number
+    readonly leasesExpired: number
+    readonly ttlKeys: number
+    readonly ttlKeysExpired: number
+    readonly txnsSucceeded: number
+    readonly txnsFailed: number
+    readonly compactRevision: number
+    readonly historyBytes: number
+  } | undefined
+  readonly peers: ReadonlyArray<{
+    readonly id: string
+    readonly connected: boolean
+    readonly sentBytes: number
+    readonly receivedBytes: number
+    readonly droppedMessages: number
+  }>
+}
+
+/** The options of `join`. */
+export interface JoinOptions extends CallOptions {
+  /** Remain a learner, which receives all entries but does not vote. */
+  readonly learner?: boolean | undefined
+}
+
+/** A node to add to the cluster. */
+export interface AddMember extends Pick<Member, "id" | "address" | "publicKey"> {
+  readonly learner?: boolean | undefined
+}
+
+/** The options of a change of the membership. */
+export interface ChangeOptions extends CallOptions {
+  /** Make the change even if it leaves no live quorum, or if the learner is not ready. */
+  readonly force?: boolean | undefined
+}
+
+/** The calls for members. Replicas need none of the changes: their cluster makes them by itself. */
+export interface Members {
+  readonly list: (options?: Abortable) => Promise<ReadonlyArray<MemberStatus>>
+  /** Adds a node. It catches up as a learner and is then made a voter, unless `learner` is set. */
+  readonly add: (member: AddMember, options?: CallOptions) => Promise<Member>
+  /** Removes a member permanently: its id and key cannot be used again. */
+  readonly remove: (id: string, options?: ChangeOptions) => Promise<void>
+  /** Makes a learner a voter, once it has caught up. */
+  readonly promote: (id: string, options?: ChangeOptions) => Promise<Member>
+  /** Makes a voter a learner. */
+  readonly demote: (id: string, options?: ChangeOptions) => Promise<Member>
+  /** Sets the address of a member that other nodes cannot reach. */
+  readonly updateAddress: (id: string, address: string, options?: CallOptions) => Promise<Member>
+}

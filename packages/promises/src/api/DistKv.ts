@@ -1,0 +1,147 @@
+/** The store with Promises. No file of this folder may use a type of Effect in what it exports. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { JoinOptions, Member, Members, NodeMetrics, Status } from "./Cluster.ts"
+import type * as Keys from "./Keys.ts"
+import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
+import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
+import type * as Locks from "./Locks.ts"
+import type { StandardSchema } from "./StandardSchema.ts"
+import type { Guards, Ops, Txn, TxnResult } from "./Txn.ts"
+import type { WatchMessage, WatchOptions, WatchRange } from "./Watch.ts"
+
+/** The options of `awaitReady`. */
+export interface ReadyOptions extends Keys.Abortable {
+  /** Fail with `NoLeader` after this time. Default: no limit. */
+  readonly timeout?: Keys.Duration | undefined
+}
+
+/** The options of `close`. */
+export interface CloseOptions {
+  /**
+   * How long to wait for bodies and calls in progress. The lock of a body that runs on after that is not released, but
+   * ends with its ttl. Default: 5 s.
+   */
+  readonly timeout?: Keys.Duration | undefined
+}
+
+/**
+ * A strongly consistent key-value store, as `open` and `connect` return it. Calls reject with a `DistKvError`. An
+ * `AsyncIterable` starts when a loop reads it, and stops when the loop is left.
+ */
+export interface DistKv extends AsyncDisposable {
+  /** The entry, or null if the key does not exist. */
+  readonly get: (key: string, options?: Keys.ReadOptions) => Promise<Keys.ReadEntry | null>
+  /** Reads up to 128 keys at one revision. */
+  readonly getMany: (keys: ReadonlyArray<string>, options?: Keys.ReadOptions) => Promise<Keys.ManyResult>
+  /** Sets a key. When it resolves, a majority of the cluster has the value on disk. */
+  readonly set: (key: string, value: Keys.Value, options?: Keys.SetOptions) => Promise<Keys.SetResult>
+  /** Sets up to 128 different keys atomically. */
+  readonly setMany: (
+    entries: ReadonlyArray<readonly [key: string, value: Keys.Value]>,
+    options?: Keys.WriteOptions
+  ) => Promise<{ readonly revision: number }>
+  /** Deletes a key. It is no error if the key does not exist. */
+  readonly delete: (key: string, options?: Keys.DeleteOptions) => Promise<Keys.DeleteResult>
+  /** Deletes up to 10,000 entries atomically. */
+  readonly deleteRange: (options: Keys.DeleteRangeOptions) => Promise<Keys.DeleteRangeResult>
+  /**
+   * Changes an entry depending on what it is, atomically. `f` returns `[result, change]`. It must be synchronous and
+   * pure, because it is called again if another process changes the entry meanwhile.
+   */
+  readonly modify: <A>(
+    key: string,
+    f: (entry: Keys.Entry | null) => readonly [result: A, change: Keys.EntryChange],
+    options?: Keys.CallOptions
+  ) => Promise<Keys.ModifyResult<A>>
+  /** One page of a range, in key order. */
+  readonly list: (options?: Keys.ListOptions) => Promise<Keys.ListResult>
+  /** All entries of a range of any size, at one revision. */
+  readonly entries: (options?: Keys.EntriesOptions) => AsyncIterable<Keys.Entry>
+  /**
+   * The changes of a range, in order, without gaps or duplicates, also if the leader changes. It ends with `close`, and
+   * fails with `Compacted` if a change that it has not delivered yet is no longer kept.
+   */
+  readonly watch: (range: WatchRange, options?: WatchOptions) => AsyncIterable<WatchMessage>
+  /** Executes one of two branches atomically: `then` if all guards hold, otherwise `else`. See `Guard` and `Op`. */
+  readonly txn: <
+    const If extends Guards = readonly [],
+    const Then extends Ops = readonly [],
+    const Else extends Ops = readonly []
+  >(txn: Txn<If, Then, Else>, options?: Keys.WriteOptions) => Promise<TxnResult<If, Then, Else>>
+  /** Opens a session for writes with an `idempotencyKey`. */
+  readonly openSession: (options?: Keys.CallOptions) => Promise<{ readonly session: string }>
+  /** The outcome of a write in a session. If it has not been executed, this call makes sure that it never will be. */
+  readonly outcome: (
+    session: string,
+    sequence: number | string,
+    options?: Keys.CallOptions
+  ) => Promise<Keys.WriteOutcome>
+  /** Drops the history up to `revision`, to free space. */
+  readonly compact: (revision: number, options?: Keys.CallOptions) => Promise<{ readonly compactRevision: number }>
+  readonly leases: Leases
+  /** Grants a lease, and keeps it alive until it is released. `signal` ends only the wait for it. */
+  readonly lease: (lease: GrantOptions, options?: Keys.CallOptions) => Promise<HeldLease>
+  /** Waits for the lock, first come, first served. `signal` ends only the wait. */
+  readonly lock: (name: string, options?: Locks.LockOptions) => Promise<Locks.Lock>
+  /** Takes the lock only if that needs no waiting; null otherwise. */
+  readonly tryLock: (name: string, options?: Locks.TryLockOptions) => Promise<Locks.Lock | null>
+  /**
+   * Runs `body` with the lock, and releases the lock once the body has settled. If the lock is about to be lost, the
+   * body's `signal` is aborted, and the call then rejects with `LockLost`. The caller's `signal` and `close` abort it
+   * too. A body that does not stop may outlast its lock: only a check of the token or the guard stops its writes.
+   */
+  readonly withLock: <A>(
+    name: string,
+    body: (lock: Locks.LockContext) => A | PromiseLike<A>,
+    options?: Locks.LockOptions
+  ) => Promise<A>
+  /** The election of this name. */
+  readonly election: (name: string, options?: Locks.HoldOptions) => Locks.Election
+  /**
+   * Runs `body` on one process at a time. If the leadership is lost, it aborts the body's `signal`, waits for the body,
+   * campaigns again, and runs the body again once elected. It outlasts outages of the cluster. It ends when the body
+   * ends by itself, or with undefined after `close`.
+   */
+  readonly whileLeader: <A>(
+    name: string,
+    body: (leadership: Locks.LeaderContext) => A | PromiseLike<A>,
+    options?: Locks.WhileLeaderOptions
+  ) => Promise<A | undefined>
+  /** A copy of a key in this process, checked by the schema, which a watch keeps current. */
+  readonly live: <A = unknown>(
+    key: string,
+    schema?: StandardSchema<unknown, A>,
+    options?: LiveOptions
+  ) => Promise<LiveValue<A>>
+  /** The same for all keys with a prefix, by their full keys. The changes of one revision appear together. */
+  readonly liveMap: <A = unknown>(
+    prefix: string,
+    schema?: StandardSchema<unknown, A>,
+    options?: LiveOptions
+  ) => Promise<LiveMap<A>>
+  /** The state of the node and its cluster. */
+  readonly status: (options?: Keys.Abortable) => Promise<Status>
+  /** The counters and gauges of the node. */
+  readonly metrics: (options?: Keys.Abortable) => Promise<NodeMetrics>
+  /** Waits until the node can serve. Fails if it has stopped, or if its cluster refuses it. */
+  readonly awaitReady: (options?: ReadyOptions) => Promise<void>
+  /** Adds this node, which must not belong to a cluster yet, to the cluster of the node at `address`. */
+  readonly join: (address: string, options?: JoinOptions) => Promise<Member>
+  readonly members: Members
+  /** Transfers leadership to `to`, or to the most up-to-date voter. */
+  readonly transferLeadership: (
+    to?: string,
+    options?: Keys.CallOptions
+  ) => Promise<{ readonly leader: string; readonly term: number }>
+  /** A consistent copy of the store, for a backup. */
+  readonly snapshot: (options?: Keys.CallOptions) => AsyncIterable<Uint8Array>
+  /** Resolves when the store was closed. Rejects with `StorageFailed` if the node has stopped because of its disk. */
+  readonly stopped: (options?: Keys.Abortable) => Promise<void>
+  /** The URL of the HTTP interface and the dashboard; null unless `open` had the option `http`. */
+  readonly url: string | null
+  /**
+   * Ends watches, aborts bodies and waits for them, releases locks and leases, and stops the node or the client.
+   * Nothing of distkv then keeps the process alive, and calls fail with `Shutdown`.
+   */
+  readonly close: (options?: CloseOptions) => Promise<void>
+}

@@ -1,0 +1,56 @@
+/** The error of all calls. `docs/GUARANTEES.md` says what to do after each code. */
+import type { Entry } from "./Keys.ts"
+
+/** The codes of errors, each with its own fields. */
+export type ErrorFields =
+  | {
+    readonly code:
+      | "Aborted"
+      | "DeadlineExceeded"
+      | "Forbidden"
+      | "LockLost"
+      | "LockTimeout"
+      | "NoLeader"
+      | "NotFound"
+      | "Shutdown"
+      | "StorageFull"
+      | "Unauthorized"
+  }
+  | { readonly code: "AlreadyOpened"; readonly directory: string }
+  | { readonly code: "Compacted"; readonly compactRevision: number }
+  | { readonly code: "CompareFailed"; readonly current: Entry | null; readonly revision: number }
+  | {
+    readonly code: "InvalidRequest"
+    readonly tooLarge?: boolean
+    readonly reused?: boolean
+    readonly option?: string
+  }
+  | { readonly code: "KeyNotFound"; readonly key: string; readonly revision: number }
+  | { readonly code: "LeaseExists" | "LeaseNotFound"; readonly lease: number }
+  | { readonly code: "MembershipRejected"; readonly reason: string; readonly final: boolean }
+  | { readonly code: "OutcomeUnknown"; readonly session?: string; readonly sequence?: string }
+  | { readonly code: "Overloaded"; readonly retryAfterMs: number }
+  | { readonly code: "SessionExpired"; readonly session: string; readonly sequence: string }
+  | { readonly code: "StorageFailed"; readonly replaceNode?: boolean }
+
+/** `"no"`: the call had no effect and never will. `"unknown"`: it may have had one. Null: it changes nothing anyway. */
+export type Applied = "no" | "unknown" | null
+
+/** An `Error` with a `code`, which decides its other fields, and with `applied`. */
+export type DistKvError = Error & { readonly applied: Applied } & ErrorFields
+
+/** The class of these errors, for `instanceof`. The code `Aborted` has the name `AbortError`, as elsewhere in Node. */
+export const DistKvError = class DistKvError extends Error {
+  constructor(message: string, fields: ErrorFields, options?: ErrorOptions) {
+    super(message, options)
+    Object.assign(this, fields)
+  }
+
+  override get name(): string {
+    return "code" in this && this.code === "Aborted" ? "AbortError" : "DistKvError"
+  }
+} as unknown as new(
+  message: string,
+  fields: ErrorFields & { readonly applied: Applied },
+  options?: { readonly cause?: unknown }
+) => DistKvError

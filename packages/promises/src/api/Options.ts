@@ -1,0 +1,183 @@
+/** The options of `open` and `connect`. `docs/SETTINGS.md` has the details of a node's settings. */
+import type { Duration } from "./Keys.ts"
+
+/** The severity of a log entry. */
+export type LogLevel = "debug" | "info" | "warn" | "error"
+
+/** One line of the log. */
+export interface LogEntry {
+  readonly level: LogLevel
+  readonly message: string
+  /** Further facts, such as `node`. */
+  readonly fields: Readonly<Record<string, unknown>>
+}
+
+/** The options that `open` and `connect` share. */
+export interface StartOptions {
+  /** Ends the start with the error `Aborted`. It has no effect after that. */
+  readonly signal?: AbortSignal | undefined
+  /** Resolve only when the store can serve. Default: true for `open`, false for `connect`. */
+  readonly awaitReady?: boolean | undefined
+  /** The limit of that wait, after which the start fails with `NoLeader` and the reason. Default: no limit. */
+  readonly timeout?: Duration | undefined
+  /** Receives the log. Default: each message is a line on standard error. */
+  readonly log?: ((entry: LogEntry) => void) | undefined
+  /** The least severity that is logged. Default: `warn`; with `log`, `info`. */
+  readonly logLevel?: LogLevel | "none" | undefined
+}
+
+/** The options of `connect`. */
+export interface ConnectOptions extends StartOptions {
+  /** URLs of nodes, like `http://127.0.0.1:11000`, `https://kv:11000` or `ssh://kv:12000`. */
+  readonly endpoints: ReadonlyArray<string>
+  /** The access token. */
+  readonly token?: string | undefined
+  /** The certificates to trust for `https://` endpoints, in PEM. Default: the authorities that Node trusts. */
+  readonly ca?: string | Uint8Array | undefined
+  /** The path of a file with such certificates. */
+  readonly caFile?: string | undefined
+  /** The keys for `ssh://` endpoints. Default: those in `~/.ssh` and of the SSH agent. */
+  readonly ssh?: SshOptions | undefined
+}
+
+/** The keys of a client that connects over SSH. */
+export interface SshOptions {
+  /** The path of the private key. */
+  readonly keyFile?: string | undefined
+  /** The socket of the SSH agent. Default: `SSH_AUTH_SOCK`. */
+  readonly agent?: string | undefined
+  /** The fingerprints of the nodes' keys, as `distkv keys show` prints them. They replace `knownHostsFile`. */
+  readonly hostKeys?: ReadonlyArray<string> | undefined
+  /** Default: `~/.ssh/known_hosts`. */
+  readonly knownHostsFile?: string | undefined
+}
+
+/** A cluster of one node that keeps all data in memory and opens no port, for tests and first steps. */
+export interface MemoryOptions extends StartOptions {
+  readonly memory: true
+}
+
+/** An address to listen on. */
+export interface Listen {
+  /** Default: `127.0.0.1`. */
+  readonly host?: string | undefined
+  /** 0 chooses a free port. */
+  readonly port: number
+}
+
+/** The options of a node's HTTP interface. All others need `http`. */
+export interface HttpOptions {
+  /** Serve clients, the command line and the dashboard at this address; with true, at 127.0.0.1:11000. Default: no. */
+  readonly http?: boolean | Listen | undefined
+  /** The paths of PEM files, to serve HTTPS. An address other than loopback needs this or `insecureHttp`. */
+  readonly tls?: { readonly certFile: string; readonly keyFile: string } | undefined
+  /** Serve other machines without TLS, because a proxy terminates it. Callers still need credentials. */
+  readonly insecureHttp?: boolean | undefined
+  /** The URL at which clients reach this node, if it differs from `http`. */
+  readonly advertiseHttp?: string | undefined
+  /** A file with the operator's token, so that all replicas have the same. Default: a new token at each start. */
+  readonly operatorTokenFile?: string | undefined
+  /** On a loopback address, serve requests without a token as `admin` even if the cluster has tokens. */
+  readonly trustLoopback?: boolean | undefined
+  /** The most requests per second of each token or SSH key. Default: no limit. */
+  readonly rateLimit?: number | undefined
+  /** Time-outs, sizes and numbers of connections. */
+  readonly httpLimits?:
+    | Tuning<
+      "headersTimeout" | "requestTimeout" | "idleTimeout" | "writeTimeout",
+      "maxHeaderBytes" | "maxConnections" | "maxConnectionsPerClient" | "bodyMemory" | "replyMemory"
+    >
+    | undefined
+}
+
+/** Optional settings by their names: durations, and counts or sizes in bytes. */
+export type Tuning<Times extends string, Numbers extends string> =
+  & { readonly [Name in Times]?: Duration | undefined }
+  & { readonly [Name in Numbers]?: number | undefined }
+
+/** A node in this process. Without `peers` or `join`, it is a cluster of one. */
+export interface NodeOptions extends StartOptions, HttpOptions {
+  /** The directory of the node's keys, log and state. It is created at the first start. */
+  readonly dataDir: string
+  /**
+   * The `host:port` of identical replicas, which found a cluster or join theirs, and keep it whole. A name stands for
+   * all its addresses. Needs `secret` or `secretFile`.
+   */
+  readonly peers?: ReadonlyArray<string> | undefined
+  /** The number of voters that replicas keep. Default with `peers`: 3. */
+  readonly expect?: number | undefined
+  /** The secret of all replicas, as `npx distkv secret` prints it. To change it, give up to four for a while. */
+  readonly secret?: string | ReadonlyArray<string> | undefined
+  /** A file with the secrets, one in each line. */
+  readonly secretFile?: string | undefined
+  /** The `host:port` of members of an existing cluster, to join it. The node then never founds a cluster. */
+  readonly join?: ReadonlyArray<string> | undefined
+  /** With false, a new node without `peers` or `join` founds no cluster. Set `awaitReady: false` to call `join`. */
+  readonly bootstrap?: boolean | undefined
+  /**
+   * The address to listen on for other nodes. Default: a free port on loopback. With `peers` or `join` it is port
+   * 12000, and on all interfaces if there is a secret and they are on other machines.
+   */
+  readonly raft?: Listen | undefined
+  /** The `host:port` at which other nodes reach this one, if it differs from `raft`. */
+  readonly advertise?: string | undefined
+  /** The node's id, set at its first start. Default: a random id. */
+  readonly nodeId?: string | undefined
+  /** Run the node in a worker thread, so that a blocked event loop causes no election. Default: false. */
+  readonly thread?: boolean | undefined
+  /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */
+  readonly electionTimeout?: Duration | undefined
+  /** How often the leader sends heartbeats. Default: 100 ms. */
+  readonly heartbeat?: Duration | undefined
+  /** Enables `lease` reads: how much faster one member's clock may run than another's, as a fraction. */
+  readonly clockDrift?: number | undefined
+  /** A voter that has been silent for this long changes places with a learner. Default: 10 election timeouts. */
+  readonly replaceAfter?: Duration | undefined
+  /** A learner that has been silent for this long is dropped. Default: 10 minutes. */
+  readonly forgetAfter?: Duration | undefined
+  /** Without a secret: accept only the keys in `authorized.keys` (`file`, the default), or also those of members. */
+  readonly trust?: "file" | "members" | undefined
+  /** Accept only deletes when less disk space than this is free, in bytes. Default: 256 MiB. */
+  readonly diskReserveBytes?: number | undefined
+  /** The path of the mark file, which detects outdated data. Default: `mark` in the data directory. */
+  readonly markFile?: string | undefined
+  /** Other settings of the node, such as limits. */
+  readonly settings?: NodeSettings | undefined
+  /** Other settings of the connections between nodes. */
+  readonly transport?:
+    | Tuning<
+      "loginGrace" | "penalty" | "rekeyAfter" | "keyPollInterval",
+      | "maxClients"
+      | "sendBufferBytes"
+      | "maxUnauthenticated"
+      | "maxUnauthenticatedPerSource"
+      | "maxAuthTries"
+      | "handshakesPerSecond"
+      | "rekeyBytes"
+    >
+    | undefined
+  /** Other settings of the stores. */
+  readonly storage?: { readonly log?: "segments" | "lmdb" | undefined; readonly segmentBytes?: number } | undefined
+}
+
+/** Settings that few nodes need. */
+export interface NodeSettings extends Tuning<"checkpointInterval" | "commitTimeout", "checkpointBytes"> {
+  /** Limits on the work that the node accepts, and on its history and log. */
+  readonly limits?: {
+    readonly pendingWrites?: number
+    readonly pendingBytes?: number
+    readonly pendingReads?: number
+    readonly uncommittedBytes?: number
+    readonly inflightBytes?: number
+    readonly logWindowBytes?: number
+    readonly historyRevisions?: number
+    readonly historyBytes?: number
+    readonly logEntries?: number
+    readonly logBytes?: number
+    readonly snapshotBytesPerSecond?: number
+    readonly valueBytes?: number
+  } | undefined
+}
+
+/** The options of `open`. */
+export type OpenOptions = NodeOptions | MemoryOptions

@@ -1,0 +1,17 @@
+/** The service that the twins call. */
+import type { DistKv } from "@distkv/core/internal/contract"
+import { Effect, Stream } from "effect"
+import { type Failure, invalid } from "../running/Failures.ts"
+
+export type Service = DistKv["Service"]
+
+/** For a call that has no options in the service, and so only `signal` here. */
+export const withoutOptions =
+  <A, R>(effect: Effect.Effect<A, Failure, R>) => (rest: object | undefined): Effect.Effect<A, Failure, R> => {
+    const [name] = Object.keys(rest ?? {})
+    return name === undefined ? effect : Effect.fail(invalid(`unknown option ${JSON.stringify(name)}`))
+  }
+
+export const streamWithoutOptions =
+  <A>(stream: Stream.Stream<A, Failure>) => (rest: object | undefined): Stream.Stream<A, Failure> =>
+    Stream.unwrap(withoutOptions(Effect.succeed(stream))(rest))

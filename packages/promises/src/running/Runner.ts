@@ -1,0 +1,117 @@
+/** Runs the Effects of one store, and knows all that are in progress, so that `close` can end them. */
+import { Cause, type Context, Deferred, Effect, Exit, type Fiber, type Scope } from "effect"
+import type { Abortable } from "../api/Keys.ts"
+import { abortedBy, closedBefore, closedMeanwhile, type Failure, unwrap } from "./Failures.ts"
+import { hasSignal, type Rest, splitSignal } from "./Signals.ts"
+import { awaitExit, type Fork, Task } from "./Task.ts"
+
+/** A write may take effect although it was aborted. */
+export type Kind = "read" | "write"
+
+/** Makes the service's call from the options without `signal`. */
+export type Make<Options, A, R = never> = (options: Rest<Options>) => Effect.Effect<A, Failure, R>
+
+export class Runner {
+  readonly fork: Fork
+  /** Completed when `close` has given up waiting for bodies, and the service is closed. */
+  readonly abandoned: Deferred.Deferred<void> = Deferred.makeUnsafe()
+  private readonly tasks = new Set<Task>()
+  private calls = 0
+  private onIdle: (() => void) | null = null
+  private takesTasks = true
+  private takesCalls = true
+
+  constructor(context: Context.Context<never>) {
+    this.fork = Effect.runForkWith(context)
+  }
+
+  /** Runs a call that has a deadline. */
+  run<Options extends Abortable, A>(
+    kind: Kind,
+    options: Options | undefined,
+    make: Make<Options, A>
+  ): Promise<Exit.Exit<A, Failure>> {
+    if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
+    return hasSignal(options)
+      ? this.runAbortably(kind, options, make, (fiber) => this.count(fiber))
+      : this.count(this.fork(make(options)))
+  }
+
+  /** The same, but returns the value or throws. */
+  async call<Options extends Abortable, A>(
+    kind: Kind,
+    options: Options | undefined,
+    make: Make<Options, A>
+  ): Promise<A> {
+    return unwrap(await this.run(kind, options, make))
+  }
+
+  /** Runs a call that `close` neither ends nor waits for. */
+  async observe<Options extends Abortable, A>(options: Options | undefined, make: Make<Options, A>): Promise<A> {
+    return unwrap(await this.runAbortably("read", options, make, awaitExit))
+  }
+
+  /** A task that `signal` and `close` stop. Its owner must stop it otherwise. */
+  begin(signal: AbortSignal | undefined): Task {
+    const task = new Task(this.fork, signal)
+    if (!this.takesTasks) void task.stop(closedBefore)
+    this.tasks.add(task)
+    void task.ended.then(() => this.tasks.delete(task))
+    return task
+  }
+
+  /** Runs a call whose resources stay until its task is stopped. */
+  async acquire<Options extends Abortable, A>(
+    options: Options | undefined,
+    make: Make<Options, A, Scope.Scope>
+  ): Promise<readonly [A, Task]> {
+    const [signal, rest] = splitSignal(options)
+    const task = this.begin(signal)
+    return [unwrap(await task.acquire(Effect.suspend(() => make(rest)))), task]
+  }
+
+  /** Bodies end first, since they may still make calls and use what is held. `service` is the task of the store. */
+  async close(service: Task, timeoutMs: number): Promise<Exit.Exit<void>> {
+    this.takesTasks = false
+    const timer = this.fork(Effect.sleep(timeoutMs))
+    const late = awaitExit(timer)
+    const stopAll = (isHeld: boolean) =>
+      Promise.all([...this.tasks].filter((task) => task.isHeld === isHeld).map((task) => task.stop(closedMeanwhile)))
+    await Promise.race([late, stopAll(false)])
+    this.takesCalls = false
+    if (this.calls > 0) await Promise.race([late, new Promise<void>((resolve) => void (this.onIdle = resolve))])
+    timer.interruptUnsafe()
+    await stopAll(true)
+    const exit = await service.stop()
+    Deferred.doneUnsafe(this.abandoned, Effect.void)
+    return exit
+  }
+
+  private count<A, E>(fiber: Fiber.Fiber<A, E>): Promise<Exit.Exit<A, E>> {
+    this.calls++
+    return new Promise((resolve) =>
+      fiber.addObserver((exit) => {
+        if (--this.calls === 0) this.onIdle?.()
+        resolve(exit)
+      })
+    )
+  }
+
+  private async runAbortably<Options extends Abortable, A>(
+    kind: Kind,
+    options: Options | undefined,
+    make: Make<Options, A>,
+    wait: (fiber: Fiber.Fiber<A, Failure>) => Promise<Exit.Exit<A, Failure>>
+  ): Promise<Exit.Exit<A, Failure>> {
+    const [signal, rest] = splitSignal(options)
+    if (signal === undefined) return await wait(this.fork(make(rest)))
+    if (signal.aborted) return Exit.fail(abortedBy(signal, kind === "write" ? "no" : null))
+    const fiber = this.fork(make(rest))
+    const interrupt = () => fiber.interruptUnsafe()
+    signal.addEventListener("abort", interrupt)
+    const exit = await wait(fiber)
+    signal.removeEventListener("abort", interrupt)
+    const isAborted = exit._tag === "Failure" && Cause.hasInterrupts(exit.cause) && signal.aborted
+    return isAborted ? Exit.fail(abortedBy(signal, kind === "write" ? "unknown" : null)) : exit
+  }
+}

@@ -1,0 +1,59 @@
+/** Streams as async iterables. */
+import { Cause, Effect, type Exit, Stream } from "effect"
+import type { Abortable } from "../api/Keys.ts"
+import { closedMeanwhile, type Failure, findFailure, toError, unwrap } from "./Failures.ts"
+import type { Runner } from "./Runner.ts"
+import { type Rest, splitSignal } from "./Signals.ts"
+import type { Task } from "./Task.ts"
+
+/** `close` ends an endless stream quietly. A finite one fails, so that a part of it is not taken for the whole. */
+export type Length = "endless" | "finite"
+
+export const iterate = <Options extends Abortable, A, B>(
+  runner: Runner,
+  length: Length,
+  options: Options | undefined,
+  make: (options: Rest<Options>) => Stream.Stream<A, Failure>,
+  convert: (element: A) => B
+): AsyncIterable<B> => ({
+  [Symbol.asyncIterator]: () => {
+    let task: Task | null = null
+    let isLeft = false
+    const isEnd = (failure: unknown): boolean =>
+      isLeft || Cause.isDone(failure) || (failure === closedMeanwhile && length === "endless")
+
+    async function* read(): AsyncGenerator<B, void> {
+      const [signal, rest] = splitSignal(options)
+      task = runner.begin(signal)
+      try {
+        const opened = await task.run(Effect.suspend(() => Stream.toPull(make(rest))))
+        if (isEnd(findFailure(opened))) return
+        const pull = unwrap(opened)
+        while (true) {
+          const pulled = await task.run(pull)
+          if (isEnd(findFailure(pulled))) return
+          for (const element of unwrap(pulled as Exit.Exit<ReadonlyArray<A>, Failure>)) {
+            if (task.reason === null) yield convert(element)
+            else if (isEnd(task.reason)) return
+            else throw toError(task.reason)
+          }
+        }
+      } finally {
+        unwrap(await task.stop())
+      }
+    }
+
+    const elements = read()
+    const iterator: AsyncIterableIterator<B> = {
+      [Symbol.asyncIterator]: () => iterator,
+      next: () => elements.next(),
+      // A generator would wait for a pending `next`, which on a quiet watch never settles.
+      return: () => {
+        isLeft = true
+        void task?.stop()
+        return elements.return()
+      }
+    }
+    return iterator
+  }
+})

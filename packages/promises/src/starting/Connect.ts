@@ -1,0 +1,32 @@
+/** `connect`. It loads no part of a node, and SSH only for `ssh://` endpoints. */
+import { RemoteDistKv } from "@distkv/client"
+import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
+import { Context, Effect, Layer } from "effect"
+import type { DistKv } from "../api/DistKv.ts"
+import type { ConnectOptions } from "../api/Options.ts"
+import { invalid } from "../running/Failures.ts"
+import { type Build, checkNames, type Names, start, startNames } from "./Start.ts"
+
+const names: Names<ConnectOptions> = { ...startNames, endpoints: true, token: true, ca: true, caFile: true, ssh: true }
+
+const build = (options: ConnectOptions): Build =>
+  Effect.gen(function*() {
+    const { awaitReady: _wait, log: _log, logLevel: _level, signal: _signal, ssh, timeout: _timeout, ...own } = options
+    if (!Array.isArray(own.endpoints) || !own.endpoints.every((endpoint) => typeof endpoint === "string")) {
+      return yield* invalid('endpoints must be a list of URLs, such as ["http://127.0.0.1:11000"]')
+    }
+    const tunnels = own.endpoints.some((endpoint) => /^ssh:/i.test(endpoint))
+      ? yield* (yield* Effect.promise(() => import("@distkv/transport-ssh"))).SshTunnels.make(ssh)
+      : undefined
+    const context = yield* Layer.build(RemoteDistKv.layer({ ...own, ssh: tunnels }))
+    return { kv: Context.get(context, ServiceKey), url: null }
+  })
+
+/**
+ * A client of running nodes: `await connect({ endpoints: ["https://kv:11000"], token })`. It connects when a call needs
+ * it, and fails over between the endpoints.
+ */
+export const connect = async (options: ConnectOptions): Promise<DistKv> => {
+  checkNames("connect", options, names)
+  return await start(options, false, build(options))
+}

@@ -1,0 +1,58 @@
+/** The log of a store: plain lines on standard error, or entries for the caller's function. */
+import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, References } from "effect"
+import type { LogEntry, LogLevel, StartOptions } from "../api/Options.ts"
+import { invalid, toError } from "../running/Failures.ts"
+
+const minimums: Readonly<Record<LogLevel | "none", EffectLevel.LogLevel>> = {
+  debug: "Debug",
+  info: "Info",
+  warn: "Warn",
+  error: "Error",
+  none: "None"
+}
+
+const levels: Partial<Record<EffectLevel.LogLevel, LogLevel>> = {
+  Fatal: "error",
+  Error: "error",
+  Warn: "warn",
+  Info: "info"
+}
+
+const toText = (part: unknown): string =>
+  typeof part === "string" ? part : part instanceof Error ? part.stack ?? String(part) : Formatter.format(part)
+
+const toEntry = ({ cause, fiber, logLevel, message }: Logger.Options<unknown>): LogEntry => ({
+  level: levels[logLevel] ?? "debug",
+  message: [message, cause.reasons.length === 0 ? [] : Cause.pretty(cause)].flat().map(toText).join(" "),
+  fields: fiber.getRef(References.CurrentLogAnnotations)
+})
+
+const plain = Logger.withConsoleError(Logger.make((options) => {
+  const { level, message } = toEntry(options)
+  return `distkv ${level}: ${message}`
+}))
+
+/** An error of the caller's function must not stop the node. */
+const passTo = (log: (entry: LogEntry) => void): Logger.Logger<unknown, void> =>
+  Logger.make((options) => {
+    try {
+      log(toEntry(options))
+    } catch (error) {
+      plain.log(options)
+      plain.log({ ...options, logLevel: "Error", cause: Cause.empty, message: ["the function log has failed:", error] })
+    }
+  })
+
+export const makeLogContext = (
+  { log, logLevel = log === undefined ? "warn" : "info" }: Pick<StartOptions, "log" | "logLevel">
+): Context.Context<never> => {
+  if (log !== undefined && typeof log !== "function") {
+    throw toError(invalid('log must be a function; for no log, set logLevel: "none"'))
+  }
+  if (!Object.hasOwn(minimums, logLevel)) {
+    throw toError(invalid(`logLevel must be one of: ${Object.keys(minimums).join(", ")}`))
+  }
+  return Context.make(Logger.CurrentLoggers, new Set([log === undefined ? plain : passTo(log)])).pipe(
+    Context.add(References.MinimumLogLevel, minimums[logLevel])
+  )
+}

@@ -1,0 +1,84 @@
+/** Starts a service, and makes its twin. */
+import { awaitReady, defaultTimeoutMs, DistKv as ServiceKey, readMillis } from "@distkv/core/internal/contract"
+import { Effect, type Exit, type Scope } from "effect"
+import type { CloseOptions, DistKv } from "../api/DistKv.ts"
+import type { StartOptions } from "../api/Options.ts"
+import { makeClusterCalls } from "../calls/ClusterCalls.ts"
+import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
+import { makeLeaseCalls } from "../calls/LeaseCalls.ts"
+import { makeLiveCalls } from "../calls/LiveCalls.ts"
+import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
+import type { Service } from "../calls/Service.ts"
+import { type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
+import { Runner } from "../running/Runner.ts"
+import { splitSignal } from "../running/Signals.ts"
+import { Task } from "../running/Task.ts"
+import { makeLogContext } from "./Logs.ts"
+
+export interface Started {
+  readonly kv: Service
+  readonly url: string | null
+}
+
+export type Build = Effect.Effect<Started, Failure, Scope.Scope>
+
+/** The name of each option of a type. */
+export type Names<Options> = Readonly<Record<keyof Options, true>>
+
+export const startNames: Names<StartOptions> = {
+  signal: true,
+  awaitReady: true,
+  timeout: true,
+  log: true,
+  logLevel: true
+}
+
+/** A misspelt option must not be ignored: without its `peers`, a replica would found a cluster of its own. */
+export const checkNames = (call: string, options: unknown, names: object): void => {
+  if (typeof options !== "object" || options === null) throw toError(invalid(`${call} needs an object of options`))
+  const unknown = Object.keys(options).find((name) => !Object.hasOwn(names, name))
+  if (unknown !== undefined) throw toError(invalid(`${call} has no option ${JSON.stringify(unknown)}`))
+}
+
+const readCloseTimeout = (options: CloseOptions = {}): number => {
+  checkNames("close", options, { timeout: true } satisfies Names<CloseOptions>)
+  const ms = readMillis("timeout", options.timeout ?? defaultTimeoutMs)
+  if (typeof ms !== "number") throw toError(ms)
+  if (ms < 0) throw toError(invalid("timeout must be a duration of 0 or more"))
+  return ms
+}
+
+const makeTwin = ({ kv, url }: Started, runner: Runner, service: Task): DistKv => {
+  let closed: Promise<Exit.Exit<void>> | undefined
+  const close = async (options?: CloseOptions): Promise<void> => {
+    const timeoutMs = readCloseTimeout(options)
+    // Closing begins after the assignment, because it aborts signals whose listeners may call `close` again.
+    unwrap(await (closed ??= Promise.resolve().then(() => runner.close(service, timeoutMs))))
+  }
+  return {
+    ...makeReads(kv, runner),
+    ...makeWrites(kv, runner),
+    ...makeLeaseCalls(kv, runner),
+    ...makeLockCalls(kv, runner),
+    ...makeElectionCalls(kv, runner),
+    ...makeLiveCalls(kv, runner),
+    ...makeClusterCalls(kv, runner),
+    url,
+    close,
+    [Symbol.asyncDispose]: () => close()
+  }
+}
+
+/** If the start fails or is aborted, everything that it has opened is closed before it rejects. */
+export const start = async (options: StartOptions, waitsByDefault: boolean, build: Build): Promise<DistKv> => {
+  const { awaitReady: waits = waitsByDefault, timeout } = options
+  if (typeof waits !== "boolean") throw toError(invalid("awaitReady must be true or false"))
+  if (!waits && timeout !== undefined) {
+    throw toError(invalid("timeout limits the wait for the store, and needs awaitReady: true; calls have their own"))
+  }
+  const runner = new Runner(makeLogContext(options))
+  const service = new Task(runner.fork, splitSignal(options)[0])
+  const ready = ({ kv }: Started) =>
+    waits ? Effect.provideService(awaitReady({ timeout }), ServiceKey, kv) : Effect.void
+  return makeTwin(unwrap(await service.acquire(Effect.tap(build, ready))), runner, service)
+}

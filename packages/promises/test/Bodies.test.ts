@@ -1,0 +1,147 @@
+/** Locks, leases and elections. A Promise cannot be interrupted, so a body is told to stop and then awaited. */
+import { AsyncLocalStorage } from "node:async_hooks"
+import { setTimeout as sleep } from "node:timers/promises"
+import { assert, expect, it, vi } from "vitest"
+import type { DistKv, LogEntry } from "../src/index.ts"
+import { aborted, countEntries, openForTest, rejection } from "./Stores.ts"
+
+/** Makes some commits, for which a release that did not wait for the body would have had time. */
+const isStillLeased = async (kv: DistKv, lease: number): Promise<boolean> => {
+  for (let i = 0; i < 5; i++) await kv.set("tick", "")
+  return (await kv.leases.list()).some(({ id }) => id === lease)
+}
+
+it("bodies run one at a time, each in its caller's async context", async () => {
+  const kv = await openForTest()
+  const request = new AsyncLocalStorage<number>()
+  const steps: Array<string> = []
+  const work = async () => {
+    steps.push("in")
+    await kv.set("a", "")
+    steps.push("out")
+    return request.getStore()
+  }
+  assert.deepStrictEqual(await Promise.all([1, 2, 3].map((id) => request.run(id, () => kv.withLock("l", work)))), [
+    1,
+    2,
+    3
+  ])
+  assert.strictEqual(steps.join(" "), "in out in out in out")
+})
+
+it("a loss aborts the signal; the call rejects with LockLost after the body has settled", async () => {
+  const kv = await openForTest()
+  const own = new Error("the query was cancelled")
+  const endings = [() => "done", (signal: AbortSignal) => sleep(1, null, { signal }), () => Promise.reject(own)]
+  const causes: Array<unknown> = []
+  for (const end of endings) {
+    let seen: unknown
+    const call = kv.withLock("l", async ({ key, lease, signal }) => {
+      await kv.delete(key)
+      await aborted(signal)
+      seen = [signal.reason.code, await isStillLeased(kv, lease)]
+      return await end(signal)
+    })
+    causes.push((await rejection("LockLost", call)).cause)
+    assert.deepStrictEqual(seen, ["LockLost", true])
+  }
+  assert.deepStrictEqual(causes, [undefined, undefined, own])
+  assert.deepStrictEqual(await kv.leases.list(), [])
+})
+
+it.each(["withLock", "whileLeader"] as const)("%s holds on after an abort until the body has settled", async (name) => {
+  const kv = await openForTest()
+  const controller = new AbortController()
+  let seen: unknown
+  const call = kv[name]("l", async ({ lease, signal }) => {
+    controller.abort()
+    await aborted(signal)
+    seen = [signal.reason.code, await isStillLeased(kv, lease)]
+  }, { signal: controller.signal })
+  await rejection("Aborted", call)
+  assert.deepStrictEqual([seen, await kv.leases.list()], [["Aborted", true], []])
+})
+
+it("an abort hides neither the body's own error nor a result that it has already returned", async () => {
+  const kv = await openForTest()
+  const own = new Error("the cleanup failed")
+  const first = new AbortController()
+  const failing = async () => {
+    first.abort()
+    await kv.get("a")
+    throw own
+  }
+  await expect(kv.withLock("l", failing, { signal: first.signal })).rejects.toBe(own)
+  const second = new AbortController()
+  const returning = () => {
+    setImmediate(() => second.abort())
+    return "paid"
+  }
+  assert.strictEqual(await kv.withLock("l", returning, { signal: second.signal }), "paid")
+  assert.isTrue(second.signal.aborted)
+})
+
+it("a waiter leaves the queue when it is aborted, and a holder ignores its signal", async () => {
+  const kv = await openForTest()
+  const controller = new AbortController()
+  const { signal } = controller
+  const body = vi.fn<() => void>()
+  {
+    await using lock = await kv.lock("l", { signal })
+    assert.isNull(await kv.tryLock("l"))
+    await rejection("LockTimeout", kv.lock("l", { wait: "10ms" }))
+    const waiters = [kv.lock("l", { signal }), kv.withLock("l", body, { signal })]
+    await expect.poll(() => countEntries(kv, "lock/"), { timeout: 30_000 }).toBe(3)
+    controller.abort()
+    await Promise.all(waiters.map((waiter) => rejection("Aborted", waiter)))
+    assert.deepStrictEqual([await countEntries(kv, "lock/"), lock.signal.aborted], [1, false])
+    assert.isTrue((await kv.txn({ if: [lock.guard] })).succeeded)
+  }
+  assert.deepStrictEqual([await countEntries(kv, "lock/"), body.mock.calls], [0, []])
+})
+
+it("the signal of a handle is aborted when it is lost or released", async () => {
+  const kv = await openForTest()
+  const lock = await kv.lock("l")
+  await kv.delete(lock.key)
+  await lock.lost
+  assert.strictEqual(lock.signal.reason.message, 'the lock "l" may be lost')
+  await lock.release()
+  const lease = await kv.lease({ ttl: "1m" })
+  await kv.set("a", "", { lease: lease.id })
+  await Promise.all([lease.release(), lease.release()])
+  assert.strictEqual(lease.signal.reason.message, `lease ${lease.id} was released`)
+  assert.deepStrictEqual([await kv.get("a"), await kv.leases.list()], [null, []])
+})
+
+it("whileLeader runs the body again after a loss, once it has settled, and logs the error of its stop", async () => {
+  const log: Array<LogEntry> = []
+  const kv = await openForTest({ memory: true, log: (entry) => log.push(entry), logLevel: "warn" })
+  const steps: Array<string> = []
+  const result = await kv.whileLeader("e", async ({ key, proclaim, signal }) => {
+    await proclaim(`run ${steps.length}`)
+    steps.push(String((await kv.election("e").leader())?.text()))
+    if (steps.length > 1) return "done"
+    await kv.delete(key)
+    await aborted(signal)
+    await kv.set("tick", "")
+    steps.push("stopped")
+    throw new Error("the cleanup failed")
+  })
+  assert.deepStrictEqual([result, steps], ["done", ["run 0", "stopped", "run 2"]])
+  assert.match(log.map(({ message }) => message).join("\n"), /failed while it stopped: Error: the cleanup failed/)
+})
+
+it("an election can be observed, and resign ends all its campaigns", async () => {
+  const kv = await openForTest()
+  const election = kv.election("e")
+  const leaders = election.observe()[Symbol.asyncIterator]()
+  assert.isNull((await leaders.next()).value)
+  const leadership = await election.campaign("ann")
+  assert.strictEqual((await leaders.next()).value.text(), "ann")
+  const waiting = rejection("LockLost", election.campaign("bob"))
+  await expect.poll(() => countEntries(kv, "election/"), { timeout: 30_000 }).toBe(2)
+  await election.resign()
+  await waiting
+  assert.deepStrictEqual([leadership.signal.aborted, await election.leader()], [true, null])
+})

@@ -87,11 +87,19 @@ export const arrows = {
     "@distkv/client/api",
     "@distkv/client/internal"
   ],
+  promises: [
+    "@distkv/core",
+    "@distkv/core/internal/contract",
+    "@distkv/client",
+    "@distkv/server",
+    "@distkv/transport-ssh"
+  ],
   // The entry points of the package that users install, which contains all others.
   distkv: [
     "@distkv/core",
     "@distkv/core/testing",
     "@distkv/effect",
+    "@distkv/promises",
     "@distkv/transport-ssh",
     "@distkv/storage-lmdb",
     "@distkv/server",
@@ -113,6 +121,7 @@ export const entryPoints = [
   "@distkv/core/internal/contract",
   "@distkv/effect",
   "@distkv/files",
+  "@distkv/promises",
   "@distkv/transport-ssh",
   "@distkv/transport-ssh/internal",
   "@distkv/transport-ssh/settings",

@@ -8,82 +8,80 @@ import {
   DeadlineExceeded,
   defaultTimeoutMs,
   type DurationInput,
-  Forbidden,
+  httpStatusOf,
   InvalidRequest,
   monotonicNow,
   OutcomeUnknown,
   readMillis,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { Duration, Effect, Result } from "effect"
+import { Effect, Result } from "effect"
 import { Unreachable } from "./calls/Unreachable.ts"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
-import { errorOf } from "./contract/Problem.ts"
+import type { HttpCall } from "./connections/Pool.ts"
 import { maxTimeoutMs } from "./contract/Timeout.ts"
-import { type Call, exchange, type NoReply, type Reply } from "./exchange.ts"
+import { HttpLink } from "./http/HttpLink.ts"
+import type { Asker, Kind, Reply } from "./http/Operation.ts"
+import { inRequestSpan, traceHeaders } from "./Tracing.ts"
 
 export { Unreachable }
 
-/**
- * A `read` can be repeated safely. A `write` could take effect twice. A `keyed` write has an idempotency key, so it
- * takes effect once even if it is repeated.
- */
-export type Kind = "read" | "write" | "keyed"
-
-export interface AskOptions {
-  /** Shortens the wait for a late reply. */
-  readonly graceMs?: number | undefined
-  /** Begins this many endpoints after the preferred one, which has not answered an earlier attempt yet. */
-  readonly skip?: number
-}
-
-export interface Endpoints {
+export interface Endpoints extends Asker {
   /** For calls whose reply is a stream. */
   readonly all: ReadonlyArray<Endpoint>
-  /** Returns the reply of the first endpoint that served the call. */
-  readonly ask: (
-    kind: Kind,
-    timeout: DurationInput | undefined,
-    call: (timeoutMs: number) => Call,
-    options?: AskOptions
-  ) => Effect.Effect<Reply, ServiceError | Unreachable>
 }
 
 /** Extra time after the deadline in which the node can still report that it has passed. */
 const mostGraceMs = 1000
 
-const isOk = (status: number): boolean => status >= 200 && status < 300
-
-const decoder = new TextDecoder()
-
-/**
- * True if a node or a proxy gave up waiting for the request, as after a pause of its process. The request had no
- * effect, and may be sent again. Older nodes call this `InvalidRequest`.
- */
-export const wasNotRead = (status: number | undefined, body: string): boolean =>
-  status === 408 && errorOf(body)?._tag !== "LockTimeout"
-
-export const notRead = (endpoint: string): Unreachable =>
-  new Unreachable({ message: `${endpoint} did not receive the request in time` })
-
 /** A request that was not read gets this many more attempts, so that a single endpoint is asked again too. */
-export const maxResends = 2
+const maxResends = 2
 
-/** The error that a reply stands for. */
-const failureOf = (kind: Kind, endpoint: string, reply: Reply): ServiceError | Unreachable => {
-  const error = errorOf(decoder.decode(reply.body))
-  if (error !== undefined) return error
-  const message = `${endpoint} replied with status ${reply.status}, but not as a distkv node does`
-  return kind !== "read" && reply.status >= 500 ? new OutcomeUnknown({ message }) : new Unreachable({ message })
+interface Answer {
+  readonly status: number
+  readonly result: Reply | ServiceError
 }
 
-const lostOf = (kind: Kind, lost: NoReply): ServiceError | Unreachable =>
-  lost.isRefused
-    ? new Forbidden({ message: lost.detail })
-    : kind !== "read" && lost.sent
-    ? new OutcomeUnknown({ message: lost.detail })
-    : new Unreachable({ message: lost.detail })
+/** One request to one endpoint. It is given up after `connectMs` without a connection. */
+const exchange = (
+  link: HttpLink,
+  kind: Kind,
+  call: (ms: number) => HttpCall,
+  timeoutMs: number,
+  waitMs: number,
+  connectMs: number
+) =>
+  Effect.suspend(() => {
+    const { promise, resolve } = Promise.withResolvers<Effect.Effect<Answer, ServiceError | Unreachable>>()
+    const lost = (message: string): Effect.Effect<never, ServiceError | Unreachable> =>
+      Effect.fail(kind !== "read" && attempt.isSent ? new OutcomeUnknown({ message }) : new Unreachable({ message }))
+    const attempt: Parameters<HttpLink["request"]>[1] = {
+      timeoutMs,
+      traceparent: traceHeaders()["traceparent"],
+      isSent: false,
+      abandon: null,
+      succeed: (reply) => resolve(Effect.succeed({ status: 200, result: reply as Reply })),
+      fail: (error) => resolve(Effect.succeed({ status: httpStatusOf(error), result: error })),
+      lose: (detail) => resolve(lost(detail))
+    }
+    link.request(call, attempt)
+    const giveUp = (detail: string) =>
+      Effect.suspend(() => {
+        attempt.abandon?.()
+        return lost(`${link.url}: ${detail}`)
+      })
+    return Effect.raceAllFirst([
+      Effect.flatten(Effect.promise(() => promise)),
+      Effect.flatMap(Effect.sleep(connectMs), () =>
+        attempt.isSent ? Effect.never : giveUp(`no connection within ${connectMs} ms`)),
+      Effect.andThen(Effect.sleep(waitMs), giveUp(`no reply within ${waitMs} ms`))
+    ]).pipe(Effect.onInterrupt(() =>
+      Effect.sync(() => attempt.abandon?.())
+    ))
+  }).pipe(inRequestSpan(link.url, call(1).method))
+
+const ignore = (): void => undefined
 
 /** After these failures another endpoint may serve the call. */
 const mayGoOn = (kind: Kind, failure: ServiceError | Unreachable): boolean => {
@@ -118,6 +116,7 @@ const parseTimeout = (input: DurationInput | undefined): Result.Result<number, I
 const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
   // The endpoint that answered last is asked first, so that a dead one costs one attempt and not one per call.
   let preferred = 0
+  const links = endpoints.map((endpoint) => new HttpLink(endpoint, { heard: ignore, reported: ignore, lost: ignore }))
   return {
     all: endpoints,
     ask: Effect.fnUntraced(function*(kind, timeout, call, { graceMs = mostGraceMs, skip = 0 } = {}) {
@@ -131,28 +130,23 @@ const make = (endpoints: ReadonlyArray<Endpoint>): Endpoints => {
       })
       for (let i = 0; i < attempts; i++) {
         const at = (first + i) % endpoints.length
-        const endpoint = endpoints[at]!
         const leftMs = Math.floor(deadline - (yield* monotonicNow))
         if (leftMs < 1) break
         const connectMs = Math.ceil(leftMs / (attempts - i))
-        const attempt = yield* Effect.result(
-          exchange(endpoint, call(leftMs), Duration.millis(leftMs + Math.min(graceMs, mostGraceMs)), connectMs)
-        )
-        if (Result.isSuccess(attempt) && isOk(attempt.success.status)) {
+        const waitMs = leftMs + Math.min(graceMs, mostGraceMs)
+        const attempt = yield* Effect.result(exchange(links[at]!, kind, call, leftMs, waitMs, connectMs))
+        const result = Result.isSuccess(attempt) ? attempt.success.result : attempt.failure
+        if (!(result instanceof Error)) {
           preferred = at
-          return attempt.success
+          return result
         }
-        if (Result.isSuccess(attempt) && wasNotRead(attempt.success.status, decoder.decode(attempt.success.body))) {
-          failure = notRead(endpoint.url)
+        failure = result
+        if (failure.message.endsWith("did not receive the request in time")) {
           attempts = Math.min(attempts + 1, endpoints.length + maxResends)
-          continue
         }
-        failure = Result.isSuccess(attempt)
-          ? failureOf(kind, endpoint.url, attempt.success)
-          : lostOf(kind, attempt.failure)
         if (failure._tag === "OutcomeUnknown") unknown = failure
         // Each node has its own list of SSH keys.
-        if (Result.isFailure(attempt) && attempt.failure.isRefused) continue
+        if (failure._tag === "Forbidden" && failure.message.startsWith("ssh:")) continue
         if (!mayGoOn(kind, failure)) break
         if (failure._tag !== "Overloaded" || i + 1 === attempts) continue
         // The next endpoint forwards to the same leader, so an immediate retry would only add to the overload.

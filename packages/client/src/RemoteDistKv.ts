@@ -13,7 +13,6 @@ import {
   type ListOptions,
   type Member,
   modifyOver,
-  type NodeMetrics,
   type ReadOptions,
   Requests,
   type SetOptions,
@@ -23,12 +22,17 @@ import {
   withRecipes,
   type WriteOptions
 } from "@distkv/core/internal/contract"
-import { Clock, Deferred, Duration, Effect, Layer, Schema, type Scope, Stream } from "effect"
+import { Clock, Deferred, Duration, Effect, Layer, type Scope, Stream } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
-import { idempotencyHeaders } from "./contract/Idempotency.ts"
-import { type MemberChangedJson, RevisionJson, SetManyJson } from "./contract/Wire.ts"
-import { type ClientError, type DistKvClient, overHttp } from "./DistKvClient.ts"
+import { type MemberChangedJson } from "./contract/Wire.ts"
+import { type ClientError, type DistKvClient } from "./DistKvClient.ts"
 import { type Endpoints, fromOptions, Unreachable } from "./Endpoints.ts"
+import * as Cluster from "./http/ClusterOperations.ts"
+import { getMany } from "./http/GetMany.ts"
+import { toStatus } from "./http/NodeStatus.ts"
+import { perform } from "./http/Operation.ts"
+import { overHttp } from "./http/OverHttp.ts"
+import * as Store from "./http/StoreOperations.ts"
 import {
   asClusterError,
   asGetError,
@@ -39,11 +43,8 @@ import {
   orLeaseNotFound
 } from "./RemoteErrors.ts"
 import { remoteLeases } from "./RemoteLeases.ts"
-import { getMany } from "./RemoteMany.ts"
 import { entriesOver, probing } from "./RemoteRanges.ts"
-import { toStatus } from "./RemoteStatus.ts"
 import { watchOver } from "./RemoteWatch.ts"
-import { decodeBody, kindOf, withQuery } from "./Replies.ts"
 import { askForCopy, reasonOf } from "./StoreCopy.ts"
 
 type Client = typeof DistKvClient.Service
@@ -81,24 +82,17 @@ type Entries = Pick<
   "get" | "getMany" | "set" | "delete" | "list" | "deleteRange" | "openSession" | "outcome"
 >
 
-const encodeMany = Schema.encodeSync(Schema.fromJsonString(SetManyJson))
+const setMany = (endpoints: Endpoints): Service["setMany"] => (entries, options) =>
+  checked(
+    [setManyCommand(entries, anyBytes), deadlineOf("write", options), placeOf(options)],
+    () =>
+      Effect.mapError(
+        perform(endpoints, () => Store.setMany(entries, options?.idempotencyKey), options?.timeout),
+        asWriteError
+      )
+  )
 
-const setMany = (endpoints: Endpoints): Service["setMany"] => (entries, options) => {
-  const command = setManyCommand(entries, anyBytes)
-  return checked([command, deadlineOf("write", options), placeOf(options)], () => {
-    const puts = "puts" in command ? command.puts : []
-    const body = encodeMany({ entries: puts })
-    const asked = endpoints.ask(kindOf(options?.idempotencyKey), options?.timeout, (ms) => ({
-      method: "PUT",
-      target: withQuery("/v1/kv", { timeout: `${ms}ms` }),
-      headers: { "content-type": "application/json", ...idempotencyHeaders(options?.idempotencyKey) },
-      body
-    }))
-    return Effect.mapError(Effect.flatMap(asked, (reply) => decodeBody("write", RevisionJson, reply)), asWriteError)
-  })
-}
-
-const entryCalls = (client: Client): Entries => ({
+const entryCalls = (client: Client, endpoints: Endpoints): Entries => ({
   // Nodes answer with `Compacted` only if `atRevision` is set.
   get: ((key: string, options?: ReadOptions & AtRevision) =>
     checked(
@@ -108,7 +102,7 @@ const entryCalls = (client: Client): Entries => ({
   getMany: (keys, options) =>
     checked(
       [keysOf(keys), demandOf(options), atOf(options), deadlineOf("read", options)],
-      () => getMany(client)(keys, options)
+      () => Effect.mapError(getMany(endpoints, keys, options), orCompacted(asReadError))
     ),
   set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) =>
     checked(
@@ -163,22 +157,8 @@ const memberCalls = (client: Client): Omit<Service["members"], "list"> => {
   }
 }
 
-/** These fields identify the reply as the metrics of a node, which has them in the form of `DistKv.metrics`. */
-const MetricsJson = Schema.StructWithRest(
-  Schema.Struct({ keys: Schema.Int, logCommits: Schema.Int, peers: Schema.Array(Schema.Unknown) }),
-  [Schema.Record(Schema.String, Schema.Unknown)]
-)
-
 const metrics = (endpoints: Endpoints): Service["metrics"] =>
-  endpoints.ask("read", undefined, () => ({
-    method: "GET",
-    target: "/metrics",
-    headers: { accept: "application/json" }
-  })).pipe(
-    Effect.flatMap((reply) => decodeBody("read", MetricsJson, reply)),
-    Effect.map((json) => json as unknown as NodeMetrics),
-    Effect.mapError(asShutdown)
-  )
+  Effect.mapError(perform(endpoints, () => Cluster.metrics, undefined), asShutdown)
 
 const snapshot = (endpoints: Endpoints["all"]): Service["snapshot"] => (options) => {
   const timeout = deadlineOf("call", options)
@@ -211,8 +191,11 @@ const make = Effect.fnUntraced(function*(
       Effect.suspend(() => Deferred.isDoneUnsafe(closed) ? Effect.fail(new Shutdown()) : endpoints.ask(...call))
   }
   const client = overHttp(open)
-  const status = Effect.flatMap(Effect.mapError(client.cluster(), asShutdown), toStatus)
-  const calls = entryCalls(client)
+  const status = Effect.flatMap(Effect.mapError(client.cluster(), asShutdown), (json) => {
+    const known = toStatus(json)
+    return known instanceof Shutdown ? Effect.fail(known) : Effect.succeed(known)
+  })
+  const calls = entryCalls(client, open)
   const leases = remoteLeases(open, yield* Clock.Clock)
   return withRecipes({
     ...calls,

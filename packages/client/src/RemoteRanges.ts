@@ -13,9 +13,10 @@ import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { EntryJson, ListedJson, RevisionText, toEntry } from "./contract/Wire.ts"
 import { Unreachable } from "./Endpoints.ts"
+import type { Probing } from "./http/Liveness.ts"
+import { withQuery } from "./http/Operation.ts"
 import { asReadError, orCompacted } from "./RemoteErrors.ts"
-import { withQuery } from "./Replies.ts"
-import { askForStream, type Probing, reasonOf } from "./StoreCopy.ts"
+import { askForStream, reasonOf } from "./StoreCopy.ts"
 
 const second = Duration.seconds(1)
 

@@ -21,9 +21,9 @@ import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "./connections/Endpoint.ts"
 import { toWatchMessage, WatchMessageJson } from "./contract/WatchWire.ts"
 import { Unreachable } from "./Endpoints.ts"
+import { withQuery } from "./http/Operation.ts"
 import { asReadError, orCompacted } from "./RemoteErrors.ts"
 import { probing, readRangeAt } from "./RemoteRanges.ts"
-import { withQuery } from "./Replies.ts"
 import { askForStream, reasonOf } from "./StoreCopy.ts"
 
 type Failure = ServiceError | Unreachable

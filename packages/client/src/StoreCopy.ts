@@ -1,12 +1,13 @@
 /** Requests a copy of the store or of a range, and waits for it as long as the node is alive. */
 import { Forbidden, type ServiceError } from "@distkv/core/internal/contract"
-import { Clock, Duration, Effect, type Scope } from "effect"
+import { Duration, Effect, type Scope } from "effect"
 import type * as http from "node:http"
-import { text } from "node:stream/consumers"
-import { type Endpoint, requestTo } from "./connections/Endpoint.ts"
+import { Unreachable } from "./calls/Unreachable.ts"
+import { builtin } from "./connections/Builtins.ts"
+import { type BareEndpoint, requestTo } from "./connections/Endpoint.ts"
 import { tlsFailureOf } from "./connections/TlsFailures.ts"
-import { errorOf } from "./contract/Problem.ts"
-import { maxResends, notRead, Unreachable, wasNotRead } from "./Endpoints.ts"
+import { awaitDeath, type Probing } from "./http/Liveness.ts"
+import { judgeRefusal } from "./http/Refusals.ts"
 
 /** The copy of one endpoint. */
 export interface StoreCopy {
@@ -17,14 +18,10 @@ export interface StoreCopy {
   readonly untilDead: Effect.Effect<never, Unreachable>
 }
 
-/** The times for health checks of a node that is copying its store. */
-export interface Probing {
-  readonly every: Duration.Duration
-  /** The time limit for one health check. */
-  readonly patience: Duration.Duration
-  /** A node that has answered before counts as dead after this time without an answer. */
-  readonly silence: Duration.Duration
-}
+/** A request that was not read gets this many more attempts, so that a single endpoint is asked again too. */
+const maxResends = 2
+
+const text = (message: http.IncomingMessage): Promise<string> => builtin("node:stream/consumers").text(message)
 
 /** After this time without data, the operating system checks whether the other end is still there. */
 const keepAliveMs = 30_000
@@ -36,46 +33,31 @@ export const reasonOf = (cause: unknown): string => {
   return inner instanceof Error ? tlsFailureOf(inner) ?? inner.message : String(inner)
 }
 
-const unreachable = (endpoint: Endpoint) => (cause: unknown) =>
+const unreachable = (endpoint: BareEndpoint) => (cause: unknown) =>
   new Unreachable({ message: `${endpoint.url} cannot be reached: ${reasonOf(cause)}` })
 
 /** Begins a request. Unlike `fetch`, it has no time limit of its own for the head or the body. */
-const begin = (endpoint: Endpoint, path: string, signal: AbortSignal, headers = {}): Promise<http.IncomingMessage> =>
+const begin = (
+  endpoint: BareEndpoint,
+  path: string,
+  signal: AbortSignal,
+  headers = {}
+): Promise<http.IncomingMessage> =>
   new Promise((resolve, reject) => {
-    const request = requestTo(endpoint, { path, signal, headers }, resolve).end()
+    const request = requestTo(endpoint, { path, signal, headers, makeDialSignal: () => signal }, resolve).end()
     request.on("socket", (socket) => socket.setKeepAlive(true, keepAliveMs))
     request.on("error", reject)
   })
 
-const probe = (endpoint: Endpoint, { patience }: Probing): Effect.Effect<void, Unreachable> =>
+const checkHealth = (endpoint: BareEndpoint): Effect.Effect<string, Unreachable> =>
   Effect.tryPromise({
-    try: async (signal) => void (await text(await begin(endpoint, "/livez", signal))),
+    try: async (signal) => await text(await begin(endpoint, "/livez", signal)),
     catch: unreachable(endpoint)
-  }).pipe(Effect.timeoutOrElse({
-    duration: patience,
-    orElse: () => Effect.fail(new Unreachable({ message: `${endpoint.url} does not respond` }))
-  }))
-
-/**
- * Fails when the node has died. The node first copies its store to a file, which can take minutes, so a slow reply does
- * not mean that it is dead. If its first health check fails, it is given up at once and the next endpoint is tried.
- */
-const untilDead = (endpoint: Endpoint, probing: Probing): Effect.Effect<never, Unreachable> =>
-  Effect.gen(function*() {
-    const silence = BigInt(Math.ceil(Duration.toMillis(probing.silence))) * 1_000_000n
-    let heard: bigint | null = null
-    while (true) {
-      yield* Effect.sleep(probing.every)
-      const answer = yield* Effect.result(probe(endpoint, probing))
-      const now = yield* Clock.monotonicTimeNanos
-      if (answer._tag === "Success") heard = now
-      else if (heard === null || now - heard >= silence) return yield* answer.failure
-    }
   })
 
 /** Requests a copy of the store from the first endpoint. If that fails, the next one is tried. */
 export const askForCopy = (
-  endpoints: ReadonlyArray<Endpoint>,
+  endpoints: ReadonlyArray<BareEndpoint>,
   timeout: Duration.Duration | undefined,
   probing: Probing
 ): Effect.Effect<StoreCopy, ServiceError | Unreachable, Scope.Scope> =>
@@ -88,7 +70,7 @@ export const askForCopy = (
 
 /** The same for any call whose reply is a stream. */
 export const askForStream = Effect.fnUntraced(function*(
-  endpoints: ReadonlyArray<Endpoint>,
+  endpoints: ReadonlyArray<BareEndpoint>,
   target: string,
   headers: http.OutgoingHttpHeaders,
   probing: Probing
@@ -110,19 +92,17 @@ export const askForStream = Effect.fnUntraced(function*(
           ? new Forbidden({ message: `${endpoint.url}: ${cause.message}` })
           : unreachable(endpoint)(cause)
     })
-    const dead = untilDead(endpoint, probing)
+    const dead = awaitDeath(endpoint.url, checkHealth(endpoint), probing)
     const reply = yield* Effect.result(Effect.raceFirst(asked, dead))
     if (reply._tag === "Failure") failure = reply.failure
     else if (!("text" in reply.success)) {
       return { endpoint: endpoint.url, headers: reply.success.headers, body: reply.success, untilDead: dead }
-    } else if (wasNotRead(reply.success.status, reply.success.text)) {
-      failure = notRead(endpoint.url)
-      if (line.length < endpoints.length + maxResends) line.push(endpoint)
     } else {
-      refusal = errorOf(reply.success.text) ?? refusal
-      failure = new Unreachable({
-        message: `${endpoint.url} replied with status ${reply.success.status}, but not as a distkv node does`
-      })
+      const { status = 0, text: body } = reply.success
+      const verdict = judgeRefusal(endpoint.url, status, body)
+      if (verdict instanceof Error) refusal = verdict
+      else failure = new Unreachable({ message: verdict.detail })
+      if (status === 408 && line.length < endpoints.length + maxResends) line.push(endpoint)
     }
   }
   return yield* Effect.fail(refusal ?? failure)

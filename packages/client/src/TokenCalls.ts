@@ -9,10 +9,10 @@ import {
   Unauthorized
 } from "@distkv/core/internal/contract"
 import { Effect, Redacted, type Schema } from "effect"
+import type { Unreachable } from "./calls/Unreachable.ts"
+import type { HttpCall } from "./connections/Pool.ts"
 import { CallerJson, CreatedTokenJson, RevokedTokenJson, type TokenJson, TokensJson } from "./contract/TokenWire.ts"
-import type { Endpoints, Unreachable } from "./Endpoints.ts"
-import type { Call } from "./exchange.ts"
-import { decodeBody, withQuery } from "./Replies.ts"
+import { type Asker, decodeJson, type Operation, perform, timed } from "./http/Operation.ts"
 
 /** The name and rights of an access token to create. */
 export interface NewToken {
@@ -43,15 +43,14 @@ export interface TokenClient {
 
 const invalid = (message: string) => Effect.fail(new InvalidRequest({ message }))
 
-export const tokenCalls = (endpoints: Endpoints): TokenClient => {
-  const ask = <S extends Schema.ConstraintDecoder<unknown>>(schema: S, call: Call, options: CallOptions = {}) => {
+export const tokenCalls = (asker: Asker): TokenClient => {
+  const ask = <S extends Schema.ConstraintDecoder<unknown>>(schema: S, call: HttpCall, options: CallOptions = {}) => {
     const kind = call.method === "GET" ? "read" : "write"
-    const timed = (ms: number): Call => ({ ...call, target: withQuery(call.target, { timeout: `${ms}ms` }) })
-    return endpoints.ask(kind, options.timeout, timed).pipe(
-      Effect.mapError((error) =>
+    const operation: Operation<S["Type"]> = { kind, call: timed(call), decode: decodeJson(schema) }
+    return Effect.mapError(
+      perform(asker, () => operation, options.timeout),
+      (error) =>
         error._tag === "Forbidden" && error.denied !== undefined ? new Unauthorized({ message: error.message }) : error
-      ),
-      Effect.flatMap((reply) => decodeBody(kind, schema, reply))
     )
   }
   return {

@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import type * as http from "node:http"
-import { DistKvClient } from "../src/DistKvClient.ts"
-import { getMany } from "../src/RemoteMany.ts"
+import { fromOptions } from "../src/Endpoints.ts"
+import { getMany } from "../src/http/GetMany.ts"
 import { readRange } from "../src/RemoteRanges.ts"
 import { listening } from "./listening.ts"
 
@@ -76,8 +76,8 @@ describe("several keys", () => {
       const node = yield* listening(seen, (_, response) => {
         response.end(`{"succeeded":true,"revision":"4","responses":[${lineOf("a")},null]}`)
       })
-      const client = yield* DistKvClient.make({ endpoints: [node] })
-      const { entries, revision } = yield* getMany(client)(["a", "b"])
+      const client = yield* Effect.fromResult(fromOptions({ endpoints: [node] }))
+      const { entries, revision } = yield* getMany(client, ["a", "b"])
       assert.deepStrictEqual<unknown>([entries.map((entry) => entry && entry.key), revision], [["a", null], 4])
       assert.deepStrictEqual(seen.map((target) => target.split("?")[0]), ["/v1/txn"])
     })))
@@ -85,10 +85,12 @@ describe("several keys", () => {
   it.live("are not read further once they are too large", () =>
     Effect.gen(function*() {
       let reads = 0
-      const entry = { value: new Uint8Array(1024 * 1024), revision: 4 }
-      const client = { get: () => Effect.as(Effect.sync(() => reads++), entry) } as never
+      const headers = new Headers({ etag: '"1"', "distkv-consistency": "stale" })
+      for (const name of ["create-revision", "version", "revision"]) headers.set(`distkv-${name}`, "4")
+      const reply = { status: 200, headers, body: new Uint8Array(1024 * 1024) }
+      const client = { ask: () => Effect.as(Effect.sync(() => reads++), reply) }
       const keys = Array.from({ length: 128 }, () => "a")
-      assert.strictEqual((yield* Effect.flip(getMany(client)(keys, { consistency: "stale" })))._tag, "InvalidRequest")
+      assert.strictEqual((yield* Effect.flip(getMany(client, keys, { consistency: "stale" })))._tag, "InvalidRequest")
       assert.isBelow(reads, 32)
     }))
 
@@ -111,19 +113,19 @@ describe("several keys", () => {
           "distkv-consistency": "linearizable"
         }).end("v")
       })
-      const client = yield* DistKvClient.make({ endpoints: [node] })
-      const { entries, revision: read } = yield* getMany(client)(["a", "b"], { consistency: "lease" })
+      const client = yield* Effect.fromResult(fromOptions({ endpoints: [node] }))
+      const { entries, revision: read } = yield* getMany(client, ["a", "b"], { consistency: "lease" })
       assert.deepStrictEqual([entries.length, read], [2, 5])
       assert.deepStrictEqual(
-        seen.map((target) => target.replace(/consistency=lease&/, "").replace(/[?&]timeout=\d+ms/, "")),
+        seen.map((target) => target.replace(/&consistency=lease/, "").replace(/[?&]timeout=\d+ms/, "")),
         [
-          "/v1/kv/a",
-          "/v1/kv/b?atRevision=4",
-          "/v1/kv/a",
-          "/v1/kv/b?atRevision=5"
+          "/v1/kv?key=a",
+          "/v1/kv?key=b&atRevision=4",
+          "/v1/kv?key=a",
+          "/v1/kv?key=b&atRevision=5"
         ]
       )
-      const failure = yield* Effect.flip(getMany(client)(["a", "b"], { atRevision: 4 }))
+      const failure = yield* Effect.flip(getMany(client, ["a", "b"], { atRevision: 4 }))
       assert.strictEqual(failure._tag, "Compacted")
     })))
 })

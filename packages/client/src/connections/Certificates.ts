@@ -1,22 +1,26 @@
 /** Reads files of certificates. Node's TLS ignores what it cannot read in them, which would hide the mistake. */
 import { Result } from "effect"
-import { X509Certificate } from "node:crypto"
+import type { X509Certificate } from "node:crypto"
+import { builtin } from "./Builtins.ts"
+
+/** PowerShell writes redirected output as UTF-16. */
+export const decodeFileText = (content: Uint8Array): string =>
+  new TextDecoder(content[0] === 0xff ? "utf-16le" : content[0] === 0xfe ? "utf-16be" : "utf-8").decode(content)
 
 /** The text of a PEM file without what editors and shells add: UTF-16, byte order marks, indentation, empty lines. */
-export const pemText = (content: Uint8Array): string => {
-  const encoding = content[0] === 0xff ? "utf-16le" : content[0] === 0xfe ? "utf-16be" : "utf-8"
-  return new TextDecoder(encoding).decode(content).replaceAll("----------", "-----\n-----").split(/[\r\n]+/)
+export const pemText = (content: Uint8Array): string =>
+  decodeFileText(content).replaceAll("----------", "-----\n-----").split(/[\r\n]+/)
     .map((line) => line.trim()).filter((line) => line !== "").join("\n")
-}
 
 type Certificates = readonly [X509Certificate, ...Array<X509Certificate>]
 
 /** The certificates in PEM, or a single one in DER. A failure completes a sentence that begins with the file's name. */
 export const certificatesIn = (content: Uint8Array): Result.Result<Certificates, string> => {
+  const crypto = builtin("node:crypto")
   const text = pemText(content)
   const certificates: Array<X509Certificate> = []
   for (const block of text.match(/-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z ]+-----)?/g) ?? []) {
-    const parsed = Result.try(() => new X509Certificate(block))
+    const parsed = Result.try(() => new crypto.X509Certificate(block))
     if (Result.isFailure(parsed)) {
       return Result.fail(`has a damaged or incomplete certificate (number ${certificates.length + 1})`)
     }
@@ -24,7 +28,7 @@ export const certificatesIn = (content: Uint8Array): Result.Result<Certificates,
   }
   const [first, ...others] = certificates
   if (first !== undefined) return Result.succeed([first, ...others])
-  return Result.try({ try: (): Certificates => [new X509Certificate(content)], catch: () => otherContent(text) })
+  return Result.try({ try: (): Certificates => [new crypto.X509Certificate(content)], catch: () => otherContent(text) })
 }
 
 const otherContent = (text: string): string => {

@@ -5,15 +5,17 @@ import type { Redacted } from "effect"
 /** The options of `DistKvClient` and `RemoteDistKv`. */
 export interface ClientOptions {
   /**
-   * URLs of nodes, like `http://127.0.0.1:11000`, `https://kv1:11000` or `ssh://kv1:12000`. If one cannot be reached,
-   * the next one is tried.
+   * URLs of nodes, like `http://127.0.0.1:11000`, `https://kv1:11000`, `https://gateway/kv` or `ssh://kv1:12000`. A
+   * name stands for all its addresses.
    */
   readonly endpoints: ReadonlyArray<string>
   /** The access token, which is sent with every request. */
   readonly token?: string | Redacted.Redacted | undefined
+  /** The path of a file with the token. It is read again after a node has refused the token. */
+  readonly tokenFile?: string | undefined
   /** The certificates to trust for `https://` endpoints, in PEM. Default: the authorities that Node trusts. */
   readonly ca?: string | Uint8Array | undefined
-  /** The path of a file with such certificates. It is read once, when the client is created. */
+  /** The path of a file with such certificates. It is read again after a connection has failed. */
   readonly caFile?: string | undefined
   /** Required for `ssh://` endpoints: the result of `SshTunnels.make` from `distkv/ssh`. */
   readonly ssh?: Tunnels | undefined
@@ -21,6 +23,30 @@ export interface ClientOptions {
 
 /** Opens connections to the HTTP interface of nodes through their SSH ports. */
 export interface Tunnels {
-  /** Resolves with a Node `Duplex` that acts as a socket. Rejects with `Forbidden` if the node refuses the key. */
-  readonly open: (node: HostPort) => Promise<object>
+  /**
+   * Resolves with a Node `Duplex` that acts as a socket. Rejects with `Forbidden` if the node refuses the key.
+   * `address` is the one of the host's addresses to connect to, and `signal` ends the attempt.
+   */
+  readonly open: (
+    node: HostPort,
+    options?: { readonly address?: string | undefined; readonly signal?: AbortSignal | undefined }
+  ) => Promise<object>
+}
+
+/** The present content of the files from which the command line took its options. */
+export interface Renewed {
+  readonly token?: string | undefined
+  readonly tokenEndpoints?: ReadonlyArray<string> | undefined
+  /** Replaces the only endpoint. */
+  readonly url?: string | undefined
+}
+
+/** Options that only the command line and tests use. */
+export interface InternalOptions {
+  /** The endpoints that may receive the token. Default: all. */
+  readonly tokenEndpoints?: ReadonlyArray<string>
+  /** Called whenever credentials are read again. */
+  readonly renew?: () => Renewed
+  /** Finds the addresses of a name. Default: the system's resolver. */
+  readonly resolve?: (host: string) => Promise<ReadonlyArray<string>>
 }

@@ -1,21 +1,19 @@
 /** One node as a client sees it: its URL, the connections to it, and the credentials for it. */
-import { type HostPort, InvalidRequest, parseHostPort } from "@distkv/core/internal/contract"
-import { Redacted, Result } from "effect"
-import { readFileSync } from "node:fs"
-import * as http from "node:http"
-import * as https from "node:https"
-import type { Duplex } from "node:stream"
-import { createSecureContext, type SecureContext } from "node:tls"
-import { urlToHttpOptions } from "node:url"
+import { InvalidRequest, parseHostPort } from "@distkv/core/internal/contract"
+import { Result } from "effect"
+import type * as http from "node:http"
 import { parseNodeUrl } from "../contract/NodeUrl.ts"
-import { proxyOf } from "../Proxy.ts"
 import { traceHeaders } from "../Tracing.ts"
-import { certificatesIn } from "./Certificates.ts"
-import type { ClientOptions, Tunnels } from "./ClientOptions.ts"
+import { type DialOptions, makeAgent, type Route } from "./Agents.ts"
+import { builtin, hasBuiltins } from "./Builtins.ts"
+import type { ClientOptions, InternalOptions } from "./ClientOptions.ts"
+import { Credentials } from "./Credentials.ts"
+import { findProxy } from "./Proxy.ts"
 
-export interface Endpoint {
+/** All that a single request with Node's modules needs. */
+export interface BareEndpoint {
   readonly url: string
-  /** The protocol, host and port of requests. In a tunnel, the host is `localhost`. */
+  /** The protocol, host and port of requests, and the path before their own. In a tunnel, the host is `localhost`. */
   readonly origin: http.RequestOptions
   /** The headers of every request. */
   readonly headers: Readonly<Record<string, string>>
@@ -25,94 +23,147 @@ export interface Endpoint {
   readonly newAgent: () => http.Agent
 }
 
-/** Idle connections are closed before a node would close them, which could cross with a request. */
-const pooling = { keepAlive: true, timeout: 5000 } as const
+export interface Endpoint extends BareEndpoint {
+  /** The same for the same URL and address. */
+  readonly id: string
+  readonly route: Route
+  /** The current token. */
+  readonly token: string | undefined
+  /** Rises whenever credentials change. All endpoints of a client share it. */
+  readonly generation: number
+  /**
+   * Reads the token and CA files again. True if the credentials differ from those of the generation `since`, so that a
+   * call that began then is worth repeating. Default: the generation after this endpoint's last reload.
+   */
+  reloadCredentials(since?: number): boolean
+  /** See `resolveEndpoint`. */
+  resolve(): Promise<ReadonlyArray<Endpoint>>
+}
+
+type Options = ClientOptions & InternalOptions
 
 const invalid = (message: string) => Result.fail(new InvalidRequest({ message }))
 
-const tunnelAgent = (tunnels: Tunnels, node: HostPort): http.Agent =>
-  Object.assign(new http.Agent(pooling), {
-    createConnection: (_options: unknown, done: (error: unknown, socket?: Duplex) => void): undefined =>
-      void tunnels.open(node).then((socket) => done(null, socket as Duplex), done)
-  })
-
-const headersOf = ({ token }: ClientOptions): Result.Result<Endpoint["headers"], InvalidRequest> => {
-  if (token === undefined) return Result.succeed({})
-  const text = (Redacted.isRedacted(token) ? Redacted.value(token) : token).trim()
-  return /^[!-~]+$/.test(text)
-    ? Result.succeed({ authorization: `Bearer ${text}` })
-    : invalid("a token must be one word of ASCII characters, such as dkv_…")
+const locate = (url: string, address: string | undefined, ssh: Options["ssh"]) => {
+  if (url.startsWith("ssh://")) {
+    const node = parseHostPort(url.slice("ssh://".length))!
+    const route: Route = { protocol: "ssh:", node, address, proxy: undefined, tunnels: ssh }
+    return { url, route, origin: { hostname: "localhost" } }
+  }
+  const { hostname, pathname, port, protocol: scheme } = new URL(url)
+  const protocol = scheme === "https:" ? scheme : "http:"
+  const node = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) || (protocol === "https:" ? 443 : 80) }
+  const route: Route = { protocol, node, address, proxy: findProxy(url), tunnels: undefined }
+  const origin = { hostname: node.host, port: node.port, protocol, ...(pathname !== "/" && { path: pathname }) }
+  return { url, route, origin }
 }
 
-const trustOf = ({ ca, caFile }: ClientOptions): Result.Result<SecureContext | undefined, InvalidRequest> => {
-  if (ca === undefined && caFile === undefined) return Result.succeed(undefined)
-  if (ca !== undefined && caFile !== undefined) return invalid("set only one of ca and caFile")
-  return Result.try({
-    try: () => caFile === undefined ? Buffer.from(ca ?? "") : readFileSync(caFile),
-    catch: (cause) => `cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`
-  }).pipe(
-    Result.flatMap(certificatesIn),
-    Result.map((certificates) => createSecureContext({ ca: certificates.map(String) })),
-    Result.orElse((flaw) => invalid(`${caFile === undefined ? "ca" : `the CA file ${caFile}`} ${flaw}`))
-  )
+const lookUp = async (host: string): Promise<ReadonlyArray<string>> => {
+  const dns = builtin("node:dns")
+  return (await dns.promises.lookup(host, { all: true, hints: dns.ADDRCONFIG })).map(({ address }) => address)
 }
 
-const endpointOf = (
-  text: string,
-  headers: Endpoint["headers"],
-  secureContext: SecureContext | undefined,
-  ssh: Tunnels | undefined
-): Result.Result<Endpoint, InvalidRequest> => {
+const isAddress = (host: string): boolean => host.includes(":") || /^[\d.]+$/.test(host)
+
+/** `text` is the endpoint as the options spell it. */
+const makeEndpoint = (text: string, options: Options, credentials: Credentials, address?: string): Endpoint => {
+  const given = parseNodeUrl(text)!
+  let place = locate(given, address, options.ssh)
+  let agent: http.Agent | undefined
+  let seen = credentials.generation
+  const findPlace = () => {
+    const url = credentials.movedTo ?? given
+    if (url === place.url) return place
+    agent = undefined
+    return place = locate(url, undefined, options.ssh)
+  }
+  const endpoint: Endpoint = {
+    id: address === undefined ? given : `${given} at ${address}`,
+    get url() {
+      return findPlace().url
+    },
+    get origin() {
+      return findPlace().origin
+    },
+    get route() {
+      return findPlace().route
+    },
+    get token() {
+      return credentials.tokenFor(text)
+    },
+    get headers() {
+      const { token } = endpoint
+      return token === undefined ? {} : { authorization: `Bearer ${token}` }
+    },
+    get generation() {
+      return credentials.generation
+    },
+    get agent() {
+      findPlace()
+      return hasBuiltins ? agent ??= endpoint.newAgent() : undefined
+    },
+    newAgent: () => makeAgent(endpoint.route, () => credentials.trust),
+    reloadCredentials: (since = seen) => {
+      credentials.reload()
+      seen = credentials.generation
+      return since !== seen
+    },
+    resolve: async () => {
+      const { node: { host }, proxy } = endpoint.route
+      const { resolve = hasBuiltins ? lookUp : undefined } = options
+      if (resolve === undefined || proxy !== undefined || address !== undefined || isAddress(host)) return [endpoint]
+      // A call at the endpoint itself reports why the name has no address.
+      const addresses = new Set(await resolve(host).catch(() => []))
+      if (addresses.size === 0) return [endpoint]
+      return Array.from(addresses, (one) => makeEndpoint(text, options, credentials, one))
+    }
+  }
+  return endpoint
+}
+
+/**
+ * One endpoint for each address of the name, with the same `Host` and the same name for TLS and for SSH's known hosts.
+ * It is the endpoint itself for an address, behind a proxy, without a resolver, or if the name has no address.
+ */
+export const resolveEndpoint = (endpoint: Endpoint): Promise<ReadonlyArray<Endpoint>> => endpoint.resolve()
+
+const findFlaw = (text: string, { ssh }: Options): string | undefined => {
   const url = parseNodeUrl(text)
   if (url === undefined) {
-    return invalid(
-      `an endpoint must be a URL or HOST:PORT, such as http://127.0.0.1:11000, not ${JSON.stringify(text)}`
-    )
+    return `an endpoint must be a URL or HOST:PORT, such as http://127.0.0.1:11000, not ${JSON.stringify(text)}`
   }
-  const node = url.startsWith("ssh://") ? parseHostPort(url.slice("ssh://".length)) : undefined
-  if (node !== undefined) {
-    if (ssh === undefined) return invalid(`${url} needs the option ssh: use SshTunnels.make from distkv/ssh`)
-    const newAgent = () => tunnelAgent(ssh, node)
-    return Result.succeed({ url, origin: { hostname: "localhost" }, headers, agent: newAgent(), newAgent })
-  }
-  const { hostname, port, protocol } = urlToHttpOptions(new URL(url))
-  const proxyEnv = proxyOf(url) === null ? undefined : process.env
-  const newAgent = () =>
-    protocol === "https:" ? new https.Agent({ ...pooling, secureContext, proxyEnv }) : new http.Agent(pooling)
-  const agent = protocol === "https:" && secureContext !== undefined ? newAgent() : undefined
-  return Result.succeed({ url, origin: { hostname, port, protocol }, headers, agent, newAgent })
+  return url.startsWith("ssh://") && ssh === undefined
+    ? `${url} needs the option ssh: use SshTunnels.make from distkv/ssh`
+    : undefined
 }
 
-/** Options that only the command line uses. */
-interface InternalOptions {
-  /** The endpoints that may receive the token. Default: all. */
-  readonly tokenEndpoints?: ReadonlyArray<string>
-}
-
-/** Checks the options. There must be at least one endpoint, and each must be `HOST:PORT` or a URL without a path. */
+/** Checks the options. There must be at least one endpoint, and each must be `HOST:PORT` or a URL. */
 export const endpointsOf = (
-  given: ClientOptions & InternalOptions | ReadonlyArray<string>
+  given: Options | ReadonlyArray<string>
 ): Result.Result<ReadonlyArray<Endpoint>, InvalidRequest> => {
-  const options: ClientOptions & InternalOptions = "endpoints" in given ? given : { endpoints: given }
+  const options: Options = "endpoints" in given ? given : { endpoints: given }
   if (options.endpoints.length === 0) return invalid("at least one endpoint is needed")
-  return Result.flatMap(
-    Result.all([headersOf(options), trustOf(options)]),
-    ([headers, trust]) =>
-      Result.all(
-        options.endpoints.map((text) =>
-          endpointOf(text, options.tokenEndpoints?.includes(text) === false ? {} : headers, trust, options.ssh)
-        )
-      )
-  )
+  return Result.flatMap(Credentials.load(options), (credentials) => {
+    const flaw = options.endpoints.map((text) => findFlaw(text, options)).find((one) => one !== undefined)
+    if (flaw !== undefined) return invalid(flaw)
+    return Result.succeed(options.endpoints.map((text) => makeEndpoint(text, options, credentials)))
+  })
 }
 
 /** Begins a request with the endpoint's credentials. The caller ends it, and handles its errors. */
 export const requestTo = (
-  { agent, headers, origin }: Endpoint,
-  options: Omit<http.RequestOptions, "headers"> & { readonly headers?: http.OutgoingHttpHeaders | undefined },
+  endpoint: BareEndpoint,
+  options: Omit<http.RequestOptions, "headers"> & DialOptions & {
+    readonly headers?: http.OutgoingHttpHeaders | undefined
+  },
   onReply: (reply: http.IncomingMessage) => void
-): http.ClientRequest =>
-  (origin.protocol === "https:" ? https : http).request(
-    { ...origin, agent, ...options, headers: { ...headers, ...traceHeaders(), ...options.headers } },
-    onReply
-  )
+): http.ClientRequest => {
+  const { headers, origin } = endpoint
+  return (origin.protocol === "https:" ? builtin("node:https") : builtin("node:http")).request({
+    ...origin,
+    ...options,
+    agent: options.agent ?? endpoint.agent,
+    path: `${origin.path ?? ""}${options.path ?? "/"}`,
+    headers: { ...headers, ...traceHeaders(), ...options.headers }
+  }, onReply)
+}

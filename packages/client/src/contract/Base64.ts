@@ -1,4 +1,5 @@
 /** Encodes values for JSON. */
+import { Base64 } from "effect/encoding"
 
 /**
  * Node keeps a string of a million characters or more outside the heap, where only a full garbage collection frees it.
@@ -7,6 +8,7 @@
 const partBytes = 3 * 128 * 1024
 
 export const toBase64 = (value: Uint8Array): string => {
+  if (typeof Buffer === "undefined") return Base64.encode(value)
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   let text = ""
   for (let at = 0; at < bytes.length; at += partBytes) text += bytes.toString("base64", at, at + partBytes)

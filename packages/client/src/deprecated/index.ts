@@ -5,4 +5,4 @@ export {
   /** @deprecated Internal to distkv. */ maxCurrentValueBytes,
   /** @deprecated Internal to distkv. */ outcomeText
 } from "../contract/Wire.ts"
-export { /** @deprecated Internal to distkv. */ overHttp } from "../DistKvClient.ts"
+export { /** @deprecated Internal to distkv. */ overHttp } from "../http/OverHttp.ts"

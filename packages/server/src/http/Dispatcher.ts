@@ -10,6 +10,7 @@ import { admitPipelined } from "./listener/Pipelines.ts"
 import { noCache } from "./protocol/Answer.ts"
 import { noteResponse } from "./protocol/BrokenRequest.ts"
 import { refuseTransfer } from "./protocol/Codings.ts"
+import { unwrapMethod } from "./protocol/MethodOverride.ts"
 import { wantsLines } from "./protocol/Negotiation.ts"
 import { dropBody, refuseDeclared } from "./protocol/RequestBody.ts"
 import { parseQuery, type Query, type RequestTarget, splitTarget } from "./protocol/RequestTarget.ts"
@@ -52,6 +53,7 @@ export class Dispatcher {
 
   readonly handle: Handler = (request, response, expectsContinue) => {
     noteResponse(request.socket, response)
+    unwrapMethod(request)
     // Without a listener, the error of a response would end the process. If the client resets the connection, there is
     // also a `close` event, which the exchange uses.
     response.on("error", ignore)

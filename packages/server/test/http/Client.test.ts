@@ -145,7 +145,7 @@ describe("the client", () => {
           DistKvClient.make({ endpoints: ["11000"] }),
           DistKvClient.make({ endpoints: ["ftp://127.0.0.1"] }),
           DistKvClient.make({ endpoints: ["http://user:password@127.0.0.1"] }),
-          DistKvClient.make({ endpoints: ["http://127.0.0.1/path"] })
+          DistKvClient.make({ endpoints: ["http://127.0.0.1/path?query"] })
         ]
         for (const call of calls) assert.instanceOf(yield* Effect.flip(call), InvalidRequest)
         assert.strictEqual(store.commands, 0)
@@ -258,7 +258,7 @@ describe("fail-over", () => {
       assert.instanceOf(yield* Effect.flip(client.set("k", "v", { timeout: 30 })), OutcomeUnknown)
       assert.instanceOf(yield* Effect.flip(client.get("k", { timeout: 30 })), Unreachable)
       assert.lengthOf(targets, 2)
-      for (const target of targets) assert.match(target, /^\/v1\/kv\/k\?timeout=(?:[12]?[0-9]|30)ms$/)
+      for (const target of targets) assert.match(target, /^\/v1\/kv\?key=k&timeout=(?:[12]?[0-9]|30)ms(?:&|$)/)
     })))
 
   it.live("a reply that is none of distkv's is no success", () =>

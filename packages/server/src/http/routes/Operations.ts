@@ -31,7 +31,11 @@ export const operations: Rows<"operations"> = {
     local: true,
     probe: true,
     call: (shared, { query: { verbose } }) =>
-      Effect.map(Health.ready(shared, verbose !== undefined && verbose !== "false"), probeAnswer)
+      // Clients find the leader by these headers.
+      Effect.map(Health.ready(shared, verbose !== undefined && verbose !== "false"), (probe) => {
+        const answer = probeAnswer(probe)
+        return { ...answer, headers: answer.headers + shared.view.headers() }
+      })
   },
   metrics: {
     operation: "other",

@@ -11,6 +11,7 @@ import { Ticket } from "../../access/admission/Ticket.ts"
 import { type Answer, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
 import { hangUp, limitWriting } from "../protocol/HangUp.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
+import { describeOverride } from "../protocol/MethodOverride.ts"
 import type { Letter } from "../protocol/Outbox.ts"
 import { dropBody, readBody, refuseDeclared } from "../protocol/RequestBody.ts"
 import { maxBodyOf, type Route } from "./Route.ts"
@@ -178,7 +179,7 @@ export class Exchange implements Letter {
   }
 
   fail(error: ServiceError, status?: number, more: HeaderLines = ""): void {
-    const headers = more + this.shared.view.failureHeaders(error)
+    const headers = more + describeOverride(this.request) + this.shared.view.failureHeaders(error)
     const all = error._tag === "KeyNotFound" ? headers + this.#ofAbsent(error) : headers
     this.send(problemAnswer(problemOf(error, status), all, this.request), codeOf(error))
   }

@@ -4,26 +4,25 @@
  */
 import {
   type AtRevision,
-  type Compacted,
+  defaultTimeoutMs,
   type Entry,
   InvalidRequest,
   type ManyResult,
   millisOf,
   monotonicNow,
   Op,
-  type ReadError,
   type ReadOptions
 } from "@distkv/core/internal/contract"
-import { Duration, Effect } from "effect"
-import type { DistKvClient } from "./DistKvClient.ts"
-import { asGetError, asReadError, orCompacted } from "./RemoteErrors.ts"
+import { Effect } from "effect"
+import type { Failure } from "../calls/Link.ts"
+import { type Asker, perform } from "./Operation.ts"
+import * as Store from "./StoreOperations.ts"
 
 type Options = ReadOptions & AtRevision
 
 /** The most bytes of the values of one call, as on a node. */
 const manyBytes = 16 * 1024 * 1024
 const concurrency = 8
-const defaultTimeout = Duration.seconds(5)
 
 const tooMuch = () =>
   new InvalidRequest({
@@ -35,29 +34,30 @@ const tooMuch = () =>
 const suitsTxn = ({ atRevision, consistency = "linearizable", minRevision }: Options): boolean =>
   consistency === "linearizable" && minRevision === undefined && atRevision === undefined
 
-export const getMany = (client: typeof DistKvClient.Service) =>
-(
+export const getMany = (
+  asker: Asker,
   keys: ReadonlyArray<string>,
   options: Options = {}
-): Effect.Effect<ManyResult, ReadError | Compacted> =>
+): Effect.Effect<ManyResult, Failure> =>
   Effect.gen(function*() {
     const deadline = (yield* monotonicNow) +
-      millisOf(options.timeout ?? defaultTimeout)
+      millisOf(options.timeout ?? defaultTimeoutMs)
     const left = Effect.map(monotonicNow, (now) => Math.max(1, Math.floor(deadline - now)))
     if (keys.length > 1 && suitsTxn(options)) {
-      const txn = yield* Effect.result(client.txn({ then: keys.map((key) => Op.get(key)) }, { timeout: yield* left }))
+      const reads = () => Store.txn({ then: keys.map((key) => Op.get(key)) }, undefined)
+      const txn = yield* Effect.result(perform(asker, reads, yield* left))
       if (txn._tag === "Success") {
-        return { entries: txn.success.responses, revision: txn.success.revision, consistency: "linearizable" }
+        const entries = txn.success.responses as ReadonlyArray<Entry | null>
+        return { entries, revision: txn.success.revision, consistency: "linearizable" }
       }
       // An older node has no txns, and the limit of a txn counts the keys too.
       const { failure } = txn
       const isUnfit = failure._tag === "NotFound" || (failure._tag === "InvalidRequest" && failure.tooLarge === true)
-      if (!isUnfit) return yield* asReadError(failure)
+      if (!isUnfit) return yield* Effect.fail(failure)
     }
     const read = (key: string, more: Options) =>
-      Effect.flatMap(left, (timeout) => client.get(key, { ...options, ...more, timeout })).pipe(
+      Effect.flatMap(left, (timeout) => perform(asker, () => Store.get(key, { ...options, ...more }), timeout)).pipe(
         Effect.map(({ consistency, revision, ...entry }) => ({ entry: entry as Entry | null, consistency, revision })),
-        Effect.mapError(orCompacted(asGetError)),
         Effect.catchTag("KeyNotFound", ({ consistency = "linearizable", revision }) =>
           Effect.succeed({ entry: null, consistency, revision }))
       )

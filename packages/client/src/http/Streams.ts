@@ -1,0 +1,120 @@
+/** Watches and whole ranges at one node, as lines of JSON. */
+import {
+  type EntriesOptions,
+  InvalidRequest,
+  millisOf,
+  type Revision,
+  type WatchMessage,
+  type WatchOptions,
+  type WatchRange
+} from "@distkv/core/internal/contract"
+import { Duration, Effect, Schema, type Scope, Stream } from "effect"
+import type { Failure, OpenRange, OpenWatch } from "../calls/Link.ts"
+import { Unreachable } from "../calls/Unreachable.ts"
+import type { ReplyHeaders } from "../connections/Pool.ts"
+import { toWatchMessage, WatchMessageJson } from "../contract/WatchWire.ts"
+import { EntryJson, ListedJson, RevisionText, toEntry } from "../contract/Wire.ts"
+import { describeUnreadable, withQuery } from "./Operation.ts"
+
+export interface StreamedReply {
+  readonly headers: ReplyHeaders
+  readonly body: Stream.Stream<Uint8Array, Failure>
+  /** Fails when the node has died. */
+  readonly untilDead: Effect.Effect<never, Failure>
+}
+
+/** Requests a stream. */
+type Open = (target: string, accept: string) => Effect.Effect<StreamedReply, Failure, Scope.Scope>
+
+const linesType = "application/x-ndjson"
+
+/** A node that is alive sends progress at least this often. */
+const progressMs = 2000
+const silence = Duration.seconds(5)
+
+export const loseStream = (url: string, reason: string): Unreachable =>
+  new Unreachable({ message: `the connection to ${url} was lost: ${reason}` })
+
+const decodeMessage = Schema.decodeUnknownEffect(Schema.fromJsonString(WatchMessageJson))
+
+/** Passes on one `Progress` for each `wantedMs` without changes, and before a failure the last one that it held back. */
+const thinProgress = (messages: OpenWatch["messages"], intervalMs: number, wantedMs: number): OpenWatch["messages"] => {
+  let quietMs = 0
+  let held: WatchMessage | undefined
+  return messages.pipe(
+    Stream.filter((message) => {
+      const isHeld = message._tag === "Progress" && (quietMs += intervalMs) < wantedMs
+      held = isHeld ? message : undefined
+      if (!isHeld) quietMs = 0
+      return !isHeld
+    }),
+    Stream.catch((failure) => Stream.concat(Stream.fromArray(held === undefined ? [] : [held]), Stream.fail(failure)))
+  )
+}
+
+export const openWatch = Effect.fnUntraced(function*(
+  url: string,
+  open: Open,
+  range: WatchRange,
+  { initial, previous, progress, sinceRevision }: WatchOptions
+): Effect.fn.Return<OpenWatch, Failure, Scope.Scope> {
+  const wantedMs = progress === undefined ? Infinity : millisOf(progress)
+  // The caller's interval is a multiple of this one.
+  const intervalMs = Number.isFinite(wantedMs) ? Math.ceil(wantedMs / Math.ceil(wantedMs / progressMs)) : progressMs
+  const query = { ...range, previous, progress: `${intervalMs}ms`, initial, sinceRevision }
+  const { body, headers } = yield* open(withQuery("/v1/watch", query), linesType)
+  const messages = body.pipe(
+    Stream.timeoutOrElse({ duration: silence, orElse: () => Stream.fail(loseStream(url, "the node is silent")) }),
+    Stream.decodeText,
+    Stream.splitLines,
+    Stream.mapEffect((line) =>
+      Effect.mapError(decodeMessage(line), ({ message }) => loseStream(url, `unknown message: ${message}`))
+    ),
+    Stream.mapEffect((json): Effect.Effect<WatchMessage, Failure> => {
+      const message = toWatchMessage(json) ?? loseStream(url, "the watch has failed")
+      return message instanceof Error ? Effect.fail(message) : Effect.succeed(message)
+    }),
+    Stream.concat(Stream.suspend(() => Stream.fail(loseStream(url, "it was closed"))))
+  )
+  const revision = Number(headers.get("distkv-revision"))
+  return {
+    clusterId: headers.get("distkv-cluster") ?? undefined,
+    revision: (Number.isSafeInteger(revision) ? revision : 0) as Revision,
+    messages: thinProgress(messages, intervalMs, wantedMs)
+  }
+})
+
+const decodeLine = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.Union([EntryJson, ListedJson])))
+const decodeRevision = Schema.decodeUnknownEffect(RevisionText)
+
+const unreadable = ({ message }: { readonly message: string }) =>
+  new Unreachable({ message: describeUnreadable(message) })
+
+export const openRange = Effect.fnUntraced(function*(
+  url: string,
+  open: Open,
+  { timeout, ...query }: EntriesOptions
+): Effect.fn.Return<OpenRange, Failure, Scope.Scope> {
+  const deadline = timeout === undefined ? undefined : `${Math.ceil(millisOf(timeout))}ms`
+  const { body, headers, untilDead } = yield* open(withQuery("/v1/kv", { ...query, timeout: deadline }), linesType)
+  // The first release answers with a page.
+  if (headers.get("content-type") !== linesType) {
+    return yield* new InvalidRequest({
+      message: "this node's version is too old to send a range of any size; upgrade the node, or use pages"
+    })
+  }
+  const revision = yield* Effect.mapError(decodeRevision(headers.get("distkv-revision")), unreadable)
+  let isComplete = false
+  const entries = body.pipe(
+    Stream.interruptWhen(untilDead),
+    Stream.decodeText,
+    Stream.splitLines,
+    Stream.mapEffect((line) => Effect.mapError(decodeLine(line), unreadable)),
+    Stream.filter((line) => !(isComplete = "count" in line)),
+    Stream.map((line) => toEntry(line as EntryJson)),
+    Stream.concat(
+      Stream.suspend(() => isComplete ? Stream.empty : Stream.fail(loseStream(url, "it was closed too early")))
+    )
+  )
+  return { revision, entries }
+})

@@ -2,6 +2,8 @@
  * `@distkv/client/internal`: for the server and its command line, and closed to users. It has the encoding of calls,
  * results and failures over HTTP, and the parts of the client's connections. It does not load the client itself.
  */
+export type { Channel } from "./calls/Channel.ts"
+export type { NodeRole } from "./calls/Link.ts"
 export { certificatesIn, pemText } from "./connections/Certificates.ts"
 export { type BareEndpoint, type Endpoint, endpointsOf, requestTo } from "./connections/Endpoint.ts"
 export * from "./contract/Bodies.ts"
@@ -17,6 +19,7 @@ export * from "./contract/TokenWire.ts"
 export * from "./contract/TxnWire.ts"
 export * from "./contract/WatchWire.ts"
 export * from "./contract/Wire.ts"
+export * from "./frames/index.ts"
 export type { Probing } from "./http/Liveness.ts"
 export { serviceOverLink } from "./service/OverLink.ts"
 export * from "./StoreCopy.ts"

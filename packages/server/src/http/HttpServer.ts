@@ -9,6 +9,7 @@ import { type GateOptions, openGate } from "../access/Gate.ts"
 import { Dispatcher } from "./Dispatcher.ts"
 import { drain } from "./Draining.ts"
 import { isWildcard } from "./listener/Exposure.ts"
+import { makeFrames, refusePlainRequests } from "./listener/FrameUpgrade.ts"
 import { HttpListener, type HttpListenerOptions } from "./listener/HttpListener.ts"
 import { checkTime } from "./listener/Times.ts"
 import type { ProcessSample } from "./metrics/Prometheus.ts"
@@ -99,7 +100,11 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
   yield* countDropped(shared, listener)
   const draining = yield* Effect.cached(drain(shared, listener, drainTimeoutMs))
   const { handle } = new Dispatcher(shared, yield* makeDecoder)
-  yield* listener.serve(withTraces(shared, spans, backend.summary()?.nodeId, handle))
+  const frames = makeFrames(shared, listener.server, backend, spans)
+  shared.endless.add(() => frames.server.drain())
+  yield* Effect.addFinalizer(() => Effect.sync(() => frames.server.destroy()))
+  const traced = withTraces(shared, spans, backend.summary()?.nodeId, handle)
+  yield* listener.serve(refusePlainRequests(traced), frames.upgrade)
   yield* Effect.addFinalizer(() => draining)
   return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
 })

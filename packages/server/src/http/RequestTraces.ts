@@ -6,15 +6,15 @@
  */
 import { DistKvApi } from "@distkv/client/api"
 import type { Spans } from "@distkv/core/internal"
-import { Effect, Option, Result, type Tracer } from "effect"
-import { Headers, HttpTraceContext } from "effect/http"
+import { Effect, Result } from "effect"
 import { HttpApi } from "effect/http-api"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import { TLSSocket } from "node:tls"
+import { parseTraceparent, putUnder } from "../access/CallerSpans.ts"
 import type { Handler } from "./listener/HttpListener.ts"
 import { splitTarget } from "./protocol/RequestTarget.ts"
 import { type Resource, resourceOf } from "./routes/RouteTable.ts"
-import type { Shared, UnderSpan } from "./serving/Serving.ts"
+import type { Shared } from "./serving/Serving.ts"
 
 /** The path patterns of the traced resources. Health checks, metrics and pages are not traced. */
 const tracedPaths = (): ReadonlyMap<Resource | undefined, string> => {
@@ -27,19 +27,6 @@ const tracedPaths = (): ReadonlyMap<Resource | undefined, string> => {
   })
   return paths
 }
-
-/** A later version begins with the fields of version 00, and may have more. Version ff is invalid. */
-const laterVersion = /^(?!00|ff)[0-9a-f]{2}(-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2})(?:-.*)?$/
-
-/** The caller's span. An invalid `traceparent` is ignored, as W3C Trace Context requires. */
-const parentOf = ({ headers: { traceparent: text } }: IncomingMessage): Tracer.ExternalSpan | undefined => {
-  if (typeof text !== "string") return undefined
-  const traceparent = text.replace(laterVersion, "00$1")
-  return Option.getOrUndefined(HttpTraceContext.w3c(Headers.fromRecordUnsafe({ traceparent })))
-}
-
-const under = (span: Tracer.Span): UnderSpan => (effect) =>
-  Effect.withTracerEnabled(Effect.withParentSpan(effect, span, { captureStackTrace: false }), true)
 
 /** The status of a response; undefined if the client left before there was one. */
 const statusOf = (response: ServerResponse): number | undefined =>
@@ -59,9 +46,9 @@ export const withTraces = (
     const path = Result.isSuccess(target) ? paths.get(resourceOf(target.success)) : undefined
     if (path === undefined) return
     const { method = "" } = request
-    const span = spans.start(`${method} ${path}`, parentOf(request), "server")
+    const span = spans.start(`${method} ${path}`, parseTraceparent(request.headers["traceparent"]), "server")
     if (!span.sampled) return
-    const underSpan = under(span)
+    const underSpan = putUnder(span)
     serving.sampled?.set(request, underSpan)
     response.once("close", () => {
       const status = statusOf(response)

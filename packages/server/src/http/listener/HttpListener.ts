@@ -2,15 +2,15 @@
  * The listening socket. It exists before the node, so that the node knows its HTTP address even if the system chose the
  * port. Until a server takes over, every request is answered with 503.
  */
-import { problemOf } from "@distkv/client/internal"
+import { framesPath, problemOf } from "@distkv/client/internal"
 import { InvalidRequest, NoLeader } from "@distkv/core"
 import { Context, Effect, Layer, type Scope } from "effect"
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
+import { createServer, IncomingMessage, type Server, type ServerResponse } from "node:http"
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import { grantRights } from "../../access/ConnectionRights.ts"
 import { noCache, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
-import { answerBroken, closeIfSilent } from "../protocol/BrokenRequest.ts"
+import { answerAndClose, answerBroken, closeIfSilent } from "../protocol/BrokenRequest.ts"
 import { Connections } from "./Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
 import { cutOff } from "./Pipelines.ts"
@@ -20,6 +20,9 @@ import { tlsHandshakes } from "./TlsHandshakes.ts"
 
 /** Handles a request. `expectsContinue` is true if the client waits for `100 Continue` before it sends the body. */
 export type Handler = (request: IncomingMessage, response: ServerResponse, expectsContinue: boolean) => void
+
+/** Takes over the connection of a request that asks for the frames. */
+export type Upgrader = (request: IncomingMessage, socket: Socket, head: Buffer) => void
 
 export interface HttpListenerOptions extends Exposure {
   /** The port, or 0 to choose a free one. Default: 11000. */
@@ -56,8 +59,8 @@ export class HttpListener extends Context.Service<HttpListener, {
   readonly reload: Effect.Effect<void>
   /** Serves a connection through SSH, with the rights of its key and the limits of all connections. */
   readonly tunnel: (socket: Duplex, client: Parameters<typeof grantRights>[1]) => void
-  /** Passes all requests to `handler` until the scope closes. */
-  readonly serve: (handler: Handler) => Effect.Effect<void, never, Scope.Scope>
+  /** Passes all requests to `handler` until the scope closes. With an `upgrader`, it gets those for the frames. */
+  readonly serve: (handler: Handler, upgrader?: Upgrader) => Effect.Effect<void, never, Scope.Scope>
 }>()("@distkv/server/HttpListener") {
   /** Listens. Fails if the address is in use or needs TLS, or if the certificate cannot be used. */
   static readonly layer = (options: HttpListenerOptions = {}): Layer.Layer<HttpListener, InvalidRequest> =>
@@ -66,18 +69,40 @@ export class HttpListener extends Context.Service<HttpListener, {
 
 const plainText = `Content-Type: text/plain; charset=utf-8\r\n${noCache}`
 
+const isStarting = problemOf(new NoLeader({ message: "the node is starting" }))
+
 const starting: Handler = ({ socket, url }, response) => {
   // The first answer has closed the connection.
   if (response.socket === null) return cutOff(socket)
   // The process is alive even if its node takes long to recover, and must not be restarted for that.
   if (url === "/livez") return writeAnswer(response, { status: 200, headers: plainText, body: "ok\n" }, true)
-  writeAnswer(response, problemAnswer(problemOf(new NoLeader({ message: "the node is starting" }))), true)
+  writeAnswer(response, problemAnswer(isStarting), true)
+}
+
+const notYet: Upgrader = (_request, socket) => answerAndClose(isStarting, socket)
+
+/**
+ * With a listener for upgrades, Node would take every request with an `Upgrade` header away from the handler, such as
+ * an offer of h2c. `shouldUpgradeCallback` does the same as this class, but only from Node 24.9 on.
+ */
+class Request extends IncomingMessage {
+  declare private asksForUpgrade: boolean | null
+
+  get upgrade(): boolean {
+    return this.asksForUpgrade === true &&
+      (this.method === "CONNECT" || (this.url === framesPath && this.headers.upgrade?.toLowerCase() === "websocket"))
+  }
+
+  set upgrade(asks: boolean | null) {
+    this.asksForUpgrade = asks
+  }
 }
 
 const newServer = (options: HttpListenerOptions): Server => {
   const headersTimeout = options.headersTimeoutMs ?? 10_000
   const requestTimeout = Math.max(options.requestTimeoutMs ?? 30_000, headersTimeout)
   const server = createServer({
+    IncomingMessage: Request as typeof IncomingMessage,
     headersTimeout,
     requestTimeout,
     keepAliveTimeout: options.idleTimeoutMs ?? 15_000,
@@ -143,6 +168,11 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
   const { connections, tunnel } = admitting(server, options, tls, (message) => void run(Effect.logWarning(message)))
   let handler = starting
+  let upgrader = notYet
+  server.on("upgrade", (request, socket: Socket, head) => {
+    // Node has taken its own listeners off the socket.
+    upgrader(request, socket.on("error", () => socket.destroy()), head)
+  })
   server.on("request", (request, response) => handler(request, response, false))
   server.on("checkContinue", (request, response) => handler(request, response, true))
   server.on("checkExpectation", (request, response) => handler(request, response, false))
@@ -166,14 +196,16 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
     tls,
     reload: tls?.reload(hostOf(url)) ?? Effect.void,
     server,
-    serve: (next) =>
+    serve: (next, nextUpgrader = notYet) =>
       Effect.acquireRelease(
         Effect.sync(() => {
           handler = next
+          upgrader = nextUpgrader
         }),
         () =>
           Effect.sync(() => {
             handler = starting
+            upgrader = notYet
           })
       )
   })

@@ -6,8 +6,8 @@ import { InvalidRequest, type ServiceError, type WatchMessage } from "@distkv/co
 import type { Backend, ServedWatch, WatchFeed } from "@distkv/core/internal"
 import { Effect, Exit, Scope, Stream } from "effect"
 import type { Account } from "../../access/admission/Account.ts"
+import type { ReadAhead } from "../../access/admission/ReadAhead.ts"
 import type { OpenAnswer, Sent } from "../serving/OpenAnswer.ts"
-import type { ReadAhead } from "./ReadAhead.ts"
 import type { Asked, Writer } from "./Writers.ts"
 
 export interface Served extends ServedWatch {
@@ -30,7 +30,7 @@ export interface Carrier {
 const inTurn = <E>(stream: ReadAhead, asked: Asked, messages: Stream.Stream<WatchMessage, E>) =>
   Stream.unwrap(Effect.gen(function*() {
     const scope = yield* Scope.fork(yield* Effect.scope)
-    yield* Scope.addFinalizer(scope, Effect.sync(yield* stream.await(asked)))
+    yield* Scope.addFinalizer(scope, Effect.sync(yield* stream.await(asked.range)))
     return Stream.mapArrayEffect(
       messages,
       (some) => some[0]._tag === "Started" ? Effect.as(Scope.close(scope, Exit.void), some) : Effect.succeed(some)

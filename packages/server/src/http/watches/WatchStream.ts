@@ -2,11 +2,11 @@
 import type { ServiceError } from "@distkv/core"
 import { Effect, Exit, Fiber, Stream } from "effect"
 import type { Account } from "../../access/admission/Account.ts"
+import { ReadAhead } from "../../access/admission/ReadAhead.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
 import type { Exchange } from "../serving/Exchange.ts"
 import { OpenAnswer, type Source, streamHeaders } from "../serving/OpenAnswer.ts"
 import { sendPiece } from "../serving/StreamedAnswer.ts"
-import { ReadAhead } from "./ReadAhead.ts"
 import { type Carrier, SentWatch, type Served } from "./SentWatch.ts"
 import type { Asked, Writer } from "./Writers.ts"
 

@@ -1,0 +1,159 @@
+/**
+ * The body of a Call frame, which also opens a stream.
+ *
+ *     name u8 (its place in `requestNames`), flags u8, timeout in milliseconds u32
+ *     flag 1: session f64, sequence f64
+ *     flag 2: traceparent text
+ *     flag 4: the other options, as an object (Values.ts)
+ *     get, delete: key text
+ *     set:         key text, the value up to the end of the frame
+ *     others:      the arguments, as an array (Values.ts)
+ */
+import type { EntriesOptions, IdempotencyKey, WatchOptions, WatchRange } from "@distkv/core/internal/contract"
+import { Predicate } from "effect"
+import type { Call } from "../calls/Call.ts"
+import type { Attempt } from "../calls/Link.ts"
+import type { FrameReader } from "./FrameReader.ts"
+import { MalformedFrame } from "./Frames.ts"
+import type { FrameWriter } from "./FrameWriter.ts"
+import { readValue, writeFields, writeValue } from "./Values.ts"
+
+export type StreamRequest =
+  | { readonly name: "watch"; readonly args: readonly [WatchRange]; readonly options: WatchOptions | undefined }
+  | { readonly name: "entries"; readonly args: readonly []; readonly options: EntriesOptions | undefined }
+  | { readonly name: "snapshot"; readonly args: readonly []; readonly options: undefined }
+
+export type FrameRequest = Call | StreamRequest
+export type RequestName = FrameRequest["name"]
+
+const codes: Readonly<Record<RequestName, number>> = {
+  get: 0,
+  set: 1,
+  delete: 2,
+  txn: 3,
+  getMany: 4,
+  list: 5,
+  setMany: 6,
+  deleteRange: 7,
+  openSession: 8,
+  outcome: 9,
+  compact: 10,
+  grantLease: 11,
+  keepAlive: 12,
+  revokeLease: 13,
+  getLease: 14,
+  listLeases: 15,
+  status: 16,
+  metrics: 17,
+  join: 18,
+  addMember: 19,
+  removeMember: 20,
+  promoteMember: 21,
+  demoteMember: 22,
+  updateAddress: 23,
+  transferLeadership: 24,
+  watch: 25,
+  entries: 26,
+  snapshot: 27
+}
+
+export const requestNames = Object.keys(codes) as ReadonlyArray<RequestName>
+
+const Flag = { Numbered: 1, Traced: 2, Options: 4 } as const
+
+export type CallHead = Pick<Attempt, "timeoutMs" | "idempotencyKey" | "traceparent">
+
+const isInHead = (name: string): boolean => name === "timeout" || name === "idempotencyKey"
+
+const hasOtherOptions = (options: object | undefined): options is object => {
+  for (const name in options) if (!isInHead(name)) return true
+  return false
+}
+
+/** Nearly all writes of a connection name the same session, so its conversion is kept. */
+export class SessionCache {
+  #text = "0"
+  #number = 0
+
+  toNumber(text: string): number {
+    if (text !== this.#text) this.#number = Number(this.#text = text)
+    return this.#number
+  }
+
+  toText(number: number): string {
+    if (number !== this.#number) this.#text = String(this.#number = number)
+    return this.#text
+  }
+}
+
+export const writeCall = (out: FrameWriter, request: FrameRequest, head: CallHead, sessions: SessionCache): void => {
+  const { idempotencyKey, timeoutMs, traceparent } = head
+  const { options } = request
+  const hasOptions = hasOtherOptions(options)
+  out.u8(codes[request.name])
+  out.u8(
+    (idempotencyKey === undefined ? 0 : Flag.Numbered) | (traceparent === undefined ? 0 : Flag.Traced) |
+      (hasOptions ? Flag.Options : 0)
+  )
+  out.u32(Math.ceil(timeoutMs))
+  if (idempotencyKey !== undefined) {
+    out.f64(sessions.toNumber(idempotencyKey.session))
+    out.f64(Number(idempotencyKey.sequence))
+  }
+  if (traceparent !== undefined) out.text(traceparent)
+  if (hasOptions) writeFields(out, options, isInHead)
+  if (request.name === "get" || request.name === "delete") return out.text(request.args[0])
+  if (request.name !== "set") return writeValue(out, request.args)
+  const value = request.args[1]
+  out.text(request.args[0])
+  if (typeof value === "string") out.utf8(value)
+  else out.raw(value)
+}
+
+export interface ReceivedOptions {
+  timeout?: number
+  idempotencyKey?: IdempotencyKey
+}
+
+/** A call as it has arrived. Its arguments and options can be anything. */
+export interface ReceivedCall {
+  readonly name: RequestName
+  readonly args: ReadonlyArray<unknown>
+  /** With the timeout and the idempotency key. */
+  readonly options: ReceivedOptions
+  readonly hasOtherOptions: boolean
+  readonly traceparent: string | undefined
+}
+
+const readArguments = (frame: FrameReader, name: RequestName, maxValues: number): ReadonlyArray<unknown> => {
+  if (name === "set") return [frame.text(), frame.copy(frame.left)]
+  const args = name === "get" || name === "delete" ? [frame.text()] : readValue(frame, maxValues)
+  if (!Array.isArray(args) || frame.left > 0) throw new MalformedFrame("the arguments of a call must be one array")
+  return args
+}
+
+const readOptions = (frame: FrameReader, timeout: number): ReceivedOptions => {
+  const options = readValue(frame, maxOptionValues)
+  if (!Predicate.isObject(options) || options instanceof Uint8Array || "idempotencyKey" in options) {
+    throw new MalformedFrame("the options of a call must be an object, without an idempotency key")
+  }
+  options["timeout"] = timeout
+  return options
+}
+
+const maxOptionValues = 64
+
+export const readCall = (frame: FrameReader, sessions: SessionCache, maxValues: number): ReceivedCall => {
+  const name = frame.oneOf(requestNames)
+  const flags = frame.u8()
+  if (flags > (Flag.Numbered | Flag.Traced | Flag.Options)) throw new MalformedFrame("a call has an unknown flag")
+  const timeout = frame.u32()
+  const idempotencyKey = (flags & Flag.Numbered) === 0
+    ? undefined
+    : { session: sessions.toText(frame.f64()), sequence: frame.f64() }
+  const traceparent = (flags & Flag.Traced) === 0 ? undefined : frame.text()
+  const hasOptions = (flags & Flag.Options) !== 0
+  const options: ReceivedOptions = hasOptions ? readOptions(frame, timeout) : { timeout }
+  if (idempotencyKey !== undefined) options.idempotencyKey = idempotencyKey
+  return { name, args: readArguments(frame, name, maxValues), options, hasOtherOptions: hasOptions, traceparent }
+}

@@ -1,0 +1,17 @@
+/** The parts of the frames that a node needs. */
+export { beginError, beginResult } from "./AnswerFrames.ts"
+export { Assembler } from "./Assembler.ts"
+export {
+  type FrameRequest,
+  readCall,
+  type ReceivedCall,
+  type RequestName,
+  requestNames,
+  SessionCache,
+  type StreamRequest
+} from "./CallFrames.ts"
+export { FrameLink } from "./FrameLink.ts"
+export { FrameReader } from "./FrameReader.ts"
+export * from "./Frames.ts"
+export { Sender, type SenderOwner } from "./Sender.ts"
+export { writeValue } from "./Values.ts"

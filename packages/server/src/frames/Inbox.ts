@@ -1,0 +1,205 @@
+/** Turns the messages of a session into calls, in the time slices of its caller. */
+import {
+  Assembler,
+  bulkWindowBytes,
+  callWindowBytes,
+  FrameKind,
+  FrameReader,
+  MalformedFrame,
+  maxMessageBytes,
+  readCall,
+  requestNames,
+  SessionCache
+} from "@distkv/client/internal"
+import { InvalidRequest, type ServiceError } from "@distkv/core"
+import type { Ticket } from "../access/admission/Ticket.ts"
+import type { Replies } from "./Replies.ts"
+import type { ServedCalls } from "./ServedCalls.ts"
+import type { FrameLimits } from "./Serving.ts"
+
+/** A client that keeps to its windows has less than this waiting. */
+const maxWaitingBytes = callWindowBytes + bulkWindowBytes + 8 * maxMessageBytes
+/** The memory of a waiting message beside its bytes, roughly. */
+const messageWeight = 512
+/** The time is looked at after so many frames. A call without a layout of its own counts as several. */
+const framesOfStep = 64
+const otherCallWeight = 16
+/** After this time, the work is charged to the caller's slice, in milliseconds. */
+const stepsMs = 2
+/** Room for the key and the options of a set. */
+const setHeadBytes = 4096
+
+export interface InboxOwner {
+  ping(): void
+  /** The client has broken the protocol, or sent more than its share. The session must end. */
+  reject(error: ServiceError): void
+  die(thrown: unknown): void
+}
+
+interface Parts {
+  readonly ticket: Ticket
+  readonly calls: ServedCalls
+  readonly replies: Replies
+  readonly limits: FrameLimits
+}
+
+export class Inbox {
+  /** Set whenever a large call goes on. */
+  hasMoved = false
+  readonly #parts: Parts
+  readonly #owner: InboxOwner
+  readonly #assembler = new Assembler()
+  readonly #sessions = new SessionCache()
+  /** The message that is being read, and those behind it. */
+  #current: FrameReader | null = null
+  #waiting: Array<Uint8Array> = []
+  #next = 0
+  #waitingBytes = 0
+  #isClosed = false
+
+  constructor(parts: Parts, owner: InboxOwner) {
+    this.#parts = parts
+    this.#owner = owner
+  }
+
+  get isEmpty(): boolean {
+    return this.#current === null && this.#assembler.isEmpty
+  }
+
+  get isUploading(): boolean {
+    return !this.#assembler.isEmpty
+  }
+
+  add(message: Uint8Array): void {
+    if (this.#isClosed) return
+    const { ticket } = this.#parts
+    if (message.length > maxMessageBytes || this.#waitingBytes > maxWaitingBytes) {
+      return this.#owner.reject(new InvalidRequest({ message: "the client has sent more than the frames allow" }))
+    }
+    if (this.#current === null) {
+      this.#current = new FrameReader(message)
+      return ticket.account.slices.run(this.#work)
+    }
+    const full = ticket.take("bodyBytes", message.length + messageWeight, true)
+    if (full !== null) return this.#owner.reject(full)
+    // A copy does not keep all that the socket has read with it.
+    this.#waiting.push(new Uint8Array(message))
+    this.#waitingBytes += message.length
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#current = null
+    this.#waiting = []
+  }
+
+  readonly #work = (): void => {
+    const { slices } = this.#parts.ticket.account
+    const startedMs = performance.now()
+    try {
+      do this.#step()
+      while (this.#current !== null && performance.now() - startedMs < stepsMs)
+    } catch (thrown) {
+      if (!(thrown instanceof MalformedFrame)) return this.#owner.die(thrown)
+      return this.#owner.reject(new InvalidRequest({ message: `invalid frames: ${thrown.message}` }))
+    }
+    // Within this call, `run` would go on at once.
+    if (this.#current !== null) queueMicrotask(() => slices.run(this.#work))
+  }
+
+  #step(): void {
+    for (let weight = 0; weight < framesOfStep && this.#current !== null;) {
+      const frame = this.#current
+      if (frame.next()) weight += this.#take(frame)
+      else {
+        weight++
+        this.#parts.replies.sender.acknowledge(frame.size)
+        this.#current = this.#takeWaiting()
+      }
+    }
+  }
+
+  #takeWaiting(): FrameReader | null {
+    const message = this.#waiting[this.#next++]
+    if (2 * this.#next >= this.#waiting.length) {
+      this.#waiting.splice(0, this.#next)
+      this.#next = 0
+    }
+    if (message === undefined) return null
+    this.#waitingBytes -= message.length
+    this.#parts.ticket.give("bodyBytes", message.length + messageWeight)
+    return new FrameReader(message)
+  }
+
+  /** Returns the weight of the frame. */
+  #take(frame: FrameReader): number {
+    const { calls, replies, ticket } = this.#parts
+    const { id } = frame
+    switch (frame.kind) {
+      case FrameKind.Call:
+        return this.#call(frame)
+      case FrameKind.Begin:
+        this.hasMoved ||= this.#assembler.isEmpty
+        this.#assembler.begin(frame, (size, first) => this.#admitLarge(id, size, first))
+        return otherCallWeight
+      case FrameKind.Piece:
+        return this.#piece(frame)
+      case FrameKind.Cancel:
+        ticket.give("bodyBytes", this.#assembler.drop(id))
+        calls.cancel(id)
+        replies.sender.drop(id)
+        return 1
+      case FrameKind.Credit:
+        calls.streams.grant(id, frame.u32())
+        return otherCallWeight
+      case FrameKind.Ack:
+        replies.takeAck(frame.u32())
+        return otherCallWeight
+      case FrameKind.Ping:
+        this.#owner.ping()
+        return 1
+      default:
+        throw new MalformedFrame("a frame is of an unknown kind")
+    }
+  }
+
+  #call(frame: FrameReader): number {
+    const { calls, limits, replies } = this.#parts
+    const { id, left } = frame
+    if (calls.has(id)) throw new MalformedFrame("a call has the id of another one")
+    let call
+    try {
+      call = readCall(frame, this.#sessions, limits.maxValues)
+    } catch (thrown) {
+      if (!(thrown instanceof MalformedFrame)) throw thrown
+      replies.fail(id, new InvalidRequest({ message: thrown.message }))
+      return framesOfStep
+    }
+    calls.begin(id, call, left)
+    const { name } = call
+    return left > 4096 ? framesOfStep : name === "get" || name === "set" || name === "delete" ? 1 : otherCallWeight
+  }
+
+  /** Refuses a large call at its first piece if it is over its limit or the caller's share. */
+  #admitLarge(id: number, size: number, nameCode: number): boolean {
+    const { calls, limits: { maxCallBytes, maxValueBytes }, replies, ticket } = this.#parts
+    const isSet = requestNames[nameCode] === "set"
+    const message = isSet
+      ? `the value is larger than the limit of ${maxValueBytes} bytes`
+      : `the call has ${size} bytes, and the limit is ${maxCallBytes}; send fewer or smaller values`
+    const refusal = size > (isSet ? maxValueBytes + setHeadBytes : maxCallBytes)
+      ? new InvalidRequest({ message, tooLarge: true })
+      : calls.refusal ?? ticket.take("bodyBytes", size)
+    if (refusal !== null) replies.fail(id, refusal)
+    return refusal === null
+  }
+
+  #piece(frame: FrameReader): number {
+    this.hasMoved ||= this.#assembler.has(frame.id)
+    const whole = this.#assembler.add(frame)
+    if (whole === null) return otherCallWeight
+    if (whole.kind !== FrameKind.Call) throw new MalformedFrame("only a call may be large")
+    this.#parts.ticket.give("bodyBytes", whole.left)
+    return this.#call(whole)
+  }
+}

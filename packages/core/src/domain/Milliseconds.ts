@@ -9,19 +9,25 @@ export const monotonicMs = (clock: { monotonicTimeNanosUnsafe(): bigint }): numb
   Number(clock.monotonicTimeNanosUnsafe()) / 1e6
 
 /**
- * A duration: `"500ms"`, `"30s"`, `"5m"` or `"1.5h"` as on the command line, a number of milliseconds, or any other
- * `Duration.Input`, such as `"7 days"`.
+ * A duration: `"500ms"`, `"30s"`, `"5m"`, `"1.5h"` or `"7d"` as on the command line, a number of milliseconds, or any
+ * other `Duration.Input`.
  */
 export type DurationInput =
   | Duration.Input
   // The intersection keeps this type assignable to `Duration.Input`, for programs that read our options.
-  | `${number}${"ms" | "s" | "m" | "h"}` & Duration.DurationObject
+  | `${number}${"ms" | "s" | "m" | "h" | "d"}` & Duration.DurationObject
 
-const longUnits: Readonly<Record<string, Duration.Unit>> = { ms: "millis", s: "seconds", m: "minutes", h: "hours" }
+const longUnits: Readonly<Record<string, Duration.Unit>> = {
+  ms: "millis",
+  s: "seconds",
+  m: "minutes",
+  h: "hours",
+  d: "days"
+}
 
-/** Reads `300ms`, `1.5s`, `2m` or `1h`. Returns undefined for any other text. */
+/** Reads `300ms`, `1.5s`, `2m`, `1h` or `7d`. Returns undefined for any other text. */
 export const parseShortDuration = (text: string): Duration.Duration | undefined => {
-  const short = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text)
+  const short = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text)
   return short === null ? undefined : Duration.fromInputUnsafe(`${short[1] as `${number}`} ${longUnits[short[2]!]!}`)
 }
 

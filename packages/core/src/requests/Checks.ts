@@ -22,7 +22,7 @@ export const readMillis = (name: string, input: DurationInput): Checked<number> 
   if (!Number.isNaN(ms)) return ms
   const given = typeof input === "string" ? ` ${JSON.stringify(input.slice(0, 40))}` : ""
   return invalid(
-    `${name}${given} is not a duration: write "500ms", "30s", "5m", "1h", "7 days" or milliseconds as a number`
+    `${name}${given} is not a duration: write "500ms", "30s", "5m", "1h", "7d" or milliseconds as a number`
   )
 }
 

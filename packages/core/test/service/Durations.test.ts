@@ -12,8 +12,8 @@ it("the command line's spelling is read exactly, beside those of Effect", () => 
     "2m",
     "1h",
     "0s",
-    "7 days",
-    5,
+    "7d",
+    "5 millis",
     { seconds: 2 },
     Duration.hours(1)
   ]

@@ -1,7 +1,7 @@
 /** The options and results of the calls that read and write keys. */
 
-/** A number of milliseconds, or a text such as `"500ms"`, `"30s"`, `"5m"` or `"1h"`. */
-export type Duration = number | `${number}${"ms" | "s" | "m" | "h"}`
+/** A number of milliseconds, or a text such as `"500ms"`, `"30s"`, `"5m"`, `"1h"` or `"7d"`. */
+export type Duration = number | `${number}${"ms" | "s" | "m" | "h" | "d"}`
 
 /** A value to store. A string is stored as UTF-8. */
 export type Value = Uint8Array | string

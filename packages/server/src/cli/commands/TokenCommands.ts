@@ -22,7 +22,7 @@ const end: SettingText.Notation<Date> = {
   parse: (text) => {
     const time = [text, `${text}T00:00:00Z`].find(isTimeText)
     if (time !== undefined) return new Date(time)
-    const duration = SettingText.duration.parse(text.replace(/^(\d+)d$/, "$1 days"))
+    const duration = SettingText.duration.parse(text)
     return duration === undefined ? undefined : new Date(Date.now() + Duration.toMillis(duration))
   }
 }

@@ -9,7 +9,8 @@
  * - The second (core, effect and distkv) keeps the processor busy, so two files run at a time. Its tests must not run
  *   the checkout's program, because distkv deletes the bundle and builds it again.
  *
- * The files of core, effect and server share processes, since loading the program takes longer than most tests.
+ * The files of most projects share processes, since loading the program takes longer than most tests. So a test must
+ * undo what it changes in its process, and cannot use `vi.mock`.
  */
 import { fileURLToPath } from "node:url"
 import { defineConfig } from "vitest/config"

@@ -5,6 +5,7 @@ export default defineConfig({
     name: "examples",
     include: ["**/*.test.ts"],
     maxWorkers: 3,
+    isolate: false,
     // Node loads the sources itself: they run faster without Vite's getters around imports.
     server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
     testTimeout: 180_000

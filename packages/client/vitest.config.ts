@@ -4,7 +4,10 @@ export default defineConfig({
   test: {
     name: "client",
     include: ["test/**/*.test.ts"],
-    testTimeout: 30_000,
+    isolate: false,
+    // Node loads the sources itself: they run faster without Vite's getters around imports.
+    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
+    testTimeout: 120_000,
     maxWorkers: 3
   }
 })

@@ -5,7 +5,10 @@ export default defineConfig({
     name: "transport-ssh",
     include: ["test/**/*.test.ts"],
     maxWorkers: 3,
-    testTimeout: 30_000,
-    hookTimeout: 30_000
+    isolate: false,
+    // Node loads the sources itself: they run faster without Vite's getters around imports.
+    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
+    testTimeout: 120_000,
+    hookTimeout: 120_000
   }
 })

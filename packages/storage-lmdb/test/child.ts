@@ -3,11 +3,12 @@ import { Effect } from "effect"
 import type { ChildProcess } from "node:child_process"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
+import { join } from "node:path"
 import { createInterface } from "node:readline"
-import { fileURLToPath } from "node:url"
+import { inject } from "vitest"
 
 const start = (script: string, args: ReadonlyArray<string>): ChildProcess =>
-  spawn(process.execPath, [fileURLToPath(new URL(`children/${script}`, import.meta.url)), ...args], {
+  spawn(process.execPath, [join(inject("bundledChildren"), script.replace(/\.ts$/, ".mjs")), ...args], {
     stdio: ["ignore", "pipe", "pipe"]
   })
 

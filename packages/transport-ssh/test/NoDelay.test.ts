@@ -1,17 +1,18 @@
 /** Both ends of a connection switch Nagle's algorithm off. */
 import { TransportStation } from "@distkv/core/internal/testing"
-import { assert, it } from "@effect/vitest"
+import { assert, beforeAll, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as net from "node:net"
+import { syncBuiltinESMExports } from "node:module"
+import net from "node:net"
 import { vi } from "vitest"
 import { makeConnected } from "./support/connected.ts"
 
-vi.mock(import("node:net"), async (original) => {
-  const real = await original()
-  return {
-    ...real,
-    connect: vi.fn<typeof real.connect>(real.connect) as unknown as typeof real.connect,
-    createServer: vi.fn<typeof real.createServer>(real.createServer) as unknown as typeof real.createServer
+beforeAll(() => {
+  const spies = [vi.spyOn(net, "connect"), vi.spyOn(net, "createServer")]
+  syncBuiltinESMExports()
+  return () => {
+    for (const spy of spies) spy.mockRestore()
+    syncBuiltinESMExports()
   }
 })
 

@@ -1,22 +1,27 @@
 import type { LogIndex, Term } from "@distkv/core"
-import { assert, describe, it } from "@effect/vitest"
-import type * as Zlib from "node:zlib"
+import { assert, beforeAll, describe, it } from "@effect/vitest"
+import { syncBuiltinESMExports } from "node:module"
+import zlib from "node:zlib"
 import { vi } from "vitest"
 import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, someIdentity } from "../directories.ts"
 import { entryOfValue } from "./LogModel.ts"
 import { drawFrom, PowerDisk } from "./PowerDisk.ts"
 
-const checked = vi.hoisted(() => ({ bytes: 0, most: Number.POSITIVE_INFINITY }))
+const checked = { bytes: 0, most: Number.POSITIVE_INFINITY }
 
-vi.mock("node:zlib", async (original) => {
-  const zlib = await original<typeof Zlib>()
-  const crc32: typeof zlib.crc32 = (data, value) => {
+beforeAll(() => {
+  const { crc32 } = zlib
+  const counting = vi.spyOn(zlib, "crc32").mockImplementation((data, value) => {
     checked.bytes += Buffer.byteLength(data)
     if (checked.bytes > checked.most) throw new Error(`more than ${checked.most} bytes are checked`)
-    return zlib.crc32(data, value)
+    return crc32(data, value)
+  })
+  syncBuiltinESMExports()
+  return () => {
+    counting.mockRestore()
+    syncBuiltinESMExports()
   }
-  return { ...zlib, crc32 }
 })
 
 const segmentBytes = 256 * 1024

@@ -1,7 +1,8 @@
-// `npm test`: runs all required checks, cheapest first, and stops at the first failure.
+// `npm test`: runs all required checks in rounds, and stops after the first round with a failure.
 //
-//   node scripts/check.mjs [--only a,b | --no-tests] [arguments for vitest …]
+//   node scripts/check.mjs [--full | --only a,b | --no-tests] [arguments for vitest …]
 //
+// `--full` sets DISTKV_TESTS=full, with which the longest tests run whole instead of a sample.
 // If DISTKV_TEST_REPORT names a file, vitest also writes its results there as JSON.
 import { spawn, spawnSync } from "node:child_process"
 import { dirname, join } from "node:path"
@@ -27,32 +28,41 @@ const vitest = (args) => {
 }
 
 /**
+ * The stages of a round run at the same time, since none of them keeps two cores busy.
  * @param {ReadonlyArray<string>} vitestArgs
- * @returns {ReadonlyArray<Stage>}
+ * @returns {ReadonlyArray<ReadonlyArray<Stage>>}
  */
-const stages = (vitestArgs) => [
-  { name: "types", finds: "there are type errors", command: ["tsc", "-b", "--pretty"] },
-  {
-    name: "effects",
-    finds: "an Effect is created but never run, or lacks a service",
-    command: ["effect-tsgo", "diagnostics", "--severity", "error", "--project", "tsconfig.json"]
-  },
-  { name: "lint", finds: "a rule of .oxlintrc.json is broken", command: ["oxlint", "--type-aware", "--deny-warnings"] },
-  { name: "tidy", finds: "a rule of scripts/tidy.mjs is broken", command: ["node", "scripts/tidy.mjs"] },
-  {
-    name: "format",
-    finds: "files are not formatted: run `npm run fix`",
-    command: ["dprint", "check", "--list-different"]
-  },
-  { name: "unused", finds: "an export, dependency or file is unused", command: ["knip"] },
-  {
-    name: "scenarios",
-    finds: "a scenario has neither a test nor a reason, or a mutant does not fit the source",
-    command: ["node", "scripts/scenarios.mjs", "--check"]
-  },
-  // After a change of the sources, the tests' processes would run from them, and start three times as slowly.
-  { name: "bundle", finds: "the program cannot be bundled", command: ["node", "scripts/bundle.mjs"] },
-  { name: "tests", finds: "a test failed", command: vitest(vitestArgs), live: true }
+const listRounds = (vitestArgs) => [
+  [
+    { name: "types", finds: "there are type errors", command: ["tsc", "-b", "--pretty"] },
+    { name: "tidy", finds: "a rule of scripts/tidy.mjs is broken", command: ["node", "scripts/tidy.mjs"] },
+    {
+      name: "format",
+      finds: "files are not formatted: run `npm run fix`",
+      command: ["dprint", "check", "--list-different"]
+    },
+    { name: "unused", finds: "an export, dependency or file is unused", command: ["knip"] },
+    {
+      name: "scenarios",
+      finds: "a scenario has neither a test nor a reason, or a mutant does not fit the source",
+      command: ["node", "scripts/scenarios.mjs", "--check"]
+    }
+  ],
+  [
+    {
+      name: "effects",
+      finds: "an Effect is created but never run, or lacks a service",
+      command: ["effect-tsgo", "diagnostics", "--severity", "error", "--project", "tsconfig.json"]
+    },
+    {
+      name: "lint",
+      finds: "a rule of .oxlintrc.json is broken",
+      command: ["oxlint", "--type-aware", "--deny-warnings"]
+    },
+    // After a change of the sources, the tests' processes would run from them, and start three times as slowly.
+    { name: "bundle", finds: "the program cannot be bundled", command: ["node", "scripts/bundle.mjs"] }
+  ],
+  [{ name: "tests", finds: "a test failed", command: vitest(vitestArgs), live: true }]
 ]
 
 /**
@@ -91,13 +101,17 @@ const passes = async ({ command, finds, live = false, name }) => {
 /** This script's options come first. The rest is passed to vitest unchanged. */
 const [first, second, ...others] = process.argv.slice(2)
 const only = first === "--only" ? (second ?? "").split(",") : undefined
-const vitestArgs = only === undefined ? process.argv.slice(first === "--no-tests" ? 3 : 2) : others
-const all = stages(vitestArgs)
+const vitestArgs = only === undefined
+  ? process.argv.slice(first === "--no-tests" || first === "--full" ? 3 : 2)
+  : others
+if (first === "--full") process.env["DISTKV_TESTS"] = "full"
+const rounds = listRounds(vitestArgs)
+const all = rounds.flat()
 const chosen = only === undefined
   ? all.filter(({ name }) => first !== "--no-tests" || !["scenarios", "bundle", "tests"].includes(name))
   : all.filter(({ name }) => only.includes(name))
 const usage =
-  "npm test -- [--only a,b | --no-tests] [arguments of vitest …], or one of npm run verify, types, lint, format"
+  "npm test -- [--only a,b | --no-tests] [arguments of vitest …], or one of npm run test:full, verify, types, lint, format"
 if (process.argv.includes("--help")) endWithUsage(usage)
 if (only !== undefined && chosen.length !== only.length) {
   endWithUsage(usage, `the stages are ${all.map(({ name }) => name).join(", ")}`)
@@ -108,9 +122,10 @@ if (stray !== undefined && !chosen.some(({ live }) => live)) {
 }
 
 const began = performance.now()
-for (const stage of chosen) {
-  if (await passes(stage)) continue
-  const left = chosen.slice(chosen.indexOf(stage) + 1).map(({ name }) => name)
+for (const [i, round] of rounds.entries()) {
+  const results = await Promise.all(round.filter((stage) => chosen.includes(stage)).map(passes))
+  if (results.every(Boolean)) continue
+  const left = rounds.slice(i + 1).flat().filter((stage) => chosen.includes(stage)).map(({ name }) => name)
   if (left.length > 0) console.error(`  not run: ${left.join(", ")}`)
   process.exit(1)
 }

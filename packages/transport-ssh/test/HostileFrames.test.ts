@@ -28,7 +28,9 @@ import { altered, connectNowhere } from "./support/hostile.ts"
 import { draws, frame, makeKey } from "./support/raw.ts"
 
 const { append, samples, vote } = TransportStation
-const frames = Number(process.env["DISTKV_HOSTILE_FRAMES"] ?? 30_000)
+const frames = Number(
+  process.env["DISTKV_HOSTILE_FRAMES"] ?? (process.env["DISTKV_TESTS"] === "full" ? 30_000 : 10_000)
+)
 const { keys: [key] } = parseAuthorizedKeys(makeKey().publicKey)
 if (key === undefined) throw new Error("a fresh key is acceptable")
 

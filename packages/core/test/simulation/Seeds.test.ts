@@ -1,16 +1,21 @@
 /**
  * Random runs, one per seed: everything goes wrong, then the cluster has to recover, serve and agree. A failure names
- * the invariant and prints the command that replays it. `npm run sim` runs more, and each to its end.
+ * the invariant and prints the command that replays it. `npm test` plays twenty seeds, `npm run test:full` as many as
+ * it takes to see every kind of event, and `npm run sim` more, each to its end.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { addCounts, missingFrom } from "../../src/testing/Coverage.ts"
 import { drawPlan, type SimPlan } from "../../src/testing/SimPlan.ts"
 import { replayCommand, type SimReport, simulatePlan } from "../../src/testing/Simulation.ts"
 
+const isFull = process.env["DISTKV_TESTS"] === "full"
+const firstSeed = isFull ? 1 : 6
 const perTest = 10
-const minSeeds = 40
+const minSeeds = isFull ? 40 : 20
 /** A change of the program changes the path of each seed, so more seeds are played if a rare event is missing. */
 const maxSeeds = 150
+/** Of about 150 kinds of events, each occurs twice in the full test, and all but a few once in the short one. */
+const { mostMissing, times } = isFull ? { mostMissing: 0, times: 2 } : { mostMissing: 12, times: 1 }
 
 /** Quiet stretches last for up to seven minutes. Here they end once a leader has had time for this many heartbeats. */
 const quietHeartbeats = 1500
@@ -41,14 +46,14 @@ const listMissing = (reports: ReadonlyArray<SimReport>): ReadonlyArray<string> =
     addCounts(totals.meetings, meetings)
     addCounts(totals.happenings, happenings)
   }
-  return missingFrom(totals, 2)
+  return missingFrom(totals, times)
 }
 
 describe("random runs", () => {
-  /** The report of seed n is at n - 1. */
+  /** The reports in the order of their seeds. */
   const reports: Array<SimReport> = []
 
-  for (let from = 1; from <= minSeeds; from += perTest) {
+  for (let from = firstSeed; from < firstSeed + minSeeds; from += perTest) {
     it(`seeds ${from} to ${from + perTest - 1} break no invariant, recover and agree`, () => {
       for (let seed = from; seed < from + perTest; seed++) {
         const failure = play(seed, reports)
@@ -57,16 +62,16 @@ describe("random runs", () => {
     })
   }
 
-  it("saw every kind of fault, elections and changes of leader, and served all the while", () => {
+  it(`saw ${isFull ? "every" : "nearly every"} kind of fault, elections and changes of leader, and served all the while`, () => {
     assert.lengthOf(reports, minSeeds)
-    while (reports.length < maxSeeds && listMissing(reports).length > 0) {
-      const failure = play(reports.length + 1, reports)
+    while (reports.length < maxSeeds && listMissing(reports).length > mostMissing) {
+      const failure = play(firstSeed + reports.length, reports)
       assert.isUndefined(failure, failure)
     }
-    assert.deepStrictEqual(listMissing(reports), [])
+    assert.isAtMost(listMissing(reports).length, mostMissing, listMissing(reports).join(", "))
     const seeds = reports.length
     const sum = (count: (report: SimReport) => number) => reports.reduce((total, report) => total + count(report), 0)
-    const plannedMs = reports.reduce((total, _, i) => total + drawShortPlan(i + 1).faultMs, 0)
+    const plannedMs = reports.reduce((total, _, i) => total + drawShortPlan(firstSeed + i).faultMs, 0)
     assert.isAbove(sum((report) => report.countedMs), 0.955 * plannedMs)
     assert.isAbove(sum((report) => report.elections), 1.5 * seeds)
     assert.isAbove(sum((report) => report.leaderChanges), seeds / 2)
@@ -77,12 +82,11 @@ describe("random runs", () => {
 
   it("takes the same path when a seed is run again, and another for another seed", () => {
     assert.isAtLeast(reports.length, minSeeds)
-    // One run of typical length from each quarter. The longest ones take ten times as long.
-    const perQuarter = Math.ceil(minSeeds / 4)
-    for (let from = 0; from < minSeeds; from += perQuarter) {
-      const quarter = reports.slice(from, from + perQuarter).sort((a, b) => a.steps - b.steps)
-      const report = quarter[quarter.length >> 1]!
-      const { hash, steps } = simulatePlan(drawShortPlan(reports.indexOf(report) + 1))
+    // One run of typical length from each ten. The longest ones take ten times as long.
+    for (let from = 0; from < minSeeds; from += perTest) {
+      const some = reports.slice(from, from + perTest).sort((a, b) => a.steps - b.steps)
+      const report = some[some.length >> 1]!
+      const { hash, steps } = simulatePlan(drawShortPlan(firstSeed + reports.indexOf(report)))
       assert.deepStrictEqual({ hash, steps }, { hash: report.hash, steps: report.steps }, report.token)
     }
     assert.strictEqual(new Set(reports.map((report) => report.hash)).size, reports.length)

@@ -2,7 +2,7 @@
  * For each route of the table, a token with the role `read` and a caller without a token misuse the leader of three
  * real nodes. Meanwhile another token is served, the operator revokes the first, the term stays, and memory is bounded.
  *
- * `DISTKV_MISUSE=full` makes the floods 20 times larger, and takes about a quarter of an hour.
+ * `npm run test:full` makes the floods 20 times larger, and takes about a quarter of an hour.
  */
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
@@ -12,11 +12,10 @@ import { resources } from "../../src/http/routes/RouteTable.ts"
 import { send, type Sent } from "../access/Guarded.ts"
 import { samples } from "../access/Samples.ts"
 import { startCluster } from "../process/TestCluster.ts"
-import { eventually, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
+import { eventually, isFull, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
 import { burstsFor, flood, type Size } from "./Flood.ts"
 
 const MiB = 1024 * 1024
-const isFull = process.env["DISTKV_MISUSE"] === "full"
 const size: Size = isFull ? { connections: 32, pipelined: 40 } : { connections: 4, pipelined: 16 }
 const limitMiB = 32
 /** The bound of `docs/NETWORK.md`. */

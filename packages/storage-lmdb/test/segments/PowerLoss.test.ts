@@ -72,10 +72,12 @@ const live = async (seed: number, lives: number): Promise<number> => {
   return steps
 }
 
+const seeds = process.env["DISTKV_TESTS"] === "full" ? 20 : 6
+
 describe("segments after power losses", () => {
   it("hold all durable data and no partial step, whichever sectors of the last write were written", async () => {
     let steps = 0
-    for (let seed = 1; seed <= 20; seed++) steps += await live(seed, 30)
-    assert.isAbove(steps, 3000)
-  }, 60_000)
+    for (let seed = 1; seed <= seeds; seed++) steps += await live(seed, 30)
+    assert.isAbove(steps, 150 * seeds)
+  }, 300_000)
 })

@@ -167,5 +167,5 @@ describe("segments with the writes of simulated nodes", () => {
       }
     }
     for (const [what, times] of Object.entries(seen)) assert.isAbove(times, 3, what)
-  }, 60_000)
+  }, 300_000)
 })

@@ -6,15 +6,8 @@ import * as fs from "node:fs"
 import * as http from "node:http"
 import type * as net from "node:net"
 import * as path from "node:path"
-import {
-  eventually,
-  patience,
-  runProgram,
-  spawnProgram,
-  startNode,
-  temporaryDirectory,
-  testLimitMs
-} from "./TestNode.ts"
+import { runCommand } from "./Commands.ts"
+import { eventually, patience, spawnProgram, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 
 /** True for a revision that only the new cluster has. */
 const isFarAbove = (revision: string, old: number): boolean => Number(revision) > old + 10 ** 13
@@ -29,13 +22,13 @@ const flip = (file: string): void => {
 
 /** Runs a command that must succeed, and parses the JSON that it prints. */
 const json = (args: ReadonlyArray<string>) =>
-  Effect.map(runProgram([...args, "--json"]), ({ status, stderr, stdout }) => {
+  Effect.map(runCommand([...args, "--json"]), ({ status, stderr, stdout }) => {
     assert.strictEqual(status, 0, stderr)
     return JSON.parse(stdout)
   })
 
 const refusal = (args: ReadonlyArray<string>, status = 1) =>
-  Effect.map(runProgram(args), (ended) => {
+  Effect.map(runCommand(args), (ended) => {
     assert.strictEqual(ended.status, status, ended.stdout + ended.stderr)
     return ended.stderr
   })
@@ -219,7 +212,7 @@ describe("a data directory", () => {
         // One intact half of the mark is enough, so both are damaged.
         for (let at = name === "mark" ? 0 : Math.floor(until / 8); at < until; at += 64) bytes[at] = bytes[at]! ^ 4
         fs.writeFileSync(path.join(copy, name), bytes)
-        const { status, stderr, stdout } = yield* runProgram(["verify", "--data-dir", copy, "--json"])
+        const { status, stderr, stdout } = yield* runCommand(["verify", "--data-dir", copy, "--json"])
         // An unused segment contains nothing that could be lost.
         if (status === 0 && name.startsWith("log")) assert.strictEqual(JSON.parse(stdout).log.entries, 42, name)
         else assert.strictEqual(status, 1, `${name}: ${stdout}${stderr}`)
@@ -228,7 +221,7 @@ describe("a data directory", () => {
         fs.rmSync(copy, { recursive: true })
       }
       assert.deepStrictEqual([...found].sort(), ["identity.json", "log", "mark", "state.mdb"])
-      assert.strictEqual((yield* runProgram(["verify", "--data-dir", dir])).status, 0)
+      assert.strictEqual((yield* runCommand(["verify", "--data-dir", dir])).status, 0)
       assert.match(yield* refusal(["verify", "--data-dir", path.join(home, "absent")]), /does not exist/u)
     }), testLimitMs)
 
@@ -250,7 +243,7 @@ describe("a data directory", () => {
       const lines: Array<string> = []
       for (const dir of dirs) lines.push((yield* json(["init", "--data-dir", dir])).publicKey)
       for (const dir of dirs) {
-        for (const line of lines) yield* runProgram(["keys", "authorize", line, "--data-dir", dir])
+        for (const line of lines) yield* runCommand(["keys", "authorize", line, "--data-dir", dir])
       }
       yield* Effect.scoped(Effect.gen(function*() {
         const one = yield* startNode(dirs[0], ["--node-id", "n1", "--bootstrap"])

@@ -2,15 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, type Scope } from "effect"
 import * as path from "node:path"
-import {
-  eventually,
-  type Program,
-  runProgram,
-  spawnProgram,
-  temporaryDirectory,
-  type TestFailed,
-  within
-} from "./TestNode.ts"
+import { runCommand } from "./Commands.ts"
+import { eventually, type Program, spawnProgram, temporaryDirectory, type TestFailed, within } from "./TestNode.ts"
 
 interface DemoNode {
   readonly nodeId: string
@@ -45,17 +38,17 @@ describe("the demo", () => {
         const dir = path.join(yield* temporaryDirectory, "demo")
         const first = yield* runDemo(dir)
         assert.deepStrictEqual(first.nodes.map(({ nodeId }) => nodeId), ["n1", "n2", "n3"])
-        const set = yield* runProgram(["set", "greeting", "hello", "--endpoint", first.nodes[0]!.http])
+        const set = yield* runCommand(["set", "greeting", "hello", "--endpoint", first.nodes[0]!.http])
         assert.strictEqual(set.status, 0, set.stderr)
         for (const { http } of first.nodes) {
-          const got = yield* runProgram(["get", "greeting", "--endpoint", http])
+          const got = yield* runCommand(["get", "greeting", "--endpoint", http])
           assert.deepStrictEqual([got.status, got.stdout], [0, "hello"])
         }
         yield* first.program.signal("SIGINT")
         const ended = yield* ends(first.program)
         assert.deepStrictEqual([ended.status, ended.stderr], [0, ""])
         const second = yield* runDemo(dir)
-        const got = yield* runProgram(["get", "greeting", "--endpoint", second.nodes[2]!.http])
+        const got = yield* runCommand(["get", "greeting", "--endpoint", second.nodes[2]!.http])
         assert.deepStrictEqual([got.status, got.stdout], [0, "hello"])
         yield* second.program.signal("SIGTERM")
         assert.strictEqual((yield* ends(second.program)).status, 0)
@@ -71,7 +64,7 @@ describe("the demo", () => {
         const first = yield* runDemo(dir)
         for (const change of [["remove", "n3"], ["demote", "n2"]]) {
           const order = ["member", ...change, "--timeout", "20s", "--endpoint", first.nodes[0]!.http]
-          const changed = yield* runProgram(order)
+          const changed = yield* runCommand(order)
           assert.strictEqual(changed.status, 0, changed.stderr)
         }
         yield* first.program.signal("SIGINT")
@@ -94,7 +87,7 @@ describe("the demo", () => {
         Effect.sync(() => program.stderr().includes("n1 was killed by SIGKILL") ? true : undefined)
       )
       assert.include(program.stderr(), "start --data-dir")
-      const set = yield* runProgram(["set", "after", "x", "--timeout", "20s", "--endpoint", nodes[1]!.http])
+      const set = yield* runCommand(["set", "after", "x", "--timeout", "20s", "--endpoint", nodes[1]!.http])
       assert.strictEqual(set.status, 0, set.stderr)
       yield* program.signal("SIGINT")
       assert.strictEqual((yield* ends(program)).status, 0)

@@ -3,16 +3,17 @@ import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as path from "node:path"
+import { runCommand } from "./Commands.ts"
 import { startLoad } from "./Load.ts"
 import { allVote, clientOf, startCluster } from "./TestCluster.ts"
-import { eventually, type NodeProcess, runProgram, startNode, temporaryDirectory, within } from "./TestNode.ts"
+import { eventually, type NodeProcess, startNode, temporaryDirectory, within } from "./TestNode.ts"
 
 /** The node's own view. */
 const viewOf = (node: NodeProcess) => Effect.flatMap(clientOf([node]), (client) => client.cluster())
 
 /** Runs a command for the cluster, through this node. */
 const order = (node: NodeProcess, ...args: ReadonlyArray<string>) =>
-  runProgram([...args, "--timeout", "20s", "--json", "--endpoint", node.ready.http])
+  runCommand([...args, "--timeout", "20s", "--json", "--endpoint", node.ready.http])
 
 describe("members that leave", () => {
   it.live(
@@ -53,7 +54,7 @@ describe("members that leave", () => {
         const again = yield* startNode(cluster.dirOf(second), [])
         const view = yield* viewOf(again)
         assert.deepStrictEqual([view.refused, view.role], ["removed", "follower"], "it is no learner either")
-        const status = yield* runProgram(["status", "--endpoint", again.ready.http])
+        const status = yield* runCommand(["status", "--endpoint", again.ready.http])
         assert.match(status.stdout, new RegExp(`node +${second} \\(removed\\)`))
         const ready = yield* Effect.promise(() => fetch(`${again.ready.http}/readyz?verbose`))
         assert.strictEqual(ready.status, 503)

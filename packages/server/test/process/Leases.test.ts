@@ -4,22 +4,23 @@ import { RemoteDistKv } from "@distkv/server/client"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber } from "effect"
 import * as path from "node:path"
+import { runCommand } from "./Commands.ts"
 import { startCluster } from "./TestCluster.ts"
-import { eventually, runProgram, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
+import { eventually, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 
 it.live("keys end with a lease or a time to live from the command line", () =>
   Effect.gen(function*() {
     const node = yield* startNode(path.join(yield* temporaryDirectory, "n1"), ["--node-id", "n1", "--bootstrap"])
     yield* node.serves
     const env = { DISTKV_ENDPOINT: node.ready.http }
-    const run = (...args: ReadonlyArray<string>) => runProgram(args, { env })
+    const run = (...args: ReadonlyArray<string>) => runCommand(args, { env })
     assert.strictEqual((yield* run("lease", "grant", "1h", "--id", "7")).stdout, "lease 7 lasts 3600s at a time\n")
     assert.strictEqual((yield* run("lease", "grant", "1h", "--id", "7")).status, 1)
     assert.strictEqual((yield* run("set", "a", "1", "--lease", "7")).status, 0)
     assert.strictEqual((yield* run("set", "b", "1", "--ttl", "500ms")).status, 0)
     assert.strictEqual((yield* run("set", "c", "1", "--ttl", "1s", "--lease", "7")).status, 2)
     const attach = new TextEncoder().encode('{"then":[{"set":{"key":"d","value":"","lease":"7"}}]}')
-    assert.strictEqual((yield* runProgram(["txn", "-"], { env, input: attach })).status, 0)
+    assert.strictEqual((yield* runCommand(["txn", "-"], { env, input: attach })).status, 0)
     assert.match((yield* run("lease", "keepalive", "7")).stdout, /^lease 7 lasts 3600s from now on\n$/)
     assert.match((yield* run("lease", "show", "7")).stdout, /^ends in .*, of 3600s\na\nd\n$/)
     assert.strictEqual((yield* run("lease", "list", "--json")).stdout, '[{"id":"7","ttl":3600000}]\n')

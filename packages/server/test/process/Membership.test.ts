@@ -3,9 +3,10 @@ import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as path from "node:path"
+import { runCommand } from "./Commands.ts"
 import { startLoad } from "./Load.ts"
 import { allVote, clientOf, exchangeKeys, startCluster } from "./TestCluster.ts"
-import { eventually, runProgram, startNode, temporaryDirectory, within } from "./TestNode.ts"
+import { eventually, startNode, temporaryDirectory, within } from "./TestNode.ts"
 
 const closing = Duration.seconds(20)
 
@@ -23,7 +24,7 @@ describe("nodes that come and go", () => {
       cluster.nodes.set("n4", fourth)
       yield* allVote(cluster, 4)
       yield* load.audit([fourth])
-      const status = yield* runProgram(["status", "--json", "--endpoint", fourth.ready.http])
+      const status = yield* runCommand(["status", "--json", "--endpoint", fourth.ready.http])
       assert.strictEqual(status.status, 0)
       const view = JSON.parse(status.stdout)
       assert.deepStrictEqual(view.members.map((member: { readonly id: string }) => member.id), ["n1", "n2", "n3", "n4"])
@@ -86,7 +87,7 @@ describe("nodes that come and go", () => {
           (yield* clientOf([stranger])).get("still", { timeout: Duration.millis(300) })
         )
         assert.strictEqual(refused._tag, "NoLeader")
-        yield* runProgram([
+        yield* runCommand([
           "keys",
           "authorize",
           path.join(strangerDir, "id_ed25519.pub"),
@@ -123,7 +124,7 @@ describe("nodes that come and go", () => {
           waiting.stderr
         )
         const add = (id: string, key: string) =>
-          runProgram([
+          runCommand([
             ...["member", "add", id, "--address", address, "--public-key", key],
             ...["--endpoint", member.ready.http]
           ])
@@ -140,12 +141,12 @@ describe("nodes that come and go", () => {
           "n2 leads",
           Duration.seconds(30),
           Effect.map(
-            runProgram(["transfer", "n2", "--endpoint", member.ready.http]),
+            runCommand(["transfer", "n2", "--endpoint", member.ready.http]),
             ({ status }) => status === 0 ? true : undefined
           )
         )
         assert.strictEqual(yield* cluster.leader, "n2")
-        const nobody = yield* runProgram(["transfer", "n9", "--endpoint", member.ready.http])
+        const nobody = yield* runCommand(["transfer", "n9", "--endpoint", member.ready.http])
         assert.strictEqual(nobody.status, 1)
       }),
     90_000
@@ -162,7 +163,7 @@ describe("nodes that come and go", () => {
       const client = yield* clientOf([full])
       yield* client.set("through the full one", "x", { timeout: Duration.seconds(10) })
       // The full node refuses leadership or hands it over again. Either way, another node becomes the leader.
-      yield* runProgram(["transfer", "n3", "--timeout", "5s", "--endpoint", full.ready.http])
+      yield* runCommand(["transfer", "n3", "--timeout", "5s", "--endpoint", full.ready.http])
       yield* eventually(
         "a node with space leads, and the cluster grows",
         Duration.seconds(30),

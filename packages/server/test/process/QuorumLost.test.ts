@@ -1,8 +1,9 @@
 /** Tests the messages of the last node after its cluster has lost the quorum. */
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { runCommand } from "./Commands.ts"
 import { startCluster } from "./TestCluster.ts"
-import { eventually, runProgram, temporaryDirectory } from "./TestNode.ts"
+import { eventually, temporaryDirectory } from "./TestNode.ts"
 
 interface Json {
   readonly leader: string | null
@@ -19,7 +20,7 @@ it.live(
       const cluster = yield* startCluster(yield* temporaryDirectory, ["n1", "n2", "n3"])
       const last = cluster.nodes.get("n3")!
       const status = (...flags: ReadonlyArray<string>) =>
-        runProgram(["status", ...flags, "--endpoint", last.ready.http])
+        runCommand(["status", ...flags, "--endpoint", last.ready.http])
       const before: Json = JSON.parse((yield* status("--json")).stdout)
       assert.strictEqual(before.failureTolerance, 1, "whoever leads")
       assert.deepStrictEqual(before.members.map((member) => member.healthy), [true, true, true])

@@ -3,8 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
+import { runCommand } from "./Commands.ts"
 import { allVote, clientOf, startCluster, type TestCluster } from "./TestCluster.ts"
-import { eventually, runProgram, startNode, temporaryDirectory, within } from "./TestNode.ts"
+import { eventually, startNode, temporaryDirectory, within } from "./TestNode.ts"
 
 const ids = ["n1", "n2", "n3"]
 const values = 50
@@ -43,7 +44,7 @@ const obey = Effect.fnUntraced(function*(cluster: TestCluster, line: string, dir
     return yield* node.serves
   }
   for (const dir of words.includes("DIR") ? dirs : [""]) {
-    const ended = yield* runProgram(words.map((word) => word === "DIR" ? dir : word))
+    const ended = yield* runCommand(words.map((word) => word === "DIR" ? dir : word))
     assert.strictEqual(ended.status, 0, `${line}: ${ended.stderr}`)
   }
 })
@@ -61,10 +62,10 @@ describe("a node whose log is damaged in the middle", () => {
       const dir = cluster.dirOf("n3")
       rot(dir, `${marker}20.`)
 
-      const started = yield* runProgram(["start", "--data-dir", dir, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0"])
+      const started = yield* runCommand(["start", "--data-dir", dir, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0"])
       assert.strictEqual(started.status, 1, started.stderr)
       assert.match(started.stderr, /log is damaged/)
-      const verified = yield* runProgram(["verify", "--data-dir", dir])
+      const verified = yield* runCommand(["verify", "--data-dir", dir])
       assert.strictEqual(verified.status, 1, verified.stderr)
       const other = cluster.nodes.get("n1")!.ready
       const commands = commandsOf(started.stderr, other)

@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
+import { runCommand } from "./Commands.ts"
 import {
   eventually,
   patience,
   type Program,
-  runProgram,
   type SpawnOptions,
   spawnProgram,
   startNode,
@@ -18,7 +18,7 @@ const serving = Effect.gen(function*() {
   const node = yield* startNode(path.join(yield* temporaryDirectory, "n1"), ["--node-id", "n1", "--bootstrap"])
   yield* node.serves
   return (args: ReadonlyArray<string>, options: SpawnOptions = {}) =>
-    runProgram(args, { ...options, env: { DISTKV_ENDPOINT: node.ready.http } })
+    runCommand(args, { ...options, env: { DISTKV_ENDPOINT: node.ready.http } })
 })
 
 describe("get, set, delete and list", () => {
@@ -55,7 +55,7 @@ describe("get, set, delete and list", () => {
   it.live("without a leader it is status 5", () =>
     Effect.gen(function*() {
       const node = yield* startNode(path.join(yield* temporaryDirectory, "n1"), [])
-      const { status } = yield* runProgram(["set", "k", "v", "--timeout", "300ms", "--endpoint", node.ready.http])
+      const { status } = yield* runCommand(["set", "k", "v", "--timeout", "300ms", "--endpoint", node.ready.http])
       assert.strictEqual(status, 5)
     }), 60_000)
 

@@ -4,19 +4,12 @@ import { Effect, Fiber } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { send } from "../access/Guarded.ts"
+import { runCommand } from "./Commands.ts"
 import { exchangeKeys, startCluster, type TestCluster } from "./TestCluster.ts"
-import {
-  eventually,
-  type NodeProcess,
-  patience,
-  runProgram,
-  startNode,
-  temporaryDirectory,
-  testLimitMs
-} from "./TestNode.ts"
+import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 
 const run = Effect.fnUntraced(function*(...args: ReadonlyArray<string>) {
-  const { status, stderr, stdout } = yield* runProgram(args)
+  const { status, stderr, stdout } = yield* runCommand(args)
   assert.strictEqual(status, 0, stderr)
   return stdout.trim()
 })
@@ -88,7 +81,7 @@ it.live(
       const at = ["--endpoint", node("n1").ready.http, "--timeout", "60s"]
       const [tokenFile, backup] = [path.join(dir, "root.token"), path.join(dir, "backup")]
       const statusOf = (key: string, env: Record<string, string>) =>
-        Effect.map(runProgram(["set", key, "v", ...at], { env }), ({ status }) => status)
+        Effect.map(runCommand(["set", key, "v", ...at], { env }), ({ status }) => status)
       assert.strictEqual(yield* statusOf("shop/k", { DISTKV_TOKEN: shop }), 0)
       assert.strictEqual(yield* statusOf("other", { DISTKV_TOKEN: shop }), 7)
       assert.strictEqual(yield* statusOf("shop/k", {}), 7)

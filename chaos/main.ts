@@ -1,6 +1,7 @@
 /** `npm run chaos -- [NAME] …`: runs one of the tests with real processes. */
 import { access } from "./access/access.ts"
 import { limits } from "./access/limits.ts"
+import { client } from "./client/client.ts"
 import { failover } from "./commands/failover.ts"
 import { flood } from "./commands/flood.ts"
 import { frames } from "./commands/frames.ts"
@@ -21,6 +22,7 @@ const commands = new Map([
   ["install", install],
   ["locks", locks],
   ["replicas", replicas],
+  ["client", client],
   ["access", access],
   ["limits", limits],
   ["flood", flood],

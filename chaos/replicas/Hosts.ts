@@ -24,6 +24,9 @@ const enter = `mount -n --bind "$1" /etc/hosts && hostname "$2" && cd "$3" && sh
 export class Hosts {
   private readonly directory: string
   private readonly present = new Set<Host>()
+  private readonly callers = new Set<Host>()
+  /** Each host's port of the bridge. */
+  private readonly ports = new Map<Host, string>()
   private created = 0
 
   constructor(directory: string) {
@@ -45,9 +48,39 @@ export class Hosts {
     system("ip", "-n", name, "link", "set", "eth0", "address", mac, "up")
     system("ip", "-n", name, "link", "set", "lo", "up")
     writeFileSync(join(this.directory, name), "")
+    this.ports.set(host, port)
     this.present.add(host)
     this.publish()
     return host
+  }
+
+  /** Creates a host that can look up the name, but is not one of its addresses. */
+  addCaller(name: string): Host {
+    const host = this.add(name)
+    this.callers.add(host)
+    this.publish()
+    return host
+  }
+
+  /** Drops all packets between two hosts, by sending them to an unused hardware address. Returns the undo. */
+  silence(one: Host, other: Host): () => void {
+    const change = (action: string, ...entry: ReadonlyArray<string>) => {
+      for (const [from, to] of [[one, other], [other, one]] as const) {
+        system("ip", "-n", from.name, "neighbour", action, to.ip, "dev", "eth0", ...entry)
+      }
+    }
+    change("replace", "lladdr", "02:00:00:00:4c:ff", "nud", "permanent")
+    return () => change("delete")
+  }
+
+  /** Limits a host's link in both directions to a rate of `tc`, with a queue of half a second. Returns the undo. */
+  throttle(host: Host, rate: string): () => void {
+    const change = (action: string, ...queue: ReadonlyArray<string>) => {
+      system("tc", "-n", host.name, "qdisc", action, "dev", "eth0", "root", ...queue)
+      system("tc", "qdisc", action, "dev", this.ports.get(host)!, "root", ...queue)
+    }
+    change("add", "tbf", "rate", rate, "burst", "4kb", "latency", "500ms")
+    return () => change("delete")
   }
 
   /** From now on the host sends nothing, not even the resets of its connections. */
@@ -70,7 +103,7 @@ export class Hosts {
 
   /** Like a headless service, the name also has the addresses of replicas that are not ready. */
   private publish(): void {
-    const service = [...this.present].map(({ ip }) => `${ip} ${serviceName}`)
+    const service = [...this.present].filter((host) => !this.callers.has(host)).map(({ ip }) => `${ip} ${serviceName}`)
     for (const { ip, name } of this.present) {
       const text = ["127.0.0.1 localhost", `${ip} ${name}`, ...service].join("\n")
       writeFileSync(join(this.directory, name), text.padEnd(hostsFileBytes, "\n"), { flag: "r+" })

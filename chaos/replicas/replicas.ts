@@ -1,15 +1,13 @@
 /** `npm run chaos -- replicas`: identical replicas form a cluster and keep it whole, without an operator. */
-import { bundleProgram, checkOut, spawnChild } from "@distkv/harness"
-import { once } from "node:events"
-import { mkdirSync } from "node:fs"
+import { bundleProgram, checkOut } from "@distkv/harness"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { workIn } from "../access/Setup.ts"
 import { readOwnOptions, UsageError } from "../run/Options.ts"
-import { conclude, type Figure, isPassed, printFigures } from "../run/Report.ts"
-import { makeDirectory, removeLeftovers, trySystem } from "../run/Resources.ts"
+import { conclude, isPassed } from "../run/Report.ts"
+import { makeDirectory, removeLeftovers } from "../run/Resources.ts"
 import { bundleService } from "./Bundle.ts"
-import { inSandbox } from "./Sandbox.ts"
+import { needSandbox, playInSandbox } from "./Sandbox.ts"
 import { scenarios } from "./Scenarios.ts"
 import { type Outcome, secondsSince, type TrialSetup } from "./Trial.ts"
 
@@ -28,32 +26,12 @@ const options = {
   keep: { type: "boolean", default: false }
 } as const
 
-/** Runs a scenario, and prints its figures. The outcome has the scenario's name before each figure and problem. */
-const play = async (name: string, setup: TrialSetup): Promise<Outcome> => {
-  const began = performance.now()
-  mkdirSync(setup.directory)
-  const command = inSandbox([process.execPath, join(import.meta.dirname, "play.ts"), name, JSON.stringify(setup)])
-  const child = spawnChild(command, { stdio: ["ignore", "inherit", "inherit", "ipc"] })
-  let outcome: Outcome = { figures: [], problems: ["the scenario ended without a result"] }
-  child.once("message", (message: Outcome) => outcome = message)
-  await once(child, "close")
-  console.log(`${name}: ${isPassed(outcome) ? "passed" : "FAILED"} in ${secondsSince(began).toFixed(0)} s`)
-  printFigures(outcome.figures)
-  for (const problem of outcome.problems) console.error(`  PROBLEM ${problem}`)
-  return {
-    figures: outcome.figures.map((figure): Figure => ({ ...figure, name: `${name}, ${figure.name}` })),
-    problems: outcome.problems.map((problem) => `${name}: ${problem}`)
-  }
-}
-
 export const replicas = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOwnOptions(args, options, help)
   if (values === undefined) return
   const unknown = values.only?.find((name) => !scenarios.has(name))
   if (unknown !== undefined) throw new UsageError(`there is no scenario ${unknown}\n\n${help}`)
-  if (trySystem(...inSandbox(["ip", "link", "add", "br0", "type", "bridge"])) === undefined) {
-    throw new UsageError("replicas needs root on Linux, with the programs unshare and ip")
-  }
+  needSandbox("replicas")
   const began = performance.now()
   const chosen = [...scenarios].filter(([name]) => values.only?.includes(name) ?? true)
   const parent = resolve(values.dir)
@@ -67,7 +45,8 @@ export const replicas = async (args: ReadonlyArray<string>): Promise<void> => {
 
   const outcomes: Array<Promise<Outcome>> = []
   for (const [name, { isIdle }] of chosen) {
-    outcomes.push(play(name, { directory: join(directory, name), service, oldProgram }))
+    const setup: TrialSetup = { directory: join(directory, name), service, oldProgram }
+    outcomes.push(playInSandbox(join(import.meta.dirname, "play.ts"), name, setup))
     if (isIdle !== true) await outcomes.at(-1)
   }
   const all = await Promise.all(outcomes)

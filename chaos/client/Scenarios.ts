@@ -1,0 +1,91 @@
+/** The scenarios of `npm run chaos -- client`. */
+import { setTimeout as sleep } from "node:timers/promises"
+import type { FaultName } from "./Faults.ts"
+import type { NodesOptions } from "./Nodes.ts"
+import { routes, type Trial, type TrialSetup } from "./Trial.ts"
+
+export interface Scenario extends Omit<NodesOptions, "program"> {
+  readonly description: string
+  /** The released version that it needs. */
+  readonly release?: string
+  /** The nodes run that release instead of the tarball. */
+  readonly hasOldNodes?: boolean
+  /** Runs after the cluster has formed. */
+  readonly run: (trial: Trial, setup: TrialSetup) => Promise<void>
+}
+
+const eachNode = (description: string, names: ReadonlyArray<FaultName>): Scenario => ({
+  description,
+  run: async (trial, { current }) => {
+    await trial.startLoads(current, routes)
+    for (const name of names) for (const node of trial.nodes.all) await trial.inflict(name, node)
+    await trial.audit()
+  }
+})
+
+const inflictOnLeader = async (trial: Trial, names: ReadonlyArray<FaultName>): Promise<void> => {
+  for (const name of names) await trial.inflict(name, (await trial.nodes.waitUntilWhole()).leader)
+}
+
+const slow: Scenario = {
+  description: "the link of the client has 1 Mbit/s, then that of the leader 512 kbit/s",
+  run: async (trial, { current }) => {
+    await trial.startLoads(current, ["direct"])
+    await inflictOnLeader(trial, ["slow-clients", "slow-node"])
+    await trial.audit()
+  }
+}
+
+const disk: Scenario = {
+  description: "the disk of the leader is full",
+  hasSmallDisk: true,
+  run: async (trial, { current }) => {
+    const first = trial.nodes.all[0]!
+    await trial.startLoads(current, ["direct", "nginx-http"])
+    await trial.nodes.makeLeader(first)
+    await trial.inflict("full-disk", first)
+    await trial.audit()
+  }
+}
+
+const oldNodes = (release: string): Scenario => ({
+  description: `this client with nodes of ${release}, whose leader is killed and then stopped`,
+  release,
+  hasOldNodes: true,
+  isOnLoopback: release === "0.1.0",
+  run: async (trial, { current }) => {
+    await trial.startLoads(current, ["direct"])
+    await inflictOnLeader(trial, ["killed", "stopped"])
+    await trial.audit()
+  }
+})
+
+/** Old clients do not hide faults, so there are none. */
+const oldClient = (release: string): Scenario => ({
+  description: `the client of ${release} with these nodes`,
+  release,
+  isOnLoopback: release === "0.1.0",
+  run: async (trial, setup) => {
+    await trial.startLoads(setup.release!, ["direct"])
+    await sleep(3000)
+    await trial.audit()
+  }
+})
+
+export const scenarios: ReadonlyMap<string, Scenario> = new Map([
+  ["crashes", eachNode("each node in turn is killed, then stopped", ["killed", "stopped"])],
+  [
+    "cuts",
+    eachNode("each node in turn is cut off from the clients, from its peers, and from both", [
+      "cut-from-clients",
+      "cut-from-peers",
+      "cut-from-all"
+    ])
+  ],
+  ["slow", slow],
+  ["disk", disk],
+  ["nodes-0.2.0", oldNodes("0.2.0")],
+  ["client-0.2.0", oldClient("0.2.0")],
+  ["nodes-0.1.0", oldNodes("0.1.0")],
+  ["client-0.1.0", oldClient("0.1.0")]
+])

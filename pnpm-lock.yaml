@@ -54,6 +54,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../harness
+      '@distkv/promises':
+        specifier: workspace:*
+        version: link:../packages/promises
       '@distkv/storage-lmdb':
         specifier: workspace:*
         version: link:../packages/storage-lmdb
@@ -97,6 +100,9 @@ importers:
       '@distkv/transport-ssh':
         specifier: workspace:*
         version: link:../packages/transport-ssh
+      distkv:
+        specifier: workspace:@distkv/distkv@*
+        version: link:../packages/distkv
       effect:
         specifier: 4.2.1
         version: 4.2.1

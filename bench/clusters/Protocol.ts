@@ -29,7 +29,7 @@ export type ServiceReply =
   | { readonly answer: "failed"; readonly message: string }
 
 /** The client in a process of `client.ts`. */
-export type ClientKind = "client" | "etcd3"
+export type ClientKind = "client" | "promises" | "etcd3"
 
 export type ClientRequest =
   & { readonly endpoints: ReadonlyArray<string> }

@@ -46,6 +46,16 @@ const connectEffect = async (endpoints: ReadonlyArray<string>): Promise<Client> 
 
 const lockAndRelease = (kv: DistKv["Service"]) => (name: string) => kv.withLock(name)(Effect.void)
 
+const connectPromises = async (endpoints: ReadonlyArray<string>): Promise<Client> => {
+  const { connect } = await import("@distkv/promises")
+  const kv = await connect({ endpoints })
+  return {
+    load: (level, ms) =>
+      callWithPromises({ set: (key, value) => kv.set(key, value), get: (key) => kv.get(key) }, level, ms),
+    close: () => kv.close()
+  }
+}
+
 const connectEtcd3 = async (hosts: ReadonlyArray<string>): Promise<Client> => {
   const { Etcd3 } = await import("etcd3")
   const client = new Etcd3({ hosts: [...hosts] })
@@ -62,6 +72,7 @@ const connectEtcd3 = async (hosts: ReadonlyArray<string>): Promise<Client> => {
 
 const connectors: Record<ClientKind, (endpoints: ReadonlyArray<string>) => Promise<Client>> = {
   client: connectEffect,
+  promises: connectPromises,
   etcd3: connectEtcd3
 }
 

@@ -32,16 +32,19 @@ const allRows = ["writes", "reads", "locks", "watches"]
 const rewarmSeconds = 0.4
 
 /** The endpoints have a fixed order, so the client has to find the leader by itself. */
-const connectTo = (cluster: Servers, kind: "client", api: string): ClientContender =>
+const connectTo = (cluster: Servers, kind: "client" | "promises"): ClientContender =>
   clientContender(
     kind,
-    `distkv's ${api} API with its defaults and all three endpoints, in one process`,
+    `distkv's ${
+      kind === "client" ? "Effect" : "Promise"
+    } API with its defaults and all three endpoints, in one process`,
     cluster,
     () => cluster.addresses("all").toSorted().map((address) => `http://${address}`)
   )
 
 const composeGroups = (testbed: Testbed, options: Options, own: Contender, rows: ReadonlyArray<string>) => {
   const other = etcd(testbed.makePath("etcd"))
+  const promises = connectTo(servers(testbed.makePath("http")), "promises")
   const go = etcdContender(other, "leader")
   const goKept: Contender = {
     ...go,
@@ -51,7 +54,8 @@ const composeGroups = (testbed: Testbed, options: Options, own: Contender, rows:
   }
   const findLeader = () => other.endpoints("leader").map((address) => `http://${address}`)
   const npm = clientContender("etcd3", "npm's etcd3 at the leader, in one process", other, findLeader)
-  const chooseContenders = (callers: number) => callers === 1 ? [own, npm] : callers > 64 ? [own, go] : [own, go, npm]
+  const chooseContenders = (callers: number) =>
+    callers === 1 ? [own, npm] : callers > 64 ? [own, go] : [own, promises, go, npm]
   // Many callers come first. They warm the servers up for one caller, who would need many seconds for that.
   const calls = (verb: string, makeLevel: (callers: number) => Level): ReadonlyArray<Group> =>
     (options.clients ?? (options.quick ? [64] : [64, 256, 1])).map((callers) => ({
@@ -89,7 +93,7 @@ const measureRound = async (groups: ReadonlyArray<Group>, plan: Plan, round: num
 /** Measures two clusters with a client each at the same time. One of the clients has idle watches. */
 const measureWatches = async (testbed: Testbed, options: Options, plain: ClientContender, plan: Plan) => {
   const watches = options.keys?.[0] ?? (options.quick ? 100 : 10_000)
-  const watched = connectTo(servers(testbed.makePath("watched"), { name: "watched" }), "client", "Effect")
+  const watched = connectTo(servers(testbed.makePath("watched"), { name: "watched" }), "client")
   const clusters = [...plain.clusters, ...watched.clusters]
   await testbed.start(clusters)
   await testbed.wake(clusters)
@@ -118,7 +122,7 @@ const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   const usual = makePlan(options, { seconds: 1.5 })
   const plan = { ...usual, warmUp: options.warmUp ?? Math.min(usual.warmUp, 2) }
   const { print, save } = reporter("client", client.title, options)
-  const own = connectTo(servers(testbed.makePath("http")), "client", "Effect")
+  const own = connectTo(servers(testbed.makePath("http")), "client")
   const groups = composeGroups(testbed, options, own, rows)
   const contenders = [...new Set(groups.flatMap((group) => group.contenders))]
   const watchRounds = rows.includes("watches") ? await measureWatches(testbed, options, own, plan) : []

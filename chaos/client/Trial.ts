@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { Hosts, serviceName } from "../replicas/Hosts.ts"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { system } from "../run/Resources.ts"
-import { type FaultName, faults, type Stage } from "./Faults.ts"
+import { type Fault, type FaultName, faults, type Stage } from "./Faults.ts"
 import { auditLoad } from "./LoadAudit.ts"
 import { countUpgrades, nginxPorts, startNginx } from "./Nginx.ts"
 import { type ClusterNode, Nodes, type NodesOptions } from "./Nodes.ts"
@@ -107,7 +107,8 @@ export class Trial {
     const { leader } = await this.nodes.waitUntilWhole()
     const text = `${name} ${node.id} (${node === leader ? "leader" : "follower"})`
     this.note(text)
-    const endFault = await faults[name](this.stage, node)
+    const fault: Fault = faults[name]
+    const endFault = await fault(this.stage, node)
     await sleep(500)
     this.tellLoads("newcomer")
     await sleep(faultMs - 500)

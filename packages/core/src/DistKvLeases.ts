@@ -1,6 +1,6 @@
 /** Leases, as callers of the service see them. A lease that is not kept alive ends, and its keys are deleted. */
 import type { Effect, Scope } from "effect"
-import type { CallOptions } from "./DistKv.ts"
+import type { CallOptions, WriteOptions } from "./DistKv.ts"
 import type { LeaseExists, LeaseNotFound, ReadError, WriteError } from "./DistKvError.ts"
 import type { LeaseId } from "./domain/Lease.ts"
 import type { DurationInput } from "./domain/Milliseconds.ts"
@@ -10,7 +10,7 @@ import type { Revision } from "./domain/Position.ts"
 export interface GrantOptions {
   /** The lease ends if it is not kept alive for this long, up to ten years. At least 1.5 election timeouts. */
   readonly ttl: DurationInput
-  /** From 1 to 2^53 - 1. Default: drawn at random. */
+  /** From 1 to 2^53 - 1. Default: drawn at random, or derived from the idempotency key. */
   readonly id?: number | undefined
 }
 
@@ -49,7 +49,7 @@ export interface LeaseListOptions extends CallOptions {
 /** The calls for leases. */
 export interface Leases {
   /** Fails with `Overloaded` if the cluster has 200,000 leases, or the caller's credential has its share of them. */
-  readonly grant: (lease: GrantOptions, options?: CallOptions) => Effect.Effect<Lease, WriteError | LeaseExists>
+  readonly grant: (lease: GrantOptions, options?: WriteOptions) => Effect.Effect<Lease, WriteError | LeaseExists>
   /** Gives the lease its whole time to live again. */
   readonly keepAlive: (
     id: number,
@@ -58,7 +58,7 @@ export interface Leases {
   /** Ends the lease, and deletes its keys at one revision. */
   readonly revoke: (
     id: number,
-    options?: CallOptions
+    options?: WriteOptions
   ) => Effect.Effect<{ readonly revision: Revision; readonly deleted: number }, WriteError | LeaseNotFound>
   readonly get: (id: number, options?: CallOptions) => Effect.Effect<LeaseState, ReadError | LeaseNotFound>
   /** All leases, or one page of them. A page with fewer leases than its `limit` is the last. */

@@ -1,5 +1,5 @@
 /** Transactions, as callers of `DistKv.txn` write them. */
-import type { AttachOptions, LeaseOption, SetOptions } from "./DistKv.ts"
+import type { AttachOptions, GrantOptions, LeaseOption, SetOptions } from "./DistKv.ts"
 import type { Entry } from "./domain/Entry.ts"
 import type { Revision } from "./domain/Position.ts"
 import type {
@@ -140,6 +140,11 @@ export interface Txn<If extends Guards = Guards, Then extends Ops = Ops, Else ex
   readonly if?: If | undefined
   readonly then?: Then | undefined
   readonly else?: Else | undefined
+  /**
+   * Grants a lease in the same commit if all guards hold. `then` must attach a key to it. The txn fails with
+   * `InvalidRequest` if the lease exists, `ttl` is below the minimum, or a member is older than 0.3.0.
+   */
+  readonly grant?: GrantOptions & { readonly id: number } | undefined
 }
 
 /** The response to an operation; null for a `get` of an absent key. */

@@ -79,7 +79,8 @@ const OpJson = Schema.Union([
 export const TxnJson = Schema.Struct({
   if: Schema.optionalKey(Schema.Array(GuardJson)),
   then: Schema.optionalKey(Schema.Array(OpJson)),
-  else: Schema.optionalKey(Schema.Array(OpJson))
+  else: Schema.optionalKey(Schema.Array(OpJson)),
+  grant: Schema.optionalKey(Schema.Struct({ id: LeaseInput, ttl: TtlInput }))
 })
 
 const decode = Schema.decodeUnknownResult(TxnJson, { onExcessProperty: "error" })
@@ -161,7 +162,12 @@ const opJson = (op: Op) => "set" in op ? setJson(op) : op
 
 /** Encodes a transaction that was checked. */
 export const txnText = (txn: Txn): string =>
-  JSON.stringify({ if: txn.if?.map(guardJson), then: txn.then?.map(opJson), else: txn.else?.map(opJson) })
+  JSON.stringify({
+    if: txn.if?.map(guardJson),
+    then: txn.then?.map(opJson),
+    else: txn.else?.map(opJson),
+    grant: txn.grant && { id: txn.grant.id, ttl: Math.ceil(millisOf(txn.grant.ttl)) }
+  })
 
 const previousText = (entry: Entry | null | undefined): string =>
   entry === undefined ? "" : `,"previous":${entry === null ? "null" : entryText(entry)}`

@@ -26,6 +26,10 @@ export const SessionOwner = Schema.Struct({
 })
 export type SessionOwner = typeof SessionOwner.Type
 
+/** A new lease for `ttl` milliseconds, which belongs to the credential `owner`, if any. */
+const Grant = Schema.Struct({ lease: LeaseId, ttl: Ttl, owner: Schema.NullOr(LeaseOwner) })
+export type Grant = typeof Grant.Type
+
 /**
  * A command. One that changes at least one entry raises the store's revision by exactly 1. Each has a file in
  * `store/commands`.
@@ -40,6 +44,7 @@ export type SessionOwner = typeof SessionOwner.Type
  * - `Txn`: several puts at one revision, no key twice.
  * - `GuardedTxn`: executes the operations of one of two branches at one revision: those of `whenHeld` if all guards
  *   hold. No key is set twice, nor both set and deleted. `pastReads` counts against the limits of the branch.
+ *   If the guards hold, it also grants the lease `grant`, or is refused like a `GrantLease`.
  * - `CutHistory`: drops the events of all revisions up to and including `revision`.
  * - `Compact`: the same for a caller, who is told if the revision does not exist or is already dropped.
  * - `Configure`: a config entry (thesis §4.1). The first one whose members all have `past` begins the readable past.
@@ -47,7 +52,7 @@ export type SessionOwner = typeof SessionOwner.Type
  *   member's new session ends its old one; the same run gets the session that it has.
  * - `Seal`: settles the outcome of the session and sequence in its record: the result that was remembered, or that the
  *   write will never be executed.
- * - `GrantLease`: a lease for `ttl` milliseconds, which belongs to the token `owner`, if any.
+ * - `GrantLease`: grants a lease, unless it exists or there are too many.
  * - `EndLease`: ends a lease and deletes its keys. A leader proposes it with `expired` if the lease has run out.
  * - `CreateToken`, `RevokeToken`: change the access tokens. `OpenOwnedSession`: a client's session for one credential.
  * - `AdvanceClock`: the store's clock shows `ms` milliseconds, by the clock of the leader of `term`. Deletes the first
@@ -86,6 +91,7 @@ export const Command = Schema.TaggedUnion({
     guards: Schema.Array(TxnGuard).check(Schema.isMaxLength(maxTxnOperations)),
     whenHeld: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
     otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
+    grant: Schema.optionalKey(Grant),
     pastReads: Schema.optionalKey(PastReadSizes)
   },
   CutHistory: { revision: Revision },
@@ -93,7 +99,7 @@ export const Command = Schema.TaggedUnion({
   OpenSession: { owner: Schema.NullOr(SessionOwner) },
   Seal: {},
   Compact: { revision: Revision },
-  GrantLease: { lease: LeaseId, ttl: Ttl, owner: Schema.NullOr(LeaseOwner) },
+  GrantLease: Grant.fields,
   EndLease: { lease: LeaseId, expired: Schema.Boolean },
   CreateToken: { token: Token },
   RevokeToken: { name: TokenName },

@@ -53,7 +53,9 @@ export const feature = {
   /** A grant is refused if the cluster has too many leases, or the credential has its share of them. */
   leaseLimit: 262_144,
   /** The leader keeps a number of voters (`upkeep` in a membership), and members say when they close (`leaving`). */
-  upkeep: 524_288
+  upkeep: 524_288,
+  /** A txn can grant a lease (`grant` in its record). */
+  txnGrants: 1_048_576
 } as const
 
 /**

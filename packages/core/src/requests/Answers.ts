@@ -89,9 +89,10 @@ export const toWriteOutcome = (outcome: Outcome): Exit.Exit<WriteOutcome, WriteE
     case "TxnRefused":
       return Exit.succeed({ _tag: "Refused", revision, reason: outcome.flaw })
     case "Sealed":
-    // A compaction or txn that was refused will not be executed later either.
+    // A compaction, grant or txn that was refused will not be executed later either.
     case "Compacted":
     case "Future":
+    case "LeaseExists":
       return Exit.succeed({ _tag: "NotApplied", revision })
     case "SessionExpired":
     case "SequenceReused":

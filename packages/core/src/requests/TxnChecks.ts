@@ -1,11 +1,12 @@
 /** Checks the arguments of `txn`, and makes its command. */
 import { InvalidRequest } from "../DistKvError.ts"
-import { type CommandOf, maxTxnOperations } from "../domain/Command.ts"
+import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
 import type { Guard, Op, Txn, TxnListOptions } from "../Txn.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import { type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
+import { grantOf } from "./GrantChecks.ts"
 import { atOf, pageOf } from "./Requests.ts"
 import { checkValue, deleteRangeCommand } from "./WriteChecks.ts"
 
@@ -36,7 +37,7 @@ const optionNames: Readonly<Record<string, ReadonlySet<string>>> = {
 
 const guardNames = new Set(["key", "target", "op", "operand"])
 const rangeNames = new Set(ranges)
-const txnNames = new Set(["if", "then", "else"])
+const txnNames = new Set(["if", "then", "else", "grant"])
 
 /** Refuses anything but an object with only these fields. */
 const checkFields = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
@@ -155,6 +156,16 @@ const checkEach = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, c
   return all
 }
 
+/** The key makes the txn a write wherever reads and writes are told apart, such as in the check of rights. */
+const checkGrant = (given: NonNullable<Txn["grant"]>, whenHeld: ReadonlyArray<TxnOperation>): Checked<Grant> => {
+  const checked = grantOf(given)
+  if (checked instanceof InvalidRequest) return invalid(`grant: ${checked.message}`)
+  const { id, ttl } = checked
+  return id !== null && whenHeld.some((operation) => operation._tag === "Set" && operation.leaseId === id)
+    ? { lease: id, ttl, owner: null }
+    : invalid("grant needs an id, and a set in then with that id as its lease")
+}
+
 export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"GuardedTxn">> => {
   const flaw = checkFields("a txn", txn, txnNames)
   if (flaw !== null) return flaw
@@ -173,7 +184,9 @@ export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"
       )
     }
   }
-  return { _tag: "GuardedTxn", guards, whenHeld, otherwise }
+  if (txn.grant === undefined) return { _tag: "GuardedTxn", guards, whenHeld, otherwise }
+  const grant = checkGrant(txn.grant, whenHeld)
+  return grant instanceof InvalidRequest ? grant : { _tag: "GuardedTxn", guards, whenHeld, otherwise, grant }
 }
 
 /** The first revision after `revision` that the txn reads. */

@@ -1,9 +1,8 @@
 /** The calls for leases. */
 import { Duration, Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
-import type { CallOptions, DistKv, Lease } from "../DistKv.ts"
-import { InvalidRequest, LeaseExists, LeaseNotFound, Overloaded } from "../DistKvError.ts"
-import type { Command } from "../domain/Command.ts"
+import type { CallOptions, DistKv, Lease, WriteOptions } from "../DistKv.ts"
+import { InvalidRequest, LeaseExists, LeaseNotFound, Overloaded, type ReadError } from "../DistKvError.ts"
 import { type LeaseId, maxLeases, maxLeasesAtOnce } from "../domain/Lease.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { KeepAliveBatch, unanswered } from "../recipes/KeepAliveBatch.ts"
@@ -12,6 +11,7 @@ import { type Checked, checkTimeout, invalid, leaseOf } from "../requests/Checks
 import { grantOf } from "../requests/GrantChecks.ts"
 import { checkLeaseList } from "../requests/LeaseListChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
+import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { ask } from "./Administration.ts"
 import type { Calls } from "./Calls.ts"
@@ -23,6 +23,8 @@ type Leases = DistKv["Service"]["leases"]
 
 /** A shorter lease could end while a new leader is elected. */
 const minTtlTimeouts = 1.5
+
+export const leastTtl = (node: RaftNode): number => Math.ceil(minTtlTimeouts * node.state.parts.electionTimeout)
 
 /** Requests the remaining times of leases, which only the leader has. With `renews`, each request is a keep-alive. */
 export const makeLeaseQuestions = (node: RaftNode, renews: boolean): KeepAliveBatch =>
@@ -54,7 +56,7 @@ export const checkKeepAlives = (ids: ReadonlyArray<LeaseId>, options: CallOption
 export const keepAllAlive = (node: RaftNode, renewals: KeepAliveBatch): DirectCalls["keepAlive"] => (ids, options) =>
   Effect.flatMap(awaitFeature(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
 
-const tooManyLeases = (owner: string | null): Overloaded =>
+export const tooManyLeases = (owner: string | null): Overloaded =>
   new Overloaded({
     message: `a cluster has at most ${maxLeases} leases` +
       (owner === null ? "" : ", and a credential gets no more once it holds as many as are free") +
@@ -75,6 +77,26 @@ const granted = (lease: Lease, owner: string | null): ToResult<Lease, LeaseExist
   }
 }
 
+const revoked =
+  (lease: LeaseId): ToResult<Effect.Success<ReturnType<Leases["revoke"]>>, LeaseNotFound> => (outcome, record) =>
+    outcome._tag === "Deleted"
+      ? Exit.succeed({ revision: outcome.revision, deleted: outcome.deleted })
+      : outcome._tag === "LeaseNotFound"
+      ? Exit.fail(answered(() => new LeaseNotFound({ lease })))
+      : refusedOutcome(outcome, record)
+
+/**
+ * The id for a grant with an idempotency key. Every node derives the same, so that a repeated grant is the same
+ * command. It is the upper 53 bits of a 64-bit FNV-1a hash.
+ */
+const deriveId = (clusterId: string | null, owner: string | null, { sequence, session }: Place): LeaseId => {
+  let hash = 0xcbf2_9ce4_8422_2325n
+  for (const byte of new TextEncoder().encode(`${session}:${sequence}:${owner}:${clusterId}`)) {
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n)
+  }
+  return (Number(hash >> 11n) || 1) as LeaseId
+}
+
 /** With an `owner`, new leases belong to that credential, and lists have only its leases. */
 export const makeLeaseCalls = (
   node: RaftNode,
@@ -86,18 +108,30 @@ export const makeLeaseCalls = (
   const questions = makeLeaseQuestions(node, false)
   const awaitLeases = (options: CallOptions | undefined) =>
     awaitFeature(node, "leases", checkTimeout(writeOptions.call, options))
-  const write = <A, E>(command: Command, options: CallOptions | undefined, toResult: ToResult<A, E>) =>
-    Effect.flatMap(awaitLeases(options), (left) => calls.write(command, left, toResult))
-  const drawId = () => 1 + Math.floor(parts.random() * Number.MAX_SAFE_INTEGER) as LeaseId
+  const write = <A, E>(
+    options: WriteOptions | undefined,
+    propose: (left: number, place: Place | null) => Effect.Effect<A, E>
+  ): Effect.Effect<A, E | ReadError> => {
+    const timeout = checkTimeout(writeOptions.write, options)
+    const place = placeOf(options)
+    if (place instanceof InvalidRequest) return Effect.fail(place)
+    return Effect.flatMap(awaitFeature(node, "leases", timeout), (left) => propose(left, place))
+  }
+  const chooseId = (place: Place | null): LeaseId =>
+    place === null
+      ? 1 + Math.floor(parts.random() * Number.MAX_SAFE_INTEGER) as LeaseId
+      : deriveId(node.state.clusterId, owner, place)
 
   return {
     grant: (lease, options) =>
       Effect.suspend(() => {
         const checked = grantOf(lease)
         if (checked instanceof InvalidRequest) return Effect.fail(checked)
-        const id = checked.id ?? drawId()
-        const ttl = Math.max(checked.ttl, Math.ceil(minTtlTimeouts * parts.electionTimeout))
-        return write({ _tag: "GrantLease", lease: id, ttl, owner }, options, granted({ id, ttl }, owner))
+        const ttl = Math.max(checked.ttl, leastTtl(node))
+        return write(options, (left, place) => {
+          const id = checked.id ?? chooseId(place)
+          return calls.write({ _tag: "GrantLease", lease: id, ttl, owner }, left, granted({ id, ttl }, owner), place)
+        })
       }),
     keepAlive: (given, options) => {
       const id = leaseOf(given)
@@ -107,16 +141,8 @@ export const makeLeaseCalls = (
     revoke: (given, options) => {
       const id = leaseOf(given)
       if (id instanceof InvalidRequest) return Effect.fail(id)
-      return write(
-        { _tag: "EndLease", lease: id, expired: false },
-        options,
-        (outcome, record) =>
-          outcome._tag === "Deleted"
-            ? Exit.succeed({ revision: outcome.revision, deleted: outcome.deleted })
-            : outcome._tag === "LeaseNotFound"
-            ? Exit.fail(answered(() => new LeaseNotFound({ lease: id })))
-            : refusedOutcome(outcome, record)
-      )
+      const command = { _tag: "EndLease", lease: id, expired: false } as const
+      return write(options, (left, place) => calls.write(command, left, revoked(id), place))
     },
     get: Effect.fnUntraced(function*(given, options) {
       const id = leaseOf(given)

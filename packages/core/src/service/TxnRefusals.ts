@@ -24,6 +24,9 @@ export const tooLarge = (limit: number): InvalidRequest =>
         "use limits, or several txns"
     })
 
+export const takenLease = (): InvalidRequest =>
+  new InvalidRequest({ message: "grant: a lease with this id exists, so nothing was changed; choose another id" })
+
 export const refusedTxn = (outcome: Refusal, command: Command): Refused => {
   switch (outcome._tag) {
     case "Compacted":

@@ -20,6 +20,7 @@ import {
 } from "../DistKvError.ts"
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
+import { maxLeases } from "../domain/Lease.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
@@ -34,7 +35,7 @@ import {
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { answered, owned, refusedOutcome } from "../requests/Answers.ts"
-import { checkTimeout } from "../requests/Checks.ts"
+import { type Checked, checkTimeout, invalid } from "../requests/Checks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { txnCommand } from "../requests/TxnChecks.ts"
@@ -45,9 +46,10 @@ import { type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
+import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { withTime } from "./TimeLeft.ts"
-import { type Refused, refusedTxn, tooLarge } from "./TxnRefusals.ts"
+import { type Refused, refusedTxn, takenLease, tooLarge } from "./TxnRefusals.ts"
 
 type Command = CommandOf<"GuardedTxn">
 
@@ -174,6 +176,7 @@ class TxnCall {
       const { calls, command, node } = this
       const operations = [...command.whenHeld, ...command.otherwise]
       yield* awaitFeature(node, "txn", this.left)
+      // There is no wait for `txnGrants`: the caller is refused, and can grant the lease separately.
       if (operations.some(isAttachingSet)) yield* awaitFeature(node, "leases", this.left)
       if (!operations.some(readsPast)) return command
       const pastReads = yield* calls.read(linearizable, this.left, sizesLook(node.state, command))
@@ -196,7 +199,12 @@ class TxnCall {
         switch (outcome._tag) {
           case "TxnDone":
             return Exit.succeed(outcome)
+          case "LeaseExists":
+            return Exit.fail(takenLease())
           case "TooManyEntries":
+            return Exit.fail(
+              outcome.limit === maxLeases ? tooManyLeases(command.grant?.owner ?? null) : refusedTxn(outcome, command)
+            )
           case "Compacted":
           case "Future":
           case "TxnRefused":
@@ -248,9 +256,19 @@ class TxnCall {
   }
 }
 
+/** The result of a txn has no ttl, so one that is too short is refused instead of raised. */
+const completeGrant = (node: RaftNode, command: Checked<Command>, owner: string | null): Checked<Command> => {
+  if (command instanceof InvalidRequest || command.grant === undefined) return command
+  return command.grant.ttl < leastTtl(node)
+    ? invalid(`grant: ttl must be at least ${leastTtl(node)} ms, which is 1.5 election timeouts`)
+    : { ...command, grant: { ...command.grant, owner } }
+}
+
+/** With an `owner`, a lease that the txn grants belongs to that credential. */
 export const makeDirectTxn =
-  (node: RaftNode, calls: Calls, valueBytes: number): DirectCalls["txn"] => (given, options, resume) => {
-    const command = txnCommand(given, valueBytes)
+  (node: RaftNode, calls: Calls, valueBytes: number, owner: string | null = null): DirectCalls["txn"] =>
+  (given, options, resume) => {
+    const command = completeGrant(node, txnCommand(given, valueBytes), owner)
     if (command instanceof InvalidRequest) return resume(Exit.fail(command))
     const timeout = checkTimeout(writeOptions.write, options)
     if (timeout instanceof InvalidRequest) return resume(Exit.fail(timeout))

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { type LeaseId, maxLeases } from "../../src/domain/Lease.ts"
-import { DistKvLayer, type Lease, type Rights } from "../../src/index.ts"
+import { DistKvLayer, Guard, type Lease, Op, type Rights, type ServiceError } from "../../src/index.ts"
 import { type Backend, backendFor } from "../../src/internal.ts"
 import { TurnWork } from "../../src/node/TurnWork.ts"
 import { type NodeView, Observer } from "../../src/raft/roles/Observer.ts"
@@ -19,6 +19,45 @@ const asKey = (kv: Service, prefixes: ReadonlyArray<string>, role: Rights["role"
   backendFor(kv, Effect.runFork).restrict({ name: "key", role, prefixes }, "SHA256:key")!
 
 const idsOf = (leases: ReadonlyArray<Lease>): Array<number> => leases.map(({ id }) => id)
+
+describe("the leases of a credential", () => {
+  test("include one that its txn grants, but none that the txn only names", (kv) =>
+    Effect.gen(function*() {
+      const own = asKey(kv, ["a"]).kv
+      const sets = (lease: number) => [Op.set("a", "", { lease })]
+      yield* kv.leases.grant({ id: 1, ttl })
+      const foreign = { then: sets(1), else: sets(1), grant: { id: 1, ttl } }
+      const errors = yield* Effect.forEach([
+        own.txn({ ...foreign, else: [] }),
+        own.txn({ ...foreign, if: [Guard.lease("a", "=", 9)] }),
+        asKey(kv, ["a"], "read").kv.txn({ then: sets(2), grant: { id: 2, ttl } }),
+        asKey({ ...kv }, ["a"]).kv.txn({ then: sets(2), grant: { id: 2, ttl } })
+      ] as ReadonlyArray<Effect.Effect<unknown, ServiceError>>, Effect.flip)
+      assert.deepStrictEqual(errors.map(({ _tag }) => _tag), [
+        "InvalidRequest",
+        "LeaseNotFound",
+        "InvalidRequest",
+        "InvalidRequest"
+      ])
+      yield* own.txn({ then: sets(2), grant: { id: 2, ttl } })
+      assert.deepStrictEqual([idsOf(yield* own.leases.list()), (yield* kv.leases.get(1)).keys], [[2], []])
+    }))
+
+  test("are granted and revoked only in its own sessions, and a key revokes no other's lease", (kv) =>
+    Effect.gen(function*() {
+      const own = asKey(kv, []).kv
+      const { id } = yield* own.leases.grant({ ttl })
+      const foreign = { idempotencyKey: { ...yield* kv.openSession(), sequence: 1 } }
+      assert.strictEqual((yield* Effect.flip(own.leases.grant({ ttl }, foreign)))._tag, "SessionExpired")
+      assert.strictEqual((yield* Effect.flip(own.leases.revoke(id, foreign)))._tag, "SessionExpired")
+      yield* kv.leases.grant({ id: 1, ttl })
+      const keyed = { idempotencyKey: { ...yield* own.openSession(), sequence: 1 } }
+      assert.strictEqual((yield* Effect.flip(own.leases.revoke(1, keyed)))._tag, "LeaseNotFound")
+      yield* own.leases.revoke(id, keyed)
+      assert.strictEqual((yield* Effect.flip(own.leases.revoke(1, keyed)))._tag, "InvalidRequest")
+      assert.deepStrictEqual(idsOf(yield* kv.leases.list()), [1])
+    }))
+})
 
 describe("a list of leases", () => {
   const ids = Array.from({ length: 100 }, (_, i) => 1 + (i * 37) % 100)

@@ -6,7 +6,7 @@
  */
 import { Effect, Exit } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
-import type { CallOptions, Leases } from "../../DistKv.ts"
+import type { CallOptions, Leases, WriteOptions } from "../../DistKv.ts"
 import { InvalidRequest, LeaseNotFound, type ReadError } from "../../DistKvError.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Rights } from "../../domain/Rights.ts"
@@ -14,6 +14,7 @@ import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
 import { leaseOf } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
+import { type Place, placeOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
 import { checkKeepAlives, makeLeaseCalls } from "../LeaseCalls.ts"
 import { denyKey, denyRole, forbidden } from "./Reach.ts"
@@ -67,7 +68,7 @@ export class OwnLeases {
             : Effect.flatMap(this.check(id, options), (rest) => all.keepAlive(id, rest))
         ),
       revoke: (id, options) =>
-        this.asWriter(() => Effect.flatMap(this.check(id, options), (rest) => all.revoke(id, rest))),
+        this.asWriter(() => Effect.flatMap(this.checkRevoke(id, options), (rest) => all.revoke(id, rest))),
       get: (id, options) =>
         Effect.flatMap(this.check(id, options), (rest) =>
           // Keys may have been attached since the check.
@@ -102,10 +103,26 @@ export class OwnLeases {
     return ids.every((id) => (work += this.weigh(id)) <= this.turnWork && this.judge(id) === "allowed")
   }
 
+  /** A repeated revocation finds no lease any more. It may pass, because the store only repeats its first answer. */
+  private checkRevoke(id: number, options: WriteOptions = {}): Effect.Effect<WriteOptions, ReadError | LeaseNotFound> {
+    const place = placeOf(options)
+    if (place instanceof InvalidRequest) return Effect.fail(place)
+    const { idempotencyKey, ...others } = options
+    if (place === null) return this.check(id, others)
+    return Effect.map(this.check(id, others, () => this.isSettled(place)), (rest) => ({ ...rest, idempotencyKey }))
+  }
+
+  /** True if the store will never execute a write with this number again. */
+  private isSettled({ sequence, session }: Place): boolean {
+    const window = this.node.state.machine.sessions.find(session)?.window
+    return window !== undefined && (sequence < window.floor || window.find(sequence) >= 0)
+  }
+
   /** Checks one lease in the present state: callers can choose ids, so a lease in an old state may now be another's. */
   private check(
     given: number,
-    options: CallOptions | undefined
+    options: CallOptions | undefined,
+    isHarmless: () => boolean = () => false
   ): Effect.Effect<CallOptions, ReadError | LeaseNotFound> {
     const lease = leaseOf(given)
     if (lease instanceof InvalidRequest) return Effect.fail(lease)
@@ -114,7 +131,7 @@ export class OwnLeases {
     return Effect.flatMap(
       this.judgeAll([lease], timeout),
       ({ rest, verdicts: [verdict] }): Effect.Effect<CallOptions, InvalidRequest | LeaseNotFound> =>
-        verdict === "allowed"
+        verdict === "allowed" || isHarmless()
           ? Effect.succeed(rest)
           : Effect.fail(verdict === "outside" ? this.outside() : new LeaseNotFound({ lease }))
     )

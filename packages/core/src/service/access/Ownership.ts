@@ -12,6 +12,7 @@ import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
 import { awaitFeature } from "../FeatureWait.ts"
+import { makeDirectTxn, txnOver } from "../Txns.ts"
 import { OwnLeases, type UncheckedLeases } from "./OwnLeases.ts"
 import { forbidden } from "./Reach.ts"
 
@@ -41,6 +42,10 @@ export class Ownership {
     const { calls, node, owner, renewals } = this
     return new OwnLeases({ node, calls, renewals, owner }, rights, unchecked)
   }
+
+  /** `DistKv` cannot name an owner, so a txn that grants a lease goes to the node itself. */
+  readonly grantingTxn: DistKv["Service"]["txn"] = (txn, options) =>
+    txnOver(makeDirectTxn(this.node, this.calls, this.node.state.parts.limits.valueBytes, this.owner))(txn, options)
 
   readonly openSession: DistKv["Service"]["openSession"] = (options) =>
     Effect.flatMap(

@@ -4,13 +4,13 @@
  */
 import { Cause, Effect, Exit, Option, Stream } from "effect"
 import type { DirectCalls, Done } from "../../DirectCalls.ts"
-import type { DistKv, LeaseOption, SetOptions, WriteOptions } from "../../DistKv.ts"
-import type { InvalidRequest, ServiceError, WriteError } from "../../DistKvError.ts"
+import type { DistKv, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
+import { InvalidRequest, type ServiceError, type WriteError } from "../../DistKvError.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import { leaseOver } from "../../recipes/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
-import type { Txn } from "../../Txn.ts"
+import type { Ops, Txn } from "../../Txn.ts"
 import { serverCalls } from "../backend/Fallback.ts"
 import { findNodeCalls, type NodeCalls, withNodeCalls } from "../backend/NodeCalls.ts"
 import type { Ownership } from "./Ownership.ts"
@@ -37,8 +37,24 @@ const restrictWatch =
     return denial === null ? watch(range, options, served) : Stream.fail(denial)
   }
 
-const findLeases = (txn: Txn): ReadonlyArray<number> =>
-  operationsOf(txn).flatMap((op) => "set" in op ? op.set.lease ?? [] : [])
+const findLeases = (operations: Ops): ReadonlyArray<number> =>
+  operations.flatMap((op) => "set" in op ? op.set.lease ?? [] : [])
+
+/** The leases that need a check. The store itself refuses `then` if the lease of `grant` exists. */
+const findExisting = (
+  txn: Txn
+): ReadonlyArray<number> => [
+  ...findLeases(txn.then ?? []).filter((id) => id !== txn.grant?.id),
+  ...findLeases(txn.else ?? [])
+]
+
+/** A txn with a grant goes to the node itself, and must not bypass a service that wraps the node's. */
+const chooseTxn = (kv: Service, own: Ownership, { grant }: Txn): Service["txn"] =>
+  grant === undefined ?
+    kv.txn :
+    findNodeCalls(kv) !== undefined ?
+    own.grantingTxn :
+    () => Effect.fail(new InvalidRequest({ message: "this server cannot grant a lease in a txn; use leases.grant" }))
 
 const notingFailure = <A, E extends ServiceError>(own: Ownership, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.tapError(write, (error) => Effect.sync(() => own.noteFailure(error)))
@@ -67,7 +83,8 @@ const restrictWrites = (kv: Service, rights: Rights, own: Ownership): Writes => 
       write(
         denyTxn(rights, txn),
         options,
-        (checked) => Effect.flatMap(own.checkLeases(findLeases(txn), checked), (rest) => kv.txn(txn, rest))
+        (checked) =>
+          Effect.flatMap(own.checkLeases(findExisting(txn), checked), (rest) => chooseTxn(kv, own, txn)(txn, rest))
       ),
     openSession: (options) => unless(readOnly, () => own.openSession(options)),
     outcome: (session, sequence, options) =>
@@ -78,6 +95,13 @@ const restrictWrites = (kv: Service, rights: Rights, own: Ownership): Writes => 
       )
   }
 }
+
+/** Adds the check of sessions to the writes of a credential's own leases. */
+const restrictLeases = (leases: Leases, own: Ownership): Leases => ({
+  ...leases,
+  grant: (lease, options = {}) => Effect.flatMap(own.checkSession(options), (rest) => leases.grant(lease, rest)),
+  revoke: (id, options = {}) => Effect.flatMap(own.checkSession(options), (rest) => leases.revoke(id, rest))
+})
 
 const restrictNodeCalls = (
   direct: NodeCalls,
@@ -112,7 +136,7 @@ const restrictNodeCalls = (
       return denial === null ? direct.delete(key, options, noting(done)) : done(Exit.fail(denial))
     },
     txn: (txn, options, resume) =>
-      accepts(options) && findLeases(txn).length === 0 && denyTxn(rights, txn) === null
+      accepts(options) && findLeases(operationsOf(txn)).length === 0 && denyTxn(rights, txn) === null
         ? direct.txn(
           txn,
           options,
@@ -138,7 +162,8 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
     list: (options) => unless(denyRange(rights, options ?? {}), () => kv.list(options))
   }
   const entryCalls = { ...reads, ...restrictWrites(kv, rights, own) }
-  const { leases } = own.leasesWithin(rights, { leases: kv.leases, keepAlive: serverCalls(kv).keepAlive })
+  const owned = own.leasesWithin(rights, { leases: kv.leases, keepAlive: serverCalls(kv).keepAlive })
+  const leases = restrictLeases(owned.leases, own)
   const service = withRecipes({
     ...entryCalls,
     entries: (options) =>

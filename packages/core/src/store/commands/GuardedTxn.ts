@@ -3,8 +3,8 @@
  * revision. `store/commands/TxnRun.ts` executes it.
  *
  * Payload: numbers of guards u8, of operations of the first branch u8, of the second u8, flags u8 (1 sets a key with a
- * time to live), then all of them as in `TxnParts.ts`. The sizes of its reads of the past may follow
- * (`PastReadSizes.ts`).
+ * time to live, 2 grants a lease), the grant as in `GrantLease.ts`, then all guards and operations as in `TxnParts.ts`.
+ * The sizes of its reads of the past may follow (`PastReadSizes.ts`).
  */
 import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
@@ -13,6 +13,7 @@ import { conflictIn, isAttachingSet, isTimedSet, type TxnOperation } from "../..
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { grantBytes, putGrant, readGrant, tryGrant } from "./GrantLease.ts"
 import { deleteEvent, nextRevision, nothing, putEvent } from "./KeyValue.ts"
 import { putSizes, readSizes, sizesBytes } from "./PastReadSizes.ts"
 import { PreparedTxn } from "./PreparedTxn.ts"
@@ -24,9 +25,10 @@ type GuardedTxn = CommandOf<"GuardedTxn">
 const countsBytes = 4
 const flagsAt = recordHeaderBytes + 3
 const timed = 1
+const granting = 2
 
-const flagsOf = ({ otherwise, whenHeld }: GuardedTxn): number =>
-  whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0
+const flagsOf = ({ grant, otherwise, whenHeld }: GuardedTxn): number =>
+  (whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0) | (grant === undefined ? 0 : granting)
 
 const addedBytes = ({ pastReads }: GuardedTxn): number => pastReads === undefined ? 0 : sizesBytes
 
@@ -34,16 +36,18 @@ export const guardedTxn: Definition<GuardedTxn> = {
   ...ordinary,
 
   encode: (command) => {
-    const { guards, otherwise, pastReads, whenHeld } = command
+    const { grant, guards, otherwise, pastReads, whenHeld } = command
     const counts = [guards.length, whenHeld.length, otherwise.length]
     if (Math.max(...counts) > maxTxnOperations) {
       throw new RangeError(`more than ${maxTxnOperations} guards or operations`)
     }
     const parts = [...guards.map(partOfGuard), ...whenHeld.map(partOfOperation), ...otherwise.map(partOfOperation)]
-    const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), countsBytes + addedBytes(command)))
+    const otherBytes = countsBytes + (grant === undefined ? 0 : grantBytes(grant)) + addedBytes(command)
+    const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), otherBytes))
     record.set(counts, recordHeaderBytes)
     record[flagsAt] = flagsOf(command)
     let at = recordHeaderBytes + countsBytes
+    if (grant !== undefined) at = putGrant(record, at, grant)
     for (const part of parts) at = putPart(record, at, part)
     if (pastReads !== undefined) putSizes(record, at, pastReads)
     return record
@@ -51,10 +55,11 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   read: (reader) => {
     const counts = [reader.u8(), reader.u8(), reader.u8()] as const
-    const flags = reader.flags(timed)
+    const flags = reader.flags(timed | granting)
     if (Math.max(...counts) > maxTxnOperations) reader.reject("too many guards or operations")
     const command: GuardedTxn = {
       _tag: "GuardedTxn",
+      ...((flags & granting) !== 0 && { grant: readGrant(reader) }),
       guards: readAll(reader, counts[0], readGuard),
       whenHeld: readAll(reader, counts[1], readOperation),
       otherwise: readAll(reader, counts[2], readOperation)
@@ -71,6 +76,10 @@ export const guardedTxn: Definition<GuardedTxn> = {
     const { changes, end } = view.txn ?? runOnView(view, counters, command, cluster)
     if (end._tag !== "Executed") return nothing(end)
     const { deleted, responses, succeeded } = end
+    const refusal = succeeded && command.grant !== undefined
+      ? tryGrant(command.grant, counters.revision, cluster)
+      : null
+    if (refusal !== null) return nothing(refusal)
     const revision = changes.length === 0 ? counters.revision : nextRevision(counters)
     const events = changes.map(({ attachment, before, entry }, position) =>
       entry === null
@@ -85,8 +94,12 @@ export const guardedTxn: Definition<GuardedTxn> = {
     [whenHeld, otherwise].every((branch) => conflictIn(branch) === null && branch.every(fits(maxValueBytes))),
 
   featureOf: ({ pastReads }) => pastReads === undefined ? "txn" : "measuredTxns",
-  otherFeatureOf: ({ otherwise, whenHeld }) =>
-    whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet) ? "leases" : null,
+  otherFeatureOf: ({ grant, otherwise, whenHeld }) =>
+    grant !== undefined
+      ? "txnGrants"
+      : whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet)
+      ? "leases"
+      : null,
   mayChange: ({ otherwise, whenHeld }, isOne) => whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
   needsClock: (record) => (record[flagsAt]! & timed) !== 0,
   freesSpaceWith: ({ otherwise, whenHeld }) => [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")

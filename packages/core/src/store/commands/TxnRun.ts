@@ -115,6 +115,7 @@ export class TxnRun {
 
   private *execute(): Generator<void, Executed | Refusal> {
     const succeeded = this.mode.succeeded ?? (yield* this.allHold())
+    if (succeeded) this.view.granted = this.txn.grant?.lease ?? null
     const past = succeeded ? this.pastReads?.whenHeld : this.pastReads?.otherwise
     this.entries = past?.entries ?? 0
     this.bytes = past?.bytes ?? 0

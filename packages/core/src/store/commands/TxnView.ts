@@ -32,6 +32,8 @@ export class TxnView {
   most = 0
   /** The changes so far, by key, in the order of their events. */
   readonly changes = new Map<Key, KeyChange>()
+  /** The lease that the txn grants together with its changes. */
+  granted: LeaseId | null = null
   private readonly sets: Array<Entry> = []
   /** The keys that no range delete has covered, in order. */
   private uncleared: ReadonlyArray<KeyInterval> = [allKeys]
@@ -76,7 +78,8 @@ export class TxnView {
     const { keepLease, leaseId, ttl } = set
     // The txn was done then, and only its answer is missing.
     if (this.tables === null) return keepLease === true ? before ?? detached : { leaseId, ttl }
-    return attachmentOf(set, before, this.tables, leaseId === null ? 0 : this.held.get(leaseId))
+    const attachment = attachmentOf(set, before, this.tables, leaseId === null ? 0 : this.held.get(leaseId))
+    return attachment === "LeaseNotFound" && leaseId === this.granted ? { leaseId } : attachment
   }
 
   set(key: Key, value: Uint8Array, before: StoredMetadata | null, attachment: Attachment): void {

@@ -100,6 +100,10 @@ export class SequentialStore {
       (lease) => this.leases.has(lease),
       (key) => this.ends.find((end) => end.key === key)?.lease ?? 0
     )
+    if (done?.succeeded === true && command.grant !== undefined) {
+      if (this.leases.has(command.grant.lease)) return false
+      this.leases.add(command.grant.lease)
+    }
     if (done === null || done.changes.size === 0) return false
     this.revision++
     this.changed = [...done.changes.keys()]

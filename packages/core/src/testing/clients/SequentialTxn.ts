@@ -50,7 +50,7 @@ export const executeTxn = (
         const { keepLease, keepValue, key, leaseId, previous } = operation
         const replaced = now.get(key)
         if (replaced === undefined && (keepLease === true || keepValue === true)) return null
-        if (leaseId !== null && !hasLease(leaseId)) return null
+        if (leaseId !== null && !hasLease(leaseId) && !(succeeded && leaseId === txn.grant?.lease)) return null
         const value = keepValue === true ? replaced!.value : textOf(operation.value)
         const next = revision + 1
         const { createRevision, version } = replaced ?? { createRevision: next, version: 0 }

@@ -218,3 +218,42 @@ const timeLaws: ReadonlyArray<DistKvLaw> = [
 ]
 
 export const distKvLeaseLaws: ReadonlyArray<DistKvLaw> = [...leaseLaws, ...timeLaws]
+
+/** Grants and revocations with an idempotency key. */
+export const distKvLeaseSessionLaws: ReadonlyArray<DistKvLaw> = [
+  law("a repeated grant gets its first answer, also after the lease has ended", (kv) =>
+    Effect.gen(function*() {
+      const { session } = yield* kv.openSession()
+      const grant = (sequence: number, id?: number) =>
+        kv.leases.grant({ ttl: hour, id }, { idempotencyKey: { session, sequence } })
+      const all = Effect.all([grant(1), grant(2), grant(3, 88)])
+      const first = yield* all
+      yield* expectEqual("the ids", new Set(first.map(({ id }) => id)).size, 3)
+      yield* expectEqual("copies", yield* all, first)
+      yield* expectEqual("a taken id", [yield* tagOf(grant(4, 88)), (yield* kv.outcome(session, 4))._tag], [
+        "LeaseExists",
+        "NotApplied"
+      ])
+      for (const { id } of first) yield* kv.leases.revoke(id)
+      yield* expectEqual("later copies", [yield* all, yield* tagOf(grant(4, 88))], [first, "LeaseExists"])
+      yield* expectEqual("another lease", yield* tagOf(grant(3, 89)), "InvalidRequest")
+      yield* expectEqual("the lease", yield* tagOf(kv.leases.get(88)), "LeaseNotFound")
+    })),
+
+  law(
+    "a repeated revocation gets its first answer, and spares a new lease with that id",
+    (kv) =>
+      Effect.gen(function*() {
+        const { session } = yield* kv.openSession()
+        const { id } = yield* kv.leases.grant({ ttl: hour })
+        const { revision } = yield* kv.set("a", "", { lease: id })
+        const revoke = (sequence: number) => kv.leases.revoke(id, { idempotencyKey: { session, sequence } })
+        const first = { revision: revision + 1, deleted: 1 }
+        yield* expectEqual("it and a copy", [yield* revoke(1), yield* revoke(1)], [first, first])
+        yield* expectEqual("another number", yield* tagOf(revoke(2)), "LeaseNotFound")
+        yield* kv.leases.grant({ ttl: hour, id })
+        yield* expectEqual("a later copy", yield* revoke(1), first)
+        yield* expectEqual("the new lease", yield* tagOf(kv.leases.revoke(id)), "done")
+      })
+  )
+]

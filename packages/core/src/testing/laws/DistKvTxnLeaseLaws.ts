@@ -4,7 +4,7 @@ import type { Entry } from "../../domain/Entry.ts"
 import { maxLeaseKeys } from "../../domain/Lease.ts"
 import { Guard, Op, type Ops } from "../../Txn.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
-import { hour, keysOf, nowMs, whenGone } from "./DistKvLeaseLaws.ts"
+import { hour, keysOf, nowMs, tagOf, whenGone } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
 /** An entry with what it is attached to. */
@@ -15,6 +15,33 @@ const attached = (from: number, count: number, lease: number): Ops =>
   Array.from({ length: count }, (_, i) => Op.set(`k${from + i}`, "", { lease }))
 
 export const distKvTxnLeaseLaws: ReadonlyArray<DistKvLaw> = [
+  law("a txn grants a lease together with its keys, or does neither", (kv) =>
+    Effect.gen(function*() {
+      const grant = { id: 77, ttl: hour }
+      const txn = { if: [Guard.absent("gate")], then: attached(0, 2, 77), grant }
+      const state = Effect.all([keysOf(kv), tagOf(kv.leases.get(77))])
+      yield* kv.set("gate", "")
+      yield* expectEqual("a failed guard", (yield* kv.txn(txn)).succeeded, false)
+      yield* expectEqual("a set in else", yield* tagOf(kv.txn({ ...txn, else: txn.then })), "LeaseNotFound")
+      yield* kv.delete("gate")
+      const refused = [
+        { ...txn, then: [...txn.then, Op.set("absent", "", { keepLease: true })] },
+        { ...txn, then: attached(0, 1, 78) },
+        { ...txn, grant: { ...grant, ttl: 1 } },
+        { ...txn, grant: { ttl: hour } as never }
+      ]
+      const errors = ["CompareFailed", "InvalidRequest", "InvalidRequest", "InvalidRequest"]
+      yield* expectEqual("the refusals", yield* Effect.forEach(refused, (it) => tagOf(kv.txn(it))), errors)
+      yield* expectEqual("after them", yield* state, [[], "LeaseNotFound"])
+      const idempotencyKey = { ...yield* kv.openSession(), sequence: 1 }
+      const first = yield* kv.txn(txn, { idempotencyKey })
+      yield* expectEqual("a copy", yield* kv.txn(txn, { idempotencyKey }), first)
+      yield* expectEqual("a taken id", yield* tagOf(kv.txn({ ...txn, then: attached(2, 1, 77) })), "InvalidRequest")
+      const { keys, ttl } = yield* kv.leases.get(77)
+      yield* expectEqual("the lease", [keys, ttl], [["k0", "k1"], 3_600_000])
+      yield* kv.leases.revoke(77)
+      yield* expectEqual("at the end", yield* state, [[], "LeaseNotFound"])
+    })),
   law("a set in a txn attaches its key anew, or keeps what the key had", (kv) =>
     Effect.gen(function*() {
       const { id } = yield* kv.leases.grant({ ttl: hour })

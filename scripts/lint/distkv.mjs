@@ -93,8 +93,8 @@ const forbiddenGlobals = new Map([
 for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotask"]) {
   forbiddenGlobals.set(timer, "use Effect.sleep, or keep a deadline in a field")
 }
-/** Spans need the wall clock for their timestamps. Restores need it for their order, which nothing else shows. */
-const wallClockReaders = ["Spans.ts", "node/Offline.ts", "node/ReplicaStart.ts"].map((path) =>
+/** Spans and the entries of locks show the wall clock. Restores need it for their order, which nothing else shows. */
+const wallClockReaders = ["Spans.ts", "node/Offline.ts", "node/ReplicaStart.ts", "recipes/Holder.ts"].map((path) =>
   `packages/core/src/${path}`
 )
 const allowedNodeModules = ["node:buffer", "node:zlib"]

@@ -247,6 +247,7 @@ export {
   type Timing,
   Transport
 } from "./ports/Transport.ts"
+export { LockHolder } from "./recipes/Holder.ts"
 export { awaitReady, type ReadyOptions } from "./recipes/Ready.ts"
 export {
   type DeleteOp,

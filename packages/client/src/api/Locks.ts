@@ -28,7 +28,8 @@ const aboutWaiting = "After `wait` (default: 10s; maximum: 60s), the status is 4
 
 const acquire = HttpApiEndpoint.post("acquireLock", "/v1/locks/:name", { ...waiting, payload: AcquireJson }).annotate(
   OpenApi.Description,
-  `Waits for the lock, and returns the fencing token. \`permits\` allows several holders. ${aboutWaiting}`
+  "Waits for the lock, and returns the fencing token. `permits` allows several holders. `holder` names the caller; " +
+    `its host is the address of the connection by default. ${aboutWaiting}`
 )
 
 const show = HttpApiEndpoint.get("getLock", "/v1/locks/:name", {
@@ -36,7 +37,10 @@ const show = HttpApiEndpoint.get("getLock", "/v1/locks/:name", {
   query: timeout,
   success: LockQueueJson,
   error: readFailures
-}).annotate(OpenApi.Description, "Returns the holders of the lock and its waiters, in order.")
+}).annotate(
+  OpenApi.Description,
+  "Returns the holders of the lock and its waiters, in order. `holder` is null if unknown."
+)
 
 const release = HttpApiEndpoint.delete("releaseLock", "/v1/locks/:name", leaving).annotate(
   OpenApi.Description,

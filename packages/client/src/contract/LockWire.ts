@@ -1,5 +1,5 @@
 /** The JSON shapes of locks and elections. Leases and tokens are decimal strings, and values are base64. */
-import { type ElectedLeader, SettingText } from "@distkv/core/internal/contract"
+import { type ElectedLeader, maxHostLength, SettingText } from "@distkv/core/internal/contract"
 import { Duration, Schema, SchemaTransformation } from "effect"
 import { toBase64 } from "./Base64.ts"
 import { LeaseInput } from "./LeaseWire.ts"
@@ -23,8 +23,14 @@ const WaitText = Schema.String.check(
 
 const waiting = { lease: LeaseInput, wait: Schema.optionalKey(Schema.Union([WaitText, WaitMs])) }
 
+const identity = {
+  host: Schema.optional(Schema.String.check(Schema.isMaxLength(maxHostLength))),
+  pid: Schema.optional(Schema.Int)
+}
+
 export const AcquireJson = Schema.Struct({
   ...waiting,
+  holder: Schema.optionalKey(Schema.Struct(identity)),
   permits: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)))
 })
 
@@ -34,10 +40,16 @@ const contender = { key: Schema.String, lease: LeaseText, token: RevisionText }
 
 export const ContenderJson = Schema.Struct(contender)
 
+/** Nodes of 0.2.0 send no `holder`. */
+const DescribedJson = Schema.Struct({
+  ...contender,
+  holder: Schema.optionalKey(Schema.NullOr(Schema.Struct({ ...identity, requestedAt: Schema.String })))
+})
+
 export const LockQueueJson = Schema.Struct({
   revision: RevisionText,
-  holders: Schema.Array(ContenderJson),
-  waiters: Schema.Array(ContenderJson)
+  holders: Schema.Array(DescribedJson),
+  waiters: Schema.Array(DescribedJson)
 })
 
 export const ElectionJson = Schema.Struct({

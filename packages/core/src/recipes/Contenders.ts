@@ -26,8 +26,8 @@ export const inTurn = (a: Contender, b: Contender): number => a.token - b.token 
 export const toQueue = (prefix: string, entries: ReadonlyArray<Entry>): ReadonlyArray<Queued> =>
   entries.flatMap((entry) => toContender(prefix, entry) ?? []).sort(inTurn)
 
-/** The value of a lock's entry. */
-export const permitsText = (permits: number): string => permits === 1 ? "" : `{"permits":${permits}}`
+/** The value of a semaphore's entry. */
+export const permitsText = (permits: number): string => `{"permits":${permits}}`
 
 const decoder = new TextDecoder()
 

@@ -1,13 +1,15 @@
 /**
  * Takes and holds a lock or a leadership with a lease of its own.
  *
- * Every way out revokes the lease. That removes the entry, and makes a write of it that is still under way fail.
+ * Every way out revokes the lease. That removes the entry, and makes a write of it that is still under way fail
+ * (`Entering.ts`).
  */
 import { Deferred, Effect, Exit, Scope } from "effect"
 import type { LeaseNotFound, LockLost, LockTimeout, ReadError } from "../DistKvError.ts"
 import type { Lock, LockError } from "../DistKvRecipes.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
+import { enterWithGrant } from "./Entering.ts"
 import { grantLease, keepRenewing, renew } from "./LockLease.ts"
 import { type Claim, entryGone, lockLost, makeGuard, type Queues } from "./Queues.ts"
 import { now, sleepUntil } from "./Store.ts"
@@ -47,18 +49,23 @@ export const hold = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Hold, LockError | LockTimeout> {
   const { kv } = queues
   const startedAt = yield* now
-  const lease = yield* Scope.provide(grantLease(kv, ttl, startedAt + timeout), scope)
+  const deadline = startedAt + timeout
   const ended = yield* Deferred.make<End>()
   const monitor = (check: Effect.Effect<never, End>) =>
     Effect.forkIn(Effect.catch(check, (end) => Deferred.succeed(ended, end)), scope)
-  const overdue = (deadline: () => number) => Effect.andThen(sleepUntil(deadline), Effect.fail<End>("overdue"))
+  const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, end))
+  const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
+  const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
+  // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   // Renewals continue after a loss: they may still protect a body that is slow to stop.
   yield* monitor(keepRenewing(kv, lease))
 
   const queueUp = Effect.gen(function*() {
-    const place = yield* queues.enter(claim, lease.id, startedAt + timeout)
+    const place = yield* entered === null
+      ? queues.enter(claim, lease.id, deadline)
+      : queues.survey(claim, entered.place, deadline)
     const enteredAt = yield* now
     yield* monitor(overdue(() => Math.max(enteredAt, lease.renewedAt) + lease.ttl))
     yield* queues.turn(claim, place, startedAt + wait, timeout)

@@ -10,17 +10,17 @@ import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Guard, Op } from "../Txn.ts"
 import { checkQueueName, checkTerms, type QueueKind, refuse } from "./Arguments.ts"
-import { holderCount, keyFor, permitsText, readPermits } from "./Contenders.ts"
+import { keyFor, readPermits } from "./Contenders.ts"
 import { electionOver } from "./Elections.ts"
-import { type Claim, type Place, Queues } from "./Queues.ts"
+import { holderSuffix } from "./Holder.ts"
+import { findLocks, type ListedLock } from "./LockList.ts"
+import { type Claim, claimLock, type Place, Queues } from "./Queues.ts"
 import { now, type Store } from "./Store.ts"
 
 type Granted = Effect.Effect<Contender, LockError | LockTimeout | LeaseNotFound>
 
-export interface LockQueue {
+export interface LockQueue extends Omit<ListedLock, "name"> {
   readonly revision: Revision
-  readonly holders: ReadonlyArray<Contender>
-  readonly waiters: ReadonlyArray<Contender>
 }
 
 export interface LeasedQueues {
@@ -49,7 +49,7 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
   return {
     lock: Effect.fnUntraced(function*(name, lease, options) {
       const { permits, timeout, wait } = yield* checkTerms(options)
-      const claim = { ...yield* checkQueueName("lock", name), permits, value: permitsText(permits) }
+      const claim = yield* claimLock(name, permits)
       const startedAt = yield* now
       const place = yield* queues.enter(claim, lease, startedAt + timeout)
       const queuedWith = readPermits(place.own)
@@ -70,15 +70,19 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
     }),
     leave: Effect.fnUntraced(function*(kind, name, lease, timeout) {
       const key = keyFor((yield* checkQueueName(kind, name)).prefix, lease)
-      const deletion = kv.txn({ if: [Guard.lease(key, "=", lease)], then: [Op.delete(key)] }, { timeout })
+      const keys = kind === "lock" ? [key, key + holderSuffix] : [key]
+      const deletion = kv.txn({ if: [Guard.lease(key, "=", lease)], then: keys.map((it) => Op.delete(it)) }, {
+        timeout
+      })
       // Only sets and reads of the past fail with these.
       const done = yield* Effect.catchTag(deletion, ["CompareFailed", "Compacted", "LeaseNotFound"], Effect.die)
       return { revision: done.revision, deleted: done.succeeded }
     }),
     queueOf: Effect.fnUntraced(function*(name, timeout) {
-      const { queue, revision } = yield* queues.read((yield* checkQueueName("lock", name)).prefix, false, timeout)
-      const count = holderCount(queue)
-      return { revision, holders: queue.slice(0, count), waiters: queue.slice(count) }
+      const { prefix } = yield* checkQueueName("lock", name)
+      const { entries, revision } = yield* queues.readEntries(prefix, false, timeout)
+      const { holders = [], waiters = [] } = findLocks(entries).find((lock) => lock.name === name) ?? {}
+      return { revision, holders, waiters }
     }),
     election: (name, timeout) => electionOver(queues)(name, { timeout })
   }

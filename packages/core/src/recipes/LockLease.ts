@@ -7,7 +7,7 @@ import type { Lease } from "../DistKv.ts"
 import type { LeaseNotFound, ReadError } from "../DistKvError.ts"
 import type { LockError } from "../DistKvRecipes.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
-import { revokeEventually } from "./Revocation.ts"
+import { limitWait, type Revocation, revokeUntilStopped } from "./Revocation.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
 /** A holder stops after two thirds of the ttl, so this rate lets it outlast an outage of half the ttl. */
@@ -32,12 +32,18 @@ export const grantLease = (
     Effect.zipWith(now, kv.leases.grant({ ttl }, { timeout }), (renewedAt, lease) => ({ ...lease, renewedAt })).pipe(
       Effect.catchTags({ LeaseExists: () => attempt(timeout), CompareFailed: Effect.die })
     )
-  return Effect.acquireRelease(retryUntil(kv, deadline, attempt), (lease) => revoke(kv, lease), { interruptible: true })
+  const revoke = (lease: LockLease) =>
+    awaitRevocation(lease, revokeUntilStopped(kv, (timeout) => kv.leases.revoke(lease.id, { timeout })))
+  return Effect.acquireRelease(retryUntil(kv, deadline, attempt), revoke, { interruptible: true })
 }
 
-const revoke = Effect.fnUntraced(function*(kv: Store, { id, renewedAt, ttl }: LockLease) {
+/** Waits for a limited time, and warns if the lease may still exist. */
+export const awaitRevocation = Effect.fnUntraced(function*(
+  { id, renewedAt, ttl }: LockLease,
+  revocation: Revocation
+): Effect.fn.Return<void> {
   const waitMs = Math.max(leastReleaseMs, Math.min(mostReleaseMs, renewedAt + ttl - (yield* now)))
-  const reason = yield* revokeEventually(kv, id, { waitMs })
+  const reason = yield* limitWait(revocation, waitMs)
   if (reason !== null) yield* Effect.logWarning(`could not revoke lease ${id}, so its lock may stay: ${reason}`)
 })
 

@@ -1,11 +1,11 @@
 /** `lock`, `tryLock` and `withLock`. */
 import { Effect, Option, Scope } from "effect"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
-import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
+import { checkOptions, checkTerms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
-import { permitsText, readPermits } from "./Contenders.ts"
+import { readPermits } from "./Contenders.ts"
 import { hold, inOwnScope } from "./Hold.ts"
-import type { Queues } from "./Queues.ts"
+import { claimLock, type Queues } from "./Queues.ts"
 import { now } from "./Store.ts"
 
 const tryNames = ["ttl", "permits", "timeout"]
@@ -15,8 +15,7 @@ const checkRequest = Effect.fnUntraced(
   function*(name: string, options: LockOptions | undefined, names: ReadonlyArray<string>) {
     yield* checkOptions(options, names)
     const terms = yield* checkTerms(options)
-    const { permits } = terms
-    return { terms, claim: { ...yield* checkQueueName("lock", name), permits, value: permitsText(permits) } }
+    return { terms, claim: yield* claimLock(name, terms.permits) }
   }
 )
 
@@ -38,7 +37,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
     tryLock: Effect.fnUntraced(function*(name, options) {
       const { claim, terms } = yield* checkRequest(name, options, tryNames)
       const deadline = (yield* now) + terms.timeout
-      // Without this read, the entries of failing attempts could keep a free lock from everyone.
+      // Without this read, failing attempts would cost commits, and their entries could keep a free lock from everyone.
       const { queue } = yield* queues.read(claim.prefix, claim.permits === 1, terms.timeout)
       if (queue.length >= claim.permits || queue.some((other) => queue.length >= readPermits(other))) {
         return Option.none()

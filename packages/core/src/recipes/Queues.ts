@@ -1,28 +1,52 @@
-/** Entering the queue of a lock or an election with a given lease, and waiting in it. */
+/** Entering the queue of a lock or an election, and waiting in it. */
 import { Effect, Stream } from "effect"
-import { type LeaseNotFound, LockLost, LockTimeout, type ReadError } from "../DistKvError.ts"
+import { type InvalidRequest, type LeaseNotFound, LockLost, LockTimeout, type ReadError } from "../DistKvError.ts"
 import type { LockError } from "../DistKvRecipes.ts"
-import { Guard, Op } from "../Txn.ts"
-import { type QueueName, refuse } from "./Arguments.ts"
-import { findPosition, holderCount, keyFor, type Queued, toContender, toQueue } from "./Contenders.ts"
+import type { Entry } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
+import { Guard, Op, type Responses } from "../Txn.ts"
+import { checkQueueName, type QueueName, refuse } from "./Arguments.ts"
+import { findPosition, holderCount, keyFor, permitsText, type Queued, toContender, toQueue } from "./Contenders.ts"
 import { type QueueView, whenRemoved } from "./Follow.ts"
-import { PermitWatches } from "./PermitWatches.ts"
+import { describeHolder, holderSuffix } from "./Holder.ts"
+import { QueueWatches } from "./QueueWatches.ts"
 import { pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
 /** A request for a lock or a leadership. */
 export interface Claim extends QueueName {
   readonly value: Uint8Array | string
   readonly permits: number
+  /** The description of the holder, if it is an entry of its own. */
+  readonly description?: string
 }
+
+export const claimLock = (name: string, permits: number): Effect.Effect<Claim, InvalidRequest> =>
+  Effect.zipWith(
+    checkQueueName("lock", name),
+    describeHolder,
+    (queue, description) =>
+      permits === 1
+        ? { ...queue, permits, value: description }
+        : { ...queue, permits, value: permitsText(permits), description }
+  )
 
 /** A contender, and the queue that it found. */
 export interface Place {
   readonly own: Queued
   readonly view: QueueView
+  /** True if the view may lack contenders. */
+  readonly isPartial: boolean
 }
 
+interface Listed {
+  readonly revision: Revision
+  readonly entries: ReadonlyArray<Entry>
+}
+
+export type EnterError = LockError | LeaseNotFound
+
 /** Every replica executes the list of a txn, so a longer queue is read separately. */
-const listedInTxn = 4
+const listedInTxn = { exclusive: 4, semaphore: 8 }
 
 /** A contender watches its own entry only after this time, so that short holds and waits need no watch. */
 const unwatchedMs = { holder: 250, waiter: 2000 }
@@ -37,63 +61,91 @@ export const entryGone = (name: QueueName): LockLost => lockLost(name, "its leas
 
 export class Queues {
   readonly kv: Store
-  private readonly permits: PermitWatches
+  private readonly watches: QueueWatches
+  /** The number of waiters in this process, by prefix. */
+  private readonly waiting = new Map<string, number>()
 
   constructor(kv: Store) {
     this.kv = kv
-    this.permits = new PermitWatches(kv)
+    this.watches = new QueueWatches(kv)
   }
 
-  /** Reads a queue of any length, linearizably. */
-  read(prefix: string, keysOnly: boolean, timeout?: number): Effect.Effect<QueueView, ReadError> {
+  /** Reads all entries below a prefix, linearizably. */
+  readEntries(prefix: string, keysOnly: boolean, timeout?: number): Effect.Effect<Listed, ReadError> {
     const range = { prefix, keysOnly, timeout }
-    return Effect.flatMap(this.kv.list(range), ({ entries, more, revision }) =>
-      more
+    return Effect.flatMap(this.kv.list(range), (page) =>
+      page.more
         ? Stream.runCollect(this.kv.entries(range)).pipe(
-          Effect.map((all) => ({ revision, queue: toQueue(prefix, all) })),
-          Effect.catchTag("Compacted", () => this.read(prefix, keysOnly, timeout))
+          Effect.map((entries): Listed => ({ revision: page.revision, entries })),
+          Effect.catchTag("Compacted", () => this.readEntries(prefix, keysOnly, timeout))
         )
-        : Effect.succeed({ revision, queue: toQueue(prefix, entries) }))
+        : Effect.succeed(page))
   }
 
-  /** Enters the queue in one commit. A lease that is queued keeps its place, so a lost reply is safe to retry. */
-  enter(claim: Claim, lease: number, deadline: number): Effect.Effect<Place, LockError | LeaseNotFound> {
-    const { kv } = this
-    const { permits, prefix, value } = claim
+  read(prefix: string, keysOnly: boolean, timeout?: number): Effect.Effect<QueueView, ReadError> {
+    return Effect.map(
+      this.readEntries(prefix, keysOnly, timeout),
+      ({ entries, revision }) => ({ revision, queue: toQueue(prefix, entries) })
+    )
+  }
+
+  /** One attempt to enter the queue, in one commit. With a `ttl`, that commit also grants the lease. */
+  write(claim: Claim, lease: number, timeout: number, ttl?: number): Effect.Effect<Place, EnterError> {
+    const { description, permits, prefix, value } = claim
     const key = keyFor(prefix, lease)
-    const keysOnly = permits === 1
-    const reads = [Op.get(key), Op.list({ prefix, keysOnly, limit: listedInTxn })] as const
-    const txn = { if: [Guard.absent(key)], then: [Op.set(key, value, { lease }), ...reads], else: reads } as const
-    return Effect.gen({ self: this }, function*() {
-      const done = yield* retryUntil(kv, deadline, (timeout) => kv.txn(txn, { timeout })).pipe(
-        // The txn neither keeps a value nor reads the past.
-        Effect.catchTag(["CompareFailed", "Compacted"], Effect.die)
-      )
-      const [entry, page] = done.succeeded ? [done.responses[1], done.responses[2]] : done.responses
-      const own = entry === null ? null : toContender(prefix, entry)
-      if (own === null) {
-        return yield* refuse(`${JSON.stringify(key)} exists without this lease: delete it, or use another lease`)
-      }
-      const view = page.more
-        ? yield* retryUntil(kv, deadline, (timeout) => this.read(prefix, keysOnly, timeout))
-        : { revision: done.revision, queue: toQueue(prefix, page.entries) }
-      return { own, view }
-    })
+    const limit = permits === 1 ? listedInTxn.exclusive : listedInTxn.semaphore
+    const reads = [Op.get(key), Op.list({ prefix, keysOnly: permits === 1, limit })] as const
+    const sets = [Op.set(key, value, { lease })]
+    if (description !== undefined) sets.push(Op.set(key + holderSuffix, description, { lease }))
+    const txn = { if: [Guard.absent(key)], then: [...sets, ...reads], else: reads }
+    return this.kv.txn(ttl === undefined ? txn : { ...txn, grant: { id: lease, ttl } }, { timeout }).pipe(
+      // The txn neither keeps a value nor reads the past.
+      Effect.catchTag(["CompareFailed", "Compacted"], Effect.die),
+      Effect.flatMap(({ responses, revision }) => {
+        const [entry, page] = responses.slice(-2) as unknown as Responses<typeof reads>
+        const own = entry === null ? null : toContender(prefix, entry)
+        return own === null
+          ? refuse(`${JSON.stringify(key)} exists without this lease: delete it, or use another lease`)
+          : Effect.succeed({ own, view: { revision, queue: toQueue(prefix, page.entries) }, isPartial: page.more })
+      })
+    )
   }
 
-  /** Waits until one read shows both that the contender's entry exists and that it holds. `timeout` is per read. */
+  /** Enters the queue with a lease that exists. A lease that is queued keeps its place, so a retry is safe. */
+  enter(claim: Claim, lease: number, deadline: number): Effect.Effect<Place, EnterError> {
+    return Effect.flatMap(
+      retryUntil(this.kv, deadline, (timeout) => this.write(claim, lease, timeout)),
+      (place) => this.survey(claim, place, deadline)
+    )
+  }
+
+  /** Reads the whole queue, unless the place already shows whether the contender must wait. */
+  survey({ permits, prefix }: Claim, place: Place, deadline: number): Effect.Effect<Place, ReadError> {
+    const { isPartial, own, view } = place
+    if (!isPartial || view.queue.filter(({ token }) => token < own.token).length >= permits) {
+      return Effect.succeed(place)
+    }
+    return Effect.map(
+      retryUntil(this.kv, deadline, (timeout) => this.read(prefix, permits === 1, timeout)),
+      (whole) => ({ own, view: whole, isPartial: false })
+    )
+  }
+
+  /** Waits until one view shows both that the contender's entry exists and that it holds. `timeout` is per read. */
   turn(
     claim: Claim,
-    { own, view }: Place,
+    place: Place,
     deadline: number,
     timeout: number
   ): Effect.Effect<void, ReadError | LockLost | LockTimeout> {
-    if (holds(view, own)) return Effect.void
+    if (!place.isPartial && holds(place.view, place.own)) return Effect.void
+    const waiting = this.wait(claim, place, Math.max(timeout, leastReadMs))
+    if (deadline === Infinity) return waiting
     const expired = Effect.flatMap(
       sleepUntil(() => deadline),
       () => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` })
     )
-    return Effect.raceAllFirst([expired, this.removal(claim, own, "waiter"), this.advance(claim, own, view, timeout)])
+    return Effect.raceFirst(expired, waiting)
   }
 
   /** Fails when the contender's entry is gone. */
@@ -114,26 +166,43 @@ export class Queues {
     )
   }
 
-  private advance(
-    claim: Claim,
-    own: Queued,
-    first: QueueView,
-    timeout: number
-  ): Effect.Effect<void, ReadError | LockLost> {
+  /**
+   * A process's only waiter watches its predecessor, so that a release wakes one process. Further waiters share a
+   * watch of the queue, as do those of a semaphore, where any holder's release can free a permit.
+   */
+  private wait(claim: Claim, place: Place, timeout: number): Effect.Effect<void, ReadError | LockLost> {
     const { permits, prefix } = claim
-    return Effect.gen({ self: this }, function*() {
-      let view = first
-      while (!holds(view, own)) {
-        const position = findPosition(view.queue, own)
-        if (position < 0) return yield* entryGone(claim)
-        const woken = permits === 1
-          ? this.awaitChange(view.queue[position - 1]!, view.revision)
-          : this.permits.awaitTurn(prefix, own)
-        view = yield* woken.pipe(
-          Effect.flatMap(() => this.read(prefix, permits === 1, Math.max(timeout, leastReadMs))),
-          Effect.catch((error) => Effect.as(pauseAfter(this.kv, error), view))
-        )
-      }
+    const count = (change: number): number => {
+      const waiting = (this.waiting.get(prefix) ?? 0) + change
+      if (waiting === 0) this.waiting.delete(prefix)
+      else this.waiting.set(prefix, waiting)
+      return waiting
+    }
+    return Effect.acquireUseRelease(
+      Effect.sync(() => count(1)),
+      (waiting) =>
+        permits === 1 && waiting === 1
+          ? Effect.raceFirst(this.removal(claim, place.own, "waiter"), this.waitAlone(claim, place, timeout))
+          : this.waitTogether(claim, place.own),
+      () => Effect.sync(() => count(-1))
+    )
+  }
+
+  private waitTogether(claim: Claim, own: Queued): Effect.Effect<void, ReadError | LockLost> {
+    return Effect.matchEffect(this.watches.awaitVerdict(claim.prefix, own, claim.permits === 1), {
+      onSuccess: (verdict) => verdict === "holds" ? Effect.void : entryGone(claim),
+      onFailure: (error) => Effect.flatMap(pauseAfter(this.kv, error), () => this.waitTogether(claim, own))
+    })
+  }
+
+  private waitAlone(claim: Claim, place: Place, timeout: number): Effect.Effect<void, ReadError | LockLost> {
+    const { isPartial, own, view } = place
+    const position = findPosition(view.queue, own)
+    if (!isPartial && position <= 0) return position === 0 ? Effect.void : Effect.fail(entryGone(claim))
+    const woken = isPartial ? Effect.void : this.awaitChange(view.queue[position - 1]!, view.revision)
+    return Effect.matchEffect(Effect.flatMap(woken, () => this.read(claim.prefix, true, timeout)), {
+      onSuccess: (next) => this.waitAlone(claim, { own, view: next, isPartial: false }, timeout),
+      onFailure: (error) => Effect.flatMap(pauseAfter(this.kv, error), () => this.waitAlone(claim, place, timeout))
     })
   }
 

@@ -1,5 +1,5 @@
 /** Revokes a lease after its use. Others may be waiting for its keys, so one attempt is not enough. */
-import { Effect, Fiber, Option, Result } from "effect"
+import { Effect, Fiber, Result } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
@@ -18,6 +18,9 @@ export interface RevocationOptions {
   readonly mayRepeat?: (error: ServiceError) => boolean
 }
 
+/** One attempt. */
+type Revoke = (timeout: number) => Effect.Effect<unknown, ServiceError>
+
 /** The timeout of the first attempt. Each later one gets `firstTimeoutMs` more, in case the answers are only slow. */
 const firstTimeoutMs = 5000
 const firstPauseMs = 100
@@ -25,13 +28,13 @@ const maxPauseMs = 1000
 
 /** Returns the error that ended the attempts, or null if the lease is gone. */
 const revokeUntilDone = Effect.fnUntraced(function*(
-  { leases, stopped }: Revoker,
-  id: number,
+  { stopped }: Pick<Revoker, "stopped">,
+  revoke: Revoke,
   mayRepeat: (error: ServiceError) => boolean
 ): Effect.fn.Return<ServiceError | null> {
   let timeout = firstTimeoutMs
   for (let pause = firstPauseMs;; pause = Math.min(2 * pause, maxPauseMs)) {
-    const result = yield* Effect.result(leases.revoke(id, { timeout }))
+    const result = yield* Effect.result(revoke(timeout))
     if (Result.isSuccess(result) || result.failure._tag === "LeaseNotFound") return null
     const error = result.failure
     const hasStopped = stopped === undefined && (error._tag === "Shutdown" || error._tag === "StorageFailed")
@@ -42,19 +45,33 @@ const revokeUntilDone = Effect.fnUntraced(function*(
   }
 })
 
+/** The reason why the lease may still exist; null if it is gone. */
+export type Revocation = Effect.Effect<string | null>
+
 /**
- * Waits for the revocation for at most `waitMs`. The attempts then go on in the background until the store stops: a new
- * leader gives every lease its whole ttl again, so the lease outlasts an outage of any length. Returns the reason if
- * the lease may still exist.
+ * The attempts go on until the store stops: a new leader gives every lease its whole ttl again, so the lease outlasts
+ * an outage of any length.
  */
-export const revokeEventually = Effect.fnUntraced(function*(
-  store: Revoker,
-  id: number,
-  { mayRepeat = () => true, waitMs }: RevocationOptions
-): Effect.fn.Return<string | null> {
-  const revoked = Effect.map(revokeUntilDone(store, id, mayRepeat), (error) => error?.message ?? null)
-  const stopped = Effect.as(Effect.exit(store.stopped ?? Effect.never), "the store has stopped")
-  const fiber = yield* Effect.forkDetach(Effect.raceFirst(revoked, stopped), { startImmediately: true })
-  const result = yield* Effect.timeoutOption(Fiber.join(fiber), waitMs)
-  return Option.getOrElse(result, () => "the cluster has not confirmed it yet, and the attempts go on")
-})
+export const revokeUntilStopped = (
+  store: Pick<Revoker, "stopped">,
+  revoke: Revoke,
+  mayRepeat: (error: ServiceError) => boolean = () => true
+): Revocation =>
+  Effect.raceFirst(
+    Effect.map(revokeUntilDone(store, revoke, mayRepeat), (error) => error?.message ?? null),
+    Effect.as(Effect.exit(store.stopped ?? Effect.never), "the store has stopped")
+  )
+
+/** Waits for the revocation for at most `waitMs`. It then goes on in the background. */
+export const limitWait = (revocation: Revocation, waitMs: number): Revocation =>
+  Effect.flatMap(
+    Effect.forkDetach(revocation, { startImmediately: true }),
+    (fiber) =>
+      Effect.timeoutOrElse(Fiber.join(fiber), {
+        duration: waitMs,
+        orElse: () => Effect.succeed("the cluster has not confirmed it yet, and the attempts go on")
+      })
+  )
+
+export const revokeEventually = (store: Revoker, id: number, { mayRepeat, waitMs }: RevocationOptions): Revocation =>
+  limitWait(revokeUntilStopped(store, (timeout) => store.leases.revoke(id, { timeout }), mayRepeat), waitMs)

@@ -1,6 +1,7 @@
 /** The leases of a random run: one client on each node that takes and leaves them, and their end after the run. */
 import { Context } from "effect"
 import { DistKv } from "../DistKv.ts"
+import { maxCallMs } from "../domain/PeerMessage.ts"
 import { longestTtls, runLeaseClient } from "./clients/LeaseClient.ts"
 import { StoreMoments } from "./clients/StoreMoments.ts"
 import { RecipeLoad } from "./RecipeLoad.ts"
@@ -50,7 +51,9 @@ export class LeaseLoad {
       return leases === 0 && ![...entries.keys()].some((key) => key.startsWith("l/"))
     }
     const [slowestRate] = clockRates(plan.classes)
-    const longest = longestTtls * plan.electionTimeoutMs * (2 + (plan.settings.clockDrift ?? 0)) / slowestRate
+    // A lock whose entry had an unknown outcome leaves an empty lease (`recipes/Entering.ts`).
+    const longestTtl = Math.max(longestTtls * plan.electionTimeoutMs, plan.workload.recipes === true ? maxCallMs : 0)
+    const longest = longestTtl * (2 + (plan.settings.clockDrift ?? 0)) / slowestRate
     cluster.until("the end of all leases (I40)", areOver, longest + 5 * plan.electionTimeoutMs + 1000)
   }
 }

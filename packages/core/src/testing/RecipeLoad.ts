@@ -57,6 +57,7 @@ export class RecipeLoad {
     }
     cluster.world.runWhile(cluster.now + 20 * longestTtls * plan.electionTimeoutMs, () => queued().length > 0)
     if (queued().length > 0) cluster.world.violate("I52", `still queued: ${queued().join(", ")}`)
+    this.holders.checkCreatedOnce()
   }
 
   private followLive(kv: DistKv["Service"], host: SimHost): Effect.Effect<never> {

@@ -1,15 +1,16 @@
 /** What recipes cost, and what they do when replies, history or the leader are lost. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, Scope, Stream } from "effect"
-import { DistKv, OutcomeUnknown } from "../../src/index.ts"
-import { withRecipes } from "../../src/internal.ts"
+import { feature, ownFeatures } from "../../src/domain/Features.ts"
+import { DistKv, OutcomeUnknown, type ServiceError } from "../../src/index.ts"
+import { accessOf, restrict, withRecipes } from "../../src/internal.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { followersOf, leaderOf, set, tagOf } from "./calls.ts"
 
 type Kv = DistKv["Service"]
 
-const started = () => {
-  const cluster = SimCluster.make({ nodes: 3, settings: { electionTimeout: 300, heartbeat: 60 } })
+const started = (features = ownFeatures) => {
+  const cluster = SimCluster.make({ nodes: 3, features, settings: { electionTimeout: 300, heartbeat: 60 } })
   const leader = leaderOf(cluster)
   const [follower] = followersOf(cluster)
   cluster.run(1000)
@@ -21,11 +22,17 @@ const started = () => {
 /** Gives the effect a scope that is never closed. */
 const kept = <A, E>(effect: Effect.Effect<A, E, Scope.Scope>) => Scope.provide(effect, Scope.makeUnsafe())
 
-/** Recipes that count their reads, and the changes that their watches deliver. */
-const counting = (kv: Kv) => {
-  const counts = { lists: 0, changes: 0 }
+/** Recipes that count their reads and writes, and the changes that their watches deliver. */
+const counting = (kv: Kv, counts = { lists: 0, changes: 0, writes: 0 }) => {
+  const write = <A, E>(call: Effect.Effect<A, E>) => Effect.andThen(Effect.sync(() => counts.writes++), call)
   const counted = withRecipes({
     ...kv,
+    txn: (txn, options) => write(kv.txn(txn, options)),
+    leases: {
+      ...kv.leases,
+      grant: (lease, options) => write(kv.leases.grant(lease, options)),
+      revoke: (id, options) => write(kv.leases.revoke(id, options))
+    },
     list: (options) => Effect.tap(kv.list(options), Effect.sync(() => counts.lists++)),
     watch: (range, options) =>
       Stream.tap(kv.watch(range, options), ({ _tag }) => Effect.sync(() => _tag === "Changes" && counts.changes++))
@@ -44,27 +51,75 @@ const lagging = (kv: Kv) => {
 }
 
 describe("a lock", () => {
-  it("costs three commits without contention, however long it is held", () => {
+  it.each([1, 3])("with %i permits costs two commits and two calls, however long it is held", (permits) => {
+    const { atLeader, cluster, leader } = started()
+    const writer = restrict(
+      atLeader,
+      { name: "w", role: "write", prefixes: ["lock/a/"] },
+      accessOf(atLeader)!.ownership("w"),
+      100
+    )
+    for (const kv of [atLeader, writer]) {
+      const { counted, counts } = counting(kv)
+      const before = cluster.view.committed.length
+      cluster.call(leader, counted.withLock("a", { ttl: 3000, permits })(Effect.sleep(7000)))
+      assert.deepStrictEqual([cluster.view.committed.length - before, counts], [2, { lists: 0, changes: 0, writes: 2 }])
+    }
+  })
+
+  it("costs a read and two commits to try, and only the read if it is held", () => {
     const { atLeader, cluster, leader } = started()
     const { counted, counts } = counting(atLeader)
     const before = cluster.view.committed.length
-    cluster.call(leader, counted.withLock("a", { ttl: 3000 })(Effect.sleep(7000)))
-    assert.deepStrictEqual([cluster.view.committed.length - before, counts], [3, { lists: 0, changes: 0 }])
+    const tries = cluster.call(leader, Effect.scoped(Effect.all([counted.tryLock("a"), counted.tryLock("a")])))
+    assert.deepStrictEqual(tries.map(Option.isSome), [true, false])
+    assert.deepStrictEqual([cluster.view.committed.length - before, counts], [2, { lists: 2, changes: 0, writes: 2 }])
   })
 
-  it.each([1, 3])("with %i permits wakes one of 20 waiters, and none polls", (permits) => {
+  it("costs three commits in a cluster with an older member, or with a ttl below the minimum", () => {
+    for (const [features, ttl, inForce] of [[ownFeatures & ~feature.txnGrants, 3000, 3000], [ownFeatures, 100, 450]]) {
+      const { atLeader, cluster, leader } = started(features)
+      const before = cluster.view.committed.length
+      assert.strictEqual(
+        cluster.call(leader, atLeader.withLock("a", { ttl })((_, lock) => Effect.succeed(lock.ttl))),
+        inForce
+      )
+      assert.strictEqual(cluster.view.committed.length - before, 3)
+    }
+  })
+
+  it("passes among 64 waiters of one process with two commits each, and only the first one reads", () => {
     const { cluster, follower, kv } = started()
     const { counted, counts } = counting(kv)
-    const take = kept(counted.lock("a", { permits }))
-    const holders = Array.from({ length: permits }, () => cluster.call(follower, take))
-    const waiters = Array.from({ length: 20 }, () => cluster.fork(follower, take))
+    const holder = cluster.call(follower, kept(kv.lock("a")))
+    const before = cluster.view.committed.length
+    const tokens: Array<number> = []
+    const use = counted.withLock("a")((token) => Effect.sync(() => tokens.push(token)))
+    for (let i = 0; i < 64; i++) cluster.fork(follower, use)
     cluster.run(1000)
-    Object.assign(counts, { lists: 0, changes: 0 })
-    cluster.call(follower, holders[0]!.release)
-    cluster.run(12_000)
-    assert.deepStrictEqual(counts, { lists: 1, changes: 1 })
-    assert.lengthOf(waiters.filter((fiber) => fiber.pollUnsafe() !== undefined), 1)
+    cluster.call(follower, holder.release)
+    cluster.run(3000)
+    assert.deepStrictEqual(tokens, Array.from({ length: 64 }, (_, i) => holder.token + 1 + i))
+    assert.deepStrictEqual([cluster.view.committed.length - before, counts.lists], [2 * 64 + 1, 1])
   })
+
+  it.each([[1, 20, 1], [3, 1, 0]])(
+    "with %i permits wakes one of 20 waiters in %i processes",
+    (permits, count, lists) => {
+      const { cluster, follower, kv } = started()
+      const counts = { lists: 0, changes: 0, writes: 0 }
+      const processes = Array.from({ length: count }, () => counting(kv, counts).counted)
+      const take = (i: number) => kept(processes[i % count]!.lock("a", { permits }))
+      const holders = Array.from({ length: permits }, () => cluster.call(follower, take(0)))
+      const waiters = Array.from({ length: 20 }, (_, i) => cluster.fork(follower, take(i)))
+      cluster.run(1000)
+      Object.assign(counts, { lists: 0, changes: 0, writes: 0 })
+      cluster.call(follower, holders[0]!.release)
+      cluster.run(12_000)
+      assert.deepStrictEqual(counts, { lists, changes: 1, writes: 1 })
+      assert.lengthOf(waiters.filter((fiber) => fiber.pollUnsafe() !== undefined), 1)
+    }
+  )
 
   it("stops the body of an isolated holder a third of the ttl before the next one starts", () => {
     const { atLeader, cluster, follower, kv, leader } = started()
@@ -109,19 +164,41 @@ describe("a lock", () => {
     })
     const token = lossy.withLock("a")((token) => Effect.succeed<number>(token))
     const { revision } = cluster.call(follower, kv.list())
-    assert.deepStrictEqual([cluster.call(follower, token), keys()], [revision + 1, []])
+    // Each of the two lost entries was written and removed.
+    assert.deepStrictEqual([cluster.call(follower, token), keys()], [revision + 5, []])
     lose.replies = Infinity
     assert.deepStrictEqual([tagOf(cluster.exit(follower, token)), keys()], ["OutcomeUnknown", []])
   })
 
-  it("leaves no entry behind, whenever its caller is interrupted", () => {
+  it("refuses an entry that arrives after its caller has given up, or has tried again", () => {
+    const { cluster, follower, keys, kv } = started()
+    const late: Array<Effect.Effect<unknown, ServiceError>> = []
+    let lost = 0
+    const delaying = withRecipes({
+      ...kv,
+      txn: (txn, options) =>
+        lost-- > 0 && late.push(kv.txn(txn, options)) > 0
+          ? Effect.fail(new OutcomeUnknown({ message: "no reply" }))
+          : kv.txn(txn, options)
+    })
+    for (const [count, end] of [[1, "success"], [Infinity, "OutcomeUnknown"]] as const) {
+      lost = count
+      assert.strictEqual(tagOf(cluster.exit(follower, delaying.withLock("a", { timeout: 500 })(Effect.void))), end)
+    }
+    cluster.run(50_000)
+    assert.isAbove(late.length, 2)
+    for (const txn of late) assert.strictEqual(tagOf(cluster.exit(follower, txn)), "InvalidRequest")
+    assert.deepStrictEqual(keys(), [])
+  })
+
+  it("leaves no entry or lease behind, whenever its caller is interrupted", () => {
     const { cluster, follower, keys, kv } = started()
     const use = kv.withLock("a")(Effect.sleep(1))
     for (let ms = 0.1, isDone = false; !isDone; ms += 0.2) {
       const both = Effect.all([use, use], { concurrency: 2 })
       isDone = Option.isSome(cluster.call(follower, Effect.timeoutOption(both, ms)))
       cluster.run(50)
-      assert.deepStrictEqual(keys(), [], `interrupted after ${ms} ms`)
+      assert.deepStrictEqual([keys(), cluster.call(follower, kv.leases.list())], [[], []], `interrupted after ${ms} ms`)
     }
   })
 

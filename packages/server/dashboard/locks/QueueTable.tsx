@@ -2,10 +2,9 @@
 import type { VNode } from "preact"
 import { useState } from "preact/hooks"
 import { list } from "../api/Entries.ts"
-import { visible } from "../model/Format.ts"
-import { type Queue, queuesOf } from "../model/Queues.ts"
+import { dateAndClock, visible } from "../model/Format.ts"
+import { type Contender, type Holder, type Queue, queuesOf } from "../model/Queues.ts"
 import { preview } from "../model/Value.ts"
-import type { Entry } from "../model/Wire.ts"
 import { linkTo, linkToKey } from "../state/Place.ts"
 import { usePolled } from "../state/Polling.ts"
 import { allowedBelow, mayList } from "../state/Session.ts"
@@ -30,15 +29,28 @@ const load = async (below: string, signal: AbortSignal) => {
   return { queues: queues.slice(0, shownQueues), isCut: isCut || queues.length > shownQueues }
 }
 
+const nameHolder = (holder: Holder | null): string =>
+  holder === null
+    ? "unknown holder"
+    : `${visible(holder.host ?? "unknown host")}${holder.pid === null ? "" : `, process ${holder.pid}`}`
+
 export const QueueTable = ({ kind }: { readonly kind: "lock" | "election" }): VNode => {
   const [filter, setFilter] = useState("")
   const loaded = usePolled((signal) => load(`${kind}/${filter}`, signal), 1000, [filter])
   const names = useStore(owners)
-  const contender = ({ key, lease, value }: Entry) => (
-    <a class="mono" href={linkToKey(key)}>
-      {kind === "election" && value !== "" ? preview(value) : `${visible(names.get(lease ?? "") ?? "lease")} ${lease}`}
-    </a>
-  )
+  const contender = ({ holder, key, lease, value }: Contender) => {
+    const leased = `${visible(names.get(lease ?? "") ?? "lease")} ${lease}`
+    return kind === "election"
+      ? <a class="mono" href={linkToKey(key)}>{value === "" ? leased : preview(value)}</a>
+      : (
+        <>
+          <a class="mono" href={linkToKey(key)}>{nameHolder(holder)}</a>
+          <div class="hint">
+            {holder === null ? leased : `requested ${dateAndClock(holder.requestedAt)}; ${leased}`}
+          </div>
+        </>
+      )
+  }
   return (
     <Card
       title={kind === "lock" ? "Locks" : "Elections"}

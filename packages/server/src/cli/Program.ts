@@ -8,6 +8,7 @@ import { memberCommand, statusCommand, transferCommand } from "./commands/Cluste
 import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
 import { electCommand, lockCommand } from "./commands/LockCommands.ts"
+import { locksCommand } from "./commands/LocksCommand.ts"
 import { demoCommand, startCommand } from "./commands/NodeCommands.ts"
 import { backupCommand, recoverCommand, restoreCommand, verifyCommand } from "./commands/OfflineCommands.ts"
 import { compactCommand, deleteCommand, getCommand, listCommand, setCommand } from "./commands/StoreCommands.ts"
@@ -42,6 +43,7 @@ export const command = Command.make("distkv").pipe(
     compactCommand,
     leaseCommand,
     lockCommand,
+    locksCommand,
     electCommand,
     tokenCommand,
     keysCommand,

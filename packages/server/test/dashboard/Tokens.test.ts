@@ -44,7 +44,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard with a token", () => {
     await expectTexts(page.locator("li"), ["app/", "lock/app"])
     await page.goto(`${url}/#/locks`)
     await expectTexts(page.locator("[data-label=Name], [role=alert]"), ["app-job"])
-    await expectText(region(page, "Locks"), "app-job app 26")
+    await expectText(region(page, "Locks"), "app-job unknown holder app 26")
     await page.goto(`${url}/#/watch`)
     await expectText(region(page, "Changes"), "live")
     await run(kv.set("app/a", "3"))

@@ -1,3 +1,4 @@
+import { LockHolder } from "@distkv/core"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 import { chromiumFile } from "./Chromium.ts"
@@ -22,7 +23,13 @@ describe.runIf(chromiumFile !== undefined)("the dashboard", () => {
     const long = markup + "w".repeat(200)
     const page = await visit(`${url}/#/watch`, { viewport: { width: 340, height: 700 }, colorScheme: "dark" })
     await expectText(region(page, "Changes"), "live")
-    await run(Effect.all([kv.set(long, long), kv.lock(long), kv.election("e").campaign(long)]))
+    await run(
+      Effect.all([
+        kv.set(long, long),
+        Effect.provideService(kv.lock(long), LockHolder, { host: long }),
+        kv.election("e").campaign(long)
+      ])
+    )
     for (
       const [link, ...names] of [
         [`${url}/#/watch`, "Changes"],
@@ -61,13 +68,15 @@ describe.runIf(chromiumFile !== undefined)("the dashboard", () => {
 
   it("shows who holds a lock and who waits, as the store decides it", async () => {
     const { kv, run, url } = await memoryNode()
-    const lock = kv.lock("jobs/mail", { permits: 2, ttl: "1 hour" })
+    const lock = kv.lock("jobs/mail", { permits: 2, ttl: "1 hour" }).pipe(
+      Effect.provideService(LockHolder, { host: "web-1", pid: 7 })
+    )
     const [first, second] = await run(Effect.all([lock, lock]))
     const third = run(lock)
     await run(kv.set("lock/jobs/mail/abc", "does not compete"))
     const page = await visit(`${url}/#/locks`)
     const cell = (name: string) => region(page, "Locks").locator(`[data-label="${name}"]`)
-    await expectText(cell("Waiting"), /^lease \d+$/)
+    await expectText(cell("Waiting"), /^web-1, process 7 requested \w+ \d+, [\d:]{8}; lease \d+$/)
     await expectTexts(cell("Fencing token"), [`${first.token} ${second.token}`])
     await expectText(region(page, "Leases"), /3 leases.* of 60 min lock\/jobs\/mail\//)
     await run(first.release)

@@ -33,11 +33,19 @@ it.live(
     const second = { key: "lock/j/ä%25/b", lease: "11", token: "3" }
     for (const lease of ["10", 10]) assert.deepStrictEqual(jsonOf(yield* post(path, { lease })), first)
     assert.isTrue(Option.isNone(yield* kv.tryLock("j/ä%25")))
-    assertProblem(yield* post(path, { lease: 11, wait: "20ms" }), 408, "LockTimeout", null)
-    assert.deepStrictEqual(jsonOf(yield* ask(`GET /v1/${path}`)), {
+    assertProblem(
+      yield* post(path, { lease: 11, wait: "20ms", holder: { host: "web-1", pid: 7 } }),
+      408,
+      "LockTimeout",
+      null
+    )
+    const queue = JSON.parse(JSON.stringify(jsonOf(yield* ask(`GET /v1/${path}`))))
+    const [asked, askedLater] = [...queue.holders, ...queue.waiters].map(({ holder }) => holder.requestedAt)
+    assert.isAtMost(Date.parse(asked), Date.parse(askedLater))
+    assert.deepStrictEqual(queue, {
       revision: "3",
-      holders: [first],
-      waiters: [second]
+      holders: [{ ...first, holder: { host: "127.0.0.1", requestedAt: asked } }],
+      waiters: [{ ...second, holder: { host: "web-1", pid: 7, requestedAt: askedLater } }]
     })
     assertProblem(yield* post(path, { lease: 12, wait: "0s" }), 408, "LockTimeout", null)
     const waiting = yield* Effect.forkScoped(post(path, { lease: 11, wait: "60s" }))
@@ -62,6 +70,16 @@ it.live(
     assertProblem(yield* take(11), 404, "LeaseNotFound")
     yield* (yield* HttpServer).drain
     assertProblem(yield* Fiber.join(closed), 503, "Shutdown")
+  })
+)
+
+it.live(
+  "a lease that leaves a semaphore takes its description with it",
+  withLeases(function*({ ask, kv, post }) {
+    jsonOf(yield* post("locks/s", { lease: 10, permits: 2, holder: { pid: 7 } }))
+    assert.include(JSON.parse((yield* ask("GET /v1/locks/s")).body).holders[0].holder, { host: "127.0.0.1", pid: 7 })
+    jsonOf(yield* ask("DELETE /v1/locks/s?lease=10"))
+    assert.isEmpty((yield* kv.list()).entries)
   })
 )
 

@@ -1,9 +1,9 @@
 /** Simulated users of locks, semaphores and elections. Some give up, and some are interrupted at any point. */
 import { Effect, Option } from "effect"
-import type { DistKv, Lock } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
+import type { DistKv, Lock, WriteOptions } from "../../DistKv.ts"
+import { OutcomeUnknown, type ServiceError } from "../../DistKvError.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
-import { Op } from "../../Txn.ts"
+import { Op, type Txn } from "../../Txn.ts"
 import type { LockHolders } from "../invariants/LockHolders.ts"
 import { drawTtl, type LeaseClientParts } from "./LeaseClient.ts"
 
@@ -15,13 +15,19 @@ export interface LockClientParts extends Omit<LeaseClientParts, "nextSerial"> {
 type Held = Omit<Lock, "release">
 
 /** These must happen in many runs. */
-export const lockHappenings = ["lock held", "lock shared", "lock lost by its holder", "lock wait ended"] as const
+export const lockHappenings = [
+  "lock held",
+  "lock shared",
+  "lock lost by its holder",
+  "lock wait ended",
+  "lock entry sent late"
+] as const
 
 /** One name is a prefix of the other. */
 const locks = [["a", 1], ["a/b", 2]] as const
 
-/** Recipes whose grants and keep-alives are noted in the ledger. */
-const recorded = ({ host, kv, ledger }: LockClientParts): DistKv["Service"] => {
+/** Recipes whose grants and keep-alives are noted in the ledger. Some of their entries are delayed, as by a network. */
+const recorded = ({ coverage, host, isLoaded, kv, ledger, random }: LockClientParts): DistKv["Service"] => {
   const noting = <A extends { readonly ttl: number }, E>(call: Effect.Effect<A, E>, idOf: (answer: A) => number) =>
     Effect.suspend(() => {
       const sentAt = host.world.now
@@ -32,8 +38,22 @@ const recorded = ({ host, kv, ledger }: LockClientParts): DistKv["Service"] => {
         return answer
       })
     })
+  const txn = (given: Txn, options?: WriteOptions) => {
+    const { grant } = given
+    if (grant === undefined) return kv.txn(given, options)
+    const ttl = Number(grant.ttl)
+    const sent = noting(Effect.map(kv.txn(given, options), (result) => ({ ...result, ttl })), () => grant.id)
+    if (!random.chance(0.1)) return sent
+    coverage.happened("lock entry sent late")
+    const late = Effect.delay(
+      Effect.suspend(() => isLoaded() ? Effect.ignore(sent) : Effect.void),
+      random.exponential(random.pick([3, ttl]))
+    )
+    return Effect.andThen(Effect.forkDetach(late), Effect.fail(new OutcomeUnknown({ message: "no answer" })))
+  }
   return withRecipes({
     ...kv,
+    txn: txn as DistKv["Service"]["txn"],
     leases: {
       ...kv.leases,
       grant: (lease, options) => noting(kv.leases.grant(lease, options), ({ id }) => id),

@@ -1,8 +1,10 @@
 /**
  * I50: a lock is granted in order and to at most `permits` holders, and guarded writes have rising tokens.
+ * The entry of a holder is created only once.
  * I51: no body that can be interrupted runs on once its lease can have ended.
  */
 import type { Contender } from "../../DistKv.ts"
+import { holderSuffix } from "../../recipes/Holder.ts"
 import type { StoreMoments } from "../clients/StoreMoments.ts"
 import type { GlobalView } from "./GlobalView.ts"
 
@@ -12,6 +14,7 @@ export class LockHolders {
   private readonly view: GlobalView
   private readonly model: StoreMoments
   private readonly writes: Array<{ readonly queue: string; readonly token: number; readonly revision: number }> = []
+  private readonly tokens = new Map<string, number>()
 
   constructor(view: GlobalView, model: StoreMoments) {
     this.view = view
@@ -25,11 +28,27 @@ export class LockHolders {
     if (model.moments[token]?.entries.get(key)?.createRevision !== token) {
       view.violate("I50", `${key} was not created at its token ${token}`)
     }
+    this.tokens.set(key, token)
     const ahead = [...model.present.entries]
-      .filter(([other, { createRevision }]) => queueOf(other) === queueOf(key) && createRevision < token)
+      .filter(([other, { createRevision }]) =>
+        queueOf(other) === queueOf(key) && createRevision < token && !other.endsWith(holderSuffix)
+      )
       .map(([other]) => other)
     view.coverage.happened(ahead.length === 0 ? "lock held" : "lock shared")
     if (ahead.length >= permits) view.violate("I50", `${key} was granted behind ${ahead.join(", ")}`)
+  }
+
+  /** A late write must not bring back the entry and the lease of a holder, whose renewals would succeed again. */
+  checkCreatedOnce(): void {
+    this.model.goOn()
+    for (const { entries } of this.model.moments) {
+      for (const [key, { createRevision }] of entries) {
+        const token = this.tokens.get(key) ?? createRevision
+        if (token !== createRevision) {
+          this.view.violate("I50", `${key} was created at ${token} and at ${createRevision}`)
+        }
+      }
+    }
   }
 
   /** A write with the guard of an exclusive lock has succeeded. */

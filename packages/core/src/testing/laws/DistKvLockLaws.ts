@@ -1,8 +1,9 @@
 /** The laws of the `DistKv` service for locks and semaphores. */
 import { Deferred, Effect, Fiber, Option, type Scope } from "effect"
 import type { DistKv, LockOptions } from "../../DistKv.ts"
+import { LockHolder } from "../../recipes/Holder.ts"
 import { Op } from "../../Txn.ts"
-import { type DistKvLaw, law } from "./DistKvLaw.ts"
+import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { hour, keysOf, tagOf } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"
 
@@ -36,6 +37,20 @@ export const distKvLockLaws: ReadonlyArray<DistKvLaw> = [
     yield* expectEqual("released", [yield* fenced, yield* tagOf(kv.leases.get(lock.lease))], [false, "LeaseNotFound"])
     yield* expectEqual("the next token", yield* kv.withLock("a")((token) => Effect.succeed(token)), start + 3)
     yield* expectEqual("a body's error", yield* Effect.flip(kv.withLock("a")(Effect.fail("own"))), "own")
+    yield* expectEqual("the keys left", yield* keysOf(kv), [])
+  }),
+
+  scopedLaw("a lock names its holder, and a semaphore keeps the value that older versions read", function*(kv) {
+    const take = (name: string, permits: number) =>
+      Effect.provideService(kv.lock(name, { permits }), LockHolder, { host: "web-1", pid: 7 })
+    const valueAt = (key: string) =>
+      Effect.map(kv.get(key), ({ value }) => text(value).replace(/\d{4}-\d\d-\d\dT[\d:.]{12}Z/, "T"))
+    const described = '{"host":"web-1","pid":7,"requestedAt":"T"}'
+    const [lock, permit] = [yield* take("a", 1), yield* take("x".repeat(1000), 2)]
+    const values = yield* Effect.forEach([lock.key, permit.key, `${permit.key}.who`], valueAt)
+    yield* expectEqual("the values", values, [described, '{"permits":2}', described])
+    yield* kv.set("attached", "", { lease: lock.lease })
+    yield* Effect.all([lock.release, permit.release])
     yield* expectEqual("the keys left", yield* keysOf(kv), [])
   }),
 

@@ -6,6 +6,7 @@
  */
 import { Clock, Context, Duration, Effect, type Fiber, Logger, Random, Scheduler } from "effect"
 import { SecureRandom, WebCrypto } from "effect/crypto"
+import { LockHolder } from "../../recipes/Holder.ts"
 import { CrashTrap } from "./CrashPoint.ts"
 import type { Prng } from "./Prng.ts"
 import type { SimWorld } from "./SimWorld.ts"
@@ -68,6 +69,7 @@ export class SimHost {
       Context.add(Scheduler.Scheduler, this.makeScheduler()),
       Context.add(Random.Random, random.fork("effects")),
       Context.add(Logger.CurrentLoggers, new Set([this.makeLogger()])),
+      Context.add(LockHolder, { host: label, pid: 1 }),
       Context.add(WebCrypto.WebCrypto, crypto),
       Context.add(SecureRandom.SecureRandom, SecureRandom.make((size) => crypto.getRandomValues(new Uint8Array(size))))
     )

@@ -1,5 +1,6 @@
 /** `/v1/locks`: locks and semaphores on the caller's lease. */
 import { LockQueueJson } from "@distkv/client/internal"
+import { LockHolder } from "@distkv/core"
 import { Effect, Schema } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"
@@ -11,8 +12,16 @@ export const locks: Rows<"locks"> = {
   acquireLock: {
     rights: "write",
     operation: "lock_wait",
-    call: ({ caller }, { params: { name }, payload: { lease, permits, wait = defaultWaitMs }, query }, exchange) =>
-      whenGranted(exchange, caller.queues.lock(name, lease, { ...query, permits, wait }))
+    call: (
+      { caller },
+      { params: { name }, payload: { holder, lease, permits, wait = defaultWaitMs }, query },
+      exchange
+    ) => {
+      // The default would name this server. A tunnel through SSH has no address.
+      const host = holder?.host ?? exchange.request.socket.remoteAddress?.replace(/^::ffff:/, "")
+      const granted = caller.queues.lock(name, lease, { ...query, permits, wait })
+      return whenGranted(exchange, Effect.provideService(granted, LockHolder, { host, pid: holder?.pid }))
+    }
   },
   getLock: {
     rights: "read",

@@ -1,5 +1,6 @@
 /** `distkv/promises`: a thin layer over the `DistKv` service. `api` has the public types, which are free of Effect. */
 export type * from "./api/Cluster.ts"
+export type * from "./api/Collection.ts"
 export type * from "./api/DistKv.ts"
 export * from "./api/DistKvError.ts"
 export type * from "./api/Keys.ts"

@@ -1,6 +1,7 @@
 /** The store with Promises. No file of this folder may use a type of Effect in what it exports. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { JoinOptions, Member, Members, NodeMetrics, Status } from "./Cluster.ts"
+import type { Collection, CollectionOptions } from "./Collection.ts"
 import type * as Keys from "./Keys.ts"
 import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
@@ -119,6 +120,12 @@ export interface DistKv extends AsyncDisposable {
     schema?: StandardSchema<unknown, A>,
     options?: LiveOptions
   ) => Promise<LiveMap<A>>
+  /** The keys below `prefix`, with values that the schema checks. Without a schema, any JSON is valid. */
+  readonly collection: <In = unknown, A = In>(
+    prefix: string,
+    schema?: StandardSchema<In, A>,
+    options?: CollectionOptions
+  ) => Collection<A, In>
   /** The state of the node and its cluster. */
   readonly status: (options?: Keys.Abortable) => Promise<Status>
   /** The counters and gauges of the node. */

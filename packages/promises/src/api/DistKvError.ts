@@ -1,4 +1,4 @@
-/** The error of all calls. `docs/GUARANTEES.md` says what to do after each code. */
+/** The error of all calls. */
 import type { Entry } from "./Keys.ts"
 
 /** The codes of errors, each with its own fields. */
@@ -20,6 +20,13 @@ export type ErrorFields =
   | { readonly code: "Compacted"; readonly compactRevision: number }
   | { readonly code: "CompareFailed"; readonly current: Entry | null; readonly revision: number }
   | {
+    readonly code: "DecodeFailed"
+    readonly prefix: string
+    readonly key: string
+    readonly revision: number
+    readonly reason: string
+  }
+  | {
     readonly code: "InvalidRequest"
     readonly tooLarge?: boolean
     readonly reused?: boolean
@@ -33,7 +40,7 @@ export type ErrorFields =
   | { readonly code: "SessionExpired"; readonly session: string; readonly sequence: string }
   | { readonly code: "StorageFailed"; readonly replaceNode?: boolean }
 
-/** `"no"`: the call had no effect and never will. `"unknown"`: it may have had one. Null: it changes nothing anyway. */
+/** `"no"`: the call had no effect and never will. `"unknown"`: it may have had one. Null: it was not a write. */
 export type Applied = "no" | "unknown" | null
 
 /** An `Error` with a `code`, which decides its other fields, and with `applied`. */

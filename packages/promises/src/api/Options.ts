@@ -32,6 +32,8 @@ export interface ConnectOptions extends StartOptions {
   readonly endpoints: ReadonlyArray<string>
   /** The access token. */
   readonly token?: string | undefined
+  /** The path of a file with the token. It is read again if a node refuses the token. */
+  readonly tokenFile?: string | undefined
   /** The certificates to trust for `https://` endpoints, in PEM. Default: the authorities that Node trusts. */
   readonly ca?: string | Uint8Array | undefined
   /** The path of a file with such certificates. */

@@ -7,7 +7,15 @@ import type { ConnectOptions } from "../api/Options.ts"
 import { invalid } from "../running/Failures.ts"
 import { type Build, checkNames, type Names, start, startNames } from "./Start.ts"
 
-const names: Names<ConnectOptions> = { ...startNames, endpoints: true, token: true, ca: true, caFile: true, ssh: true }
+const names: Names<ConnectOptions> = {
+  ...startNames,
+  endpoints: true,
+  token: true,
+  tokenFile: true,
+  ca: true,
+  caFile: true,
+  ssh: true
+}
 
 const build = (options: ConnectOptions): Build =>
   Effect.gen(function*() {

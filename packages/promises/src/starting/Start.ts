@@ -4,6 +4,7 @@ import { Effect, type Exit, type Scope } from "effect"
 import type { CloseOptions, DistKv } from "../api/DistKv.ts"
 import type { StartOptions } from "../api/Options.ts"
 import { makeClusterCalls } from "../calls/ClusterCalls.ts"
+import { makeCollectionCall } from "../calls/CollectionCalls.ts"
 import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
 import { makeLeaseCalls } from "../calls/LeaseCalls.ts"
 import { makeLiveCalls } from "../calls/LiveCalls.ts"
@@ -63,6 +64,7 @@ const makeTwin = ({ kv, url }: Started, runner: Runner, service: Task): DistKv =
     ...makeElectionCalls(kv, runner),
     ...makeLiveCalls(kv, runner),
     ...makeClusterCalls(kv, runner),
+    collection: makeCollectionCall(kv, runner),
     url,
     close,
     [Symbol.asyncDispose]: () => close()

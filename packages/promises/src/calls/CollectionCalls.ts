@@ -1,0 +1,103 @@
+/** The twin of `Collection`, with a Standard Schema as its codec. */
+import {
+  type Codec,
+  type CollectionEvent,
+  type CollectionMessage,
+  type Entry,
+  InvalidRequest,
+  makeCollection,
+  plainCodec
+} from "@distkv/core/internal/contract"
+import { Effect, identity, Option } from "effect"
+import type * as Plain from "../api/Collection.ts"
+import type { DistKv } from "../api/DistKv.ts"
+import type { StandardSchema } from "../api/StandardSchema.ts"
+import type { SetOp } from "../api/Txn.ts"
+import { type Failure, invalid, toError } from "../running/Failures.ts"
+import type { Runner } from "../running/Runner.ts"
+import { iterate } from "../running/Streams.ts"
+import { toLiveMap, toLiveValue } from "./LiveCalls.ts"
+import { makeValidate } from "./Schemas.ts"
+import type { Service } from "./Service.ts"
+
+const orThrow = <A>(checked: A | InvalidRequest): A => {
+  if (checked instanceof InvalidRequest) throw toError(checked)
+  return checked
+}
+
+/** A Standard Schema cannot encode. So a write stores its input, once the stored form has been found to decode. */
+const makeCodec = <In, A>(
+  schema: StandardSchema<In, A> | undefined,
+  options?: Plain.CollectionOptions
+): Codec<A, In> => {
+  const { format, ...others } = options ?? {}
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) throw toError(invalid(`unknown option ${JSON.stringify(unknown)}`))
+  const plain = orThrow(plainCodec(format))
+  const validate = makeValidate(schema)
+  const decode = (bytes: Uint8Array) => Effect.flatMapEager(plain.decode(bytes), validate)
+  const check = (bytes: Uint8Array) => Effect.mapEager(decode(bytes), () => bytes)
+  return {
+    decode,
+    encode: schema === undefined ? plain.encode : (value) => Effect.flatMapEager(plain.encode(value), check)
+  }
+}
+
+const toDecodeFailed = (failure: Failure): Plain.DecodeFailed => toError(failure) as Plain.DecodeFailed
+
+const toEvent = <A>(event: CollectionEvent<A>): Plain.CollectionEvent<A> => {
+  const { key } = event
+  if (event._tag === "Put") return { type: "Put", key, entry: event.entry }
+  return event._tag === "Invalid"
+    ? { type: "Invalid", key, error: toDecodeFailed(event.error) }
+    : { type: event._tag, key }
+}
+
+const toMessage = <A>(message: CollectionMessage<A>): Plain.CollectionMessage<A> => {
+  const { revision } = message
+  if (message._tag === "Changes") return { type: "Changes", revision, events: message.events.map(toEvent) }
+  if (message._tag !== "Present") return { type: message._tag, revision }
+  return { type: "Present", revision, entries: message.entries, invalid: message.invalid.map(toDecodeFailed) }
+}
+
+/** `onInvalid` gets this package's errors, and is awaited. */
+const withReport = <Options extends Pick<Plain.CollectionEntriesOptions, "onInvalid">>(
+  options: Options | undefined
+): Omit<Options, "onInvalid"> | undefined => {
+  const onInvalid = options?.onInvalid
+  if (options === undefined || typeof onInvalid !== "function") return options
+  const report = (failure: Failure) => Effect.promise(async () => await onInvalid(toDecodeFailed(failure)))
+  return { ...options, onInvalid: report }
+}
+
+export const makeCollectionCall = (kv: Service, runner: Runner): DistKv["collection"] =>
+<In, A>(
+  prefix: string,
+  schema?: StandardSchema<In, A>,
+  settings?: Plain.CollectionOptions
+): Plain.Collection<A, In> => {
+  const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, settings)))
+  const { absent, key, op, present } = values
+  return {
+    prefix,
+    key,
+    get: async (key, options) => Option.getOrNull(await runner.call("read", options, (rest) => values.get(key, rest))),
+    getEntry: async (key, options) =>
+      Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
+    set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
+    update: (key, f, options) => runner.call("write", options, (rest) => values.update(key, f, rest)),
+    delete: (key, options) => runner.call("write", options, (rest) => values.delete(key, rest)),
+    list: (options) => runner.call("read", options, (rest) => values.list(withReport(rest))),
+    entries: (options) => iterate(runner, "finite", options, (rest) => values.entries(withReport(rest)), identity),
+    watch: (options) => iterate(runner, "endless", options, (rest) => values.watch(rest), toMessage),
+    live: async (key, options) =>
+      toLiveValue(runner, ...await runner.acquire(options, (rest) => values.live(key, rest))),
+    liveMap: async (options) => toLiveMap(runner, ...await runner.acquire(options, (rest) => values.liveMap(rest))),
+    absent,
+    present,
+    unchanged: (entry) => values.unchanged(entry as Pick<Entry, "key" | "modRevision">),
+    op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
+    decode: (entry) => runner.observe(undefined, () => values.decode(entry as Entry & typeof entry)),
+    encode: (key, value) => runner.observe(undefined, () => values.encode(key, value))
+  }
+}

@@ -22,7 +22,7 @@ import { prepare } from "./keys/Keys.ts"
 import { TrustedKeys } from "./keys/TrustedKeys.ts"
 import { identify } from "./links/Identify.ts"
 import { Links } from "./links/Links.ts"
-import { ask, credentialsFor, type Dialling, parseTarget, reach } from "./links/Outgoing.ts"
+import { credentialsFor, type Dialling, makeCall, parseTarget, reach } from "./links/Outgoing.ts"
 import { SshMeetings } from "./meetings/SshMeetings.ts"
 import { Introduction } from "./secrets/Introduction.ts"
 import { deriveMac, readSecrets } from "./secrets/Secrets.ts"
@@ -210,7 +210,7 @@ const openTransport = Effect.fnUntraced(function*(
     links: () => links.links(),
     traffic: () => links.traffic(),
     features: (id) => links.features(id),
-    call: (address, command, remainingMs) => ask(parts, links, address, command, remainingMs),
+    call: makeCall(parts, links),
     identify: (address, publicKey, remainingMs) =>
       Effect.flatMap(
         parseTarget(address),

@@ -37,5 +37,6 @@ export const DistKvApi = HttpApi.make("distkv")
   .annotate(OpenApi.Version, "1")
   .annotate(
     OpenApi.Description,
-    "A node of a strongly consistent key-value store. Any node can serve any call. Unknown parameters are rejected."
+    "A node of a strongly consistent key-value store. Any node can serve any call. Unknown parameters are rejected. " +
+      "Each PUT and DELETE can also be sent as POST with `method=PUT` or `method=DELETE` in the query, which proxies do not repeat."
   )

@@ -2,6 +2,7 @@
 import { InvalidRequest } from "@distkv/core/internal/contract"
 import { Redacted, Result } from "effect"
 import type { SecureContext } from "node:tls"
+import { parseNodeUrl } from "../contract/NodeUrl.ts"
 import { builtin, hasBuiltins } from "./Builtins.ts"
 import { certificatesIn, decodeFileText } from "./Certificates.ts"
 import type { ClientOptions, InternalOptions } from "./ClientOptions.ts"
@@ -121,7 +122,8 @@ export class Credentials {
     const renewed = renew?.()
     if (renewed?.token !== undefined) this.#token = parseToken(renewed.token) ?? this.#token
     this.#tokenEndpoints = renewed?.tokenEndpoints ?? this.#tokenEndpoints
-    if (renewed?.url !== undefined && renewed.url !== (this.movedTo ?? endpoints[0])) this.movedTo = renewed.url
+    const url = parseNodeUrl(renewed?.url ?? "")
+    if (url?.startsWith("http") === true && url !== (this.movedTo ?? parseNodeUrl(endpoints[0]!))) this.movedTo = url
     const ca = caFile === undefined ? undefined : readFileAgain(caFile)
     if (ca !== undefined && Buffer.compare(ca, this.#caContent) !== 0) this.#trustIn(ca)
     if (trust !== this.trust || before !== this.#describe()) this.generation++

@@ -2,13 +2,12 @@
 import type { Socket } from "node:net"
 import type { Channel } from "../calls/Channel.ts"
 import type { Failure } from "../calls/Link.ts"
+import { framesPath, maxMessageBytes } from "../frames/Frames.ts"
 import type { DialOptions } from "./Agents.ts"
 import { hasBuiltins } from "./Builtins.ts"
 import type { Endpoint } from "./Endpoint.ts"
 import { describeCause, explainLoss } from "./Losses.ts"
 import { makePool } from "./Pool.ts"
-
-const framesPath = "/v1/frames"
 
 /** The rejection of `openChannel`. */
 export class NoChannel extends Error {
@@ -82,6 +81,7 @@ const openWithSockets = async (endpoint: Endpoint, signal: AbortSignal): Promise
     ...options,
     agent: endpoint.newAgent(),
     perMessageDeflate: false,
+    maxPayload: maxMessageBytes,
     finishRequest: (request) => void request.on("finish", () => (isConnected = true)).end()
   })
   const { promise, resolve } = Promise.withResolvers<Channel | Miss>()

@@ -43,11 +43,14 @@ export const noAnswer = (cause: unknown): never => {
 
 /** Parameters that are undefined or empty are left out. */
 const sendOnce = async (path: string, query: Query, options: Options): Promise<Response> => {
-  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== "")
+  // A proxy may repeat PUT and DELETE, and the second answer would deny the first one's effect.
+  const method = options.method === "PUT" || options.method === "DELETE" ? options.method : undefined
+  const given = Object.entries({ ...query, method }).filter(([, value]) => value !== undefined && value !== "")
   const search = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
   const sent = token.value
   const response = await fetch(search === "" ? path : `${path}?${search}`, {
     ...options,
+    ...(method !== undefined && { method: "POST" }),
     cache: "no-store",
     headers: {
       accept: "application/json",

@@ -1,13 +1,14 @@
 /** Connects commands to nodes. The client is loaded only by the commands that need it. */
 import type { ClientOptions } from "@distkv/client"
-import { certificatesIn } from "@distkv/client/internal"
+import { certificatesIn, type InternalOptions } from "@distkv/client/internal"
 import type { InvalidRequest } from "@distkv/core"
 import { Effect, Result } from "effect"
 import { createReadStream } from "node:fs"
 import { buffer } from "node:stream/consumers"
-import { type Credentials, findCredentials } from "./Credentials.ts"
+import { findCredentials } from "./Credentials.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import { defaultUrls, type EndpointFlags } from "./Flags.ts"
+import { renewUrl } from "./Renewal.ts"
 import { statFile } from "./streams/SameFile.ts"
 
 /** Several times the size of all public authorities. The file may be a device without an end. */
@@ -36,12 +37,15 @@ const readAuthorities = Effect.fnUntraced(function*(
 /** The options of a client, from the flags that all client commands share. Call it once: its files may be pipes. */
 export const clientOptions = Effect.fnUntraced(function*(
   flags: EndpointFlags
-): Effect.fn.Return<ClientOptions & Pick<Credentials, "tokenEndpoints">, CommandFailed | InvalidRequest> {
+): Effect.fn.Return<ClientOptions & InternalOptions, CommandFailed | InvalidRequest> {
   const { url, ...credentials } = yield* findCredentials(flags)
+  const { dataDir, urls } = flags
+  const followsNode = url !== undefined && dataDir !== undefined && urls === defaultUrls
   return {
     ...credentials,
+    ...(followsNode && { renew: () => ({ ...credentials.renew?.(), ...renewUrl(dataDir) }) }),
     ...(yield* readAuthorities(flags.caFile)),
-    endpoints: url !== undefined && flags.urls === defaultUrls ? [url] : flags.urls,
+    endpoints: followsNode ? [url] : urls,
     ssh: yield* makeTunnels(flags)
   }
 })

@@ -1,4 +1,5 @@
 /** Finds the token of a command. Flags come before environment variables. No message shows a secret. */
+import type { InternalOptions } from "@distkv/client/internal"
 import { environmentName } from "@distkv/core/internal"
 import { Config, Effect, Option, Redacted } from "effect"
 import { existsSync } from "node:fs"
@@ -8,11 +9,10 @@ import { operatorFiles } from "../OperatorFiles.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import type { EndpointFlags } from "./Flags.ts"
 import { reachesNode } from "./LocalNode.ts"
+import { isToken, renewBoundToken, renewToken } from "./Renewal.ts"
 
-export interface Credentials {
+export interface Credentials extends Pick<InternalOptions, "renew" | "tokenEndpoints"> {
   readonly token?: Redacted.Redacted
-  /** The endpoints that may receive the token. Default: all. */
-  readonly tokenEndpoints?: ReadonlyArray<string>
   /** The node to call if no endpoint is given. */
   readonly url?: string
 }
@@ -22,8 +22,6 @@ type Found = Effect.Effect<Credentials, CommandFailed>
 const readText = (file: string, remedy: string): Effect.Effect<string, CommandFailed> =>
   Effect.mapError(readTokenText(file), (code) => misused(`${file} cannot be read (${code}): ${remedy}`))
 
-const isToken = (text: string): boolean => /^dkv_\w{1,200}$/.test(text)
-
 const parseToken = (text: string, source: string): Found =>
   isToken(text)
     ? Effect.succeed({ token: Redacted.make(text) })
@@ -32,7 +30,10 @@ const parseToken = (text: string, source: string): Found =>
 const readToken = (file: string, remedy = "name a file that contains a token"): Found =>
   isToken(file) && !existsSync(file)
     ? Effect.fail(misused("--token-file takes the name of a file; to give the token itself, set DISTKV_TOKEN"))
-    : Effect.flatMap(readText(file, remedy), (text) => parseToken(text, file))
+    : Effect.flatMap(
+      readText(file, remedy),
+      (text) => Effect.map(parseToken(text, file), (found) => ({ ...found, renew: () => renewToken(file) }))
+    )
 
 /** The remedy if the operator's files cannot be read. A node writes them only if it serves HTTP. */
 const operatorRemedy = (dataDir: string): string =>
@@ -56,7 +57,8 @@ const readBoundToken = Effect.fnUntraced(function*(
   // Nodes before 0.3.0 do not write this file.
   const listen = yield* Effect.orElseSucceed(readOperatorFile(dataDir, "listen"), () => undefined)
   const tokenEndpoints = urls.filter((endpoint) => reachesNode(endpoint, { url, listen }))
-  return tokenEndpoints.length === 0 ? {} : { ...(yield* readOperatorToken(dataDir)), tokenEndpoints }
+  if (tokenEndpoints.length === 0) return {}
+  return { ...(yield* readOperatorToken(dataDir)), tokenEndpoints, renew: () => renewBoundToken(dataDir, urls) }
 })
 
 const readVariable = (name: string): Effect.Effect<string | undefined, CommandFailed> =>

@@ -12,6 +12,7 @@ import type { IncomingMessage, ServerResponse } from "node:http"
 import { TLSSocket } from "node:tls"
 import { parseTraceparent, putUnder } from "../access/CallerSpans.ts"
 import type { Handler } from "./listener/HttpListener.ts"
+import { unwrapMethod } from "./protocol/MethodOverride.ts"
 import { splitTarget } from "./protocol/RequestTarget.ts"
 import { type Resource, resourceOf } from "./routes/RouteTable.ts"
 import type { Shared } from "./serving/Serving.ts"
@@ -42,6 +43,7 @@ export const withTraces = (
   if (spans === null) return handler
   const paths = tracedPaths()
   const trace = (request: IncomingMessage, response: ServerResponse): void => {
+    unwrapMethod(request)
     const target = splitTarget(request.url ?? "")
     const path = Result.isSuccess(target) ? paths.get(resourceOf(target.success)) : undefined
     if (path === undefined) return

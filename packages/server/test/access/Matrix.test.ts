@@ -40,17 +40,20 @@ const filled = Effect.fnUntraced(function*({ clientOf }: Guarded, sample: Sample
   return JSON.parse(text.replaceAll("AREA", area).replaceAll("LEASE", `${lease}`).replace("SESSION", session)) as Sample
 })
 
-const check = Effect.fnUntraced(function*(node: Guarded, method: string, sample: Sample, who: Who, area: string) {
-  const sent = yield* filled(node, sample, who, area)
-  const { revision } = yield* node.kv.set(`${area}/k`, "v")
-  const { headers, status, text } = yield* node.ask(who.token, `${method} ${sent.target}`, sent)
-  const what = `${who.name}: ${method} ${JSON.stringify(sent)}: ${text.slice(0, 200)}`
-  assert.strictEqual(status, expected(sample, who, area), what)
-  if (status !== 401 && status !== 403) return
-  assert.strictEqual((yield* node.kv.status).revision, revision, what)
-  assert.strictEqual(headers.has("www-authenticate"), status === 401)
-  if (method !== "HEAD") assert.include(text, `"code":"${status === 401 ? "Unauthorized" : "Forbidden"}"`)
-})
+const check = Effect.fnUntraced(
+  function*(node: Guarded, method: string, sample: Sample, who: Who, area: string, isPosted = false) {
+    const sent = yield* filled(node, sample, who, area)
+    const { revision } = yield* node.kv.set(`${area}/k`, "v")
+    const posted = `POST ${sent.target}${sent.target?.includes("?") === true ? "&" : "?"}method=${method}`
+    const { headers, status, text } = yield* node.ask(who.token, isPosted ? posted : `${method} ${sent.target}`, sent)
+    const what = `${who.name}: ${method} ${JSON.stringify(sent)}: ${text.slice(0, 200)}`
+    assert.strictEqual(status, expected(sample, who, area), what)
+    if (status !== 401 && status !== 403) return
+    assert.strictEqual((yield* node.kv.status).revision, revision, what)
+    assert.strictEqual(headers.has("www-authenticate"), status === 401)
+    if (method !== "HEAD") assert.include(text, `"code":"${status === 401 ? "Unauthorized" : "Forbidden"}"`)
+  }
+)
 
 describe("the rights of each role and prefix", () => {
   for (const [path, { routes }] of resources) {
@@ -63,7 +66,11 @@ describe("the rights of each role and prefix", () => {
           for (const sample of method === "HEAD" ? known.slice(0, 1) : known) {
             const areas = JSON.stringify(sample).includes("AREA") ? ["in", "out"] : ["in"]
             for (const who of callers) {
-              for (const area of areas) yield* check(node, method, { target: path, ...sample }, who, area)
+              for (const area of areas) {
+                yield* check(node, method, { target: path, ...sample }, who, area)
+                if (method !== "PUT" && method !== "DELETE") continue
+                yield* check(node, method, { target: path, ...sample }, who, area, true)
+              }
             }
           }
         }

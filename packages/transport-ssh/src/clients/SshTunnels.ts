@@ -24,7 +24,11 @@ export interface Options {
 
 /** The option `ssh` of a client. */
 export interface SshTunnels {
-  readonly open: (node: HostPort) => Promise<object>
+  /** `address` is the one of the host's addresses to connect to, and `signal` ends the attempt. */
+  readonly open: (
+    node: HostPort,
+    options?: { readonly address?: string | undefined; readonly signal?: AbortSignal | undefined }
+  ) => Promise<object>
 }
 
 const invalid = (message: string) => new InvalidRequest({ message })
@@ -86,11 +90,13 @@ export const make = Effect.fnUntraced(function*(options: Options = {}): Effect.f
   const login: Login = { keys: yield* loadKeys(options), checkHost: yield* makeHostCheck(options) }
   const connections = new Map<string, TunnelConnection>()
   return {
-    open: (node) => {
-      const known = connections.get(formatHostPort(node))
-      const connection = known?.isOpen === true ? known : new TunnelConnection(node, login)
-      connections.set(formatHostPort(node), connection)
-      return connection.open()
+    open: (node, { address, signal } = {}) => {
+      const id = `${formatHostPort(node)} ${address ?? ""}`
+      const known = connections.get(id)
+      const connection = known?.isOpen === true ? known : new TunnelConnection(node, login, address)
+      for (const [other, { isOpen }] of connections) if (!isOpen) connections.delete(other)
+      connections.set(id, connection)
+      return connection.open(signal)
     }
   }
 })

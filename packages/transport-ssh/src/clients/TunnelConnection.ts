@@ -1,7 +1,7 @@
 /** A client's SSH connection to one node. It carries any number of HTTP connections, and ends with the last one. */
 import { Forbidden, type HostPort } from "@distkv/core"
 import { connect, type Socket } from "node:net"
-import ssh2, { type AnyAuthMethod } from "ssh2"
+import ssh2, { type AnyAuthMethod, type ClientChannel } from "ssh2"
 import { filterMessages } from "../wire/MessageFilter.ts"
 import { useFastCipher } from "../wire/PacketCipher.ts"
 import { algorithms, httpLane, sshIdent } from "../wire/SshWire.ts"
@@ -29,9 +29,10 @@ export class TunnelConnection {
   private readonly ready = Promise.withResolvers<void>()
   private users = 0
 
-  constructor(node: HostPort, { checkHost, keys }: Login) {
+  /** The host key is checked for the name in `node`, whichever of its addresses is used. */
+  constructor(node: HostPort, { checkHost, keys }: Login, address: string = node.host) {
     const { client } = this
-    this.socket = connect({ ...node, noDelay: true }).on("error", (error) => this.fail(error))
+    this.socket = connect({ host: address, port: node.port, noDelay: true }).on("error", (error) => this.fail(error))
     this.carrier = new Carrier(this.socket)
     let agentFailure = ""
     client.on("error", (error) => {
@@ -67,27 +68,36 @@ export class TunnelConnection {
   }
 
   /** Opens a connection to the node's HTTP interface. */
-  async open(): Promise<ChannelSocket> {
+  async open(signal?: AbortSignal): Promise<ChannelSocket> {
     this.users++
     const timer = setTimeout(() => this.fail(new Error(`it did not answer within ${openTimeoutMs} ms`)), openTimeoutMs)
-    try {
-      await this.ready.promise
-      return await new Promise((resolve, reject) =>
+    const { promise, reject, resolve } = Promise.withResolvers<ClientChannel>()
+    const abort = () => reject(signal?.reason)
+    signal?.addEventListener("abort", abort)
+    this.ready.promise.then(() =>
+      signal?.aborted === true ?
+        abort() :
         this.client.forwardOut("localhost", 0, httpLane.host, httpLane.port, (error, channel) => {
           if (error !== undefined) reject(new Error(`it opened no tunnel, and may be at a limit: ${error.message}`))
-          else resolve(new ChannelSocket(channel, this.carrier, null).once("close", () => this.release()))
+          else if (signal?.aborted === true) new ChannelSocket(channel, this.carrier, null).destroy()
+          else resolve(channel)
         })
-      )
+    ).catch(reject)
+    try {
+      return new ChannelSocket(await promise, this.carrier, null).once("close", () => this.release())
     } catch (error) {
       this.release()
       throw error
     } finally {
       clearTimeout(timer)
+      signal?.removeEventListener("abort", abort)
     }
   }
 
   private release(): void {
     if (--this.users > 0) return
+    // A socket that is still connecting would keep the process alive.
+    if (this.socket.connecting) return void this.socket.destroy()
     this.client.end()
     this.socket.destroySoon()
   }

@@ -6,16 +6,19 @@ import {
   type HostPort,
   InvalidRequest,
   type NodeId,
-  type NoLeader
+  type NoLeader,
+  type OpenTransport
 } from "@distkv/core"
 import { findMember, splitHostPort } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { type AuthorizedKey, fingerprintOf } from "../keys/AuthorizedKeys.ts"
 import type { OwnKey } from "../keys/OwnKey.ts"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
+import { Resolver } from "../meetings/Resolver.ts"
 import type { Introduction } from "../secrets/Introduction.ts"
 import type { SshSettings } from "../SshSettings.ts"
 import { dial, type LoginRequest } from "./Dialer.ts"
+import { EveryAddress } from "./EveryAddress.ts"
 import type { Links } from "./Links.ts"
 import { call } from "./RemoteCall.ts"
 
@@ -53,7 +56,7 @@ const verifyHost = (parts: Dialling, blob: Buffer): AuthorizedKey | string => {
 }
 
 /** Sends a request to the node at an address. */
-export const ask = (
+const ask = (
   parts: Dialling,
   links: Links,
   address: Address,
@@ -71,6 +74,15 @@ export const ask = (
       events: links.events,
       adopt: (connection) => links.adopt(connection)
     }))
+
+/** A request to join goes to every address of a name. Any other is meant for one node. */
+export const makeCall = (parts: Dialling, links: Links): OpenTransport["call"] => {
+  const addresses = new EveryAddress(new Resolver("::").resolve)
+  return (address, command, remainingMs) =>
+    command._tag === "Join"
+      ? addresses.call(address, remainingMs, (one, shareMs) => ask(parts, links, one, command, shareMs))
+      : ask(parts, links, address, command, remainingMs)
+}
 
 export const parseTarget = (address: Address): Effect.Effect<HostPort, InvalidRequest> => {
   const target = splitHostPort(address)

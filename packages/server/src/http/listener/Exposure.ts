@@ -1,6 +1,7 @@
 /** The addresses on which HTTP may be served, and the URL that a node tells others. */
+import { parseNodeUrl } from "@distkv/client/internal"
 import type { HostPort } from "@distkv/core"
-import { formatHostPort, isLoopback, parseEndpoint } from "@distkv/core/internal"
+import { formatHostPort, isLoopback } from "@distkv/core/internal"
 import { hostname } from "node:os"
 import type { TlsFiles } from "../../ServerConfig.ts"
 
@@ -29,8 +30,8 @@ export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }:
       "--tls-key, or --insecure-http if a proxy terminates TLS (tls or insecureHttp in code)"
   }
   if (advertise === undefined) return undefined
-  const url = parseEndpoint(advertise)
-  return url === undefined || isWildcard(hostOf(url))
+  const url = parseNodeUrl(advertise)
+  return url?.startsWith("http") !== true || isWildcard(hostOf(url))
     ? `--advertise-http must be a URL at which clients reach this node, such as https://kv1:11000, not ${advertise}`
     : undefined
 }
@@ -38,7 +39,9 @@ export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }:
 /** The URL of a listener that is bound to this address. */
 export const urlOf = ({ advertise, host, nodeHost, tls }: Exposure, bound: HostPort): string => {
   const scheme = tls === undefined ? "http://" : "https://"
-  if (advertise !== undefined) return new URL(advertise.includes("://") ? advertise : scheme + advertise).origin
+  if (advertise !== undefined) {
+    return new URL(advertise.includes("://") ? advertise : scheme + advertise).href.replace(/\/+$/, "")
+  }
   const machine = nodeHost === undefined || isLoopback(nodeHost) || isWildcard(nodeHost) ? hostname() : nodeHost
   // A certificate is for the name that was given, not for the address behind it.
   const given = tls === undefined || host === undefined || host.includes(":") ? bound.host : host

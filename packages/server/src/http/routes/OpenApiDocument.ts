@@ -88,7 +88,7 @@ const isEntryRead = (id: string): boolean => id === "entries.get" || id === "ent
 
 /** The headers of a reply. */
 const headersOf = (id: string, status: number): Headers => ({
-  ...(id.startsWith("operations.") ? {} : ofReply),
+  ...(id.startsWith("operations.") && id !== "operations.readyz" ? {} : ofReply),
   ...(status === 429 || status === 503 ? retry : {}),
   ...(status < 400 && (isEntryRead(id) || id === "ranges.list") ? ofRead : {}),
   ...(status < 400 && isEntryRead(id) ? ofEntry : {}),
@@ -182,6 +182,8 @@ const methods = ["get", "head", "put", "post", "patch", "delete"] as const
 /** Creates the document. */
 export const openApiDocument = (resources: ReadonlyMap<string, Resource>): OpenApi.OpenAPISpec => {
   const document = OpenApi.fromApi(DistKvApi)
+  // Relative to the document, so that a proxy can serve the node below a path.
+  document.servers = [{ url: "." }]
   document.components.securitySchemes["token"] = { type: "http", scheme: "bearer", bearerFormat: "dkv_…" }
   for (const [path, item] of Object.entries(document.paths)) {
     const routes = resources.get(path.replaceAll(/\{(\w+)\}/g, ":$1"))?.routes

@@ -49,6 +49,8 @@ export interface ServedWatch {
    * `Compacted` if this cluster has not reached it.
    */
   readonly resumedAt?: number | undefined
+  /** The consumer cannot continue at another node, so the watch goes on while this one has no leader. */
+  readonly isLocal?: boolean | undefined
 }
 
 /** A watch that needs no fiber while it waits. Read `begin` to its end, then call `ask` and `take` in turns. */

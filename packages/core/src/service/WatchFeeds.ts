@@ -101,11 +101,12 @@ class Feed implements WatchFeed {
   }
 
   private open(since: Revision): WatchError | null {
-    const { isRemote, node, share } = this.source
+    const { node, share } = this.source
     const { compactRevision } = node.state.machine.counters
     if (since <= compactRevision) return answered(() => new Compacted({ compactRevision }))
     const { interval, previous, wanted } = this.watch
-    const { stream } = this.served
+    const { isLocal = false, stream } = this.served
+    const isRemote = this.source.isRemote && !isLocal
     if (!this.isClosed) this.watcher = node.watches.open({ interval, wanted, previous, since, isRemote, stream, share })
     return null
   }

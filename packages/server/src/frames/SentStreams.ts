@@ -120,7 +120,8 @@ export class SentStreams {
   #watch(context: Context, id: number, call: ReceivedCall, makeStream: MakeStream): SentStream | InvalidRequest {
     const range = call.args[0] as WatchRange
     const { timeout, ...options } = call.options as { readonly timeout: number; readonly initial?: boolean }
-    const feed = context.backend.feed(range, options, { timeout, stream: this.#readAhead })
+    const served = { timeout, stream: this.#readAhead, isLocal: context.serving.isTrusted }
+    const feed = context.backend.feed(range, options, served)
     if (feed instanceof InvalidRequest) return feed
     const watch = new SentWatch(feed, this.#ticket, makeStream)
     this.#watches.set(id, watch)

@@ -7,14 +7,22 @@ import { planNode, planServer } from "./ServerPlan.ts"
 
 export { settingsOf } from "./ServerPlan.ts"
 
+const threadLayers = Effect.promise(() => import("./thread/ThreadLayers.ts"))
+
 /**
  * A node and its HTTP interface: `ServerLayer.layer({ dataDir: "./data", peers: ["kv:12000"], secret })`. When the
  * layer is closed, the node stops accepting calls, completes those in progress, hands over its vote and leadership, and
  * closes its stores.
  */
 export const layer = (options: ServerOptions): Layer.Layer<Services, StartError> =>
-  Layer.unwrap(Effect.map(planServer(options), assembleServer))
+  Layer.unwrap(Effect.gen(function*() {
+    const plan = yield* planServer(options)
+    return options.thread === true ? (yield* threadLayers).serverInThread(plan) : assembleServer(plan)
+  }))
 
 /** The same node without an HTTP interface: only its own service and other nodes reach it. */
 export const layerWithoutHttp = (options: NodeOptions): Layer.Layer<NodeServices, StartError> =>
-  Layer.unwrap(Effect.map(planNode(options), (plan) => assembleNode(plan)))
+  Layer.unwrap(Effect.gen(function*() {
+    const plan = yield* planNode(options)
+    return options.thread === true ? (yield* threadLayers).nodeInThread(plan) : assembleNode(plan)
+  }))

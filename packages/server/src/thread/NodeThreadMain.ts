@@ -1,0 +1,78 @@
+/** The entry point of a node's thread. It runs the node until the service closes it. */
+import { Discovery, DistKv, type StartError } from "@distkv/core"
+import { Disk, realDisk } from "@distkv/storage-lmdb/internal"
+import { SshTransport } from "@distkv/transport-ssh"
+import { Context, Effect, Exit, Layer, Logger, References, Scope, Tracer } from "effect"
+import { receiveMessageOnPort, workerData } from "node:worker_threads"
+import { serveTrusted } from "../frames/serveTrusted.ts"
+import { HttpServer } from "../http/HttpServer.ts"
+import { HttpListener } from "../http/listener/HttpListener.ts"
+import { assembleNode, assembleServer, type NodeServices } from "../ServerAssembly.ts"
+import type { NodePlan, ServerPlan } from "../ServerPlan.ts"
+import { passGate, shutGate } from "./CommitGate.ts"
+import { type PackedFailure, packFailure } from "./Failures.ts"
+import type { Request, ToNode, ToService, WorkerData } from "./Messages.ts"
+import { unpack } from "./Options.ts"
+import { PortChannel } from "./PortChannel.ts"
+import { Reporter } from "./Reporter.ts"
+import { Requests } from "./Requests.ts"
+import { serveStats } from "./Stats.ts"
+
+const data = workerData as WorkerData
+const plan = unpack(data.plan) as NodePlan | ServerPlan
+const post = (message: ToService): void => data.port.postMessage(message)
+const channel = new PortChannel(data.port)
+const reporter = new Reporter(data.port)
+/** The node's services, once it has started. */
+let services = Context.empty()
+
+const serve = ({ name }: Request): Effect.Effect<void> | undefined => {
+  if (name === "drain") return Context.getOrUndefined(services, HttpServer)?.drain
+  if (name === "reloadKeys") return Context.getOrUndefined(services, SshTransport)?.reload
+  return Context.getOrUndefined(services, HttpListener)?.reload
+}
+
+const requests: Requests = new Requests(post, (request) => run(serve(request) ?? Effect.void))
+
+const discovery = Discovery.of({
+  resolve: (peer) => requests.ask({ name: "resolve", peer }) as ReturnType<Discovery["Service"]["resolve"]>
+})
+
+const context: Context.Context<never> = Context.mergeAll(
+  Context.make(Disk, { ...realDisk, commit: (commit) => passGate(data.gate, commit) }),
+  Context.make(Logger.CurrentLoggers, new Set([reporter.logger])),
+  Context.make(References.MinimumLogLevel, data.minimumLogLevel),
+  data.isTracing ? Context.make(Tracer.Tracer, reporter.tracer) : Context.empty(),
+  data.hasDiscovery ? Context.make(Discovery, discovery) : Context.empty()
+)
+const run = Effect.runForkWith(context)
+
+const findFailure = (exit: Exit.Exit<unknown, unknown>): PackedFailure | undefined =>
+  Exit.isFailure(exit) ? packFailure(exit.cause) : undefined
+
+const runNode = Effect.scoped(Effect.gen(function*() {
+  // This scope closes after the node, so that the calls in progress get their answers.
+  const serving = yield* Scope.fork(yield* Effect.scope)
+  const layer: Layer.Layer<NodeServices, StartError> = "http" in plan ? assembleServer(plan) : assembleNode(plan)
+  const built = services = yield* Layer.build(layer)
+  const kv = Context.get(built, DistKv)
+  yield* Scope.provide(serveTrusted(kv, channel), serving)
+  serveStats(data.stats, Context.get(built, SshTransport).stats)
+  const http = Context.getOrUndefined(built, HttpServer)
+  post({ _tag: "Started", http: http && { host: http.host, port: http.port, url: http.url } })
+  post({ _tag: "Stopped", failure: findFailure(yield* Effect.exit(kv.stopped)) })
+  return yield* Effect.never
+}))
+
+process.once("uncaughtException", (error) => void shutGate(data.gate).then(() => Promise.reject(error)))
+
+// Before the start, the only possible message is `Close`.
+const node = run(receiveMessageOnPort(data.port) === undefined ? runNode : Effect.void)
+node.addObserver((exit) => post({ _tag: "Closed", failure: findFailure(exit) }))
+
+data.port.on("message", (message: Uint8Array | ToNode) => {
+  if (ArrayBuffer.isView(message)) channel.receive(message)
+  else if (message._tag === "Close") node.interruptUnsafe()
+  else if (message._tag === "ReportsTaken") reporter.taken()
+  else requests.receive(message)
+})

@@ -15,6 +15,7 @@ import {
   type TxnResult
 } from "@distkv/core/internal/contract"
 import { Predicate, Result, Schema } from "effect"
+import { toBase64 } from "./Base64.ts"
 import { parseJson } from "./JsonScan.ts"
 import { LeaseInput, TtlInput } from "./LeaseWire.ts"
 import { decodePlainTxn } from "./PlainTxn.ts"
@@ -146,10 +147,8 @@ export const TxnResultJson = Schema.Struct({
 
 const encoder = new TextEncoder()
 
-const base64 = (value: Uint8Array | string): string => {
-  const bytes = typeof value === "string" ? encoder.encode(value) : value
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64")
-}
+const base64 = (value: Uint8Array | string): string =>
+  toBase64(typeof value === "string" ? encoder.encode(value) : value)
 
 const guardJson = (guard: Guard) =>
   "empty" in guard || guard.target !== "value" ? guard : { ...guard, operand: base64(guard.operand) }

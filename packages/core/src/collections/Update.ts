@@ -7,12 +7,12 @@
 import { Effect, Exit, Predicate } from "effect"
 import type { DistKv, EntryChange } from "../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest, KeyNotFound } from "../DistKvError.ts"
-import { compareBytes } from "../domain/Bytes.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { checkOptions } from "../recipes/Arguments.ts"
 import { now } from "../recipes/Store.ts"
 import { checkTimeout } from "../requests/Checks.ts"
 import { checkChanger, refuseAsyncChange } from "../requests/FunctionChecks.ts"
+import { isSameBytes } from "../requests/Values.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import type { UpdateError, UpdateOptions, UpdateResult } from "./CollectionCalls.ts"
 import type { DecodeFailed } from "./DecodeFailed.ts"
@@ -26,7 +26,7 @@ interface Step<In> {
 }
 
 const isFor = <In>({ before }: Step<In>, entry: Entry | null): boolean =>
-  before === null || entry === null ? before === entry : compareBytes(before, entry.value) === 0
+  before === null || entry === null ? before === entry : isSameBytes(before, entry.value)
 
 /** Returns null if there is no value to start from. */
 const takeStep = <A, In>(

@@ -2,11 +2,11 @@
 import { Effect, Predicate } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions } from "../DistKvRecipes.ts"
-import { utf8Length } from "../domain/Bytes.ts"
 import { maxTtlMs } from "../domain/Lease.ts"
 import { defaultTimeoutMs, type DurationInput } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import { readMillis } from "../requests/Checks.ts"
+import { countUtf8Bytes } from "../requests/Values.ts"
 
 type Checked<A> = Effect.Effect<A, InvalidRequest>
 
@@ -27,7 +27,7 @@ export interface QueueName {
 }
 
 export const checkQueueName = (kind: QueueKind, name: string): Checked<QueueName> =>
-  typeof name === "string" && name !== "" && name.isWellFormed() && utf8Length(name) <= maxNameBytes
+  typeof name === "string" && name !== "" && name.isWellFormed() && countUtf8Bytes(name) <= maxNameBytes
     ? Effect.succeed({ prefix: `${kind}/${name}/`, title: `${kind} ${JSON.stringify(name)}` })
     : refuse(`the ${kind}'s name must be a well-formed string of 1 to ${maxNameBytes} UTF-8 bytes`)
 

@@ -1,7 +1,7 @@
 /** `election` and `whileLeader`. A leadership is an exclusive lock whose entry has a value. */
 import { Effect, Exit, Option, Result, Scope, Stream } from "effect"
 import type { ElectedLeader, Election, HoldOptions, Leadership, LockOptions, Recipes } from "../DistKvRecipes.ts"
-import { compareBytes } from "../domain/Bytes.ts"
+import { isSameBytes } from "../requests/Values.ts"
 import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
 import { followQueue, type QueueView } from "./Follow.ts"
@@ -35,7 +35,7 @@ const lead = Effect.fnUntraced(function*(
 const leaderIn = ({ queue }: QueueView): Option.Option<ElectedLeader> => Option.fromUndefinedOr(queue[0])
 
 const isSameLeader = Option.makeEquivalence<ElectedLeader>((a, b) =>
-  a.key === b.key && a.token === b.token && compareBytes(a.value, b.value) === 0
+  a.key === b.key && a.token === b.token && isSameBytes(a.value, b.value)
 )
 
 export const electionOver = (queues: Queues) => (name: string, options?: HoldOptions): Election => {

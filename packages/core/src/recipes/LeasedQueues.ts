@@ -5,9 +5,9 @@
 import { Effect } from "effect"
 import type { LeaseNotFound, LockTimeout, ReadError } from "../DistKvError.ts"
 import type { Contender, Election, LockError, LockOptions } from "../DistKvRecipes.ts"
-import { compareBytes } from "../domain/Bytes.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
+import { isSameBytes } from "../requests/Values.ts"
 import { Guard, Op } from "../Txn.ts"
 import { checkQueueName, checkTerms, type QueueKind, refuse } from "./Arguments.ts"
 import { keyFor, readPermits } from "./Contenders.ts"
@@ -63,7 +63,7 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
       const claim = { ...yield* checkQueueName("election", name), permits: 1, value }
       const startedAt = yield* now
       const place = yield* queues.enter(claim, lease, startedAt + timeout)
-      if (compareBytes(place.own.value, value) !== 0) {
+      if (!isSameBytes(place.own.value, value)) {
         yield* queues.update(claim, place.own, value, Math.max(1, startedAt + timeout - (yield* now)))
       }
       return yield* turn(claim, place, startedAt + wait, timeout)

@@ -6,10 +6,10 @@ import type { Entry, Key } from "../domain/Entry.ts"
 import { type LeaseId, withTtl } from "../domain/Lease.ts"
 import { millisOf } from "../domain/Milliseconds.ts"
 import type { Revision } from "../domain/Position.ts"
-import { owned } from "../requests/Answers.ts"
 import { attachNames, checkAttachment } from "../requests/AttachChecks.ts"
 import { type Checked, invalid, isObject } from "../requests/Checks.ts"
 import { isDeferred, refuseAsyncChange } from "../requests/FunctionChecks.ts"
+import { owned } from "../requests/Values.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 
 export type Modifier = (entry: Entry | null) => readonly [result: unknown, change: EntryChange]

@@ -6,9 +6,9 @@
 import { Effect } from "effect"
 import type { DistKv, ReadOptions } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
-import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { countUtf8Bytes } from "../requests/Values.ts"
 
 /** Rights on a prefix include the same prefix below this one. */
 export const ticketsPrefix = ".distkv/turns/"
@@ -20,7 +20,7 @@ export const idDigits = 12
 const maxKeyBytes = 960
 
 export const linePrefix = (key: string): string =>
-  `${ticketsPrefix}${utf8Length(key) <= maxKeyBytes ? key : key.slice(0, maxKeyBytes / 3).toWellFormed()}#turn-`
+  `${ticketsPrefix}${countUtf8Bytes(key) <= maxKeyBytes ? key : key.slice(0, maxKeyBytes / 3).toWellFormed()}#turn-`
 
 export interface Ticket {
   readonly key: string

@@ -3,9 +3,11 @@ import { Exit, Result } from "effect"
 import type { WriteOutcome } from "../DistKv.ts"
 import { CompareFailed, InvalidRequest, SessionExpired, type WriteError } from "../DistKvError.ts"
 import type { Outcome } from "../domain/Command.ts"
-import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import { sequenceOf, sessionOf } from "../formats/RecordCodec.ts"
+import { owned } from "./Values.ts"
+
+export { owned }
 
 /**
  * Creates an error that is a normal answer of the store, perhaps thousands of times a second. It has no stack trace,
@@ -23,9 +25,6 @@ export const answered = <E>(make: () => E): E => {
 /** The failure of a call that names a revision which the store has not reached. */
 export const futureRevision = (asked: number, present: Revision): InvalidRequest =>
   new InvalidRequest({ message: `revision ${asked} is in the future: the store is at revision ${present}` })
-
-/** Copies the value: a caller may write to it, and the log and the state must not change. */
-export const owned = <E extends Entry>(entry: E): E => ({ ...entry, value: entry.value.slice() })
 
 /** The error for a write that was refused by its guard, a limit or its session. */
 export const refusedOutcome = (outcome: Outcome, record: Uint8Array): Exit.Exit<never, WriteError> => {

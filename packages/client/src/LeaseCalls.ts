@@ -10,7 +10,8 @@ import {
   type LeaseNotFound,
   type LeaseState,
   millisOf,
-  type Revision
+  type Revision,
+  type WriteOptions
 } from "@distkv/core/internal/contract"
 import type { Effect } from "effect"
 import type { Failure } from "./calls/Link.ts"
@@ -22,12 +23,12 @@ type Answer<A, E = never> = Effect.Effect<A, ClientError | E>
 
 /** The calls of `DistKv.leases` over HTTP. */
 export interface LeaseClient {
-  readonly grant: (lease: GrantOptions, options?: CallOptions) => Answer<Lease, LeaseExists>
+  readonly grant: (lease: GrantOptions, options?: WriteOptions) => Answer<Lease, LeaseExists>
   /** The time to live of each lease, which begins anew; null for those that have ended. */
   readonly keepAlive: (ids: ReadonlyArray<LeaseId>, options?: CallOptions) => Answer<ReadonlyArray<number | null>>
   readonly revoke: (
     id: number,
-    options?: CallOptions
+    options?: WriteOptions
   ) => Answer<{ readonly revision: Revision; readonly deleted: number }, LeaseNotFound>
   readonly get: (id: number, options?: CallOptions) => Answer<LeaseState, LeaseNotFound>
   readonly list: (options?: LeaseListOptions) => Answer<ReadonlyArray<Lease>>
@@ -47,9 +48,9 @@ export const sendKeepAlive = (
 
 export const leaseCalls = (asker: Asker): LeaseClient =>
   ({
-    grant: (lease, options) => perform(asker, () => Leases.grant(lease), options?.timeout),
+    grant: (lease, options) => perform(asker, () => Leases.grant(lease, options?.idempotencyKey), options?.timeout),
     keepAlive: (ids, options) => sendKeepAlive(asker, ids, options?.timeout),
-    revoke: (id, options) => perform(asker, () => Leases.revoke(id), options?.timeout),
+    revoke: (id, options) => perform(asker, () => Leases.revoke(id, options?.idempotencyKey), options?.timeout),
     get: (id, options) => perform(asker, () => Leases.get(id), options?.timeout),
     list: (options) => perform(asker, () => Leases.list(options), options?.timeout)
   }) as LeaseClient

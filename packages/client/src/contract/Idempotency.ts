@@ -1,7 +1,7 @@
 /**
  * `Idempotency-Key: <session>:<number>`. A write that is sent again with the same key takes effect only once.
  *
- * `POST /v1/sessions` opens a session. Only writes of entries accept the header; other calls refuse it.
+ * `POST /v1/sessions` opens a session. Only writes of entries and leases accept the header; other calls refuse it.
  */
 import { type IdempotencyKey, InvalidRequest } from "@distkv/core/internal/contract"
 import { Result } from "effect"

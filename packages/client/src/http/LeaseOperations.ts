@@ -1,6 +1,7 @@
 /** The operations under `/v1/leases`. */
 import {
   type GrantOptions,
+  type IdempotencyKey,
   InvalidRequest,
   type Lease,
   type LeaseId,
@@ -10,6 +11,7 @@ import {
   type Revision
 } from "@distkv/core/internal/contract"
 import { Result, Schema } from "effect"
+import { idempotencyHeaders } from "../contract/Idempotency.ts"
 import {
   GrantJson,
   KeepAliveJson,
@@ -19,7 +21,7 @@ import {
   RenewedLeasesJson,
   RevokedJson
 } from "../contract/LeaseWire.ts"
-import { decodeJson, jsonType, type Operation, timed, withQuery } from "./Operation.ts"
+import { classifyWrite, decodeJson, jsonType, type Operation, timed, withQuery } from "./Operation.ts"
 
 const encodeGrant = Schema.encodeSync(Schema.fromJsonString(GrantJson))
 const encodeKeepAlive = Schema.encodeSync(Schema.fromJsonString(KeepAliveJson))
@@ -29,15 +31,15 @@ const decodeRevoked = decodeJson(RevokedJson)
 const decodeState = decodeJson(LeaseStateJson)
 const decodeLeases = decodeJson(LeasesJson)
 
-export const grant = (lease: GrantOptions): Operation<Lease> | InvalidRequest => {
+export const grant = (lease: GrantOptions, once: IdempotencyKey | undefined): Operation<Lease> | InvalidRequest => {
   const checked = Requests.grantOf(lease)
   if (checked instanceof InvalidRequest) return checked
   const { id, ttl } = checked
   const body = encodeGrant(id === null ? { ttl } : { ttl, id })
   return {
     // A lease whose id is not known to anybody ends by itself, so granting one can be repeated.
-    kind: id === null ? "keyed" : "write",
-    call: timed({ method: "POST", target: "/v1/leases", headers: jsonType, body }),
+    kind: id === null ? "keyed" : classifyWrite(once),
+    call: timed({ method: "POST", target: "/v1/leases", headers: { ...jsonType, ...idempotencyHeaders(once) }, body }),
     decode: decodeLease
   }
 }
@@ -49,11 +51,16 @@ export const keepAlive = (ids: ReadonlyArray<LeaseId>): Operation<ReadonlyArray<
 })
 
 export const revoke = (
-  given: number
+  given: number,
+  once: IdempotencyKey | undefined
 ): Operation<{ readonly revision: Revision; readonly deleted: number }> | InvalidRequest => {
   const id = Requests.leaseOf(given)
   if (id instanceof InvalidRequest) return id
-  return { kind: "write", call: timed({ method: "DELETE", target: `/v1/leases/${id}` }), decode: decodeRevoked }
+  return {
+    kind: classifyWrite(once),
+    call: timed({ method: "DELETE", target: `/v1/leases/${id}`, headers: idempotencyHeaders(once) }),
+    decode: decodeRevoked
+  }
 }
 
 export const get = (given: number): Operation<LeaseState> | InvalidRequest => {

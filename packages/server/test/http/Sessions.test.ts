@@ -101,6 +101,8 @@ describe("a client", () => {
           assert.strictEqual((yield* client.set("k", "v", idempotencyKey(1))).revision, 2)
           assert.isTrue((yield* client.delete("k", idempotencyKey(2))).deleted)
           assert.strictEqual((yield* client.deleteRange({ all: true, ...idempotencyKey(3) })).deleted, 0)
+          const { id } = yield* client.leases.grant({ ttl: "1 hour", id: 7 }, idempotencyKey(11))
+          assert.strictEqual((yield* client.leases.revoke(id, idempotencyKey(12))).deleted, 0)
         }
         assert.deepStrictEqual(
           [yield* client.outcome(session, 2), yield* client.outcome(session, "4")].map(({ _tag }) => _tag),

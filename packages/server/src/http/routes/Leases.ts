@@ -1,7 +1,9 @@
 /** `/v1/leases`: leases, with which the keys attached to them end. */
+import { idempotencyHeader, parseIdempotencyKey } from "@distkv/client/internal"
 import type { DistKv, Lease, LeaseListOptions, ReadError } from "@distkv/core"
 import { defaultLeasePage } from "@distkv/core/internal"
 import { Effect } from "effect"
+import type { HttpServerRequest } from "effect/http"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"
 import { keepLeaseAlive, keepLeasesAlive } from "./KeepAlives.ts"
@@ -28,12 +30,22 @@ const listText = Effect.fnUntraced(function*(
   return `{${text},"more":${next.length > 0}}`
 })
 
+/** The header is not in `DistKvApi`, because the calls of derived clients would then need a field for headers. */
+const readKey = ({ headers }: HttpServerRequest.HttpServerRequest) =>
+  Effect.map(
+    Effect.fromResult(parseIdempotencyKey(headers[idempotencyHeader])),
+    (idempotencyKey) => idempotencyKey === undefined ? {} : { idempotencyKey }
+  )
+
 export const leases: Rows<"leases"> = {
   grantLease: {
     operation: "lease",
     rights: "write",
-    call: ({ kv, view }, { payload, query }) =>
-      Effect.map(kv.leases.grant(payload, query), (lease) => jsonAnswer(leaseText(lease), view.headers()))
+    idempotent: true,
+    call: Effect.fnUntraced(function*({ kv, view }, { payload, query, request }) {
+      const lease = yield* kv.leases.grant(payload, { ...query, ...yield* readKey(request) })
+      return jsonAnswer(leaseText(lease), view.headers())
+    })
   },
   keepLeaseAlive,
   keepLeasesAlive,
@@ -55,10 +67,10 @@ export const leases: Rows<"leases"> = {
   revokeLease: {
     operation: "lease",
     rights: "write",
-    call: ({ kv, view }, { params: { id }, query }) =>
-      Effect.map(
-        kv.leases.revoke(Number(id), query),
-        ({ deleted, revision }) => jsonAnswer(`{"revision":"${revision}","deleted":${deleted}}`, view.headers(revision))
-      )
+    idempotent: true,
+    call: Effect.fnUntraced(function*({ kv, view }, { params: { id }, query, request }) {
+      const { deleted, revision } = yield* kv.leases.revoke(Number(id), { ...query, ...yield* readKey(request) })
+      return jsonAnswer(`{"revision":"${revision}","deleted":${deleted}}`, view.headers(revision))
+    })
   }
 }

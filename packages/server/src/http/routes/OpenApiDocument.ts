@@ -107,6 +107,13 @@ const opened = (schema: unknown): unknown => {
   )
 }
 
+const keyHeader: Parameter = { name: "idempotency-key", in: "header", required: false, schema: {} }
+
+const withKey = (operation: Operation): Operation =>
+  operation.parameters.some(({ name }) => name === keyHeader.name)
+    ? operation
+    : { ...operation, parameters: [...operation.parameters, keyHeader] }
+
 const completed = (operation: Operation): Operation => ({
   ...operation,
   // Tools derive `Accept` from the content types of the replies, and ignore it as a parameter.
@@ -190,7 +197,8 @@ export const openApiDocument = (resources: ReadonlyMap<string, Resource>): OpenA
     for (const method of methods) {
       const operation = item[method]
       if (operation !== undefined) {
-        item[method] = secured(completed(operation), routes?.get(method.toUpperCase())?.rights)
+        const route = routes?.get(method.toUpperCase())
+        item[method] = secured(completed(route?.isIdempotent === true ? withKey(operation) : operation), route?.rights)
       }
     }
   }

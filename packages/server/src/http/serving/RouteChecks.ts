@@ -7,7 +7,7 @@ import type { Query } from "../protocol/RequestTarget.ts"
 import type { Route } from "./Route.ts"
 
 const keyless = {
-  error: new InvalidRequest({ message: "Idempotency-Key is only supported for writes under /v1/kv and /key" })
+  error: new InvalidRequest({ message: "Idempotency-Key is only supported for writes of entries and leases" })
 }
 const untagged = {
   error: new InvalidRequest({

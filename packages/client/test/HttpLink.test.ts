@@ -23,6 +23,8 @@ describe("a write counts as sent", () => {
     Effect.gen(function*() {
       const closed = yield* Effect.scoped(listening([], () => undefined))
       assert.strictEqual(yield* (yield* linkTo(closed)).send(set), "unsent")
+      const odd: Call = { name: "deleteRange", args: [], options: { "no\nname": true } as never }
+      assert.strictEqual(yield* (yield* linkTo(closed)).send(odd), "unsent")
       const outcomes = { 200: "lost", 303: "lost", 403: "unsent", 408: "unsent", 502: "lost" }
       for (const [status, outcome] of Object.entries(outcomes)) {
         const proxy = yield* listening([], (_, response) => response.writeHead(Number(status)).end("<html>"))

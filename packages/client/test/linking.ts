@@ -3,12 +3,13 @@ import type { ServiceError } from "@distkv/core"
 import { Effect, Result } from "effect"
 import type { Call } from "../src/calls/Call.ts"
 import type { Attempt } from "../src/calls/Link.ts"
+import type { ClientOptions, InternalOptions } from "../src/connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "../src/connections/Endpoint.ts"
 import { HttpLink } from "../src/http/HttpLink.ts"
 
 export const makeEndpoint = (
   url: string,
-  options: Omit<Parameters<typeof endpointsOf>[0], "endpoints"> = {}
+  options: Partial<ClientOptions> & InternalOptions = {}
 ): Endpoint => Result.getOrThrow(endpointsOf({ ...options, endpoints: [url] }))[0]!
 
 export const linkTo = Effect.fnUntraced(function*(endpoint: Endpoint | string) {

@@ -1,4 +1,4 @@
-/** The proxy of `NODE_USE_ENV_PROXY=1` or `--use-env-proxy`. As with `fetch`, every connection is a tunnel through it. */
+/** The proxy of `NODE_USE_ENV_PROXY=1` or `--use-env-proxy`. As with `fetch`, each connection is a tunnel. */
 import type { HostPort } from "@distkv/core/internal/contract"
 import type { Duplex } from "node:stream"
 import { builtin, hasBuiltins } from "./Builtins.ts"

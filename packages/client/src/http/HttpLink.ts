@@ -119,8 +119,12 @@ export class HttpLink implements Link {
   }
 
   #begin(call: HttpCall, options?: SendOptions): Request {
-    if (this.#isClosed) return { reply: Promise.reject(new Error("the client is closed")), abort: () => undefined }
-    const request = this.#pool.send(call, options)
+    // Node throws for a header or a target with invalid characters.
+    const begun = this.#isClosed
+      ? Result.fail(new Error("the client is closed"))
+      : Result.try(() => this.#pool.send(call, options))
+    if (Result.isFailure(begun)) return { reply: Promise.reject(begun.failure), abort: () => undefined }
+    const request = begun.success
     this.#requests.add(request)
     return request
   }

@@ -37,7 +37,7 @@ export const loseStream = (url: string, reason: string): Unreachable =>
 
 const decodeMessage = Schema.decodeUnknownEffect(Schema.fromJsonString(WatchMessageJson))
 
-/** Passes on one `Progress` for each `wantedMs` without changes, and before a failure the last one that it held back. */
+/** Passes on one `Progress` for each `wantedMs` without changes, and before a failure the last one held back. */
 const thinProgress = (messages: OpenWatch["messages"], intervalMs: number, wantedMs: number): OpenWatch["messages"] => {
   let quietMs = 0
   let held: WatchMessage | undefined

@@ -38,14 +38,16 @@ const replicas = await Promise.all(raftPorts.map(async (raftPort) => {
   })
   const exited = once(child, "exit")
   const listening = Promise.race([once(child.stdout, "data"), exited])
-  const ask = async <Body>(method: string, route: string, body?: object) => {
+  const ask = async (method: string, route: string, body?: object) => {
     const init = { method, headers: { "content-type": "application/json" }, body: body ? JSON.stringify(body) : null }
     const response = await fetch(`http://127.0.0.1:${port}${route}`, init)
-    return { status: response.status, body: await response.json() as Body }
+    return { status: response.status, body: await response.json() }
   }
   return { child, exited, listening, ask }
 }))
 type Replica = typeof replicas[number]
+type Invoice = { readonly number: number; readonly amount: number }
+type Report = { readonly by: number; readonly invoices: number }
 
 process.once("SIGTERM", () => process.exit(1)).once("SIGINT", () => process.exit(1)).once("exit", () => {
   for (const { child } of replicas) child.kill("SIGKILL")
@@ -55,16 +57,16 @@ process.once("SIGTERM", () => process.exit(1)).once("SIGINT", () => process.exit
 /** Repeats a request until its answer passes a test, for up to a minute. */
 const waitFor = async <Body>(replica: Replica, route: string, test: (body: Body | null) => boolean): Promise<Body> => {
   for (const deadline = performance.now() + 60_000; performance.now() < deadline; await sleep(50)) {
-    const { body, status } = await replica.ask<Body>("GET", route)
-    if (status === 200 && test(body)) return body
+    const { body, status } = await replica.ask("GET", route)
+    if (status === 200 && test(body as Body | null)) return body as Body
   }
   throw new Error(`GET ${route} has not given the expected answer`)
 }
 
 /** Asks each replica for two invoices, all at once. */
 const writeInvoices = async (all: ReadonlyArray<Replica>): Promise<string> => {
-  const answers = [...all, ...all].map(({ ask }) => ask<{ number: number; amount: number }>("POST", "/invoices"))
-  const invoices = (await Promise.all(answers)).map(({ body }) => body).sort((a, b) => a.number - b.number)
+  const answers = [...all, ...all].map(({ ask }) => ask("POST", "/invoices"))
+  const invoices = (await Promise.all(answers)).map(({ body }) => body as Invoice).sort((a, b) => a.number - b.number)
   return invoices.map((invoice) => `${invoice.number ?? JSON.stringify(invoice)} for ${invoice.amount}`).join(", ")
 }
 
@@ -76,8 +78,6 @@ const setPrice = async (all: ReadonlyArray<Replica>, ticket: unknown): Promise<v
     all.map((one) => waitFor<{ ticket: number }>(one, "/prices", (prices) => prices?.ticket === ticket))
   )
 }
-
-type Report = { readonly by: number; readonly invoices: number }
 
 await Promise.all(replicas.map(({ listening }) => listening))
 await setPrice(replicas, 12)

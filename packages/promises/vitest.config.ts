@@ -8,7 +8,7 @@ export default defineConfig({
     // The files share processes, and Node loads the sources itself: loading takes longer than most tests.
     isolate: false,
     server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
-    testTimeout: 60_000,
-    hookTimeout: 60_000
+    testTimeout: 120_000,
+    hookTimeout: 120_000
   }
 })

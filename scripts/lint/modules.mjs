@@ -89,6 +89,7 @@ export const arrows = {
   ],
   promises: [
     "@distkv/core",
+    "@distkv/core/internal",
     "@distkv/core/internal/contract",
     "@distkv/client",
     "@distkv/server",

@@ -114,6 +114,11 @@ it("the signal of a handle is aborted when it is lost or released", async () => 
   assert.deepStrictEqual([await kv.get("a"), await kv.leases.list()], [null, []])
 })
 
+it("the entry of a lock names the holder that open was given", async () => {
+  const kv = await openForTest({ memory: true, holder: { host: "billing-1" } })
+  assert.include(await kv.withLock("l", async ({ key }) => (await kv.get(key))?.text()), "billing-1")
+})
+
 it("whileLeader runs the body again after a loss, once it has settled, and logs the error of its stop", async () => {
   const log: Array<LogEntry> = []
   const kv = await openForTest({ memory: true, log: (entry) => log.push(entry), logLevel: "warn" })

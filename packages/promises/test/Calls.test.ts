@@ -31,6 +31,14 @@ it("every entry can be read as text and JSON, and an absent key is null", async 
   assert.isFalse((await kv.txn({ if: [Guard.present("a")] })).succeeded)
 })
 
+it("changing the bytes that were written or read does not change the store", async () => {
+  const kv = await openForTest()
+  const bytes = Uint8Array.of(1)
+  await kv.set("a", bytes)
+  for (const value of [bytes, (await kv.get("a"))?.value]) value?.fill(2)
+  assert.deepStrictEqual((await kv.get("a"))?.value, Uint8Array.of(1))
+})
+
 it("an error has its code, applied and fields, and the caller in its stack", async () => {
   const kv = await openForTest()
   const callers = {

@@ -5,7 +5,10 @@ import { it } from "vitest"
 import { open } from "../src/index.ts"
 import { reverse } from "./Reversed.ts"
 
-it.concurrent.for(distKvLaws)("$name", async ({ check }, { expect }) => {
+/** The twin takes the holder as an option of `open`, not from the context of a call: see `Bodies.test.ts`. */
+const laws = distKvLaws.filter(({ name }) => !name.startsWith("a lock names its holder"))
+
+it.for(laws)("$name", async ({ check }, { expect }) => {
   await using kv = await open({ memory: true, logLevel: "none" })
   await expect(Effect.runPromise(Effect.asVoid(check(reverse(kv))))).resolves.toBeUndefined()
 })

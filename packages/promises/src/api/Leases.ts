@@ -1,5 +1,5 @@
 /** Leases. A lease that is not kept alive ends, and its keys are deleted. */
-import type { CallOptions, Duration } from "./Keys.ts"
+import type { CallOptions, Duration, WriteOptions } from "./Keys.ts"
 import type { Held } from "./Locks.ts"
 
 /** The lease to grant. */
@@ -36,13 +36,13 @@ export interface LeaseListOptions extends CallOptions {
 
 /** The calls for leases that you keep alive yourself. */
 export interface Leases {
-  readonly grant: (lease: GrantOptions, options?: CallOptions) => Promise<Lease>
+  readonly grant: (lease: GrantOptions, options?: WriteOptions) => Promise<Lease>
   /** Gives the lease its whole time to live again. */
   readonly keepAlive: (id: number, options?: CallOptions) => Promise<{ readonly ttl: number }>
   /** Ends the lease, and deletes its keys at one revision. */
   readonly revoke: (
     id: number,
-    options?: CallOptions
+    options?: WriteOptions
   ) => Promise<{ readonly revision: number; readonly deleted: number }>
   readonly get: (id: number, options?: CallOptions) => Promise<LeaseState>
   readonly list: (options?: LeaseListOptions) => Promise<ReadonlyArray<Lease>>

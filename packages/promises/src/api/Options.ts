@@ -20,6 +20,8 @@ export interface StartOptions {
   readonly awaitReady?: boolean | undefined
   /** The limit of that wait, after which the start fails with `NoLeader` and the reason. Default: no limit. */
   readonly timeout?: Duration | undefined
+  /** The holder that the entries of locks name, for `distkv locks` and the dashboard. Default: this process. */
+  readonly holder?: { readonly host?: string | undefined; readonly pid?: number | undefined } | undefined
   /** Receives the log. Default: each message is a line on standard error. */
   readonly log?: ((entry: LogEntry) => void) | undefined
   /** The least severity that is logged. Default: `warn`; with `log`, `info`. */
@@ -61,7 +63,7 @@ export interface MemoryOptions extends StartOptions {
 
 /** An address to listen on. */
 export interface Listen {
-  /** Default: `127.0.0.1`. */
+  /** Default: loopback; for `raft`, all interfaces if there is a secret and the peers are on other machines. */
   readonly host?: string | undefined
   /** 0 chooses a free port. */
   readonly port: number
@@ -116,10 +118,7 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly join?: ReadonlyArray<string> | undefined
   /** With false, a new node without `peers` or `join` founds no cluster. Set `awaitReady: false` to call `join`. */
   readonly bootstrap?: boolean | undefined
-  /**
-   * The address to listen on for other nodes. Default: a free port on loopback. With `peers` or `join` it is port
-   * 12000, and on all interfaces if there is a secret and they are on other machines.
-   */
+  /** The address to listen on for other nodes. Default: a free port; with `peers` or `join`, port 12000. */
   readonly raft?: Listen | undefined
   /** The `host:port` at which other nodes reach this one, if it differs from `raft`. */
   readonly advertise?: string | undefined

@@ -15,6 +15,7 @@ import type {
   Value,
   WriteOptions
 } from "./Keys.ts"
+import type { GrantOptions } from "./Leases.ts"
 
 /** The comparison of a guard. */
 export type Comparison = "=" | "!=" | "<" | ">"
@@ -93,6 +94,8 @@ export interface Txn<If extends Guards = Guards, Then extends Ops = Ops, Else ex
   readonly if?: If | undefined
   readonly then?: Then | undefined
   readonly else?: Else | undefined
+  /** Grants a lease in the same commit if all guards hold. `then` must attach a key to it. */
+  readonly grant?: GrantOptions & { readonly id: number } | undefined
 }
 
 /** The response to an operation; null for a `get` of an absent key. */

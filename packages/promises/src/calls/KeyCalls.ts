@@ -1,5 +1,5 @@
 /** The twins of the calls for keys. */
-import type { Entry, TxnResponse, WatchEvent, WatchMessage } from "@distkv/core/internal/contract"
+import type { Entry, ReadEntry, SetResult, TxnResponse, WatchEvent, WatchMessage } from "@distkv/core/internal/contract"
 import type { DistKv } from "../api/DistKv.ts"
 import type { WriteOutcome } from "../api/Keys.ts"
 import type { Txn, TxnResult } from "../api/Txn.ts"
@@ -7,8 +7,9 @@ import type * as Watch from "../api/Watch.ts"
 import { FoundEntry, toEntry, toEntryOrNull, withEntries, withPrevious } from "../running/Entries.ts"
 import { findFailure, unwrap } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
+import { hasSignal } from "../running/Signals.ts"
 import { iterate } from "../running/Streams.ts"
-import type { Service } from "./Service.ts"
+import type { Direct, Service } from "./Service.ts"
 
 const toResponse = (response: TxnResponse): unknown => {
   if (response === null || "key" in response) return toEntryOrNull(response)
@@ -35,10 +36,16 @@ const toMessage = (message: WatchMessage): Watch.WatchMessage => {
 
 type Reads = Pick<DistKv, "get" | "getMany" | "list" | "entries" | "watch">
 
-export const makeReads = (kv: Service, runner: Runner): Reads => ({
+export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): Reads => ({
   get: async (key, options) => {
-    const exit = await runner.run("read", options, (rest) => kv.get(key, rest))
-    return findFailure(exit)?._tag === "KeyNotFound" ? null : new FoundEntry(unwrap(exit))
+    const isDirect = direct !== null && !hasSignal(options)
+    const exit = isDirect
+      ? await runner.submit<ReadEntry>((done) => direct.get(key, options, done))
+      : await runner.run("read", options, (rest) => kv.get(key, rest))
+    if (findFailure(exit)?._tag === "KeyNotFound") return null
+    const entry = unwrap(exit)
+    // A direct call returns the node's own bytes.
+    return new FoundEntry(entry, isDirect ? new Uint8Array(entry.value) : entry.value)
   },
   getMany: async (keys, options) => {
     const result = await runner.call("read", options, (rest) => kv.getMany(keys, rest))
@@ -54,9 +61,13 @@ type Writes = Pick<
   "set" | "setMany" | "delete" | "deleteRange" | "modify" | "txn" | "openSession" | "outcome" | "compact"
 >
 
-export const makeWrites = (kv: Service, runner: Runner): Writes => ({
-  set: async (key, value, options) =>
-    withPrevious(unwrap(await runner.run("write", options, (rest) => kv.set(key, value, rest)))),
+export const makeWrites = (kv: Service, runner: Runner, direct: Direct | null): Writes => ({
+  set: async (key, value, options) => {
+    const exit = direct !== null && !hasSignal(options)
+      ? await runner.submit<SetResult>((done) => direct.set(key, value, options, done))
+      : await runner.run("write", options, (rest) => kv.set(key, value, rest))
+    return withPrevious(unwrap(exit))
+  },
   setMany: (entries, options) => runner.call("write", options, (rest) => kv.setMany(entries, rest)),
   delete: async (key, options) =>
     withPrevious(unwrap(await runner.run("write", options, (rest) => kv.delete(key, rest)))),

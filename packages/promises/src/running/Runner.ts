@@ -33,11 +33,16 @@ export class Runner {
   ): Promise<Exit.Exit<A, Failure>> {
     if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
     return hasSignal(options)
-      ? this.runAbortably(kind, options, make, (fiber) => this.count(fiber))
-      : this.count(this.fork(make(options)))
+      ? this.runAbortably(kind, options, make, (fiber) => this.count((done) => fiber.addObserver(done)))
+      : this.count((done) => this.fork(make(options)).addObserver(done))
   }
 
-  /** The same, but returns the value or throws. */
+  /** Runs a call that needs no fiber, and cannot be aborted. */
+  submit<A>(begin: (done: (exit: Exit.Exit<A, Failure>) => void) => unknown): Promise<Exit.Exit<A, Failure>> {
+    return this.takesCalls ? this.count(begin) : Promise.resolve(Exit.fail(closedBefore))
+  }
+
+  /** Like `run`, but returns the value or throws. */
   async call<Options extends Abortable, A>(
     kind: Kind,
     options: Options | undefined,
@@ -87,14 +92,15 @@ export class Runner {
     return exit
   }
 
-  private count<A, E>(fiber: Fiber.Fiber<A, E>): Promise<Exit.Exit<A, E>> {
-    this.calls++
-    return new Promise((resolve) =>
-      fiber.addObserver((exit) => {
+  private count<A, E>(begin: (done: (exit: Exit.Exit<A, E>) => void) => unknown): Promise<Exit.Exit<A, E>> {
+    return new Promise((resolve) => {
+      begin((exit) => {
         if (--this.calls === 0) this.onIdle?.()
         resolve(exit)
       })
-    )
+      // A call whose arguments throw is not counted.
+      this.calls++
+    })
   }
 
   private async runAbortably<Options extends Abortable, A>(

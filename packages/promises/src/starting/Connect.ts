@@ -5,7 +5,7 @@ import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { ConnectOptions } from "../api/Options.ts"
 import { invalid } from "../running/Failures.ts"
-import { type Build, checkNames, type Names, start, startNames } from "./Start.ts"
+import { type Build, checkNames, type Names, omitStartOptions, start, startNames } from "./Start.ts"
 
 const names: Names<ConnectOptions> = {
   ...startNames,
@@ -19,7 +19,7 @@ const names: Names<ConnectOptions> = {
 
 const build = (options: ConnectOptions): Build =>
   Effect.gen(function*() {
-    const { awaitReady: _wait, log: _log, logLevel: _level, signal: _signal, ssh, timeout: _timeout, ...own } = options
+    const { ssh, ...own } = omitStartOptions(options)
     if (!Array.isArray(own.endpoints) || !own.endpoints.every((endpoint) => typeof endpoint === "string")) {
       return yield* invalid('endpoints must be a list of URLs, such as ["http://127.0.0.1:11000"]')
     }
@@ -27,7 +27,7 @@ const build = (options: ConnectOptions): Build =>
       ? yield* (yield* Effect.promise(() => import("@distkv/transport-ssh"))).SshTunnels.make(ssh)
       : undefined
     const context = yield* Layer.build(RemoteDistKv.layer({ ...own, ssh: tunnels }))
-    return { kv: Context.get(context, ServiceKey), url: null }
+    return { kv: Context.get(context, ServiceKey), direct: null, url: null }
   })
 
 /**

@@ -4,7 +4,7 @@ import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { HttpOptions, Listen, MemoryOptions, NodeOptions, OpenOptions } from "../api/Options.ts"
 import { invalid } from "../running/Failures.ts"
-import { type Build, checkNames, type Names, start, startNames } from "./Start.ts"
+import { type Build, checkNames, type Names, omitStartOptions, start, type Started, startNames } from "./Start.ts"
 
 const httpNames: Names<Omit<HttpOptions, "http">> = {
   tls: true,
@@ -46,8 +46,6 @@ const nodeNames: Names<NodeOptions> = {
 
 const memoryNames: Names<MemoryOptions> = { ...startNames, memory: true }
 
-const loopback = "127.0.0.1"
-
 const isListen = (value: unknown): value is Listen =>
   typeof value === "object" && value !== null && "port" in value && Number.isInteger(value.port)
 
@@ -65,31 +63,37 @@ const findFlaw = (options: NodeOptions): string | undefined => {
   return name === undefined ? undefined : `the option ${name} needs the option http`
 }
 
-const withHost = ({ host = loopback, port }: Listen): { readonly host: string; readonly port: number } => ({
-  host,
-  port
+/** A node in another thread has no direct calls. */
+const toStarted = Effect.fnUntraced(function*(
+  context: Context.Context<ServiceKey>,
+  url: string | null
+): Effect.fn.Return<Started> {
+  const { backendFor, directCalls } = yield* Effect.promise(() => import("@distkv/core/internal"))
+  const kv = Context.get(context, ServiceKey)
+  const fork = Effect.runForkWith(yield* Effect.context())
+  return { kv, direct: directCalls(kv) === undefined ? null : backendFor(kv, fork), url }
 })
 
 const buildNode = (options: NodeOptions): Build =>
   Effect.gen(function*() {
     const flaw = findFlaw(options)
     if (flaw !== undefined) return yield* invalid(flaw)
-    const { awaitReady: _wait, http = false, log: _log, logLevel: _level, signal: _signal, timeout: _timeout, ...own } =
-      options
+    const { http = false, raft, ...own } = omitStartOptions(options)
     const isAlone = own.peers === undefined && own.join === undefined
-    const raft = own.raft ?? (isAlone ? { port: 0 } : undefined)
-    const node = { ...own, bootstrap: own.bootstrap ?? isAlone, raft: raft && withHost(raft) }
+    const { host, port } = raft ?? { port: isAlone ? 0 : undefined }
+    // Unlike `raft`, the transport's options can set a port and leave the choice of the interface to the server.
+    const transport = { ...own.transport, ...host !== undefined && { host }, ...port !== undefined && { port } }
+    const node = { ...own, bootstrap: own.bootstrap ?? isAlone, transport }
     const { HttpServer, ServerLayer } = yield* Effect.promise(() => import("@distkv/server"))
-    if (http === false) {
-      return { kv: Context.get(yield* Layer.build(ServerLayer.layerWithoutHttp(node)), ServiceKey), url: null }
-    }
-    const context = yield* Layer.build(ServerLayer.layer({ ...node, http: http === true ? undefined : withHost(http) }))
-    return { kv: Context.get(context, ServiceKey), url: Context.get(context, HttpServer).url }
+    if (http === false) return yield* toStarted(yield* Layer.build(ServerLayer.layerWithoutHttp(node)), null)
+    const listen = http === true ? undefined : { host: http.host ?? "127.0.0.1", port: http.port }
+    const context = yield* Layer.build(ServerLayer.layer({ ...node, http: listen }))
+    return yield* toStarted(context, Context.get(context, HttpServer).url)
   })
 
 const buildInMemory: Build = Effect.gen(function*() {
   const { DistKvLayer } = yield* Effect.promise(() => import("@distkv/core"))
-  return { kv: Context.get(yield* Layer.build(DistKvLayer.memory), ServiceKey), url: null }
+  return yield* toStarted(yield* Layer.build(DistKvLayer.memory), null)
 })
 
 /**

@@ -1,6 +1,12 @@
 /** Starts a service, and makes its twin. */
-import { awaitReady, defaultTimeoutMs, DistKv as ServiceKey, readMillis } from "@distkv/core/internal/contract"
-import { Effect, type Exit, type Scope } from "effect"
+import {
+  awaitReady,
+  defaultTimeoutMs,
+  DistKv as ServiceKey,
+  LockHolder,
+  readMillis
+} from "@distkv/core/internal/contract"
+import { Context, Effect, type Exit, type Scope } from "effect"
 import type { CloseOptions, DistKv } from "../api/DistKv.ts"
 import type { StartOptions } from "../api/Options.ts"
 import { makeClusterCalls } from "../calls/ClusterCalls.ts"
@@ -9,7 +15,7 @@ import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
 import { makeLeaseCalls } from "../calls/LeaseCalls.ts"
 import { makeLiveCalls } from "../calls/LiveCalls.ts"
 import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
-import type { Service } from "../calls/Service.ts"
+import type { Direct, Service } from "../calls/Service.ts"
 import { type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
 import { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
@@ -18,6 +24,7 @@ import { makeLogContext } from "./Logs.ts"
 
 export interface Started {
   readonly kv: Service
+  readonly direct: Direct | null
   readonly url: string | null
 }
 
@@ -30,9 +37,13 @@ export const startNames: Names<StartOptions> = {
   signal: true,
   awaitReady: true,
   timeout: true,
+  holder: true,
   log: true,
   logLevel: true
 }
+
+export const omitStartOptions = <Options extends StartOptions>(options: Options): Omit<Options, keyof StartOptions> =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => !(name in startNames))) as Options
 
 /** A misspelt option must not be ignored: without its `peers`, a replica would found a cluster of its own. */
 export const checkNames = (call: string, options: unknown, names: object): void => {
@@ -49,7 +60,7 @@ const readCloseTimeout = (options: CloseOptions = {}): number => {
   return ms
 }
 
-const makeTwin = ({ kv, url }: Started, runner: Runner, service: Task): DistKv => {
+const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): DistKv => {
   let closed: Promise<Exit.Exit<void>> | undefined
   const close = async (options?: CloseOptions): Promise<void> => {
     const timeoutMs = readCloseTimeout(options)
@@ -57,8 +68,8 @@ const makeTwin = ({ kv, url }: Started, runner: Runner, service: Task): DistKv =
     unwrap(await (closed ??= Promise.resolve().then(() => runner.close(service, timeoutMs))))
   }
   return {
-    ...makeReads(kv, runner),
-    ...makeWrites(kv, runner),
+    ...makeReads(kv, runner, direct),
+    ...makeWrites(kv, runner, direct),
     ...makeLeaseCalls(kv, runner),
     ...makeLockCalls(kv, runner),
     ...makeElectionCalls(kv, runner),
@@ -73,12 +84,14 @@ const makeTwin = ({ kv, url }: Started, runner: Runner, service: Task): DistKv =
 
 /** If the start fails or is aborted, everything that it has opened is closed before it rejects. */
 export const start = async (options: StartOptions, waitsByDefault: boolean, build: Build): Promise<DistKv> => {
-  const { awaitReady: waits = waitsByDefault, timeout } = options
+  const { awaitReady: waits = waitsByDefault, holder, timeout } = options
   if (typeof waits !== "boolean") throw toError(invalid("awaitReady must be true or false"))
   if (!waits && timeout !== undefined) {
     throw toError(invalid("timeout limits the wait for the store, and needs awaitReady: true; calls have their own"))
   }
-  const runner = new Runner(makeLogContext(options))
+  const logs = makeLogContext(options)
+  if (holder !== undefined) checkNames("holder", holder, { host: true, pid: true } satisfies Names<LockHolder>)
+  const runner = new Runner(holder === undefined ? logs : Context.add(logs, LockHolder, holder))
   const service = new Task(runner.fork, splitSignal(options)[0])
   const ready = ({ kv }: Started) =>
     waits ? Effect.provideService(awaitReady({ timeout }), ServiceKey, kv) : Effect.void

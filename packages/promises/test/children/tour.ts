@@ -1,13 +1,16 @@
 /**
  * Uses a node and its client, leaves everything open, and closes both: the process must then end by itself. It prints
- * what it has seen. Arguments: the data directory, and `thread` for a node in its own thread.
+ * `ok`. Arguments: the data directory, and `thread` for a node in its own thread.
  */
+import * as assert from "node:assert/strict"
+import { once } from "node:events"
+import * as net from "node:net"
 import { setTimeout as sleep } from "node:timers/promises"
 import { connect, type DistKv, open } from "../../src/index.ts"
 
 const [dataDir = "", mode] = process.argv.slice(2)
 
-const use = async (kv: DistKv, name: string): Promise<unknown> => {
+const use = async (kv: DistKv, name: string): Promise<void> => {
   const messages = kv.watch({ key: name })[Symbol.asyncIterator]()
   await messages.next()
   const live = await kv.live(name)
@@ -22,16 +25,36 @@ const use = async (kv: DistKv, name: string): Promise<unknown> => {
   const stuck = Promise.withResolvers<void>()
   void kv.withLock(`${name}, never stopping`, () => new Promise(() => stuck.resolve()), { ttl: "1h" })
   await stuck.promise
-  const { revision } = await kv.set(name, JSON.stringify(`hello, ${name}`), { ttl: "1h" })
+  const { revision } = await kv.set(name, JSON.stringify(name), { ttl: "1h" })
   for await (const state of live.changes()) if (state.revision >= revision) break
-  return [(await messages.next()).value.type, live.get(), (await kv.get(name))?.json()]
+  const seen = [(await messages.next()).value.type, live.get(), (await kv.get(name))?.json()]
+  assert.deepEqual(seen, ["Changes", name, name])
 }
 
-const log = ({ message }: { readonly message: string }): void => void process.stderr.write(`${message}\n`)
-const thread = mode === "thread"
-const node = await open({ dataDir, http: { port: 0 }, thread, log })
-const client = await connect({ endpoints: [String(node.url)], log })
-const memory = await open({ memory: true, log })
-const seen = [await use(node, "node"), await use(client, "client"), await use(memory, "memory")]
-for (const kv of [client, memory, node]) await kv.close({ timeout: "100ms" })
-process.stdout.write(`${JSON.stringify(seen)}\n`)
+/** Passes connections on to the node, and notes how each answer begins. */
+const tap = async (url: string) => {
+  const heads: Array<string> = []
+  const server = net.createServer((client) => {
+    const node = net.connect(Number(new URL(url).port), "127.0.0.1")
+    node.once("data", (bytes) => heads.push(bytes.toString("latin1", 0, 12)))
+    for (const [from, to] of [[client, node], [node, client]] as const) {
+      from.on("error", () => to.destroy()).pipe(to)
+    }
+  })
+  await once(server.listen(0, "127.0.0.1"), "listening")
+  return { heads, server, url: `http://127.0.0.1:${(server.address() as net.AddressInfo).port}` }
+}
+
+const options = { dataDir, thread: mode === "thread", logLevel: "error" } as const
+const node = await open({ ...options, http: { port: 0 } })
+const { heads, server, url } = await tap(String(node.url))
+const client = await connect({ endpoints: [url], logLevel: "error" })
+await Promise.all([use(node, "node"), use(client, "client")])
+assert.ok(heads.length > 0, "the client uses a WebSocket")
+for (const kv of [client, node]) await kv.close({ timeout: "100ms" })
+server.close()
+
+const again = await open(options)
+assert.equal((await again.get("client"))?.json(), "client")
+await again.close()
+process.stdout.write("ok\n")

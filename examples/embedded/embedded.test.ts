@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { awaitReady, DistKv, DistKvLayer } from "distkv"
 import { HttpServer } from "distkv/server"
-import { ConfigProvider, Duration, Effect, Layer } from "effect"
+import { ConfigProvider, Duration, Effect, Layer, Option } from "effect"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
@@ -12,6 +12,7 @@ import { fruits } from "./keys.ts"
 import { Store, visit } from "./main.ts"
 import { server } from "./server.ts"
 import { threeNodes } from "./threeNodes.ts"
+import { visitors } from "./users.ts"
 
 const host = "127.0.0.1"
 
@@ -24,8 +25,9 @@ const textOf = (file: string): string => fs.readFileSync(fileURLToPath(new URL(f
 
 describe("distkv inside a service", () => {
   it.each([
-    ["README.md", "main.ts"],
+    ["docs/GUIDE.md", "main.ts"],
     ["docs/CALLS.md", "keys.ts"],
+    ["docs/CALLS.md", "users.ts"],
     ["docs/GUIDE.md", "server.ts"],
     ["docs/CLUSTER.md", "discovery.ts"]
   ])("%s shows %s as it is", (page, file) => {
@@ -41,6 +43,16 @@ describe("distkv inside a service", () => {
       )
       assert.strictEqual(deleted, 2)
       assert.isEmpty((yield* (yield* DistKv).list()).entries)
+    }).pipe(Effect.provide(DistKvLayer.memory)))
+
+  it.live("the users are stored, updated and listed with their types", () =>
+    Effect.gen(function*() {
+      const { ann, entries } = yield* visitors
+      assert.instanceOf(Option.getOrThrow(ann).since, Date)
+      assert.deepStrictEqual(
+        entries.map(({ key, ttl, value }) => [key, value.visits, ttl]),
+        [["ann", 1, 3_600_000], ["bob", 0, undefined]]
+      )
     }).pipe(Effect.provide(DistKvLayer.memory)))
 
   it.live(

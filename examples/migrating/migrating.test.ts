@@ -25,11 +25,10 @@ const on = <A, E, R>(node: number, effect: Effect.Effect<A, E, R>) =>
 const everywhere = <A, E, R>(times: number, effect: Effect.Effect<A, E, R>) =>
   Effect.all(Arr.makeBy(times, (node) => on(node, effect)), { concurrency: "unbounded" })
 
-it("the guide shows each file of this folder as it is, or links to it", () => {
+it("the guide links to each file of this folder", () => {
   const guide = read("../../docs/MIGRATING.md")
-  const snippets = [...guide.matchAll(/^```\w*\n(.*?)^```$/gms)].map(([, code]) => code)
   const files = fs.readdirSync(import.meta.dirname).filter((name) => !name.endsWith(".test.ts"))
-  assert.sameMembers(snippets, files.filter((name) => !guide.includes(`examples/migrating/${name})`)).map(read))
+  assert.isEmpty(files.filter((name) => !guide.includes(`examples/migrating/${name})`)))
 })
 
 layer(Layer.effect(Nodes, threeNodes), { excludeTestServices: true, timeout: 60_000 })("on three nodes", (it) => {

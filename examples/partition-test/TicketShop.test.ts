@@ -1,37 +1,38 @@
-import { assert, describe, it } from "@effect/vitest"
 import { type Property, simulate, SimulationFailed } from "distkv/testing"
 import { Effect } from "effect"
+import * as fs from "node:fs"
+import { assert, it } from "vitest"
 import { TicketShop } from "./TicketShop.ts"
 
-/** No seat is promised twice, and who was promised one has it. */
-const oneCustomerPerSeat = (): Property<TicketShop["Service"]> => {
+const property = (): Property<TicketShop["Service"]> => {
   const promised = new Map<number, string>()
-  let customers = 0
+  let calls = 0
   return {
-    client: Effect.fnUntraced(function*(shop: TicketShop["Service"], client: string) {
-      const customer = `${client} #${++customers}`
+    client: Effect.fnUntraced(function*(shop) {
+      const customer = `customer ${++calls}`
       const seat = yield* shop.buy(customer)
-      assert.isFalse(promised.has(seat), `seat ${seat} was promised to ${promised.get(seat)} and to ${customer}`)
+      assert.isFalse(promised.has(seat), `seat ${seat} was sold twice`)
       promised.set(seat, customer)
     }),
-    verify: (shop) =>
-      Effect.map(shop.sold, (sold) => {
-        assert.isAbove(promised.size, 0, "nothing was sold")
-        for (const [seat, customer] of promised) assert.strictEqual(sold.get(seat), customer)
-      })
+    verify: Effect.fnUntraced(function*(shop) {
+      const sold = yield* shop.sold
+      assert.isAbove(promised.size, 0)
+      for (const [seat, customer] of promised) assert.strictEqual(sold.get(seat), customer)
+    })
   }
 }
 
-describe("TicketShop", () => {
-  it("sells each seat once through partitions, pauses and crashes", () => {
-    assert.doesNotThrow(() =>
-      simulate({ seeds: 8, faultMs: 3000, tag: TicketShop, service: TicketShop.layer, property: oneCustomerPerSeat })
-    )
-  })
+it("sells each seat once", () => {
+  assert.doesNotThrow(() => simulate({ tag: TicketShop, service: TicketShop.layer, property, seeds: 8, faultMs: 3000 }))
+})
 
-  it("without its guard it does not, and the simulation says with which seed", () => {
-    const careless = () =>
-      simulate({ seeds: 20, tag: TicketShop, service: TicketShop.layerCareless, property: oneCustomerPerSeat })
-    assert.throws(careless, SimulationFailed, /promised to .* and to [^]*replay: simulate\(\{ only: \d+/)
-  })
+it("without its guard it does not, and the simulation names the seed", () => {
+  const careless = () => simulate({ tag: TicketShop, service: TicketShop.layerCareless, property })
+  assert.throws(careless, SimulationFailed, /seat \d+ was sold twice[^]*replay: simulate\(\{ only: \d+/)
+})
+
+it("the manual shows this file", () => {
+  const read = (file: string): string => fs.readFileSync(new URL(file, import.meta.url), "utf8")
+  const [, code = "no code"] = /^```ts\n(.*?)^```/ms.exec(read("../../docs/SIMULATING.md")) ?? []
+  assert.include(read("./TicketShop.test.ts"), code)
 })

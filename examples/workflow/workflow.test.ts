@@ -6,13 +6,9 @@ import * as path from "node:path"
 const textOf = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), "utf8")
 
 describe("the shop with a durable workflow", () => {
-  it.each([
-    ["README.md", "## Durable workflows"],
-    ["docs/WORKFLOWS.md", "# "]
-  ])("is shown in %s as it is", (page, heading) => {
-    const text = textOf(`../../${page}`)
-    const section = text.slice(text.indexOf(heading)).split(`\n${heading.split(" ")[0]} `)[0] ?? ""
-    const parts = [...section.matchAll(/^```ts\n(.*?)^```/gms)].flatMap(([, code = ""]) => code.split("\n\n"))
+  it("is shown in the manual as it is", () => {
+    const text = textOf("../../docs/WORKFLOWS.md")
+    const parts = [...text.matchAll(/^```ts\n(.*?)^```/gms)].flatMap(([, code = ""]) => code.split("\n\n"))
     assert.isNotEmpty(parts)
     for (const part of parts) assert.include(textOf("main.ts") + textOf("Order.ts"), part)
   })

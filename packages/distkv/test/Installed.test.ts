@@ -49,10 +49,10 @@ const install = (name: string, packages: ReadonlyArray<string>): string => {
 const tarballs = (fits: RegExp) =>
   fs.readdirSync(packed).filter((name) => fits.test(name)).map((name) => path.join(packed, name))
 
-const readmeExample = (): string => {
-  const blocks = fs.readFileSync(path.join(root, "README.md"), "utf8").matchAll(/^```ts\n(.*?)^```/gms)
+const guideExample = (): string => {
+  const blocks = fs.readFileSync(path.join(root, "docs/GUIDE.md"), "utf8").matchAll(/^```ts\n(.*?)^```/gms)
   const example = [...blocks].map(([, code = ""]) => code).find((code) => code.includes("runMain"))
-  assert.isDefined(example, "the README has an example that runs")
+  assert.isDefined(example, "the guide has an example that runs")
   return example
 }
 
@@ -64,7 +64,7 @@ const drawPort = (): Promise<number> =>
     server.listen(port, "127.0.0.1", () => server.close(() => resolve(port)))
   })
 
-/** The variables with which the README runs its example, but on a port that is free. */
+/** The variables with which the guide runs its example, but on a port that is free. */
 const drawVariables = async (): Promise<Readonly<Record<string, string>>> => {
   const address = `127.0.0.1:${await drawPort()}`
   return { DISTKV_SECRET: crypto.randomUUID(), DISTKV_PEERS: address, DISTKV_EXPECT: "1", DISTKV_RAFT: address }
@@ -85,9 +85,9 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
   run(directory, process.execPath, [path.join(root, "node_modules/typescript/bin/tsc"), "-p", "."])
 }
 
-/** Checks the types of all entry points, and answers with what two runs of the README's example print. */
+/** Checks the types of all entry points, and answers with what two runs of the guide's example print. */
 const visits = async (directory: string, without?: string): Promise<string> => {
-  fs.writeFileSync(path.join(directory, "main.ts"), readmeExample())
+  fs.writeFileSync(path.join(directory, "main.ts"), guideExample())
   const entries = fs.readdirSync(path.join(root, "packages/distkv/src")).map((file) => path.basename(file, ".ts"))
     .filter((entry) => entry !== without)
   const imports = entries.map((entry) => `export * as ${entry} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
@@ -163,7 +163,7 @@ beforeAll(() => {
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }))
 
 describe("an installed distkv", () => {
-  it("runs the README's example with the latest effect, and is small where only the tag is used", async () => {
+  it("runs the guide's example with the latest effect, and is small where only the tag is used", async () => {
     const directory = install("latest", [
       ...tarballs(/^distkv-\d/),
       "effect",

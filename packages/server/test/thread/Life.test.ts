@@ -86,12 +86,13 @@ describe("a node's thread", () => {
       yield* assertUnlocked(dataDir)
     }))
 
-  it.live("lets its process exit during commits, and starts despite options of Node that it must not inherit", () =>
+  it.live("lets its process exit during a commit, and starts despite options of Node that it must not inherit", () =>
     Effect.gen(function*() {
       const onlyInMain =
         `import { isMainThread } from "node:worker_threads"; if (!isMainThread) throw new Error("again")`
       const program = yield* spawnProgram([], {
         file: yield* temporaryDirectory,
+        env: { NODE_OPTIONS: `--import=${pathToFileURL(findChild("slowBatches")).href}` },
         nodeFlags: [
           `--import=data:text/javascript,${onlyInMain}`,
           "--max-semi-space-size=16",

@@ -116,6 +116,23 @@ console.log(await Effect.runPromise(Effect.provide(page, server)))
 `
   ])
 
+/** Writes to a node in its own thread. It also counts the thread's modules that were loaded without the option. */
+const writeInThread = (directory: string): string =>
+  run(directory, process.execPath, [
+    "--input-type=module",
+    "--eval",
+    `import { registerHooks } from "node:module"
+let loaded = 0
+registerHooks({ load: (url, context, next) => (loaded += Number(url.includes("/server/thread/")), next(url, context)) })
+const { open } = await import("distkv/promises")
+const options = { dataDir: "threaded", raft: { host: "127.0.0.1", port: 0 }, logLevel: "error" }
+await (await open(options)).close()
+const without = loaded
+await using kv = await open({ ...options, thread: true })
+console.log((await kv.set("a", "1")).revision, without, loaded > 0)
+`
+  ])
+
 /** What a bundler makes of `code`, and the modules that it takes for it. */
 const bundled = async (directory: string, code: string) => {
   const input = path.join(directory, "bundled.js")
@@ -173,6 +190,7 @@ describe("an installed distkv", () => {
     assert.strictEqual(await visits(directory), "visit 1, visit 2")
     typeChecks(directory, "esnext", "bundler")
     assert.include(dashboard(directory), "Sign in to distkv")
+    assert.strictEqual(writeInThread(directory), "1 0 true\n")
     const { version } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
     assert.strictEqual(run(directory, "npx", ["distkv", "--version"]), `${version}\n`)
     const tag = await bundled(directory, `import { DistKv } from "distkv"\nconsole.log(DistKv)`)

@@ -129,7 +129,8 @@ const options = { dataDir: "threaded", raft: { host: "127.0.0.1", port: 0 }, log
 await (await open(options)).close()
 const without = loaded
 await using kv = await open({ ...options, thread: true })
-console.log((await kv.set("a", "1")).revision, without, loaded > 0)
+await kv.set("a", "1")
+console.log((await kv.get("a")).text(), without, loaded > 0)
 `
   ])
 

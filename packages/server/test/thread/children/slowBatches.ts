@@ -1,5 +1,6 @@
 /** Preloaded by `NODE_OPTIONS`. In a node's thread, it announces each batch of LMDB, and then pauses within it. */
 import { BroadcastChannel, isMainThread } from "node:worker_threads"
+// oxlint-disable-next-line distkv/arrows -- no entry point reaches the inside of a batch
 import { Batch } from "../../../../storage-lmdb/src/lmdb/Environment.ts"
 
 if (!isMainThread) {

@@ -39,7 +39,7 @@ const discovery = Discovery.of({
 })
 
 const context: Context.Context<never> = Context.mergeAll(
-  Context.make(Disk, { ...realDisk, commit: (commit) => passGate(data.gate, commit) }),
+  Context.make(Disk, { ...realDisk, commit: (commit) => passGate(data.gate, () => realDisk.commit(commit)) }),
   Context.make(Logger.CurrentLoggers, new Set([reporter.logger])),
   Context.make(References.MinimumLogLevel, data.minimumLogLevel),
   data.isTracing ? Context.make(Tracer.Tracer, reporter.tracer) : Context.empty(),

@@ -1,40 +1,47 @@
-/** A service blocks its event loop while its node leads. */
+/** A service blocks its event loop while its node leads two other processes. */
+import { DistKv } from "@distkv/core"
+import { ServerLayer } from "@distkv/server"
 import { assert, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
-import { makeGroup } from "../replicas/Replicas.ts"
-import { blockDuring } from "./Threads.ts"
+import { Context, Effect, Exit, Fiber, Layer, References, Scope } from "effect"
+import * as path from "node:path"
+import { logInto } from "../network/ReachableNode.ts"
+import { startNode, temporaryDirectory } from "../process/TestNode.ts"
+import { once, secret } from "../replicas/Replicas.ts"
+import { blockDuring, inThread } from "./Threads.ts"
 
 it.live("a leader goes on while its service is blocked for 3 s, and the service loses its lock", () =>
   Effect.gen(function*() {
-    const group = yield* makeGroup()
-    const start = group.start({ thread: true, electionTimeout: "1 second", heartbeat: 100 })
-    const [first, second, third] = yield* Effect.all([start, start, start], { concurrency: "unbounded" })
-    yield* Effect.forEach([first, second, third], ({ ready }) => ready)
-    const { kv, nodeId } = first
+    const directory = yield* temporaryDirectory
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    const logged: Array<string> = []
+    const layer = ServerLayer.layer({ ...inThread(path.join(directory, "own")), secret }).pipe(
+      Layer.provide([logInto(logged), Layer.succeed(References.MinimumLogLevel, "Debug")])
+    )
+    const kv = Context.get(yield* Layer.buildWithScope(layer, scope), DistKv)
+    const { address, nodeId } = yield* kv.status
+    const flags = ["--join", address, "--election-timeout", "1s"]
+    const join = (name: string) => startNode(path.join(directory, name), flags, { env: { DISTKV_SECRET: secret } })
+    const [other] = yield* Effect.all([join("second"), join("third")], { concurrency: 2 })
+    yield* once("three voters", kv.members.list, (all) => all.filter(({ standing }) => standing === "voter").length > 2)
+    yield* other.serves
     yield* kv.transferLeadership(nodeId, { timeout: "1 minute" })
     const lock = yield* kv.lock("job", { ttl: "2 seconds", timeout: "1 minute" })
     const { term } = yield* kv.status
-    const waiting = yield* Effect.forkChild(
-      Effect.all([kv.set("a", "1", { timeout: 2500 }), kv.list({ consistency: "stale", timeout: 10 })], {
-        concurrency: 2
-      }),
-      { startImmediately: true }
-    )
+    const calls = [kv.set("a", "1", { timeout: 2500 }), kv.list({ consistency: "stale", timeout: 10 })] as const
+    const waiting = yield* Effect.forkChild(Effect.all(calls, { concurrency: 2 }), { startImmediately: true })
     // The calls leave at the end of a turn.
     for (let turn = 0; turn < 3; turn++) yield* Effect.yieldNow
 
-    yield* blockDuring("outlast", second.url)
+    yield* blockDuring("outlast", other.ready.http)
 
     // Their deadlines have passed, but their answers came in time.
     yield* Fiber.join(waiting)
-    yield* lock.lost
-    for (const replica of [first, second, third]) {
-      const status = yield* replica.kv.status
-      assert.deepStrictEqual([status.leader, status.term], [nodeId, term])
-    }
+    yield* Effect.andThen(lock.lost, lock.release)
+    yield* kv.set("a", "2", { timeout: "1 minute" })
+    const after = yield* kv.status
+    assert.deepStrictEqual([after.leader, after.term], [nodeId, term])
 
-    yield* lock.release
-    yield* first.stop
-    yield* kv.stopped
-    assert.include(first.logged.join("\n"), "Leader -> Follower", "it hands over before it closes")
+    logged.length = 0
+    yield* Scope.close(scope, Exit.void)
+    assert.include(logged.join("\n"), "Leader -> Follower", "it hands over before it closes")
   }))

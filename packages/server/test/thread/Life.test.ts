@@ -1,5 +1,5 @@
 /** The start and the end of a node's thread. */
-import { DistKv, type ServiceError } from "@distkv/core"
+import { Discovery, DistKv, type ServiceError } from "@distkv/core"
 import { ServerLayer, type ServerOptions } from "@distkv/server"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { assert, describe, it } from "@effect/vitest"
@@ -8,8 +8,8 @@ import * as fs from "node:fs"
 import * as path from "node:path"
 import { pathToFileURL } from "node:url"
 import { logInto, until } from "../network/ReachableNode.ts"
-import { spawnProgram, temporaryDirectory } from "../process/TestNode.ts"
-import { makeForwarder, secret } from "../replicas/Replicas.ts"
+import { isFull, spawnProgram, temporaryDirectory } from "../process/TestNode.ts"
+import { makeForwarder, once, secret } from "../replicas/Replicas.ts"
 import { findChild, inThread, nextWorker } from "./Threads.ts"
 
 const start = (options: ServerOptions, logged: Array<string> = []) =>
@@ -20,7 +20,7 @@ const expectWorker = Effect.forkChild(nextWorker, { startImmediately: true })
 const assertUnlocked = (dataDir: string) => Effect.scoped(LmdbStorage.lockDirectory(dataDir))
 
 describe("a node's thread", () => {
-  it.live("leaves nothing if its start is interrupted", () =>
+  it.live.runIf(isFull)("leaves nothing if its start is interrupted", () =>
     Effect.gen(function*() {
       const dataDir = path.join(yield* temporaryDirectory, "data")
       const [spawned, listeners] = [yield* expectWorker, process.listenerCount("exit")]
@@ -52,15 +52,17 @@ describe("a node's thread", () => {
       yield* assertUnlocked(dataDir)
     }))
 
-  it.live("that dies fails the calls truthfully", () =>
+  it.live("asks the service's Discovery, and fails the calls truthfully if it dies", () =>
     Effect.gen(function*() {
       const [dataDir, spawned] = [yield* temporaryDirectory, yield* expectWorker]
       const logged: Array<string> = []
       // Without a cluster, the calls wait for a leader.
       const peers = [(yield* makeForwarder).address]
       const options = { ...inThread(dataDir), bootstrap: false, peers, secret, electionTimeout: 60, heartbeat: 20 }
-      const kv = yield* start(options, logged)
-      yield* kv.status
+      const resolve = (peer: string) => Effect.fail({ message: `no record of ${peer}` })
+      const kv = yield* Effect.provideService(start(options, logged), Discovery, { resolve })
+      yield* once("the lookup", kv.status, ({ replica }) =>
+        replica?.waiting?.includes(`no record of ${peers[0]}`) === true)
       const timeout = "1 minute"
       const calls: ReadonlyArray<Effect.Effect<unknown, ServiceError>> = [
         kv.set("a", "1", { timeout }),
@@ -82,7 +84,8 @@ describe("a node's thread", () => {
       assert.strictEqual((yield* Effect.flip(kv.set("a", "2")))._tag, "Shutdown")
       const stopped = yield* Effect.flip(kv.stopped)
       assert.deepStrictEqual([stopped.replaceNode, stopped.message.includes("thread has died")], [false, true])
-      yield* until("the death to be logged", () => logged.includes(stopped.message))
+      yield* until("the death to be logged", () =>
+        logged.includes(stopped.message))
       yield* assertUnlocked(dataDir)
     }))
 
@@ -90,9 +93,13 @@ describe("a node's thread", () => {
     Effect.gen(function*() {
       const onlyInMain =
         `import { isMainThread } from "node:worker_threads"; if (!isMainThread) throw new Error("again")`
+      const directory = yield* temporaryDirectory
       const program = yield* spawnProgram([], {
-        file: yield* temporaryDirectory,
-        env: { NODE_OPTIONS: `--import=${pathToFileURL(findChild("slowBatches")).href}` },
+        file: path.join(directory, "data"),
+        env: {
+          NODE_OPTIONS: `--import=${pathToFileURL(findChild("slowBatches")).href}`,
+          BATCH_FILE: path.join(directory, "batch.mdb")
+        },
         nodeFlags: [
           `--import=data:text/javascript,${onlyInMain}`,
           "--max-semi-space-size=16",

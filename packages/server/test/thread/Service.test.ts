@@ -96,13 +96,16 @@ layer(node, { timeout: 60_000, excludeTestServices: true })("a node in its own t
       assert.isBelow(received, 64)
     }))
 
-  it.effect("keeps its directory locked, and a second start fails with the node's own error", () =>
-    Effect.gen(function*() {
-      const dataDir = yield* DataDir
-      const error = yield* Effect.flip(Layer.build(ServerLayer.layer(inThread(dataDir))))
-      assert.strictEqual(error._tag, "AlreadyOpened")
-      assert.include(error.message, `${dataDir} is in use`)
-    }))
+  it.effect.runIf(isFull)(
+    "keeps its directory locked, and a second start fails with the node's own error",
+    () =>
+      Effect.gen(function*() {
+        const dataDir = yield* DataDir
+        const error = yield* Effect.flip(Layer.build(ServerLayer.layer(inThread(dataDir))))
+        assert.strictEqual(error._tag, "AlreadyOpened")
+        assert.include(error.message, `${dataDir} is in use`)
+      })
+  )
 
   it.effect("drains its HTTP interface", () =>
     Effect.gen(function*() {

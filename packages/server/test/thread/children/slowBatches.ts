@@ -1,15 +1,19 @@
-/** Preloaded by `NODE_OPTIONS`. In a node's thread, it announces each batch of LMDB, and then pauses within it. */
+/**
+ * Preloaded by `NODE_OPTIONS`. In a node's thread, each commit first writes a large batch to the LMDB file
+ * `BATCH_FILE`, announces it, and pauses within it.
+ */
+import { realDisk } from "@distkv/storage-lmdb/internal"
+import { open } from "lmdb"
 import { BroadcastChannel, isMainThread } from "node:worker_threads"
-// oxlint-disable-next-line distkv/arrows -- no entry point reaches the inside of a batch
-import { Batch } from "../../../../storage-lmdb/src/lmdb/Environment.ts"
 
 if (!isMainThread) {
   const batches = new BroadcastChannel("batches")
-  const record = Reflect.get(Batch.prototype, "record")
-  Batch.prototype.record = function(this: Batch): void {
+  const rows = open({ path: process.env["BATCH_FILE"]!, overlappingSync: false, eventTurnBatching: false })
+  const writeSlowly = (): void => {
     // LMDB's writer begins before the end of a batch only if that is large.
-    for (let changes = 0; changes < 5000; changes += this.size) record.call(this)
+    for (let key = 0; key < 5000; key++) void rows.put(key, "value")
     batches.postMessage("begun")
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300)
   }
+  Object.assign(realDisk, { commit: (run: () => Promise<void>) => rows.batch(writeSlowly).then(run) })
 }

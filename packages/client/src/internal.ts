@@ -8,6 +8,7 @@ export { certificatesIn, decodeFileText, pemText } from "./connections/Certifica
 export type { InternalOptions, Renewed } from "./connections/ClientOptions.ts"
 export { readFileAgain } from "./connections/Credentials.ts"
 export { type BareEndpoint, type Endpoint, endpointsOf, requestTo } from "./connections/Endpoint.ts"
+export { openChannel } from "./connections/WebSockets.ts"
 export * from "./contract/Bodies.ts"
 export * from "./contract/Idempotency.ts"
 export * from "./contract/JsonScan.ts"

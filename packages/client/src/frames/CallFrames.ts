@@ -16,7 +16,7 @@ import type { Attempt } from "../calls/Link.ts"
 import type { FrameReader } from "./FrameReader.ts"
 import { MalformedFrame } from "./Frames.ts"
 import type { FrameWriter } from "./FrameWriter.ts"
-import { readValue, writeFields, writeValue } from "./Values.ts"
+import { type Budget, readValue, writeFields, writeValue } from "./Values.ts"
 
 export type StreamRequest =
   | { readonly name: "watch"; readonly args: readonly [WatchRange]; readonly options: WatchOptions | undefined }
@@ -65,7 +65,7 @@ export type CallHead = Pick<Attempt, "timeoutMs" | "idempotencyKey" | "tracepare
 
 const isInHead = (name: string): boolean => name === "timeout" || name === "idempotencyKey"
 
-const hasOtherOptions = (options: object | undefined): options is object => {
+const needsOptions = (options: object | undefined): options is object => {
   for (const name in options) if (!isInHead(name)) return true
   return false
 }
@@ -89,7 +89,7 @@ export class SessionCache {
 export const writeCall = (out: FrameWriter, request: FrameRequest, head: CallHead, sessions: SessionCache): void => {
   const { idempotencyKey, timeoutMs, traceparent } = head
   const { options } = request
-  const hasOptions = hasOtherOptions(options)
+  const hasOptions = needsOptions(options)
   out.u8(codes[request.name])
   out.u8(
     (idempotencyKey === undefined ? 0 : Flag.Numbered) | (traceparent === undefined ? 0 : Flag.Traced) |
@@ -123,27 +123,30 @@ export interface ReceivedCall {
   readonly options: ReceivedOptions
   readonly hasOtherOptions: boolean
   readonly traceparent: string | undefined
+  /** The memory that it takes, roughly, in bytes. */
+  readonly weight: number
 }
 
-const readArguments = (frame: FrameReader, name: RequestName, maxValues: number): ReadonlyArray<unknown> => {
+const valueWeight = 64
+
+const readArguments = (frame: FrameReader, name: RequestName, budget: Budget): ReadonlyArray<unknown> => {
   if (name === "set") return [frame.text(), frame.copy(frame.left)]
-  const args = name === "get" || name === "delete" ? [frame.text()] : readValue(frame, maxValues)
+  const args = name === "get" || name === "delete" ? [frame.text()] : readValue(frame, budget)
   if (!Array.isArray(args) || frame.left > 0) throw new MalformedFrame("the arguments of a call must be one array")
   return args
 }
 
-const readOptions = (frame: FrameReader, timeout: number): ReceivedOptions => {
-  const options = readValue(frame, maxOptionValues)
-  if (!Predicate.isObject(options) || options instanceof Uint8Array || "idempotencyKey" in options) {
+const readOptions = (frame: FrameReader, timeout: number, budget: Budget): ReceivedOptions => {
+  const options = readValue(frame, budget)
+  if (!Predicate.isObject(options) || "idempotencyKey" in options) {
     throw new MalformedFrame("the options of a call must be an object, without an idempotency key")
   }
   options["timeout"] = timeout
   return options
 }
 
-const maxOptionValues = 64
-
 export const readCall = (frame: FrameReader, sessions: SessionCache, maxValues: number): ReceivedCall => {
+  const size = frame.left
   const name = frame.oneOf(requestNames)
   const flags = frame.u8()
   if (flags > (Flag.Numbered | Flag.Traced | Flag.Options)) throw new MalformedFrame("a call has an unknown flag")
@@ -152,8 +155,10 @@ export const readCall = (frame: FrameReader, sessions: SessionCache, maxValues: 
     ? undefined
     : { session: sessions.toText(frame.f64()), sequence: frame.f64() }
   const traceparent = (flags & Flag.Traced) === 0 ? undefined : frame.text()
-  const hasOptions = (flags & Flag.Options) !== 0
-  const options: ReceivedOptions = hasOptions ? readOptions(frame, timeout) : { timeout }
+  const hasOtherOptions = (flags & Flag.Options) !== 0
+  const budget = { most: maxValues, used: 0, allowsBytes: name === "setMany" }
+  const options: ReceivedOptions = hasOtherOptions ? readOptions(frame, timeout, budget) : { timeout }
   if (idempotencyKey !== undefined) options.idempotencyKey = idempotencyKey
-  return { name, args: readArguments(frame, name, maxValues), options, hasOtherOptions: hasOptions, traceparent }
+  const args = readArguments(frame, name, budget)
+  return { name, args, options, hasOtherOptions, traceparent, weight: size + valueWeight * budget.used }
 }

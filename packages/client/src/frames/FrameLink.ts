@@ -15,6 +15,7 @@ import type { Channel } from "../calls/Channel.ts"
 import type { Attempt, Failure, Link, NodeListener, OpenRange, OpenWatch } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
 import { errorOf } from "../contract/Problem.ts"
+import { traceHeaders } from "../Tracing.ts"
 import type { StreamRequest } from "./CallFrames.ts"
 import { FrameReader } from "./FrameReader.ts"
 import { FrameKind, framesVersion, GoodbyeReason, MalformedFrame, nodeRoles } from "./Frames.ts"
@@ -121,12 +122,11 @@ export class FrameLink implements Link {
     request: StreamRequest,
     timeoutMs: number
   ): Effect.Effect<readonly [Opening, ReceivedStream], Failure, Scope.Scope> {
-    const head = { timeoutMs, idempotencyKey: undefined, traceparent: undefined }
-    const add = Effect.suspend(() =>
-      this.#ending === null
-        ? Effect.succeed(this.#requests.addStream(request, head, toFailure))
-        : Effect.fail(toFailure(this.#ending))
-    )
+    const add = Effect.suspend(() => {
+      if (this.#ending !== null) return Effect.fail(toFailure(this.#ending))
+      const head = { timeoutMs, idempotencyKey: undefined, traceparent: traceHeaders()["traceparent"] }
+      return Effect.succeed(this.#requests.addStream(request, head, toFailure))
+    })
     return Effect.flatMap(
       Effect.acquireRelease(add, ({ cancel }) => Effect.sync(cancel)),
       ({ stream }) => Effect.map(stream.opened(), (opening) => [opening, stream] as const)

@@ -64,6 +64,8 @@ export const frameHeadBytes = 9
 /** A larger frame goes in pieces. A message is sent once it has this size, and so is an Ack for as many bytes. */
 export const pieceBytes: number = 32 * KiB
 export const maxMessageBytes: number = 2 * pieceBytes
+/** The memory of a waiting message beside its bytes, roughly. */
+export const messageWeight = 512
 /** The most large frames that are under way in one direction. */
 export const maxLargeFrames = 4
 

@@ -5,7 +5,15 @@
  * what it has processed, and pieces and streams keep within a window.
  */
 import type { Channel } from "../calls/Channel.ts"
-import { bulkWindowBytes, frameHeadBytes, FrameKind, MalformedFrame, maxLargeFrames, pieceBytes } from "./Frames.ts"
+import {
+  bulkWindowBytes,
+  frameHeadBytes,
+  FrameKind,
+  MalformedFrame,
+  maxLargeFrames,
+  messageWeight,
+  pieceBytes
+} from "./Frames.ts"
 import { FrameWriter } from "./FrameWriter.ts"
 
 export interface SenderOwner {
@@ -202,7 +210,7 @@ export class Sender {
     if (this.#openBulk > 0) this.#marks.push({ end: this.#sent, bulk: this.#openBulk })
     this.#openBulk = 0
     if (owner.count === undefined) return this.#channel.send(message)
-    owner.count(length)
-    if (!this.#isClosed) this.#channel.send(message, () => owner.count!(-length))
+    owner.count(length + messageWeight)
+    if (!this.#isClosed) this.#channel.send(message, () => owner.count!(-length - messageWeight))
   }
 }

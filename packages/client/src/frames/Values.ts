@@ -91,15 +91,18 @@ export const writeValue = (out: FrameWriter, value: unknown, depth = 0): void =>
   }
 }
 
-/** The work of decoding grows with the number of values, not with the bytes. */
-interface Budget {
+/** Limits what is read. The work and the memory of decoding grow with the number of values, not with the bytes. */
+export interface Budget {
+  /** The most values. Arrays and objects count, the names of fields do not. */
   readonly most: number
   used: number
+  /** If false, only a `value` or an `operand` may be bytes. A check for unknown fields would list all their indexes. */
+  readonly allowsBytes: boolean
 }
 
 const readList = (frame: FrameReader, budget: Budget, depth: number): Array<unknown> => {
   const list: Array<unknown> = []
-  for (let left = frame.u32(); left > 0; left--) list.push(read(frame, budget, depth + 1))
+  for (let left = frame.u32(); left > 0; left--) list.push(read(frame, budget, depth + 1, budget.allowsBytes))
   return list
 }
 
@@ -117,12 +120,12 @@ const readFields = (frame: FrameReader, budget: Budget, depth: number): object =
   for (let tag = frame.u8(); tag !== Tag.Undefined; tag = frame.u8()) {
     const name = readString(frame, tag)
     if (name === "__proto__" || name.length > maxNameLength) throw new MalformedFrame("a field has an invalid name")
-    object[name] = read(frame, budget, depth + 1)
+    object[name] = read(frame, budget, depth + 1, budget.allowsBytes || name === "value" || name === "operand")
   }
   return object
 }
 
-const read = (frame: FrameReader, budget: Budget, depth: number): unknown => {
+const read = (frame: FrameReader, budget: Budget, depth: number, mayBeBytes: boolean): unknown => {
   if (++budget.used > budget.most) {
     throw new MalformedFrame(`the call has more than ${budget.most} values; send fewer in one call`)
   }
@@ -141,6 +144,7 @@ const read = (frame: FrameReader, budget: Budget, depth: number): unknown => {
     case Tag.F64:
       return frame.f64()
     case Tag.Bytes:
+      if (!mayBeBytes) throw new MalformedFrame("only values may be bytes")
       return frame.copy(frame.u32())
     case Tag.List:
       return readList(frame, budget, depth)
@@ -151,5 +155,7 @@ const read = (frame: FrameReader, budget: Budget, depth: number): unknown => {
   }
 }
 
-/** Reads a value that consists of at most `most` values. Arrays and objects count, the names of fields do not. */
-export const readValue = (frame: FrameReader, most = Infinity): unknown => read(frame, { most, used: 0 }, 0)
+export const readValue = (
+  frame: FrameReader,
+  budget: Budget = { most: Infinity, used: 0, allowsBytes: true }
+): unknown => read(frame, budget, 0, false)

@@ -8,7 +8,8 @@ export {
   type RequestName,
   requestNames,
   SessionCache,
-  type StreamRequest
+  type StreamRequest,
+  writeCall
 } from "./CallFrames.ts"
 export { FrameLink } from "./FrameLink.ts"
 export { FrameReader } from "./FrameReader.ts"

@@ -7,6 +7,7 @@ import {
   FrameReader,
   MalformedFrame,
   maxMessageBytes,
+  messageWeight,
   readCall,
   requestNames,
   SessionCache
@@ -19,8 +20,6 @@ import type { FrameLimits } from "./Serving.ts"
 
 /** A client that keeps to its windows has less than this waiting. */
 const maxWaitingBytes = callWindowBytes + bulkWindowBytes + 8 * maxMessageBytes
-/** The memory of a waiting message beside its bytes, roughly. */
-const messageWeight = 512
 /** The time is looked at after so many frames. A call without a layout of its own counts as several. */
 const framesOfStep = 64
 const otherCallWeight = 16
@@ -28,6 +27,8 @@ const otherCallWeight = 16
 const stepsMs = 2
 /** Room for the key and the options of a set. */
 const setHeadBytes = 4096
+/** Calls without values may have this part of `maxCallBytes`: room for the most keys or leases of one call. */
+const shareWithoutValues = 1 / 16
 
 export interface InboxOwner {
   ping(): void
@@ -164,33 +165,36 @@ export class Inbox {
   }
 
   #call(frame: FrameReader): number {
-    const { calls, limits, replies } = this.#parts
-    const { id, left } = frame
+    const { calls, limits } = this.#parts
+    const { id } = frame
     if (calls.has(id)) throw new MalformedFrame("a call has the id of another one")
     let call
     try {
       call = readCall(frame, this.#sessions, limits.maxValues)
     } catch (thrown) {
       if (!(thrown instanceof MalformedFrame)) throw thrown
-      replies.fail(id, new InvalidRequest({ message: thrown.message }))
+      calls.refuse(id, undefined, new InvalidRequest({ message: thrown.message }))
       return framesOfStep
     }
-    calls.begin(id, call, left)
+    calls.begin(id, call)
     const { name } = call
-    return left > 4096 ? framesOfStep : name === "get" || name === "set" || name === "delete" ? 1 : otherCallWeight
+    if (call.weight > 4096) return framesOfStep
+    return name === "get" || name === "set" || name === "delete" ? 1 : otherCallWeight
   }
 
   /** Refuses a large call at its first piece if it is over its limit or the caller's share. */
   #admitLarge(id: number, size: number, nameCode: number): boolean {
-    const { calls, limits: { maxCallBytes, maxValueBytes }, replies, ticket } = this.#parts
-    const isSet = requestNames[nameCode] === "set"
+    const { calls, limits: { maxCallBytes, maxValueBytes }, ticket } = this.#parts
+    const name = requestNames[nameCode]
+    const isSet = name === "set"
+    const most = name === "txn" || name === "setMany" ? maxCallBytes : maxCallBytes * shareWithoutValues
     const message = isSet
       ? `the value is larger than the limit of ${maxValueBytes} bytes`
-      : `the call has ${size} bytes, and the limit is ${maxCallBytes}; send fewer or smaller values`
-    const refusal = size > (isSet ? maxValueBytes + setHeadBytes : maxCallBytes)
+      : `the call has ${size} bytes, and the limit is ${most}; send fewer or smaller values`
+    const refusal = size > (isSet ? maxValueBytes + setHeadBytes : most)
       ? new InvalidRequest({ message, tooLarge: true })
       : calls.refusal ?? ticket.take("bodyBytes", size)
-    if (refusal !== null) replies.fail(id, refusal)
+    if (refusal !== null) calls.refuse(id, name, refusal)
     return refusal === null
   }
 

@@ -1,5 +1,5 @@
 /** The calls and streams of one session: their admission, their course, and their end. */
-import { codeOf, defect, type ReceivedCall } from "@distkv/client/internal"
+import { codeOf, defect, type ReceivedCall, type RequestName } from "@distkv/client/internal"
 import { InvalidRequest, type ReadOptions, type ServiceError, Shutdown } from "@distkv/core"
 import { type Cancel, maxCallMs, type Need, Requests } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, type Tracer } from "effect"
@@ -27,6 +27,9 @@ interface Served {
   isAbandoned: boolean
   isOver: boolean
 }
+
+/** The limit for the number of streams allows for arguments of this many bytes. */
+const streamWeight = 1024
 
 const isRefusal = (checked: unknown): checked is InvalidRequest => checked instanceof InvalidRequest
 
@@ -67,8 +70,14 @@ export class ServedCalls {
     return this.#cancellable.has(id)
   }
 
-  /** `bytes` is the size of the call's frame. */
-  begin(id: number, call: ReceivedCall, bytes: number): void {
+  /** Answers a call that was not decoded. */
+  refuse(id: number, name: RequestName | undefined, error: ServiceError): void {
+    const { metrics } = this.#context.serving
+    this.#replies.fail(id, error)
+    metrics?.end(name === undefined ? "other" : callRows.get(name)!.operation, codeOf(error), metrics.begin())
+  }
+
+  begin(id: number, call: ReceivedCall): void {
     const { gate, metrics, spans } = this.#context.serving
     const row = callRows.get(call.name)!
     const served: Served = {
@@ -87,7 +96,7 @@ export class ServedCalls {
     this.open++
     try {
       const isInDoubt = gate.isInDoubt(this.#caller)
-      const refusal = this.refusal ?? this.#admit(served, bytes, isInDoubt) ?? this.#check(served)
+      const refusal = this.refusal ?? this.#admit(served, isInDoubt) ?? this.#check(served)
       if (refusal !== null) this.#fail(served, refusal)
       else if (isInDoubt) this.#catchUp(served)
       else this.#start(served)
@@ -109,14 +118,14 @@ export class ServedCalls {
     for (const id of this.#cancellable.keys()) this.cancel(id)
   }
 
-  #admit(served: Served, bytes: number, isInDoubt: boolean): ServiceError | null {
+  #admit(served: Served, isInDoubt: boolean): ServiceError | null {
     // The wait for the tokens cannot be cancelled, so it counts to its end.
     const ticket = isInDoubt ? new Ticket(this.#caller.account) : this.#ticket
     const busy = ticket.take(served.row.pool, 1)
     if (busy !== null) return busy
     served.ticket = ticket
-    // The checked arguments of a stream are small.
-    if (served.row.start === undefined) return null
+    const bytes = served.call.weight
+    if (served.row.start === undefined && bytes <= streamWeight) return null
     const full = ticket.take("bodyBytes", bytes)
     if (full === null) served.bytes = bytes
     return full

@@ -3,7 +3,7 @@ import type { Backend, Run, Spans } from "@distkv/core/internal"
 import type { Gate } from "../access/Gate.ts"
 
 export interface FrameLimits {
-  /** The largest value, and the largest other call, in bytes. */
+  /** The largest value, and the largest txn or `setMany`, in bytes. */
   readonly maxValueBytes: number
   readonly maxCallBytes: number
   /** The most values in the arguments of a call. */

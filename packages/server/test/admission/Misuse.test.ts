@@ -1,16 +1,19 @@
 /**
- * For each route of the table, a token with the role `read` and a caller without a token misuse the leader of three
- * real nodes. Meanwhile another token is served, the operator revokes the first, the term stays, and memory is bounded.
+ * For each route of the table and each call of the frames, a token with the role `read` and a caller without a token
+ * misuse the leader of three real nodes. Meanwhile another token is served, the operator revokes the first, the term
+ * stays, and memory is bounded.
  *
  * `npm run test:full` makes the floods 20 times larger, and takes about a quarter of an hour.
  */
+import { requestNames } from "@distkv/client/internal"
 import { assert, it } from "@effect/vitest"
-import { Context, Effect, Layer } from "effect"
+import { Array as Arr, Context, Effect, Layer, type Scope } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { resources } from "../../src/http/routes/RouteTable.ts"
 import { send, type Sent } from "../access/Guarded.ts"
 import { samples } from "../access/Samples.ts"
+import { floodFrames } from "../frames/Flood.ts"
 import { startCluster } from "../process/TestCluster.ts"
 import { eventually, isFull, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
 import { burstsFor, flood, type Size } from "./Flood.ts"
@@ -96,24 +99,44 @@ const routes = [...resources].flatMap(([path, { routes }]) =>
   [...routes].filter(([method]) => method !== "HEAD").map(([method, route]) => ({ line: `${method} ${path}`, route }))
 )
 
+/** `strain` gets the port and the tokens of the callers who misuse it. */
+const withstand = Effect.fnUntraced(function*(
+  name: string,
+  strain: (port: number, tokens: ReadonlyArray<string | null>) => Effect.Effect<void, unknown, Scope.Scope>
+) {
+  const { ask, create, firstTerm, operator, port, term } = yield* Leader
+  const reader = yield* create(name, "read", ["in/", "lock/in/", "election/in/"])
+  yield* Effect.scoped(Effect.gen(function*() {
+    yield* strain(port, [reader, null])
+    for (let round = 0; round < (isFull ? 20 : 2); round++) yield* Effect.andThen(serveOther, checkMemory)
+    yield* ask(operator, `DELETE /v1/tokens/${name}`)
+    yield* untilZero("distkv_watches")
+    yield* checkMemory
+  }))
+  yield* untilZero("distkv_http_requests_in_flight", "distkv_http_body_bytes", "distkv_http_reply_bytes")
+  assert.strictEqual(yield* term, firstTerm)
+})
+
+/** The usual test strains several calls of the frames at once. */
+const frameGroups = Arr.chunksOf(requestNames, isFull ? 1 : 7)
+
 it.layer(Layer.effect(Leader, makeLeader), { excludeTestServices: true, timeout: testLimitMs })(
   "others are served while one caller misuses",
-  (it) =>
+  (it) => {
     routes.forEach(({ line, route }, i) =>
       it.effect(line, () =>
-        Effect.gen(function*() {
-          const { ask, create, firstTerm, operator, port, term } = yield* Leader
-          const reader = yield* create(`reader-${i}`, "read", ["in/", "lock/in/", "election/in/"])
-          yield* Effect.scoped(Effect.gen(function*() {
-            const bursts = [reader, null].flatMap((token) => burstsFor(line, route, samples[line]!, token, size))
-            yield* flood(port, bursts, size)
-            for (let round = 0; round < (isFull ? 20 : 2); round++) yield* Effect.andThen(serveOther, checkMemory)
-            yield* ask(operator, `DELETE /v1/tokens/reader-${i}`)
-            yield* untilZero("distkv_watches")
-            yield* checkMemory
-          }))
-          yield* untilZero("distkv_http_requests_in_flight", "distkv_http_body_bytes", "distkv_http_reply_bytes")
-          assert.strictEqual(yield* term, firstTerm)
-        }), testLimitMs)
+        withstand(
+          `reader-${i}`,
+          (port, tokens) =>
+            flood(port, tokens.flatMap((one) => burstsFor(line, route, samples[line]!, one, size)), size)
+        ), testLimitMs)
     )
+    frameGroups.forEach((names, i) =>
+      it.effect(
+        `the frames of ${names.join(", ")}`,
+        () => withstand(`framer-${i}`, (port, tokens) => floodFrames(port, names, tokens, size)),
+        testLimitMs
+      )
+    )
+  }
 )

@@ -1,5 +1,18 @@
 /** Clients of the frames: the real link over a WebSocket, and the service over it. */
-import { type Channel, FrameLink, framesPath, type NodeRole, serviceOverLink } from "@distkv/client/internal"
+import {
+  type Channel,
+  codeOf,
+  FrameKind,
+  FrameLink,
+  type FrameRequest,
+  framesPath,
+  framesVersion,
+  type NodeRole,
+  Sender,
+  serviceOverLink,
+  SessionCache,
+  writeCall
+} from "@distkv/client/internal"
 import { Effect, Schedule } from "effect"
 import type { Socket } from "node:net"
 import { type ClientOptions, WebSocket } from "ws"
@@ -53,3 +66,64 @@ export const until = (holds: () => boolean): Effect.Effect<void> =>
     Effect.timeoutOrElse({ duration: 60_000, orElse: () => Effect.die(`never true: ${String(holds)}`) }),
     Effect.asVoid
   )
+
+/** Sends a request without the client's checks. A stream ends as soon as it is accepted. */
+export const ask = (link: FrameLink, request: FrameRequest): Effect.Effect<unknown, Failure | string> => {
+  switch (request.name) {
+    case "watch":
+      return Effect.scoped(link.watch(request.args[0], request.options ?? {}))
+    case "entries":
+      return Effect.scoped(link.entries(request.options ?? {}))
+    case "snapshot":
+      return Effect.scoped(link.snapshot(head.timeoutMs))
+    default:
+      return Effect.callback((resume) => {
+        const fail = (failure: Failure | string) => resume(Effect.fail(failure))
+        const succeed = (result: unknown) => resume(Effect.succeed(result))
+        link.send(request, { ...head, isSent: false, abandon: null, succeed, fail, lose: fail })
+      })
+  }
+}
+
+/** `ok`, the code that the node has sent, or `lost`. */
+export const findOutcome = <R>(call: Effect.Effect<unknown, Failure | string, R>): Effect.Effect<string, never, R> =>
+  Effect.match(call, {
+    onSuccess: () => "ok",
+    onFailure: (failure) => typeof failure === "string" || failure._tag === "Unreachable" ? "lost" : codeOf(failure)
+  })
+
+export const head = { timeoutMs: 60_000, idempotencyKey: undefined, traceparent: undefined }
+
+/** The messages that carry these frames, without regard to any window. */
+export const encode = (write: (sender: Sender) => void): Array<Uint8Array> => {
+  const messages: Array<Uint8Array> = []
+  let unacknowledged = 0
+  const send = (message: Uint8Array): void => {
+    messages.push(message)
+    unacknowledged += message.length
+  }
+  const sender = new Sender({ send }, { wake: () => undefined })
+  write(sender)
+  for (sender.flush(); sender.hasLargeFrames; sender.flush()) {
+    const bytes = unacknowledged
+    unacknowledged = 0
+    sender.takeAck(bytes)
+  }
+  return messages
+}
+
+export const encodeCalls = (requests: ReadonlyArray<FrameRequest>, firstId = 1): Array<Uint8Array> =>
+  encode((sender) =>
+    requests.forEach((request, place) => {
+      writeCall(sender.begin(FrameKind.Call, firstId + place), request, head, new SessionCache())
+      sender.end()
+    })
+  )
+
+export const encodeHello = (token = "", version = framesVersion): Uint8Array =>
+  encode((sender) => {
+    const out = sender.begin(FrameKind.Hello, 0)
+    out.u8(version)
+    out.text(token)
+    sender.end()
+  })[0]!

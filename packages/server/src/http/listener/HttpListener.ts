@@ -13,7 +13,7 @@ import { noCache, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
 import { answerAndClose, answerBroken, closeIfSilent } from "../protocol/BrokenRequest.ts"
 import { Connections } from "./Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
-import { cutOff } from "./Pipelines.ts"
+import { cutOff, isAnswering } from "./Pipelines.ts"
 import { ServedCertificate } from "./ServedCertificate.ts"
 import { checkMillis } from "./Times.ts"
 import { tlsHandshakes } from "./TlsHandshakes.ts"
@@ -171,7 +171,10 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   let upgrader = notYet
   server.on("upgrade", (request, socket: Socket, head) => {
     // Node has taken its own listeners off the socket.
-    upgrader(request, socket.on("error", () => socket.destroy()), head)
+    socket.on("error", () => socket.destroy())
+    // The answer to an earlier request would be written between the frames.
+    if (isAnswering(socket)) socket.destroy()
+    else upgrader(request, socket, head)
   })
   server.on("request", (request, response) => handler(request, response, false))
   server.on("checkContinue", (request, response) => handler(request, response, true))

@@ -16,6 +16,9 @@ export const cutOff = (socket: Socket): void => {
   if (typeof parser === "object" && parser !== null) Reflect.set(parser, "onIncoming", () => -1)
 }
 
+/** True if the connection still has the response to an earlier request. There is no public way to ask. */
+export const isAnswering = (socket: Socket): boolean => Reflect.get(socket, "_httpMessage") != null
+
 const waiting = new WeakMap<Socket, Set<ServerResponse>>()
 
 /** Early versions of Node 24 do not close the waiting responses of a closed connection, and so their tickets. */

@@ -1,26 +1,16 @@
 /** Turns the outcome of a write into the answer to its caller. */
-import { Exit, Result } from "effect"
+import { Exit } from "effect"
 import type { WriteOutcome } from "../DistKv.ts"
 import { CompareFailed, InvalidRequest, SessionExpired, type WriteError } from "../DistKvError.ts"
 import type { Outcome } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { sequenceOf, sessionOf } from "../formats/RecordCodec.ts"
+import { answered } from "./answered.ts"
 import { owned } from "./Values.ts"
 
 export { owned }
 
-/**
- * Creates an error that is a normal answer of the store, perhaps thousands of times a second. It has no stack trace,
- * which would show only the node's own code, and cost as much as the rest of the answer.
- */
-export const answered = <E>(make: () => E): E => {
-  const { stackTraceLimit } = Error
-  // If the limit cannot be set, the error has a stack trace.
-  Reflect.set(Error, "stackTraceLimit", 0)
-  const made = Result.try(make)
-  Reflect.set(Error, "stackTraceLimit", stackTraceLimit)
-  return Result.getOrThrow(made)
-}
+export { answered }
 
 /** The failure of a call that names a revision which the store has not reached. */
 export const futureRevision = (asked: number, present: Revision): InvalidRequest =>

@@ -70,7 +70,7 @@ const checkTexts = (texts: ReadonlyArray<unknown>, count: number): InvalidReques
     : invalid("ids and addresses must be strings")
 
 const checkCall = (_: unknown, options: CallOptions) => [deadlineOf("call", options)]
-const checkLease = ([id]: readonly [number], options: CallOptions) => [leaseOf(id), deadlineOf("call", options)]
+const checkWrite = (options: CallOptions) => [deadlineOf("write", options), placeOf(options)]
 const checkChange = (args: readonly [string], options: CallOptions) => [
   checkTexts(args, 1),
   deadlineOf("change", options)
@@ -116,7 +116,7 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
     ...read,
     operation: "txn",
     isRead: onlyReads,
-    check: ([txn], options, most) => [txnCommand(txn, most), deadlineOf("write", options), placeOf(options)],
+    check: ([txn], options, most) => [txnCommand(txn, most), ...checkWrite(options)],
     start: ({ backend }, args, options, done) => backend.txn(args[0], options, done)
   },
   getMany: {
@@ -136,8 +136,7 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
     operation: "set_many",
     check: ([entries], options, most) => [
       Requests.setManyCommand(entries, most),
-      deadlineOf("write", options),
-      placeOf(options)
+      ...checkWrite(options)
     ],
     start: forked(({ kv }, [entries], options) => kv.setMany(entries, options))
   },
@@ -171,7 +170,7 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
   grantLease: {
     ...otherWrite,
     operation: "lease",
-    check: ([lease], options) => [Requests.grantOf(lease), deadlineOf("call", options)],
+    check: ([lease], options) => [Requests.grantOf(lease), ...checkWrite(options)],
     start: forked(({ kv }, [lease], options) => kv.leases.grant(lease, options))
   },
   keepAlive: {
@@ -184,13 +183,13 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
   revokeLease: {
     ...otherWrite,
     operation: "lease",
-    check: checkLease,
+    check: ([id], options) => [leaseOf(id), ...checkWrite(options)],
     start: forked(({ kv }, [id], options) => kv.leases.revoke(id, options))
   },
   getLease: {
     ...otherRead,
     operation: "lease",
-    check: checkLease,
+    check: ([id], options) => [leaseOf(id), deadlineOf("call", options)],
     start: forked(({ kv }, [id], options) => kv.leases.get(id, options))
   },
   listLeases: {

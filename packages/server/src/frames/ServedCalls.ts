@@ -26,6 +26,9 @@ interface Served {
   /** Nobody waits for the answer. */
   isAbandoned: boolean
   isOver: boolean
+  /** The list of started calls. It costs less than a `Set`. */
+  previous: Served | null
+  next: Served | null
 }
 
 /** The limit for the number of streams allows for arguments of this many bytes. */
@@ -54,9 +57,9 @@ export class ServedCalls {
   readonly #caller: Caller
   readonly #ticket: Ticket
   readonly #replies: Replies
-  /** Most calls cannot be cancelled, and are not listed. */
+  /** Most calls cannot be cancelled, and need no lookup. */
   readonly #cancellable = new Map<number, Served>()
-  #isClosed = false
+  #started: Served | null = null
 
   constructor(serving: Serving, caller: Caller, ticket: Ticket, replies: Replies) {
     this.#context = { serving, backend: caller.backend, run: serving.run }
@@ -91,7 +94,9 @@ export class ServedCalls {
       isRead: true,
       cancel: null,
       isAbandoned: false,
-      isOver: false
+      isOver: false,
+      previous: null,
+      next: null
     }
     this.open++
     try {
@@ -114,8 +119,8 @@ export class ServedCalls {
 
   /** The connection has ended. */
   close(): void {
-    this.#isClosed = true
     for (const id of this.#cancellable.keys()) this.cancel(id)
+    while (this.#started !== null) this.#finish(this.#started, "aborted")
   }
 
   #admit(served: Served, isInDoubt: boolean): ServiceError | null {
@@ -172,6 +177,9 @@ export class ServedCalls {
     if (denial !== null) return this.#fail(served, denial)
     served.isRead = typeof row.isRead === "boolean" ? row.isRead : row.isRead(call.args)
     if (!served.isRead) this.writes++
+    served.next = this.#started
+    if (served.next !== null) served.next.previous = served
+    this.#started = served
     const context = span?.sampled === true ? this.#traceUnder(span) : this.#context
     const done = (exit: Exit.Exit<unknown, ServiceError>): void => this.#settle(served, exit)
     const cancel = row.start === undefined
@@ -191,7 +199,7 @@ export class ServedCalls {
   /** Runs in the node's turn, so it must not throw. */
   #settle(served: Served, exit: Exit.Exit<unknown, ServiceError>): void {
     if (served.isOver) return
-    if (served.isAbandoned || this.#isClosed) return this.#finish(served, "aborted")
+    if (served.isAbandoned) return this.#finish(served, "aborted")
     try {
       // The session is told of a revocation only after the node's turn, in which a read may have seen later entries.
       const ended = served.isRead ? this.#caller.ended() : null
@@ -226,6 +234,10 @@ export class ServedCalls {
     const { backend, metrics, spans } = this.#context.serving
     served.isOver = true
     this.open--
+    if (served.next !== null) served.next.previous = served.previous
+    if (served.previous !== null) served.previous.next = served.next
+    else if (this.#started === served) this.#started = served.next
+    served.previous = served.next = null
     if (!served.isRead) this.writes--
     if (this.#cancellable.size > 0 && this.#cancellable.get(served.id) === served) this.#cancellable.delete(served.id)
     ticket?.give(row.pool, 1)

@@ -68,7 +68,11 @@ export const until = (holds: () => boolean): Effect.Effect<void> =>
   )
 
 /** Sends a request without the client's checks. A stream ends as soon as it is accepted. */
-export const ask = (link: FrameLink, request: FrameRequest): Effect.Effect<unknown, Failure | string> => {
+export const ask = (
+  link: FrameLink,
+  request: FrameRequest,
+  more: object = {}
+): Effect.Effect<unknown, Failure | string> => {
   switch (request.name) {
     case "watch":
       return Effect.scoped(link.watch(request.args[0], request.options ?? {}))
@@ -80,7 +84,7 @@ export const ask = (link: FrameLink, request: FrameRequest): Effect.Effect<unkno
       return Effect.callback((resume) => {
         const fail = (failure: Failure | string) => resume(Effect.fail(failure))
         const succeed = (result: unknown) => resume(Effect.succeed(result))
-        link.send(request, { ...head, isSent: false, abandon: null, succeed, fail, lose: fail })
+        link.send(request, { ...head, ...more, isSent: false, abandon: null, succeed, fail, lose: fail })
       })
   }
 }

@@ -1,5 +1,5 @@
 /** The ways in which a session ends, and the node's doubt about its tokens. */
-import { DistKv, DistKvLayer, NoLeader } from "@distkv/core"
+import { DistKv, DistKvLayer, type NodeId, NoLeader } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Latch, Logger, Scope, Stream } from "effect"
 import type { Caller } from "../../src/access/Caller.ts"
@@ -105,6 +105,18 @@ it.live("a draining node says so, refuses new calls, ends watches, and finishes 
     yield* until(() => losses.length > 0)
     assert.strictEqual(losses[0]?._tag, "Shutdown")
   }, { wrap })
+})
+
+it.live("a change of the node's role is announced unasked", () => {
+  let leader: string | null = null
+  return onFrames(function*({ connect }) {
+    const { roles } = yield* connect()
+    leader = "another"
+    yield* until(() => roles.length === 2)
+    assert.deepStrictEqual(roles, ["leaderless", "follower"])
+  }, {
+    wrap: (kv) => ({ ...kv, status: Effect.map(kv.status, (status) => ({ ...status, leader: leader as NodeId })) })
+  })
 })
 
 describe("a connection", () => {

@@ -1,10 +1,10 @@
 /** Batches, pieces, credits, and clients that do not read. */
-import { bulkWindowBytes, firstCredit, maxMessageBytes } from "@distkv/client/internal"
-import type { WatchMessage } from "@distkv/core"
+import { bulkWindowBytes, firstCredit, type FrameRequest, maxMessageBytes } from "@distkv/client/internal"
+import type { Lease, WatchMessage } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Stream } from "effect"
 import { randomBytes } from "node:crypto"
-import { encodeCalls, encodeHello, findOutcome, until } from "./Clients.ts"
+import { ask, encodeCalls, encodeHello, findOutcome, until } from "./Clients.ts"
 import { onFrames } from "./MemoryFrames.ts"
 
 const KiB = 1024
@@ -109,6 +109,17 @@ describe("calls", () => {
       yield* untilReleased
     }, { wrap: (kv) => ({ ...kv, list }) })
   })
+
+  it.live("on leases are executed once under an idempotency key", () =>
+    onFrames(function*({ connect, kv: store }) {
+      const { link } = yield* connect()
+      const { session } = yield* store.openSession()
+      const twice = (sequence: number, call: FrameRequest) =>
+        Effect.all(times(2, () => ask(link, call, { idempotencyKey: { session, sequence } })))
+      const [lease, again] = yield* twice(1, { name: "grantLease", args: [{ ttl: "1 hour" }], options: undefined })
+      assert.deepStrictEqual(again, lease)
+      yield* twice(2, { name: "revokeLease", args: [(lease as Lease).id], options: undefined })
+    }))
 
   it.live("that hit a bug have an unknown outcome, and harm no other", () =>
     onFrames(function*({ connect, logged }) {

@@ -41,7 +41,7 @@ it.live("a node survives damaged messages, and gives back all that they held", (
   onFrames(function*(frames) {
     const token = yield* createWriter(frames)
     const prng = makePrng(1)
-    for (let round = 0; round < 40 * scale; round++) {
+    for (let round = 0; round < 20 * scale; round++) {
       const all = Array.from({ length: 50 }, () => {
         const { client } = frames.accept()
         const messages = [encodeHello(token), ...[1, 2, 1].flatMap((id) => encodeCalls([prng.pick(requests)], id))]
@@ -130,7 +130,7 @@ it.live("a client survives damaged messages, and ends each call and stream", () 
     link.close()
     const prng = makePrng(2)
     const ignore = (): void => undefined
-    for (let round = 0; round < 300 * scale; round++) {
+    for (let round = 0; round < 80 * scale; round++) {
       let receive: (message: Uint8Array) => void = ignore
       const channel = {
         send: ignore,

@@ -1,4 +1,4 @@
-/** Requests for each call and stream, with the rights that they need. These are stated here again, apart from the table. */
+/** Requests for each call and stream, with the rights that they need. These are stated again, apart from the table. */
 import type { FrameRequest, RequestName } from "@distkv/client/internal"
 import { type AccessRole, Guard, type LeaseId, Op } from "@distkv/core"
 

@@ -101,8 +101,8 @@ class Request extends IncomingMessage {
 const newServer = (options: HttpListenerOptions): Server => {
   const headersTimeout = options.headersTimeoutMs ?? 10_000
   const requestTimeout = Math.max(options.requestTimeoutMs ?? 30_000, headersTimeout)
-  const server = createServer({
-    IncomingMessage: Request as typeof IncomingMessage,
+  const server: Server = createServer({
+    IncomingMessage: Request,
     headersTimeout,
     requestTimeout,
     keepAliveTimeout: options.idleTimeoutMs ?? 15_000,

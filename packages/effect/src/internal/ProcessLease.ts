@@ -4,9 +4,9 @@
  * Unlike `DistKv.lease`, it has no deadline of its own, because its users guard their writes by the entries. So it
  * survives an outage of the whole cluster, and a test's clock may jump.
  */
-import type { DistKv, Lease, LeaseId, ServiceError } from "@distkv/core"
+import type { DistKv, DurationInput, Lease, LeaseId, ServiceError } from "@distkv/core"
 import { maxCallMs, revokeEventually } from "@distkv/core/internal"
-import { type Duration, Effect, FiberSet, type Scope, Semaphore } from "effect"
+import { Effect, FiberSet, type Scope, Semaphore } from "effect"
 import { untilAvailable } from "./Outages.ts"
 
 export interface ProcessLease {
@@ -22,7 +22,7 @@ const revokeMs = 2000
 /** Closing the scope revokes the lease. */
 export const makeProcessLease = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
-  ttl: Duration.Input
+  ttl: DurationInput
 ): Effect.fn.Return<ProcessLease, never, Scope.Scope> {
   let current: LeaseId | null = null
   yield* Effect.addFinalizer(() =>

@@ -1,8 +1,8 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
-import { DistKv, type InvalidRequest } from "@distkv/core"
+import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
 import { backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
-import { Context, type Duration, Effect, Layer, type Scope } from "effect"
+import { Context, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import type { Pools } from "../access/admission/Limits.ts"
 import { type GateOptions, openGate } from "../access/Gate.ts"
@@ -25,9 +25,9 @@ import type { Shared } from "./serving/Serving.ts"
 
 export interface HttpServerOptions extends GateOptions {
   /** How long a client may take to read a reply before its connection is closed. Default: 30 s. */
-  readonly writeTimeout?: Duration.Input | undefined
+  readonly writeTimeout?: DurationInput | undefined
   /** How long requests in progress may take to finish when the server closes. Default: 5 s. */
-  readonly drainTimeout?: Duration.Input | undefined
+  readonly drainTimeout?: DurationInput | undefined
   /** The implementation of SSH encryption, to be shown in `/v1/cluster`. Default: not shown. */
   readonly encryption?: EncryptionJson | undefined
 }

@@ -32,5 +32,5 @@ it.live("a time that no timer can wait for is refused, by its name", () =>
       assert.strictEqual(error._tag, "InvalidRequest", JSON.stringify(options))
       assert.include(error.message, Object.keys(options).join())
     }
-    yield* start({ writeTimeout: "24 days", drainTimeout: Duration.infinity, idleTimeoutMs: 0 })
+    yield* start({ writeTimeout: "24d", drainTimeout: Duration.infinity, idleTimeoutMs: 0 })
   }))

@@ -1,12 +1,12 @@
 /** Checks the time settings of a server. A timer with too long a delay would fire immediately. */
-import { InvalidRequest } from "@distkv/core"
+import { type DurationInput, InvalidRequest } from "@distkv/core"
 import { maxTimerMs, millisOf } from "@distkv/core/internal"
-import { type Duration, Effect } from "effect"
+import { Effect } from "effect"
 
 /** Checks a duration and converts it to milliseconds. */
 export const checkTime = (
   name: string,
-  input: Duration.Input,
+  input: DurationInput,
   leastMs: number,
   mostMs: number
 ): Effect.Effect<number, InvalidRequest> => {

@@ -3,6 +3,7 @@
  *
  *   node demo.ts [COMMAND …]     runs the replicas with this command, such as `bun` or `deno run -A`
  */
+import * as assert from "node:assert"
 import { spawn } from "node:child_process"
 import { randomInt, randomUUID } from "node:crypto"
 import { once } from "node:events"
@@ -37,7 +38,8 @@ const replicas = await Promise.all(raftPorts.map(async (raftPort) => {
     stdio: ["ignore", "pipe", "inherit"]
   })
   const exited = once(child, "exit")
-  const listening = Promise.race([once(child.stdout, "data"), exited])
+  const listening = once(child.stdout, "data")
+  child.once("exit", (code) => assert.ok(child.killed, `a replica has ended by itself, with the code ${code}`))
   const ask = async (method: string, route: string, body?: object) => {
     const init = { method, headers: { "content-type": "application/json" }, body: body ? JSON.stringify(body) : null }
     const response = await fetch(`http://127.0.0.1:${port}${route}`, init)

@@ -70,7 +70,7 @@ const answerError: ErrorRequestHandler = (error, _, response, next) => {
   response.status(code === "InvalidRequest" ? 400 : 503).json({ code, applied, message })
 }
 const server = app.use(answerError).listen(env.PORT, env.HOST, (error) => {
-  if (error !== undefined) throw error
+  if (error) throw error
   console.log(`listening on port ${env.PORT}`)
 })
 

@@ -10,6 +10,7 @@ import { build } from "rolldown"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { findStruckNames } from "../../../reference/Editor.ts"
 import { listLoadedNodeParts } from "./ClientModules.ts"
+import { assertPlainTypes, assertWorksWithRequire } from "./InstalledPromises.ts"
 
 const root = fileURLToPath(new URL("../../..", import.meta.url))
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-installed-"))
@@ -182,14 +183,10 @@ afterAll(() => fs.rmSync(folder, { recursive: true, force: true }))
 
 describe("an installed distkv", () => {
   it("runs the guide's example with the latest effect, and is small where only the tag is used", async () => {
-    const directory = install("latest", [
-      ...tarballs(/^distkv-\d/),
-      "effect",
-      "@effect/platform-node",
-      "@types/node@24"
-    ])
+    const directory = install("latest", [...tarballs(/^distkv-\d/), "@types/node@24"]) // npm adds Effect
     assert.strictEqual(await visits(directory), "visit 1, visit 2")
     typeChecks(directory, "esnext", "bundler")
+    assertPlainTypes(directory, (args) => run(directory, process.execPath, args))
     assert.include(dashboard(directory), "Sign in to distkv")
     assert.strictEqual(writeInThread(directory), "1 0 true\n")
     const { version } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
@@ -211,8 +208,10 @@ describe("an installed distkv", () => {
     // Else npm would take the latest of the third, which wants a later `effect`.
     const shared = platform.replace("platform-node", "platform-node-shared")
     const packages = [...tarballs(/^distkv-\d/), oldest("effect"), platform, shared, "@types/node@24"]
+    const directory = install("oldest", packages)
     // `distkv/effect` implements unstable interfaces, and needs the version that has them.
-    assert.strictEqual(await visits(install("oldest", packages), "effect"), "visit 1, visit 2")
+    assert.strictEqual(await visits(directory, "effect"), "visit 1, visit 2")
+    assertWorksWithRequire((args) => run(directory, process.execPath, args))
   })
 
   it("works beside the packages that it is made of, which know its service and errors as theirs", () => {

@@ -1,5 +1,10 @@
 /** The scenarios of `npm run chaos -- client`. */
+import { logFileFor, until } from "@distkv/harness"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
+import { patienceMs } from "../replicas/Fleet.ts"
+import { atLeast, atMost } from "../run/Report.ts"
 import type { FaultName } from "./Faults.ts"
 import type { NodesOptions } from "./Nodes.ts"
 import { routes, type Trial, type TrialSetup } from "./Trial.ts"
@@ -48,6 +53,41 @@ const disk: Scenario = {
   }
 }
 
+/** Replaces the first node by a service that embeds it, and lets it lead. */
+const leadWithService = async ({ nodes }: Trial, { current }: TrialSetup, ...flags: ReadonlyArray<string>) => {
+  const first = nodes.all[0]!
+  await nodes.kill(first)
+  first.program = [process.execPath, join(current.directory, "service.ts"), ...flags]
+  await nodes.start(first)
+  await nodes.makeLeader(first)
+}
+
+/** Blocks the event loop of the service, and returns the number of terms that began meanwhile. */
+const blockService = async (trial: Trial): Promise<number> => {
+  const { child, dataDir } = trial.nodes.all[0]!
+  const countBlocks = () => readFileSync(logFileFor(dataDir), "utf8").split("wrote after the block").length
+  const blocks = countBlocks()
+  const before = await trial.nodes.waitUntilWhole()
+  trial.note("the service is blocked")
+  child?.kill("SIGUSR2")
+  await until("the service writes again", patienceMs, () => countBlocks() > blocks || undefined)
+  await sleep(1000)
+  return (await trial.nodes.waitUntilWhole()).term - before.term
+}
+
+const thread: Scenario = {
+  description: "a service that leads blocks its event loop for 3 s, without and with `thread: true`",
+  run: async (trial, setup) => {
+    await leadWithService(trial, setup)
+    trial.figures.push(atLeast("elections without a thread", await blockService(trial), 1, ""))
+    await leadWithService(trial, setup, "--thread")
+    await trial.startLoads(setup.current, ["direct"])
+    await trial.nodes.makeLeader(trial.nodes.all[0]!)
+    trial.figures.push(atMost("elections with a thread", await blockService(trial), 0, ""))
+    await trial.audit(2000)
+  }
+}
+
 const oldNodes = (release: string): Scenario => ({
   description: `this client with nodes of ${release}, whose leader is killed and then stopped`,
   release,
@@ -84,6 +124,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ],
   ["slow", slow],
   ["disk", disk],
+  ["thread", thread],
   ["nodes-0.2.0", oldNodes("0.2.0")],
   ["client-0.2.0", oldClient("0.2.0")],
   ["nodes-0.1.0", oldNodes("0.1.0")],

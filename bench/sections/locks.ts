@@ -36,7 +36,7 @@ export const locks = defineComparison(
       axis: "waiters",
       notes: [
         "a call takes the lock and releases it at once; its latency includes the wait",
-        "new lease: withLock, beside a new etcd session for each lock; three commits",
+        "new lease: withLock, two commits, beside a new etcd session for each lock, three commits",
         "kept lease: /v1/locks, beside one etcd session for each caller; two commits",
         "ratio: to etcd's Go client"
       ]

@@ -30,8 +30,7 @@ const makeSlow = () => {
 }
 
 describe("the end of a token", () => {
-  // fails-with: revoked-session-goes-on
-  // fails-with: goodbye-before-writes-end
+  // fails-with: revoked-session-goes-on, goodbye-before-writes-end
   it.live("ends reads, streams and the connection, but lets a write complete", () => {
     const { latch, wrap } = makeSlow()
     return onFrames(function*(frames) {

@@ -133,8 +133,7 @@ describe("calls", () => {
 })
 
 describe("streams", () => {
-  // fails-with: frames-ignore-credit
-  // fails-with: slow-watch-keeps-its-turn
+  // fails-with: frames-ignore-credit, slow-watch-keeps-its-turn
   it.live("that are not read stop at their credit, delay no other, and lose nothing", () =>
     onFrames(function*({ connect, kv: store }) {
       const { kv, link, node } = yield* connect()

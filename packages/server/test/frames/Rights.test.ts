@@ -3,7 +3,7 @@ import { requestNames } from "@distkv/client/internal"
 import { AccessRole } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { onGuarded } from "../access/Guarded.ts"
+import { type Guarded, onGuarded } from "../access/Guarded.ts"
 import { ask, connect, findOutcome } from "./Clients.ts"
 import { makeSamples, type Sample } from "./Samples.ts"
 
@@ -16,12 +16,8 @@ const expect = ({ fails = "ok", needs, reach }: Sample, role: AccessRole, hasPre
 
 const callers = [["read", false], ["read", true], ["write", false], ["write", true], ["admin", false]] as const
 
-// fails-with: frames-serve-with-all-rights
-it.live.each(callers)(
-  "the role %s, with prefixes: %s",
-  ([role, hasPrefixes]) =>
-    onGuarded(function*({ create, kv, url }) {
-      const client = yield* connect(url, yield* create("caller", role, ...hasPrefixes ? ["in/"] : []))
+const check = Effect.fnUntraced(function*({ create, kv, url }: Guarded, role: AccessRole, hasPrefixes: boolean) {
+      const client = yield* connect(url, yield* create(`${role}-${hasPrefixes}`, role, ...hasPrefixes ? ["in/"] : []))
       const lease = role === "read" ? 2 : (yield* client.kv.leases.grant({ ttl: "1 hour" })).id
       const session = role === "read" ? "2" : (yield* client.kv.openSession()).session
       for (const area of ["in", "out"] as const) {
@@ -36,8 +32,13 @@ it.live.each(callers)(
           }
         }
       }
-    })
-)
+})
+
+// fails-with: frames-serve-with-all-rights
+it.live("every call and stream keeps to each role and prefix", () =>
+  onGuarded(function*(node) {
+    for (const [role, hasPrefixes] of callers) yield* check(node, role, hasPrefixes)
+  }))
 
 it.live("without a valid token, every call and stream is refused, and nothing is told about the node", () =>
   onGuarded(function*({ create, kv, tokens, url }) {

@@ -81,16 +81,16 @@ const starting: Handler = ({ socket, url }, response) => {
 
 const notYet: Upgrader = (_request, socket) => answerAndClose(isStarting, socket)
 
-/**
- * With a listener for upgrades, Node would take every request with an `Upgrade` header away from the handler, such as
- * an offer of h2c. `shouldUpgradeCallback` does the same as this class, but only from Node 24.9 on.
- */
+/** Any other request with an `Upgrade` header, such as an offer of h2c, is served like one without. */
+const asksForFrames = ({ headers, url }: IncomingMessage): boolean =>
+  url === framesPath && headers.upgrade?.toLowerCase() === "websocket"
+
+/** Stands in for `shouldUpgradeCallback` before Node 24.9. */
 class Request extends IncomingMessage {
   declare private asksForUpgrade: boolean | null
 
   get upgrade(): boolean {
-    return this.asksForUpgrade === true &&
-      (this.method === "CONNECT" || (this.url === framesPath && this.headers.upgrade?.toLowerCase() === "websocket"))
+    return this.asksForUpgrade === true && (this.method === "CONNECT" || asksForFrames(this))
   }
 
   set upgrade(asks: boolean | null) {
@@ -103,6 +103,7 @@ const newServer = (options: HttpListenerOptions): Server => {
   const requestTimeout = Math.max(options.requestTimeoutMs ?? 30_000, headersTimeout)
   const server: Server = createServer({
     IncomingMessage: Request,
+    shouldUpgradeCallback: asksForFrames,
     headersTimeout,
     requestTimeout,
     keepAliveTimeout: options.idleTimeoutMs ?? 15_000,

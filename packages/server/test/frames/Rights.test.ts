@@ -17,21 +17,21 @@ const expect = ({ fails = "ok", needs, reach }: Sample, role: AccessRole, hasPre
 const callers = [["read", false], ["read", true], ["write", false], ["write", true], ["admin", false]] as const
 
 const check = Effect.fnUntraced(function*({ create, kv, url }: Guarded, role: AccessRole, hasPrefixes: boolean) {
-      const client = yield* connect(url, yield* create(`${role}-${hasPrefixes}`, role, ...hasPrefixes ? ["in/"] : []))
-      const lease = role === "read" ? 2 : (yield* client.kv.leases.grant({ ttl: "1 hour" })).id
-      const session = role === "read" ? "2" : (yield* client.kv.openSession()).session
-      for (const area of ["in", "out"] as const) {
-        const samples = makeSamples({ area, lease, session })
-        for (const name of requestNames) {
-          assert.isNotEmpty(samples[name], `add ${name} to Samples.ts`)
-          for (const sample of samples[name]) {
-            const { revision } = yield* kv.set(`${area}/k`, "v")
-            const outcome = yield* findOutcome(ask(client.link, sample.request))
-            assert.strictEqual(outcome, expect(sample, role, hasPrefixes, area), JSON.stringify(sample))
-            if (outcome === "Forbidden") assert.strictEqual((yield* kv.status).revision, revision)
-          }
-        }
+  const client = yield* connect(url, yield* create(`${role}-${hasPrefixes}`, role, ...hasPrefixes ? ["in/"] : []))
+  const lease = role === "read" ? 2 : (yield* client.kv.leases.grant({ ttl: "1 hour" })).id
+  const session = role === "read" ? "2" : (yield* client.kv.openSession()).session
+  for (const area of ["in", "out"] as const) {
+    const samples = makeSamples({ area, lease, session })
+    for (const name of requestNames) {
+      assert.isNotEmpty(samples[name], `add ${name} to Samples.ts`)
+      for (const sample of samples[name]) {
+        const { revision } = yield* kv.set(`${area}/k`, "v")
+        const outcome = yield* findOutcome(ask(client.link, sample.request))
+        assert.strictEqual(outcome, expect(sample, role, hasPrefixes, area), JSON.stringify(sample))
+        if (outcome === "Forbidden") assert.strictEqual((yield* kv.status).revision, revision)
       }
+    }
+  }
 })
 
 // fails-with: frames-serve-with-all-rights

@@ -141,7 +141,8 @@ describe("streams", () => {
       const quick = yield* link.watch({ key: "quick" }, {})
       for (let i = 0; i < 10; i++) yield* store.set(`slow/${i}`, new Uint8Array(200 * KiB))
       yield* kv.set("quick", "v")
-      assert.strictEqual((yield* Stream.runCollect(Stream.take(quick.messages, 2)))[1]?._tag, "Changes")
+      const news = yield* Effect.timeout(Stream.runCollect(Stream.take(quick.messages, 2)), "20 seconds")
+      assert.strictEqual(news[1]?._tag, "Changes")
       yield* until(() => sum(node.sent) > slow.length * 200 * KiB)
       for (let i = 0; i < 20; i++) yield* kv.get("first")
       assert.isBelow(sum(node.sent), slow.length * (firstCredit.watch + 201 * KiB))
@@ -180,10 +181,11 @@ describe("streams", () => {
     onFrames(function*({ connect, kv: store, server }) {
       const { link, node } = yield* connect()
       const idle = yield* Effect.all(times(100, (i) => link.watch({ key: `idle/${i}` }, {})), together)
-      const behind = yield* link.watch({ key: "busy" }, {})
+      const behind = yield* Effect.all(times(2, () => link.watch({ key: "busy" }, {})))
+      const last = yield* link.watch({ key: "idle/last" }, {})
       const ahead = yield* link.watch({ key: "idle" }, { sinceRevision: 100 })
       yield* store.set("busy", new Uint8Array(200 * KiB))
-      yield* until(() => sum(node.sent) > 200 * KiB)
+      yield* until(() => sum(node.sent) > 400 * KiB)
       yield* store.set("busy", "undelivered")
       const { revision } = yield* store.set("other", "v")
       const before = sum(node.sent)
@@ -193,11 +195,11 @@ describe("streams", () => {
       assert.isBelow(sum(node.sent) - before, 200)
       server.destroy()
       yield* until(() => node.other.isClosed)
-      const findLast = ({ messages }: typeof behind) =>
+      const findLast = ({ messages }: typeof ahead) =>
         Effect.map(Stream.runCollect(Stream.ignore(messages)), (all) => pick(all.at(-1)!))
       const pick = ({ _tag, revision }: WatchMessage) => [_tag, revision]
-      for (const watch of idle) assert.deepStrictEqual(yield* findLast(watch), ["Progress", revision])
-      assert.deepStrictEqual(yield* findLast(behind), ["Changes", behind.revision + 1])
+      for (const watch of [...idle, last]) assert.deepStrictEqual(yield* findLast(watch), ["Progress", revision])
+      for (const watch of behind) assert.deepStrictEqual(yield* findLast(watch), ["Changes", watch.revision + 1])
       assert.deepStrictEqual(yield* findLast(ahead), ["Started", ahead.revision])
     }))
 })

@@ -5,7 +5,7 @@ import { type Cancel, maxCallMs, type Need, Requests } from "@distkv/core/intern
 import { Cause, Effect, Exit, Option, type Tracer } from "effect"
 import { Ticket } from "../access/admission/Ticket.ts"
 import type { Caller } from "../access/Caller.ts"
-import { parseTraceparent, putUnder } from "../access/CallerSpans.ts"
+import { parseTraceparent, putUnder } from "../CallerSpans.ts"
 import { type CallRow, callRows, type Context } from "./CallTable.ts"
 import type { Replies } from "./Replies.ts"
 import { SentStreams } from "./SentStreams.ts"

@@ -7,6 +7,7 @@ import type { Revision } from "../../src/domain/Position.ts"
 import { make, MemoryState } from "../../src/ports/MemoryStateStore.ts"
 import type { HistoryEvent, Scan } from "../../src/ports/StateStore.ts"
 import { Overlay } from "../../src/store/keys/Overlay.ts"
+import { rowWork } from "../../src/store/keys/Work.ts"
 import { checkpoint, previous, row } from "../../src/testing/laws/StateSamples.ts"
 
 const Name = Schema.Literals(["a", "ab", "b", "ba", "\ue000", "\u{10000}"])
@@ -55,6 +56,31 @@ const save = (overlay: Overlay, state: MemoryState, revision: number) => {
 }
 
 describe("an overlay", () => {
+  it("scans without the work for keys that came and went, but lists them for reads of the past", () => {
+    const { changes, overlay, state } = counted()
+    const change = (key: string, value: Uint8Array | null) => {
+      overlay.metadata(key as Key)
+      overlay.add(changes.event(key, value))
+    }
+    const all: Scan = { from: null, to: null, prefix: null, reverse: false, keysOnly: true }
+    const value = new Uint8Array(1)
+    change("stored", value)
+    save(overlay, state, changes.revision)
+    change("stored", null)
+    overlay.freeze()
+    // The store still has this key, so its second deletion must hide it too.
+    change("stored", value)
+    change("stored", null)
+    for (let i = 0; i < 3000; i++) {
+      change(`k${i}`, value)
+      if (i > 1) change(`k${i - 2}`, null)
+    }
+    const before = overlay.work
+    assert.deepStrictEqual(Array.from(overlay.scan(all), ({ key }): string => key), ["k2998", "k2999"])
+    assert.isBelow(overlay.work - before, 10 * rowWork)
+    assert.lengthOf([...overlay.changedKeys(all)], 3001)
+  })
+
   it.prop("over layers over a store shows what one map would, with values or without", [
     Layer,
     Layer,
@@ -73,6 +99,8 @@ describe("an overlay", () => {
         const event = changes.event(name, deleted ? null : new TextEncoder().encode(`${from} ${name}`))
         if (event.entry === null) model.delete(name)
         else model.set(name, event.entry)
+        // Commands look at a key before they change it.
+        if (reads % 4 > 0) overlay.metadata(name as Key)
         overlay.add(event)
       }
       read(reads)

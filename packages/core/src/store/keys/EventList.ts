@@ -51,8 +51,8 @@ export class EventList implements Iterable<HistoryEvent> {
   private readonly pieces: Array<Piece> = []
   private count = 0
   /**
-   * 1 if a later event changes the key again. This is one array, because it is written to at any place, not only at its
-   * end.
+   * 1 if a later event changes the key again, else 2 if the event is transient. This is one array, because it is
+   * written to at any place, not only at its end.
    */
   private superseded = new Uint8Array(8 * pieceEvents)
 
@@ -93,6 +93,15 @@ export class EventList implements Iterable<HistoryEvent> {
   /** An event that comes now changes the same key as the one at `index`. */
   supersede(index: number): void {
     this.superseded[index] = 1
+  }
+
+  /** The event at `index` deletes a key that exists nowhere but in this list. Only reads of the past need it. */
+  markTransient(index: number): void {
+    this.superseded[index] = 2
+  }
+
+  isTransient(index: number): boolean {
+    return this.superseded[index] === 2
   }
 
   /** As of an array: below 0 it counts from the end. */
@@ -139,7 +148,7 @@ export class EventList implements Iterable<HistoryEvent> {
 
   /** True if no later event of the list changes the key of the one at `index`. */
   isLast(index: number): boolean {
-    return this.superseded[index] === 0
+    return this.superseded[index] !== 1
   }
 
   keyAt(index: number): Key {

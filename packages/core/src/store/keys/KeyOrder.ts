@@ -3,7 +3,7 @@
  * everything that changed since the last checkpoint.
  *
  * Only scans sort the changes, in runs of a fixed length: each change is sorted once, and writes cost the same with or
- * without scans.
+ * without scans. Scans of the present skip transient keys, such as the thousands that a busy lock creates and deletes.
  */
 import { compareKeys, type Key } from "../../domain/Entry.ts"
 import type { Scan } from "../../ports/StateStore.ts"
@@ -22,40 +22,47 @@ export interface Run {
 export class KeyOrder {
   private readonly events: EventList
   private readonly runs: Array<Uint32Array> = []
+  /** The transient events, which `runs` lacks. */
+  private readonly transientRuns: Array<Uint32Array> = []
 
   constructor(events: EventList) {
     this.events = events
   }
 
   /** The events within a scan's bounds that are the last of their keys, as runs; it may hold some that are not. */
-  within(scan: Scan): ReadonlyArray<Run> {
+  within(scan: Scan, withTransient: boolean): ReadonlyArray<Run> {
     const { events, runs } = this
     while (this.sortNext());
     const found: Array<Run> = []
-    for (const places of runs) {
+    for (const places of withTransient ? [...runs, ...this.transientRuns] : runs) {
       const from = this.firstBeyond(places, scan, -1)
       const to = this.firstBeyond(places, scan, 0)
       if (from < to) found.push({ places, from, to })
     }
-    const rest = this.sorted(runs.length * runEvents, events.length, scan)
+    const isWanted = (i: number) => (withTransient || !events.isTransient(i)) && sideOf(scan, events.keyAt(i)) === 0
+    const rest = this.sorted(runs.length * runEvents, events.length, isWanted)
     if (rest.length > 0) found.push({ places: rest, from: 0, to: rest.length })
     return found
   }
 
   /** Sorts one more run; false if there are not enough events for it yet. */
   sortNext(): boolean {
-    const from = this.runs.length * runEvents
-    if (from + runEvents > this.events.length) return false
-    this.runs.push(this.sorted(from, from + runEvents, null))
+    const { events, runs } = this
+    const from = runs.length * runEvents
+    if (from + runEvents > events.length) return false
+    // Short-lived keys of the run before have ended by now.
+    if (runs.length > 0) runs.push(runs.pop()!.filter((i) => events.isLast(i)))
+    runs.push(this.sorted(from, from + runEvents, (i) => !events.isTransient(i)))
+    this.transientRuns.push(this.sorted(from, from + runEvents, (i) => events.isTransient(i)))
     return true
   }
 
-  /** The last events of their keys among these, or those of them within a scan's bounds, in order. */
-  private sorted(from: number, to: number, scan: Scan | null): Uint32Array {
+  /** The wanted ones among these events that are the last of their keys, in order. */
+  private sorted(from: number, to: number, isWanted: (index: number) => boolean): Uint32Array {
     const { events } = this
     const places: Array<number> = []
     for (let i = from; i < to; i++) {
-      if (events.isLast(i) && (scan === null || sideOf(scan, events.keyAt(i)) === 0)) places.push(i)
+      if (events.isLast(i) && isWanted(i)) places.push(i)
     }
     return Uint32Array.from(places.sort((a, b) => compareKeys(events.keyAt(a), events.keyAt(b))))
   }
@@ -104,10 +111,10 @@ export class ChangesInOrder<Layer extends OrderedLayer> {
   key = "" as Key
   layer!: Layer
 
-  constructor(layers: ReadonlyArray<Layer>, scan: Scan) {
+  constructor(layers: ReadonlyArray<Layer>, scan: Scan, withTransient: boolean) {
     this.step = scan.reverse ? -1 : 1
     for (const layer of layers) {
-      for (const { from, places, to } of layer.order.within(scan)) {
+      for (const { from, places, to } of layer.order.within(scan, withTransient)) {
         const [at, end] = scan.reverse ? [to - 1, from - 1] : [from, to]
         this.heap.push({ layer, places, at, end, key: layer.events.keyAt(places[at]!) })
       }

@@ -52,6 +52,8 @@ class Row implements StoredMetadata {
   layer = 0
   event = 0
   isPresent = false
+  /** True if neither the store nor an older layer has anything for the key. */
+  isNew = false
   createRevision = 0 as Revision
   /** Of an absent key: the revision of its deletion, 0 if it is not known. */
   modRevision = 0 as Revision
@@ -145,9 +147,11 @@ export class Overlay {
     const { active } = this
     const { entry, key } = event
     this.work += rowWork
-    const row = this.last !== null && this.last.key === key ? this.last : this.rows.get(key) ?? this.place(key)
+    const known = this.last !== null && this.last.key === key ? this.last : this.rows.get(key)
+    const row = known ?? this.place(key)
     if (row.layer === active.number) active.events.supersede(row.event)
     else {
+      row.isNew = known !== undefined && !row.isPresent && row.layer <= this.saved
       row.layer = active.number
       active.keys++
     }
@@ -158,6 +162,7 @@ export class Overlay {
     }
     active.events.add(event, row.isPresent ? 0 : row.modRevision)
     if (entry === null) {
+      if (row.isNew) active.events.markTransient(row.event)
       row.isPresent = false
       row.modRevision = event.revision
     } else row.become(entry, entry.value.length)
@@ -204,13 +209,13 @@ export class Overlay {
 
   /** The keys that the layers change, deleted ones included, in the order of the scan. */
   *changedKeys(scan: Scan): Generator<Key, void> {
-    const changes = new ChangesInOrder(this.layers(), scan)
+    const changes = new ChangesInOrder(this.layers(), scan, true)
     for (let row = this.changedNext(changes); row !== undefined; row = this.changedNext(changes)) yield row.key
   }
 
   /** The entries of the store, with the changes of the layers in their places. */
   *scan(scan: Scan): Generator<Entry, void> {
-    const changes = new ChangesInOrder(this.layers(), scan)
+    const changes = new ChangesInOrder(this.layers(), scan, false)
     const direction = scan.reverse ? -1 : 1
     let row = this.changedNext(changes)
     for (const entry of this.store.scanUnsafe(scan)) {

@@ -29,7 +29,7 @@ const aboutWaiting = "After `wait` (default: 10s; maximum: 60s), the status is 4
 const acquire = HttpApiEndpoint.post("acquireLock", "/v1/locks/:name", { ...waiting, payload: AcquireJson }).annotate(
   OpenApi.Description,
   "Waits for the lock, and returns the fencing token. `permits` allows several holders. `holder` names the caller; " +
-    `its host is the address of the connection by default. ${aboutWaiting}`
+    `without it, an exclusive lock names the address of the connection. ${aboutWaiting}`
 )
 
 const show = HttpApiEndpoint.get("getLock", "/v1/locks/:name", {

@@ -23,8 +23,13 @@ export interface LockQueue extends Omit<ListedLock, "name"> {
   readonly revision: Revision
 }
 
+interface LeasedLockOptions extends Omit<LockOptions, "ttl"> {
+  /** Describe the holder of a semaphore too. That attaches a second key to the caller's lease. Default: false. */
+  readonly isDescribed?: boolean | undefined
+}
+
 export interface LeasedQueues {
-  readonly lock: (name: string, lease: LeaseId, options: Omit<LockOptions, "ttl">) => Granted
+  readonly lock: (name: string, lease: LeaseId, options: LeasedLockOptions) => Granted
   /** A candidate that asks again with another value keeps its place, and gets that value. */
   readonly campaign: (
     name: string,
@@ -49,7 +54,8 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
   return {
     lock: Effect.fnUntraced(function*(name, lease, options) {
       const { permits, timeout, wait } = yield* checkTerms(options)
-      const claim = yield* claimLock(name, permits)
+      const described = yield* claimLock(name, permits)
+      const claim = options.isDescribed === true ? described : { ...described, description: undefined }
       const startedAt = yield* now
       const place = yield* queues.enter(claim, lease, startedAt + timeout)
       const queuedWith = readPermits(place.own)

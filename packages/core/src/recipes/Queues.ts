@@ -17,7 +17,7 @@ export interface Claim extends QueueName {
   readonly value: Uint8Array | string
   readonly permits: number
   /** The description of the holder, if it is an entry of its own. */
-  readonly description?: string
+  readonly description?: string | undefined
 }
 
 export const claimLock = (name: string, permits: number): Effect.Effect<Claim, InvalidRequest> =>

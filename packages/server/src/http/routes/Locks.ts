@@ -19,7 +19,7 @@ export const locks: Rows<"locks"> = {
     ) => {
       // The default would name this server. A tunnel through SSH has no address.
       const host = holder?.host ?? exchange.request.socket.remoteAddress?.replace(/^::ffff:/, "")
-      const granted = caller.queues.lock(name, lease, { ...query, permits, wait })
+      const granted = caller.queues.lock(name, lease, { ...query, permits, wait, isDescribed: holder !== undefined })
       return whenGranted(exchange, Effect.provideService(granted, LockHolder, { host, pid: holder?.pid }))
     }
   },

@@ -10,8 +10,17 @@ import type { Lock, LockError } from "../DistKvRecipes.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
-import { grantLease, keepRenewing, renew } from "./LockLease.ts"
-import { type Claim, entryGone, lockLost, makeGuard, type Queues } from "./Queues.ts"
+import { grantLease, keepRenewing, nextRenewal, renew } from "./LockLease.ts"
+import {
+  type Claim,
+  entryGone,
+  isHolding,
+  lockLost,
+  makeGuard,
+  type Place,
+  type Queues,
+  unwatchedMs
+} from "./Queues.ts"
 import { now, sleepUntil } from "./Store.ts"
 
 export interface Hold {
@@ -23,6 +32,8 @@ export interface Hold {
 
 /** Why a contender had to stop. */
 type End = ReadError | LockLost | LeaseNotFound | "released" | "overdue"
+
+type Check = () => Effect.Effect<never, End>
 
 const toLockLost = (claim: Claim, end: End): LockLost => {
   if (end === "released") return lockLost(claim, "it was released")
@@ -40,6 +51,26 @@ export const inOwnScope = <A, E, R>(
     (scope, exit) => Exit.isSuccess(exit) ? Effect.void : Scope.close(scope, exit)
   )
 
+/**
+ * Returns a function that runs a check in the background, and ends the contender when it fails. No check starts before
+ * `startAt`, so that a short hold costs one fiber and one timer. None may be due earlier.
+ */
+const makeMonitor = (startAt: number, ended: Deferred.Deferred<End>, scope: Scope.Scope) => {
+  let pending: Array<Check> | null = []
+  const start = (check: Check) =>
+    Effect.forkIn(Effect.catch(check(), (end) => Deferred.succeed(ended, end)), scope, { startImmediately: true })
+  const startAll = Effect.flatMap(sleepUntil(() => startAt), () => {
+    const checks = pending ?? []
+    pending = null
+    return Effect.forEach(checks, start, { discard: true })
+  })
+  return Effect.as(
+    Effect.forkIn(startAll, scope),
+    (check: Check): Effect.Effect<unknown> =>
+      Effect.suspend(() => pending?.push(check) === undefined ? start(check) : Effect.void)
+  )
+}
+
 /** Waits for the claim's turn, and holds until `scope` closes. */
 export const hold = Effect.fnUntraced(function*(
   queues: Queues,
@@ -51,33 +82,43 @@ export const hold = Effect.fnUntraced(function*(
   const startedAt = yield* now
   const deadline = startedAt + timeout
   const ended = yield* Deferred.make<End>()
-  const monitor = (check: Effect.Effect<never, End>) =>
-    Effect.forkIn(Effect.catch(check, (end) => Deferred.succeed(ended, end)), scope)
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, end))
   const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
+  const enteredAt = yield* now
+  const monitor = yield* makeMonitor(Math.min(enteredAt + unwatchedMs.holder, nextRenewal(lease)), ended, scope)
   // Renewals continue after a loss: they may still protect a body that is slow to stop.
-  yield* monitor(keepRenewing(kv, lease))
+  yield* monitor(() => keepRenewing(kv, lease))
 
-  const queueUp = Effect.gen(function*() {
-    const place = yield* entered === null
-      ? queues.enter(claim, lease.id, deadline)
-      : queues.survey(claim, entered.place, deadline)
-    const enteredAt = yield* now
-    yield* monitor(overdue(() => Math.max(enteredAt, lease.renewedAt) + lease.ttl))
-    yield* queues.turn(claim, place, startedAt + wait, timeout)
-    // The reply that granted the lock may be older than the lease's end.
-    while ((yield* now) > lease.renewedAt + lease.ttl / 2) yield* renew(kv, lease)
-    return place.own
-  })
-  const own = yield* Effect.raceFirst(loss, Effect.catchTag(queueUp, "LeaseNotFound", () => entryGone(claim)))
+  // The reply that granted the lock may be older than the lease's end.
+  const isStale = (at: number) => at > lease.renewedAt + lease.ttl / 2
+  const waitForTurn = (place: Place) =>
+    Effect.flatMap(now, (at) => monitor(() => overdue(() => Math.max(at, lease.renewedAt) + lease.ttl))).pipe(
+      Effect.flatMap(() => queues.turn(claim, place, startedAt + wait, timeout)),
+      Effect.flatMap(() => refresh),
+      Effect.as(place.own)
+    )
+  const refresh: Effect.Effect<void, ReadError | LeaseNotFound> = Effect.flatMap(
+    now,
+    (at) => isStale(at) ? Effect.andThen(renew(kv, lease), refresh) : Effect.void
+  )
+  const own = entered !== null && isHolding(entered.place) && !isStale(enteredAt) && !Deferred.isDoneUnsafe(ended)
+    ? entered.place.own
+    : yield* Effect.raceFirst(
+      loss,
+      (entered === null ? queues.enter(claim, lease.id, deadline) : queues.survey(claim, entered.place, deadline)).pipe(
+        Effect.flatMap(waitForTurn),
+        Effect.catchTag("LeaseNotFound", () => entryGone(claim))
+      )
+    )
 
   const safeUntil = () => lease.renewedAt + lease.ttl * 2 / 3
-  yield* monitor(overdue(safeUntil))
-  yield* monitor(queues.removal(claim, own, "holder"))
+  const heldAt = yield* now
+  yield* monitor(() => overdue(safeUntil))
+  yield* monitor(() => queues.removal(claim, own, heldAt + unwatchedMs.holder))
   // A blocked event loop also blocks the timer, so the clock is read before and after the body.
   const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : toLockLost(claim, "overdue"))
   return {

@@ -65,5 +65,7 @@ export const renew = Effect.fnUntraced(function*(
   }
 })
 
+export const nextRenewal = ({ renewedAt, ttl }: LockLease): number => renewedAt + ttl / renewalsPerTtl
+
 export const keepRenewing = (kv: Store, lease: LockLease): Effect.Effect<never, ReadError | LeaseNotFound> =>
-  Effect.forever(Effect.andThen(sleepUntil(() => lease.renewedAt + lease.ttl / renewalsPerTtl), renew(kv, lease)))
+  Effect.forever(Effect.andThen(sleepUntil(() => nextRenewal(lease)), renew(kv, lease)))

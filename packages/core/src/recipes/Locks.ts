@@ -20,19 +20,25 @@ const checkRequest = Effect.fnUntraced(
 )
 
 export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "withLock"> => {
-  const take = (name: string, options: LockOptions | undefined) =>
-    Effect.flatMap(
-      checkRequest(name, options, lockNames),
-      ({ claim, terms }) => inOwnScope((scope) => hold(queues, claim, terms, scope))
-    )
   return {
-    lock: (name, options) => Effect.map(take(name, options), ({ lock }) => lock),
+    lock: (name, options) =>
+      Effect.flatMap(
+        checkRequest(name, options, lockNames),
+        ({ claim, terms }) => inOwnScope((scope) => Effect.map(hold(queues, claim, terms, scope), ({ lock }) => lock))
+      ),
     withLock: (name, options) => (body) =>
-      Effect.scopedWith((scope) =>
-        Effect.flatMap(
-          Effect.andThen(admitBody("withLock", body), Scope.provide(take(name, options), scope)),
-          ({ lock, protect }) => protect(runBody("withLock", body, lock))
-        )
+      Effect.flatMap(
+        Effect.andThen(admitBody("withLock", body), checkRequest(name, options, lockNames)),
+        ({ claim, terms }) =>
+          Effect.acquireUseRelease(
+            Scope.make(),
+            (scope) =>
+              Effect.flatMap(
+                hold(queues, claim, terms, scope),
+                ({ lock, protect }) => protect(runBody("withLock", body, lock))
+              ),
+            Scope.close
+          )
       ),
     tryLock: Effect.fnUntraced(function*(name, options) {
       const { claim, terms } = yield* checkRequest(name, options, tryNames)

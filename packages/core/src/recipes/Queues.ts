@@ -10,7 +10,7 @@ import { findPosition, holderCount, keyFor, permitsText, type Queued, toContende
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { describeHolder, holderSuffix } from "./Holder.ts"
 import { QueueWatches } from "./QueueWatches.ts"
-import { pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
+import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
 /** A request for a lock or a leadership. */
 export interface Claim extends QueueName {
@@ -49,7 +49,7 @@ export type EnterError = LockError | LeaseNotFound
 const listedInTxn = { exclusive: 4, semaphore: 8 }
 
 /** A contender watches its own entry only after this time, so that short holds and waits need no watch. */
-const unwatchedMs = { holder: 250, waiter: 2000 }
+export const unwatchedMs = { holder: 250, waiter: 2000 }
 
 /** A short `timeout` for entering the queue must not make every later read fail. */
 const leastReadMs = 5000
@@ -138,7 +138,7 @@ export class Queues {
     deadline: number,
     timeout: number
   ): Effect.Effect<void, ReadError | LockLost | LockTimeout> {
-    if (!place.isPartial && holds(place.view, place.own)) return Effect.void
+    if (isHolding(place)) return Effect.void
     const waiting = this.wait(claim, place, Math.max(timeout, leastReadMs))
     if (deadline === Infinity) return waiting
     const expired = Effect.flatMap(
@@ -148,9 +148,9 @@ export class Queues {
     return Effect.raceFirst(expired, waiting)
   }
 
-  /** Fails when the contender's entry is gone. */
-  removal(name: QueueName, own: Queued, role: "holder" | "waiter"): Effect.Effect<never, ReadError | LockLost> {
-    return Effect.sleep(unwatchedMs[role]).pipe(
+  /** Fails when the contender's entry is gone. It is watched from the time `from` on. */
+  removal(name: QueueName, own: Queued, from: number): Effect.Effect<never, ReadError | LockLost> {
+    return sleepUntil(() => from).pipe(
       Effect.flatMap(() => whenRemoved(this.kv, name.prefix, own)),
       Effect.flatMap(() => entryGone(name))
     )
@@ -182,7 +182,10 @@ export class Queues {
       Effect.sync(() => count(1)),
       (waiting) =>
         permits === 1 && waiting === 1
-          ? Effect.raceFirst(this.removal(claim, place.own, "waiter"), this.waitAlone(claim, place, timeout))
+          ? Effect.raceFirst(
+            Effect.flatMap(now, (at) => this.removal(claim, place.own, at + unwatchedMs.waiter)),
+            this.waitAlone(claim, place, timeout)
+          )
           : this.waitTogether(claim, place.own),
       () => Effect.sync(() => count(-1))
     )
@@ -219,7 +222,7 @@ export class Queues {
 export const makeGuard = ({ key, token }: Queued): Guard => Guard.createRevision(key, "=", token)
 
 /** An exclusive contender reads the queue without values, so only the first one holds. */
-const holds = ({ queue }: QueueView, own: Queued): boolean => {
+export const isHolding = ({ isPartial, own, view: { queue } }: Place): boolean => {
   const position = findPosition(queue, own)
-  return position >= 0 && position < holderCount(queue)
+  return !isPartial && position >= 0 && position < holderCount(queue)
 }

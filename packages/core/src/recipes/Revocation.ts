@@ -26,23 +26,26 @@ const firstTimeoutMs = 5000
 const firstPauseMs = 100
 const maxPauseMs = 1000
 
-/** Returns the error that ended the attempts, or null if the lease is gone. */
+/** Repeats a failed attempt. Returns the error that ended the attempts, or null if the lease is gone. */
 const revokeUntilDone = Effect.fnUntraced(function*(
   { stopped }: Pick<Revoker, "stopped">,
   revoke: Revoke,
-  mayRepeat: (error: ServiceError) => boolean
+  mayRepeat: (error: ServiceError) => boolean,
+  first: ServiceError
 ): Effect.fn.Return<ServiceError | null> {
   let timeout = firstTimeoutMs
-  for (let pause = firstPauseMs;; pause = Math.min(2 * pause, maxPauseMs)) {
-    const result = yield* Effect.result(revoke(timeout))
-    if (Result.isSuccess(result) || result.failure._tag === "LeaseNotFound") return null
-    const error = result.failure
+  let error = first
+  for (let pause = firstPauseMs; error._tag !== "LeaseNotFound"; pause = Math.min(2 * pause, maxPauseMs)) {
     const hasStopped = stopped === undefined && (error._tag === "Shutdown" || error._tag === "StorageFailed")
     if (hasStopped || !isTransient(error)) return error
     if (error._tag !== "NoLeader") timeout = Math.min(timeout + firstTimeoutMs, maxCallMs)
     yield* Effect.sleep(Math.max(pause, error._tag === "Overloaded" ? error.retryAfterMs : 0))
     if (!mayRepeat(error)) return error
+    const result = yield* Effect.result(revoke(timeout))
+    if (Result.isSuccess(result)) break
+    error = result.failure
   }
+  return null
 })
 
 /** The reason why the lease may still exist; null if it is gone. */
@@ -57,10 +60,14 @@ export const revokeUntilStopped = (
   revoke: Revoke,
   mayRepeat: (error: ServiceError) => boolean = () => true
 ): Revocation =>
-  Effect.raceFirst(
-    Effect.map(revokeUntilDone(store, revoke, mayRepeat), (error) => error?.message ?? null),
-    Effect.as(Effect.exit(store.stopped ?? Effect.never), "the store has stopped")
-  )
+  Effect.matchEffect(Effect.suspend(() => revoke(firstTimeoutMs)), {
+    onSuccess: () => Effect.succeed(null),
+    onFailure: (first) =>
+      Effect.raceFirst(
+        Effect.map(revokeUntilDone(store, revoke, mayRepeat, first), (error) => error?.message ?? null),
+        Effect.as(Effect.exit(store.stopped ?? Effect.never), "the store has stopped")
+      )
+  })
 
 /** Waits for the revocation for at most `waitMs`. It then goes on in the background. */
 export const limitWait = (revocation: Revocation, waitMs: number): Revocation =>

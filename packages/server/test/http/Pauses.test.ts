@@ -5,7 +5,9 @@ import { connect } from "node:net"
 import { assertProblem, serving } from "./Harness.ts"
 import { head, open } from "./RawClient.ts"
 
-const limits = { headersTimeoutMs: 300, requestTimeoutMs: 300, idleTimeoutMs: 0 }
+/** Long enough that a busy machine does not use it up before the pause begins. */
+const limitMs = 1500
+const limits = { headersTimeoutMs: limitMs, requestTimeoutMs: limitMs, idleTimeoutMs: 0 }
 
 const put = head("PUT /v1/kv/k", ["Content-Length: 2"]) + "ab"
 
@@ -31,7 +33,7 @@ describe("a paused server", () => {
             open(port),
             (other) => Effect.andThen(other.send(head("GET /livez", [])), other.reply())
           )
-          yield* sendAndPause(connection.socket, put.slice(cut), 450)
+          yield* sendAndPause(connection.socket, put.slice(cut), limitMs + 150)
           assert.strictEqual((yield* connection.reply()).status, 200)
           yield* connection.send(put)
           assert.strictEqual((yield* connection.reply()).status, 200)

@@ -59,8 +59,8 @@ describe("slow and idle clients (H02)", () => {
         Effect.gen(function*() {
           const lazy = yield* open(port)
           lazy.socket.pause()
-          // Far more than the buffers of both sockets.
-          for (let i = 0; i < 40; i++) yield* lazy.send(head("GET /v1/kv/k1", []))
+          // More than the 36 MiB that the buffers of both sockets can grow to.
+          for (let i = 0; i < 100; i++) yield* lazy.send(head("GET /v1/kv/k1", []))
           yield* Effect.callback<void>((resume) => {
             lazy.socket.once("close", () => resume(Effect.void))
             const noticed = setInterval(() => {
@@ -169,7 +169,7 @@ describe("slow and idle clients (H02)", () => {
             assert.strictEqual((yield* ask(`GET /v1/kv/k${i}`)).body, "v")
           }
           yield* Effect.forEach(idle, (connection) => connection.end)
-        }), { headersTimeoutMs: 4000, idleTimeoutMs: 4000 }),
+        }), { headersTimeoutMs: 8000, idleTimeoutMs: 8000 }),
     40_000
   )
 

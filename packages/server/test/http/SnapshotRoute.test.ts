@@ -36,7 +36,8 @@ describe("a copy of the store", () => {
         const [copying, lazy] = [yield* open(port), yield* open(port)]
         for (const { socket } of [copying, lazy]) socket.pause()
         yield* copying.send(head("GET /v1/snapshot", []))
-        yield* lazy.send(head("GET /v1/kv/large", []).repeat(4))
+        // More than the 36 MiB that the buffers of both sockets can grow to.
+        yield* lazy.send(head("GET /v1/kv/large", []).repeat(6))
         yield* Effect.callback<void>((resume) => {
           const noticed = setInterval(() => lazy.socket.write("\r\n"), 50)
           lazy.socket.once("close", () => {

@@ -6,7 +6,10 @@ import { join, resolve } from "node:path"
 import { readArguments } from "./arguments.mjs"
 import { manifestIn, packages, publishedManifest, replaceImports, root, toPrivate } from "./published.mjs"
 
-const { to = "packed" } = readArguments("npm run pack -- [--to DIRECTORY]", { to: { type: "string" } })
+const { "no-parts": noParts = false, to = "packed" } = readArguments("npm run pack -- [--to DIRECTORY] [--no-parts]", {
+  to: { type: "string" },
+  "no-parts": { type: "boolean" }
+})
 const target = resolve(root, to)
 const onWindows = process.platform === "win32"
 
@@ -32,7 +35,9 @@ for (const name of readdirSync(target)) if (/^distkv-.*\.tgz$/.test(name)) rmSyn
 const copies = mkdtempSync(join(tmpdir(), "distkv-pack-"))
 try {
   pack("distkv", root, manifestIn(root))
-  for (const { folder, manifest, path } of packages) if (manifest.private !== true) pack(folder, path, manifest)
+  for (const { folder, manifest, path } of noParts ? [] : packages) {
+    if (manifest.private !== true) pack(folder, path, manifest)
+  }
 } finally {
   rmSync(copies, { recursive: true, force: true })
 }

@@ -14,6 +14,7 @@ import { assertPlainTypes, assertWorksWithRequire } from "./InstalledPromises.ts
 
 const root = fileURLToPath(new URL("../../..", import.meta.url))
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-installed-"))
+const isFull = process.env["DISTKV_TESTS"] === "full"
 const packed = path.join(folder, "packed")
 
 /** As a user's shell has it: without what npm tells the commands that it runs, save how to reach the registry. */
@@ -177,7 +178,8 @@ export const values = [DistKv, Requests, swapped, DistKvClient, entryText, simul
 }
 
 beforeAll(() => {
-  execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), "--to", packed], { stdio: "pipe" })
+  const flags = ["--to", packed, ...isFull ? [] : ["--no-parts"]]
+  execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), ...flags], { stdio: "pipe" })
 })
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }))
 
@@ -185,7 +187,7 @@ describe("an installed distkv", () => {
   it("runs the guide's example with the latest effect, and is small where only the tag is used", async () => {
     const directory = install("latest", [...tarballs(/^distkv-\d/), "@types/node@24"]) // npm adds Effect
     assert.strictEqual(await visits(directory), "visit 1, visit 2")
-    typeChecks(directory, "esnext", "bundler")
+    if (isFull) typeChecks(directory, "esnext", "bundler")
     assertPlainTypes(directory, (args) => run(directory, process.execPath, args))
     assert.include(dashboard(directory), "Sign in to distkv")
     assert.strictEqual(writeInThread(directory), "1 0 true\n")
@@ -213,6 +215,9 @@ describe("an installed distkv", () => {
     assert.strictEqual(await visits(directory, "effect"), "visit 1, visit 2")
     assertWorksWithRequire((args) => run(directory, process.execPath, args))
   })
+
+  // Only the full run packs these packages.
+  if (!isFull) return
 
   it("works beside the packages that it is made of, which know its service and errors as theirs", () => {
     const directory = install("beside", [...tarballs(/./), "effect", "@effect/platform-node", "@types/node@24"])

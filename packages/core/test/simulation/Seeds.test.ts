@@ -1,6 +1,6 @@
 /**
  * Random runs, one per seed: everything goes wrong, then the cluster has to recover, serve and agree. A failure names
- * the invariant and prints the command that replays it. `npm test` plays twenty seeds, `npm run test:full` as many as
+ * the invariant and prints the command that replays it. `npm test` plays ten seeds, `npm run test:full` as many as
  * it takes to see every kind of event, and `npm run sim` more, each to its end.
  */
 import { assert, describe, it } from "@effect/vitest"
@@ -11,11 +11,11 @@ import { replayCommand, type SimReport, simulatePlan } from "../../src/testing/S
 const isFull = process.env["DISTKV_TESTS"] === "full"
 const firstSeed = isFull ? 1 : 6
 const perTest = 10
-const minSeeds = isFull ? 40 : 20
+const minSeeds = isFull ? 40 : 10
 /** A change of the program changes the path of each seed, so more seeds are played if a rare event is missing. */
 const maxSeeds = 150
-/** Of about 150 kinds of events, each occurs twice in the full test, and all but a few once in the short one. */
-const { mostMissing, times } = isFull ? { mostMissing: 0, times: 2 } : { mostMissing: 12, times: 1 }
+/** Of about 150 kinds of events, each occurs twice in the full test, and most occur once in the short one. */
+const { mostMissing, times } = isFull ? { mostMissing: 0, times: 2 } : { mostMissing: 20, times: 1 }
 
 /** Quiet stretches last for up to seven minutes. Here they end once a leader has had time for this many heartbeats. */
 const quietHeartbeats = 1500

@@ -1,0 +1,37 @@
+/** A program that is bundled for a browser. It makes each kind of call, and returns what it has seen. */
+import { endpointsOf, FrameLink, HttpLink, openChannel, serviceOverLink } from "@distkv/client/internal"
+import { DistKv, Op } from "@distkv/core/internal/contract"
+import { Effect, Stream } from "effect"
+
+export * as client from "../../src/client.ts"
+
+const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
+
+const calls = Effect.gen(function*() {
+  const kv = yield* DistKv
+  const { revision } = yield* kv.set("web//ä", "one")
+  yield* kv.setMany([["web/b", "two"]])
+  yield* kv.txn({ then: [Op.set("web/c", "three")] })
+  const read = text((yield* kv.get("web//ä")).value)
+  const all = yield* Stream.runCollect(kv.entries({ prefix: "web/" }))
+  const watched = yield* Stream.runCollect(Stream.take(kv.watch({ prefix: "web/" }, { sinceRevision: revision }), 2))
+  const { deleted } = yield* kv.withLock("web")(kv.deleteRange({ prefix: "web/" }))
+  const { _tag: absent } = yield* Effect.flip(kv.get("web/b"))
+  return [read, all.map(({ value }) => text(value)).join(), watched.at(-1)?._tag, deleted, absent].join(" ")
+})
+
+const ignore = (): void => undefined
+const listener = { heard: ignore, reported: ignore, lost: ignore }
+
+export const run = (url: string, protocol: "HTTP" | "frames", token?: string): Promise<string> =>
+  Effect.runPromise(Effect.scoped(Effect.gen(function*() {
+    const endpoint = (yield* Effect.fromResult(endpointsOf({ endpoints: [url], token })))[0]!
+    const link = protocol === "HTTP"
+      ? new HttpLink(endpoint, listener)
+      : new FrameLink(url, yield* Effect.promise((signal) => openChannel(endpoint, signal)), listener, {
+        token,
+        tickMs: 5000
+      })
+    yield* Effect.addFinalizer(() => Effect.sync(() => link.close()))
+    return yield* Effect.provideServiceEffect(calls, DistKv, serviceOverLink(link, Effect.never))
+  })))

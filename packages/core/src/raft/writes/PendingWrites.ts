@@ -322,11 +322,13 @@ export class PendingWrites {
   }
 
   private finish(write: PendingWrite, index: LogIndex, outcome: Outcome): void {
+    if (outcome._tag === "SessionExpired" && write.isInDoubt) {
+      return this.loseTrack(write, "the write's session ended while the write was in progress")
+    }
     if (outcome._tag !== "SessionExpired" || write.sequence === 0) {
       return this.settle(write, { _tag: "Applied", index, outcome })
     }
-    // This node's session has ended, so this attempt had no effect. If there was no earlier one, the write begins anew.
-    if (write.isInDoubt) return this.loseTrack(write, "this node's session ended while the write was in progress")
+    // This node's session has ended, so the write had no effect, and begins anew.
     this.forwarded.forget(write)
     this.session.settle(write.sequence)
     write.sequence = 0

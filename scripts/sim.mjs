@@ -8,6 +8,7 @@
 //   npm run sim -- --replay TOKEN
 //   npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
 //   npm run sim -- --replacements N [--from S]
+//   npm run sim -- --clients [--seeds N] [--from S] | [--replay SEED]
 //
 // Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. With a results file, a
 // later call resumes where the last one stopped, for whatever reason. Seeds, hours and power cuts then count over all
@@ -18,7 +19,7 @@
 // the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
 //
 // `--replicas` runs identical replicas, which found and keep their cluster, on one core; with `--founding` only until
-// it is whole. `--replacements` replaces three replicas so often.
+// it is whole. `--replacements` replaces three replicas so often. `--clients` runs the client against nodes that fail.
 import { availableParallelism } from "node:os"
 import { parseNumber, readArguments } from "./arguments.mjs"
 import { Pool } from "./sim-pool.mjs"
@@ -26,7 +27,7 @@ import { Results } from "./sim-results.mjs"
 
 const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--results FILE] [--from S] [--nodes N] [--ms N] " +
   "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --replay TOKEN | " +
-  "--replicas [--founding] | --replacements N"
+  "--replicas [--founding] | --replacements N | --clients"
 
 const options = readArguments(usage, {
   seeds: { type: "string" },
@@ -42,6 +43,7 @@ const options = readArguments(usage, {
   replay: { type: "string" },
   replicas: { type: "boolean", default: false },
   founding: { type: "boolean", default: false },
+  clients: { type: "boolean", default: false },
   replacements: { type: "string" },
   workers: { type: "string" },
   "no-shrink": { type: "boolean", default: false }
@@ -178,9 +180,17 @@ const replicas = async () => {
   return runStorms({ from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity), foundingOnly: founding })
 }
 
+const clients = async () => {
+  const { runClients } = await import("../packages/client/test/simulation/Seeds.ts")
+  if (options.replay !== undefined) return runClients(parseNumber(usage, "replay", options.replay), 1, true)
+  return runClients(Number(options.from), Number(options.seeds ?? 300), false)
+}
+
 try {
-  if (options.replicas || options.founding || options.replacements !== undefined) process.exitCode = await replicas()
-  else process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
+  if (options.clients) process.exitCode = await clients()
+  else if (options.replicas || options.founding || options.replacements !== undefined) {
+    process.exitCode = await replicas()
+  } else process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
 } catch (error) {
   console.error(error)
   process.exit(2)

@@ -30,15 +30,19 @@ import {
   type WriteOutcome
 } from "@distkv/core/internal/contract"
 import { Context, Effect, Layer } from "effect"
+import type { Unreachable } from "./calls/Unreachable.ts"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import type { ClusterJson, MemberChangedJson, TransferredJson } from "./contract/Wire.ts"
-import { fromOptions, type Unreachable } from "./Endpoints.ts"
-import { overHttp } from "./http/OverHttp.ts"
+import { makeClientCalls } from "./failover/ClientCalls.ts"
+import { connect } from "./failover/Connect.ts"
 import type { LeaseClient } from "./LeaseCalls.ts"
 import type { TokenClient } from "./TokenCalls.ts"
 
 /** The errors of calls over HTTP: the node's own error, or `Unreachable` if no node could be reached. */
 export type ClientError = DistKvError | Unreachable
+
+/** A client that makes no more calls than this, like a command, opens no WebSocket. */
+const httpCalls = 8
 
 // The key names the package that exported this class first. A copy of that version then finds the same service.
 /** The service of a client: the calls of the HTTP interface, with failover between endpoints. */
@@ -99,7 +103,7 @@ export class DistKvClient extends Context.Service<DistKvClient, {
 }>()("@distkv/server/DistKvClient") {
   /** A client of these endpoints. Fails if one of them is not a URL or `HOST:PORT`. */
   static readonly make = (options: ClientOptions): Effect.Effect<typeof DistKvClient.Service, InvalidRequest> =>
-    Effect.map(Effect.suspend(() => Effect.fromResult(fromOptions(options))), overHttp)
+    Effect.map(connect(options, httpCalls), makeClientCalls)
 
   static readonly layer = (options: ClientOptions): Layer.Layer<DistKvClient, InvalidRequest> =>
     Layer.effect(DistKvClient, DistKvClient.make(options))

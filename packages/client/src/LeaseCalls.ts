@@ -1,20 +1,17 @@
 /** The calls under `/v1/leases`. */
-import {
-  type CallOptions,
-  type DurationInput,
-  type GrantOptions,
-  type Lease,
-  type LeaseExists,
-  type LeaseId,
-  type LeaseListOptions,
-  type LeaseNotFound,
-  type LeaseState,
-  millisOf,
-  type Revision,
-  type WriteOptions
+import type {
+  CallOptions,
+  GrantOptions,
+  Lease,
+  LeaseExists,
+  LeaseId,
+  LeaseListOptions,
+  LeaseNotFound,
+  LeaseState,
+  Revision,
+  WriteOptions
 } from "@distkv/core/internal/contract"
 import type { Effect } from "effect"
-import type { Failure } from "./calls/Link.ts"
 import type { ClientError } from "./DistKvClient.ts"
 import * as Leases from "./http/LeaseOperations.ts"
 import { type Asker, perform } from "./http/Operation.ts"
@@ -34,22 +31,10 @@ export interface LeaseClient {
   readonly list: (options?: LeaseListOptions) => Answer<ReadonlyArray<Lease>>
 }
 
-/** `LeaseClient.keepAlive`. It begins `skip` endpoints after the preferred one. */
-export const sendKeepAlive = (
-  asker: Asker,
-  ids: ReadonlyArray<LeaseId>,
-  timeout: DurationInput | undefined,
-  skip = 0
-): Effect.Effect<ReadonlyArray<number | null>, Failure> => {
-  // A short lease would end while its holder waits for a stopped node.
-  const graceMs = timeout === undefined ? undefined : millisOf(timeout) / 2
-  return perform(asker, () => Leases.keepAlive(ids), timeout, { graceMs, skip })
-}
-
 export const leaseCalls = (asker: Asker): LeaseClient =>
   ({
     grant: (lease, options) => perform(asker, () => Leases.grant(lease, options?.idempotencyKey), options?.timeout),
-    keepAlive: (ids, options) => sendKeepAlive(asker, ids, options?.timeout),
+    keepAlive: (ids, options) => perform(asker, () => Leases.keepAlive(ids), options?.timeout),
     revoke: (id, options) => perform(asker, () => Leases.revoke(id, options?.idempotencyKey), options?.timeout),
     get: (id, options) => perform(asker, () => Leases.get(id), options?.timeout),
     list: (options) => perform(asker, () => Leases.list(options), options?.timeout)

@@ -21,6 +21,7 @@ export {
   type UpdateResult,
   type ValueFormat
 } from "@distkv/core/internal/contract"
+export { Unreachable } from "./calls/Unreachable.ts"
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"
 export {
   AddMemberJson,
@@ -56,9 +57,7 @@ export {
 } from "./contract/Wire.ts"
 export * from "./deprecated/index.ts"
 export { type ClientError, DistKvClient } from "./DistKvClient.ts"
-export { Unreachable } from "./Endpoints.ts"
 export type { LeaseClient } from "./LeaseCalls.ts"
 export * as RemoteDistKv from "./RemoteDistKv.ts"
-export { readRange } from "./RemoteRanges.ts"
-export { watchRange } from "./RemoteWatch.ts"
+export { readRange, watchRange } from "./RemoteStreams.ts"
 export type { CreatedToken, NewToken, TokenClient } from "./TokenCalls.ts"

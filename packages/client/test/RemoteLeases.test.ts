@@ -29,14 +29,15 @@ it.effect("wrong options are refused before a request is sent", () =>
 it.effect("a keep-alive leaves a stopped node soon enough for a short lease", () =>
   Effect.gen(function*() {
     const asked = yield* Latch.make()
-    const stopped = yield* listening([], () => asked.openUnsafe())
+    const stopped = yield* listening([], () => asked.openUnsafe(), true)
     const healthy = yield* listening([], (_, response) => response.end('{"leases":[{"id":"7","ttl":1500}]}'))
     const client = yield* DistKvClient.make({ endpoints: [stopped, healthy] })
     const keepAlive = client.leases.keepAlive([7 as LeaseId], { timeout: 250 })
-    const first = yield* Effect.forkChild(Effect.flip(keepAlive))
+    const first = yield* Effect.forkChild(keepAlive)
     yield* asked.await
-    yield* TestClock.adjust(400)
-    yield* Fiber.join(first)
+    yield* TestClock.adjust(150)
+    assert.deepStrictEqual(yield* Fiber.join(first), [1500])
+    // No time passes, so this one cannot have waited for the stopped node.
     assert.deepStrictEqual(yield* keepAlive, [1500])
   }))
 
@@ -44,14 +45,14 @@ it.effect("a keep-alive asks the next node too, and still takes a late answer of
   Effect.gen(function*() {
     const asked = yield* Queue.unbounded<ServerResponse>()
     const seen: Array<Array<string>> = [[], []]
-    const node = (own: Array<string>) => listening(own, (_, response) => Queue.offerUnsafe(asked, response))
+    const node = (own: Array<string>) => listening(own, (_, response) => Queue.offerUnsafe(asked, response), true)
     const endpoints = yield* Effect.forEach(seen, node)
     yield* DistKv.use(Effect.fnUntraced(function*({ leases }) {
       const call = yield* Effect.forkChild(leases.keepAlive(7, { timeout: 10_000 }))
       const first = yield* Queue.take(asked)
-      yield* TestClock.adjust(1700)
+      yield* TestClock.adjust(500)
       yield* Queue.take(asked)
       first.end('{"leases":[{"id":"7","ttl":1500}]}')
       assert.deepStrictEqual([yield* Fiber.join(call), seen.map(({ length }) => length)], [{ ttl: 1500 }, [1, 1]])
-    })).pipe(Effect.provide(RemoteDistKv.layer({ endpoints })))
+    })).pipe(Effect.provide(RemoteDistKv.layer({ endpoints, webSocket: false })))
   }))

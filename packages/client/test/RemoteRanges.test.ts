@@ -1,10 +1,10 @@
 /** Tests how a client reads a whole range from several nodes, and several keys at one revision. */
+import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
+import { Context, Effect, Layer, Stream } from "effect"
 import type * as http from "node:http"
-import { fromOptions } from "../src/Endpoints.ts"
 import { getMany } from "../src/http/GetMany.ts"
-import { readRange } from "../src/RemoteRanges.ts"
+import { readRange, RemoteDistKv } from "../src/index.ts"
 import { listening } from "./listening.ts"
 
 const lineOf = (key: string) =>
@@ -54,7 +54,7 @@ describe("a range", () => {
       })
       const failure = yield* Effect.flip(keysOf([node]))
       assert.strictEqual(failure._tag, "Unreachable")
-      assert.deepStrictEqual(seen, ["/v1/kv", "/v1/kv?after=a&atRevision=7"])
+      assert.deepStrictEqual(seen, ["/v1/kv", "/v1/kv?after=a&atRevision=7", "/v1/kv?after=a&atRevision=7"])
     })))
 
   it.live("is not taken from a page, which is all that the first release sends", () =>
@@ -76,8 +76,8 @@ describe("several keys", () => {
       const node = yield* listening(seen, (_, response) => {
         response.end(`{"succeeded":true,"revision":"4","responses":[${lineOf("a")},null]}`)
       })
-      const client = yield* Effect.fromResult(fromOptions({ endpoints: [node] }))
-      const { entries, revision } = yield* getMany(client, ["a", "b"])
+      const kv = Context.get(yield* Layer.build(RemoteDistKv.layer({ endpoints: [node], webSocket: false })), DistKv)
+      const { entries, revision } = yield* kv.getMany(["a", "b"])
       assert.deepStrictEqual<unknown>([entries.map((entry) => entry && entry.key), revision], [["a", null], 4])
       assert.deepStrictEqual(seen.map((target) => target.split("?")[0]), ["/v1/txn"])
     })))
@@ -113,8 +113,8 @@ describe("several keys", () => {
           "distkv-consistency": "linearizable"
         }).end("v")
       })
-      const client = yield* Effect.fromResult(fromOptions({ endpoints: [node] }))
-      const { entries, revision: read } = yield* getMany(client, ["a", "b"], { consistency: "lease" })
+      const kv = Context.get(yield* Layer.build(RemoteDistKv.layer({ endpoints: [node], webSocket: false })), DistKv)
+      const { entries, revision: read } = yield* kv.getMany(["a", "b"], { consistency: "lease" })
       assert.deepStrictEqual([entries.length, read], [2, 5])
       assert.deepStrictEqual(
         seen.map((target) => target.replace(/&consistency=lease/, "").replace(/[?&]timeout=\d+ms/, "")),
@@ -125,7 +125,7 @@ describe("several keys", () => {
           "/v1/kv?key=b&atRevision=5"
         ]
       )
-      const failure = yield* Effect.flip(getMany(client, ["a", "b"], { atRevision: 4 }))
+      const failure = yield* Effect.flip(kv.getMany(["a", "b"], { atRevision: 4 }))
       assert.strictEqual(failure._tag, "Compacted")
     })))
 })

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import type * as http from "node:http"
-import { watchRange } from "../src/RemoteWatch.ts"
+import { watchRange } from "../src/index.ts"
 import { listening } from "./listening.ts"
 
 const line = (type: string, revision: number, more = "") => `{"type":"${type}","revision":"${revision}"${more}}\n`

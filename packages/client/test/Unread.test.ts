@@ -16,7 +16,10 @@ const afterRefusals = Effect.fnUntraced(
       if (seen.length <= times) response.writeHead(408).end(body)
       else response.end(answer)
     })
-    const result = yield* Effect.provide(DistKv.use(call), RemoteDistKv.layer({ endpoints: [endpoint] }))
+    const result = yield* Effect.provide(
+      DistKv.use(call),
+      RemoteDistKv.layer({ endpoints: [endpoint], webSocket: false })
+    )
     return [result, seen.length]
   }
 )
@@ -26,13 +29,13 @@ describe.each([
   ["a node", problemOf(new DeadlineExceeded({ message }), 408).body],
   ["a proxy", "<html>Request Timeout</html>"]
 ])("after a 408 from %s", (_, body) => {
-  const revoked = '{"revision":"2","deleted":1}'
+  const compacted = '{"compactRevision":"1"}'
 
   // fails-with: unread-request-is-invalid
   it.live("a write is sent again", () =>
     Effect.gen(function*() {
-      const revoke = (kv: DistKv["Service"]) => Effect.map(kv.leases.revoke(7), ({ deleted }) => deleted)
-      assert.deepStrictEqual(yield* afterRefusals(body, 2, revoked, revoke), [1, 3])
+      const compact = (kv: DistKv["Service"]) => Effect.map(kv.compact(1), ({ compactRevision }) => compactRevision)
+      assert.deepStrictEqual(yield* afterRefusals(body, 2, compacted, compact), [1, 3])
     }))
 
   it.live("a stream is requested again", () =>
@@ -43,7 +46,7 @@ describe.each([
 
   it.live("a write that is never read fails with an error that recipes retry", () =>
     Effect.gen(function*() {
-      const revoke = (kv: DistKv["Service"]) => Effect.map(Effect.flip(kv.leases.revoke(7)), ({ _tag }) => _tag)
-      assert.deepStrictEqual(yield* afterRefusals(body, Infinity, revoked, revoke), ["NoLeader", 3])
+      const compact = (kv: DistKv["Service"]) => Effect.map(Effect.flip(kv.compact(1)), ({ _tag }) => _tag)
+      assert.deepStrictEqual(yield* afterRefusals(body, Infinity, compacted, compact), ["NoLeader", 3])
     }))
 })

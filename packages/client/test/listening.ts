@@ -3,12 +3,19 @@ import { Effect } from "effect"
 import * as http from "node:http"
 import type * as net from "node:net"
 
-/** Starts a server in place of a node, and returns its URL. `seen` gets the targets of the requests. */
-export const listening = (seen: Array<string>, handler: http.RequestListener) =>
+/**
+ * Starts a server in place of a node that has no WebSockets, and returns its URL. `seen` gets the targets of the
+ * requests. It passes the client's probes by itself, unless `isStopped` is set.
+ */
+export const listening = (seen: Array<string>, handler: http.RequestListener, isStopped = false) =>
   Effect.map(
     Effect.acquireRelease(
       Effect.callback<http.Server>((resume) => {
         const server = http.createServer((request, response) => {
+          if (request.url === "/readyz" || request.url === "/v1/frames") {
+            if (!isStopped) response.writeHead(request.url === "/readyz" ? 200 : 404).end()
+            return
+          }
           seen.push(request.url ?? "")
           handler(request, response)
         })

@@ -23,9 +23,9 @@ const kinds: Readonly<Record<CallName, CallKind>> = {
   openSession: "keyed",
   outcome: "keyed",
   compact: "write",
-  grantLease: "write",
+  grantLease: "numberable",
   keepAlive: "read",
-  revokeLease: "write",
+  revokeLease: "numberable",
   getLease: "read",
   listLeases: "read",
   status: "read",
@@ -50,8 +50,6 @@ export const readKey = (call: Call): IdempotencyKey | undefined =>
 export const findKind = (call: Call): CallKind => {
   const kind = kinds[call.name]
   if (call.name === "txn" && onlyReads(call.args[0])) return "read"
-  // A lease whose id is not known to anybody ends by itself.
-  if (call.name === "grantLease" && call.args[0].id === undefined) return "keyed"
   return kind === "numberable" && readKey(call) !== undefined ? "keyed" : kind
 }
 

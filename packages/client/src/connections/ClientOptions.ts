@@ -19,6 +19,8 @@ export interface ClientOptions {
   readonly caFile?: string | undefined
   /** Required for `ssh://` endpoints: the result of `SshTunnels.make` from `distkv/ssh`. */
   readonly ssh?: Tunnels | undefined
+  /** Carry calls and streams over one WebSocket for each node. If false, each is an HTTP request. Default: true. */
+  readonly webSocket?: boolean | undefined
 }
 
 /** Opens connections to the HTTP interface of nodes through their SSH ports. */

@@ -255,13 +255,13 @@ export class HttpLink implements Link {
     const clusterId = headers.get("distkv-cluster") ?? undefined
     if (status >= 500) this.#role = undefined
     if (role === undefined || (role === this.#role && clusterId === this.#clusterId)) this.#listener.heard()
-    else this.#report(role, clusterId)
+    else this.#report(role, clusterId, true)
   }
 
-  #report(role: NodeRole, clusterId: string | undefined): void {
+  #report(role: NodeRole, clusterId: string | undefined, isAside = false): void {
     this.#role = role
     this.#clusterId = clusterId
-    this.#listener.reported(role, clusterId)
+    this.#listener.reported(role, clusterId, isAside)
   }
 
   #lose(failure: Failure): void {

@@ -29,13 +29,6 @@ export interface Operation<A> {
   readonly decode: (reply: Reply) => Result.Result<A, string>
 }
 
-export interface AskOptions {
-  /** Shortens the wait for a late reply. */
-  readonly graceMs?: number | undefined
-  /** Begins this many endpoints after the preferred one, which has not answered an earlier attempt yet. */
-  readonly skip?: number
-}
-
 /** Sends requests to the nodes of its choice. */
 export interface Asker {
   /** Not used. The released form of this type has it. */
@@ -44,8 +37,7 @@ export interface Asker {
   readonly ask: (
     kind: Kind,
     timeout: DurationInput | undefined,
-    call: (timeoutMs: number) => HttpCall,
-    options?: AskOptions
+    call: (timeoutMs: number) => HttpCall
   ) => Effect.Effect<Reply, ServiceError | Unreachable>
 }
 
@@ -90,14 +82,13 @@ export const describeUnreadable = (reason: string): string => `the reply does no
 export const perform = <A>(
   asker: Asker,
   prepare: () => Operation<A> | ServiceError,
-  timeout: DurationInput | undefined,
-  options?: AskOptions
+  timeout: DurationInput | undefined
 ): Effect.Effect<A, ServiceError | Unreachable> =>
   Effect.suspend(() => {
     const operation = prepare()
     if (operation instanceof Error) return Effect.fail(operation)
     const { call, decode, kind } = operation
-    return Effect.flatMap(asker.ask(kind, timeout, call, options), (reply) =>
+    return Effect.flatMap(asker.ask(kind, timeout, call), (reply) =>
       Effect.fromResult(Result.mapError(decode(reply), (reason) => {
         const message = describeUnreadable(reason)
         return kind === "read" ? new Unreachable({ message }) : new OutcomeUnknown({ message })

@@ -2,8 +2,8 @@
 import { type CallOptions, defaultTimeoutMs, type DistKv, Requests } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { Call } from "../calls/Call.ts"
-import { asClusterError, asShutdown } from "../RemoteErrors.ts"
 import { callChecked } from "./Checked.ts"
+import { asClusterError, asShutdown } from "./Errors.ts"
 import type { Remote } from "./Remote.ts"
 
 type Administration = Pick<DistKv["Service"], "status" | "metrics" | "join" | "members" | "transferLeadership">

@@ -11,8 +11,8 @@ import {
   txnCommand,
   type WriteOptions
 } from "@distkv/core/internal/contract"
-import { asGetError, asReadError, asWriteError, orCompacted, orLeaseNotFound } from "../RemoteErrors.ts"
 import { anyBytes, callChecked, findRefusal } from "./Checked.ts"
+import { asGetError, asReadError, asWriteError, orCompacted, orLeaseNotFound } from "./Errors.ts"
 import type { Remote } from "./Remote.ts"
 
 type Service = DistKv["Service"]

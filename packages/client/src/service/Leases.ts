@@ -9,14 +9,14 @@ import {
 } from "@distkv/core/internal/contract"
 import { type Clock, Effect } from "effect"
 import type { Failure } from "../calls/Link.ts"
-import { asReadError, asWriteError, orLeaseNotFound } from "../RemoteErrors.ts"
 import { callChecked, findRefusal } from "./Checked.ts"
+import { asReadError, asWriteError, orLeaseNotFound } from "./Errors.ts"
 import type { Remote } from "./Remote.ts"
 
 /** After this time without an answer, the keep-alive is sent again, in milliseconds. */
 const patienceMs = 1000
 
-const { deadlineOf, leaseOf } = Requests
+const { deadlineOf, leaseOf, placeOf } = Requests
 
 const toGrantError = (failure: Failure) => failure._tag === "LeaseExists" ? failure : asWriteError(failure)
 
@@ -31,8 +31,8 @@ export const makeLeases = (remote: Remote, clock: Clock.Clock): DistKv["Service"
       callChecked(
         remote,
         { name: "grantLease", args: [lease], options },
-        findRefusal(Requests.grantOf(lease)),
-        deadlineOf("call", options),
+        findRefusal(Requests.grantOf(lease), placeOf(options)),
+        deadlineOf("write", options),
         toGrantError
       ),
     keepAlive: (given, options) => {
@@ -46,8 +46,8 @@ export const makeLeases = (remote: Remote, clock: Clock.Clock): DistKv["Service"
       callChecked(
         remote,
         { name: "revokeLease", args: [id], options },
-        findRefusal(leaseOf(id)),
-        deadlineOf("call", options),
+        findRefusal(leaseOf(id), placeOf(options)),
+        deadlineOf("write", options),
         orLeaseNotFound(asWriteError)
       ),
     get: (id, options) =>

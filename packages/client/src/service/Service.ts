@@ -1,10 +1,10 @@
 /** `DistKv` over remote nodes, with the same interface, checks and errors as an embedded node. */
 import { type DistKv, leaseOver, modifyOver, Requests, withRecipes } from "@distkv/core/internal/contract"
 import { type Clock, Effect, Stream } from "effect"
-import { asReadError, orCompacted } from "../RemoteErrors.ts"
 import { makeAdministration } from "./Administration.ts"
 import { anyBytes, entriesChecked, watchChecked } from "./Checked.ts"
 import { makeReads, makeSessionCalls, makeWrites } from "./EntryCalls.ts"
+import { asReadError, orCompacted } from "./Errors.ts"
 import { makeLeases } from "./Leases.ts"
 import type { Remote } from "./Remote.ts"
 

@@ -9,6 +9,7 @@ export {
   type ShownEntry
 } from "./clients/EntryModel.ts"
 export { addCounts, Coverage, type CoverageTotals, missingFrom, wholeRunClasses } from "./Coverage.ts"
+export { Adversary } from "./faults/Adversary.ts"
 export { PastScript } from "./laws/PastScript.ts"
 export * as TransportStation from "./laws/TransportStation.ts"
 export { simulateReplacements } from "./replicas/Rolling.ts"

@@ -4,7 +4,6 @@ import { Effect, Stream } from "effect"
 import { DistKv, DistKvLayer, type LeaseId, LeaseNotFound, type ReadEntry } from "../../src/index.ts"
 import { type Backend, backendFor, type Cancel, type Done } from "../../src/internal.ts"
 import { distKvLaws } from "../../src/testing/laws/DistKvLaws.ts"
-import { distKvLeaseSessionLaws } from "../../src/testing/laws/DistKvLeaseLaws.ts"
 
 type Service = DistKv["Service"]
 
@@ -51,7 +50,7 @@ const backends: Record<string, (kv: Service) => Backend> = {
 const slowCopy = "all entries of a range are read at one revision, however slowly"
 
 describe.concurrent.each(Object.entries(backends))("the backend of %s", (kind, make) => {
-  for (const { check, name } of [...distKvLaws, ...distKvLeaseSessionLaws]) {
+  for (const { check, name } of distKvLaws) {
     if (kind === "a wrapped service" && name === slowCopy) continue
     it.live(name, () => DistKv.use((kv) => check(asService(make(kv), kv))).pipe(Effect.provide(DistKvLayer.memory)))
   }

@@ -36,6 +36,8 @@ export interface ConnectOptions extends StartOptions {
   readonly token?: string | undefined
   /** The path of a file with the token. It is read again if a node refuses the token. */
   readonly tokenFile?: string | undefined
+  /** Carry calls and streams over one WebSocket for each node. If false, each is an HTTP request. Default: true. */
+  readonly webSocket?: boolean | undefined
   /** The certificates to trust for `https://` endpoints, in PEM. Default: the authorities that Node trusts. */
   readonly ca?: string | Uint8Array | undefined
   /** The path of a file with such certificates. */

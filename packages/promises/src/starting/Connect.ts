@@ -14,7 +14,8 @@ const names: Names<ConnectOptions> = {
   tokenFile: true,
   ca: true,
   caFile: true,
-  ssh: true
+  ssh: true,
+  webSocket: true
 }
 
 const build = (options: ConnectOptions): Build =>

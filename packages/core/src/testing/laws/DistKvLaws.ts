@@ -8,7 +8,7 @@ import { distKvCollectionLaws } from "./DistKvCollectionLaws.ts"
 import { distKvCornerLaws } from "./DistKvCornerLaws.ts"
 import { distKvElectionLaws } from "./DistKvElectionLaws.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
-import { distKvLeaseLaws } from "./DistKvLeaseLaws.ts"
+import { distKvLeaseLaws, distKvLeaseSessionLaws } from "./DistKvLeaseLaws.ts"
 import { distKvLiveLaws } from "./DistKvLiveLaws.ts"
 import { distKvLockLaws } from "./DistKvLockLaws.ts"
 import { distKvModifyLaws } from "./DistKvModifyLaws.ts"
@@ -226,6 +226,7 @@ export const distKvLaws: ReadonlyArray<DistKvLaw> = [
   ...clusterLaws,
   ...distKvModifyLaws,
   ...distKvLeaseLaws,
+  ...distKvLeaseSessionLaws,
   ...distKvLockLaws,
   ...distKvElectionLaws,
   ...distKvLiveLaws,

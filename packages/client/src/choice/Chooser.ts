@@ -1,0 +1,301 @@
+/**
+ * Chooses the nodes for all calls and streams of one client. It is a plain state machine: links and timers drive it.
+ *
+ * A call goes to the best node, the leader if it is known. A node that is late is probed. If it is silent, has no
+ * leader, or has used its share of the deadline, another node is asked too, and the first answer counts. Slow is not
+ * dead, so the earlier attempt stays open.
+ *
+ * Invariants:
+ *
+ * - A call ends once, at the latest a second after its deadline.
+ * - If a node can serve a call that may be repeated, the call is served.
+ * - A `write` is sent to a second node only if the first certainly did not execute it.
+ * - A failure says "not applied" only if no attempt can have taken effect, and "unknown" only if one was sent.
+ */
+import { type IdempotencyKey, Shutdown } from "@distkv/core/internal/contract"
+import type { Failure } from "../calls/Link.ts"
+import { Unreachable } from "../calls/Unreachable.ts"
+import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
+import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
+import { Nodes, unfit } from "./Nodes.ts"
+import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
+import { findNext, hasGrace, isHopeful, isWorthSending } from "./Rules.ts"
+import { type OpenSession, Sessions } from "./Sessions.ts"
+import { isUnauthorized, judge, leavesDoubt, rejectsNumber } from "./Verdicts.ts"
+
+/** One sweep watches all deadlines. It runs only while there is work. */
+const sweepMs = 20
+/** A sweep that is later than this shows that the client itself was paused. */
+const pauseMs = 100
+const activeMs = 1000
+const maxOpenAttempts = 4
+const maxRenumberings = 3
+/** A client that has never been served is probably set up wrongly, and says so after this many rounds. */
+const firstRounds = 3
+const mostRoundPauseMs = 250
+
+export class Chooser<L extends Probed> implements AttemptEvents<L> {
+  readonly #timers: Timers
+  readonly #credentials: Credentials
+  readonly #nodes: Nodes<L>
+  readonly #sessions: Sessions<L>
+  readonly #calls = new Set<Pending<L>>()
+  /** The calls that wait for news of a node. */
+  readonly #waiting = new Set<Pending<L>>()
+  #started = 0
+  #startedAt = -Infinity
+  #sweepDueAt: number | null = null
+  #wasExcused = false
+  #wasServed = false
+  #isStarved = false
+  #isClosed = false
+
+  constructor(
+    endpoints: ReadonlyArray<Resolve<L>>,
+    timers: Timers,
+    credentials: Credentials,
+    openSession: OpenSession<L>
+  ) {
+    this.#credentials = credentials
+    this.#timers = timers
+    this.#sessions = new Sessions(openSession, {
+      now: () => timers.now(),
+      start: (job) => void this.start(job),
+      release: (call) => this.#advance(call, timers.now()),
+      fail: (call, failure) => this.#finish(call, failure, undefined)
+    })
+    this.#nodes = new Nodes(endpoints, timers, {
+      changed: () => this.#wake(),
+      serves: (clusterId) => this.#sessions.noteCluster(clusterId)
+    })
+  }
+
+  /** The number of calls so far. */
+  get started(): number {
+    return this.#started
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** Starts a job. With `"numbered"`, a write gets a key from a session of this client, and so can be repeated. */
+  start(job: Job<L>, key?: IdempotencyKey | "numbered"): Pending<L> {
+    const now = this.#startedAt = this.#timers.now()
+    const call = new Pending(job, key === "numbered" ? undefined : key, now)
+    if (this.#isClosed) {
+      this.#finish(call, new Shutdown(), undefined)
+      return call
+    }
+    if (this.#started++ === 0) this.#nodes.begin(now)
+    this.#calls.add(call)
+    if (this.#sweepDueAt === null) this.#planSweep(now)
+    if (key === "numbered") this.#sessions.number(call)
+    else this.#advance(call, now)
+    return call
+  }
+
+  /** Ends a call without telling its job. A write that was sent may still take effect. */
+  cancel(call: Pending<L>): void {
+    if (call.isOver) return
+    call.isOver = true
+    this.#calls.delete(call)
+    this.#waiting.delete(call)
+    for (const attempt of call.attempts.splice(0)) this.#abandon(attempt)
+    if (call.isHeld) this.#sessions.forget(call)
+    call.session?.settle(call.key!.sequence as number)
+  }
+
+  /** A stream of this link has failed, so the next one should begin elsewhere. */
+  blame(link: L): void {
+    this.#nodes.all.find((node) => node.link === link)?.avoid(this.#timers.now())
+  }
+
+  /** Fails all calls, now and later, and closes all links. */
+  close(): void {
+    this.#isClosed = true
+    for (const call of this.#calls) this.#finish(call, new Shutdown(), undefined)
+    this.#nodes.close()
+  }
+
+  succeeded(attempt: NodeAttempt<L>, result: unknown): void {
+    const { call } = attempt
+    this.#wasServed = true
+    this.#end(attempt)
+    for (const other of call.attempts) {
+      if (other.startedAt < attempt.startedAt && other.node !== attempt.node) other.node.avoid(this.#timers.now())
+    }
+    this.#finish(call, null, result)
+  }
+
+  failed(attempt: NodeAttempt<L>, failure: Failure): void {
+    const { call, node } = attempt
+    this.#end(attempt)
+    if (failure._tag === "Unreachable") {
+      if (attempt.isSent) call.noteLoss(failure.message)
+      node.markDown(failure)
+    } else if (call.isWrite && leavesDoubt(failure)) call.doubt = failure
+    if (isUnauthorized(failure) && this.#credentials.reloadCredentials(attempt.generation)) {
+      return this.#advance(call, this.#timers.now())
+    }
+    const verdict = judge(failure, node.failure === failure)
+    if (verdict === "final" && !call.job.asksAll) {
+      this.#wasServed = true
+      return call.session !== null && rejectsNumber(failure)
+        ? this.#renumber(call, failure)
+        : this.#finish(call, failure, undefined)
+    }
+    const now = this.#timers.now()
+    call.note(failure)
+    if (verdict === "passing") (call.failed ??= []).push(node)
+    else (call.refused ??= []).push(node)
+    // The next node forwards to the same leader, so an immediate retry would only add to the overload.
+    if (failure._tag === "Overloaded") call.pausedUntil = now + failure.retryAfterMs
+    else if (failure._tag !== "Unreachable" && verdict !== "final") node.avoid(now)
+    if (call.kind === "write" && call.doubt !== null) this.#finish(call, failure, undefined)
+    else this.#advance(call, now)
+  }
+
+  /** A write whose session has ended begins anew in another one, unless it may have been executed in the old one. */
+  #renumber(call: Pending<L>, failure: Failure): void {
+    this.#sessions.discard(call)
+    for (const attempt of call.attempts.splice(0)) this.#abandon(attempt)
+    if (call.doubt !== null || ++call.renumberings > maxRenumberings) return this.#finish(call, failure, undefined)
+    this.#sessions.number(call)
+  }
+
+  /** Takes the next step of a call, if one is due. */
+  #advance(call: Pending<L>, now: number): void {
+    if (call.isOver) return
+    call.dueAt = now
+    if (now >= call.deadline) return hasGrace(call, now) ? undefined : this.#expire(call)
+    if (call.isHeld) return
+    const { all } = this.#nodes
+    if (call.attempts.length > 0 && !this.#needsAnother(call, now)) return
+    const node = this.#wasServed || !this.#nodes.awaitsFirst(now) ? findNext(call, all, now) : null
+    if (node === null || Nodes.rank(node, call.job.needsLeader, now) >= unfit) {
+      if (this.#isRefused(call, now)) return this.#finish(call, call.failure, undefined)
+      this.#isStarved = true
+    }
+    if (now < call.pausedUntil) {
+      if (call.pausedUntil >= call.deadline && call.attempts.length === 0) this.#finish(call, call.failure, undefined)
+    } else if (node === null) this.#endRound(call, now)
+    else if (isWorthSending(call, node, all, this.#wasServed, now)) this.#send(call, node, now)
+    else {
+      this.#waiting.add(call)
+      if (node.failure !== null) this.#awaitNode(call, node, now)
+      else if (call.kind === "write") node.probe(now, node.role === "leaderless" ? node.patienceMs : 0)
+    }
+  }
+
+  /** Probes the nodes that are late. Returns true if the open attempts are not enough. */
+  #needsAnother(call: Pending<L>, now: number): boolean {
+    for (const { node, startedAt } of call.attempts) {
+      if (now - startedAt >= node.patienceMs) node.probe(now, node.patienceMs)
+    }
+    if (call.kind === "write" && call.attempts[0]!.isSent) return false
+    return !isHopeful(call, this.#nodes.all.length, now)
+  }
+
+  /** True if a node has refused the call, and no other looks able to serve it. */
+  #isRefused(call: Pending<L>, now: number): boolean {
+    return call.refused !== null && !this.#nodes.isIncomplete &&
+      call.attempts.every(({ node }) => node.isSilent(now))
+  }
+
+  /** All nodes that are left are down. Those that have failed in this round may be back sooner. */
+  #awaitNode(call: Pending<L>, node: KnownNode<L>, now: number): void {
+    call.note(node.failure!)
+    if (call.failed !== null) this.#endRound(call, now)
+  }
+
+  #endRound(call: Pending<L>, now: number): void {
+    const isOpen = call.attempts.length > 0 || this.#nodes.isIncomplete
+    if (call.failed === null) {
+      return isOpen ? void this.#waiting.add(call) : this.#finish(call, call.failure, undefined)
+    }
+    call.rounds++
+    call.failed = null
+    if (!isOpen && !this.#wasServed) {
+      return call.rounds >= firstRounds ? this.#finish(call, call.failure, undefined) : this.#advance(call, now)
+    }
+    call.pausedUntil = Math.min(call.deadline - 1, now + Math.min(mostRoundPauseMs, 5 * 2 ** call.rounds))
+  }
+
+  #send(call: Pending<L>, node: KnownNode<L>, now: number): void {
+    // An unsent write moves. Among many attempts, the first stays, since its answer may just take long.
+    if (call.kind === "write" && call.attempts.length > 0) this.#abandon(call.attempts.pop()!)
+    else if (call.attempts.length === maxOpenAttempts) this.#abandon(call.attempts.splice(1, 1)[0]!)
+    if (this.#waiting.size > 0) this.#waiting.delete(call)
+    const attempt = new NodeAttempt(call, node, now, this)
+    attempt.generation = this.#credentials.generation
+    call.attempts.push(attempt)
+    call.dueAt = now + Math.min(leastPatienceMs, attempt.timeoutMs / 4)
+    node.attempts++
+    call.job.send(node.link, attempt, node)
+  }
+
+  #end(attempt: NodeAttempt<L>): void {
+    const { attempts } = attempt.call
+    attempt.isOver = true
+    attempt.node.attempts--
+    if (attempts.length === 1) attempts.pop()
+    else attempts.splice(attempts.indexOf(attempt), 1)
+  }
+
+  #abandon(attempt: NodeAttempt<L>): void {
+    attempt.isOver = true
+    attempt.node.attempts--
+    attempt.abandon?.()
+    if (attempt.isSent) attempt.call.noteLoss(`${attempt.node.link.url} did not answer`)
+  }
+
+  #expire(call: Pending<L>): void {
+    for (const { isSent, node } of call.attempts) {
+      const message = `${node.link.url}: no ${isSent ? "reply" : "connection"} within ${call.job.timeoutMs} ms`
+      if (isSent) call.noteLoss(message)
+      call.note(new Unreachable({ message }))
+      node.avoid(this.#timers.now())
+    }
+    if (call.failure === null && call.attempts.length === 0 && !this.#wasServed) {
+      const urls = [...new Set(this.#nodes.all.map(({ link }) => link.url))].join(", ") || "the endpoints"
+      call.note(new Unreachable({ message: `${urls}: no connection within ${call.job.timeoutMs} ms` }))
+    }
+    this.#finish(call, call.failure, undefined, true)
+  }
+
+  #finish(call: Pending<L>, failure: Failure | null, result: unknown, isFailed = failure !== null): void {
+    if (call.isOver) return
+    this.cancel(call)
+    call.job.done(isFailed ? call.conclude(failure) : null, result)
+  }
+
+  #wake(): void {
+    const now = this.#timers.now()
+    const calls = [...this.#waiting]
+    this.#waiting.clear()
+    for (const call of calls) this.#advance(call, now)
+  }
+
+  #planSweep(now: number): void {
+    this.#sweepDueAt = now + sweepMs
+    this.#timers.after(sweepMs, this.#sweep)
+  }
+
+  readonly #sweep = (): void => {
+    if (this.#isClosed) return
+    const now = this.#timers.now()
+    const lateMs = now - this.#sweepDueAt!
+    // Timers run before sockets are read, so the answers may be there already.
+    this.#wasExcused = lateMs > pauseMs && !this.#wasExcused
+    if (lateMs > pauseMs) { for (const node of this.#nodes.all) node.excuse(lateMs) }
+    if (!this.#wasExcused) {
+      this.#isStarved = false
+      for (const call of this.#calls) if (call.dueAt <= now) this.#advance(call, now)
+      const isActive = this.#calls.size > 0 || now - this.#startedAt < activeMs
+      this.#nodes.tend(now, { isActive, livesOn: this.#started > 2, isStarved: this.#isStarved })
+    }
+    if (this.#calls.size > 0 || this.#nodes.isConnecting) this.#planSweep(now)
+    else this.#sweepDueAt = null
+  }
+}

@@ -1,0 +1,61 @@
+/** A call as the choice of a node sees it, and the world in which that choice runs. */
+import type { Attempt, Failure, NodeListener } from "../calls/Link.ts"
+
+/**
+ * - `read`: may be repeated, and has no effect.
+ * - `copy`: a read that may take any time to begin, and is too costly to repeat only because it is slow.
+ * - `write`: could take effect twice, so it is repeated only if it certainly had no effect.
+ * - `keyed`: takes effect once even if it is repeated.
+ */
+export type Kind = "read" | "copy" | "write" | "keyed"
+
+export interface Job<L> {
+  readonly kind: Kind
+  /** False if a node can answer from its own state. */
+  readonly needsLeader: boolean
+  readonly timeoutMs: number
+  /** True if nodes may differ even in an answer that looks final, as in the history that they have. */
+  readonly asksAll: boolean
+  send(link: L, attempt: Attempt, node: StreamCounts): void
+  /** Called once, unless the job is cancelled. */
+  done(failure: Failure | null, result: unknown): void
+}
+
+/** The open streams of a node. Their owner counts them. */
+export interface StreamCounts {
+  /** Those that cannot continue at another node. */
+  pinned: number
+  streams: number
+}
+
+/** The part of a link that the choice uses. */
+export interface Probed {
+  readonly url: string
+  /** True if each call travels alone, so that a proxy may send two calls to different nodes. */
+  readonly sendsSeparately: boolean
+  probe(): void
+  close(): void
+}
+
+/** One address of an endpoint. */
+export interface Address<L> {
+  readonly id: string
+  link(listener: NodeListener): L
+}
+
+/** Finds the addresses of one endpoint, at least one. It calls `done` once, now or later. */
+export type Resolve<L> = (done: (addresses: ReadonlyArray<Address<L>>) => void) => void
+
+export interface Credentials {
+  /** Rises with each change. */
+  readonly generation: number
+  /** Reads the files again. True if the credentials differ from those of the generation `since`. */
+  reloadCredentials(since: number): boolean
+}
+
+/** The choice has no clock or timer of its own, so it runs in the simulator unchanged. */
+export interface Timers {
+  /** Milliseconds, monotonic. */
+  now(): number
+  after(ms: number, action: () => void): void
+}

@@ -1,0 +1,182 @@
+/** The state of one link to one address, shared by all calls. All times are monotonic milliseconds. */
+import type { Failure, NodeListener, NodeRole } from "../calls/Link.ts"
+import type { Address, Probed, StreamCounts, Timers } from "./Job.ts"
+
+/** The bounds of the time that an answer may take before the node is probed. */
+export const leastPatienceMs = 150
+const mostPatienceMs = 1000
+/** A node whose calls were served elsewhere is avoided for this long, doubled with each repetition. */
+const firstAvoidMs = 2000
+const mostAvoidMs = 30_000
+/** A report is recent enough for a write that cannot be repeated. */
+const recentMs = 500
+/** After a report of no leader, other requests through the same proxy may still wait at that node. */
+const leaderlessEchoMs = 2000
+
+export interface NodeEvents {
+  /** The node's state has changed, so that waiting calls may go on. */
+  changed(): void
+  serves(clusterId: string): void
+}
+
+export class KnownNode<L extends Probed> implements StreamCounts {
+  readonly address: Address<L>
+  /** A further link to an address that has one already. A proxy may connect it to another node. */
+  readonly isSpare: boolean
+  link: L
+  /** Null until the node reports, and after the connection is lost. */
+  role: NodeRole | null = null
+  /** The reason why the node is down; null while it is not. */
+  failure: Failure | null = null
+  /** The number of failures since the node last answered. */
+  failures = 0
+  /** True if the link has ever heard from the node. */
+  isConnected = false
+  /** True if the name no longer has this address. */
+  isUnlisted = false
+  attempts = 0
+  streams = 0
+  pinned = 0
+  /** The start of the unanswered probe, or infinity. */
+  probedAt = Infinity
+  /** The end of the last probe, or the last report. */
+  checkedAt = -Infinity
+  patienceMs = leastPatienceMs
+  #heardAt = -Infinity
+  #leaderlessAt = -Infinity
+  #avoidUntil = -Infinity
+  #avoidMs = firstAvoidMs
+  readonly #timers: Timers
+  readonly #events: NodeEvents
+  /** Only the listener of the current link may change this state. */
+  #listener: NodeListener | null = null
+
+  constructor(address: Address<L>, isSpare: boolean, timers: Timers, events: NodeEvents) {
+    this.address = address
+    this.isSpare = isSpare
+    this.#timers = timers
+    this.#events = events
+    this.link = this.#makeLink()
+  }
+
+  get isProbing(): boolean {
+    return this.probedAt !== Infinity
+  }
+
+  /** The time for which the node has owed the answer to a probe, and sent nothing. */
+  measureSilence(now: number): number {
+    return now - Math.max(this.probedAt, this.#heardAt)
+  }
+
+  isSilent(now: number): boolean {
+    return this.measureSilence(now) > this.patienceMs
+  }
+
+  /** True if nothing speaks against the node. */
+  canServe(needsLeader: boolean, now: number): boolean {
+    return this.failure === null && !(needsLeader && this.role === "leaderless") && !this.isSilent(now)
+  }
+
+  /** True if the node has reported a leader, and was heard just now. */
+  isConfirmed(now: number): boolean {
+    return (this.role === "leader" || this.role === "follower") && now - this.#heardAt < recentMs
+  }
+
+  isAvoided(now: number): boolean {
+    return now < this.#avoidUntil
+  }
+
+  /** True if only some requests seem to get stuck, as behind a proxy with one bad node. Another one may get through. */
+  isPatchy(now: number): boolean {
+    return this.link.sendsSeparately &&
+      (now - this.probedAt > 3 * this.patienceMs ||
+        (this.role !== "leaderless" && now - this.#leaderlessAt < leaderlessEchoMs))
+  }
+
+  /** Probes the node, unless a probe is under way or has ended within `pauseMs`. */
+  probe(now: number, pauseMs: number): void {
+    if (this.isProbing || now - this.checkedAt < pauseMs) return
+    this.probedAt = now
+    this.link.probe()
+  }
+
+  /** The client itself was paused, so the node is not to blame for this much silence. */
+  excuse(ms: number): void {
+    this.probedAt += ms
+  }
+
+  /** Another node has served a call that this one did not. */
+  avoid(now: number): void {
+    if (this.isAvoided(now)) return
+    if (now - this.#avoidUntil > mostAvoidMs) this.#avoidMs = firstAvoidMs
+    this.#avoidUntil = now + this.#avoidMs
+    this.#avoidMs = Math.min(mostAvoidMs, 2 * this.#avoidMs)
+  }
+
+  markDown(failure: Failure): void {
+    if (this.failure === null || this.isProbing) this.failures++
+    this.failure = failure
+    this.role = null
+    this.checkedAt = this.#timers.now()
+  }
+
+  /** Replaces a link that hangs. Its streams fail, and continue at another node. */
+  reset(failure: Failure): void {
+    this.close()
+    this.markDown(failure)
+    this.probedAt = Infinity
+    this.isConnected = false
+    this.link = this.#makeLink()
+  }
+
+  close(): void {
+    this.#listener = null
+    this.link.close()
+  }
+
+  #makeLink(): L {
+    const listener: NodeListener = {
+      heard: () => {
+        if (this.#listener === listener) this.#hear()
+      },
+      reported: (role, clusterId, isAside) => {
+        if (this.#listener === listener) this.#report(role, clusterId, isAside === true)
+      },
+      lost: (failure) => {
+        if (this.#listener !== listener) return
+        this.markDown(failure)
+        this.probedAt = Infinity
+        this.isConnected = false
+        this.#events.changed()
+      }
+    }
+    this.#listener = listener
+    return this.address.link(listener)
+  }
+
+  #hear(): void {
+    this.#heardAt = this.#timers.now()
+    this.isConnected = true
+    this.failure = null
+  }
+
+  #report(role: NodeRole, clusterId: string | undefined, isAside: boolean): void {
+    const { isConnected, probedAt } = this
+    this.#hear()
+    const now = this.#heardAt
+    // The first probe includes the handshakes.
+    if (!isAside && isConnected && probedAt <= now) {
+      const wanted = Math.min(mostPatienceMs, Math.max(leastPatienceMs, 2 * (now - probedAt)))
+      this.patienceMs = (this.patienceMs + wanted) / 2
+    }
+    if (!isAside) {
+      this.probedAt = Infinity
+      this.checkedAt = now
+    }
+    this.failures = 0
+    this.role = role
+    if (role === "leaderless") this.#leaderlessAt = now
+    else if (clusterId !== undefined) this.#events.serves(clusterId)
+    this.#events.changed()
+  }
+}

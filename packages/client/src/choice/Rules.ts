@@ -1,0 +1,85 @@
+/** Decides the next step of one call. The functions change nothing. */
+import type { Probed } from "./Job.ts"
+import type { KnownNode } from "./KnownNode.ts"
+import { Nodes, unfit } from "./Nodes.ts"
+import type { NodeAttempt, Pending } from "./Pending.ts"
+
+/** An attempt has a third of the time that was left to itself, or half of it if there is only one other node. */
+const maxShares = 3
+/** The node may still report for this long after the deadline that it has passed. */
+const mostGraceMs = 1000
+
+const isUntried = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, now: number): boolean =>
+  call.failed?.includes(node) !== true && call.refused?.includes(node) !== true &&
+  (!call.attempts.some((attempt) => attempt.node === node) || (call.kind !== "write" && node.isPatchy(now)))
+
+/** The best node that the call has not tried in this round, however bad; null if there is none. */
+export const findNext = <L extends Probed>(
+  call: Pending<L>,
+  nodes: ReadonlyArray<KnownNode<L>>,
+  now: number
+): KnownNode<L> | null => {
+  const isFirst = call.attempts.length === 0 && call.failed === null && call.refused === null
+  let best: KnownNode<L> | null = null
+  let bestRank = Infinity
+  for (const node of nodes) {
+    const rank = Nodes.rank(node, call.job.needsLeader, now)
+    if (rank >= bestRank || !(isFirst || isUntried(call, node, now))) continue
+    if (rank === 0) return node
+    best = node
+    bestRank = rank
+  }
+  return best
+}
+
+/** The time until an attempt must have company, even if nothing is wrong with its node. */
+const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L>, count: number, now: number) => {
+  if (call.kind === "copy") return Infinity
+  const share = (call.deadline - startedAt) / Math.min(maxShares, Math.max(2, count))
+  return node.isPatchy(now) ? Math.min(share, 2 * node.patienceMs) : share
+}
+
+/** True if an open attempt is young enough, and nothing speaks against its node. */
+export const isHopeful = <L extends Probed>(call: Pending<L>, count: number, now: number): boolean =>
+  call.attempts.some((attempt) =>
+    attempt.node.canServe(call.job.needsLeader, now) && now - attempt.startedAt < measureShare(attempt, count, now)
+  )
+
+/** True if the call should be sent to its next node now. `wasServed` is true once any node has answered the client. */
+export const isWorthSending = <L extends Probed>(
+  call: Pending<L>,
+  node: KnownNode<L>,
+  nodes: ReadonlyArray<KnownNode<L>>,
+  wasServed: boolean,
+  now: number
+): boolean => {
+  const isFit = Nodes.rank(node, call.job.needsLeader, now) < unfit
+  // One probe finds out when the node is back, instead of thousands of calls.
+  if (!isFit && wasServed && node.failure?._tag === "Unreachable") return false
+  if (call.kind === "write") return isSafeForWrite(call, node, nodes, now)
+  const latest = call.attempts.at(-1)
+  if (isFit || latest === undefined) return true
+  return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes.length, now)
+}
+
+/** A write that cannot be repeated is bound to its node. So it waits for a good one, if there is a choice. */
+const isSafeForWrite = <L extends Probed>(
+  call: Pending<L>,
+  node: KnownNode<L>,
+  nodes: ReadonlyArray<KnownNode<L>>,
+  now: number
+): boolean => {
+  if (node.isConfirmed(now) && !node.isSilent(now)) return true
+  if (call.attempts.length > 0) return false
+  if (nodes.every((other) => other === node || (other.failure !== null && !other.isProbing))) return true
+  // The node's answer says why it has no leader.
+  return node.role === "leaderless" && !node.isSilent(now) && call.deadline - now < call.job.timeoutMs / 2
+}
+
+/** True if a call whose deadline has passed should still wait for an answer. */
+export const hasGrace = <L extends Probed>(call: Pending<L>, now: number): boolean => {
+  // The link ends a copy whose node has died.
+  if (call.kind === "copy") return call.attempts.length > 0
+  if (now - call.deadline >= Math.min(mostGraceMs, call.job.timeoutMs / 2)) return false
+  return call.isHeld || call.attempts.some(({ isSent, node }) => isSent && !node.isSilent(now))
+}

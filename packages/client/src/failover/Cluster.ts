@@ -1,0 +1,110 @@
+/** A cluster as one `Remote`: each call and stream goes to a node that can serve it. */
+import { type IdempotencyKey, InvalidRequest, monotonicMs, monotonicNow } from "@distkv/core/internal/contract"
+import { Clock, Context, Effect, identity, Stream } from "effect"
+import type { Call } from "../calls/Call.ts"
+import { findKind, needsLeader, readKey } from "../calls/Kinds.ts"
+import type { Failure, Link } from "../calls/Link.ts"
+import { Chooser } from "../choice/Chooser.ts"
+import type { Credentials, Kind, Probed, Resolve, Timers } from "../choice/Job.ts"
+import type { Remote } from "../service/Remote.ts"
+import { Outage } from "./Outage.ts"
+import { openStream, runRequest } from "./Requests.ts"
+import { readResumed } from "./ResumedRange.ts"
+import { watchResumed } from "./ResumedWatch.ts"
+
+const openSession: Call = { name: "openSession", args: [], options: undefined }
+
+const joinsElsewhere = (): InvalidRequest =>
+  new InvalidRequest({
+    message: "join works only in the process of the joining node; a remote client adds a node with members.add"
+  })
+
+/** The timers of these services' clock. */
+export const makeTimers = (context: Context.Context<never>): Timers => {
+  const clock = Context.get(context, Clock.Clock)
+  const fork = Effect.runForkWith(context)
+  return {
+    now: () => monotonicMs(clock),
+    after: (ms, action) => void fork(Effect.map(Effect.sleep(ms), action))
+  }
+}
+
+export const makeChooser = <L extends Link & Probed>(
+  endpoints: ReadonlyArray<Resolve<L>>,
+  timers: Timers,
+  credentials: Credentials
+): Chooser<L> => new Chooser(endpoints, timers, credentials, (link, attempt) => link.send(openSession, attempt))
+
+const runCall = <L extends Link & Probed, A, E>(
+  chooser: Chooser<L>,
+  call: Call,
+  kind: Kind,
+  timeoutMs: number,
+  key: IdempotencyKey | "numbered" | undefined,
+  toError: (failure: Failure) => E
+): Effect.Effect<A, E> =>
+  runRequest<L, A, E>(
+    chooser,
+    { name: call.name, send: (link, attempt) => link.send(call, attempt) },
+    { kind, needsLeader: needsLeader(call), timeoutMs },
+    key,
+    toError
+  )
+
+/** Nodes of 0.2.0 refuse a number for these calls. */
+const runLeaseCall = <L extends Link & Probed, A>(
+  chooser: Chooser<L>,
+  call: Call,
+  timeoutMs: number
+): Effect.Effect<A, Failure> =>
+  Effect.flatMap(
+    monotonicNow,
+    (startedAt) =>
+      Effect.catchTag(
+        runCall<L, A, Failure>(chooser, call, "write", timeoutMs, "numbered", identity),
+        "InvalidRequest",
+        () => {
+          // A lease whose id is not known to anybody ends by itself, so granting one can be repeated.
+          const kind = call.name === "grantLease" && call.args[0].id === undefined ? "keyed" : "write"
+          return Effect.flatMap(
+            monotonicNow,
+            (now) =>
+              runCall<L, A, Failure>(chooser, call, kind, Math.max(1, startedAt + timeoutMs - now), undefined, identity)
+          )
+        }
+      )
+  )
+
+/** The first `unnumbered` writes have no session, which would cost a client that makes only one a second commit. */
+export const remoteOverChooser = <L extends Link & Probed>(chooser: Chooser<L>, unnumbered: number): Remote => {
+  const outage = new Outage()
+  let writes = 0
+  return {
+    call: (call, timeoutMs, toError) => {
+      if (call.name === "join") return Effect.fail(toError(joinsElsewhere()))
+      const kind = findKind(call)
+      if (kind !== "numberable") return runCall(chooser, call, kind, timeoutMs, readKey(call), toError)
+      if (call.name === "grantLease" || call.name === "revokeLease") {
+        return Effect.mapError(runLeaseCall(chooser, call, timeoutMs), toError)
+      }
+      if (writes >= unnumbered) return runCall(chooser, call, "write", timeoutMs, "numbered", toError)
+      return Effect.suspend(() =>
+        runCall(chooser, call, "write", timeoutMs, writes++ < unnumbered ? undefined : "numbered", toError)
+      )
+    },
+    watch: (range, options) => watchResumed(chooser, outage, range, options),
+    entries: (options) => readResumed(chooser, options),
+    snapshot: (timeoutMs) =>
+      Stream.unwrap(Effect.map(
+        openStream(chooser, {
+          kind: "copy",
+          needsLeader: true,
+          timeoutMs,
+          asksAll: false,
+          isPinned: true,
+          begin: (link) => link.snapshot(timeoutMs)
+        }),
+        ([bytes]) => bytes
+      ))
+  }
+}

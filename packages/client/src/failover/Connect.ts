@@ -1,0 +1,48 @@
+/** Makes the chooser of a client from its options. Nothing is connected before the first call. */
+import type { InvalidRequest } from "@distkv/core/internal/contract"
+import { Effect, type Scope } from "effect"
+import type { Chooser } from "../choice/Chooser.ts"
+import type { Resolve } from "../choice/Job.ts"
+import type { ClientOptions } from "../connections/ClientOptions.ts"
+import { type Endpoint, endpointsOf } from "../connections/Endpoint.ts"
+import { makeChooser, makeTimers } from "./Cluster.ts"
+import { NodeLink, type Protocols } from "./NodeLink.ts"
+
+const toResolve = (endpoint: Endpoint, protocols: Protocols): Resolve<NodeLink> => (done) =>
+  void endpoint.resolve().then((found) =>
+    done(found.map((one) => ({ id: one.id, link: (listener) => new NodeLink(one, listener, protocols) })))
+  )
+
+/** The first `httpCalls` calls use HTTP, which is cheaper for so few. */
+export const connect = Effect.fnUntraced(function*(
+  options: ClientOptions | ReadonlyArray<string>,
+  httpCalls: number
+): Effect.fn.Return<Chooser<NodeLink>, InvalidRequest> {
+  const endpoints = yield* Effect.fromResult(endpointsOf(options))
+  const context = yield* Effect.context()
+  const timers = makeTimers(context)
+  const allowsFrames = !("endpoints" in options) || options.webSocket !== false
+  let hasSaid = false
+  const protocols: Protocols = {
+    now: () => timers.now(),
+    wantsFrames: () => allowsFrames && chooser.started > httpCalls,
+    fallsBack: (reason) => {
+      if (hasSaid) return
+      hasSaid = true
+      Effect.runForkWith(context)(Effect.logWarning(
+        `distkv's client uses HTTP, which is slower: ${reason}. ` +
+          "Upgrade the node, let the proxy pass WebSockets, or set webSocket to false"
+      ))
+    }
+  }
+  // All endpoints share their credentials.
+  const chooser = makeChooser(endpoints.map((endpoint) => toResolve(endpoint, protocols)), timers, endpoints[0]!)
+  return chooser
+})
+
+/** The same, until the scope closes. */
+export const connectScoped = (
+  options: ClientOptions | ReadonlyArray<string>,
+  httpCalls: number
+): Effect.Effect<Chooser<NodeLink>, InvalidRequest, Scope.Scope> =>
+  Effect.acquireRelease(connect(options, httpCalls), (chooser) => Effect.sync(() => chooser.close()))

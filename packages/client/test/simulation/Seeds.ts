@@ -1,0 +1,27 @@
+/** `npm run sim -- --clients`. */
+import { SimulationFailed } from "@distkv/core/testing"
+import { simulateClients } from "./Simulation.ts"
+
+/** Runs the seeds, prints their sums, and returns the exit status. */
+export const runClients = (from: number, seeds: number, showsTimeline: boolean): number => {
+  const sums = { calls: 0, failed: 0, unknown: 0, repeated: 0, changes: 0, longestMs: 0 }
+  let violations = 0
+  for (let seed = from; seed < from + seeds; seed++) {
+    try {
+      const { longestMs, ...counts } = simulateClients(seed)
+      for (const [name, count] of Object.entries(counts)) sums[name as keyof typeof counts] += count
+      sums.longestMs = Math.max(sums.longestMs, longestMs)
+    } catch (error) {
+      if (!(error instanceof SimulationFailed)) throw new Error(`seed ${seed} threw`, { cause: error })
+      const { invariant, message } = error.violation
+      violations++
+      console.log(showsTimeline ? error.message : `${invariant}: ${message}\nreplay: ${error.replay}`)
+    }
+  }
+  console.log(
+    `${seeds} runs, ${sums.calls} calls, ${sums.repeated} writes sent again, ${sums.changes} changes watched; ` +
+      `the longest call with one fault took ${sums.longestMs} ms; ${sums.failed} failed in storms or without a number, ` +
+      `${sums.unknown} of them with an unknown outcome; ${violations} violations`
+  )
+  return violations === 0 ? 0 : 1
+}

@@ -1,0 +1,75 @@
+/** The network between a simulated client and the nodes. Connections behave like TCP: in order, or not at all. */
+import { DistKv } from "@distkv/core"
+import type { SimCluster } from "@distkv/core/testing"
+import { Context } from "effect"
+
+export type Host = ReturnType<SimCluster["world"]["host"]>
+
+/** The faults of the way to one node. */
+export interface Wire {
+  /** Packets are dropped, and sent again once the wire is whole. */
+  isCut: boolean
+  delayMs: number
+}
+
+const retransmitMs = 200
+
+/** One direction of a connection. */
+class Pipe {
+  readonly #cluster: SimCluster
+  readonly #wire: Wire
+  readonly #queue: Array<{ readonly at: number; readonly deliver: () => void }> = []
+
+  constructor(cluster: SimCluster, wire: Wire) {
+    this.#cluster = cluster
+    this.#wire = wire
+  }
+
+  send(deliver: () => void): void {
+    if (this.#queue.push({ at: this.#cluster.now + this.#wire.delayMs, deliver }) === 1) this.#wait(this.#wire.delayMs)
+  }
+
+  #wait(ms: number): void {
+    this.#cluster.world.after(ms, () => {
+      if (this.#wire.isCut) return this.#wait(retransmitMs)
+      const { deliver } = this.#queue.shift()!
+      if (this.#queue.length > 0) this.#wait(Math.max(0, this.#queue[0]!.at - this.#cluster.now))
+      deliver()
+    })
+  }
+}
+
+/** A connection to one run of a node. */
+export class Connection {
+  /** Null if nothing listens. */
+  readonly server: { readonly host: Host; readonly kv: DistKv["Service"] } | null
+  isOpen = true
+  readonly #client: Host
+  readonly #up: Pipe
+  readonly #down: Pipe
+
+  /** `onReset` is called if the node refuses the connection, or ends. */
+  constructor(cluster: SimCluster, client: Host, id: string, wire: Wire, onReset: () => void) {
+    const { host, services } = cluster.node(id)
+    this.server = host === null || services === null ? null : { host, kv: Context.get(services, DistKv) }
+    this.#client = client
+    this.#up = new Pipe(cluster, wire)
+    this.#down = new Pipe(cluster, wire)
+    const check = () => {
+      if (!this.isOpen) return
+      if (this.server?.host.isDead === false) return void cluster.world.after(20, check)
+      this.toClient(onReset)
+    }
+    check()
+  }
+
+  /** What was sent still arrives after the client has closed the connection. */
+  toServer(action: (host: Host, kv: DistKv["Service"]) => void): void {
+    const { server } = this
+    if (server !== null) this.#up.send(() => server.host.arrive(() => action(server.host, server.kv)))
+  }
+
+  toClient(action: () => void): void {
+    this.#down.send(() => this.#client.arrive(() => this.isOpen && action()))
+  }
+}

@@ -50,7 +50,7 @@ const node = await open({ ...options, http: { port: 0 } })
 const { heads, server, url } = await tap(String(node.url))
 const client = await connect({ endpoints: [url], logLevel: "error" })
 await Promise.all([use(node, "node"), use(client, "client")])
-assert.ok(heads.length > 0, "the client uses a WebSocket")
+assert.ok(heads.includes("HTTP/1.1 101"), "the client uses a WebSocket")
 for (const kv of [client, node]) await kv.close({ timeout: "100ms" })
 server.close()
 

@@ -1,5 +1,5 @@
 /** Tells which calls can be repeated, and which need a leader. */
-import type { IdempotencyKey, Op, ReadOptions, Txn, WriteOptions } from "@distkv/core/internal/contract"
+import type { IdempotencyKey, Op, Txn } from "@distkv/core/internal/contract"
 import type { Call, CallName } from "./Call.ts"
 
 /**
@@ -45,7 +45,7 @@ const onlyReads = (txn: Txn): boolean => (txn.then?.every(isRead) ?? true) && (t
 
 /** The caller's own idempotency key. */
 export const readKey = (call: Call): IdempotencyKey | undefined =>
-  (call.options as WriteOptions | undefined)?.idempotencyKey
+  call.options !== undefined && "idempotencyKey" in call.options ? call.options.idempotencyKey : undefined
 
 export const findKind = (call: Call): CallKind => {
   const kind = kinds[call.name]
@@ -55,4 +55,5 @@ export const findKind = (call: Call): CallKind => {
 
 /** False if a node answers from its own state. */
 export const needsLeader = ({ name, options }: Call): boolean =>
-  name !== "status" && name !== "metrics" && (options as ReadOptions | undefined)?.consistency !== "stale"
+  name !== "status" && name !== "metrics" &&
+  !(options !== undefined && "consistency" in options && options.consistency === "stale")

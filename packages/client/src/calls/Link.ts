@@ -45,6 +45,8 @@ export interface NodeListener {
   reported(role: NodeRole, clusterId: string | undefined, isAside?: boolean): void
   /** A probe has failed, or the connection is lost. */
   lost(failure: Failure): void
+  /** The node has closed a connection that was not used. */
+  idled?(): void
 }
 
 /** A watch that a node has accepted. */

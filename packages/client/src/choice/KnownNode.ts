@@ -148,6 +148,11 @@ export class KnownNode<L extends Probed> implements StreamCounts {
         this.probedAt = Infinity
         this.isConnected = false
         this.#events.changed()
+      },
+      idled: () => {
+        if (this.#listener !== listener) return
+        this.probedAt = Infinity
+        this.isConnected = false
       }
     }
     this.#listener = listener

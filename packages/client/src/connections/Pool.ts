@@ -112,7 +112,8 @@ class SocketPool implements Pool {
       isAborted = true
       const reason = new Error("the request was aborted")
       dial?.abort(reason)
-      current?.destroy(reason)
+      // With a reason, a socket whose reply is complete would emit an error that nobody listens to.
+      current?.destroy()
       reject(reason)
     }
     return { reply: promise, abort }

@@ -13,7 +13,7 @@ import { HttpLink } from "../http/HttpLink.ts"
 
 /** After a refusal, the upgrade is tried again this often: the node may have been upgraded. */
 const retryMs = 30_000
-/** The time limit of an upgrade beside HTTP, for which no call waits. */
+/** The time limit for opening a WebSocket. */
 const upgradeMs = 10_000
 
 /** Shared by the links of one client. */
@@ -126,9 +126,11 @@ export class NodeLink implements Link, Probed {
   }
 
   #connect(): void {
-    const { signal } = this.#upgrade = new AbortController()
-    const limited = this.#usesHttp ? AbortSignal.any([signal, AbortSignal.timeout(upgradeMs)]) : signal
-    openChannel(this.#endpoint, limited).then((channel) => {
+    const upgrade = this.#upgrade = new AbortController()
+    const limit = setTimeout(() => upgrade.abort(new Error(`no connection within ${upgradeMs} ms`)), upgradeMs)
+    // A browser's timer is a number.
+    if (typeof limit === "object") limit.unref()
+    openChannel(this.#endpoint, upgrade.signal).finally(() => clearTimeout(limit)).then((channel) => {
       this.#upgrade = null
       if (this.#isClosed) channel.close()
       else this.#begin(channel)
@@ -149,6 +151,7 @@ export class NodeLink implements Link, Probed {
         if (this.#frames !== frames) return
         this.#frames = null
         if (frames.isVersionRefused) this.#fallBack(failure.message)
+        else if (frames.wasIdle) this.#listener.idled?.()
         else this.#listener.lost(failure)
       }
     }

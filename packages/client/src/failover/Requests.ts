@@ -10,7 +10,7 @@ import { traceAttempt } from "./TracedAttempt.ts"
 export interface Request<L> {
   /** Names it in spans. */
   readonly name: string
-  send(link: L, attempt: Attempt): void
+  readonly send: (link: L, attempt: Attempt) => void
 }
 
 export interface Demands {

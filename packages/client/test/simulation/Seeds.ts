@@ -2,6 +2,8 @@
 import { SimulationFailed } from "@distkv/core/testing"
 import { simulateClients } from "./Simulation.ts"
 
+const print = (line: string): boolean => process.stdout.write(`${line}\n`)
+
 /** Runs the seeds, prints their sums, and returns the exit status. */
 export const runClients = (from: number, seeds: number, showsTimeline: boolean): number => {
   const sums = { calls: 0, failed: 0, unknown: 0, repeated: 0, changes: 0, longestMs: 0 }
@@ -15,10 +17,10 @@ export const runClients = (from: number, seeds: number, showsTimeline: boolean):
       if (!(error instanceof SimulationFailed)) throw new Error(`seed ${seed} threw`, { cause: error })
       const { invariant, message } = error.violation
       violations++
-      console.log(showsTimeline ? error.message : `${invariant}: ${message}\nreplay: ${error.replay}`)
+      print(showsTimeline ? error.message : `${invariant}: ${message}\nreplay: ${error.replay}`)
     }
   }
-  console.log(
+  print(
     `${seeds} runs, ${sums.calls} calls, ${sums.repeated} writes sent again, ${sums.changes} changes watched; ` +
       `the longest call with one fault took ${sums.longestMs} ms; ${sums.failed} failed in storms or without a number, ` +
       `${sums.unknown} of them with an unknown outcome; ${violations} violations`

@@ -1,4 +1,4 @@
-/** Tests the laws of `DistKv` on a node with SSH and disk, and on a client of that node over HTTP. */
+/** Tests the laws of `DistKv` on a node with SSH and disk, and on clients of it over frames and over HTTP. */
 import { DistKv } from "@distkv/core"
 import { distKvLaws } from "@distkv/core/testing"
 import { HttpServer, ServerLayer } from "@distkv/server"
@@ -9,15 +9,14 @@ import { temporaryDirectory } from "../process/TestNode.ts"
 
 const drawn = { host: "127.0.0.1", port: 0 }
 
-/** The same store, over HTTP. */
-class Remote extends Context.Service<Remote, DistKv["Service"]>()("test/Remote") {}
+class OverFrames extends Context.Service<OverFrames, DistKv["Service"]>()("test/OverFrames") {}
+class OverHttp extends Context.Service<OverHttp, DistKv["Service"]>()("test/OverHttp") {}
 
-const remote = Layer.unwrap(
-  Effect.map(
-    HttpServer,
-    ({ url }) => Layer.effect(Remote, DistKv).pipe(Layer.provide(RemoteDistKv.layer({ endpoints: [url] })))
-  )
-)
+const remote = Layer.unwrap(Effect.map(HttpServer, ({ url }) =>
+  Layer.merge(
+    Layer.provide(Layer.effect(OverFrames, DistKv), RemoteDistKv.layer({ endpoints: [url] })),
+    Layer.provide(Layer.effect(OverHttp, DistKv), RemoteDistKv.layer({ endpoints: [url], webSocket: false }))
+  )))
 
 const node = remote.pipe(
   Layer.provideMerge(
@@ -37,7 +36,8 @@ const emptied = (kv: DistKv["Service"], check: (kv: DistKv["Service"]) => Effect
 layer(node, { timeout: 60_000, excludeTestServices: true })("a store that is used again", (it) => {
   for (const { check, name } of distKvLaws) {
     it.effect(`on disk: ${name}`, () => Effect.flatMap(DistKv, (kv) => emptied(kv, check)), 60_000)
-    it.effect(`over HTTP: ${name}`, () => Effect.flatMap(Remote, (kv) => emptied(kv, check)), 60_000)
+    it.effect(`over frames: ${name}`, () => Effect.flatMap(OverFrames, (kv) => emptied(kv, check)), 60_000)
+    it.effect(`over HTTP: ${name}`, () => Effect.flatMap(OverHttp, (kv) => emptied(kv, check)), 60_000)
   }
 
   it.effect("a remote client cannot make a node join, and ends with its scope", () =>

@@ -38,31 +38,43 @@ const tracing = <E>(body: (ask: Ask, recorded: Recorded) => Effect.Effect<void, 
 }
 
 describe("traces over HTTP", () => {
-  it.live("lead from the remote client to the commit, on hot, routed and streaming routes", () =>
-    tracing((_ask, { paths, spans }) =>
-      Effect.gen(function*() {
-        const calls = Effect.gen(function*() {
-          const kv = yield* DistKv
-          yield* kv.set("secret-key", "secret-value")
-          yield* kv.get("secret-key")
-          yield* Effect.flip(kv.get("secret-absent"))
-          yield* kv.list({ prefix: "secret" })
-          yield* Stream.runDrain(kv.entries({ prefix: "secret" }))
-          yield* Stream.runHead(kv.watch({ prefix: "secret" }, { initial: true }))
+  const overHttp = [
+    "app > distkv.request > PUT /v1/kv/:key > distkv.write > distkv.commit",
+    "app > distkv.request > GET /v1/kv/:key > distkv.read",
+    "app > distkv.request > GET /v1/kv > distkv.read",
+    "app > GET /v1/kv > distkv.read",
+    "app > GET /v1/watch"
+  ]
+  const overFrames = [
+    "app > distkv.request > frames set > distkv.write > distkv.commit",
+    "app > distkv.request > frames get > distkv.read",
+    "app > distkv.request > frames list > distkv.read",
+    "app > frames entries > distkv.read",
+    "app > frames watch"
+  ]
+
+  it.live.each([[false, overHttp], [true, overFrames]] as const)(
+    "lead from the remote client to the commit, for calls and streams: %#",
+    ([webSocket, expected]) =>
+      tracing((_ask, { paths, spans }) =>
+        Effect.gen(function*() {
+          const calls = Effect.gen(function*() {
+            const kv = yield* DistKv
+            yield* kv.set("secret-key", "secret-value")
+            yield* kv.get("secret-key")
+            yield* Effect.flip(kv.get("secret-absent"))
+            yield* kv.list({ prefix: "secret" })
+            yield* Stream.runDrain(kv.entries({ prefix: "secret" }))
+            yield* Stream.runHead(kv.watch({ prefix: "secret" }, { initial: true }))
+          })
+          const remote = RemoteDistKv.layer({ endpoints: [(yield* HttpServer).url], webSocket })
+          yield* Effect.withSpan(Effect.provide(calls, remote), "app")
+          assert.includeMembers([...yield* paths], expected)
+          assert.strictEqual(new Set(spans.map((span) => span.traceId)).size, 1)
+          assert.notMatch(inspect(spans, { depth: null }), /secret|Uint8Array|error\.type/)
         })
-        const remote = RemoteDistKv.layer({ endpoints: [(yield* HttpServer).url] })
-        yield* Effect.withSpan(Effect.provide(calls, remote), "app")
-        assert.includeMembers([...yield* paths], [
-          "app > distkv.request > PUT /v1/kv/:key > distkv.write > distkv.commit",
-          "app > distkv.request > GET /v1/kv/:key > distkv.read",
-          "app > distkv.request > GET /v1/kv > distkv.read",
-          "app > GET /v1/kv > distkv.read",
-          "app > GET /v1/watch"
-        ])
-        assert.strictEqual(new Set(spans.map((span) => span.traceId)).size, 1)
-        assert.notMatch(inspect(spans, { depth: null }), /secret|Uint8Array|error\.type/)
-      })
-    ))
+      )
+  )
 
   it.live("include transactions", () =>
     tracing((ask, { paths }) =>

@@ -1,0 +1,16 @@
+/** A few seeds of the client's simulation. `npm run sim -- --clients` runs hundreds. */
+import { assert, it } from "@effect/vitest"
+import { simulateClients } from "./Simulation.ts"
+
+// fails-with: client-repeats-without-a-number
+it.each([
+  [6, "frames to each node"],
+  [2, "frames through a proxy"],
+  [13, "HTTP by one name"],
+  [14, "HTTP through a proxy"],
+  [12, "a storm"]
+])("seed %i keeps the client's promises: %s", (seed) => {
+  const { calls, changes } = simulateClients(seed)
+  assert.isAbove(calls, 50)
+  assert.isAbove(changes, 20)
+})

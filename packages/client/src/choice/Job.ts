@@ -17,6 +17,8 @@ export interface Job<L> {
   /** True if nodes may differ even in an answer that looks final, as in the history that they have. */
   readonly asksAll: boolean
   send(link: L, attempt: Attempt, node: StreamCounts): void
+  /** Makes an attempt of another call that is needed for this one a part of its trace. */
+  readonly trace?: ((name: string, link: L, attempt: Attempt) => Attempt) | undefined
   /** Called once, unless the job is cancelled. */
   done(failure: Failure | null, result: unknown): void
 }

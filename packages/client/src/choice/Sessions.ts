@@ -138,7 +138,7 @@ export class Sessions<L extends Probed> {
       needsLeader: true,
       asksAll: false,
       timeoutMs: Math.ceil(oldest.deadline - now),
-      send: this.#open,
+      send: (link, attempt) => this.#open(link, oldest.job.trace?.("openSession", link, attempt) ?? attempt),
       done: (failure, result) => {
         if (failure !== null) this.#noteFailure(failure, oldest.deadline)
         else this.#sessions.push(new Session((result as { readonly session: string }).session, this.#releaseHeld))

@@ -31,14 +31,18 @@ export const runRequest = <L extends Probed, A, E>(
     const fiber = Fiber.getCurrent()
     const spans = Spans.of(fiber)
     const parent = spans === null ? undefined : Context.getOrUndefined(fiber!.context, Tracer.ParentSpan)
+    const trace: Job<L>["trace"] = spans === null
+      ? undefined
+      : (name, link, attempt) => traceAttempt(spans, parent, name, link.url, attempt)
     const job: Job<L> = {
       kind,
       needsLeader,
       timeoutMs,
       asksAll: false,
-      send: spans === null
+      send: trace === undefined
         ? request.send
-        : (link, attempt) => request.send(link, traceAttempt(spans, parent, request.name, link.url, attempt)),
+        : (link, attempt) => request.send(link, trace(request.name, link, attempt)),
+      trace,
       done: (failure, result) => resume(failure === null ? Effect.succeed(result as A) : Effect.fail(toError(failure)))
     }
     const call = chooser.start(job, key)

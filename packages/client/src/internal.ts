@@ -1,6 +1,6 @@
 /**
  * `@distkv/client/internal`: for the server and its command line, and closed to users. It has the encoding of calls,
- * results and failures over HTTP, and the parts of the client's connections. It does not load the client itself.
+ * results and failures over HTTP, and the parts of the client's connections.
  */
 export type { Channel } from "./calls/Channel.ts"
 export type { NodeRole } from "./calls/Link.ts"
@@ -22,6 +22,7 @@ export * from "./contract/TokenWire.ts"
 export * from "./contract/TxnWire.ts"
 export * from "./contract/WatchWire.ts"
 export * from "./contract/Wire.ts"
+export { orderEndpoints } from "./failover/Pick.ts"
 export * from "./frames/index.ts"
 export { HttpLink } from "./http/HttpLink.ts"
 export type { Probing } from "./http/Liveness.ts"

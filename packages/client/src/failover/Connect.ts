@@ -14,18 +14,16 @@ const toResolve = (endpoint: Endpoint, protocols: Protocols): Resolve<NodeLink> 
   )
 
 /** The first `httpCalls` calls use HTTP, which is cheaper for so few. */
-export const connect = Effect.fnUntraced(function*(
-  options: ClientOptions | ReadonlyArray<string>,
+export const connectTo = Effect.fnUntraced(function*(
+  endpoints: ReadonlyArray<Endpoint>,
   httpCalls: number
-): Effect.fn.Return<Chooser<NodeLink>, InvalidRequest> {
-  const endpoints = yield* Effect.fromResult(endpointsOf(options))
+): Effect.fn.Return<Chooser<NodeLink>> {
   const context = yield* Effect.context()
   const timers = makeTimers(context)
-  const allowsFrames = !("endpoints" in options) || options.webSocket !== false
   let hasSaid = false
   const protocols: Protocols = {
     now: () => timers.now(),
-    wantsFrames: () => allowsFrames && chooser.started > httpCalls,
+    wantsFrames: () => chooser.started > httpCalls,
     fallsBack: (reason) => {
       if (hasSaid) return
       hasSaid = true
@@ -39,6 +37,16 @@ export const connect = Effect.fnUntraced(function*(
   const chooser = makeChooser(endpoints.map((endpoint) => toResolve(endpoint, protocols)), timers, endpoints[0]!)
   return chooser
 })
+
+/** The same, after a check of the options. */
+export const connect = (
+  options: ClientOptions | ReadonlyArray<string>,
+  httpCalls: number
+): Effect.Effect<Chooser<NodeLink>, InvalidRequest> =>
+  Effect.flatMap(
+    Effect.suspend(() => Effect.fromResult(endpointsOf(options))),
+    (endpoints) => connectTo(endpoints, "endpoints" in options && options.webSocket === false ? Infinity : httpCalls)
+  )
 
 /** The same, until the scope closes. */
 export const connectScoped = (

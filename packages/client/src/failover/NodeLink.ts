@@ -27,7 +27,7 @@ export interface Protocols {
 type Waiter = (link: Link | Failure) => void
 
 export class NodeLink implements Link, Probed {
-  readonly #endpoint: Endpoint
+  readonly endpoint: Endpoint
   readonly #listener: NodeListener
   readonly #protocols: Protocols
   readonly #waiting = new Set<Waiter>()
@@ -40,7 +40,7 @@ export class NodeLink implements Link, Probed {
   #isClosed = false
 
   constructor(endpoint: Endpoint, listener: NodeListener, protocols: Protocols) {
-    this.#endpoint = endpoint
+    this.endpoint = endpoint
     this.#protocols = protocols
     this.#listener = {
       ...listener,
@@ -53,7 +53,7 @@ export class NodeLink implements Link, Probed {
   }
 
   get url(): string {
-    return this.#endpoint.url
+    return this.endpoint.url
   }
 
   get sendsSeparately(): boolean {
@@ -62,7 +62,7 @@ export class NodeLink implements Link, Probed {
 
   /** For the calls that only HTTP has. */
   get http(): HttpLink {
-    return this.#http ??= new HttpLink(this.#endpoint, this.#listener)
+    return this.#http ??= new HttpLink(this.endpoint, this.#listener)
   }
 
   /** A new connection begins with the node's report. */
@@ -130,7 +130,7 @@ export class NodeLink implements Link, Probed {
     const limit = setTimeout(() => upgrade.abort(new Error(`no connection within ${upgradeMs} ms`)), upgradeMs)
     // A browser's timer is a number.
     if (typeof limit === "object") limit.unref()
-    openChannel(this.#endpoint, upgrade.signal).finally(() => clearTimeout(limit)).then((channel) => {
+    openChannel(this.endpoint, upgrade.signal).finally(() => clearTimeout(limit)).then((channel) => {
       this.#upgrade = null
       if (this.#isClosed) channel.close()
       else this.#begin(channel)
@@ -155,7 +155,7 @@ export class NodeLink implements Link, Probed {
         else this.#listener.lost(failure)
       }
     }
-    const frames: FrameLink = new FrameLink(this.url, channel, listener, { token: this.#endpoint.token })
+    const frames: FrameLink = new FrameLink(this.url, channel, listener, { token: this.endpoint.token })
     this.#frames = frames
     this.#usesHttp = false
     this.#tell(frames)

@@ -1,5 +1,5 @@
 /** Writes a snapshot from a node to a file. After a failure, the file is unchanged. */
-import { askForCopy, endpointsOf, reasonOf } from "@distkv/client/internal"
+import { askForCopy, orderEndpoints, reasonOf } from "@distkv/client/internal"
 import { MalformedSnapshot, SnapshotReader } from "@distkv/core"
 import { openPending, type PendingFile } from "@distkv/files"
 import { Duration, Effect } from "effect"
@@ -74,7 +74,7 @@ const describeFailure = (cause: unknown): string => {
 export const backup = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
     const { json, timeout } = flags
-    const endpoints = yield* Effect.fromResult(endpointsOf(yield* clientOptions(flags.endpoints)))
+    const options = yield* clientOptions(flags.endpoints)
     const { name, note, report, stream } = yield* chooseStreams(flags.file)
     if (stream?.sink.isTerminal === true) {
       return yield* misused(
@@ -92,6 +92,7 @@ export const backup = (flags: Flags) =>
       { interruptible: true }
     )
     const probing = { every: timeout ?? defaultTimeout, patience: timeout ?? defaultTimeout, silence }
+    const endpoints = yield* orderEndpoints(options, Duration.toMillis(timeout ?? defaultTimeout))
     const { body, endpoint, untilDead } = yield* askForCopy(endpoints, timeout, probing)
     const { bytes, keys, revision } = yield* Effect.raceFirst(
       Effect.tryPromise({ try: (signal) => copy(body, file, signal), catch: refused }),

@@ -4,11 +4,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue, Stream } from "effect"
 import type { ServerResponse } from "node:http"
 import * as net from "node:net"
+import { setImmediate } from "node:timers/promises"
 import type { Call } from "../src/calls/Call.ts"
 import { resolveEndpoint } from "../src/connections/Endpoint.ts"
 import { problemOf } from "../src/contract/Problem.ts"
 import { linkTo, makeEndpoint } from "./linking.ts"
-import { listening } from "./listening.ts"
+import { listening, serve } from "./listening.ts"
 
 const set: Call = { name: "set", args: ["k", "v"], options: undefined }
 const written = '{"revision":"2","created":true}'
@@ -21,16 +22,16 @@ const refuse = (response: ServerResponse, error: ServiceError, status?: number) 
 describe("a write counts as sent", () => {
   it.live("unless no connection was made, or a proxy has refused it", () =>
     Effect.gen(function*() {
-      const closed = yield* Effect.scoped(listening([], () => undefined))
+      const closed = yield* Effect.scoped(serve(() => undefined))
       assert.strictEqual(yield* (yield* linkTo(closed)).send(set), "unsent")
       const odd: Call = { name: "deleteRange", args: [], options: { "no\nname": true } as never }
       assert.strictEqual(yield* (yield* linkTo(closed)).send(odd), "unsent")
       const outcomes = { 200: "lost", 303: "lost", 403: "unsent", 408: "unsent", 502: "lost" }
       for (const [status, outcome] of Object.entries(outcomes)) {
-        const proxy = yield* listening([], (_, response) => response.writeHead(Number(status)).end("<html>"))
+        const proxy = yield* serve((_, response) => response.writeHead(Number(status)).end("<html>"))
         assert.strictEqual(yield* (yield* linkTo(proxy)).send(set), outcome, status)
       }
-      const cut = yield* listening([], (_, response) => response.writeHead(200).write("{", () => response.destroy()))
+      const cut = yield* serve((_, response) => response.writeHead(200).write("{", () => response.destroy()))
       assert.strictEqual(yield* (yield* linkTo(cut)).send(set), "lost")
     }))
 
@@ -67,7 +68,7 @@ describe("a write counts as sent", () => {
     Effect.gen(function*() {
       const sockets: Array<net.Socket> = []
       const { send } = yield* linkTo(
-        yield* listening([], ({ socket }, response) => {
+        yield* serve(({ socket }, response) => {
           sockets.push(socket)
           response.end(written)
         })
@@ -94,7 +95,7 @@ describe("a write as POST", () => {
       Effect.gen(function*() {
         const methods: Array<string | undefined> = []
         const { send } = yield* linkTo(
-          yield* listening([], ({ method }, response) => {
+          yield* serve(({ method }, response) => {
             methods.push(method)
             if (method === "POST") refuse(response, error, status)
             else response.end(written)
@@ -120,7 +121,7 @@ it.live("a probe tells the role of a node of any version", () =>
       [503, {}, "<html>", "Unreachable"]
     ] as const
     for (const [status, headers, body, expected] of cases) {
-      const node = yield* listening([], (_, response) => response.writeHead(status, headers).end(body))
+      const node = yield* serve((_, response) => response.writeHead(status, headers).end(body))
       assert.strictEqual(yield* (yield* linkTo(node)).probe, expected, body)
     }
   }))
@@ -129,7 +130,7 @@ it.live("a watch shows the progress that it was not asked for only before it fai
   Effect.gen(function*() {
     const lines = [["started", 4], ["progress", 5], ["changes", 6], ["progress", 7], ["progress", 8]]
       .map(([type, revision]) => `{"type":"${type}","revision":"${revision}","events":[]}\n`)
-    const { link } = yield* linkTo(yield* listening([], (_, response) => response.end(lines.join(""))))
+    const { link } = yield* linkTo(yield* serve((_, response) => response.end(lines.join(""))))
     const seen: Array<string> = []
     const { messages } = yield* link.watch({ prefix: "a" }, {})
     const failure = yield* Effect.flip(
@@ -142,7 +143,7 @@ it.live("a name has an endpoint for each address, with the same Host", () =>
   Effect.gen(function*() {
     const hosts: Array<string | undefined> = []
     const { port } = new URL(
-      yield* listening([], ({ headers }, response) => {
+      yield* serve(({ headers }, response) => {
         hosts.push(headers.host)
         response.end(written)
       })
@@ -158,4 +159,24 @@ it.live("a name has an endpoint for each address, with the same Host", () =>
     for (const url of ["http://gone.test", "http://127.0.0.1", "http://[::1]"]) {
       assert.deepStrictEqual((yield* find(url)).map(({ id }) => id), [url])
     }
+  }))
+
+it.live("a refused stream leaves its connection usable, and a stream of a closed link is not complete", () =>
+  Effect.gen(function*() {
+    const sockets = new Set<net.Socket>()
+    const { link } = yield* linkTo(
+      yield* serve(({ socket, url }, response) => {
+        sockets.add(socket)
+        if (url?.startsWith("/v1/snapshot") === true) response.end("copy")
+        else refuse(response, new Forbidden({ message: "no" }))
+      })
+    )
+    for (let i = 0; i < 5; i++) {
+      assert.strictEqual((yield* Effect.flip(Effect.scoped(link.watch({ key: "a" }, {}))))._tag, "Forbidden")
+      yield* Effect.promise(() => setImmediate())
+    }
+    assert.strictEqual(sockets.size, 1)
+    const copy = yield* link.snapshot(5000)
+    link.close()
+    assert.strictEqual((yield* Effect.flip(Stream.runDrain(copy)))._tag, "Unreachable")
   }))

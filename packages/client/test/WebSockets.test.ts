@@ -7,7 +7,7 @@ import { WebSocketServer } from "ws"
 import { NoChannel, openChannel } from "../src/connections/WebSockets.ts"
 import { problemOf, problemType } from "../src/contract/Problem.ts"
 import { makeEndpoint } from "./linking.ts"
-import { listening } from "./listening.ts"
+import { listening, serve } from "./listening.ts"
 
 const judge = (url: string, signal = new AbortController().signal) =>
   Effect.promise(() =>
@@ -55,9 +55,9 @@ it.live("an upgrade counts as refused only if HTTP can serve instead", () =>
       ]
     ]
     for (const [name, handler, expected] of cases) {
-      assert.strictEqual(yield* judge(yield* listening([], handler)), expected, name)
+      assert.strictEqual(yield* judge(yield* serve(handler)), expected, name)
     }
-    assert.strictEqual(yield* judge(yield* Effect.scoped(listening([], () => undefined))), "unreachable")
+    assert.strictEqual(yield* judge(yield* Effect.scoped(serve(() => undefined))), "unreachable")
     const waiting = new AbortController()
-    assert.strictEqual(yield* judge(yield* listening([], () => waiting.abort()), waiting.signal), "unreachable")
+    assert.strictEqual(yield* judge(yield* serve(() => waiting.abort()), waiting.signal), "unreachable")
   }))

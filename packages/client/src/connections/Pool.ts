@@ -87,13 +87,14 @@ class SocketPool implements Pool {
   send({ body, headers, method, target }: HttpCall, { isBackground, onSend }: SendOptions = {}): Request {
     const { promise, reject, resolve } = Promise.withResolvers<OpenReply>()
     let current: http.ClientRequest | undefined
+    let answer: http.IncomingMessage | undefined
     let dial: AbortController | undefined
     let isAborted = false
     const makeDialSignal = () => (dial = new AbortController()).signal
     const begin = () => {
       let isSent = false
       const options = { method, path: target, headers, agent: this.#findAgent(), makeDialSignal }
-      const request = current = requestTo(this.#endpoint, options, (message) => resolve(toOpenReply(message)))
+      const request = current = requestTo(this.#endpoint, options, (message) => resolve(toOpenReply(answer = message)))
       request.on("error", (cause) => request.reusedSocket && !isSent && !isAborted ? begin() : reject(cause))
       request.on("socket", (socket) => {
         dial = undefined
@@ -112,8 +113,9 @@ class SocketPool implements Pool {
       isAborted = true
       const reason = new Error("the request was aborted")
       dial?.abort(reason)
-      // With a reason, a socket whose reply is complete would emit an error that nobody listens to.
-      current?.destroy()
+      // Destroying the request would drop the unread rest of a complete reply, which would then just end.
+      if (answer === undefined) current?.destroy()
+      else answer.destroy(reason)
       reject(reason)
     }
     return { reply: promise, abort }

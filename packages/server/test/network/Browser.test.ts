@@ -26,25 +26,24 @@ const bundle = async (): Promise<{ readonly code: string; readonly builtins: Rea
   return { code: output[0].code, builtins }
 }
 
-/** Runs the bundle without Node's globals. */
-const load = (code: string): typeof run => {
+/** Runs the bundle with these globals hidden. */
+const load = (code: string, hidden: ReadonlyArray<string>): typeof run => {
   const scope = new Proxy({}, {
-    get: (_, name) => ofNode.includes(String(name)) ? undefined : Reflect.get(globalThis, name),
+    get: (_, name) => hidden.includes(String(name)) ? undefined : Reflect.get(globalThis, name),
     set: (_, name, value) => Reflect.set(globalThis, name, value)
   })
-  return compileFunction(`${code}\nreturn program.run`, ["globalThis", ...ofNode])(scope) as typeof run
+  return compileFunction(`${code}\nreturn program.run`, ["globalThis", ...hidden])(scope) as typeof run
 }
 
-it.live("the client needs none of Node's modules and globals, over HTTP and over frames", () =>
+it.live("the client needs none of Node's modules and globals, with or without WebSockets", () =>
   onNode(() =>
     Effect.gen(function*() {
       const { url } = yield* HttpServer
       const { builtins, code } = yield* Effect.promise(bundle)
       assert.deepStrictEqual(builtins, [])
-      const runHidden = load(code)
-      for (const protocol of ["HTTP", "frames"] as const) {
+      for (const hidden of [ofNode, [...ofNode, "WebSocket"]]) {
         assert.strictEqual(
-          yield* Effect.promise(() => runHidden(url, protocol)),
+          yield* Effect.promise(() => load(code, hidden)(url)),
           "one one,two,three Changes 3 KeyNotFound"
         )
       }

@@ -1,5 +1,5 @@
 /** A program that is bundled for a browser. It makes each kind of call, and returns what it has seen. */
-import { endpointsOf, FrameLink, HttpLink, openChannel, serviceOverLink } from "@distkv/client/internal"
+import { RemoteDistKv } from "@distkv/client"
 import { DistKv, Op } from "@distkv/core/internal/contract"
 import { Effect, Stream } from "effect"
 
@@ -20,18 +20,5 @@ const calls = Effect.gen(function*() {
   return [read, all.map(({ value }) => text(value)).join(), watched.at(-1)?._tag, deleted, absent].join(" ")
 })
 
-const ignore = (): void => undefined
-const listener = { heard: ignore, reported: ignore, lost: ignore }
-
-export const run = (url: string, protocol: "HTTP" | "frames", token?: string): Promise<string> =>
-  Effect.runPromise(Effect.scoped(Effect.gen(function*() {
-    const endpoint = (yield* Effect.fromResult(endpointsOf({ endpoints: [url], token })))[0]!
-    const link = protocol === "HTTP"
-      ? new HttpLink(endpoint, listener)
-      : new FrameLink(url, yield* Effect.promise((signal) => openChannel(endpoint, signal)), listener, {
-        token,
-        tickMs: 5000
-      })
-    yield* Effect.addFinalizer(() => Effect.sync(() => link.close()))
-    return yield* Effect.provideServiceEffect(calls, DistKv, serviceOverLink(link, Effect.never))
-  })))
+export const run = (endpoint: string, token?: string): Promise<string> =>
+  Effect.runPromise(Effect.provide(calls, RemoteDistKv.layer({ endpoints: [endpoint], token })))

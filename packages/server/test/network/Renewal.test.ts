@@ -1,12 +1,16 @@
 /** Credentials that come from files are read again. */
+import { DistKvClient, RemoteDistKv } from "@distkv/client"
 import { type Endpoint, endpointsOf, requestTo } from "@distkv/client/internal"
+import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { ConfigProvider, Effect, Redacted, Result } from "effect"
+import { ConfigProvider, Context, Effect, Layer, Queue, Redacted, Result, Stream } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { clientOptions } from "../../src/cli/Connection.ts"
 import { defaultUrls, type EndpointFlags } from "../../src/cli/Flags.ts"
+import { HttpServer } from "../../src/http/HttpServer.ts"
 import { writeOperatorFiles } from "../../src/OperatorFiles.ts"
+import { onNode } from "../http/Harness.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
 import { issue, writePair } from "./Certificates.ts"
 import { reachableNode } from "./ReachableNode.ts"
@@ -102,3 +106,30 @@ it.live("an address of a name is checked under that name, over TLS and SSH", () 
       Effect.flatMap(Effect.promise(() => named.resolve()), (pinned) => Effect.forEach(pinned, connects)))
     assert.deepStrictEqual(results, [[true], [false], [true]])
   }))
+
+it.live.each([true, false])(
+  "calls and a watch outlast the rotation of a token file (webSocket: %s)",
+  (webSocket) =>
+    onNode((_, open) =>
+      Effect.scoped(Effect.gen(function*() {
+        const endpoints = [(yield* HttpServer).url]
+        const tokenFile = path.join(yield* temporaryDirectory, "token")
+        const { token } = yield* open.tokens.create({ name: "root", role: "admin" })
+        const { tokens } = yield* DistKvClient.make({ endpoints, token })
+        const rotate = (name: string) =>
+          Effect.map(
+            tokens.create({ name, role: "write" }),
+            (made) => fs.writeFileSync(tokenFile, Redacted.value(made.token))
+          )
+        yield* rotate("first")
+        const kv = Context.get(yield* Layer.build(RemoteDistKv.layer({ endpoints, tokenFile, webSocket })), DistKv)
+        const messages = yield* Stream.toQueue(kv.watch({ key: "a" }), { capacity: 8 })
+        assert.strictEqual((yield* Queue.take(messages))._tag, "Started")
+        yield* kv.set("before", "1", { timeout: "1 minute" })
+        yield* rotate("second")
+        yield* tokens.revoke("first")
+        yield* Effect.forEach("abc", (key) => kv.set(key, "1", { timeout: "1 minute" }), { concurrency: 3 })
+        assert.strictEqual((yield* Queue.take(messages))._tag, "Changes")
+      }))
+    )
+)

@@ -41,7 +41,10 @@ export type NodeRole = "leader" | "follower" | "leaderless"
 export interface NodeListener {
   /** The node has sent something. A link calls it once for each message or reply, before it ends the attempts. */
   heard(): void
-  /** The node's own report: the answer to a probe, or news. It counts as `heard`. `isAside` is true if it came with the reply to another request, so that a probe may still hang. */
+  /**
+   * The node's own report: the answer to a probe, or news. It counts as `heard`. `isAside` is true if it came with the
+   * reply to another request, so that a probe may still hang.
+   */
   reported(role: NodeRole, clusterId: string | undefined, isAside?: boolean): void
   /** A probe has failed, or the connection is lost. */
   lost(failure: Failure): void

@@ -180,7 +180,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     if (now < call.pausedUntil) {
       if (call.pausedUntil >= call.deadline && call.attempts.length === 0) this.#finish(call, call.failure, undefined)
     } else if (node === null) this.#endRound(call, now)
-    else if (isWorthSending(call, node, all, this.#wasServed, now)) this.#send(call, node, now)
+    else if (isWorthSending(call, node, this.#nodes, this.#wasServed, now)) this.#send(call, node, now)
     else {
       this.#waiting.add(call)
       if (node.failure !== null) this.#awaitNode(call, node, now)

@@ -49,7 +49,7 @@ export const isHopeful = <L extends Probed>(call: Pending<L>, count: number, now
 export const isWorthSending = <L extends Probed>(
   call: Pending<L>,
   node: KnownNode<L>,
-  nodes: ReadonlyArray<KnownNode<L>>,
+  nodes: Nodes<L>,
   wasServed: boolean,
   now: number
 ): boolean => {
@@ -59,19 +59,20 @@ export const isWorthSending = <L extends Probed>(
   if (call.kind === "write") return isSafeForWrite(call, node, nodes, now)
   const latest = call.attempts.at(-1)
   if (isFit || latest === undefined) return true
-  return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes.length, now)
+  return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes.all.length, now)
 }
 
 /** A write that cannot be repeated is bound to its node. So it waits for a good one, if there is a choice. */
 const isSafeForWrite = <L extends Probed>(
   call: Pending<L>,
   node: KnownNode<L>,
-  nodes: ReadonlyArray<KnownNode<L>>,
+  nodes: Nodes<L>,
   now: number
 ): boolean => {
   if (node.isConfirmed(now) && !node.isSilent(now)) return true
   if (call.attempts.length > 0) return false
-  if (nodes.every((other) => other === node || (other.failure !== null && !other.isProbing))) return true
+  const isOnly = nodes.all.every((other) => other === node || (other.failure !== null && !other.isProbing))
+  if (isOnly && !nodes.isIncomplete) return true
   // The node's answer says why it has no leader.
   return node.role === "leaderless" && !node.isSilent(now) && call.deadline - now < call.job.timeoutMs / 2
 }

@@ -1,7 +1,7 @@
 /**
  * Numbers a client's writes in sessions, so that they can be repeated at another node and still take effect once.
  *
- * A session remembers its last 1,024 numbers. If one write stays open while that many follow, another session is opened.
+ * A session remembers its last 1,024 numbers. If a write stays open while that many follow, another is opened.
  *
  * Invariant: a number is given once, and only while every open write of its session stays within that window.
  */

@@ -62,7 +62,11 @@ export const nobody = "off"
 const makeEndpoints = (world: ClientWorld): ReadonlyArray<Resolve<SimLink>> => {
   const { cluster, host, topology, wires } = world
   const ids = [...wires.keys()]
-  if (topology === "direct") return ids.map((id) => (done) => done([makeAddress(world, id, () => id)]))
+  if (topology === "direct") {
+    return ids.map((id) => (done) =>
+      void host.after(world.random.between(0, 2), () => done([makeAddress(world, id, () => id)]))
+    )
+  }
   if (topology === "name") {
     const list = (era: number) =>
       ids.map((id) => makeAddress(world, `${id}.${era}`, () => era === world.era ? id : nobody))

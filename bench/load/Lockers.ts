@@ -31,4 +31,8 @@ export const lockOverHttp = (address: string, { clients, lock }: Level, ms: numb
       (caller) => lock === "kept" ? byRoutes(leases[caller]!.id) : kv.withLock("bench")(Effect.void)
     )
     return { ...done, latency: summarizeLatency(mergeHistograms([latencies])) }
-  }).pipe(Effect.scoped, Effect.provide(RemoteDistKv.layer({ endpoints: [address] })), Effect.runPromise)
+  }).pipe(
+    Effect.scoped,
+    Effect.provide(RemoteDistKv.layer({ endpoints: [address], webSocket: false })),
+    Effect.runPromise
+  )

@@ -30,11 +30,11 @@ export interface TrialSetup {
   readonly faults: ReadonlyArray<string> | undefined
 }
 
-/** The default deadline of a call. */
-const deadlineMs = 5000
+/** A watch gives up a silent node after 5 s, and then has to find another. */
+const watchLimitMs = 7000
 
-/** Longer than the deadline, so that no call can succeed by waiting for the end of a fault. */
-const faultMs = deadlineMs + 1500
+/** Longer than that and than a call's deadline, so that nothing succeeds by waiting for the end of a fault. */
+const faultMs = 7500
 
 interface Load {
   readonly route: Route
@@ -115,7 +115,7 @@ export class Trial {
     this.note(`after ${text}`)
     await endFault()
     await this.nodes.waitUntilWhole()
-    await sleep(1500)
+    await sleep(1000)
   }
 
   /** Ends the loads, and judges their records. `longestMs` is a limit for all calls. */
@@ -149,7 +149,7 @@ export class Trial {
       longestMs === undefined ? info(name, call?.ms ?? 0, "ms") : atMost(name, call?.ms ?? 0, longestMs, "ms"),
       ...record.watched === null ? [] : [
         info(`${route}: longest call${describe(lock)}`, lock?.ms ?? 0, "ms"),
-        atMost(`${route}: latest change${describe(change)}`, change?.ms ?? 0, deadlineMs, "ms")
+        atMost(`${route}: latest change${describe(change)}`, change?.ms ?? 0, watchLimitMs, "ms")
       ],
       info(`${route}: longest stall of the client`, record.stallMs, "ms")
     )

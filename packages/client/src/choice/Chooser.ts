@@ -123,7 +123,10 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     this.#wasServed = true
     this.#end(attempt)
     for (const other of call.attempts) {
-      if (other.startedAt < attempt.startedAt && other.node !== attempt.node) other.node.avoid(this.#timers.now())
+      if (other.startedAt >= attempt.startedAt) continue
+      if (other.node !== attempt.node) other.node.avoid(this.#timers.now())
+      if (other.node.address !== attempt.node.address) continue
+      for (const { node } of [other, attempt]) node.noteOvertaken(this.#timers.now())
     }
     this.#finish(call, null, result)
   }

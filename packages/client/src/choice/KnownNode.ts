@@ -12,6 +12,8 @@ const mostAvoidMs = 30_000
 const recentMs = 500
 /** After a report of no leader, other requests through the same proxy may still wait at that node. */
 const leaderlessEchoMs = 2000
+/** After a request was overtaken by its repetition, the proxy may swallow others for this long. */
+const overtakenEchoMs = 10_000
 
 export interface NodeEvents {
   /** The node's state has changed, so that waiting calls may go on. */
@@ -44,6 +46,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   patienceMs = leastPatienceMs
   #heardAt = -Infinity
   #leaderlessAt = -Infinity
+  #overtakenAt = -Infinity
   #avoidUntil = -Infinity
   #avoidMs = firstAvoidMs
   readonly #timers: Timers
@@ -89,7 +92,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   /** True if only some requests seem to get stuck, as behind a proxy with one bad node. Another one may get through. */
   isPatchy(now: number): boolean {
     return this.link.sendsSeparately &&
-      (now - this.probedAt > 3 * this.patienceMs ||
+      (now - this.probedAt > 3 * this.patienceMs || now - this.#overtakenAt < overtakenEchoMs ||
         (this.role !== "leaderless" && now - this.#leaderlessAt < leaderlessEchoMs))
   }
 
@@ -103,6 +106,11 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   /** The client itself was paused, so the node is not to blame for this much silence. */
   excuse(ms: number): void {
     this.probedAt += ms
+  }
+
+  /** A later attempt at the same address has served a call. The probes may all have reached a good node. */
+  noteOvertaken(now: number): void {
+    this.#overtakenAt = now
   }
 
   /** Another node has served a call that this one did not. */

@@ -38,6 +38,32 @@ it("a slow node has a share of the deadline to itself, and its late answer still
   assert.strictEqual(read.result, "late")
 })
 
+// fails-with: client-forgets-a-swallowed-request
+it("behind a proxy that has swallowed a request, late calls are repeated early even if probes get through", () => {
+  const scene = new Scene({ proxy: "leader" })
+  scene.sendsSeparately = true
+  const countAttempts = () => scene.countAttempts()["proxy"]
+  scene.start("read")
+  const link = scene.link("proxy")
+  link.role = null
+  scene.run(400)
+  scene.links.at(-1)!.attempts.at(-1)!.succeed("repeated")
+  link.role = "leader"
+  link.listener.reported("leader", scene.clusterId)
+  assert.strictEqual(countAttempts(), 2)
+
+  scene.start("read")
+  scene.run(700)
+  assert.isAtLeast(countAttempts()!, 4)
+  for (const attempt of scene.links.flatMap(({ attempts }) => attempts)) attempt.succeed("value")
+
+  scene.run(10_000)
+  const before = countAttempts()!
+  scene.start("read")
+  scene.run(1000)
+  assert.strictEqual(countAttempts(), before + 1)
+})
+
 it("a copy is not asked of a second node because it is slow, and outlasts its deadline", () => {
   const scene = new Scene({ a: "leader", b: "follower" })
   const copy = scene.start("copy")

@@ -5,7 +5,7 @@ import type { Address, Kind, Probed, Resolve } from "../../src/choice/Job.ts"
 
 export class FakeLink implements Probed {
   readonly url: string
-  readonly sendsSeparately = false
+  readonly sendsSeparately: boolean
   readonly listener: NodeListener
   /** The attempts of the test's calls, and those that open sessions. */
   readonly attempts: Array<Attempt> = []
@@ -18,6 +18,7 @@ export class FakeLink implements Probed {
   constructor(scene: Scene, url: string, listener: NodeListener) {
     this.#scene = scene
     this.url = url
+    this.sendsSeparately = scene.sendsSeparately
     this.listener = listener
     this.role = scene.roles[url] ?? null
   }
@@ -42,6 +43,8 @@ export class Scene {
   /** The addresses of the only endpoint, if it is a name. */
   addresses: ReadonlyArray<string>
   readonly credentials = { generation: 0, reloadCredentials: (since: number) => since !== this.credentials.generation }
+  /** For new links. */
+  sendsSeparately = false
   clusterId = "c1"
   time = 0
   #timers: Array<{ readonly at: number; readonly action: () => void }> = []

@@ -1,5 +1,5 @@
 /** Each rule of the choice of a node, in the smallest scene that needs it. */
-import { Forbidden, NoLeader, Overloaded } from "@distkv/core"
+import { Forbidden, NoLeader, OutcomeUnknown, Overloaded } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Scene } from "./Scene.ts"
 
@@ -148,6 +148,19 @@ it("a refused token is read again, and the call repeated only if it has changed"
   assert.deepStrictEqual(read, {})
   scene.link("a").attempts[1]!.fail(refusal)
   assert.strictEqual(read.failure, refusal)
+})
+
+it("a node that has used up the deadline of a write does not get the next one", () => {
+  for (const error of [new NoLeader({ message: "cut off" }), new OutcomeUnknown({ message: "cut off" })]) {
+    const scene = new Scene({ a: "follower", b: "follower" })
+    const write = scene.start("write")
+    scene.run(5000)
+    scene.link("a").attempts[0]!.fail(error)
+    assert.strictEqual(write.failure, error)
+    scene.start("write")
+    scene.run(10)
+    assert.deepStrictEqual(scene.countAttempts(), { a: 1, b: 1 })
+  }
 })
 
 it("an overloaded cluster is asked again only after the pause that it names, once at each node", () => {

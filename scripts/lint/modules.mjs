@@ -92,6 +92,7 @@ export const arrows = {
     "@distkv/core/internal",
     "@distkv/core/internal/contract",
     "@distkv/client",
+    "@distkv/client/internal",
     "@distkv/server",
     "@distkv/transport-ssh"
   ],

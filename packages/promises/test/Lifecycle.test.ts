@@ -122,6 +122,25 @@ it("close ends watches, bodies and waiters, completes calls, and releases everyt
   await rejection("Shutdown", kv.watch({ all: true })[Symbol.asyncIterator]().next())
 })
 
+it("a client's get and set give the same results with a signal, which takes another way, as without", async () => {
+  const node = await openForTest({ ...quick, dataDir: makeDirectory(), http: { port: 0 } })
+  const kv = closeAtEnd(await connect({ endpoints: [String(node.url)] }))
+  const stranger = closeAtEnd(await connect({ endpoints: [String(node.url)], token: "dkv_unknown" }))
+  const { session } = await kv.openSession()
+  for (const [sequence, options] of [[1, {}], [2, { signal: new AbortController().signal }]] as const) {
+    const key = `key ${sequence}`
+    assert.isNull(await kv.get(key, options))
+    const once = { ...options, idempotencyKey: { session, sequence } }
+    assert.deepStrictEqual(await kv.set(key, "a", once), await kv.set(key, "a", once))
+    assert.strictEqual((await kv.set(key, "b", { ...options, ttl: "1h", previous: true })).previous?.text(), "a")
+    assert.include(await kv.get(key, options), { version: 2, ttl: 3_600_000 })
+    await rejection("LeaseNotFound", kv.set(key, "c", { ...options, lease: 7 }))
+    await rejection("InvalidRequest", kv.get("", options))
+    await rejection("InvalidRequest", kv.set(key, "c", { ...options, timeout: 0 }))
+    await rejection("Unauthorized", stranger.get(key, options))
+  }
+})
+
 it("close does not release the lock of a body that runs on", async () => {
   const node = await openForTest({ ...quick, dataDir: makeDirectory(), http: { port: 0 } })
   const log: Array<string> = []

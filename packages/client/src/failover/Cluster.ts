@@ -3,7 +3,7 @@ import { type IdempotencyKey, InvalidRequest, monotonicMs, monotonicNow } from "
 import { Clock, Context, Effect, identity, Stream } from "effect"
 import type { Call } from "../calls/Call.ts"
 import { findKind, needsLeader, readKey } from "../calls/Kinds.ts"
-import type { Failure, Link } from "../calls/Link.ts"
+import type { Attempt, Failure, Link } from "../calls/Link.ts"
 import { Chooser } from "../choice/Chooser.ts"
 import type { Credentials, Kind, Probed, Resolve, Timers } from "../choice/Job.ts"
 import type { Remote } from "../service/Remote.ts"
@@ -91,6 +91,13 @@ export const remoteOverChooser = <L extends Link & Probed>(chooser: Chooser<L>, 
       return Effect.suspend(() =>
         runCall(chooser, call, "write", timeoutMs, writes++ < unnumbered ? undefined : "numbered", toError)
       )
+    },
+    begin: (call, timeoutMs, done) => {
+      const found = findKind(call)
+      const kind = found === "numberable" ? "write" : found
+      const key = found !== "numberable" ? readKey(call) : writes++ < unnumbered ? undefined : "numbered"
+      const send = (link: L, attempt: Attempt) => link.send(call, attempt)
+      chooser.start({ kind, needsLeader: needsLeader(call), timeoutMs, asksAll: false, send, done }, key)
     },
     watch: (range, options) => watchResumed(chooser, outage, range, options),
     entries: (options) => readResumed(chooser, options),

@@ -2,6 +2,7 @@
 import {
   type AtRevision,
   type DistKv,
+  type InvalidRequest,
   type LeaseOption,
   type ListOptions,
   type ReadOptions,
@@ -20,17 +21,26 @@ type Service = DistKv["Service"]
 const { atOf, deadlineOf, demandOf, placeOf } = Requests
 
 // Nodes answer with `Compacted` only if `atRevision` is set, and with `LeaseNotFound` only if a lease is named.
-const toGetError = orCompacted(asGetError)
+export const toGetError = orCompacted(asGetError)
 const toPastError = orCompacted(asReadError)
-const toSetError = orLeaseNotFound(asWriteError)
+export const toSetError = orLeaseNotFound(asWriteError)
 const toTxnError = orLeaseNotFound(orCompacted(asWriteError))
+
+export const refuseGet = (key: string, options: ReadOptions & AtRevision | undefined): InvalidRequest | undefined =>
+  findRefusal(Requests.keyOf(key), demandOf(options), atOf(options))
+
+export const refuseSet = (
+  key: string,
+  value: Uint8Array | string,
+  options: SetOptions & LeaseOption | undefined
+): InvalidRequest | undefined => findRefusal(Requests.setCommand(key, value, options, anyBytes), placeOf(options))
 
 export const makeReads = (remote: Remote): Pick<Service, "get" | "getMany" | "list"> => ({
   get: ((key: string, options?: ReadOptions & AtRevision) =>
     callChecked(
       remote,
       { name: "get", args: [key], options },
-      findRefusal(Requests.keyOf(key), demandOf(options), atOf(options)),
+      refuseGet(key, options),
       deadlineOf("read", options),
       toGetError
     )) as Service["get"],
@@ -57,7 +67,7 @@ export const makeWrites = (remote: Remote): Pick<Service, "set" | "setMany" | "d
     callChecked(
       remote,
       { name: "set", args: [key, value], options },
-      findRefusal(Requests.setCommand(key, value, options, anyBytes), placeOf(options)),
+      refuseSet(key, value, options),
       deadlineOf("set", options),
       toSetError
     )) as Service["set"],

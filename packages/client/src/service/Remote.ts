@@ -11,6 +11,8 @@ export interface Remote {
     timeoutMs: number,
     toError: (failure: Failure) => E
   ): Effect.Effect<CallResult<C["name"]>, E>
+  /** The same without a fiber, and so without a span or a way to cancel. Only for `get` and `set`. */
+  readonly begin?: (call: Call, timeoutMs: number, done: (failure: Failure | null, result: unknown) => void) => void
   watch(range: WatchRange, options: WatchOptions): Stream.Stream<WatchMessage, Failure>
   entries(options: EntriesOptions): Stream.Stream<Entry, Failure>
   snapshot(timeoutMs: number): Stream.Stream<Uint8Array, Failure>

@@ -2,6 +2,7 @@
 import { type DistKv, leaseOver, modifyOver, Requests, withRecipes } from "@distkv/core/internal/contract"
 import { type Clock, Effect, Stream } from "effect"
 import { makeAdministration } from "./Administration.ts"
+import { withCallbacks } from "./Callbacks.ts"
 import { anyBytes, entriesChecked, watchChecked } from "./Checked.ts"
 import { makeReads, makeSessionCalls, makeWrites } from "./EntryCalls.ts"
 import { asReadError, orCompacted } from "./Errors.ts"
@@ -15,7 +16,7 @@ const toStreamError = orCompacted(asReadError)
 export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service["stopped"]): Service => {
   const calls = { ...makeReads(remote), ...makeWrites(remote), ...makeSessionCalls(remote) }
   const leases = makeLeases(remote, clock)
-  return withRecipes({
+  const service = withRecipes({
     ...calls,
     ...makeAdministration(remote),
     modify: modifyOver(calls, anyBytes),
@@ -29,4 +30,5 @@ export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service
     },
     stopped
   })
+  return withCallbacks(service, remote)
 }

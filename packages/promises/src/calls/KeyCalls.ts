@@ -38,14 +38,10 @@ type Reads = Pick<DistKv, "get" | "getMany" | "list" | "entries" | "watch">
 
 export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): Reads => ({
   get: async (key, options) => {
-    const isDirect = direct !== null && !hasSignal(options)
-    const exit = isDirect
+    const exit = direct !== null && !hasSignal(options)
       ? await runner.submit<ReadEntry>((done) => direct.get(key, options, done))
       : await runner.run("read", options, (rest) => kv.get(key, rest))
-    if (findFailure(exit)?._tag === "KeyNotFound") return null
-    const entry = unwrap(exit)
-    // A direct call returns the node's own bytes.
-    return new FoundEntry(entry, isDirect ? new Uint8Array(entry.value) : entry.value)
+    return findFailure(exit)?._tag === "KeyNotFound" ? null : new FoundEntry(unwrap(exit))
   },
   getMany: async (keys, options) => {
     const result = await runner.call("read", options, (rest) => kv.getMany(keys, rest))

@@ -1,13 +1,13 @@
 /** The service that the twins call. */
-import type { Backend } from "@distkv/core/internal"
+import type { Callbacks } from "@distkv/client/internal"
 import type { DistKv } from "@distkv/core/internal/contract"
 import { Effect, Stream } from "effect"
 import { type Failure, invalid } from "../running/Failures.ts"
 
 export type Service = DistKv["Service"]
 
-/** The most frequent calls of a node in this thread, with callbacks. A fiber for each would add half to a `get`. */
-export type Direct = Pick<Backend, "get" | "set">
+/** The most frequent calls, with callbacks. A fiber for each would add up to half to the cost of a `get`. */
+export type Direct = Callbacks
 
 /** For a call that has no options in the service, and so only `signal` here. */
 export const withoutOptions =

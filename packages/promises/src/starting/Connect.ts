@@ -1,5 +1,6 @@
 /** `connect`. It loads no part of a node, and SSH only for `ssh://` endpoints. */
 import { RemoteDistKv } from "@distkv/client"
+import { findCallbacks } from "@distkv/client/internal"
 import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
 import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
@@ -28,7 +29,8 @@ const build = (options: ConnectOptions): Build =>
       ? yield* (yield* Effect.promise(() => import("@distkv/transport-ssh"))).SshTunnels.make(ssh)
       : undefined
     const context = yield* Layer.build(RemoteDistKv.layer({ ...own, ssh: tunnels }))
-    return { kv: Context.get(context, ServiceKey), direct: null, url: null }
+    const kv = Context.get(context, ServiceKey)
+    return { kv, direct: findCallbacks(kv) ?? null, url: null }
   })
 
 /**

@@ -7,7 +7,9 @@ import type { NodeAttempt, Pending } from "./Pending.ts"
 /** An attempt has a third of the time that was left to itself, or half of it if there is only one other node. */
 const maxShares = 3
 /** The node may still report for this long after the deadline that it has passed. */
-const mostGraceMs = 1000
+const graceMs = 1000
+/** A write without a session waits this long for the reason why none was opened. */
+const heldGraceMs = 200
 
 const isUntried = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, now: number): boolean =>
   call.failed?.includes(node) !== true && call.refused?.includes(node) !== true &&
@@ -81,6 +83,7 @@ const isSafeForWrite = <L extends Probed>(
 export const hasGrace = <L extends Probed>(call: Pending<L>, now: number): boolean => {
   // The link ends a copy whose node has died.
   if (call.kind === "copy") return call.attempts.length > 0
-  if (now - call.deadline >= Math.min(mostGraceMs, call.job.timeoutMs / 2)) return false
-  return call.isHeld || call.attempts.some(({ isSent, node }) => isSent && !node.isSilent(now))
+  if (now - call.deadline >= graceMs) return false
+  if (call.isHeld) return now - call.deadline < heldGraceMs
+  return call.attempts.some(({ isSent, node }) => isSent && (call.failure === null || !node.isSilent(now)))
 }

@@ -9,7 +9,7 @@ import { DeadlineExceeded } from "@distkv/core/internal/contract"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import type { Job, Probed } from "./Job.ts"
 import type { Pending } from "./Pending.ts"
-import { judge } from "./Verdicts.ts"
+import { isTransient } from "./Verdicts.ts"
 
 const windowSize = 1024
 /** Beyond this, writes wait for room. A cluster keeps 4,096 sessions. */
@@ -151,7 +151,7 @@ export class Sessions<L extends Probed> {
   #noteFailure(failure: Failure, deadline: number): void {
     const now = this.#host.now()
     // The write gets its own answer then: it may be allowed, like a delete on a full disk.
-    if (judge(failure, false) !== "passing" && failure._tag !== "Overloaded") {
+    if (!isTransient(failure)) {
       this.#refusedUntil = now + refusedMs
       return
     }

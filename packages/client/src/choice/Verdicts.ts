@@ -14,10 +14,10 @@ export const judge = (failure: Failure, isOfLink: boolean): Verdict => {
     case "Unreachable":
     case "NoLeader":
     case "Shutdown":
-    case "DeadlineExceeded":
     case "OutcomeUnknown":
     case "StorageFailed":
       return "passing"
+    case "DeadlineExceeded":
     case "Overloaded":
     case "StorageFull":
       return "refused"
@@ -28,6 +28,10 @@ export const judge = (failure: Failure, isOfLink: boolean): Verdict => {
       return "final"
   }
 }
+
+/** True if the same node may serve a later call. */
+export const isTransient = (failure: Failure): boolean =>
+  failure._tag === "Overloaded" || failure._tag === "DeadlineExceeded" || judge(failure, false) === "passing"
 
 export const isUnauthorized = (failure: Failure): boolean =>
   failure._tag === "Forbidden" && failure.denied === "Unauthorized"

@@ -14,7 +14,7 @@ import type { Failure, Link, OpenWatch } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
 import type { Chooser } from "../choice/Chooser.ts"
 import type { Probed } from "../choice/Job.ts"
-import { judge } from "../choice/Verdicts.ts"
+import { isTransient } from "../choice/Verdicts.ts"
 import type { Outage } from "./Outage.ts"
 import { openStream } from "./Requests.ts"
 import { readResumed } from "./ResumedRange.ts"
@@ -26,8 +26,6 @@ const firstPauseMs = 50
 const mostPauseMs = 1000
 /** A watch that has not begun fails after this many of them, like any other call. */
 const firstConnections = 3
-
-const isPassing = (failure: Failure): boolean => failure._tag === "Overloaded" || judge(failure, false) === "passing"
 
 class ResumedWatch<L extends Link & Probed> {
   readonly #chooser: Chooser<L>
@@ -75,7 +73,7 @@ class ResumedWatch<L extends Link & Probed> {
     const failures = ++this.#failures
     if (!this.#hasBegun && (link === null || failures >= firstConnections)) return Effect.fail(failure)
     if (this.#chooser.isClosed) return failure._tag === "Shutdown" ? Effect.fail(failure) : Effect.void
-    if (!isPassing(failure)) {
+    if (!isTransient(failure)) {
       // Another node, or a token that is read again, may get further than the open stream did.
       if (link === null || this.#wasRefused) return Effect.fail(failure)
       this.#wasRefused = true

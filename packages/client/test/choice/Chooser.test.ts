@@ -87,7 +87,7 @@ it("a write without a number is never sent twice, and its outcome is unknown if 
     scene.run(10)
     scene.link("a").role = null
     if (isLost) scene.link("a").attempts[0]!.lose("reset")
-    scene.run(5100)
+    scene.run(6100)
     assert.deepStrictEqual([scene.countAttempts(), write.failure?._tag], [{ a: 1 }, "OutcomeUnknown"])
   }
 })
@@ -96,7 +96,7 @@ it("a write without a number is never sent twice, and its outcome is unknown if 
 it("a write that never left is not in doubt", () => {
   const scene = new Scene({ a: null })
   const write = scene.start("write", { isSent: false })
-  scene.run(5100)
+  scene.run(6100)
   assert.strictEqual(write.failure?.applied, "no")
 })
 

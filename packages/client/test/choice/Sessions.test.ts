@@ -69,7 +69,7 @@ it("if the cluster refuses a session, a write goes without a number", () => {
 it("a write that waits for a session is not in doubt, and keeps its own deadline", () => {
   const scene = new Scene({ a: "leader" })
   const [long, short] = [scene.start("numbered"), scene.start("numbered", { timeoutMs: 200 })]
-  scene.run(400)
+  scene.run(450)
   assert.deepStrictEqual([short.failure?.applied, long], ["no", {}])
   scene.run(6000)
   assert.strictEqual(long.failure?.applied, "no")

@@ -257,8 +257,11 @@ describe("fail-over", () => {
       const client = yield* DistKvClient.make({ endpoints: [silent] })
       assert.instanceOf(yield* Effect.flip(client.set("k", "v", { timeout: 999 })), OutcomeUnknown)
       assert.instanceOf(yield* Effect.flip(client.get("k", { timeout: 999 })), Unreachable)
-      assert.lengthOf(targets, 2)
-      for (const target of targets) assert.match(target, /^\/v1\/kv\?key=k&timeout=\d{1,3}ms(?:&|$)/)
+      // The endpoint may be a proxy, so the read is sent several times. The write must not be.
+      const calls = targets.filter((target) => target !== "/readyz")
+      assert.lengthOf(calls.filter((target) => target.includes("method=PUT")), 1)
+      assert.isAbove(calls.length, 1)
+      for (const target of calls) assert.match(target, /^\/v1\/kv\?key=k&timeout=\d{1,3}ms(?:&|$)/)
     })))
 
   it.live("a reply that is none of distkv's is no success", () =>

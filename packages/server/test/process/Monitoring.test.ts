@@ -49,7 +49,8 @@ beforeAll(() =>
       { concurrency: 2 }
     )
     const isComplete = (text: string) =>
-      ["distkv_peer_match_lag", "distkv_kv_requests", "distkv_raft_ready 1"].every((part) => text.includes(part))
+      ["distkv_peer_match_lag", "distkv_kv_requests", "distkv_raft_ready 1", "distkv_cluster_automatic_changes_total"]
+        .every((part) => text.includes(part))
     const pages = Effect.forEach(nodes, (node) => scrape(node, pair.cert))
     const logs = () => nodes.map((node) => node.stderr()).join("\n")
     page = yield* eventually("a leader", patience, Effect.map(pages, (all) => all.find(isComplete)), logs)

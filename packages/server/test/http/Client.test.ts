@@ -232,7 +232,8 @@ describe("fail-over", () => {
         store.put("k", "v", store.next())
         let received = 0
         const cutter = yield* tcp((socket) =>
-          socket.once("data", () => {
+          socket.once("data", (chunk) => {
+            if (chunk.includes("/readyz")) return void socket.end("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n")
             received++
             socket.resetAndDestroy()
           })

@@ -38,10 +38,13 @@ type Reads = Pick<DistKv, "get" | "getMany" | "list" | "entries" | "watch">
 
 export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): Reads => ({
   get: async (key, options) => {
-    const exit = direct !== null && !hasSignal(options)
+    const isDirect = direct !== null && !hasSignal(options)
+    const exit = isDirect
       ? await runner.submit<ReadEntry>((done) => direct.get(key, options, done))
       : await runner.run("read", options, (rest) => kv.get(key, rest))
-    return findFailure(exit)?._tag === "KeyNotFound" ? null : new FoundEntry(unwrap(exit))
+    if (findFailure(exit)?._tag === "KeyNotFound") return null
+    const entry = unwrap(exit)
+    return new FoundEntry(entry, isDirect && direct.sharesBytes === true ? new Uint8Array(entry.value) : entry.value)
   },
   getMany: async (keys, options) => {
     const result = await runner.call("read", options, (rest) => kv.getMany(keys, rest))

@@ -7,7 +7,10 @@ import { type Failure, invalid } from "../running/Failures.ts"
 export type Service = DistKv["Service"]
 
 /** The most frequent calls, with callbacks. A fiber for each would add up to half to the cost of a `get`. */
-export type Direct = Callbacks
+export interface Direct extends Callbacks {
+  /** True if `get` returns the node's own bytes, which the caller must not get. */
+  readonly sharesBytes?: boolean
+}
 
 /** For a call that has no options in the service, and so only `signal` here. */
 export const withoutOptions =

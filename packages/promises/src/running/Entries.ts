@@ -28,10 +28,10 @@ export class StoredEntry extends Readable implements Entry {
   declare readonly ttl?: number
   declare readonly expiresInMs?: number
 
-  constructor(entry: Plain) {
+  constructor(entry: Plain, value: Uint8Array = entry.value) {
     super()
     this.key = entry.key
-    this.value = entry.value
+    this.value = value
     this.createRevision = entry.createRevision
     this.modRevision = entry.modRevision
     this.version = entry.version
@@ -45,8 +45,8 @@ export class FoundEntry extends StoredEntry implements ReadEntry {
   declare readonly revision: number
   declare readonly consistency: Consistency
 
-  constructor(entry: Plain & ReadInfo) {
-    super(entry)
+  constructor(entry: Plain & ReadInfo, value: Uint8Array) {
+    super(entry, value)
     this.revision = entry.revision
     this.consistency = entry.consistency
   }

@@ -1,6 +1,6 @@
 /** `open`. The parts of a node are loaded when it is called, so that a client does not load them. */
-import { DistKv as ServiceKey, type ReadEntry } from "@distkv/core/internal/contract"
-import { Context, Effect, Exit, Layer } from "effect"
+import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
+import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { HttpOptions, Listen, MemoryOptions, NodeOptions, OpenOptions } from "../api/Options.ts"
 import { invalid } from "../running/Failures.ts"
@@ -63,10 +63,6 @@ const findFlaw = (options: NodeOptions): string | undefined => {
   return name === undefined ? undefined : `the option ${name} needs the option http`
 }
 
-/** The backend returns the node's own bytes. */
-const copyValue = <E>(exit: Exit.Exit<ReadEntry, E>): Exit.Exit<ReadEntry, E> =>
-  exit._tag === "Failure" ? exit : Exit.succeed({ ...exit.value, value: new Uint8Array(exit.value.value) })
-
 /** A node in another thread has no direct calls. */
 const toStarted = Effect.fnUntraced(function*(
   context: Context.Context<ServiceKey>,
@@ -76,7 +72,7 @@ const toStarted = Effect.fnUntraced(function*(
   const kv = Context.get(context, ServiceKey)
   if (directCalls(kv) === undefined) return { kv, direct: null, url }
   const { get, set } = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
-  return { kv, direct: { get: (key, options, done) => get(key, options, (exit) => done(copyValue(exit))), set }, url }
+  return { kv, direct: { get, set, sharesBytes: true }, url }
 })
 
 const buildNode = (options: NodeOptions): Build =>

@@ -1,5 +1,5 @@
 /** The faults that a client must not notice. */
-import { fillDisk } from "../faults/Disks.ts"
+import { shrinkDisk } from "../faults/Disks.ts"
 import type { Host, Hosts } from "../replicas/Hosts.ts"
 import type { ClusterNode, Nodes } from "./Nodes.ts"
 
@@ -42,7 +42,7 @@ export const faults = {
   "slow-clients": async ({ callers: [clients], hosts }) => hosts.throttle(clients, "1mbit"),
   "slow-node": async ({ hosts }, node) => hosts.throttle(findHost(node), "512kbit"),
   "full-disk": async ({ nodes }, node) => {
-    const empty = fillDisk(node.dataDir)
+    const empty = shrinkDisk(node.dataDir)
     return async () => {
       empty()
       // A node stops if a commit fails.

@@ -1,5 +1,5 @@
 /** Judges the record of a load. */
-import type { Counter, LoadRecord } from "./programs/Record.ts"
+import type { Counter, FailedCall, LoadRecord } from "./programs/Record.ts"
 
 /** Names the fault that was in effect at a time of the wall clock. */
 export type DescribeTime = (at: number) => string
@@ -26,8 +26,15 @@ const auditWatch = ({ failed, watched, written }: LoadRecord): ReadonlyArray<str
   ]
 }
 
+/** The failed calls, without unknown outcomes of the calls that are named `unrepeatable`. */
+export const selectFailures = (
+  { failed }: LoadRecord,
+  unrepeatable: ReadonlyArray<string>
+): ReadonlyArray<FailedCall> =>
+  failed.filter(({ error, name }) => !(unrepeatable.includes(name) && error.startsWith("OutcomeUnknown")))
+
 /** One line for each fault and kind of error. */
-const listFailures = ({ failed }: LoadRecord, describeTime: DescribeTime): ReadonlyArray<string> =>
+const listFailures = (failed: ReadonlyArray<FailedCall>, describeTime: DescribeTime): ReadonlyArray<string> =>
   [...Map.groupBy(failed, ({ at, error, ms }) => `${describeTime(at + ms)}: ${error.split(":")[0]}`)]
     .map(([group, calls]) => {
       const { error, ms, name } = calls[0]!
@@ -36,10 +43,14 @@ const listFailures = ({ failed }: LoadRecord, describeTime: DescribeTime): Reado
     })
 
 /** Returns the problems: failed calls, lost and doubled writes, gaps and repetitions in the watch. */
-export const auditLoad = (record: LoadRecord, describeTime: DescribeTime): ReadonlyArray<string> => [
+export const auditLoad = (
+  record: LoadRecord,
+  describeTime: DescribeTime,
+  unrepeatable: ReadonlyArray<string> = []
+): ReadonlyArray<string> => [
   ...record.counters.flatMap(auditCounter),
   ...auditWatch(record),
   ...record.wrong.slice(0, 5).map(({ at, message }) => `${describeTime(at)}: ${message}`),
   ...record.leftLeases > 0 && record.failed.length === 0 ? [`${record.leftLeases} grants were doubled`] : [],
-  ...listFailures(record, describeTime)
+  ...listFailures(selectFailures(record, unrepeatable), describeTime)
 ]

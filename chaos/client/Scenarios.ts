@@ -84,7 +84,7 @@ const thread: Scenario = {
     await trial.startLoads(setup.current, ["direct"])
     await trial.nodes.makeLeader(trial.nodes.all[0]!)
     trial.figures.push(atMost("elections with a thread", await blockService(trial), 0, ""))
-    await trial.audit(2000)
+    await trial.audit({ longestMs: 2000 })
   }
 }
 
@@ -96,7 +96,7 @@ const oldNodes = (release: string): Scenario => ({
   run: async (trial, { current }) => {
     await trial.startLoads(current, ["direct"])
     await inflictOnLeader(trial, ["killed", "stopped"])
-    await trial.audit()
+    await trial.audit(release === "0.2.0" ? { unrepeatable: ["grant", "revoke"] } : {})
   }
 })
 

@@ -9,7 +9,7 @@ import { Hosts, serviceName } from "../replicas/Hosts.ts"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { system } from "../run/Resources.ts"
 import { type Fault, type FaultName, faults, type Stage } from "./Faults.ts"
-import { auditLoad } from "./LoadAudit.ts"
+import { auditLoad, selectFailures } from "./LoadAudit.ts"
 import { countUpgrades, nginxPorts, startNginx } from "./Nginx.ts"
 import { type ClusterNode, Nodes, type NodesOptions } from "./Nodes.ts"
 import type { LoadRecord, LoadRequest, LoadSetup, TimedCall } from "./programs/Record.ts"
@@ -35,6 +35,13 @@ const watchLimitMs = 7000
 
 /** Longer than that and than a call's deadline, so that nothing succeeds by waiting for the end of a fault. */
 const faultMs = 7500
+
+interface Expectations {
+  /** A limit for the time of all calls. */
+  readonly longestMs?: number
+  /** The calls that the nodes cannot recognize when they are repeated. Their outcome may be unknown. */
+  readonly unrepeatable?: ReadonlyArray<string>
+}
 
 interface Load {
   readonly route: Route
@@ -118,8 +125,8 @@ export class Trial {
     await sleep(1000)
   }
 
-  /** Ends the loads, and judges their records. `longestMs` is a limit for all calls. */
-  async audit(longestMs?: number): Promise<void> {
+  /** Ends the loads, and judges their records. */
+  async audit(expectations: Expectations = {}): Promise<void> {
     this.tellLoads("finish")
     const all = await Promise.all(this.loads.map(async ({ child, receive, route }) => {
       const record = await receive() as LoadRecord
@@ -127,13 +134,13 @@ export class Trial {
       writeFileSync(join(this.setup.directory, `client-${route}.json`), JSON.stringify(record))
       return { record, route }
     }))
-    for (const { record, route } of all) this.judge(route, record, longestMs)
+    for (const { record, route } of all) this.judge(route, record, expectations)
     if (this.loads.some(({ route }) => route === "nginx")) {
       this.figures.push(atLeast("nginx: WebSockets", countUpgrades(this.setup.directory), 1, ""))
     }
   }
 
-  private judge(route: Route, record: LoadRecord, longestMs: number | undefined): void {
+  private judge(route: Route, record: LoadRecord, { longestMs, unrepeatable = [] }: Expectations): void {
     const describeTime = (time: number) => this.steps.findLast(({ at }) => at <= time)?.text ?? "at the start"
     const describe = (call: TimedCall | undefined) =>
       call === undefined ? "" : ` (${call.name}; ${describeTime(call.at + call.ms)})`
@@ -141,11 +148,15 @@ export class Trial {
     const isLock = ({ name }: TimedCall) => name.startsWith("lock")
     const all = [...record.slow, ...record.failed]
     const [call, lock] = [findLongest(all.filter((one) => !isLock(one))), findLongest(all.filter(isLock))]
+    const failed = selectFailures(record, unrepeatable)
     const change = findLongest(record.lateChanges)
     const name = `${route}: longest call${describe(call)}`
-    this.problems.push(...auditLoad(record, describeTime).map((problem) => `${route}: ${problem}`))
+    this.problems.push(...auditLoad(record, describeTime, unrepeatable).map((problem) => `${route}: ${problem}`))
     this.figures.push(
-      atMost(`${route}: failed calls of ${record.calls}`, record.failed.length, 0, ""),
+      atMost(`${route}: failed calls of ${record.calls}`, failed.length, 0, ""),
+      ...unrepeatable.length === 0
+        ? []
+        : [info(`${route}: unknown outcomes of ${unrepeatable.join(", ")}`, record.failed.length - failed.length, "")],
       longestMs === undefined ? info(name, call?.ms ?? 0, "ms") : atMost(name, call?.ms ?? 0, longestMs, "ms"),
       ...record.watched === null ? [] : [
         info(`${route}: longest call${describe(lock)}`, lock?.ms ?? 0, "ms"),

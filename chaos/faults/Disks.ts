@@ -1,6 +1,6 @@
 /** Small file systems that fill up. */
 import { atExit } from "@distkv/harness"
-import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs"
+import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeSync } from "node:fs"
 import { join } from "node:path"
 import { system, trySystem } from "../run/Resources.ts"
 
@@ -18,6 +18,22 @@ export const mountSmall = (directory: string, mebibytes: number): void => {
   mkdirSync(directory, { recursive: true })
   system("mount", "-t", "tmpfs", "-o", `size=${mebibytes}m`, "tmpfs", directory)
   atExit(() => system("umount", "--lazy", directory))
+}
+
+/**
+ * Fills a file system of `mountSmall` at once, by shrinking it first. Writing hundreds of mebibytes into memory can
+ * stall a whole machine. The returned function frees the space.
+ */
+export const shrinkDisk = (directory: string): () => void => {
+  const { bfree, blocks, bsize } = statfsSync(directory)
+  const resize = (bytes: number) => system("mount", "-o", `remount,size=${bytes}`, directory)
+  // A node may write a little meanwhile, and the size must not be below the use.
+  resize((blocks - bfree) * bsize + 16 * 2 ** 20)
+  const empty = fillDisk(directory)
+  return () => {
+    empty()
+    resize(blocks * bsize)
+  }
 }
 
 /** Fills the file system of `directory` to the last byte. The returned function frees the space. */

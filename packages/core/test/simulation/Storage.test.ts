@@ -65,6 +65,18 @@ describe("storage", () => {
     assert.strictEqual(cluster.view.elections, elections, "no elections in a loop")
   })
 
+  it("no write is refused between the moment at which the leader finds its disk full and its hand-over", () => {
+    const cluster = SimCluster.make({ nodes: 3, settings: {} })
+    for (const node of cluster.nodes.values()) node.disk.spaceLeft = 1_000_000
+    const leader = leaderOf(cluster)
+    cluster.call(leader, set("k", "1"))
+    cluster.node(leader).disk.spaceLeft = -1
+    for (let i = 0; cluster.leader() === leader; i++) {
+      assert.isBelow(i, 5000)
+      assert.strictEqual(tagOf(cluster.exit(leader, set("k", `${i}`))), "success")
+    }
+  })
+
   // fails-with: last-checkpoint-after-a-failure
   it("D01 a node whose write fails while it closes makes no last checkpoint", () => {
     const cluster = SimCluster.make({ nodes: 3 })

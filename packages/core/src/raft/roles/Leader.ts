@@ -235,6 +235,8 @@ export class Leader implements Leadership, RoleBehaviour {
     const { node } = this
     // The next sweep fails it, and nothing was written.
     if (write.deadline <= node.now) return
+    // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
+    if (node.diskSpace.isFull) this.health.offer()
     if (this.holdsWrites || (needsClock(write.record) && !this.leases.tellTime())) return node.writes.park(write)
     if (this.log.take(write) && write.origin !== null) this.replication.awaited(write.origin.from, write.index)
   }

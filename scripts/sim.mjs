@@ -20,7 +20,9 @@
 //
 // `--replicas` runs identical replicas, which found and keep their cluster, on one core; with `--founding` only until
 // it is whole. `--replacements` replaces three replicas so often. `--clients` runs the client against nodes that fail.
+import { spawnSync } from "node:child_process"
 import { availableParallelism } from "node:os"
+import { fileURLToPath } from "node:url"
 import { parseNumber, readArguments } from "./arguments.mjs"
 import { Pool } from "./sim-pool.mjs"
 import { Results } from "./sim-results.mjs"
@@ -180,14 +182,17 @@ const replicas = async () => {
   return runStorms({ from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity), foundingOnly: founding })
 }
 
-const clients = async () => {
-  const { runClients } = await import("../packages/client/test/simulation/Seeds.ts")
-  if (options.replay !== undefined) return runClients(parseNumber(usage, "replay", options.replay), 1, true)
-  return runClients(Number(options.from), Number(options.seeds ?? 300), false)
+const clients = () => {
+  const program = fileURLToPath(new URL("../packages/client/test/simulation/main.ts", import.meta.url))
+  const { from, replay: seed, seeds = "300" } = options
+  const numbers = seed === undefined
+    ? [parseNumber(usage, "from", from), parseNumber(usage, "seeds", seeds)]
+    : [parseNumber(usage, "replay", seed), 1, "timeline"]
+  return spawnSync(process.execPath, [program, ...numbers.map(String)], { stdio: "inherit" }).status ?? 2
 }
 
 try {
-  if (options.clients) process.exitCode = await clients()
+  if (options.clients) process.exitCode = clients()
   else if (options.replicas || options.founding || options.replacements !== undefined) {
     process.exitCode = await replicas()
   } else process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)

@@ -1,11 +1,11 @@
-/** `npm run sim -- --clients`. */
+/** The program behind `npm run sim -- --clients`: `main.ts FROM SEEDS [timeline]`. */
 import { SimulationFailed } from "@distkv/core/testing"
 import { simulateClients } from "./Simulation.ts"
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)
 
 /** Runs the seeds, prints their sums, and returns the exit status. */
-export const runClients = (from: number, seeds: number, showsTimeline: boolean): number => {
+const runClients = (from: number, seeds: number, showsTimeline: boolean): number => {
   const sums = { calls: 0, failed: 0, unknown: 0, repeated: 0, changes: 0, longestMs: 0 }
   let violations = 0
   for (let seed = from; seed < from + seeds; seed++) {
@@ -27,3 +27,6 @@ export const runClients = (from: number, seeds: number, showsTimeline: boolean):
   )
   return violations === 0 ? 0 : 1
 }
+
+const [from, seeds, timeline] = process.argv.slice(2)
+process.exitCode = runClients(Number(from), Number(seeds), timeline !== undefined)

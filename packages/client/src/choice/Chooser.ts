@@ -19,7 +19,7 @@ import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
 import { Nodes, unfit } from "./Nodes.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
-import { findNext, hasGrace, isHopeful, isWorthSending } from "./Rules.ts"
+import { findNext, hasGrace, isHopeful, isRefused, isWorthSending } from "./Rules.ts"
 import { type OpenSession, Sessions } from "./Sessions.ts"
 import { isUnauthorized, judge, leavesDoubt, rejectsNumber } from "./Verdicts.ts"
 
@@ -149,7 +149,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
         : this.#finish(call, failure, undefined)
     }
     const now = this.#timers.now()
-    call.note(failure)
+    if (verdict !== "passing" || call.refused === null) call.note(failure)
     if (verdict === "passing") (call.failed ??= []).push(node)
     else (call.refused ??= []).push(node)
     // The next node forwards to the same leader, so an immediate retry would only add to the overload.
@@ -177,7 +177,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     if (call.attempts.length > 0 && !this.#needsAnother(call, now)) return
     const node = this.#wasServed || !this.#nodes.awaitsFirst(now) ? findNext(call, all, now) : null
     if (node === null || Nodes.rank(node, call.job.needsLeader, now) >= unfit) {
-      if (this.#isRefused(call, now)) return this.#finish(call, call.failure, undefined)
+      if (isRefused(call, node, this.#nodes, now)) return this.#finish(call, call.failure, undefined)
       this.#isStarved = true
     }
     if (now < call.pausedUntil) {
@@ -198,12 +198,6 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     }
     if (call.kind === "write" && call.attempts[0]!.isSent) return false
     return !isHopeful(call, this.#nodes.all.length, now)
-  }
-
-  /** True if a node has refused the call, and no other looks able to serve it. */
-  #isRefused(call: Pending<L>, now: number): boolean {
-    return call.refused !== null && !this.#nodes.isIncomplete &&
-      call.attempts.every(({ node }) => node.isSilent(now))
   }
 
   /** All nodes that are left are down. Those that have failed in this round may be back sooner. */
@@ -291,7 +285,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     const lateMs = now - this.#sweepDueAt!
     // Timers run before sockets are read, so the answers may be there already.
     this.#wasExcused = lateMs > pauseMs && !this.#wasExcused
-    if (lateMs > pauseMs) { for (const node of this.#nodes.all) node.excuse(lateMs) }
+    for (const node of lateMs > pauseMs ? this.#nodes.all : []) node.excuse(lateMs)
     if (!this.#wasExcused) {
       this.#isStarved = false
       for (const call of this.#calls) if (call.dueAt <= now) this.#advance(call, now)

@@ -79,6 +79,20 @@ const isSafeForWrite = <L extends Probed>(
   return node.role === "leaderless" && !node.isSilent(now) && call.deadline - now < call.job.timeoutMs / 2
 }
 
+/** True if a node has refused the call, and it is not worth waiting for the others. `next` is unfit, or null. */
+export const isRefused = <L extends Probed>(
+  call: Pending<L>,
+  next: KnownNode<L> | null,
+  nodes: Nodes<L>,
+  now: number
+): boolean => {
+  if (call.refused === null) return false
+  if (call.attempts.length === 0 && !nodes.isIncomplete && (next === null || next.failure !== null)) return true
+  // A silent node may only be slow to connect.
+  return call.deadline - now < call.job.timeoutMs / 2 &&
+    call.attempts.every(({ node }) => !node.canServe(call.job.needsLeader, now))
+}
+
 /** True if a call whose deadline has passed should still wait for an answer. */
 export const hasGrace = <L extends Probed>(call: Pending<L>, now: number): boolean => {
   // The link ends a copy whose node has died.

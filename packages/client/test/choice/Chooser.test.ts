@@ -163,6 +163,17 @@ it("a node that has used up the deadline of a write does not get the next one", 
   }
 })
 
+it("after one node's refusal, a node that is slow to connect gets half of the deadline", () => {
+  const refusal = new Forbidden({ message: "unknown token", denied: "Unauthorized" })
+  const scene = new Scene({ a: "leaderless", b: null })
+  const reads = [scene.start("read"), scene.start("read")]
+  for (const attempt of scene.link("a").attempts) attempt.fail(refusal)
+  scene.run(2000)
+  scene.link("b").attempts[0]!.succeed("value")
+  scene.run(600)
+  assert.deepStrictEqual([reads[0]!.result, reads[1]!.failure], ["value", refusal])
+})
+
 it("an overloaded cluster is asked again only after the pause that it names, once at each node", () => {
   const scene = new Scene({ a: "leader", b: "follower" })
   const overloaded = new Overloaded({ message: "busy", retryAfterMs: 100 })

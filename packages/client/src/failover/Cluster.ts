@@ -57,23 +57,17 @@ const runLeaseCall = <L extends Link & Probed, A>(
   call: Call,
   timeoutMs: number
 ): Effect.Effect<A, Failure> =>
-  Effect.flatMap(
-    monotonicNow,
-    (startedAt) =>
-      Effect.catchTag(
-        runCall<L, A, Failure>(chooser, call, "write", timeoutMs, "numbered", identity),
-        "InvalidRequest",
-        () => {
-          // A lease whose id is not known to anybody ends by itself, so granting one can be repeated.
-          const kind = call.name === "grantLease" && call.args[0].id === undefined ? "keyed" : "write"
-          return Effect.flatMap(
-            monotonicNow,
-            (now) =>
-              runCall<L, A, Failure>(chooser, call, kind, Math.max(1, startedAt + timeoutMs - now), undefined, identity)
-          )
-        }
-      )
-  )
+  Effect.gen(function*() {
+    const deadline = (yield* monotonicNow) + timeoutMs
+    const numbered = yield* Effect.result(
+      runCall<L, A, Failure>(chooser, call, "write", timeoutMs, "numbered", identity)
+    )
+    if (numbered._tag === "Success" || numbered.failure._tag !== "InvalidRequest") {
+      return yield* Effect.fromResult(numbered)
+    }
+    const leftMs = Math.max(1, deadline - (yield* monotonicNow))
+    return yield* runCall<L, A, Failure>(chooser, call, "write", leftMs, undefined, identity)
+  })
 
 /** The first `unnumbered` writes have no session, which would cost a client that makes only one a second commit. */
 export const remoteOverChooser = <L extends Link & Probed>(chooser: Chooser<L>, unnumbered: number): Remote => {

@@ -307,6 +307,12 @@ importers:
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
+      '@grpc/proto-loader':
+        specifier: 0.8.1
+        version: 0.8.1
       '@peculiar/x509':
         specifier: 1.14.3
         version: 1.14.3
@@ -322,6 +328,9 @@ importers:
       effect:
         specifier: 4.2.1
         version: 4.2.1
+      etcd3:
+        specifier: 1.1.2
+        version: 1.1.2
       openapi-client-axios:
         specifier: 7.9.1
         version: 7.9.1(axios@1.21.1(debug@4.4.3))(js-yaml@4.3.3)

@@ -60,6 +60,7 @@ const makeNodeCalls = (
     const { clusterId, id, leader, machine, term } = node.state
     return { nodeId: id, clusterId, term, leader, revision: machine.revision }
   },
+  compactRevision: () => node.state.machine.counters.compactRevision,
   nextChange: () => nextChange(node.state)
 })
 

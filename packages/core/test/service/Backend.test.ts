@@ -113,6 +113,17 @@ test("a wrapper's status gives the summary and its changes", (kv) =>
     assert.strictEqual(backend.summary()?.term, 8)
   }))
 
+test("every backend tells the compact revision", (kv) =>
+  Effect.gen(function*() {
+    const own = backendFor(kv, Effect.runFork)
+    assert.strictEqual(own.compactRevision(), 0)
+    const { revision } = yield* kv.set("a", "1")
+    yield* kv.compact(revision)
+    for (const backend of [own, own.restrict(writer, "SHA256:w")!, backendFor({ ...kv }, Effect.runFork)]) {
+      assert.strictEqual(backend.compactRevision(), revision)
+    }
+  }))
+
 const started: WatchMessage = { _tag: "Started", revision: 1 as Revision }
 const progress: WatchMessage = { _tag: "Progress", revision: 2 as Revision }
 

@@ -13,7 +13,7 @@ import { isAttaching } from "../../requests/AttachChecks.ts"
 import { type Access, accessOf } from "../access/Access.ts"
 import { restrict } from "../access/Restricted.ts"
 import { type Callbacks, callInFibers, type Cancel, inFiber, type Run } from "./Callbacks.ts"
-import { pollStatus, serverCalls } from "./Fallback.ts"
+import { pollCompactRevision, pollStatus, serverCalls } from "./Fallback.ts"
 import { findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
 
 type Service = DistKv["Service"]
@@ -23,6 +23,8 @@ export interface Backend extends Callbacks, ServerCalls {
   readonly kv: Service
   /** The node's latest known state. Null until a service that is not a node's own has reported its first status. */
   readonly summary: () => NodeSummary | null
+  /** The last revision whose events are gone, as far as this node knows. It comes as late as `summary`. */
+  readonly compactRevision: () => number
   /** See `DirectCalls.nextChange`. */
   readonly nextChange: () => Effect.Effect<void>
   /** The cluster's tokens. Undefined if the service has no node, and in a restricted backend. */
@@ -37,13 +39,17 @@ export interface Backend extends Callbacks, ServerCalls {
 }
 
 /** `run` forks the calls that need a fiber. */
-export const backendFor = (kv: Service, run: Run): Backend =>
-  assemble(kv, run, findNodeCalls(kv) ?? pollStatus(kv, run), serverCalls(kv).keepAlive)
+export const backendFor = (kv: Service, run: Run): Backend => {
+  const own = findNodeCalls(kv)
+  const { nextChange, summary } = own ?? pollStatus(kv, run)
+  const compactRevision = own?.compactRevision ?? pollCompactRevision(kv, run)
+  return assemble(kv, run, { summary, compactRevision, nextChange }, serverCalls(kv).keepAlive)
+}
 
 const assemble = (
   kv: Service,
   run: Run,
-  view: Pick<Backend, "summary" | "nextChange">,
+  view: Pick<Backend, "summary" | "compactRevision" | "nextChange">,
   keepAlive: Backend["keepAlive"]
 ): Backend => {
   const own = findNodeCalls(kv)
@@ -57,8 +63,7 @@ const assemble = (
     watch,
     copy,
     status,
-    summary: view.summary,
-    nextChange: view.nextChange,
+    ...view,
     access,
     restrict: (rights, owner) => {
       if (rights.role === "admin" && rights.prefixes.length === 0) return backend

@@ -57,28 +57,40 @@ interface PolledStatus {
   readonly nextChange: () => Effect.Effect<void>
 }
 
-/** `summary` asks for the status at most once per turn of the event loop, and returns the latest answer. */
-export const pollStatus = (kv: Service, run: Run): PolledStatus => {
-  let latest: NodeSummary | null = null
+/** The returned function runs `read` at most once per turn of the event loop, and returns the latest answer. */
+const poll = <A>(run: Run, read: Effect.Effect<A, unknown>, first: A): () => A => {
+  let latest = first
   let isFresh = false
   const refresh = Effect.gen(function*() {
-    const exit = yield* Effect.exit(kv.status)
-    if (Exit.isSuccess(exit)) {
-      const { clusterId, leader, nodeId, revision, term } = exit.value
-      latest = { nodeId, clusterId, term, leader, revision }
-    }
+    const exit = yield* Effect.exit(read)
+    if (Exit.isSuccess(exit)) latest = exit.value
     yield* Effect.yieldNow
     isFresh = false
   })
+  return () => {
+    if (!isFresh) {
+      isFresh = true
+      run(refresh)
+    }
+    return latest
+  }
+}
+
+export const pollCompactRevision = (kv: Service, run: Run): () => number =>
+  poll(run, Effect.map(Effect.suspend(() => kv.metrics), ({ store }) => store?.compactRevision ?? 0), 0)
+
+const summarize = ({ clusterId, leader, nodeId, revision, term }: Status): NodeSummary => ({
+  nodeId,
+  clusterId,
+  term,
+  leader,
+  revision
+})
+
+export const pollStatus = (kv: Service, run: Run): PolledStatus => {
   const state = Effect.map(Effect.exit(kv.status), describe)
   return {
-    summary: () => {
-      if (!isFresh) {
-        isFresh = true
-        run(refresh)
-      }
-      return latest
-    },
+    summary: poll<NodeSummary | null>(run, Effect.map(Effect.suspend(() => kv.status), summarize), null),
     nextChange: () => {
       const atCall = run(state)
       return Effect.gen(function*() {

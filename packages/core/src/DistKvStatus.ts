@@ -163,6 +163,8 @@ export interface NodeMetrics {
   readonly keys: number
   /** Free disk space above the reserve; null or absent if it is not known. */
   readonly diskAvailableBytes?: number | null | undefined
+  /** The size of the state on disk, without the log; null or absent if it is not known. */
+  readonly stateBytes?: number | null | undefined
   /** Absent if a remote node runs the first release. */
   readonly store?: StoreMetrics | undefined
   readonly peers: ReadonlyArray<{

@@ -110,7 +110,7 @@ const openStores = Effect.fnUntraced(
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep("1 second"), raiseMark)))
     return Context.mergeAll(
       Context.make(LogStore, logStore(stores.log, settings, spaceLeft)),
-      Context.make(StateStore, stateStore(stores.state))
+      Context.make(StateStore, stateStore(stores.state, () => stateEnvironment.fileBytes))
     )
   }
 )
@@ -168,7 +168,7 @@ const logStore = (
     spaceLeft: started(`the free space of ${directory} cannot be read`, spaceLeft)
   })
 
-const stateStore = (state: LmdbState): StateStore["Service"] =>
+const stateStore = (state: LmdbState, sizeUnsafe: () => number): StateStore["Service"] =>
   StateStore.of({
     recover: started("the state cannot be read", () => state.recover()),
     checkpoint: (checkpoint) => started("the state cannot be written", () => state.checkpoint(checkpoint)),
@@ -181,7 +181,8 @@ const stateStore = (state: LmdbState): StateStore["Service"] =>
     installed: Effect.sync(() => state.installed),
     snapshot: (clusterId, content) => state.snapshot(clusterId, content),
     receive: state.receive,
-    past: state.past
+    past: state.past,
+    sizeUnsafe
   })
 
 const attempt = <A>(doing: string, run: () => A): Effect.Effect<A, StorageFailed> =>

@@ -244,4 +244,6 @@ export class StateStore extends Context.Service<StateStore, {
   readonly receive: Effect.Effect<IncomingSnapshot, SnapshotUnwritten, Scope.Scope>
   /** Reads of the past. Stores that were written for the first release do not have it. */
   readonly past?: PastStore | undefined
+  /** The size of the state on disk, in bytes. A store in memory does not have it. */
+  readonly sizeUnsafe?: (() => number) | undefined
 }>()("@distkv/core/StateStore") {}

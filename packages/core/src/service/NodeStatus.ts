@@ -111,7 +111,7 @@ const readStoreMetrics = ({ applying: { counts }, machine }: NodeState, watches:
 })
 
 export const readMetrics = (
-  { checkpointer, committer, snapshots: { counters: snapshots }, state: node, watches }: RaftNode,
+  { checkpointer, committer, snapshots: { counters: snapshots }, state: node, stateStore, watches }: RaftNode,
   calls: CallCounters
 ): NodeMetrics => ({
   electionsStarted: node.counters.elections,
@@ -150,6 +150,7 @@ export const readMetrics = (
   snapshotReceiving: snapshots.receiving,
   keys: node.machine.counters.keys,
   diskAvailableBytes: node.diskSpace.left,
+  stateBytes: stateStore.sizeUnsafe?.() ?? null,
   store: readStoreMetrics(node, watches.count),
   peers: node.parts.transport.traffic()
 })

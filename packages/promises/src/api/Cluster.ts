@@ -124,6 +124,7 @@ export interface NodeMetrics {
   readonly snapshotReceiving: boolean
   readonly keys: number
   readonly diskAvailableBytes?: number | null | undefined
+  readonly stateBytes?: number | null | undefined
   readonly store?: {
     readonly watches: number
     readonly leases: number

@@ -4,6 +4,7 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
+import { leastTtl } from "../LeaseCalls.ts"
 import type { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
 import { makeTokenCalls, type TokenCalls } from "./TokenCalls.ts"
@@ -17,6 +18,8 @@ export interface Access {
   readonly ownerName: (lease: LeaseId) => string | null
   /** The node's limit for the size of a value. */
   readonly maxValueBytes: number
+  /** The shortest time to live that the node grants to a lease. */
+  readonly leastTtlMs: number
 }
 
 /** A property, so that a copy like `{ ...kv, get }` keeps it, and a server of that copy still requires tokens. */
@@ -35,6 +38,7 @@ export const addAccess = (
   const access: Access = {
     tokens: makeTokenCalls(node, calls),
     maxValueBytes: node.state.parts.limits.valueBytes,
+    leastTtlMs: leastTtl(node),
     known,
     ownership: (owner) => new Ownership(node, calls, renewals, owner),
     ownerName: (lease) => {

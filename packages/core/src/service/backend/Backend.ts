@@ -27,6 +27,8 @@ export interface Backend extends Callbacks, ServerCalls {
   readonly compactRevision: () => number
   /** See `DirectCalls.nextChange`. */
   readonly nextChange: () => Effect.Effect<void>
+  /** The shortest time to live of a lease. 0 if the service has no node. */
+  readonly leastTtlMs: number
   /** The cluster's tokens. Undefined if the service has no node, and in a restricted backend. */
   readonly access: Access | undefined
   /**
@@ -43,13 +45,14 @@ export const backendFor = (kv: Service, run: Run): Backend => {
   const own = findNodeCalls(kv)
   const { nextChange, summary } = own ?? pollStatus(kv, run)
   const compactRevision = own?.compactRevision ?? pollCompactRevision(kv, run)
-  return assemble(kv, run, { summary, compactRevision, nextChange }, serverCalls(kv).keepAlive)
+  const leastTtlMs = accessOf(kv)?.leastTtlMs ?? 0
+  return assemble(kv, run, { summary, compactRevision, nextChange, leastTtlMs }, serverCalls(kv).keepAlive)
 }
 
 const assemble = (
   kv: Service,
   run: Run,
-  view: Pick<Backend, "summary" | "compactRevision" | "nextChange">,
+  view: Pick<Backend, "summary" | "compactRevision" | "nextChange" | "leastTtlMs">,
   keepAlive: Backend["keepAlive"]
 ): Backend => {
   const own = findNodeCalls(kv)

@@ -17,6 +17,7 @@ export {
 } from "./domain/HostPort.ts"
 export { httpStatusOf } from "./domain/HttpStatus.ts"
 export { refusalText } from "./domain/Identity.ts"
+export { intersect, isWithin, type KeyInterval } from "./domain/KeyInterval.ts"
 export { LeaseOwner, maxLeasesAtOnce, Ttl, withTtl } from "./domain/Lease.ts"
 export {
   LogEntryFields,

@@ -162,7 +162,7 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
     start: forked(({ kv }, [session, sequence], options) => kv.outcome(session, sequence, options))
   },
   compact: {
-    ...change,
+    ...otherWrite,
     operation: "compact",
     check: ([revision], options) => [Requests.compactCommand(revision), deadlineOf("call", options)],
     start: forked(({ kv }, [revision], options) => kv.compact(revision, options))

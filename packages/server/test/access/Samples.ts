@@ -107,7 +107,9 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
   "POST /v1/cluster/members/:id/promote": [admin(`${member}/promote`, { status: 404 })],
   "POST /v1/cluster/members/:id/demote": [admin(`${member}/demote`, { status: 404 })],
   "POST /v1/cluster/transfer": [admin("/v1/cluster/transfer", { body: { to: "nobody" }, status: 404 })],
-  "POST /v1/cluster/compact": [admin("/v1/cluster/compact", { body: { revision: "999999" }, status: 400 })],
+  "POST /v1/cluster/compact": [
+    write("/v1/cluster/compact", { body: { revision: "999999" }, status: 400, isWide: true })
+  ],
   "GET /v1/snapshot": [admin()],
   "GET /metrics": [read()],
   "GET /dashboard/counters": [read()],

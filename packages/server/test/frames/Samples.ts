@@ -77,7 +77,7 @@ export const makeSamples = ({ area, lease, session }: Place): Readonly<Record<Re
     deleteRange: ranges(area, (options) => sample("write", "deleteRange", [], { options })),
     openSession: [sample("write", "openSession", [])],
     outcome: [sample("write", "outcome", [session, 1])],
-    compact: [sample("admin", "compact", [999_999], { fails: "InvalidRequest" })],
+    compact: [sample("write", "compact", [999_999], { fails: "InvalidRequest", reach: "wide" })],
     grantLease: [sample("write", "grantLease", [{ ttl: "1 hour" }])],
     keepAlive: [sample("write", "keepAlive", [[lease as LeaseId]])],
     revokeLease: [sample("write", "revokeLease", [1], { fails: "LeaseNotFound" })],

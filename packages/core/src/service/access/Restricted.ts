@@ -153,6 +153,11 @@ const restrictNodeCalls = (
   }
 }
 
+/** A compaction drops the history of all keys. */
+const denyCompact = (rights: Rights): Denial =>
+  denyRole(rights, "write") ??
+    (rights.prefixes.length === 0 ? null : forbidden(`a compaction affects all keys, but ${rights.name} has prefixes`))
+
 /** Calls that the rights do not allow fail with an `InvalidRequest` that is `denied`. */
 export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes: number): Service => {
   const noAdmin = () => Effect.fail(forbidden("this call needs the role admin"))
@@ -175,7 +180,7 @@ export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes
     status: kv.status,
     metrics: kv.metrics,
     stopped: kv.stopped,
-    compact: noAdmin,
+    compact: (revision, options) => unless(denyCompact(rights), () => kv.compact(revision, options)),
     join: noAdmin,
     members: {
       list: kv.members.list,

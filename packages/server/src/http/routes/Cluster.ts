@@ -132,7 +132,7 @@ export const cluster: Rows<"cluster"> = {
   },
   compact: {
     operation: "compact",
-    rights: "admin",
+    rights: "write",
     call: ({ kv, view }, { payload, query }) =>
       Effect.map(
         kv.compact(payload.revision, query),

@@ -1,13 +1,24 @@
 /** The options of the HTTP listener and server, from those of a node. */
-import { InvalidRequest } from "@distkv/core"
-import { parseHostPort, Setting } from "@distkv/core/internal"
+import { defaultSettings, InvalidRequest } from "@distkv/core"
+import { millisOf, parseHostPort, Setting } from "@distkv/core/internal"
 import { Effect } from "effect"
-import type { HttpServerOptions } from "./http/HttpServer.ts"
+import type { EtcdOptions, HttpServerOptions } from "./http/HttpServer.ts"
 import type { HttpListenerOptions } from "./http/listener/HttpListener.ts"
-import { httpLimits } from "./HttpSettings.ts"
+import { etcdSettings, httpLimits } from "./HttpSettings.ts"
 import type { ServerOptions } from "./ServerConfig.ts"
 
 export type HttpOptions = HttpListenerOptions & HttpServerOptions
+
+const resolveEtcd = Effect.fnUntraced(function*(
+  { electionTimeout, etcd = false, etcdProgressInterval, settings }: ServerOptions
+): Effect.fn.Return<EtcdOptions | false, string> {
+  if (typeof etcd !== "boolean") return yield* Effect.fail("etcd must be true or false")
+  const resolved = yield* Effect.fromResult(Setting.resolve(etcdSettings, { etcdProgressInterval }))
+  return etcd && {
+    electionTimeoutMs: millisOf(settings?.electionTimeout ?? electionTimeout ?? defaultSettings.electionTimeout),
+    progressMs: millisOf(resolved.etcdProgressInterval)
+  }
+})
 
 export const httpOptionsOf = Effect.fnUntraced(function*(
   options: ServerOptions
@@ -28,6 +39,7 @@ export const httpOptionsOf = Effect.fnUntraced(function*(
     maxBodyBytes: bodyMemory,
     maxReplyBytes: replyMemory,
     tls: options.tls,
+    etcd: yield* Effect.mapError(resolveEtcd(options), (message) => new InvalidRequest({ message })),
     insecure: options.insecureHttp,
     advertise: options.advertiseHttp,
     nodeHost: (parseHostPort(options.settings?.advertise ?? options.advertise ?? "") ?? options.raft)?.host

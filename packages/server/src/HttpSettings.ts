@@ -46,5 +46,17 @@ export const httpLimits = {
   })
 }
 
+export const etcdSettings = {
+  etcdProgressInterval: Setting.duration({
+    minimum: "10 millis",
+    maximum: "1 day",
+    default: "10 minutes",
+    flag: "With --etcd: the pause between the progress messages of a watch that asks for them"
+  })
+}
+
+/** etcd's own limit for a request, which its users expect. */
+export const etcdValueBytes: number = 1.5 * MiB
+
 /** The limits of the HTTP interface. Each has a default. */
 export type HttpLimits = Setting.Inputs<typeof httpLimits>

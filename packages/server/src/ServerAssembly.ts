@@ -28,10 +28,11 @@ export const assembleNode = (
   )
 }
 
-const httpLayer = ({ http, operatorToken, options: { dataDir, rateLimit, settings, trustLoopback } }: ServerPlan) =>
+const httpLayer = ({ http, operatorToken, options }: ServerPlan) =>
   Layer.unwrap(Effect.gen(function*() {
+    const { dataDir, rateLimit, trustLoopback } = options
     yield* writeOperatorFiles(dataDir, yield* HttpListener, operatorToken)
-    const maxValueBytes = settings?.limits?.valueBytes
+    const maxValueBytes = settingsOf(options).limits?.valueBytes
     return HttpServer.layer({ ...http, encryption, maxValueBytes, operatorToken, rateLimit, trustLoopback })
   }))
 

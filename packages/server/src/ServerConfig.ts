@@ -1,5 +1,5 @@
 /** The configuration of a node with its HTTP interface. */
-import type { SettingsInput } from "@distkv/core"
+import type { DurationInput, SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SecretOptions, SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
@@ -79,6 +79,10 @@ export interface ServerOptions
   readonly insecureHttp?: boolean | undefined
   /** The URL at which clients reach this node, if it differs from `http`. */
   readonly advertiseHttp?: string | undefined
+  /** Also serve etcd's v3 protocol on the HTTP port. Values may then have 1.5 MiB by default. Default: false. */
+  readonly etcd?: boolean | undefined
+  /** The pause between the progress messages of etcd's watches with `progress_notify`. Default: 10 minutes. */
+  readonly etcdProgressInterval?: DurationInput | undefined
   /** Time-outs, sizes and numbers of HTTP connections. */
   readonly httpLimits?: HttpLimits | undefined
   /** Create a new cluster with this node as its only member. Ignored once the node is a member. */
@@ -110,5 +114,13 @@ export interface ServerOptions
 /** The options of `ServerLayer.layerWithoutHttp`. */
 export type NodeOptions = Omit<
   ServerOptions,
-  keyof AccessOptions | "http" | "tls" | "insecureHttp" | "advertiseHttp" | "httpLimits" | "operatorTokenFile"
+  | keyof AccessOptions
+  | "http"
+  | "tls"
+  | "insecureHttp"
+  | "advertiseHttp"
+  | "httpLimits"
+  | "operatorTokenFile"
+  | "etcd"
+  | "etcdProgressInterval"
 >

@@ -5,6 +5,7 @@ import type { SshTransportOptions } from "@distkv/transport-ssh"
 import { chooseHost, defaultPort, readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
+import { etcdValueBytes } from "./HttpSettings.ts"
 import { chooseOperatorToken } from "./OperatorFiles.ts"
 import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 
@@ -37,7 +38,10 @@ export const settingsOf = (options: ServerOptions, http?: string): SettingsInput
   clockDrift: options.clockDrift,
   ...(options.replaceAfter !== undefined && { replaceAfter: options.replaceAfter }),
   ...(options.forgetAfter !== undefined && { forgetAfter: options.forgetAfter }),
-  ...options.settings
+  ...options.settings,
+  ...(options.etcd === true && {
+    limits: { ...options.settings?.limits, valueBytes: options.settings?.limits?.valueBytes ?? etcdValueBytes }
+  })
 })
 
 /** The reason why these ways to start cannot be combined; undefined if they can. */

@@ -6,6 +6,7 @@ import { Context, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import type { Pools } from "../access/admission/Limits.ts"
 import { type GateOptions, openGate } from "../access/Gate.ts"
+import type { EtcdParts, EtcdServer } from "../etcd/EtcdServer.ts"
 import { Dispatcher } from "./Dispatcher.ts"
 import { drain } from "./Draining.ts"
 import { isWildcard } from "./listener/Exposure.ts"
@@ -23,7 +24,17 @@ import { NodeView } from "./serving/NodeView.ts"
 import { HeartbeatMs } from "./serving/OpenAnswer.ts"
 import type { Shared } from "./serving/Serving.ts"
 
+/** Times are in milliseconds. */
+export interface EtcdOptions {
+  /** The node's election timeout. Default: 1,000. */
+  readonly electionTimeoutMs?: number | undefined
+  /** The pause between the progress messages of a watch with `progress_notify`. Default: ten minutes. */
+  readonly progressMs?: number | undefined
+}
+
 export interface HttpServerOptions extends GateOptions {
+  /** Also serve etcd's v3 protocol. Default: false. */
+  readonly etcd?: boolean | EtcdOptions | undefined
   /** How long a client may take to read a reply before its connection is closed. Default: 30 s. */
   readonly writeTimeout?: DurationInput | undefined
   /** How long requests in progress may take to finish when the server closes. Default: 5 s. */
@@ -103,10 +114,23 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
   const frames = makeFrames(shared, listener.server, backend, spans)
   shared.endless.add(() => frames.server.drain())
   yield* Effect.addFinalizer(() => Effect.sync(() => frames.server.destroy()))
-  const traced = withTraces(shared, spans, backend.summary()?.nodeId, handle)
-  yield* listener.serve(refusePlainRequests(traced), frames.upgrade)
+  const own = refusePlainRequests(withTraces(shared, spans, backend.summary()?.nodeId, handle))
+  const etcd = yield* startEtcd(options.etcd ?? false, { shared, backend, spans, server: listener.server })
+  yield* listener.serve(etcd?.wrap(own) ?? own, frames.upgrade, etcd?.accept)
   yield* Effect.addFinalizer(() => draining)
   return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
+})
+
+const startEtcd = Effect.fnUntraced(function*(
+  given: boolean | EtcdOptions,
+  parts: Omit<EtcdParts, "options">
+): Effect.fn.Return<EtcdServer | null, InvalidRequest, Scope.Scope> {
+  if (given === false) return null
+  const { electionTimeoutMs = 1000, progressMs = 600_000 } = given === true ? {} : given
+  yield* checkTime("etcd.electionTimeoutMs", electionTimeoutMs, 1, maxTimerMs)
+  yield* checkTime("etcd.progressMs", progressMs, 1, maxTimerMs)
+  const { serveEtcd } = yield* Effect.promise(() => import("../etcd/EtcdServer.ts"))
+  return yield* serveEtcd({ ...parts, options: { electionTimeoutMs, progressMs } })
 })
 
 const countDropped = ({ metrics }: Shared, listener: typeof HttpListener.Service) =>

@@ -36,6 +36,7 @@ const exchangeKeys = Effect.fnUntraced(function*(dir: string, plan: Plan) {
 
 /** The arguments that start a node of the demo. A user can restart a node with them by hand. */
 const startFlags = (dir: string, node: PlannedNode): ReadonlyArray<string> => [
+  "--etcd",
   "--data-dir",
   dataDirPath(dir, node.id),
   "--raft",
@@ -106,6 +107,7 @@ const exampleCommands = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => 
     `${distkv} status${endpoint(first)}`,
     `curl -X PUT --data-binary 'hello, world' ${first.http}/v1/kv/greeting`,
     `curl ${last.http}/v1/kv/greeting`,
+    `etcdctl --endpoints ${last.http} get greeting`,
     `kill -9 ${first.pid}`
   ]
 }

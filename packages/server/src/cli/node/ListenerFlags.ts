@@ -1,10 +1,10 @@
-/** The flags of `start` for TLS, the advertised URL and the limits of HTTP. */
+/** The flags of `start` for TLS, the advertised URL, etcd's protocol and the limits of HTTP. */
 import type { HostPort } from "@distkv/core"
 import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { Command } from "effect/cli"
 import { flawOfExposure } from "../../http/listener/Exposure.ts"
-import { httpLimits } from "../../HttpSettings.ts"
+import { etcdSettings, httpLimits } from "../../HttpSettings.ts"
 import type { ServerOptions } from "../../ServerConfig.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { orUndefined, settingFlags, toggle, valued } from "../Flags.ts"
@@ -24,14 +24,21 @@ export const listenerFlags = {
     },
     "The URL at which clients reach this node (default: from --http, or for all interfaces, from --advertise)"
   )),
+  etcd: toggle("etcd", "Also serve etcd's v3 protocol, gRPC and JSON, on the HTTP port"),
+  ...settingFlags(etcdSettings),
   httpLimits: settingFlags(httpLimits)
 }
+
+type ListenerOptions = Pick<
+  ServerOptions,
+  "tls" | "insecureHttp" | "advertiseHttp" | "httpLimits" | "etcd" | "etcdProgressInterval"
+>
 
 /** The server's options from these flags. */
 export const listenerOptions = Effect.fnUntraced(function*(
   { host }: HostPort,
   { certFile, keyFile, ...options }: Command.Command.Config.Infer<typeof listenerFlags>
-): Effect.fn.Return<Pick<ServerOptions, "tls" | "insecureHttp" | "advertiseHttp" | "httpLimits">, CommandFailed> {
+): Effect.fn.Return<ListenerOptions, CommandFailed> {
   const tls = certFile === undefined || keyFile === undefined ? undefined : { certFile, keyFile }
   if (tls === undefined && certFile !== keyFile) return yield* misused("--tls-cert and --tls-key must be used together")
   const flaw = flawOfExposure({ host, tls, insecure: options.insecureHttp, advertise: options.advertiseHttp })

@@ -15,6 +15,7 @@ import { Connections } from "./Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
 import { cutOff, isAnswering } from "./Pipelines.ts"
 import { ServedCertificate } from "./ServedCertificate.ts"
+import { sniff } from "./Sniffing.ts"
 import { checkMillis } from "./Times.ts"
 import { tlsHandshakes } from "./TlsHandshakes.ts"
 
@@ -23,6 +24,9 @@ export type Handler = (request: IncomingMessage, response: ServerResponse, expec
 
 /** Takes over the connection of a request that asks for the frames. */
 export type Upgrader = (request: IncomingMessage, socket: Socket, head: Buffer) => void
+
+/** Takes over a connection that speaks HTTP/2. */
+export type Http2Acceptor = (socket: Duplex) => void
 
 export interface HttpListenerOptions extends Exposure {
   /** The port, or 0 to choose a free one. Default: 11000. */
@@ -59,8 +63,15 @@ export class HttpListener extends Context.Service<HttpListener, {
   readonly reload: Effect.Effect<void>
   /** Serves a connection through SSH, with the rights of its key and the limits of all connections. */
   readonly tunnel: (socket: Duplex, client: Parameters<typeof grantRights>[1]) => void
-  /** Passes all requests to `handler` until the scope closes. With an `upgrader`, it gets those for the frames. */
-  readonly serve: (handler: Handler, upgrader?: Upgrader) => Effect.Effect<void, never, Scope.Scope>
+  /**
+   * Passes all requests to `handler` until the scope closes. With an `upgrader`, it gets those for the frames; with
+   * `http2`, it gets the connections of gRPC.
+   */
+  readonly serve: (
+    handler: Handler,
+    upgrader?: Upgrader,
+    http2?: Http2Acceptor
+  ) => Effect.Effect<void, never, Scope.Scope>
 }>()("@distkv/server/HttpListener") {
   /** Listens. Fails if the address is in use or needs TLS, or if the certificate cannot be used. */
   static readonly layer = (options: HttpListenerOptions = {}): Layer.Layer<HttpListener, InvalidRequest> =>
@@ -125,6 +136,7 @@ const admitting = (
   server: Server,
   options: HttpListenerOptions,
   tls: ServedCertificate | null,
+  findHttp2: () => Http2Acceptor | undefined,
   warn: (message: string) => void
 ): Pick<HttpListener["Service"], "connections" | "tunnel"> => {
   let quietUntilMs = 0
@@ -135,8 +147,18 @@ const admitting = (
     warn(`refusing HTTP connections: ${why}`)
   })
   const parsers = server.listeners("connection")
-  const parse = (socket: Duplex) => parsers.forEach((parser) => void parser.call(server, socket))
-  const begin = tls === null ? parse : tlsHandshakes(tls, server.headersTimeout, (secure, plain) => {
+  const parseHttp1 = (socket: Duplex) => parsers.forEach((parser) => void parser.call(server, socket))
+  const parse = (socket: Duplex): void => {
+    if (findHttp2() === undefined) return parseHttp1(socket)
+    sniff(socket, server.headersTimeout, (isHttp2) => {
+      const accept = isHttp2 ? findHttp2() : undefined
+      if (accept !== undefined) return accept(socket)
+      parseHttp1(socket)
+      socket.resume()
+    })
+  }
+  const servesHttp2 = (): boolean => findHttp2() !== undefined
+  const begin = tls === null ? parse : tlsHandshakes(tls, server.headersTimeout, servesHttp2, (secure, plain) => {
     connections.layer(secure, plain)
     parse(secure)
   })
@@ -167,9 +189,11 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   const server = newServer(options)
   const run = Effect.runForkWith(yield* Effect.context())
   const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
-  const { connections, tunnel } = admitting(server, options, tls, (message) => void run(Effect.logWarning(message)))
   let handler = starting
   let upgrader = notYet
+  let http2: Http2Acceptor | undefined
+  const warnOfDrops = (message: string) => void run(Effect.logWarning(message))
+  const { connections, tunnel } = admitting(server, options, tls, () => http2, warnOfDrops)
   server.on("upgrade", (request, socket: Socket, head) => {
     // Node has taken its own listeners off the socket.
     socket.on("error", () => socket.destroy())
@@ -200,16 +224,18 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
     tls,
     reload: tls?.reload(hostOf(url)) ?? Effect.void,
     server,
-    serve: (next, nextUpgrader = notYet) =>
+    serve: (next, nextUpgrader = notYet, nextHttp2) =>
       Effect.acquireRelease(
         Effect.sync(() => {
           handler = next
           upgrader = nextUpgrader
+          http2 = nextHttp2
         }),
         () =>
           Effect.sync(() => {
             handler = starting
             upgrader = notYet
+            http2 = undefined
           })
       )
   })

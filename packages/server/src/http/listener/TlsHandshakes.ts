@@ -15,15 +15,24 @@ const notTls = problemOf(new InvalidRequest({ message: "this port uses TLS: begi
 const nameOf = ({ localAddress, remoteAddress, remotePort }: Socket): string =>
   `${localAddress} ${remoteAddress} ${remotePort}`
 
-/** Returns the function that takes accepted sockets. Each has `timeoutMs` in all to complete its handshake. */
+/**
+ * Returns the function that takes accepted sockets. Each has `timeoutMs` in all to complete its handshake. HTTP/2 is
+ * chosen only if a client offers nothing else, as those of gRPC do.
+ */
 export const tlsHandshakes = (
   certificate: ServedCertificate,
   timeoutMs: number,
+  servesHttp2: () => boolean,
   onSecure: (secure: Socket, plain: Socket) => void
 ): (socket: Socket) => void => {
   let { pair } = certificate
   const pending = new Map<string, () => Socket>()
-  const tls = createServer({ ...pair.context, handshakeTimeout: timeoutMs, ALPNProtocols: ["http/1.1", "http/1.0"] })
+  const tls = createServer({
+    ...pair.context,
+    handshakeTimeout: timeoutMs,
+    ALPNCallback: ({ protocols }) =>
+      ["http/1.1", "http/1.0", ...servesHttp2() ? ["h2"] : []].find((name) => protocols.includes(name))
+  })
   tls.on("secureConnection", (socket) => {
     const plain = pending.get(nameOf(socket))?.()
     // The connection may have closed meanwhile.

@@ -1,0 +1,99 @@
+/** Serves gRPC on the connections that the HTTP listener passes on. */
+import * as http2 from "node:http2"
+import type { Duplex } from "node:stream"
+import type { EtcdNode } from "../calls/EtcdNode.ts"
+import { Exchange, windowBytes } from "../calls/Exchange.ts"
+import type { Method } from "../calls/Method.ts"
+import { unimplemented } from "../calls/Status.ts"
+import { readArrival } from "./Metadata.ts"
+import { StreamWire } from "./StreamWire.ts"
+
+const sessionOptions: http2.ServerOptions = {
+  // The admission limits the calls of a credential, on however many connections.
+  settings: { maxConcurrentStreams: 65_536, initialWindowSize: windowBytes, maxHeaderListSize: 16 * 1024 },
+  // In MiB. Above it, Node refuses new calls; the admission has refused them long before.
+  maxSessionMemory: 1024,
+  // Each cancelled call is a reset, and Node's default allows only 33 a second.
+  streamResetBurst: 65_536,
+  streamResetRate: 4096
+}
+
+const connectionWindowBytes = 4 * 1024 * 1024
+
+/** Idle connections stay open, since gRPC's clients expect that. One that answers no ping in this time is closed. */
+const pingMs = 60_000
+
+const ignore = (): void => undefined
+
+const isGrpc = (type: string | undefined): boolean =>
+  type === "application/grpc" || /^application\/grpc(\+proto)?(;|$)/.test(type ?? "")
+
+export class GrpcServer {
+  readonly #node: EtcdNode
+  readonly #methods: ReadonlyMap<string, Method>
+  /** With true while a ping is unanswered. */
+  readonly #sessions = new Map<http2.ServerHttp2Session, boolean>()
+  readonly #timer = setInterval(() => this.#ping(), pingMs).unref()
+
+  constructor(node: EtcdNode, methods: ReadonlyArray<Method>) {
+    this.#node = node
+    this.#methods = new Map(methods.map((method) => [method.path, method]))
+  }
+
+  readonly accept = (socket: Duplex): void => {
+    const session = http2.performServerHandshake(socket, sessionOptions)
+    this.#sessions.set(session, false)
+    // After an error of the protocol or the socket, Node closes the connection and each of its streams.
+    session.on("error", ignore).once("close", () => {
+      this.#sessions.delete(session)
+      socket.destroy()
+    })
+    session.once("connect", () => {
+      if (!session.destroyed) session.setLocalWindowSize(connectionWindowBytes)
+      if (this.#node.state.draining) session.close()
+    })
+    session.on("stream", (stream, headers) => this.#serve(socket, stream, headers))
+  }
+
+  /** Sends `GOAWAY`, so that clients make their next calls elsewhere. A connection closes after its last call. */
+  drain(): void {
+    for (const session of this.#sessions.keys()) session.close()
+  }
+
+  destroy(): void {
+    clearInterval(this.#timer)
+    for (const session of this.#sessions.keys()) session.destroy()
+  }
+
+  #serve(socket: Duplex, stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders): void {
+    // A reset by the client is an error, and is followed by `close`.
+    stream.on("error", ignore)
+    if (stream.destroyed || stream.closed) return
+    if (headers[":method"] !== "POST" || !isGrpc(headers["content-type"])) return refuseOther(stream)
+    const wire = new StreamWire(stream)
+    const path = headers[":path"] ?? ""
+    const method = this.#methods.get(path)
+    if (method === undefined) return wire.end(unimplemented(`unknown method ${path}`), null)
+    const exchange = new Exchange(this.#node, method, wire, readArrival(socket, headers))
+    stream.on("close", () => exchange.close())
+    stream.on("data", (chunk: Buffer) => exchange.push(chunk)).on("end", () => stream.aborted || exchange.finish())
+    exchange.begin()
+  }
+
+  #ping(): void {
+    for (const [session, isUnanswered] of this.#sessions) {
+      if (isUnanswered) session.destroy()
+      if (session.destroyed || session.closed) continue
+      this.#sessions.set(session, true)
+      session.ping((error) => {
+        if (error === null && this.#sessions.has(session)) this.#sessions.set(session, false)
+      })
+    }
+  }
+}
+
+/** Has no body, so that a client that reads nothing holds nothing. */
+const refuseOther = (stream: http2.ServerHttp2Stream): void => {
+  const reason = "this port serves only gRPC over HTTP/2; use HTTP/1.1 for everything else"
+  stream.respond({ ":status": 415, "grpc-status": "3", "grpc-message": reason }, { endStream: true })
+}

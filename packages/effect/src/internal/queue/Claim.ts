@@ -2,6 +2,7 @@
 import { type Entry, Guard, type LeaseId, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
 import { Clock, Effect } from "effect"
 import { untilAvailable } from "../Outages.ts"
+import { addFailure, causeLength, type Failure, shorten } from "./Failure.ts"
 import { type Ready, readyKey, readyValue, stampOf, type StoredQueue } from "./Layout.ts"
 import type { Candidate } from "./Search.ts"
 
@@ -54,12 +55,13 @@ export const claim = Effect.fnUntraced(function*(
 
 export type Ending =
   | { readonly _tag: "Completed"; readonly isCustomId: boolean }
-  | { readonly _tag: "Failed" }
-  | { readonly _tag: "Retry"; readonly delayMs: number }
+  | { readonly _tag: "Failed" } & Failure
+  | { readonly _tag: "Retry"; readonly delayMs: number; readonly cause: string }
   /** The attempt does not count, and the element keeps its place. */
   | { readonly _tag: "Released" }
 
-const changesFor = (claim: Claim, ending: Ending, now: number): ReadonlyArray<Op> => {
+/** `room` is the most characters of a cause to store. */
+const changesFor = (claim: Claim, ending: Ending, now: number, room: number): ReadonlyArray<Op> => {
   const { id, queue } = claim
   const ready = readyKey(queue, claim)
   const settle = (stamp: string, kept: Uint8Array | string) => [
@@ -72,24 +74,38 @@ const changesFor = (claim: Claim, ending: Ending, now: number): ReadonlyArray<Op
       return ending.isCustomId
         ? settle(stampOf("completed", now), "")
         : [Op.delete(ready), Op.delete(queue.element + id)]
-    case "Failed":
-      return settle(stampOf("failed", now), claim.stored)
+    case "Failed": {
+      const failure = { attempts: ending.attempts, cause: shorten(ending.cause, room) }
+      return settle(stampOf("failed", now), room === 0 ? claim.stored : addFailure(claim.stored, failure))
+    }
     case "Retry": {
       const later = readyKey(queue, { ...claim, visibleAt: Math.floor(now) + ending.delayMs })
+      const cause = room === 0 ? undefined : shorten(ending.cause, Math.min(room, causeLength.retried))
+      const set = Op.set(later, readyValue({ ...claim, cause }))
       // A txn cannot both delete and set a key.
-      return later === ready ? [] : [Op.delete(ready), Op.set(later, readyValue(claim))]
+      return later === ready ? [set] : [Op.delete(ready), set]
     }
     case "Released":
       return [Op.set(ready, readyValue({ ...claim, attempts: claim.attempts - 1 }))]
   }
 }
 
-/** Changes nothing if the claim is gone: the element may belong to another worker by now. */
-export const endClaim = (claim: Claim, ending: Ending): Effect.Effect<void, ServiceError> =>
+/**
+ * Changes nothing if the claim is gone: the element may belong to another worker by now. If the element nearly fills a
+ * value, its cause is shortened or left out.
+ */
+export const endClaim = (claim: Claim, ending: Ending, room = causeLength.failed): Effect.Effect<void, ServiceError> =>
   Effect.flatMap(Clock.currentTimeMillis, (now) => {
     const key = claim.queue.claim + claim.id
-    return Effect.asVoid(claim.queue.kv.txn({
+    return claim.queue.kv.txn({
       if: [Guard.modRevision(key, "=", claim.revision)],
-      then: [Op.delete(key), ...changesFor(claim, ending, now)]
-    }))
+      then: [Op.delete(key), ...changesFor(claim, ending, now, room)]
+    }).pipe(
+      Effect.asVoid,
+      Effect.catchTag(
+        "InvalidRequest",
+        (error) =>
+          error.tooLarge === true && room > 0 ? endClaim(claim, ending, Math.floor(room / 8)) : Effect.fail(error)
+      )
+    )
   })

@@ -2,9 +2,9 @@
  * The entries of a queue, below `<prefix><name>/`:
  *
  *     element/<id>                   the element; once it is settled, `<outcome>/<at>`
- *     ready/<visible at>/<turn>/<id> its attempts and size; exists until the element is settled
+ *     ready/<visible at>/<turn>/<id> its attempts, size and last cause; exists until the element is settled
  *     claim/<id>                     empty, on the lease of the worker's process
- *     settled/<outcome>/<at>/<id>    for `cleanup`; a failed element is kept here
+ *     settled/<outcome>/<at>/<id>    for `cleanup`; a failed element is kept here, with its `failure`
  *
  * An element can be taken if it is ready and not claimed. Each claim rewrites the `ready` entry. `turn` orders the
  * elements that a process offers within one millisecond.
@@ -51,7 +51,7 @@ const Element = Schema.fromJsonString(
 export type Element = typeof Element.Type
 
 export const encodeElement = Schema.encodeEffect(Element)
-export const decodeElement = Schema.decodeOption(Element)
+export const decodeElement = Schema.decodeResult(Element)
 
 export interface Ready {
   /** A segment of keys. */
@@ -61,15 +61,19 @@ export interface Ready {
   readonly attempts: number
   /** The size of the `element` entry. */
   readonly bytes: number
+  /** The cause of the last attempt that failed. */
+  readonly cause?: string | undefined
 }
 
 export const readyKey = (queue: StoredQueue, { id, turn, visibleAt }: Ready): string =>
   `${queue.ready}${sortable(visibleAt)}/${sortable(turn)}/${id}`
 
-export const readyValue = ({ attempts, bytes }: Ready): string => JSON.stringify({ attempts, bytes })
+export const readyValue = ({ attempts, bytes, cause }: Ready): string => JSON.stringify({ attempts, bytes, cause })
 
 const decodeCounts = Schema.decodeOption(
-  Schema.fromJsonString(Schema.Struct({ attempts: Schema.Int, bytes: Schema.Int }))
+  Schema.fromJsonString(
+    Schema.Struct({ attempts: Schema.Int, bytes: Schema.Int, cause: Schema.optional(Schema.String) })
+  )
 )
 
 /** Returns null for a key of another form. If only the value is damaged, the element starts over. */

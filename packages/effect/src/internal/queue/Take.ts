@@ -1,10 +1,11 @@
 /** `take`: waits for a claim, and ends it according to how the taker's scope closes. */
 import type { DistKv, ServiceError } from "@distkv/core"
-import { Cause, Deferred, Duration, Effect, Exit, FiberSet, Option, type Scope } from "effect"
+import { Cause, Deferred, Duration, Effect, Exit, FiberSet, Result, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { untilAvailable } from "../Outages.ts"
 import type { ProcessLease } from "../ProcessLease.ts"
 import { type Claim, endClaim, type Ending } from "./Claim.ts"
+import { describeCause } from "./Failure.ts"
 import { decodeElement, type Element, type StoredQueue, textOf } from "./Layout.ts"
 import { type Taker, Takers } from "./Takers.ts"
 
@@ -23,9 +24,16 @@ const endingOf = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Ending> {
   if (Exit.isSuccess(exit)) return { _tag: "Completed", isCustomId }
   if (Cause.hasInterruptsOnly(exit.cause)) return { _tag: "Released" }
-  if (attempts >= maxAttempts || PersistedQueue.isDeadLetterCause(exit.cause)) return { _tag: "Failed" }
-  return { _tag: "Retry", delayMs: Duration.toMillis(yield* retryDelay(attempts)) }
+  const cause = describeCause(exit.cause)
+  const isLast = attempts >= maxAttempts || PersistedQueue.isDeadLetterCause(exit.cause)
+  if (isLast) return { _tag: "Failed", attempts, cause }
+  return { _tag: "Retry", delayMs: Duration.toMillis(yield* retryDelay(attempts)), cause }
 })
+
+/** There is one attempt too many if the last one died with its worker, or if `maxAttempts` was lowered. */
+const describeExhaustion = ({ cause }: Claim): string =>
+  "no attempt is left, and the last one may have ended with its worker's process or lease" +
+  (cause === undefined ? "" : `; the last known failure: ${cause}`)
 
 export const makeTake = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
@@ -43,7 +51,9 @@ export const makeTake = Effect.fnUntraced(function*(
     )
     return endClaim(claim, ending).pipe(
       Effect.catch(() => Effect.sync(() => void fork(later))),
-      Effect.andThen(ending._tag === "Failed" ? Effect.logWarning(`giving up on ${name}`) : Effect.void)
+      Effect.andThen(
+        ending._tag === "Failed" ? Effect.logWarning(`giving up on ${name}: ${ending.cause}`) : Effect.void
+      )
     )
   }
 
@@ -70,17 +80,30 @@ export const makeTake = Effect.fnUntraced(function*(
         const takers = enter(queue, options.name, taker)
         const claim = yield* Effect.onInterrupt(restore(Deferred.await(taker)), () => takers.remove(taker))
         const { attempts } = claim
-        const stored = Option.getOrUndefined(decodeElement(textOf(claim.stored)))
-        // There is one attempt too many if the last one died with its worker.
-        if (stored === undefined || attempts > options.maxAttempts) {
-          yield* end(claim, { _tag: "Failed" })
+        const decoded = decodeElement(textOf(claim.stored))
+        if (Result.isFailure(decoded) || attempts > options.maxAttempts) {
+          const cause = Result.isFailure(decoded)
+            ? `the stored element is damaged or missing: ${decoded.failure.message}`
+            : describeExhaustion(claim)
+          yield* end(claim, { _tag: "Failed", attempts: attempts - 1, cause })
           continue
         }
+        const stored = decoded.success
         yield* Effect.addFinalizer((exit) =>
           // The claim must also end if the retry schedule throws.
           Effect.onExit(
             endingOf(exit, stored, attempts, options),
-            (ending) => end(claim, Exit.isSuccess(ending) ? ending.value : { _tag: "Retry", delayMs: 0 })
+            (ending) =>
+              end(
+                claim,
+                Exit.isSuccess(ending)
+                  ? ending.value
+                  : {
+                    _tag: "Retry",
+                    delayMs: 0,
+                    cause: describeCause(Exit.isFailure(exit) ? exit.cause : ending.cause)
+                  }
+              )
           )
         )
         return { id: stored.id, attempts, element: stored.element }

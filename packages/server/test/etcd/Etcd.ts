@@ -12,13 +12,13 @@ import { HttpServer, type HttpServerOptions } from "../../src/http/HttpServer.ts
 import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
 import { operator } from "../access/Guarded.ts"
 
-const protos = join(dirname(createRequire(import.meta.url).resolve("etcd3/package.json")), "proto")
+export const protos: string = join(dirname(createRequire(import.meta.url).resolve("etcd3/package.json")), "proto")
 
 /** By the name of the service. Bytes are Buffers, enums and 64-bit numbers are numbers, and defaults are filled in. */
 const services = loader.loadSync(join(protos, "rpc.proto"), { keepCase: true, longs: Number, defaults: true })
 
-// oxlint-disable-next-line typescript/no-explicit-any -- The messages are loaded at run time.
-export type Message = Record<string, any>
+/** Untyped like parsed JSON, because the definitions are loaded at run time. */
+export type Message = Record<string, ReturnType<typeof JSON.parse>>
 
 export type Codec = Pick<loader.MethodDefinition<Message, Message>, "path" | "requestSerialize" | "responseDeserialize">
 

@@ -6,7 +6,6 @@ import type { Duplex } from "node:stream"
 import { Caller } from "../../access/Caller.ts"
 import { decode, Malformed } from "../wire/Decode.ts"
 import type { MessageName } from "../wire/Messages.ts"
-import type { Received } from "../wire/Types.ts"
 import type { EtcdNode } from "./EtcdNode.ts"
 import { Inbox } from "./Inbox.ts"
 import type { Method, Receiver } from "./Method.ts"
@@ -26,7 +25,7 @@ export class Exchange extends ServedCall implements OpenCall {
   next: OpenCall | null = null
   readonly #arrival: Arrival
   readonly #inbox = new Inbox()
-  /** `awaiting` the only request; `checking` the credential; `serving` that request, or `receiving` a stream of them. */
+  /** `awaiting` the only request, then `serving` it; or `checking` the credential, then `receiving` a stream. */
   #phase: "awaiting" | "checking" | "serving" | "receiving" = "awaiting"
   #receiver: Receiver<MessageName> | null = null
   /** The size of the request that is being served, and all that is taken from `bodyBytes`. */
@@ -162,7 +161,7 @@ export class Exchange extends ServedCall implements OpenCall {
     queueMicrotask(() => this.#schedule())
   }
 
-  #accept(request: Received<MessageName>, bytes: number): void {
+  #accept(request: object, bytes: number): void {
     this.#phase = "serving"
     this.#requestBytes = bytes
     this.#account()
@@ -194,7 +193,7 @@ export class Exchange extends ServedCall implements OpenCall {
   }
 
   /** Starts the method once the node's tokens are recent enough. */
-  #confirm(request: Received<MessageName> | null): void {
+  #confirm(request: object | null): void {
     const { method, node: { gate, run } } = this
     if (method.role === "public" || !gate.isInDoubt(this.identified)) return this.#start(request)
     const own = method.kind === "duplex" ? method.need?.() : method.need?.(request!)
@@ -224,7 +223,7 @@ export class Exchange extends ServedCall implements OpenCall {
     return identified instanceof Caller ? identified.ended() ?? identified.refusal(role) : identified
   }
 
-  #start(request: Received<MessageName> | null): void {
+  #start(request: object | null): void {
     const { method } = this
     const refusal = this.#refusal()
     if (refusal !== null) return this.fail(refusal)

@@ -78,7 +78,7 @@ interface Definition<Request extends MessageName, Response extends MessageName> 
 export interface SingleRequest<Request extends MessageName, Response extends MessageName>
   extends Definition<Request, Response>
 {
-  /** The state that the call needs if the node's tokens are in doubt. Default: `status` for `localCalls`, or `leader`. */
+  /** The state that it needs if the node's tokens are in doubt. Default: `status` for `localCalls`, or `leader`. */
   need?(request: Received<Request>): Need
   serve(call: Call<Response>, request: Received<Request>): void
 }

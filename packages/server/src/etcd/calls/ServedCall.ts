@@ -8,7 +8,6 @@ import type { Identified } from "../../access/Gate.ts"
 import { parseTraceparent, putUnder } from "../../CallerSpans.ts"
 import { frame, prefixBytes, writePrefix } from "../wire/Framing.ts"
 import type { MessageName } from "../wire/Messages.ts"
-import type { Sent } from "../wire/Types.ts"
 import type { EtcdNode } from "./EtcdNode.ts"
 import type { Call, Method } from "./Method.ts"
 import { Outbox } from "./Outbox.ts"
@@ -87,12 +86,12 @@ export abstract class ServedCall implements Call<MessageName> {
     return this.method.kind === "unary" ? "replyBytes" : "streamBytes"
   }
 
-  reply(message: Sent<MessageName>): void {
+  reply(message: object): void {
     this.send(message)
     this.end()
   }
 
-  send(message: Sent<MessageName>): boolean {
+  send(message: object): boolean {
     if (this.isOver) return false
     try {
       return this.sendFramed(frame(this.method.response, message))
@@ -161,7 +160,7 @@ export abstract class ServedCall implements Call<MessageName> {
     this.fail(statuses.defect)
   }
 
-  fork(effect: Effect.Effect<Sent<MessageName> | void, Failure, Scope.Scope>): void {
+  fork(effect: Effect.Effect<object | void, Failure, Scope.Scope>): void {
     if (this.isOver) return
     const fiber = this.run(Effect.scoped(effect))
     // The call may end inside the fiber.

@@ -4,7 +4,7 @@
  */
 export type { Channel } from "./calls/Channel.ts"
 export type { NodeRole } from "./calls/Link.ts"
-export { certificatesIn, decodeFileText, pemText } from "./connections/Certificates.ts"
+export { certificatesIn, decodeFileText, parseKeyPair, pemText } from "./connections/Certificates.ts"
 export type { InternalOptions, Renewed } from "./connections/ClientOptions.ts"
 export { readFileAgain } from "./connections/Credentials.ts"
 export { type BareEndpoint, type Endpoint, endpointsOf, requestTo } from "./connections/Endpoint.ts"

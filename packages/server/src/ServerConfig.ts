@@ -17,6 +17,8 @@ export interface TlsFiles {
   /** The node's certificate, followed by those of its issuers. */
   readonly certFile: string
   readonly keyFile: string
+  /** The authorities of client certificates. A certificate has the rights of the token that its common name names. */
+  readonly clientCaFile?: string | undefined
 }
 
 /** `ServerOptions` with a value for each field. */

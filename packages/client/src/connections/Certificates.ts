@@ -1,6 +1,6 @@
 /** Reads files of certificates. Node's TLS ignores what it cannot read in them, which would hide the mistake. */
 import { Result } from "effect"
-import type { X509Certificate } from "node:crypto"
+import type { KeyObject, X509Certificate } from "node:crypto"
 import { builtin } from "./Builtins.ts"
 
 /** PowerShell writes redirected output as UTF-16. */
@@ -38,3 +38,41 @@ const otherContent = (text: string): string => {
     ? "contains no certificate; one in PEM begins with -----BEGIN CERTIFICATE-----"
     : `contains no certificate, but begins with BEGIN ${label}`
 }
+
+const explainKey = (text: string): string => {
+  if (text.includes("ENCRYPTED")) return "has a passphrase: remove it with openssl pkey"
+  if (text.includes("OPENSSH PRIVATE")) return "is an SSH key: use the key of the certificate"
+  return text.includes("PRIVATE KEY")
+    ? "is damaged or incomplete"
+    : "contains no private key in PEM; one begins with a line such as BEGIN PRIVATE KEY"
+}
+
+export interface KeyPair {
+  readonly chain: Certificates
+  /** Both in PEM, as Node's TLS takes them. */
+  readonly pem: { readonly cert: string; readonly key: string }
+}
+
+/** Reads a certificate chain and its private key. Failures use the names, which are normally those of files. */
+export const parseKeyPair = (
+  [certName, keyName]: readonly [string, string],
+  [certContent, keyContent]: readonly [Uint8Array, Uint8Array]
+): Result.Result<KeyPair, string> =>
+  Result.gen(function*() {
+    const about = (flaw: string) => `the TLS certificate ${certName} ${flaw}`
+    const chain = yield* Result.mapError(certificatesIn(certContent), about)
+    const text = pemText(keyContent)
+    const key: KeyObject = yield* Result.try({
+      try: () => builtin("node:crypto").createPrivateKey({ key: text, passphrase: "" }),
+      catch: () => `the TLS key ${keyName} ${explainKey(text)}`
+    })
+    const place = chain.findIndex((one) => one.checkPrivateKey(key))
+    if (place === 0) {
+      return { chain, pem: { cert: chain.join(""), key: key.export({ type: "pkcs8", format: "pem" }).toString() } }
+    }
+    return yield* Result.fail(about(
+      place > 0
+        ? "is in the wrong order: put the key's certificate first, and its issuers after it"
+        : `does not match the key ${keyName}: use the key for which it was issued`
+    ))
+  })

@@ -17,6 +17,14 @@ export interface ClientOptions {
   readonly ca?: string | Uint8Array | undefined
   /** The path of a file with such certificates. It is read again after a connection has failed. */
   readonly caFile?: string | undefined
+  /** A client certificate in PEM, followed by its issuers. Without a token, its common name selects one. */
+  readonly cert?: string | Uint8Array | undefined
+  /** The private key of `cert`, in PEM. */
+  readonly key?: string | Uint8Array | undefined
+  /** The path of a file with such a certificate. It is read again after a refusal or a failed connection. */
+  readonly certFile?: string | undefined
+  /** The path of a file with its private key. */
+  readonly keyFile?: string | undefined
   /** Required for `ssh://` endpoints: the result of `SshTunnels.make` from `distkv/ssh`. */
   readonly ssh?: Tunnels | undefined
   /** Carry calls and streams over one WebSocket for each node. If false, each is an HTTP request. Default: true. */

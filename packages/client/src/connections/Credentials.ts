@@ -1,22 +1,24 @@
-/** The token and the trusted authorities of a client. Those that come from files can be read again. */
+/** The token, certificate and trusted authorities of a client. Those that come from files can be read again. */
 import { InvalidRequest } from "@distkv/core/internal/contract"
 import { Redacted, Result } from "effect"
 import type { SecureContext } from "node:tls"
 import { parseNodeUrl } from "../contract/NodeUrl.ts"
 import { builtin, hasBuiltins } from "./Builtins.ts"
-import { certificatesIn, decodeFileText } from "./Certificates.ts"
+import { certificatesIn, decodeFileText, type KeyPair, parseKeyPair } from "./Certificates.ts"
 import type { ClientOptions, InternalOptions } from "./ClientOptions.ts"
 
 type Options = ClientOptions & InternalOptions
 
-export interface Trust {
+export interface Trust extends Partial<KeyPair["pem"]> {
   /** The certificates in PEM. */
-  readonly ca: Array<string>
+  readonly ca?: Array<string>
   readonly secureContext: SecureContext
 }
 
 /** Several times the size of all public authorities. The file may be a device without an end. */
 const maxFileBytes = 4 * 1024 * 1024
+
+const nothing = new Uint8Array()
 
 const invalid = (message: string) => Result.fail(new InvalidRequest({ message }))
 
@@ -66,11 +68,49 @@ const loadToken = ({ token, tokenFile }: Options): Result.Result<string | undefi
   )
 }
 
-const parseTrust = (content: Uint8Array): Result.Result<Trust, string> =>
-  Result.map(certificatesIn(content), (certificates) => {
-    const ca = certificates.map(String)
-    // Any certificate of the file may end a chain, as in curl: an intermediate authority too.
-    return { ca, secureContext: builtin("node:tls").createSecureContext({ ca, allowPartialTrustChain: true }) }
+const toBytes = (given: string | Uint8Array): Uint8Array =>
+  typeof given === "string" ? new TextEncoder().encode(given) : given
+
+const parseAuthorities = (content: Uint8Array): Result.Result<Array<string>, string> =>
+  Result.map(certificatesIn(content), (certificates) => certificates.map(String))
+
+const loadAuthorities = ({ ca, caFile }: Options): Result.Result<Array<string> | undefined, InvalidRequest> => {
+  if (ca === undefined && caFile === undefined) return Result.succeed(undefined)
+  if (ca !== undefined && caFile !== undefined) return invalid("set only one of ca and caFile")
+  if (!hasBuiltins) return invalid("this runtime decides which authorities it trusts: omit ca and caFile")
+  return (ca === undefined ? readFile(caFile!) : Result.succeed(toBytes(ca))).pipe(
+    Result.flatMap(parseAuthorities),
+    Result.orElse((flaw) => invalid(`${caFile === undefined ? "ca" : `the CA file ${caFile}`} ${flaw}`))
+  )
+}
+
+const loadPair = (options: Options): Result.Result<KeyPair["pem"] | undefined, InvalidRequest> => {
+  const { cert, certFile, key, keyFile } = options
+  if ((cert ?? certFile ?? key ?? keyFile) === undefined) return Result.succeed(undefined)
+  if ((cert === undefined) === (certFile === undefined) || (key === undefined) === (keyFile === undefined)) {
+    return invalid("a client certificate needs one of cert and certFile, and one of key and keyFile")
+  }
+  if (!hasBuiltins) return invalid("this runtime cannot send a client certificate: use a token")
+  const read = (what: string, given: typeof cert, file: string | undefined) =>
+    given === undefined
+      ? Result.mapError(readFile(file!), (flaw) => `the TLS ${what} ${file} ${flaw}`)
+      : Result.succeed(toBytes(given))
+  return Result.all([read("certificate", cert, certFile), read("key", key, keyFile)]).pipe(
+    Result.flatMap((contents) => parseKeyPair([certFile ?? "of the client", keyFile ?? "of the client"], contents)),
+    Result.map(({ pem }) => pem),
+    Result.orElse(invalid)
+  )
+}
+
+const makeTrust = (ca: Array<string> | undefined, pair: KeyPair["pem"] | undefined): Result.Result<Trust, string> =>
+  Result.try({
+    try: () => {
+      const given = { ...(ca !== undefined && { ca }), ...pair }
+      // Any certificate of the file may end a chain, as in curl: an intermediate authority too.
+      const options = { ...given, ...(ca !== undefined && { allowPartialTrustChain: true }) }
+      return { ...given, secureContext: builtin("node:tls").createSecureContext(options) }
+    },
+    catch: (cause) => `the TLS certificates cannot be used: ${(cause as Error).message}`
   })
 
 export class Credentials {
@@ -82,7 +122,10 @@ export class Credentials {
   readonly #options: Options
   #token: string | undefined
   #tokenEndpoints: ReadonlyArray<string> | undefined
-  #caContent: Uint8Array = new Uint8Array()
+  #ca: Array<string> | undefined
+  #pair: KeyPair["pem"] | undefined
+  /** The TLS files at the last reload. */
+  #contents: ReadonlyArray<Uint8Array | undefined> = [nothing, nothing, nothing]
 
   private constructor(options: Options, token: string | undefined) {
     this.#options = options
@@ -92,18 +135,10 @@ export class Credentials {
 
   /** Checks the options, and reads their files. */
   static load(options: Options): Result.Result<Credentials, InvalidRequest> {
-    return Result.flatMap(loadToken(options), (token) => {
-      const { ca, caFile } = options
-      const credentials = new Credentials(options, token)
-      if (ca === undefined && caFile === undefined) return Result.succeed(credentials)
-      if (ca !== undefined && caFile !== undefined) return invalid("set only one of ca and caFile")
-      if (!hasBuiltins) return invalid("this runtime decides which authorities it trusts: omit ca and caFile")
-      const given = typeof ca === "string" ? new TextEncoder().encode(ca) : ca
-      return (given === undefined ? readFile(caFile!) : Result.succeed(given)).pipe(
-        Result.flatMap((content) => credentials.#trustIn(content)),
-        Result.map(() => credentials),
-        Result.orElse((flaw) => invalid(`${caFile === undefined ? "ca" : `the CA file ${caFile}`} ${flaw}`))
-      )
+    return Result.gen(function*() {
+      const credentials = new Credentials(options, yield* loadToken(options))
+      yield* Result.orElse(credentials.#useTls(yield* loadAuthorities(options), yield* loadPair(options)), invalid)
+      return credentials
     })
   }
 
@@ -115,8 +150,7 @@ export class Credentials {
   /** Reads the files again. One that is missing or invalid is probably being replaced, so its last content stays. */
   reload(): void {
     const before = this.#describe()
-    const { trust } = this
-    const { caFile, endpoints, renew, tokenFile } = this.#options
+    const { endpoints, renew, tokenFile } = this.#options
     const token = tokenFile === undefined ? undefined : readFileAgain(tokenFile)
     if (token !== undefined) this.#token = parseToken(decodeFileText(token)) ?? this.#token
     const renewed = renew?.()
@@ -124,8 +158,8 @@ export class Credentials {
     this.#tokenEndpoints = renewed?.tokenEndpoints ?? this.#tokenEndpoints
     const url = parseNodeUrl(renewed?.url ?? "")
     if (url?.startsWith("http") === true && url !== (this.movedTo ?? parseNodeUrl(endpoints[0]!))) this.movedTo = url
-    const ca = caFile === undefined ? undefined : readFileAgain(caFile)
-    if (ca !== undefined && Buffer.compare(ca, this.#caContent) !== 0) this.#trustIn(ca)
+    const { trust } = this
+    this.#reloadTls()
     if (trust !== this.trust || before !== this.#describe()) this.generation++
   }
 
@@ -133,8 +167,29 @@ export class Credentials {
     return JSON.stringify([this.#token, this.#tokenEndpoints, this.movedTo])
   }
 
-  #trustIn(content: Uint8Array): Result.Result<void, string> {
-    this.#caContent = content
-    return Result.map(parseTrust(content), (trust) => void (this.trust = trust))
+  #reloadTls(): void {
+    const { caFile, certFile, keyFile } = this.#options
+    const contents = [caFile, certFile, keyFile].map((file) => file === undefined ? nothing : readFileAgain(file))
+    const before = this.#contents
+    this.#contents = contents
+    // Parsing all public authorities takes long.
+    if (contents.every((one, i) => one === before[i] || (one && before[i] && Buffer.compare(one, before[i]) === 0))) {
+      return
+    }
+    const [ca, cert, key] = contents
+    this.#useTls(
+      (caFile !== undefined && ca !== undefined ? Result.getOrUndefined(parseAuthorities(ca)) : undefined) ?? this.#ca,
+      (cert !== undefined && key !== undefined ? Result.getOrUndefined(loadPair(this.#options)) : undefined) ??
+        this.#pair
+    )
+  }
+
+  #useTls(ca: Array<string> | undefined, pair: KeyPair["pem"] | undefined): Result.Result<void, string> {
+    if (ca?.join() === this.#ca?.join() && pair?.cert === this.#pair?.cert) return Result.void
+    return Result.map(makeTrust(ca, pair), (trust) => {
+      this.#ca = ca
+      this.#pair = pair
+      this.trust = trust
+    })
   }
 }

@@ -29,10 +29,12 @@ export interface Endpoint extends BareEndpoint {
   readonly route: Route
   /** The current token. */
   readonly token: string | undefined
+  /** The current client certificate. Connections and TLS sessions keep the one with which they began. */
+  readonly certificate: string | undefined
   /** Rises whenever credentials change. All endpoints of a client share it. */
   readonly generation: number
   /**
-   * Reads the token and CA files again. True if the credentials differ from those of the generation `since`, so that a
+   * Reads the token and TLS files again. True if the credentials differ from those of the generation `since`, so that a
    * call that began then is worth repeating. Default: the generation after this endpoint's last reload.
    */
   reloadCredentials(since?: number): boolean
@@ -70,6 +72,7 @@ const makeEndpoint = (text: string, options: Options, credentials: Credentials, 
   const given = parseNodeUrl(text)!
   let place = locate(given, address, options.ssh)
   let agent: http.Agent | undefined
+  let agentCertificate: string | undefined
   let seen = credentials.generation
   const findPlace = () => {
     const url = credentials.movedTo ?? given
@@ -91,6 +94,9 @@ const makeEndpoint = (text: string, options: Options, credentials: Credentials, 
     get token() {
       return credentials.tokenFor(text)
     },
+    get certificate() {
+      return credentials.trust?.cert
+    },
     get headers() {
       const { token } = endpoint
       return token === undefined ? {} : { authorization: `Bearer ${token}` }
@@ -100,6 +106,8 @@ const makeEndpoint = (text: string, options: Options, credentials: Credentials, 
     },
     get agent() {
       findPlace()
+      if (agentCertificate !== endpoint.certificate) agent = undefined
+      agentCertificate = endpoint.certificate
       return hasBuiltins ? agent ??= endpoint.newAgent() : undefined
     },
     newAgent: () => makeAgent(endpoint.route, () => credentials.trust),

@@ -78,7 +78,7 @@ const whenUsable = (request: http.ClientRequest, socket: Socket, next: () => voi
 
 class SocketPool implements Pool {
   readonly #endpoint: Endpoint
-  #pooled: { readonly url: string; readonly agent: http.Agent } | undefined
+  #pooled: { readonly url: string; readonly certificate: string | undefined; readonly agent: http.Agent } | undefined
 
   constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint
@@ -126,10 +126,12 @@ class SocketPool implements Pool {
     this.#pooled = undefined
   }
 
-  /** The endpoint's URL changes if its node has moved. */
+  /** The endpoint's URL changes if its node has moved, and its certificate if that was renewed. */
   #findAgent(): http.Agent {
-    const { newAgent, url } = this.#endpoint
-    if (this.#pooled?.url !== url) this.#pooled = { url, agent: newAgent() }
+    const { certificate, newAgent, url } = this.#endpoint
+    if (this.#pooled?.url !== url || this.#pooled.certificate !== certificate) {
+      this.#pooled = { url, certificate, agent: newAgent() }
+    }
     return this.#pooled.agent
   }
 }

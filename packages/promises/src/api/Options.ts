@@ -42,6 +42,14 @@ export interface ConnectOptions extends StartOptions {
   readonly ca?: string | Uint8Array | undefined
   /** The path of a file with such certificates. */
   readonly caFile?: string | undefined
+  /** A client certificate in PEM, followed by its issuers. Without a token, its common name selects one. */
+  readonly cert?: string | Uint8Array | undefined
+  /** The private key of `cert`, in PEM. */
+  readonly key?: string | Uint8Array | undefined
+  /** The path of a file with such a certificate. It is read again after a refusal or a failed connection. */
+  readonly certFile?: string | undefined
+  /** The path of a file with its private key. */
+  readonly keyFile?: string | undefined
   /** The keys for `ssh://` endpoints. Default: those in `~/.ssh` and of the SSH agent. */
   readonly ssh?: SshOptions | undefined
 }
@@ -76,7 +84,14 @@ export interface HttpOptions {
   /** Serve clients, the command line and the dashboard at this address; with true, at 127.0.0.1:11000. Default: no. */
   readonly http?: boolean | Listen | undefined
   /** The paths of PEM files, to serve HTTPS. An address other than loopback needs this or `insecureHttp`. */
-  readonly tls?: { readonly certFile: string; readonly keyFile: string } | undefined
+  readonly tls?:
+    | {
+      readonly certFile: string
+      readonly keyFile: string
+      /** The authorities of client certificates, whose common names select tokens. */
+      readonly clientCaFile?: string | undefined
+    }
+    | undefined
   /** Serve other machines without TLS, because a proxy terminates it. Callers still need credentials. */
   readonly insecureHttp?: boolean | undefined
   /** The URL at which clients reach this node, if it differs from `http`. */

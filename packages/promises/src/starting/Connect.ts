@@ -15,6 +15,10 @@ const names: Names<ConnectOptions> = {
   tokenFile: true,
   ca: true,
   caFile: true,
+  cert: true,
+  key: true,
+  certFile: true,
+  keyFile: true,
   ssh: true,
   webSocket: true
 }

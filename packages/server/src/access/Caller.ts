@@ -7,9 +7,12 @@ import type { Account } from "./admission/Account.ts"
 import { RateLimit } from "./RateLimit.ts"
 import { SharedValues } from "./SharedValues.ts"
 
+/** `certificate` stands for a token that a client certificate has selected. */
+export type Source = Via | "certificate"
+
 export interface Credential {
   readonly rights: Rights
-  readonly via: Via
+  readonly via: Source
   /** Milliseconds of the wall clock. */
   readonly expiresAt?: number | null | undefined
   /** The most requests per second. */
@@ -28,15 +31,16 @@ const makeQueues = ({ kv, watch }: Backend): LeasedQueues => {
 
 export class Caller {
   readonly rights: Rights
-  readonly via: Via
+  readonly via: Source
   readonly expiresAt: number | null
   /** Does only what the rights allow. */
   readonly backend: Backend
   /** Each request needs a `Ticket` of this account. */
   readonly account: Account
-  readonly #rate: RateLimit | null
+  #rate: RateLimit | null
   #queues: LeasedQueues | undefined
   #ended: Unauthorized | null = null
+  #certified: Caller | undefined
 
   constructor({ expiresAt = null, rateLimit, rights, via }: Credential, backend: Backend, account: Account) {
     this.rights = rights
@@ -52,6 +56,17 @@ export class Caller {
     return this.#queues ??= makeQueues(this.backend)
   }
 
+  /** The same token for clients with its certificate. They have one share, one rate limit and the same leases. */
+  get certified(): Caller {
+    if (this.#certified === undefined) {
+      const { account, backend, expiresAt, rights } = this
+      this.#certified = new Caller({ rights, via: "certificate", expiresAt }, backend, account)
+      this.#certified.#rate = this.#rate
+      this.#certified.#ended = this.#ended
+    }
+    return this.#certified
+  }
+
   /** The reason why the credential is no longer valid; null while it is. */
   ended(): Unauthorized | null {
     if (this.#ended === null && this.expiresAt !== null && Date.now() >= this.expiresAt) {
@@ -63,6 +78,7 @@ export class Caller {
   end(message: string): void {
     if (this.#ended !== null) return
     const reason = this.#ended = new Unauthorized({ message })
+    if (this.#certified !== undefined) this.#certified.#ended ??= reason
     // The node may be in the middle of applying entries.
     queueMicrotask(() => this.account.revoke(reason))
   }

@@ -13,6 +13,7 @@ import { isDeepStrictEqual } from "node:util"
 import { Account } from "./admission/Account.ts"
 import { makePools, type MemoryLimits, type Pools } from "./admission/Limits.ts"
 import { Caller, type Credential } from "./Caller.ts"
+import { type ClientCertificate, expiredCertificate, findCertificate } from "./ClientCertificate.ts"
 import { type ConnectionRights, rightsOfConnection } from "./ConnectionRights.ts"
 import { hashSecret, isSameSecret, operatorStart } from "./Secrets.ts"
 
@@ -63,6 +64,8 @@ export class Gate {
   readonly #keys = new Map<string, Caller>()
   /** The last valid token of each connection, so that it is not hashed for each request. */
   readonly #last = new WeakMap<object, { readonly secret: string; readonly caller: Caller }>()
+  /** The refusals that a newer list of tokens could lift. */
+  readonly #unknown = new WeakSet<Unauthorized>([unknownToken])
   readonly #operatorHash: string | undefined
   /** Opens when the first token with an end date is used. */
   readonly #hasExpiring = Latch.makeUnsafe(false)
@@ -107,8 +110,9 @@ export class Gate {
   /** True if the result of `identify` rests on tokens that may be outdated. */
   isInDoubt(caller: Identified): boolean {
     if (this.#known === undefined || this.#known.isCurrent) return false
-    if (!(caller instanceof Caller)) return caller === unknownToken
-    return caller.via === "token" || (caller.via === "loopback" && this.#options.trustLoopback !== true)
+    if (!(caller instanceof Caller)) return this.#unknown.has(caller)
+    const { via } = caller
+    return via === "token" || via === "certificate" || (via === "loopback" && this.#options.trustLoopback !== true)
   }
 
   /** Waits until the node's tokens are recent enough to decide on a call. */
@@ -131,8 +135,21 @@ export class Gate {
   #byConnection(connection: object): Identified {
     const rights = rightsOfConnection(connection)
     if (rights !== undefined) return this.#byKey(rights)
-    if (!this.#isOpen) return noToken
+    const certificate = findCertificate(connection) ?? noToken
+    const found = certificate instanceof Unauthorized ? certificate : this.#byCertificate(certificate)
+    if (found instanceof Caller || !this.#isOpen) return found
     return this.#local ??= this.#makeCaller(local, this.#backend)
+  }
+
+  #byCertificate({ expiresAt, name, unknown }: ClientCertificate): Identified {
+    if (Date.now() > expiresAt) return expiredCertificate
+    const token = this.#known?.findByName(name)
+    if (token === undefined) {
+      this.#unknown.add(unknown)
+      return unknown
+    }
+    const caller = this.#byHash(token.hash)
+    return caller instanceof Caller ? caller.ended() ?? caller.certified : caller
   }
 
   #byKey(rights: ConnectionRights): Identified {

@@ -21,17 +21,31 @@ const makeTunnels = Effect.fnUntraced(function*({ ssh, urls }: EndpointFlags) {
   return yield* SshTunnels.make(ssh)
 })
 
-/** Each client reads its `caFile`, but a pipe such as `<(…)` can be read only once. */
+/** Each client reads its files, but a pipe such as `<(…)` can be read only once. Undefined for other files. */
+const readPipe = (what: string, file: string | undefined): Effect.Effect<Buffer | undefined, CommandFailed> =>
+  file === undefined || statFile(file)?.isFile() !== false ? Effect.undefined : Effect.tryPromise({
+    try: () => buffer(createReadStream(file, { end: maxCaBytes })),
+    catch: (cause) => misused(`the ${what} ${file} cannot be read: ${(cause as Error).message}`)
+  })
+
 const readAuthorities = Effect.fnUntraced(function*(
   caFile: string | undefined
 ): Effect.fn.Return<Pick<ClientOptions, "ca" | "caFile">, CommandFailed> {
-  if (caFile === undefined || statFile(caFile)?.isFile() !== false) return { caFile }
-  const ca = yield* Effect.tryPromise({
-    try: () => buffer(createReadStream(caFile, { end: maxCaBytes })),
-    catch: (cause) => misused(`the CA file ${caFile} cannot be read: ${(cause as Error).message}`)
-  })
+  const ca = yield* readPipe("CA file", caFile)
+  if (ca === undefined) return { caFile }
   const certificates = certificatesIn(ca)
   return Result.isSuccess(certificates) ? { ca } : yield* misused(`the CA file ${caFile} ${certificates.failure}`)
+})
+
+const readCertificate = Effect.fnUntraced(function*(
+  { certFile, keyFile }: EndpointFlags
+): Effect.fn.Return<Pick<ClientOptions, "cert" | "key" | "certFile" | "keyFile">, CommandFailed> {
+  if ((certFile === undefined) !== (keyFile === undefined)) {
+    return yield* misused("--cert-file and --key-file must be used together")
+  }
+  const cert = yield* readPipe("TLS certificate", certFile)
+  const key = keyFile === certFile ? cert : yield* readPipe("TLS key", keyFile)
+  return { ...(cert === undefined ? { certFile } : { cert }), ...(key === undefined ? { keyFile } : { key }) }
 })
 
 /** The options of a client, from the flags that all client commands share. Call it once: its files may be pipes. */
@@ -45,6 +59,7 @@ export const clientOptions = Effect.fnUntraced(function*(
     ...credentials,
     ...(followsNode && { renew: () => ({ ...credentials.renew?.(), ...renewUrl(dataDir) }) }),
     ...(yield* readAuthorities(flags.caFile)),
+    ...(yield* readCertificate(flags)),
     endpoints: followsNode ? [url] : urls,
     ssh: yield* makeTunnels(flags)
   }

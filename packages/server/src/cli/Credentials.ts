@@ -68,7 +68,7 @@ const readVariable = (name: string): Effect.Effect<string | undefined, CommandFa
   )
 
 export const findCredentials = Effect.fnUntraced(function*(
-  { dataDir, tokenFile, urls }: EndpointFlags
+  { certFile, dataDir, tokenFile, urls }: EndpointFlags
 ): Effect.fn.Return<Credentials, CommandFailed> {
   if (dataDir !== undefined) {
     const token = yield* tokenFile === undefined ? readOperatorToken(dataDir) : readToken(tokenFile)
@@ -78,6 +78,7 @@ export const findCredentials = Effect.fnUntraced(function*(
   if (file !== undefined) return yield* readToken(file)
   const text = yield* readVariable("token")
   if (text !== undefined) return yield* parseToken(text.trim(), environmentName("token"))
+  if (certFile !== undefined) return {}
   // This variable may be set for `start` alone, so it need not lead to a token.
   const directory = yield* readVariable("data-dir")
   return directory === undefined ? {} : yield* Effect.orElseSucceed(readBoundToken(directory, urls), () => ({}))

@@ -151,7 +151,11 @@ export const endpoints = {
       SettingText.file,
       "For https://, trust the certificates in this file (default: public authorities)"
     )
-  )
+  ),
+  certFile: orUndefined(
+    valued("cert-file", SettingText.file, "For https://, the client certificate in PEM; it replaces a token")
+  ),
+  keyFile: orUndefined(valued("key-file", SettingText.file, "The private key of --cert-file, in PEM"))
 }
 
 export type EndpointFlags = Partial<Command.Command.Config.Infer<typeof endpoints>> & {

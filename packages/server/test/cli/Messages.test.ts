@@ -123,7 +123,7 @@ describe("a message", () => {
 })
 
 it("only the flags of nodes and connections, and the released ones, have variables", () => {
-  const shared = /^(endpoint|token-file|data-dir|ssh-.*|ca-file|timeout|json)$/
+  const shared = /^(endpoint|token-file|data-dir|ssh-.*|(ca|cert|key)-file|timeout|json)$/
   const found = commands.flatMap(({ descriptor, path }) => {
     const names = descriptor.flags.filter((flag) => hasVariable(flag) && !shared.test(flag.name)).map(({ name }) =>
       name

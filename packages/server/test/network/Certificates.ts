@@ -19,16 +19,21 @@ interface Request {
   readonly isAuthority?: boolean
   /** Default: the address 127.0.0.1. */
   readonly name?: string
+  /** Default: a random common name. */
+  readonly subject?: string
+  /** The only extended key usage. Default: any. */
+  readonly usage?: "serverAuth" | "clientAuth"
   /** The validity, in days from now. */
   readonly days?: readonly [from: number, to: number]
 }
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" }
 
-export const issue = ({ by, days = [-1, 90], isAuthority = false, name }: Request = {}): Effect.Effect<Issued> =>
+export const issue = (
+  { by, days = [-1, 90], isAuthority = false, name, subject = `CN=${randomUUID()}`, usage }: Request = {}
+): Effect.Effect<Issued> =>
   Effect.promise(async () => {
     const { privateKey, publicKey } = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"])
-    const subject = `CN=${randomUUID()}`
     const cert = await x509.X509CertificateGenerator.create({
       subject,
       issuer: by?.subject ?? subject,
@@ -39,6 +44,7 @@ export const issue = ({ by, days = [-1, 90], isAuthority = false, name }: Reques
       signingAlgorithm: algorithm,
       extensions: [
         new x509.BasicConstraintsExtension(isAuthority, undefined, true),
+        ...(usage === undefined ? [] : [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[usage]])]),
         new x509.SubjectAlternativeNameExtension([{
           type: name === undefined ? "ip" : "dns",
           value: name ?? "127.0.0.1"

@@ -42,6 +42,10 @@ export class KnownTokens {
     return this.state.machine.tables.tokens.find(hash)
   }
 
+  findByName(name: string): Token | undefined {
+    return this.state.machine.tables.tokens.findByName(name)
+  }
+
   /** Calls `listener` after each change, before any later entry is applied. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     const { listeners } = this.state.machine.tokenChanges

@@ -35,6 +35,10 @@ export class Tokens implements RowTable {
     return this.byHash.get(hash)
   }
 
+  findByName(name: string): Token | undefined {
+    return this.byName.get(name)?.token
+  }
+
   /** True if the credential was a token that no longer exists. */
   readonly isRevoked = (credential: string): boolean => !this.byHash.has(credential) && isTokenHash(credential)
 

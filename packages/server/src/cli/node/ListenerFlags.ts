@@ -14,6 +14,11 @@ export const listenerFlags = {
     valued("tls-cert", SettingText.file, "Serve HTTPS with this certificate chain, in PEM; reloaded when it changes")
   ),
   keyFile: orUndefined(valued("tls-key", SettingText.file, "The private key of --tls-cert, in PEM")),
+  clientCaFile: orUndefined(valued(
+    "tls-client-ca",
+    SettingText.file,
+    "Accept client certificates of these authorities; the common name selects the token of that name"
+  )),
   insecureHttp: toggle("insecure-http", "Serve other machines without TLS, because a proxy terminates it"),
   advertiseHttp: orUndefined(valued(
     "advertise-http",
@@ -37,10 +42,13 @@ type ListenerOptions = Pick<
 /** The server's options from these flags. */
 export const listenerOptions = Effect.fnUntraced(function*(
   { host }: HostPort,
-  { certFile, keyFile, ...options }: Command.Command.Config.Infer<typeof listenerFlags>
+  { certFile, clientCaFile, keyFile, ...options }: Command.Command.Config.Infer<typeof listenerFlags>
 ): Effect.fn.Return<ListenerOptions, CommandFailed> {
-  const tls = certFile === undefined || keyFile === undefined ? undefined : { certFile, keyFile }
+  const tls = certFile === undefined || keyFile === undefined ? undefined : { certFile, keyFile, clientCaFile }
   if (tls === undefined && certFile !== keyFile) return yield* misused("--tls-cert and --tls-key must be used together")
+  if (tls === undefined && clientCaFile !== undefined) {
+    return yield* misused("--tls-client-ca needs --tls-cert and --tls-key")
+  }
   const flaw = flawOfExposure({ host, tls, insecure: options.insecureHttp, advertise: options.advertiseHttp })
   return flaw === undefined ? { ...options, tls } : yield* misused(flaw)
 })

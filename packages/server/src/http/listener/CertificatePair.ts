@@ -1,7 +1,7 @@
 /** Checks a certificate chain and its private key for the usual mistakes, which OpenSSL reports obscurely or never. */
-import { certificatesIn, pemText } from "@distkv/client/internal"
+import { certificatesIn, parseKeyPair } from "@distkv/client/internal"
 import { Result } from "effect"
-import { constants, createPrivateKey, type KeyObject, type X509Certificate } from "node:crypto"
+import { constants, type X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { createSecureContext, type SecureContextOptions } from "node:tls"
 import type { TlsFiles } from "../../ServerConfig.ts"
@@ -9,23 +9,14 @@ import type { TlsFiles } from "../../ServerConfig.ts"
 export interface CertificatePair {
   readonly leaf: X509Certificate
   readonly issuers: ReadonlyArray<X509Certificate>
+  /** The fingerprints of the authorities of client certificates. Without any, clients are not asked for one. */
+  readonly authorities: ReadonlySet<string>
   readonly context: SecureContextOptions
 }
 
+export type TlsContents = readonly [cert: Buffer, key: Buffer, clientCa: Buffer | undefined]
+
 const oneLine = (name: string | undefined): string => JSON.stringify((name ?? "").replaceAll("\n", ", "))
-
-const keyIn = (content: Uint8Array, file: string): Result.Result<KeyObject, string> => {
-  const text = pemText(content)
-  return Result.try({ try: () => createPrivateKey({ key: text, passphrase: "" }), catch: () => flawOfKey(text, file) })
-}
-
-const flawOfKey = (text: string, file: string): string => {
-  if (text.includes("ENCRYPTED")) return `the TLS key ${file} has a passphrase: remove it with openssl pkey`
-  if (text.includes("OPENSSH PRIVATE")) return `the TLS key ${file} is an SSH key: use the key of the certificate`
-  return text.includes("PRIVATE KEY")
-    ? `the TLS key ${file} is damaged or incomplete`
-    : `the TLS key ${file} contains no private key in PEM; one begins with a line such as BEGIN PRIVATE KEY`
-}
 
 const flawOfDates = ({ validFromDate, validToDate }: X509Certificate, nowMs: number): string | undefined => {
   if (validToDate.getTime() < nowMs) return `expired on ${validToDate.toISOString()}: renew it`
@@ -34,37 +25,44 @@ const flawOfDates = ({ validFromDate, validToDate }: X509Certificate, nowMs: num
     : undefined
 }
 
+/** OpenSSL's settings of trust in DER: SEQUENCE { SEQUENCE { clientAuth } }. */
+const trustedForClients = Buffer.from("300c300a06082b06010505070302", "hex")
+
+/** Lets an intermediate authority end a chain too. Node's TLS server ignores `allowPartialTrustChain`. */
+const trustForClients = ({ raw }: X509Certificate): string => {
+  const lines = Buffer.concat([raw, trustedForClients]).toString("base64").replace(/.{1,64}/g, "$&\n")
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`
+}
+
 /** The pair in the contents of these files, or the reason why clients could not connect with it. */
 export const pairOf = (
-  { certFile, keyFile }: TlsFiles,
-  [certContent, keyContent]: readonly [Uint8Array, Uint8Array],
+  { certFile, clientCaFile, keyFile }: TlsFiles,
+  [certContent, keyContent, caContent]: TlsContents,
   nowMs: number
 ): Result.Result<CertificatePair, string> =>
   Result.gen(function*() {
     const about = (flaw: string) => `the TLS certificate ${certFile} ${flaw}`
-    const chain = yield* Result.mapError(certificatesIn(certContent), about)
-    const key = yield* keyIn(keyContent, keyFile)
-    const [leaf, ...issuers] = chain
-    if (!leaf.checkPrivateKey(key)) {
-      return yield* Result.fail(about(
-        issuers.some((other) => other.checkPrivateKey(key))
-          ? "is in the wrong order: put this node's certificate first, and its issuers after it"
-          : `does not match the key ${keyFile}: use the key for which it was issued`
-      ))
-    }
+    const { chain: [leaf, ...issuers], pem } = yield* parseKeyPair([certFile, keyFile], [certContent, keyContent])
     const outdated = flawOfDates(leaf, nowMs)
     if (outdated !== undefined) return yield* Result.fail(about(outdated))
+    const authorities = caContent === undefined
+      ? []
+      : yield* Result.mapError(certificatesIn(caContent), (flaw) => `the TLS client CA ${clientCaFile} ${flaw}`)
     const context: SecureContextOptions = {
-      cert: chain.join(""),
-      key: key.export({ type: "pkcs8", format: "pem" }),
+      ...pem,
       minVersion: "TLSv1.2",
-      secureOptions: constants.SSL_OP_NO_RENEGOTIATION
+      secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+      ...(authorities.length > 0 && {
+        ca: authorities.map(trustForClients),
+        // A resumed session would skip the check of the client's chain, which may have expired since.
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET
+      })
     }
     yield* Result.try({
       try: () => createSecureContext(context),
       catch: (cause) => about(`cannot be used: ${cause instanceof Error ? cause.message : String(cause)}`)
     })
-    return { leaf, issuers, context }
+    return { leaf, issuers, authorities: new Set(authorities.map((one) => one.fingerprint256)), context }
   })
 
 const serverAuth = "1.3.6.1.5.5.7.3.1"

@@ -8,12 +8,11 @@ import { InvalidRequest } from "@distkv/core"
 import { Clock, Effect, Result, Semaphore } from "effect"
 import { readFile } from "node:fs/promises"
 import type { TlsFiles } from "../../ServerConfig.ts"
-import { type CertificatePair, doubtsAbout, pairOf } from "./CertificatePair.ts"
+import { type CertificatePair, doubtsAbout, pairOf, type TlsContents } from "./CertificatePair.ts"
+import { CertifiedClients } from "./CertifiedClients.ts"
 
 const pollMs = 500
 const dayMs = 86_400_000
-
-type Contents = readonly [cert: Buffer, key: Buffer]
 
 const read = (what: string, file: string): Effect.Effect<Buffer, string> =>
   Effect.tryPromise({
@@ -22,16 +21,21 @@ const read = (what: string, file: string): Effect.Effect<Buffer, string> =>
       `the TLS ${what} ${file} cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`
   })
 
-const contentsOf = ({ certFile, keyFile }: TlsFiles): Effect.Effect<Contents, string> =>
-  Effect.all([read("certificate", certFile), read("key", keyFile)])
+const contentsOf = ({ certFile, clientCaFile, keyFile }: TlsFiles): Effect.Effect<TlsContents, string> =>
+  Effect.all([
+    read("certificate", certFile),
+    read("key", keyFile),
+    clientCaFile === undefined ? Effect.undefined : read("client CA", clientCaFile)
+  ])
 
-const stampOf = (found: Result.Result<Contents, string>): string =>
-  Result.isFailure(found) ? found.failure : found.success.map((content) => content.toString("base64")).join(" ")
+const stampOf = (found: Result.Result<TlsContents, string>): string =>
+  Result.isFailure(found) ? found.failure : found.success.map((content) => content?.toString("base64")).join(" ")
 
 export class ServedCertificate {
   pair: CertificatePair
   failedReloads = 0
   failedHandshakes = 0
+  readonly clients: CertifiedClients = new CertifiedClients()
   readonly #files: TlsFiles
   readonly #turn = Semaphore.makeUnsafe(1)
   /** Stamps of the contents in use, of those at the last poll, and of those that were reported as invalid. */
@@ -60,7 +64,8 @@ export class ServedCertificate {
 
   /** Follows the files until it is interrupted. `host` is the name under which clients reach the node. */
   follow(host: string): Effect.Effect<never> {
-    const poll = Effect.all([this.#remind(), Effect.sleep(pollMs), this.#check(host, false)])
+    const close = Effect.sync(() => this.clients.closeOutdated(this.pair.authorities, Date.now()))
+    const poll = Effect.all([this.#remind(), Effect.sleep(pollMs), this.#check(host, false), close])
     return Effect.andThen(this.#announce(host), Effect.forever(poll))
   }
 

@@ -27,17 +27,22 @@ export const tlsHandshakes = (
 ): (socket: Socket) => void => {
   let { pair } = certificate
   const pending = new Map<string, () => Socket>()
+  /** The authorities of client certificates at the start of each handshake. */
+  const trusted = new WeakMap<Socket, ReadonlySet<string>>()
   const tls = createServer({
     ...pair.context,
     handshakeTimeout: timeoutMs,
+    requestCert: pair.authorities.size > 0,
+    rejectUnauthorized: false,
     ALPNCallback: ({ protocols }) =>
       ["http/1.1", "http/1.0", ...servesHttp2() ? ["h2"] : []].find((name) => protocols.includes(name))
   })
   tls.on("secureConnection", (socket) => {
     const plain = pending.get(nameOf(socket))?.()
     // The connection may have closed meanwhile.
-    if (plain === undefined) socket.destroy()
-    else onSecure(socket, plain)
+    if (plain === undefined) return void socket.destroy()
+    certificate.clients.admit(socket, trusted.get(plain)!)
+    onSecure(socket, plain)
   })
   tls.on("tlsClientError", (_error, socket) => {
     certificate.failedHandshakes++
@@ -63,6 +68,7 @@ export const tlsHandshakes = (
         pair = certificate.pair
         tls.setSecureContext(pair.context)
       }
+      trusted.set(socket, pair.authorities)
       socket.pause().unshift(first)
       tls.emit("connection", socket)
     })

@@ -42,7 +42,8 @@ export const tokens: Rows<"tokens"> = {
     local: true,
     call: (serving) =>
       Effect.sync(() => {
-        const { expiresAt, rights: { name, prefixes, role }, via } = serving.caller
+        const { expiresAt, rights: { name, prefixes, role }, via: source } = serving.caller
+        const via = source === "certificate" ? "token" : source
         return answer(serving, { name, role, prefixes, via, expiresAt: expiresAt && new Date(expiresAt) })
       })
   }

@@ -1,14 +1,14 @@
 /**
- * Refuses requests of web pages where rights come from the connection: on loopback, and through an SSH tunnel. A page
- * cannot know a token, so requests with one need no such checks.
+ * Refuses requests of web pages where rights come from the connection: on loopback, through an SSH tunnel, and with a
+ * client certificate, which a browser sends by itself. A page cannot know a token, so requests with one need no checks.
  *
  * A page in the operator's browser can reach the loopback address too: through a host name that resolves to it (then
  * `Host` is foreign), or from another origin (then `Origin` or `Sec-Fetch-Site` says so).
  */
-import type { Via } from "@distkv/client/internal"
 import { Forbidden, InvalidRequest } from "@distkv/core"
 import { isLoopback } from "@distkv/core/internal"
 import type { IncomingMessage } from "node:http"
+import type { Source } from "../../access/Caller.ts"
 
 /** The host of `host[:port]`, normalized. Undefined if the text has another form. */
 const hostOf = (authority: string): string | undefined => {
@@ -50,7 +50,7 @@ export class BrowserGuard {
     request: IncomingMessage,
     authority: string | null,
     kind: "probe" | "page" | "call",
-    via: Via | undefined
+    via: Source | undefined
   ): Forbidden | InvalidRequest | undefined {
     const headers = request.headers
     const named = authority ?? headers.host
@@ -58,8 +58,9 @@ export class BrowserGuard {
       return new InvalidRequest({ message: "the Host header is missing" })
     }
     if (countHosts(request.rawHeaders) > 1) return new InvalidRequest({ message: "there is more than one Host header" })
-    if (via !== "loopback" && via !== "ssh") return undefined
-    if (named !== undefined && !this.#isOurs(named)) {
+    if (via !== "loopback" && via !== "ssh" && via !== "certificate") return undefined
+    // A page under a foreign name fails at the node's own certificate.
+    if (via !== "certificate" && named !== undefined && !this.#isOurs(named)) {
       return new Forbidden({ message: "the Host header must be a loopback name or this node's own address" })
     }
     const origin = headers.origin
@@ -67,8 +68,9 @@ export class BrowserGuard {
       return new Forbidden({ message: "requests from another origin are refused" })
     }
     const site = kind === "page" ? undefined : headers["sec-fetch-site"]
-    // A tunnel ends on somebody's own machine, where any other port of localhost is the same site.
-    if (site === "cross-site" || (site === "same-site" && via === "ssh")) {
+    // A tunnel ends on somebody's own machine, where any other port of localhost is the same site. For a
+    // certificate, so is any other host of the domain.
+    if (site === "cross-site" || (site === "same-site" && via !== "loopback")) {
       return new Forbidden({ message: "cross-site requests are refused" })
     }
     return undefined

@@ -154,6 +154,21 @@ importers:
         specifier: 5.1.1
         version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
 
+  judges:
+    dependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../harness
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
+      '@grpc/proto-loader':
+        specifier: 0.8.1
+        version: 0.8.1
+      etcd3:
+        specifier: 1.1.2
+        version: 1.1.2
+
   packages/client:
     dependencies:
       '@distkv/core':

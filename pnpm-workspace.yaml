@@ -6,6 +6,7 @@ packages:
   - chaos
   - deploy/check
   - harness
+  - judges
   - reference
 # The root is the package that users install, and lists only what building it needs. The tools are in scripts/package.json,
 # and their commands in the root's node_modules/.bin all the same.

@@ -34,7 +34,7 @@ const onWindows = process.platform === "win32"
 /** The files that determine what is installed. */
 const manifests = () => {
   const folders = readdirSync(join(root, "packages")).sort().map((name) => join("packages", name))
-  const tools = ["bench", "chaos", "deploy/check", "examples", "harness", "reference", "scripts"]
+  const tools = ["bench", "chaos", "deploy/check", "examples", "harness", "judges", "reference", "scripts"]
   const files = [".", ...tools, ...folders].map((folder) => join(folder, "package.json"))
   return [...files, "pnpm-lock.yaml", "pnpm-workspace.yaml", ".npmrc"].filter((file) => existsSync(join(root, file)))
 }

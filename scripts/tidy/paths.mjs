@@ -50,7 +50,7 @@ export const checkGlobs = (tree, path, globs) =>
     .map((glob) => ({ path, message: `${glob} matches no file` }))
 
 const isGenerated = /(^|\/)(dist|node_modules|results)(\/|$)/
-const isFromRoot = /^(packages|scripts|bench|chaos|deploy|harness|docs|examples|reference)\//
+const isFromRoot = /^(packages|scripts|bench|chaos|deploy|harness|judges|docs|examples|reference)\//
 /** A bare name in lower case, such as `app.ts`, may be a file of the reader's. */
 const isSourceFile = /(\/[\w.-]+|^[A-Z][\w.-]*)\.(tsx?|mjs|md|script)$/
 

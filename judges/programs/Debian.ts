@@ -1,0 +1,61 @@
+/** Debian's packages, unpacked instead of installed. This needs no root, and starts no service. */
+import { readOutput, Violation } from "@distkv/harness"
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { fillOnce, needTool } from "./Cache.ts"
+
+export interface Packages {
+  readonly name: string
+  /** A release of Debian. Default: that of this machine. */
+  readonly release?: "bookworm" | "trixie"
+  readonly packages: ReadonlyArray<string>
+  /** The packages that they depend on: none, those that this machine lacks, or all. */
+  readonly dependencies: "none" | "missing" | "all"
+}
+
+/** The mirror that this machine's apt uses. */
+const findMirror = async (): Promise<string> => {
+  const targets = await readOutput(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian"])
+  const [mirror = ""] = targets.split("\n")
+  if (mirror === "") throw new Violation("apt knows no mirror of Debian: use Debian, and run apt-get update")
+  return mirror
+}
+
+const readOwnRelease = (): string =>
+  /^VERSION_CODENAME=(\w+)/m.exec(readFileSync("/etc/os-release", "utf8"))?.[1] ?? "stable"
+
+/** Downloads into `state`, with an apt whose sources, lists and caches are all in that folder. */
+const download = async (state: string, { dependencies, packages, release }: Packages): Promise<string> => {
+  const archives = join(state, "archives")
+  for (const folder of [archives, join(state, "lists")]) mkdirSync(join(folder, "partial"), { recursive: true })
+  const keyring = "[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]"
+  const source = `deb ${keyring} ${await findMirror()} ${release ?? readOwnRelease()} main\n`
+  writeFileSync(join(state, "sources.list"), source)
+  writeFileSync(join(state, "status"), dependencies === "missing" ? readFileSync("/var/lib/dpkg/status") : "")
+  const options = [
+    `Dir::Etc::SourceList=${join(state, "sources.list")}`,
+    "Dir::Etc::SourceParts=-",
+    `Dir::State=${state}`,
+    `Dir::State::status=${join(state, "status")}`,
+    `Dir::Cache=${state}`,
+    "Acquire::Languages=none"
+  ].flatMap((option) => ["-o", option])
+  const apt = (...args: ReadonlyArray<string>) => readOutput(["apt-get", ...options, ...args], { cwd: archives })
+  await apt("update", "--error-on=any")
+  await (dependencies === "none"
+    ? apt("download", ...packages)
+    : apt("install", "--download-only", "--yes", "--no-install-recommends", "--no-upgrade", ...packages))
+  return archives
+}
+
+/** Returns the folder that stands for `/` in the packages. */
+export const unpackFromDebian = (wanted: Packages): Promise<string> =>
+  fillOnce(wanted.name, [wanted.release ?? "", wanted.dependencies, ...wanted.packages], async (root) => {
+    for (const tool of ["apt-get", "dpkg"]) needTool(tool, `use Debian, since ${wanted.name} comes from its packages`)
+    const state = join(root, "apt")
+    const archives = await download(state, wanted)
+    for (const file of readdirSync(archives).filter((name) => name.endsWith(".deb"))) {
+      await readOutput(["dpkg", "-x", join(archives, file), root])
+    }
+    rmSync(state, { recursive: true })
+  })

@@ -10,7 +10,7 @@
  */
 import type { DistKv, InvalidRequest } from "@distkv/core"
 import { type Config, Context, Effect, Layer } from "effect"
-import { MessageStorage } from "effect/cluster/MessageStorage"
+import type { MessageStorage } from "effect/cluster/MessageStorage"
 import { RunnerStorage } from "effect/cluster/RunnerStorage"
 import type { Sharding } from "effect/cluster/Sharding"
 import * as Snowflake from "effect/cluster/Snowflake"
@@ -35,7 +35,7 @@ export const layer = (
 ): Layer.Layer<RunnerStorage | MessageStorage, InvalidRequest | Config.ConfigError, DistKv> =>
   Layer.effectContext(Effect.gen(function*() {
     const { fence, storage } = yield* makeRunners(options, true)
-    return Context.add(Context.make(RunnerStorage, storage), MessageStorage, yield* makeMessages(options, fence))
+    return Context.add(yield* makeMessages(options, fence), RunnerStorage, storage)
   })).pipe(Layer.provide(Snowflake.layerGenerator))
 
 /**

@@ -1,7 +1,7 @@
 /** Effect's `MessageStorage`: the requests and replies of entities and workflows. */
 import type { DistKv, InvalidRequest } from "@distkv/core"
 import { Layer } from "effect"
-import { MessageStorage } from "effect/cluster/MessageStorage"
+import type { MessageStorage } from "effect/cluster/MessageStorage"
 import * as Snowflake from "effect/cluster/Snowflake"
 import { makeMessages } from "./cluster/Messages.ts"
 import type { PrefixOption } from "./internal/Keys.ts"
@@ -11,4 +11,4 @@ import type { PrefixOption } from "./internal/Keys.ts"
  * replies of a runner that has lost its shard. The default prefix is `cluster/`.
  */
 export const layer = (options: PrefixOption = {}): Layer.Layer<MessageStorage, InvalidRequest, DistKv> =>
-  Layer.provide(Layer.effect(MessageStorage, makeMessages(options, null)), Snowflake.layerGenerator)
+  Layer.provide(Layer.effectContext(makeMessages(options, null)), Snowflake.layerGenerator)

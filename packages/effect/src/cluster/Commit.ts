@@ -6,7 +6,7 @@ import { type Entry, Guard, type Guards, Op, type Ops } from "@distkv/core"
 import { Array as Arr, Effect, Schedule } from "effect"
 import { sortable } from "../internal/Keys.ts"
 import { ClusterRefused } from "./Failures.ts"
-import type { Layout } from "./Layout.ts"
+import { checksumEntity, type Layout } from "./Layout.ts"
 import { decodeState, type Records } from "./Records.ts"
 import { conflict, lastReplyId, type RequestState, type Step } from "./RequestState.ts"
 import type { Fence } from "./Runners.ts"
@@ -64,7 +64,8 @@ const opsOf = (keys: Layout, { after, before, id, sets }: Change): Ops => {
   if (after === before) return []
   // The index entry is written with every change, so that its revision tells readers and watchers of the change.
   const index = after === null ? null : indexKey(keys, id, after)
-  const ops = index === null ? [] : [...sets, Op.set(keys.state(id), JSON.stringify(after)), Op.set(index, "")]
+  const value = after?.done === null ? String(checksumEntity(after)) : ""
+  const ops = index === null ? [] : [...sets, Op.set(keys.state(id), JSON.stringify(after)), Op.set(index, value)]
   if (before === null) return ops
   const oldIndex = indexKey(keys, id, before)
   if (oldIndex !== index) ops.push(Op.delete(oldIndex))
@@ -76,6 +77,9 @@ const opsOf = (keys: Layout, { after, before, id, sets }: Change): Ops => {
   }
   return ops
 }
+
+const changesTodo = ({ after, before }: Change): boolean =>
+  after !== before && (after?.done === null || before?.done === null)
 
 /** A txn deletes at most 10,000 entries: up to `shared` replies for each of its requests, or `alone` for one. */
 const deletedReplies = { shared: 200, alone: 5000 }
@@ -192,6 +196,9 @@ export const commit = Effect.fnUntraced(function*(records: Records, fence: Fence
     })
     // A txn that changes a state can be repeated: its guard fails the second time.
     const result = records.note(yield* countOf(changes) > 0 ? patiently(txn) : txn)
+    if (result.succeeded && changes.some(changesTodo)) {
+      records.lastChange.revision = Math.max(records.lastChange.revision, result.revision)
+    }
     if (result.succeeded || (isRepeated && (yield* isSaved(records, fence, changes, result.responses)))) break
     if (changes.every(({ revision }, i) => revision === (result.responses[i]?.modRevision ?? 0))) {
       return yield* Effect.flatMap(refusalOf(records, conditions), Effect.fail)

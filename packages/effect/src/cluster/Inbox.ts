@@ -1,39 +1,54 @@
 /**
  * Reads unprocessed messages, and claims them. Claims live in memory, because only the owner of a shard reads it.
+ *
+ * The backlog names the candidates. Their records are read at the revision that it shows, so the two always agree.
  */
-import { type Entry, maxTxnOperations, Op } from "@distkv/core"
-import { Array as Arr, Effect, Option, Semaphore, Stream } from "effect"
+import { Array as Arr, Effect, Option, Semaphore } from "effect"
 import type * as Envelope from "effect/cluster/Envelope"
-import type * as Reply from "effect/cluster/Reply"
 import * as ShardId from "effect/cluster/ShardId"
-import { sortable } from "../internal/Keys.ts"
+import type { Selection, Todo } from "./backlog/Backlog.ts"
+import type { Feed } from "./backlog/Feed.ts"
+import { type Delivery, listSignals, readRequests } from "./Deliveries.ts"
 import { orSkip } from "./Failures.ts"
-import { idOf } from "./Layout.ts"
-import { decodeReply, decodeRequest, decodeState, type Records } from "./Records.ts"
+import { checksumEntity, idOf } from "./Layout.ts"
+import { decodeState } from "./Records.ts"
 import { isUnprocessed, type RequestState } from "./RequestState.ts"
 
-interface Delivery {
-  readonly envelope: Envelope.Encoded
-  readonly lastSentReply: Option.Option<Reply.Encoded>
-}
-
 interface Claim {
+  readonly todo: Todo
   readonly state: RequestState
   readonly until: number
   /** The ids of the acknowledgement and the interrupt that were returned. */
   signals: ReadonlyArray<string>
-  /** The revision of the index entry up to which everything was returned. */
-  revision: number
 }
 
 type Address = Envelope.Encoded["address"]
 
-const claimMs = 10 * 60 * 1000
-/** A txn looks at up to 10,000 entries in its 128 lists. A shard with more due requests is read separately. */
-const entriesPerList = 64
+interface TakeOptions {
+  readonly limit?: number | undefined
+  readonly addresses?: ReadonlyArray<Address> | undefined
+}
 
-/** A test for requests to one of the addresses. */
-export const isAtOneOf = (addresses: ReadonlyArray<Address>): (state: RequestState) => boolean => {
+/** One read of the inbox. */
+interface Read {
+  readonly now: number
+  readonly limit: number
+  readonly selection: Selection
+  readonly isWanted: (state: RequestState) => boolean
+  readonly taken: Array<Todo>
+  readonly deliveries: Array<Delivery>
+  /** A read that fails must claim nothing, so these run at its end. */
+  readonly claiming: Array<() => void>
+}
+
+/** The claims by the ids of their requests, oldest first. */
+type Claims = Map<string, Claim>
+
+const claimMs = 10 * 60 * 1000
+/** If candidates turn out not to fit, the next pages grow up to this size. */
+const maxExtraPage = 128
+
+const isAtOneOf = (addresses: ReadonlyArray<Address>): (state: RequestState) => boolean => {
   const names = new Set(
     addresses.map((address) =>
       JSON.stringify([ShardId.toString(address.shardId), address.entityType, address.entityId])
@@ -42,119 +57,107 @@ export const isAtOneOf = (addresses: ReadonlyArray<Address>): (state: RequestSta
   return ({ entityId, entityType, shard }) => names.has(JSON.stringify([shard, entityType, entityId]))
 }
 
-/** The index entries of the due requests, in the order in which they were saved. */
-const listDue = Effect.fnUntraced(function*({ keys, kv, note }: Records, shards: Iterable<string>, now: number) {
-  const ranges = Array.from(shards, keys.todo).map((from) => ({ from, to: from + sortable(Math.floor(now) + 1) }))
-  const results = yield* Effect.forEach(
-    Arr.chunksOf(ranges, maxTxnOperations),
-    (part) => Effect.map(kv.txn({ then: part.map((range) => Op.list({ ...range, limit: entriesPerList })) }), note),
-    { concurrency: 8 }
-  )
-  const lists = yield* Effect.forEach(
-    results.flatMap(({ responses }) => responses),
-    ({ entries, more }, i) => more ? Stream.runCollect(kv.entries(ranges[i])) : Effect.succeed(entries),
-    { concurrency: 8 }
-  )
-  const due: Array<Entry> = lists.flat().filter(({ key }) => /\/-?\d+$/.test(key))
-  for (const entry of due) note({ revision: entry.modRevision })
-  return due.sort((a, b) => a.createRevision - b.createRevision || Number(BigInt(idOf(a.key)) - BigInt(idOf(b.key))))
-})
-
-const signalsOf = (requestId: string, { ack, entityId, entityType, interrupt, shard }: RequestState) => {
-  const address = { shardId: ShardId.fromStringEncoded(shard), entityType, entityId }
-  const signals: Array<Envelope.AckChunkEncoded | Envelope.InterruptEncoded> = []
-  if (ack !== null) signals.push({ _tag: "AckChunk", requestId, address, ...ack })
-  if (interrupt !== null) signals.push({ _tag: "Interrupt", requestId, address, id: interrupt })
-  return signals
+const select = (shards: ReadonlyArray<string>, addresses: ReadonlyArray<Address> | undefined): Selection => {
+  if (addresses === undefined) return shards.map((shard) => [shard, null])
+  const byShard = Map.groupBy(addresses, ({ shardId }) => ShardId.toString(shardId))
+  return shards.flatMap((shard) => byShard.has(shard) ? [[shard, byShard.get(shard)!.map(checksumEntity)]] : [])
 }
 
-/** Reads requests and their last replies, at the revision at which their states were read. */
-const readRequests = Effect.fnUntraced(function*(
-  { keys, read }: Records,
-  wanted: ReadonlyArray<{ readonly id: string; readonly state: RequestState }>,
-  revision: number
-) {
-  const requests = yield* read(wanted.map(({ id }) => keys.request(id)), revision, orSkip(decodeRequest))
-  const lastKeys = wanted.flatMap(({ id, state }) => state.next > state.first ? [keys.reply(id, state.next - 1)] : [])
-  const replies = yield* read(lastKeys, revision, orSkip(decodeReply))
-  const last = new Map(replies.values.map((reply) => [reply?.requestId, reply]))
-  const deliveries = new Map<string, Delivery>()
-  for (const envelope of requests.values) {
-    if (envelope === null) continue
-    deliveries.set(envelope.requestId, { envelope, lastSentReply: Option.fromNullishOr(last.get(envelope.requestId)) })
-  }
-  return deliveries
-})
-
-/** The unprocessed requests among `ids`, claimed or not. */
-export const unprocessedById = Effect.fnUntraced(function*(records: Records, ids: ReadonlyArray<string>, now: number) {
-  const { revision, values } = yield* records.read(ids.map(records.keys.state), "linearizable", orSkip(decodeState))
-  const wanted = Arr.zip(ids, values).flatMap(([id, state]) =>
-    state && isUnprocessed(state, now) ? [{ id, state }] : []
-  )
-  return [...(yield* readRequests(records, wanted, revision)).values()]
-})
-
-export const makeInbox = (records: Records) => {
-  const claims = new Map<string, Claim>()
-
-  const release = (when: (state: RequestState, id: string, until: number) => boolean): Effect.Effect<void> =>
-    Effect.sync(() => {
-      for (const [id, { state, until }] of claims) if (when(state, id, until)) claims.delete(id)
-    })
-
-  /** What there is to return for these index entries: the request unless it is claimed, and its signals. */
-  const readPage = Effect.fnUntraced(function*(page: ReadonlyArray<Entry>, fits: (state: RequestState) => boolean) {
-    const stateKeys = page.map(({ key }) => records.keys.state(idOf(key)))
-    const { revision, values } = yield* records.read(stateKeys, "stale", orSkip(decodeState))
-    const found = Arr.zip(page, values).flatMap(([{ key, modRevision }, state]) => {
-      if (state === null || !fits(state)) return []
-      const id = idOf(key)
-      const claim = claims.get(id)
-      return [{ id, state, modRevision, claim: claim?.state.epoch === state.epoch ? claim : undefined }]
-    })
-    const requests = yield* readRequests(records, found.filter(({ claim }) => claim === undefined), revision)
-    return found.map((one) => ({ ...one, request: requests.get(one.id) }))
+/** Adds to a read what there is to return for its next candidates: a request unless it is claimed, and its signals. */
+const readPage = Effect.fnUntraced(function*(feed: Feed, claims: Claims, read: Read, size: number) {
+  const { deliveries, limit, now } = read
+  const revision = feed.revision()
+  const page = feed.backlog.take(read.selection, size).map((todo) => {
+    read.taken.push(todo)
+    return { todo, id: idOf(todo.key), modRevision: todo.modRevision }
   })
+  if (page.length === 0) return 0
+  const { keys } = feed.records
+  const states = yield* feed.records.read(page.map(({ id }) => keys.state(id)), revision, orSkip(decodeState))
+  const found = Arr.zip(page, states.values).flatMap(([{ id, modRevision, todo }, state]) => {
+    if (state === null) return []
+    todo.entity = checksumEntity(state)
+    // It waits for an acknowledgement, which is a change.
+    if (!isUnprocessed(state, Infinity)) todo.handled = modRevision
+    if (!isUnprocessed(state, now) || !read.isWanted(state)) return []
+    const claim = claims.get(id)
+    return [{ id, modRevision, todo, state, known: claim?.state.epoch === state.epoch ? claim : undefined }]
+  })
+  const requests = yield* readRequests(feed.records, found.filter(({ known }) => known === undefined), revision)
+  for (const { id, known, modRevision, state, todo } of found) {
+    if (deliveries.length >= limit) break
+    const request = requests.get(id)
+    if (request !== undefined) deliveries.push(request)
+    else if (known === undefined) continue
+    const claim = known ?? { todo, state, until: now + claimMs, signals: [] }
+    const signals = listSignals(id, state)
+    const fresh = signals.filter((signal) => !claim.signals.includes(signal.id))
+    const left = fresh.splice(limit - deliveries.length)
+    for (const envelope of fresh) deliveries.push({ envelope, lastSentReply: Option.none() })
+    read.claiming.push(() => {
+      // A known claim that was released during this read stays released.
+      if (todo.place === "deleted" || (known !== undefined && claims.get(id) !== known)) return
+      if (known === undefined) claims.delete(id)
+      claims.set(id, claim)
+      claim.signals = signals.filter((signal) => !left.includes(signal)).map((signal) => signal.id)
+      if (left.length === 0) todo.handled = modRevision
+    })
+  }
+  return page.length
+})
 
-  const take = Effect.fnUntraced(function*(
-    shardIds: ReadonlyArray<string>,
-    now: number,
-    options?: { readonly limit?: number | undefined; readonly addresses?: ReadonlyArray<Address> | undefined }
-  ) {
-    const { addresses, limit = Infinity } = options ?? {}
-    const isWanted = addresses === undefined ? () => true : isAtOneOf(addresses)
-    const shards = new Set(shardIds)
-    const due = yield* listDue(records, shards, now)
-    const dueIds = new Set(due.map(({ key }) => idOf(key)))
-    yield* release(({ shard }, id, until) => until <= now || (shards.has(shard) && !dueIds.has(id)))
-    const changed = due.filter(({ key, modRevision }) => claims.get(idOf(key))?.revision !== modRevision)
-    const deliveries: Array<Delivery> = []
-    // A read that fails must claim nothing, so the claims are made at the end.
-    const claiming: Array<() => void> = []
-    for (const page of Arr.chunksOf(changed, maxTxnOperations)) {
-      if (deliveries.length >= limit) break
-      const found = yield* readPage(page, (state) => isUnprocessed(state, now) && isWanted(state))
-      for (const { claim: known, id, modRevision, request, state } of found) {
-        if (deliveries.length >= limit) break
-        if (request !== undefined) deliveries.push(request)
-        else if (known === undefined) continue
-        const claim = known ?? { state, until: now + claimMs, signals: [], revision: 0 }
-        const signals = signalsOf(id, state)
-        const fresh = signals.filter((signal) => !claim.signals.includes(signal.id))
-        const left = fresh.splice(limit - deliveries.length)
-        for (const envelope of fresh) deliveries.push({ envelope, lastSentReply: Option.none() })
-        claiming.push(() => {
-          claim.signals = signals.filter((signal) => !left.includes(signal)).map((signal) => signal.id)
-          if (left.length === 0) claim.revision = modRevision
-          // A known claim that was released during this read stays released.
-          if (known === undefined) claims.set(id, claim)
-        })
-      }
+const readPages = Effect.fnUntraced(function*(feed: Feed, claims: Claims, read: Read) {
+  let size = 0
+  while (read.deliveries.length < read.limit) {
+    while (feed.revision() < 0) yield* feed.catchUp
+    feed.backlog.advance(read.now)
+    size = Math.max(read.limit - read.deliveries.length, Math.min(2 * size, maxExtraPage))
+    if ((yield* readPage(feed, claims, read, size)) < size) break
+  }
+  for (const claim of read.claiming) claim()
+  return read.deliveries
+})
+
+export const makeInbox = (feed: Feed) => {
+  const { backlog } = feed
+  const claims: Claims = new Map()
+  backlog.listeners.add({ deleted: ({ key }) => claims.delete(idOf(key)) })
+
+  const release = (id: string): void => {
+    const claim = claims.get(id)
+    claims.delete(id)
+    if (claim !== undefined) backlog.reset(claim.todo)
+  }
+
+  const releaseIf = (matches: (state: RequestState) => boolean): Effect.Effect<void> =>
+    Effect.sync(() => {
+      for (const [id, { state }] of claims) if (matches(state)) release(id)
+    })
+
+  const readOnce = (shards: ReadonlyArray<string>, now: number, { addresses, limit = Infinity }: TakeOptions) => {
+    for (const [id, { until }] of claims) {
+      if (until > now) break
+      release(id)
     }
-    for (const claim of claiming) claim()
-    return deliveries
-  }, Semaphore.makeUnsafe(1).withPermits(1))
+    const isWanted = addresses === undefined ? () => true : isAtOneOf(addresses)
+    const selection = select(shards, addresses)
+    const read: Read = { now, limit, selection, isWanted, taken: [], deliveries: [], claiming: [] }
+    const giveBack = Effect.sync(() => read.taken.forEach((todo) => backlog.giveBack(todo)))
+    return Effect.ensuring(readPages(feed, claims, read), giveBack)
+  }
 
-  return { take, release }
+  const oneAtATime = Semaphore.makeUnsafe(1).withPermits(1)
+
+  return {
+    take: (shards: ReadonlyArray<string>, now: number, options: TakeOptions = {}) => {
+      const attempt = Effect.flatMap(feed.catchUp, () => readOnce(shards, now, options))
+      return oneAtATime(Effect.catchTag(attempt, "Compacted", () => attempt))
+    },
+    releaseRequests: (ids: ReadonlyArray<string>) => Effect.sync(() => ids.forEach(release)),
+    releaseAddresses: (addresses: ReadonlyArray<Address>) => releaseIf(isAtOneOf(addresses)),
+    releaseShards: (shards: ReadonlyArray<string>) => {
+      const names = new Set(shards)
+      return releaseIf(({ shard }) => names.has(shard))
+    }
+  }
 }

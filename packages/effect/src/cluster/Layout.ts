@@ -5,13 +5,15 @@
  *     last-machine                                   the last machine id given
  *     lock/<group>:<shard>                           the owner's address, on its lock lease
  *     message/<id>/request, …/state, …/reply/<n>     a request, its state and its replies, as JSON
- *     todo/<shard>/<due>/<id>                        empty; exists until the request is done
+ *     todo/<shard>/<due>/<id>                        its entity's checksum, or empty; exists until the request is done
+ *     todo.mark                                      empty; see `backlog/Feed.ts`
  *     done/<hash of type>/<time>/<id>                empty; exists from then on
  *     primary/<primary key>                          the request's id
  *     address/<hash of entity>/<id>                  the request's tag
  *
  * Each change of a request is one txn, guarded by the revision of its state.
  */
+import { crc32 } from "node:zlib"
 import { escape, hash, segment, sortable, unescape } from "../internal/Keys.ts"
 
 export interface EntityName {
@@ -32,6 +34,9 @@ export const layoutOf = (prefix: string) => ({
   state: (id: string): string => `${prefix}message/${id}/state`,
   reply: (id: string, index: number): string => `${prefix}message/${id}/reply/${sortable(index)}`,
   todos: `${prefix}todo/`,
+  mark: `${prefix}todo.mark`,
+  /** The mark, and all keys below `todo/`. */
+  watched: { from: `${prefix}todo.mark`, to: `${prefix}todo0` },
   /** Followed by the due time and the request's id. */
   todo: (shard: string): string => `${prefix}todo/${escape(shard)}/`,
   primary: (keySegment: string): string => `${prefix}primary/${keySegment}`,
@@ -47,7 +52,11 @@ export type Layout = ReturnType<typeof layoutOf>
 /** The id at the end of an index key. */
 export const idOf = (key: string): string => key.slice(key.lastIndexOf("/") + 1)
 
-export const parseTodo = (key: string): { readonly shard: string; readonly due: number } => {
-  const [shard = "", due] = key.split("/").slice(-3)
-  return { shard: unescape(shard), due: Number(due) }
+/** Returns null for a key of another form. `todos` is the prefix of all such keys. */
+export const parseTodo = (todos: string, key: string): { readonly shard: string; readonly due: number } | null => {
+  const [, shard, due] = key.startsWith(todos) && /^([^/]*)\/(\d{16})\/-?\d+$/.exec(key.slice(todos.length)) || []
+  return shard === undefined ? null : { shard: unescape(shard), due: Number(due) }
 }
+
+/** Lets a runner find the requests of an entity without reading their states. Entities may share a checksum. */
+export const checksumEntity = ({ entityId, entityType }: EntityName): number => crc32(`${entityType}/${entityId}`)

@@ -1,13 +1,15 @@
 /** Effect's `MessageStorage`. */
 import { DistKv, InvalidRequest, type ListOptions } from "@distkv/core"
-import { Array as Arr, Effect, Option, Predicate, Schema, Stream } from "effect"
+import { Array as Arr, Context, Effect, Option, Predicate, Schema, Stream } from "effect"
 import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Reply from "effect/cluster/Reply"
 import * as Snowflake from "effect/cluster/Snowflake"
 import { type PrefixOption, segment, sortable } from "../internal/Keys.ts"
+import { type Feed, makeFeed, SharedFeed } from "./backlog/Feed.ts"
 import { type Batch, commit } from "./Commit.ts"
+import { unprocessedById } from "./Deliveries.ts"
 import { orSkip, storageCall, textOf } from "./Failures.ts"
-import { isAtOneOf, makeInbox, unprocessedById } from "./Inbox.ts"
+import { makeInbox } from "./Inbox.ts"
 import { type EntityName, idOf } from "./Layout.ts"
 import { layoutFor } from "./Options.ts"
 import { decodeReply, decodeRequest, decodeState, makeRecords, type Records } from "./Records.ts"
@@ -69,9 +71,10 @@ const deleteRequests = Effect.fnUntraced(function*(
   return deleted
 })
 
-const encodedOver = (records: Records, fence: Fence | null): MessageStorage.Encoded => {
+const encodedOver = (feed: Feed, fence: Fence | null): MessageStorage.Encoded => {
+  const { records } = feed
   const { keys } = records
-  const inbox = makeInbox(records)
+  const inbox = makeInbox(feed)
   const commitNow = (batch: Batch) => storageCall(Effect.asVoid(commit(records, fence, batch)))
   const write = (step: State.Step) =>
     useTransaction(records, (transaction) => {
@@ -102,12 +105,9 @@ const encodedOver = (records: Records, fence: Fence | null): MessageStorage.Enco
     repliesForUnfiltered: (ids) => storageCall(readReplies(records, ids, "all")),
     unprocessedMessages: (shards, now, options) => storageCall(inbox.take(shards, now, options)),
     unprocessedMessagesById: (ids, now) => storageCall(unprocessedById(records, ids.map(String), now)),
-    resetRequests: (requestIds) => {
-      const ids = new Set(requestIds.map(String))
-      return inbox.release((_, id) => ids.has(id))
-    },
-    resetAddresses: (addresses) => inbox.release(isAtOneOf(addresses)),
-    resetShards: (shards) => inbox.release(({ shard }) => shards.includes(shard)),
+    resetRequests: (ids) => inbox.releaseRequests(ids.map(String)),
+    resetAddresses: inbox.releaseAddresses,
+    resetShards: inbox.releaseShards,
     clearAddress: (address) =>
       storageCall(Effect.asVoid(deleteRequests(records, { prefix: keys.address(address) }, Infinity, () => true))),
     deleteProcessed: ({ completedBefore, entityType, limit }) => {
@@ -124,9 +124,9 @@ const encodedOver = (records: Records, fence: Fence | null): MessageStorage.Enco
 const isInvalid = Schema.is(InvalidRequest)
 
 export const makeMessages = Effect.fnUntraced(function*(options: PrefixOption, fence: Fence | null) {
-  const records = makeRecords(yield* DistKv, yield* layoutFor(options))
-  const storage = yield* MessageStorage.makeEncoded(encodedOver(records, fence))
-  return MessageStorage.MessageStorage.of({
+  const feed = yield* makeFeed(makeRecords(yield* DistKv, yield* layoutFor(options)))
+  const storage = yield* MessageStorage.makeEncoded(encodedOver(feed, fence))
+  return Context.add(Context.make(SharedFeed, feed), MessageStorage.MessageStorage, {
     ...storage,
     // A result that is too large becomes a defect for the caller. Otherwise Effect would run the handler for ever.
     saveReply: (outgoing) =>

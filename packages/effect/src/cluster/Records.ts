@@ -65,7 +65,10 @@ export const makeRecords = (kv: DistKv["Service"], keys: Layout) => {
     return { values, revision }
   })
 
-  return { kv, keys, get, read, note }
+  /** The revision of this process's last commit that changed an entry below `todo/`. */
+  const lastChange = { revision: 0 }
+
+  return { kv, keys, get, read, note, lastChange }
 }
 
 export type Records = ReturnType<typeof makeRecords>

@@ -1,0 +1,31 @@
+/**
+ * `KV.Compact`. etcd names the first revision that stays, and the store the last one that goes.
+ *
+ * `physical` changes nothing: the space is reused after the next checkpoint, and no call can see the difference.
+ */
+import { Effect } from "effect"
+import { type Call, type Method, unary } from "../calls/Method.ts"
+import { statuses } from "../calls/Status.ts"
+import { readPresent } from "./ranges/Sources.ts"
+
+const compactBefore = Effect.fnUntraced(function*(call: Call<"HeaderResponse">, revision: number) {
+  const { kv } = call.backend
+  const present = yield* readPresent(call, "linearizable")
+  if (revision > present.revision) return yield* Effect.fail(statuses.futureRevision)
+  if (revision < 0) return yield* Effect.fail(statuses.compacted)
+  // Nothing is before revision 1. The store is still asked, because it checks the caller's rights.
+  yield* kv.compact(Math.max(0, revision - 1), { timeout: call.timeout }).pipe(
+    Effect.catchTag("Compacted", (error) => error.compactRevision === 0 ? Effect.void : Effect.fail(error))
+  )
+  return { header: call.node.header() }
+})
+
+export const compact: Method = unary({
+  path: "/etcdserverpb.KV/Compact",
+  json: ["/kv/compaction"],
+  request: "CompactionRequest",
+  response: "HeaderResponse",
+  role: "write",
+  pool: "otherCalls",
+  serve: (call, { revision }) => call.fork(compactBefore(call, revision))
+})

@@ -1,5 +1,11 @@
 /** All methods of etcd's protocol that a node knows. */
 import type { Method } from "./calls/Method.ts"
+import { clusterMethods } from "./cluster/ClusterMethods.ts"
 import { kvMethods } from "./kv/Methods.ts"
+import { leaseMethods } from "./leases/LeaseMethods.ts"
 
-export const methods: ReadonlyArray<Method> = [...kvMethods]
+export const methods: ReadonlyArray<Method> = [
+  ...kvMethods,
+  ...leaseMethods,
+  ...clusterMethods
+]

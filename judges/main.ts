@@ -4,13 +4,17 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { parseArgs } from "node:util"
+import { manual } from "./Differences.ts"
 import { goJudges } from "./go/Suites.ts"
 import { type Judge, Score } from "./Judge.ts"
 import { cacheFolder } from "./programs/Cache.ts"
+import { edges } from "./questions/edges/Edges.ts"
+import { etcdctl } from "./questions/Etcdctl.ts"
+import { json } from "./questions/Json.ts"
 import { distkv } from "./stores/Distkv.ts"
 import { etcd } from "./stores/Etcd.ts"
 
-const judges: ReadonlyArray<Judge> = [...goJudges]
+const judges: ReadonlyArray<Judge> = [edges, json, etcdctl, ...goJudges, manual]
 
 const help = `usage: npm run judges -- [NAME…] [options]     without a name, all judges run
 

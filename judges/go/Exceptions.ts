@@ -1,12 +1,35 @@
 /** The Go tests that cannot apply. They are run all the same, and must end for the reason given here. */
+import type { Difference } from "../Differences.ts"
 
 export interface Exception {
   readonly tests: ReadonlyArray<string>
   readonly reason: string
   /** Matches the test's output. */
   readonly output: RegExp
-  /** The difference that makes distkv fail. Without one, the test cannot pass on a real etcd either. */
-  readonly row?: string
+  /** The difference that makes distkv fail. Without one, the test cannot pass here on a real etcd either. */
+  readonly difference?: Difference
 }
 
-export const exceptions: ReadonlyArray<Exception> = []
+export const exceptions: ReadonlyArray<Exception> = [
+  {
+    tests: ["TestTLSGRPCRejectInsecureClient", "TestTLSGRPCRejectSecureClient", "TestTLSGRPCAcceptSecureAll"],
+    reason: "it needs TLS between etcd's peers",
+    output: /judge: settings of etcd/
+  },
+  {
+    tests: ["TestTLSReloadAtomicReplace", "TestTLSReloadCopy", "TestTLSReloadCopyIPOnly"],
+    reason: "it replaces the certificates of etcd's peers",
+    output: /open : no such file/
+  },
+  {
+    tests: ["TestV3StorageQuotaAPI", "TestV3LeaseCheckpoint"],
+    reason: "it needs etcd's quota, or its checkpoints of leases",
+    output: /judge: settings of etcd/
+  },
+  { tests: ["TestV3LeaseFailover"], reason: "it cuts a member off from its peers", output: /judge: cuts peers off/ },
+  {
+    tests: ["TestKVForLearner", "TestBalancerSupportLearner"],
+    reason: "it adds a learner to etcd's cluster",
+    output: /judge: changes members/
+  }
+]

@@ -34,14 +34,17 @@ const runTest = ({ product }: Trial, { program }: Built, test: string, folder: s
       env: { JUDGE_CONTROL: url },
       ipc: false
     })
-    const [status]: Array<unknown> = await once(child, "exit")
+    await once(child, "exit")
     const output = readFileSync(log, "utf8")
-    return { passed: status === 0 && output.includes(`--- PASS: ${test} `), output }
+    // The exit status would also count the goroutines of a client that is still closing.
+    return { passed: output.includes(`--- PASS: ${test} `), output }
   }).catch((error: unknown) => ({ passed: false, output: describeError(error) }))
 
 /** The lines of the test itself, without the client's warnings and the stacks of goroutines. */
 const excerpt = (output: string): string =>
-  (output.split(/^goroutine \d+/m)[0] ?? "").split("\n").filter((line) => !/^(\{"level"|=== RUN|FAIL$|$)/.test(line))
+  (output.split(/^(?:goroutine \d+|Too many goroutines)/m)[0] ?? "").split("\n").filter((line) =>
+    !/^(\{"level"|=== RUN|FAIL$|$)/.test(line)
+  )
     .slice(-12).map((line) => line.slice(0, 500)).join("\n")
 
 const record = ({ score }: Trial, test: string, { output, passed }: Outcome, exception?: Exception): void => {
@@ -64,8 +67,8 @@ const defineSuite = ({ about, files, goPackage, name }: Suite): Judge => ({
     for (const test of listTests(built.sources, files).filter((one) => trial.only.test(one))) {
       const folder = join(trial.folder, test)
       const failedBefore = trial.score.failed
-      const exception = exceptions.find(({ row, tests }) =>
-        tests.includes(test) && (row === undefined || trial.product.name === "distkv")
+      const exception = exceptions.find(({ difference, tests }) =>
+        tests.includes(test) && (difference === undefined || trial.product.name === "distkv")
       )
       record(trial, test, await runTest(trial, built, test, folder), exception)
       if (trial.score.failed === failedBefore) rmSync(folder, { recursive: true })

@@ -107,7 +107,8 @@ func await(attempt func() error) {
 	}
 }
 
-func NewClusterV3(t testing.TB, cfg *ClusterConfig) *ClusterV3 {
+// NewClusterByConfig starts the members at once, so that Launch has nothing left to do.
+func NewClusterByConfig(t testing.TB, cfg *ClusterConfig) *cluster {
 	if cfg.AuthToken != "" || cfg.EnableLeaseCheckpoint || cfg.PeerTLS != nil || cfg.ClientTLS != nil ||
 		cfg.QuotaBackendBytes != 0 || cfg.MaxTxnOps != 0 && cfg.MaxTxnOps != 128 {
 		t.Skip("judge: settings of etcd")
@@ -122,10 +123,18 @@ func NewClusterV3(t testing.TB, cfg *ClusterConfig) *ClusterV3 {
 			settings["progressMs"] = interval.Milliseconds()
 		}
 	}
-	c := &ClusterV3{cluster: &cluster{}}
+	c := &cluster{}
 	for i, address := range order(object{"action": "create", "settings": settings}) {
-		m := newMember(t, cfg, fmt.Sprintf("n%d", i), address)
-		c.Members = append(c.Members, m)
+		c.Members = append(c.Members, newMember(t, cfg, fmt.Sprintf("n%d", i), address))
+	}
+	return c
+}
+
+func (c *cluster) Launch(testing.TB) {}
+
+func NewClusterV3(t testing.TB, cfg *ClusterConfig) *ClusterV3 {
+	c := &ClusterV3{cluster: NewClusterByConfig(t, cfg)}
+	for _, m := range c.Members {
 		if !cfg.SkipCreatingClient {
 			client, err := NewClientV3(m)
 			must(err)
@@ -189,7 +198,6 @@ func (c *cluster) waitLeader(_ testing.TB, members []*member) (index int) {
 	return index
 }
 
-func (c *cluster) Launch(t testing.TB)                      { t.Skip("judge: settings of etcd") }
 func (c *cluster) GetLearnerMembers() ([]*pb.Member, error) { return nil, fmt.Errorf("no learners") }
 func (c *cluster) AddAndLaunchLearnerMember(t testing.TB)   { t.Skip("judge: changes members") }
 func (c *cluster) AddMember(t testing.TB)                   { t.Skip("judge: changes members") }
@@ -197,10 +205,5 @@ func (c *cluster) RemoveMember(t testing.TB, _ uint64)      { t.Skip("judge: cha
 
 func (c *cluster) MustNewMember(t testing.TB, _ *clientv3.MemberAddResponse) *member {
 	t.Skip("judge: changes members")
-	return nil
-}
-
-func NewClusterByConfig(t testing.TB, _ *ClusterConfig) *cluster {
-	t.Skip("judge: settings of etcd")
 	return nil
 }

@@ -1,0 +1,35 @@
+/** The questions that distkv answers differently on purpose, and the answers that it must give instead. */
+import type { Difference } from "../Differences.ts"
+
+interface Known {
+  readonly difference: Difference
+  readonly answer: RegExp
+}
+
+const known = (difference: Difference, answer: RegExp, ...questions: ReadonlyArray<string>) =>
+  questions.map((question): [string, Known] => [question, { difference, answer }])
+
+const unimplemented = /^UNIMPLEMENTED/
+
+export const knownAnswers: ReadonlyMap<string, Known> = new Map([
+  ...known("keys", /^INVALID_ARGUMENT.*key/, "limits: a key of 10,000 bytes", "limits: a key that is not UTF-8"),
+  ...known("leaseIds", /^INVALID_ARGUMENT.*lease/, "limits: the largest lease id"),
+  ...known(
+    "nestedTxns",
+    unimplemented,
+    "nested-guards: a nested txn with a guard",
+    "nested-guards: nested guards see the state before the txn"
+  ),
+  ...known("rangeGuards", unimplemented, "txn: a guard over a range holds for all entries"),
+  ...known("members", unimplemented, "cluster: MemberRemove", "cluster: MemberPromote"),
+  ...known(
+    "users",
+    unimplemented,
+    "cluster: AuthEnable",
+    "cluster: AuthDisable",
+    "cluster: UserList",
+    "cluster: RoleGet"
+  ),
+  ...known("users", /Unimplemented/, "etcdctl: user list", "etcdctl: auth enable"),
+  ...known("snapshot", /Unimplemented/, "etcdctl: snapshot save")
+])

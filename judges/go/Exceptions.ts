@@ -22,7 +22,7 @@ export const exceptions: ReadonlyArray<Exception> = [
     output: /open : no such file/
   },
   {
-    tests: ["TestV3StorageQuotaAPI", "TestV3LeaseCheckpoint"],
+    tests: ["TestKVPutError", "TestV3StorageQuotaAPI", "TestV3LeaseCheckpoint"],
     reason: "it needs etcd's quota, or its checkpoints of leases",
     output: /judge: settings of etcd/
   },

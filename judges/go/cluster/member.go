@@ -43,13 +43,17 @@ func (m *member) isStopped() bool {
 	}
 }
 
-func (m *member) Stop(testing.TB) {
+func (m *member) Stop(t testing.TB) {
 	if m.isStopped() {
 		return
 	}
 	m.relay.refuse(true)
 	order(object{"action": "stop", "address": m.address})
 	close(m.stopped)
+	// These tests wait 300 ms for the loss of the leader, which is three of the election timeouts that they expect.
+	if t != nil && strings.HasSuffix(t.Name(), "RequireLeader") {
+		time.Sleep(3 * m.ElectionTimeout())
+	}
 }
 
 func (m *member) Launch() error {

@@ -3,9 +3,11 @@ import type { Method } from "./calls/Method.ts"
 import { clusterMethods } from "./cluster/ClusterMethods.ts"
 import { kvMethods } from "./kv/Methods.ts"
 import { leaseMethods } from "./leases/LeaseMethods.ts"
+import { lockMethods } from "./locks/LockMethods.ts"
 
 export const methods: ReadonlyArray<Method> = [
   ...kvMethods,
   ...leaseMethods,
+  ...lockMethods,
   ...clusterMethods
 ]

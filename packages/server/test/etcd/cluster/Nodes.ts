@@ -10,7 +10,7 @@ import { type Client, connect, type Etcd } from "../Etcd.ts"
 /** Looks again until the result passes the test, for at most 30 seconds. */
 export const until = <A, E>(look: Effect.Effect<A, E>, test: (found: A) => boolean): Effect.Effect<A, E> =>
   Effect.repeat(look, { until: test, schedule: Schedule.spaced("10 millis") }).pipe(
-    Effect.timeoutOrElse({ duration: "30 seconds", orElse: () => Effect.die(`never true: ${test}`) })
+    Effect.timeoutOrElse({ duration: "30 seconds", orElse: () => Effect.die(`never true: ${String(test)}`) })
   )
 
 /** A client with a new token. */

@@ -226,6 +226,7 @@ export {
   headerOfState,
   type HistoryEvents,
   type IncomingSnapshot,
+  type KeyCount,
   metaOfSnapshot,
   type PastEvent,
   type PastStore,

@@ -32,7 +32,6 @@ import type { Environment } from "./lmdb/Environment.ts"
 import { Batch } from "./lmdb/Environment.ts"
 import type { MetaRows, Owner, PastMeta } from "./lmdb/MetaRows.ts"
 import { formats, generationRow, installedRow, ownerRow, pastRow, stateMetaRow } from "./lmdb/MetaRows.ts"
-import { rangeOfScan } from "./lmdb/ScanRange.ts"
 import { OutgoingFiles, type StateView } from "./snapshots/OutgoingFiles.ts"
 import { startAfter } from "./snapshots/SnapshotBuild.ts"
 import { onFile, removeSnapshotFiles, SnapshotFile } from "./snapshots/SnapshotFile.ts"
@@ -41,6 +40,7 @@ import { CheckpointBatch } from "./tables/CheckpointBatch.ts"
 import { sweepAlone } from "./tables/HistorySweep.ts"
 import type { FindValue } from "./tables/LargeValues.ts"
 import { PastRows } from "./tables/PastRows.ts"
+import { countCreated, countKeys, scanRows } from "./tables/RowScans.ts"
 import { sessionRowUnsafe } from "./tables/SessionRows.ts"
 import { decodeRowUnsafe, valueLengthOfRow } from "./tables/StateRows.ts"
 import { otherGeneration, StateTables } from "./tables/StateTables.ts"
@@ -174,7 +174,12 @@ export class LmdbState {
       entryAtUnsafe: (key, at, keysOnly, from) => this.pastRows.entryAt(past(), key, at, keysOnly, from),
       deletedUnsafe: (scan) => this.pastRows.deleted(scan),
       bytesAfterUnsafe: (revision) => this.pastRows.bytesAfter(past(), revision),
-      copy: (scan) => this.outgoing.copy(scan)
+      copy: (scan) => this.outgoing.copy(scan, null),
+      copyAt: (scan, at) => this.outgoing.copy(scan, at),
+      countUnsafe: (scan, most, createdBy) =>
+        createdBy === null
+          ? countKeys(this.tables, this.view, scan, most)
+          : countCreated(this.tables, this.view, scan, most, createdBy, past().lastRebirth)
     }
   }
 
@@ -218,25 +223,8 @@ export class LmdbState {
     })
   }
 
-  *scanUnsafe(scan: Scan): Generator<Entry, void, undefined> {
-    const range = rangeOfScan(scan)
-    if (range === null) return
-    const findValue = scan.keysOnly ? null : this.findValue
-    const rows = reading(doing, () => this.tables.kv.getRange({ ...range, ...this.view })[Symbol.iterator]())
-    try {
-      while (true) {
-        const entry = reading(doing, () => {
-          const { done, value } = rows.next()
-          return done === true
-            ? null
-            : decodeRowUnsafe(value.key.toString() as Key, value.key, value.value, value.value.length, findValue)
-        })
-        if (entry === null) return
-        yield entry
-      }
-    } finally {
-      rows.return?.()
-    }
+  scanUnsafe(scan: Scan): Iterable<Entry> {
+    return scanRows(this.tables, this.view, scan)
   }
 
   eventAtUnsafe(revision: Revision, key?: Key): HistoryEvent | undefined {

@@ -19,6 +19,7 @@ import type {
   DeletedKey,
   EntryCopy,
   HistoryEvent,
+  KeyCount,
   PastStore,
   Scan,
   StateMeta,
@@ -247,14 +248,38 @@ export const metadataOf = (entry: Entry | undefined): StoredMetadata | undefined
 /** Entries that one step of a copy returns. */
 const copyStep = 256
 
-const copyOf = (state: MemoryRows, scan: Scan): EntryCopy | null => {
-  if (state.meta === null) return null
-  const entries = [...state.scan(scan)]
-  let next = 0
-  return {
-    revision: state.meta.revision,
-    next: Effect.sync(() => next >= entries.length ? null : entries.slice(next, next += copyStep))
+const copyOf = (entries: ReadonlyArray<Entry>, revision: Revision): EntryCopy => {
+  const reread = (): EntryCopy["next"] => {
+    let next = 0
+    return Effect.sync(() => next >= entries.length ? null : entries.slice(next, next += copyStep))
   }
+  return { revision, next: reread(), reread }
+}
+
+const readEntry = (state: MemoryRows, key: Key, at: Revision, keysOnly: boolean): Entry | null => {
+  const found = state.past.entryAt(key, at)
+  const entry = found === undefined ? state.get(key) ?? null : found
+  return entry !== null && keysOnly ? withoutValue(entry) : entry
+}
+
+const copyAt = (state: MemoryRows, scan: Scan, at: Revision): EntryCopy | null => {
+  const { meta, past } = state
+  if (meta === null || at > meta.revision || at < Math.max(meta.compactRevision, past.since)) return null
+  const candidates = [...state.scan(scan), ...scanSorted(past.deletedKeys(), ({ key }) => key, scan)]
+  const keys = [...new Set(candidates.map(({ key }) => key))].sort(compareKeys)
+  if (scan.reverse) keys.reverse()
+  return copyOf(keys.flatMap((key) => readEntry(state, key, at, scan.keysOnly) ?? []), at)
+}
+
+const countKeys = (state: MemoryRows, scan: Scan, most: number, createdBy: Revision | null): KeyCount => {
+  let count = 0
+  const doubtful: Array<Key> = []
+  for (const { createRevision, key } of state.scan({ ...scan, keysOnly: false })) {
+    if (count + doubtful.length === most) return { count, doubtful, next: key }
+    if (createdBy === null || createRevision <= createdBy) count++
+    else doubtful.push(key)
+  }
+  return { count, doubtful, next: null }
 }
 
 const bytesAfter = (state: MemoryRows, revision: Revision): number => {
@@ -268,12 +293,10 @@ const bytesAfter = (state: MemoryRows, revision: Revision): number => {
 /** The reads of the past over a state that may be replaced meanwhile. */
 export const pastStore = (state: MemoryRows): PastStore => ({
   since: () => state.past.since,
-  entryAtUnsafe: (key, at, keysOnly) => {
-    const found = state.past.entryAt(key, at)
-    const entry = found === undefined ? state.get(key) ?? null : found
-    return entry !== null && keysOnly ? withoutValue(entry) : entry
-  },
+  entryAtUnsafe: (key, at, keysOnly) => readEntry(state, key, at, keysOnly),
   deletedUnsafe: (scan) => scanSorted(state.past.deletedKeys(), ({ key }) => key, scan),
   bytesAfterUnsafe: (revision) => bytesAfter(state, revision),
-  copy: (scan) => Effect.sync(() => copyOf(state, scan))
+  copy: (scan) => Effect.sync(() => state.meta === null ? null : copyOf([...state.scan(scan)], state.meta.revision)),
+  copyAt: (scan, at) => Effect.sync(() => copyAt(state, scan, at)),
+  countUnsafe: (scan, most, createdBy) => countKeys(state, scan, most, createdBy)
 })

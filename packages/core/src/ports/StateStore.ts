@@ -11,7 +11,7 @@
  * - an installed snapshot replaces everything in one atomic step; after a crash, the state is the old or the new one,
  *   and unfinished snapshots are gone;
  * - every row is checked when it is read; damage is `StorageFailed`, never an absent or altered row. A read of metadata
- *   or keys only may skip the values and the damage in them, but checks the rest.
+ *   or keys only may skip the values and the damage in them, but checks the rest. A count may skip whole rows.
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
@@ -167,6 +167,17 @@ export interface EntryCopy {
   readonly revision: Revision
   /** The next entries; null after the last one. */
   readonly next: Effect.Effect<ReadonlyArray<Entry> | null, SnapshotUnwritten | StorageFailed>
+  /** Returns another `next`, which begins at the first entry. Without it, a second reader reads the past in pages. */
+  readonly reread?: (() => EntryCopy["next"]) | undefined
+}
+
+/** The result of counting the first keys of a range. */
+export interface KeyCount {
+  readonly count: number
+  /** Keys that were passed and not counted, but may have existed at the given revision: they were created again. */
+  readonly doubtful: ReadonlyArray<Key>
+  /** The first key that was not passed; null at the end of the range. */
+  readonly next: Key | null
 }
 
 /**
@@ -191,6 +202,18 @@ export interface PastStore {
   readonly bytesAfterUnsafe: (revision: Revision) => number
   /** Copies a range of the last checkpoint; null if there is none. */
   readonly copy: (scan: Scan) => Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope>
+  /**
+   * Copies a range as it was at a revision; null if the last checkpoint cannot be read at that revision. Without this
+   * member, the past is read in pages, which a cut of the history can end.
+   */
+  readonly copyAt?:
+    | ((scan: Scan, at: Revision) => Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope>)
+    | undefined
+  /**
+   * Passes the first `most` present keys of a forward scan, and counts those that were created at or before
+   * `createdBy`. If that is null, it counts all, and should not read their rows. Without this member, a count scans.
+   */
+  readonly countUnsafe?: ((scan: Scan, most: number, createdBy: Revision | null) => KeyCount) | undefined
 }
 
 /** The port to a node's checkpointed state. `stateStoreLaws` tests an implementation. */

@@ -10,13 +10,13 @@ import { Compacted, InvalidRequest, KeyNotFound } from "../DistKvError.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
-import type { Scan } from "../ports/StateStore.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { answered, futureRevision, owned } from "../requests/Answers.ts"
 import type { Page } from "../requests/Page.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
-import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
+import { narrowed, pageBytes, toInterval } from "../store/keys/PageBounds.ts"
 import { RangeAt } from "../store/keys/RangeAt.ts"
+import type { Counting } from "../store/keys/RecentCounts.ts"
 import type { Look } from "./Calls.ts"
 import { listPage } from "./Pages.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
@@ -138,21 +138,25 @@ const tooMuch = new InvalidRequest({
   tooLarge: true
 })
 
-/** A page at revision `at`, or at the present one, with the number of entries in the whole range if `page.count`. */
+/**
+ * A page at revision `at`, or at the present one, with the number of entries in the whole range if `page.count`.
+ * `owner` stands for the caller's credential.
+ */
 export const pageLook = (
   node: ReadableNode,
   page: Page,
-  at: Revision | null
+  at: Revision | null,
+  owner?: object
 ): Look<ListResult, Refused> => {
   const { state } = node
   const { machine } = state
   let read: PageAt | null = null
   let result: ListResult | null = null
-  let count: CountAt | null = null
+  let counting: Counting | null = null
   return measured(state, (consistency) => {
     if (at === null && result !== null && result.revision < machine.readableFrom) {
       result = null
-      count = null
+      counting = null
     }
     const refusal = refusalAt(state, at ?? result?.revision ?? machine.revision)
     if (refusal !== null) return Exit.fail(refusal)
@@ -171,8 +175,9 @@ export const pageLook = (
       }
     }
     if (!page.count) return Exit.succeed(result)
-    count ??= new CountAt(state, page.scan, result.revision)
-    return count.goOn(countWorkLimit(state)) ? Exit.succeed({ ...result, count: count.entries }) : null
+    counting ??= beginCount(state, page, result, owner)
+    const count = counting(countWorkLimit(state))
+    return count === null ? null : Exit.succeed({ ...result, count })
   })
 }
 
@@ -209,24 +214,26 @@ class PageAt {
   }
 }
 
-/** The number of entries of a range at one revision. */
-class CountAt {
-  entries = 0
-  /** Null if the number is known without reading the range. */
-  private readonly range: RangeAt | null
-
-  constructor({ machine }: NodeState, scan: Scan, at: Revision) {
-    const isWhole = at === machine.revision && scan.prefix === null && scan.from === null && scan.to === null
-    this.range = isWhole ? null : new RangeAt(machine, { ...scan, reverse: false, keysOnly: true }, at)
-    if (isWhole) this.entries = machine.counters.keys
-  }
-
-  goOn(most: number): boolean {
-    return this.range === null || this.range.take(most, this.take) === "done"
-  }
-
-  private readonly take = (): boolean => {
-    this.entries++
-    return true
+/** Counts the whole range of a page that was read. */
+const beginCount = (
+  { machine }: NodeState,
+  { after, scan }: Page,
+  { entries, more, revision: at }: ListResult,
+  owner: object | undefined
+): Counting => {
+  const interval = toInterval(scan)
+  if (interval === null || (after === null && !more)) return () => entries.length
+  const range = { ...interval, at, owner }
+  const { counters: { keys }, counts } = machine
+  // No key is below "\0".
+  const isAll = at === machine.revision && range.from <= "\0" && range.to === null
+  const counting: Counting = isAll ? () => keys : counts.begin(machine, range)
+  return (most) => {
+    const count = counting(most)
+    if (count === null || !more) return count
+    counts.note(range, count)
+    const rest = { ...range, from: `${entries.at(-1)!.key}\0` }
+    if (after === null && !scan.reverse) counts.note(rest, count - entries.length)
+    return count
   }
 }

@@ -1,12 +1,12 @@
 /** Copies of whole ranges at one revision, of any size and for readers of any speed. */
-import { Effect, Option, type Scope, Stream } from "effect"
+import { Array as Arr, Effect, Option, type Scope, Stream } from "effect"
 import type { ListResult } from "../DistKv.ts"
 import { type Compacted, InvalidRequest, type ReadError, StorageFailed } from "../DistKvError.ts"
 import { compareKeys, type Entry, withoutValue } from "../domain/Entry.ts"
 import type { LogIndex, Revision } from "../domain/Position.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import type { EntryCopy, PastStore, Scan } from "../ports/StateStore.ts"
+import type { EntryCopy, Scan } from "../ports/StateStore.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
 import type { Checked } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
@@ -22,7 +22,7 @@ export type ReadPage = (
 
 /**
  * A range that fits on one page is read like a page. A larger one is copied from a checkpoint, so that neither writes
- * nor a cut of the history affect a slow reader. The past is read in pages, which a cut of the history can end.
+ * nor a cut of the history affect a slow reader. If the past cannot be copied, it is read in pages, which a cut ends.
  */
 export const copyPages = Effect.fnUntraced(function*(
   node: RaftNode,
@@ -33,36 +33,61 @@ export const copyPages = Effect.fnUntraced(function*(
   share: Share | undefined
 ): Effect.fn.Return<RangeCopy, ReadError | Compacted, Scope.Scope> {
   if (timeout instanceof InvalidRequest) return yield* timeout
-  const { clock } = node.state.parts
+  const { machine, parts: { clock } } = node.state
   const deadline = clock() + timeout
   // The page is not kept during the waits below.
-  const first = yield* Effect.map(readPage(page, at), ({ applied, result }): RangeCopy | LogIndex => {
-    const { revision } = result
-    if (!result.more) return { revision, entries: Stream.fromArray(result.entries) }
-    return at === null ? applied : { revision, entries: pagesFrom(page, result, at, readPage) }
-  })
+  const first = yield* Effect.map(
+    readPage(page, at),
+    ({ applied, result: { entries, more, revision } }): RangeCopy | LogIndex =>
+      more ? applied : { revision, entries: Stream.fromArray(entries) }
+  )
   if (typeof first !== "number") return first
-  if (share !== undefined) yield* share.holdCopy(deadline - clock())
-  yield* checkpointWith(node, first, deadline - clock())
-  const scan = scanAfter(page)
+  const prepare = Effect.gen(function*() {
+    if (share !== undefined) yield* share.holdCopy(deadline - clock())
+    if (at === null || !machine.isSaved(at)) yield* checkpointWith(node, first, deadline - clock())
+  })
+  if (at !== null) return { revision: at, entries: yield* copyPast(node, page, at, prepare, readPage) }
+  yield* prepare
   const { past } = node.stateStore
-  const copy = past === undefined ? yield* copyFromSnapshot(node, scan) : yield* copyFromStore(node, past, scan)
-  return { ...copy, entries: Stream.map(copy.entries, (entry) => withTime(node, entry)) }
+  if (past === undefined) return yield* copyFromSnapshot(node, scanAfter(page))
+  const copy = yield* runCopyStep(node, past.copy(scanAfter(page)))
+  if (copy === null) return yield* noCheckpoint()
+  return { revision: copy.revision, entries: streamCopy(node, copy, streamPages(page, copy.revision, readPage)) }
 })
 
-const pagesFrom = (
+/** Pages need no disk space and no checkpoint, so they take over if the copy cannot begin or go on. */
+const copyPast = Effect.fnUntraced(function*(
+  node: RaftNode,
   page: Page,
-  first: ListResult,
   at: Revision,
+  prepare: Effect.Effect<void, ReadError, Scope.Scope>,
   readPage: ReadPage
-): Stream.Stream<Entry, ReadError | Compacted> =>
-  Stream.paginate(first, (result: ListResult) => {
-    const after = result.entries.at(-1)?.key
-    const next = result.more && after !== undefined
-      ? Effect.map(readPage({ ...page, after }, at), (read) => Option.some(read.result))
-      : Effect.succeed(Option.none<ListResult>())
-    return Effect.map(next, (following) => [result.entries, following] as const)
+): Effect.fn.Return<RangeCopy["entries"], ReadError, Scope.Scope> {
+  const { past } = node.stateStore
+  const copy = past?.copyAt === undefined ? null : yield* prepare.pipe(
+    Effect.andThen(runCopyStep(node, past.copyAt(scanAfter(page), at))),
+    Effect.catchTag(["Overloaded", "DeadlineExceeded"], () => Effect.succeed(null))
+  )
+  const pages = streamPages(page, at, readPage)
+  if (copy === null) return pages
+  const copied = streamCopy(node, copy, pages)
+  return Stream.suspend(() => {
+    let { after } = page
+    const noteEnd = (entries: Arr.NonEmptyReadonlyArray<Entry>) => {
+      after = Arr.lastNonEmpty(entries).key
+      return entries
+    }
+    const readRest = () => streamPages({ ...page, after }, at, readPage)
+    return Stream.catchTag(Stream.mapArray(copied, noteEnd), "Overloaded", readRest)
   })
+})
+
+const streamPages = (page: Page, at: Revision, readPage: ReadPage): RangeCopy["entries"] =>
+  Stream.paginate(page.after, (after) =>
+    Effect.map(
+      readPage({ ...page, after }, at),
+      ({ result: { entries, more } }) => [entries, more ? Option.some(entries.at(-1)!.key) : Option.none()] as const
+    ))
 
 /** The scan without the keys up to `after`. */
 const scanAfter = ({ after, scan }: Page): Scan => {
@@ -75,23 +100,21 @@ const scanAfter = ({ after, scan }: Page): Scan => {
 
 const noCheckpoint = (): StorageFailed => new StorageFailed({ message: "there is no checkpoint to copy" })
 
-const copyFromStore = Effect.fnUntraced(function*(
-  node: RaftNode,
-  past: PastStore,
-  scan: Scan
-): Effect.fn.Return<RangeCopy, ReadError, Scope.Scope> {
-  const copy = yield* runCopyStep(node, past.copy(scan))
-  if (copy === null) return yield* noCheckpoint()
-  return { revision: copy.revision, entries: streamEntries(node, copy) }
-})
-
-const streamEntries = (node: RaftNode, copy: EntryCopy): Stream.Stream<Entry, ReadError> =>
-  Stream.paginate(null, () =>
-    Effect.gen(function*() {
-      yield* checkRunning(node)
-      const entries = yield* runCopyStep(node, copy.next)
-      return [entries ?? [], entries === null ? Option.none<null>() : Option.some(null)] as const
-    }))
+/** `pages` has the same entries, for a copy that can be read only once. */
+const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]): RangeCopy["entries"] => {
+  let runs = 0
+  return Stream.suspend(() => {
+    const next = runs++ === 0 ? copy.next : copy.reread?.()
+    if (next === undefined) return pages
+    return Stream.paginate(null, () =>
+      Effect.gen(function*() {
+        yield* checkRunning(node)
+        const entries = yield* runCopyStep(node, next)
+        if (entries === null) return [[], Option.none<null>()] as const
+        return [entries.map((entry) => withTime(node, entry)), Option.some(null)] as const
+      }))
+  })
+}
 
 /** A store of the first release cannot copy a range, but it can copy the whole state. */
 const copyFromSnapshot = Effect.fnUntraced(function*(
@@ -106,20 +129,22 @@ const copyFromSnapshot = Effect.fnUntraced(function*(
   const stored = node.stateStore.snapshot(node.state.clusterId, "present")
   const snapshot = yield* runCopyStep(node, stored)
   if (snapshot === null) return yield* noCheckpoint()
-  let found: Array<Entry> = []
-  const reader = new SnapshotReader({
-    header: () => undefined,
-    row: (row) => {
-      if (row._tag === "Entry" && isWithin(scan, row.entry)) {
-        found.push(scan.keysOnly ? withoutValue(row.entry) : { ...row.entry, value: row.entry.value.slice() })
+  const entries = Stream.suspend(() => {
+    let found: Array<Entry> = []
+    const reader = new SnapshotReader({
+      header: () => undefined,
+      row: (row) => {
+        if (row._tag !== "Entry" || !isWithin(scan, row.entry)) return
+        const { entry } = row
+        found.push(withTime(node, scan.keysOnly ? withoutValue(entry) : { ...entry, value: entry.value.slice() }))
       }
-    }
+    })
+    return Stream.flattenIterable(Stream.map(readSnapshot(node, snapshot), (bytes) => {
+      found = []
+      reader.push(bytes)
+      return found
+    }))
   })
-  const entries = Stream.flattenIterable(Stream.map(readSnapshot(node, snapshot), (bytes) => {
-    found = []
-    reader.push(bytes)
-    return found
-  }))
   return { revision: snapshot.header.revision, entries }
 })
 

@@ -116,7 +116,7 @@ export const makeReads = (node: RaftNode, calls: Calls): Reads => {
     const at = atOf(options)
     return at === null && !page.count
       ? calls.read(demand, timeout, (consistency) => Exit.succeed(listPage(node, page, consistency)))
-      : readAt(node, calls, demand, timeout, at, () => pageLook(node, page, at as Revision | null))
+      : readAt(node, calls, demand, timeout, at, () => pageLook(node, page, at as Revision | null, calls.share))
   }
   return {
     // Without `atRevision`, these do not fail with `Compacted`: a read of the present starts again.

@@ -17,7 +17,15 @@ import { emptyMembership, findMember, hasFeature } from "../domain/Membership.ts
 import type { LogId, LogIndex, Revision, SessionId } from "../domain/Position.ts"
 import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
-import type { Checkpoint, HistoryEvent, Scan, StateMeta, StateStore, StoredMetadata } from "../ports/StateStore.ts"
+import type {
+  Checkpoint,
+  HistoryEvent,
+  KeyCount,
+  Scan,
+  StateMeta,
+  StateStore,
+  StoredMetadata
+} from "../ports/StateStore.ts"
 import { AnswerSearch } from "./AnswerSearch.ts"
 import { decodeCommand, definitionOf, needsPreparing } from "./Commands.ts"
 import type { ClusterState } from "./commands/Definition.ts"
@@ -28,6 +36,7 @@ import { HistoryPages } from "./HistoryPages.ts"
 import { historyBytesAt } from "./keys/HistoryLimits.ts"
 import { Overlay } from "./keys/Overlay.ts"
 import { type Candidate, candidatesOf, PastReads } from "./keys/PastReads.ts"
+import { RecentCounts } from "./keys/RecentCounts.ts"
 import { commandWork } from "./keys/Work.ts"
 import { StateDigest } from "./StateDigest.ts"
 import type { KeyExpiry } from "./tables/KeyExpiry.ts"
@@ -61,6 +70,7 @@ interface NextEntry {
 export class StateMachine implements KeyValueView, ClusterState, PreparedSource {
   readonly counters: StoreCounters = emptyCounters()
   readonly digest = new StateDigest()
+  readonly counts = new RecentCounts()
   readonly tokenChanges: TokenChanges
   /** Do not keep a reference: a snapshot replaces them. */
   tables = new RowTables()
@@ -276,6 +286,19 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     return at < this.revision && this.hasPast ? this.past!.candidates(scan) : candidatesOf(this.overlay.scan(scan))
   }
 
+  /**
+   * Counts the first keys of a forward scan at a revision that can be read, for `RangeCount`. The count excludes the
+   * doubtful keys. Null if the store cannot count.
+   */
+  countPart(scan: Scan, at: Revision, most: number): KeyCount | null {
+    return this.past?.countPart(scan, at, this.revision, most) ?? null
+  }
+
+  /** True if the last checkpoint includes this revision, which must have been applied. */
+  isSaved(revision: Revision): boolean {
+    return revision < (this.overlay.firstRevision ?? Number.POSITIVE_INFINITY)
+  }
+
   /** About how many bytes the events above a revision take. */
   readonly historyBytesAfter = (revision: Revision): number => {
     const { historyBytes } = this.counters
@@ -334,6 +357,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     this.replacing = false
     this.next = null
     this.overlay.clear()
+    this.counts.clear()
     this.tables = tables ?? tablesIn(this.store)
     this.begin(meta)
     this.tokenChanges.applied()

@@ -11,11 +11,12 @@
  * The file is read while it is written, so the first entries are available at once. A copy fails if it reaches the
  * disk's reserve, because the log and the state need the rest.
  */
-import type { Entry, Key, Scan } from "@distkv/core"
-import type { RangeOptions } from "lmdb"
+import type { Entry, Key, Revision, Scan } from "@distkv/core"
+import { readStoredRange, type TakeEntries } from "@distkv/core/internal"
 import type { Sequence } from "../io/Failure.ts"
 import { Turns } from "../io/Turns.ts"
-import { rangeOfScan } from "../lmdb/ScanRange.ts"
+import { PastRows } from "../tables/PastRows.ts"
+import { scanRows } from "../tables/RowScans.ts"
 import { decodeRowUnsafe, encodeRow, sizeOfRowInline } from "../tables/StateRows.ts"
 import type { View } from "./SnapshotBuild.ts"
 import type { SnapshotFile } from "./SnapshotFile.ts"
@@ -56,6 +57,8 @@ export class CopySpace {
 
 export interface CopyOptions {
   readonly scan: Scan
+  /** An earlier revision that can be read in the view; null for the view's own. */
+  readonly at: Revision | null
   readonly space: CopySpace
   /** Copies that share it take turns, piece by piece. */
   readonly steps: Sequence
@@ -68,13 +71,13 @@ export interface CopyOptions {
 export class EntryCopyFile {
   private readonly file: SnapshotFile
   private readonly space: CopySpace
-  /** The length of each piece that was written and not read yet. */
-  private readonly pieces: Array<number> = []
-  private readAt = 0
+  /** The offset of each piece that was written, and the end of the last one. */
+  private readonly offsets: Array<number> = [0]
   private isOver = false
   private isCancelled = false
   private failure: unknown = null
-  private wake: () => void = () => {}
+  /** Resolves with the next piece, or at the end. */
+  private progress = Promise.withResolvers<void>()
   /** Resolves when the writer has ended and released the view. */
   readonly written: Promise<void>
 
@@ -92,19 +95,22 @@ export class EntryCopyFile {
     })
   }
 
-  /** The next entries; null after the last one. Rejects if they cannot be written or read. */
-  async next(): Promise<ReadonlyArray<Entry> | null> {
-    while (this.pieces.length === 0 && !this.isOver) {
-      await new Promise<void>((resolve) => {
-        this.wake = resolve
-      })
+  /**
+   * Begins to read at the first entry. The function returns the next entries, or null after the last one. It rejects if
+   * they cannot be written or read.
+   */
+  read(): () => Promise<ReadonlyArray<Entry> | null> {
+    const { offsets } = this
+    let piece = 0
+    return async () => {
+      while (piece === offsets.length - 1 && !this.isOver) await this.progress.promise
+      if (this.failure !== null) throw this.failure
+      if (piece === offsets.length - 1) return null
+      const start = offsets[piece++]!
+      while ((offsets[piece + 1] ?? Infinity) - start <= pieceBytes) piece++
+      const bytes = await this.file.read(start, offsets[piece]! - start)
+      return decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
     }
-    if (this.failure !== null) throw this.failure
-    const length = this.pieces.shift()
-    if (length === undefined) return null
-    const bytes = await this.file.read(this.readAt, length)
-    this.readAt += length
-    return decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
   }
 
   /** Stops writing; resolves when the file is no longer used. */
@@ -113,51 +119,67 @@ export class EntryCopyFile {
     return this.written
   }
 
-  private async write({ tables, transaction }: View, { isClosing, scan, steps }: CopyOptions): Promise<void> {
-    const findValue = scan.keysOnly ? null : tables.finder({ transaction })
-    /** Writes one piece. Returns the rest of the range, or null at its end. */
-    const step = async (range: RangeOptions): Promise<RangeOptions | null> => {
-      if (this.isCancelled) return null
+  private async write(view: View, { at, isClosing, scan, steps }: CopyOptions): Promise<void> {
+    const take = readView(view, scan, at)
+    /** Writes one piece. Returns true at the end of the range. */
+    const step = async (): Promise<boolean> => {
+      if (this.isCancelled) return true
       if (isClosing()) throw new Error("the store is closing")
       const turns = new Turns()
-      const rows: Array<Buffer> = []
+      const entries: Array<Entry> = []
       let bytes = 0
-      let last: Buffer | null = null
-      for (const { key, value } of tables.kv.getRange({ ...range, transaction })) {
-        const entry = decodeRowUnsafe(key.toString() as Key, key, value, value.length, findValue)
-        const row = encode(key.length, entry)
-        rows.push(row)
-        bytes += row.length
+      const isDone = take((entry) => {
+        const size = lengthBytes + sizeOfRowInline(Buffer.byteLength(entry.key), entry)
+        entries.push(entry)
+        bytes += size
         // Stop before the event loop has waited too long.
-        if (turns.isOver(row.length) || bytes >= pieceBytes) {
-          last = key
-          break
-        }
-      }
-      await turns.rest(() => this.append(Buffer.concat(rows)))
-      return last === null ? null : { ...range, start: last, exclusiveStart: true }
+        return !turns.isOver(size) && bytes < pieceBytes
+      })
+      await turns.rest(() => this.append(encode(entries, bytes)))
+      return isDone
     }
-    for (let rest = rangeOfScan(scan); rest !== null;) {
-      const range = rest
-      rest = await steps.run(() => step(range))
-    }
+    while (!await steps.run(step));
   }
 
   private async append(piece: Buffer): Promise<void> {
     if (piece.length === 0) return
     await this.space.take(piece.length)
     await this.file.append(piece)
-    this.pieces.push(piece.length)
+    this.offsets.push(this.offsets.at(-1)! + piece.length)
     this.wake()
+  }
+
+  private wake(): void {
+    this.progress.resolve()
+    this.progress = Promise.withResolvers()
   }
 }
 
-const encode = (keyLength: number, entry: Entry): Buffer => {
-  const bytes = Buffer.allocUnsafe(lengthBytes + sizeOfRowInline(keyLength, entry))
-  bytes.writeUInt32LE(keyLength, 0)
-  bytes.writeUInt32LE(bytes.length - lengthBytes - keyLength, 4)
-  encodeRow(bytes, lengthBytes, keyLength, entry, null)
-  return bytes
+const readView = ({ past, tables, transaction }: View, scan: Scan, at: Revision | null): TakeEntries => {
+  const view = { transaction }
+  const rows = new PastRows(tables, () => view)
+  return readStoredRange(
+    {
+      scanUnsafe: (rest) => scanRows(tables, view, rest),
+      deletedUnsafe: (rest) => rows.deleted(rest),
+      entryAtUnsafe: (...search) => rows.entryAt(past!, ...search)
+    },
+    scan,
+    at
+  )
+}
+
+const encode = (entries: ReadonlyArray<Entry>, bytes: number): Buffer => {
+  const piece = Buffer.allocUnsafe(bytes)
+  let at = 0
+  for (const entry of entries) {
+    const keyLength = Buffer.byteLength(entry.key)
+    const end = encodeRow(piece, at + lengthBytes, keyLength, entry, null)
+    piece.writeUInt32LE(keyLength, at)
+    piece.writeUInt32LE(end - at - lengthBytes - keyLength, at + 4)
+    at = end
+  }
+  return piece
 }
 
 const decode = (piece: Buffer): ReadonlyArray<Entry> => {

@@ -2,6 +2,7 @@
 import {
   type ClusterId,
   type EntryCopy,
+  type Revision,
   type Scan,
   type SnapshotContent,
   SnapshotUnwritten,
@@ -31,6 +32,9 @@ const unwritten = (what: string) => (cause: unknown): SnapshotUnwritten | Storag
 
 /** A view of the state; its position is null if there was no checkpoint. */
 export type StateView = View & { readonly meta: StateMeta | null }
+
+const canRead = ({ compactRevision, revision }: StateMeta, past: View["past"], at: Revision): boolean =>
+  at <= revision && at >= Math.max(compactRevision, past?.since ?? revision)
 
 export class OutgoingFiles {
   private readonly directory: string
@@ -111,15 +115,27 @@ export class OutgoingFiles {
     })
   }
 
-  /** Copies a range of the last checkpoint into a file; null if there is no checkpoint. */
-  copy(scan: Scan): Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope> {
+  /**
+   * Copies a range of the last checkpoint into a file, as it was at `at` or as it is. Null if there is no checkpoint,
+   * or if that revision cannot be read in it.
+   */
+  copy(
+    scan: Scan,
+    at: Revision | null
+  ): Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
       const steps = this.lanes[++this.built % copyLanes]!
       const file = yield* SnapshotFile.make(this.directory, `outgoing-${this.built}`)
       const begin = async () => {
         const view = await this.open()
+        const { meta, past } = view
+        if (meta === null || (at !== null && !canRead(meta, past, at))) {
+          this.release(view)
+          return null
+        }
         const options = {
           scan,
+          at: at === meta.revision ? null : at,
           steps,
           space: this.space,
           isClosing: () => this.isClosing,
@@ -127,16 +143,16 @@ export class OutgoingFiles {
         }
         const copy = new EntryCopyFile(file, view, options)
         void this.track(copy.written)
-        return { meta: view.meta, copy }
+        return { revision: at ?? meta.revision, copy }
       }
       const failed = unwritten("entries cannot be copied")
       const opened = yield* Effect.acquireRelease(
         Effect.tryPromise({ try: () => this.track(begin()), catch: failed }),
-        ({ copy }) => Effect.promise(() => copy.close())
+        (begun) => begun === null ? Effect.void : Effect.promise(() => begun.copy.close())
       )
-      if (opened.meta === null) return null
-      const next = Effect.tryPromise({ try: () => opened.copy.next(), catch: failed })
-      return { revision: opened.meta.revision, next }
+      if (opened === null) return null
+      const reread = (): EntryCopy["next"] => Effect.tryPromise({ try: opened.copy.read(), catch: failed })
+      return { revision: opened.revision, next: reread(), reread }
     })
   }
 }

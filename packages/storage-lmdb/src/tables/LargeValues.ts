@@ -56,7 +56,14 @@ export const copyValueUnsafe = (
   if (found.length !== length) throw damaged(`its value has ${found.length} bytes instead of ${length}`)
   const value = new Uint8Array(found.buffer, found.byteOffset, length)
   if (crc32(value) !== checksum) throw damaged("the checksum of its value is wrong")
-  return value.slice()
+  return copyToSlab(value, 0)
+}
+
+/** A copy of the bytes from `from` on. Up to 32 KiB share a slab: a buffer of its own costs ten times as much. */
+export const copyToSlab = (bytes: Uint8Array, from: number): Uint8Array => {
+  const copy = Buffer.allocUnsafe(bytes.length - from)
+  copy.set(from === 0 ? bytes : bytes.subarray(from))
+  return new Uint8Array(copy.buffer, copy.byteOffset, copy.length)
 }
 
 /** Adds large values to one batch. */

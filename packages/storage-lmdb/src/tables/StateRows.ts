@@ -21,7 +21,7 @@ import { getEnd, hasEnd, putEnd, untrustedData } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { getU64, putU64 } from "../io/U64.ts"
 import { kept, type Replaced } from "./HistoryBlocks.ts"
-import { copyValueUnsafe, type FindValue, isLarge } from "./LargeValues.ts"
+import { copyToSlab, copyValueUnsafe, type FindValue, isLarge } from "./LargeValues.ts"
 
 const rowVersion = 1
 const leased = 1
@@ -86,12 +86,7 @@ export const decodeRowUnsafe = (
   length: number,
   findValue: FindValue | null
 ): Entry => {
-  const end = length - checksumBytes
-  if (end < valueAt) throw damaged(key, "it is too short")
-  // LMDB's buffer reports a wrong length, so only a view with the right length may be passed on.
-  const row = new Uint8Array(bytes.buffer, bytes.byteOffset, end)
-  if (bytes.readUInt32LE(end) !== crc32(row, crc32(keyBytes))) throw damaged(key, "its checksum is wrong")
-  if (row[0] !== rowVersion) throw damaged(key, `its version ${row[0]} is not known`)
+  const row = checkRowUnsafe(keyBytes, bytes, length)
   const flags = row[1]!
   const createRevision = getU64(bytes, 4) as Revision
   const modRevision = getU64(bytes, 12) as Revision
@@ -107,6 +102,23 @@ export const decodeRowUnsafe = (
 }
 
 const noValue = new Uint8Array(0)
+
+/** The row without its checksum. Throws `StorageFailed` if it is damaged. */
+const checkRowUnsafe = (keyBytes: Buffer, bytes: Buffer, length: number): Uint8Array => {
+  const end = length - checksumBytes
+  if (end < valueAt) throw damaged(keyBytes, "it is too short")
+  // LMDB's buffer reports a wrong length, so only a view with the right length may be passed on.
+  const row = new Uint8Array(bytes.buffer, bytes.byteOffset, end)
+  if (bytes.readUInt32LE(end) !== crc32(row, crc32(keyBytes))) throw damaged(keyBytes, "its checksum is wrong")
+  if (row[0] !== rowVersion) throw damaged(keyBytes, `its version ${row[0]} is not known`)
+  return row
+}
+
+/** The create revision in a row that has its true length. Throws `StorageFailed` if the row is damaged. */
+export const readCreateRevisionUnsafe = (keyBytes: Buffer, row: Buffer): Revision => {
+  checkRowUnsafe(keyBytes, row, row.length)
+  return getU64(row, 4) as Revision
+}
 
 /** The length of the value in a row that `decodeRowUnsafe` has accepted. */
 export const valueLengthOfRow = (row: Buffer, length: number): number =>
@@ -144,11 +156,5 @@ const largeValueUnsafe = (
   return copyValueUnsafe(findValue(keyBytes, revision), length, checksum, (why) => damaged(key, why))
 }
 
-/** A copy of the bytes from `from` on, in a shared slab: a buffer of its own costs ten times as much. */
-const copyToSlab = (bytes: Uint8Array, from: number): Uint8Array => {
-  const copy = Buffer.allocUnsafe(bytes.length - from)
-  copy.set(bytes.subarray(from))
-  return new Uint8Array(copy.buffer, copy.byteOffset, copy.length)
-}
-
-const damaged = (key: Key, why: string) => untrustedData(`the row of key ${JSON.stringify(key)} is damaged: ${why}`)
+const damaged = (key: Key | Buffer, why: string) =>
+  untrustedData(`the row of key ${JSON.stringify(key.toString())} is damaged: ${why}`)

@@ -66,7 +66,7 @@ const coveringLog = Effect.fnUntraced(function*({ log }: { readonly log: LogStor
 describe("the state on LMDB", () => {
   for (const { check, name } of [...stateStoreLaws, ...laterStateLaws, ...statePastLaws]) {
     // scenario: S14
-    // fails-with: takes-damaged-snapshots links-beyond-its-reach cut-frees-what-is-linked
+    // fails-with: takes-damaged-snapshots links-beyond-its-reach cut-frees-what-is-linked counts-reborn-keys-as-new
     it.live(name, () =>
       Effect.gen(function*() {
         const directory = yield* temporaryDirectory

@@ -1,9 +1,14 @@
 /** The bounds of pages of entries. */
 import { compareKeys } from "../../domain/Entry.ts"
+import { intersect, type KeyInterval, keysWith } from "../../domain/KeyInterval.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 
 /** The most bytes of keys and values in a page. */
 export const pageBytes: number = 4 * 1024 * 1024
+
+/** The keys of a scan; null if it can have none. */
+export const toInterval = ({ from, prefix, to }: Scan): KeyInterval | null =>
+  intersect({ from: from ?? "", to }, keysWith(prefix ?? ""))
 
 /** Begins a scan after the previous page; `after` itself is skipped by the reader. */
 export const narrowed = ({ after, scan }: { readonly after: string | null; readonly scan: Scan }): Scan => {

@@ -7,13 +7,18 @@
 import type { Entry, Key } from "../../domain/Entry.ts"
 import { compareKeys, withoutValue } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
-import type { DeletedKey, HistoryEvent, PastStore, Scan, StateStore } from "../../ports/StateStore.ts"
+import type { DeletedKey, HistoryEvent, KeyCount, PastStore, Scan, StateStore } from "../../ports/StateStore.ts"
 import { historyBytesAt } from "./HistoryLimits.ts"
 import type { Overlay } from "./Overlay.ts"
-import { eventWork, rowWork } from "./Work.ts"
+import { eventWork, keyWork, rowWork } from "./Work.ts"
 
 /** The most events of a key that one call follows. */
 const stepsMost = 64
+
+/** The most work for one part of a count. */
+const partWork = 1024 * rowWork
+
+type Store = Pick<StateStore["Service"], "scanUnsafe" | "metadataUnsafe">
 
 /** A key that may have existed at some revision of the past. */
 export interface Candidate {
@@ -26,10 +31,10 @@ export interface Candidate {
 
 export class PastReads {
   private readonly overlay: Overlay
-  private readonly store: Pick<StateStore["Service"], "scanUnsafe">
+  private readonly store: Store
   private readonly past: PastStore
 
-  constructor(overlay: Overlay, store: Pick<StateStore["Service"], "scanUnsafe">, past: PastStore) {
+  constructor(overlay: Overlay, store: Store, past: PastStore) {
     this.overlay = overlay
     this.store = store
     this.past = past
@@ -68,6 +73,36 @@ export class PastReads {
   }
 
   /**
+   * As `StateMachine.countPart`; `present` is the present revision. The store counts its keys that existed at `at`
+   * already. That may be wrong for the keys that it has deleted since, and for those that the layers change.
+   */
+  countPart(scan: Scan, at: Revision, present: Revision, most: number): KeyCount | null {
+    const { overlay, past, store } = this
+    if (past.countUnsafe === undefined) return null
+    const work = Math.min(partWork, Math.max(most - overlay.work, rowWork))
+    // At any moment, the store may get the frozen layer.
+    const isStoreLater = at + 1 < (overlay.events.at(-1)!.firstRevision ?? present + 1)
+    const changed = at >= (overlay.firstRevision ?? Number.POSITIVE_INFINITY) ? overlay.changedKeys(scan) : []
+    const deleted = isStoreLater ? past.deletedUnsafe(scan) : []
+    const others = takeFirst(merged(unknown(changed), deletions(deleted), false), Math.ceil(work / (4 * rowWork)))
+    const weight = isStoreLater ? rowWork : keyWork
+    const keys = Math.ceil(work / weight)
+    const part = past.countUnsafe({ ...scan, to: others.next ?? scan.to }, keys, isStoreLater ? at : null)
+    overlay.work += rowWork * (1 + others.taken.length) + weight * (part.next === null ? part.count : keys)
+    const doubtful = new Set(part.doubtful)
+    let { count } = part
+    for (const { key, since } of others.taken) {
+      if (part.next !== null && compareKeys(key, part.next) >= 0) break
+      if (since <= at) continue
+      overlay.work += rowWork
+      const stored = store.metadataUnsafe(key)
+      if (stored !== undefined && stored.createRevision <= at) count--
+      doubtful.add(key)
+    }
+    return { count, doubtful: [...doubtful], next: part.next ?? others.next }
+  }
+
+  /**
    * About how many bytes the events above a revision take, if `historyBytes` is the present value of `StateMeta`. The
    * store counts what it has, and the layers have only keys and new values.
    */
@@ -96,7 +131,20 @@ export function* candidatesOf(entries: Iterable<Entry>): Generator<Candidate, vo
   for (const entry of entries) yield { key: entry.key, entry, since: entry.modRevision }
 }
 
-function* deletions(keys: Iterable<DeletedKey>): Generator<Candidate, void> {
+/** The first candidates, and the key of the one after them. */
+const takeFirst = (
+  candidates: Iterable<Candidate>,
+  most: number
+): { readonly taken: ReadonlyArray<Candidate>; readonly next: Key | null } => {
+  const taken: Array<Candidate> = []
+  for (const candidate of candidates) {
+    if (taken.length === most) return { taken, next: candidate.key }
+    taken.push(candidate)
+  }
+  return { taken, next: null }
+}
+
+export function* deletions(keys: Iterable<DeletedKey>): Generator<Candidate, void> {
   for (const { key, revision } of keys) yield { key, entry: null, since: revision }
 }
 
@@ -105,7 +153,7 @@ function* unknown(keys: Iterable<Key>): Generator<Candidate, void> {
 }
 
 /** Two orders as one. A key in both is taken from the first. */
-function* merged(
+export function* merged(
   first: Iterable<Candidate>,
   second: Iterable<Candidate>,
   reverse: boolean

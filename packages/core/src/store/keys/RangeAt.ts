@@ -6,7 +6,7 @@
  */
 import type { Entry, Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
-import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
+import type { KeyCount, Scan, StoredMetadata } from "../../ports/StateStore.ts"
 import type { Candidate } from "./PastReads.ts"
 
 /** The state to read: the methods of `StateMachine` with these names. */
@@ -16,17 +16,22 @@ export interface RangeSource {
   readonly order: (most: number) => boolean
   readonly entryAt: (key: Key, at: Revision, keysOnly: boolean, from?: Revision) => Entry | null | Revision
   readonly candidates: (scan: Scan, at: Revision) => Iterable<Candidate>
+  readonly countPart?: (scan: Scan, at: Revision, most: number) => KeyCount | null
 }
+
+/** The part of the source that entries are read from. */
+export type EntrySource = Pick<RangeSource, "work" | "order" | "entryAt" | "candidates">
 
 export class RangeAt {
   readonly revision: Revision
-  private readonly machine: RangeSource
-  /** The part of the range that is left. */
-  private scan: Scan
+  private readonly machine: EntrySource
+  private readonly scan: Scan
+  /** The last key that was looked at. */
+  private last: Key | null = null
   /** A key whose search was not finished, and the revision to go on from. */
   private open: { readonly key: Key; readonly from: Revision } | null = null
 
-  constructor(machine: RangeSource, scan: Scan, at: Revision) {
+  constructor(machine: EntrySource, scan: Scan, at: Revision) {
     this.machine = machine
     this.scan = scan
     this.revision = at
@@ -44,11 +49,16 @@ export class RangeAt {
       if (stop !== null) return stop
     }
     if (!machine.order(most)) return "later"
-    for (const candidate of machine.candidates(this.scan, this.revision)) {
+    for (const candidate of machine.candidates(this.rest(), this.revision)) {
       const stop = this.give(candidate.key, this.entryOf(candidate, most), most, each)
       if (stop !== null) return stop
     }
     return "done"
+  }
+
+  private rest(): Scan {
+    const { last, scan } = this
+    return last === null ? scan : scan.reverse ? { ...scan, to: last } : { ...scan, from: `${last}\0` }
   }
 
   private entryOf({ entry, key, since }: Candidate, most: number): Entry | null | Revision {
@@ -72,7 +82,7 @@ export class RangeAt {
     each: (entry: Entry) => boolean
   ): "full" | "later" | null {
     this.open = typeof found === "number" ? { key, from: found } : null
-    this.scan = this.scan.reverse ? { ...this.scan, to: key } : { ...this.scan, from: `${key}\0` }
+    this.last = key
     if (typeof found === "number") return "later"
     if (found !== null && !each(found)) return "full"
     return this.machine.work < most ? null : "later"

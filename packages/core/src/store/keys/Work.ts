@@ -7,6 +7,8 @@
 export const commandWork = 1024
 /** Reading or changing a row; the bytes of a value that is read are added. */
 export const rowWork = 512
+/** Passing a key of the store without reading its row. */
+export const keyWork = 64
 /** Finding an event of the history. */
 export const eventWork = 16 * 1024
 /** Sorting a run of changes for scans. */

@@ -1,8 +1,10 @@
-/** I37: a read of the past shows the store as it was at that revision, on every node. */
+/** I37: a read or a count of the past shows the store as it was at that revision, on every node. */
 import type { Entry, Key } from "../../domain/Entry.ts"
+import { isWithin } from "../../domain/KeyInterval.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 import { RangeAt } from "../../store/keys/RangeAt.ts"
+import { type CountedRange, RecentCounts } from "../../store/keys/RecentCounts.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import type { StoredEntry } from "../clients/StoredEntries.ts"
 import { StoreMoments } from "../clients/StoreMoments.ts"
@@ -40,6 +42,20 @@ const readRange = (machine: StateMachine, scan: Scan, at: Revision): ReadonlyArr
 
 const stepWork = 1000
 
+/** A count that goes on after each turn of its node, while writes and checkpoints happen. */
+interface RunningCount {
+  readonly range: CountedRange
+  readonly goOn: (most: number) => number | null
+}
+
+/** The counts of one process, apart from those of its callers. */
+interface Counts {
+  readonly recent: RecentCounts
+  running: RunningCount | null
+  /** The revision of the last one. */
+  at: Revision
+}
+
 /** Part of the turns after which a node's past is read. */
 const readChance = 0.05
 /** Each read covers all keys, so a store with more than these is read less often. */
@@ -68,14 +84,47 @@ export const pastReads = (world: GlobalView): Invariant => {
     if (found !== expected) world.violate("I37", `at ${at}, ${node} has ${found}, but there was ${expected}`)
   }
 
+  const counts = new WeakMap<StateMachine, Counts>()
+
+  /** Mostly at the revision of the last count, which may then be of use. */
+  const beginCount = (machine: StateMachine) => {
+    const { readableFrom, revision } = machine
+    const known = counts.get(machine) ?? { recent: new RecentCounts(), running: null, at: revision }
+    counts.set(machine, known)
+    if (known.running !== null) return
+    if (known.at < readableFrom || random.chance(0.3)) {
+      known.at = random.int(Math.max(readableFrom, revision - random.pick([0, 10, revision])), revision) as Revision
+    }
+    const from = random.pick(["", "k", `k${random.int(1, 9)}`, `m/${random.int(1, 9)}\0`])
+    const range = { from, to: random.pick([null, "m0"]), at: known.at, owner: undefined }
+    known.running = { range, goOn: known.recent.begin(machine, range) }
+  }
+
+  const continueCount = (node: string, machine: StateMachine, known: Counts) => {
+    if (known.running === null) return
+    const { goOn, range } = known.running
+    const isCut = range.at < machine.readableFrom
+    const count = isCut ? null : goOn(machine.work + stepWork * random.pick([1, 4, 100]))
+    if (isCut || count !== null) known.running = null
+    if (count === null) return
+    known.recent.note(range, count)
+    const keys = [...model.moments[range.at]?.entries.keys() ?? []].filter((key) => isWithin(range, key))
+    if (count === keys.length) return
+    world.violate("I37", `${node} counts ${count} in ${JSON.stringify(range)}, but there were ${keys.length}`)
+  }
+
   return {
     id: "I37",
     title: "the past as it was",
     stepped: ({ disk, id }, { machine }) => {
       const { hasPast, isReplacing, readableFrom, revision } = machine
       const chance = readChance * Math.min(1, manyKeys / model.keys.size)
-      if (!hasPast || isReplacing || disk.state.isRotten || !random.chance(chance)) return
+      if (!hasPast || isReplacing || disk.state.isRotten) return
+      const known = counts.get(machine)
+      if (known !== undefined) continueCount(id, machine, known)
+      if (!random.chance(chance)) return
       model.goOn()
+      beginCount(machine)
       const pickAt = () => random.int(readableFrom, revision) as Revision
       if (random.chance(0.5)) compareKeys(id, machine, pickAt())
       else compareRange(id, machine, pickAt())

@@ -8,7 +8,7 @@ import { compareKeys, type Entry, type Key } from "../../domain/Entry.ts"
 import { feature } from "../../domain/Features.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
-import type { Checkpoint, HistoryEvent, PastStore, StateMeta } from "../../ports/StateStore.ts"
+import type { Checkpoint, EntryCopy, HistoryEvent, PastStore, StateMeta } from "../../ports/StateStore.ts"
 import { everything, membership, rev, type Store } from "./StateSamples.ts"
 import { expectEqual, LawBroken, reading } from "./StoreLaw.ts"
 
@@ -92,7 +92,30 @@ export class PastScript {
     const deleted = yield* reading(() => [...past.deletedUnsafe(everything)])
     const kept = deleted.filter(({ revision }) => revision > this.compactRevision)
     yield* expectEqual("the deleted keys", kept, this.deleted)
+    const all = this.keys
+    for (const at of new Set([revisions[0], revisions[revisions.length >> 1], revisions.at(-1)])) {
+      if (at !== undefined && keys.length === all.length) yield* this.compareRange(past, all, at)
+    }
   })
+
+  /** Compares the count and a copy of all keys at one revision, if the store has these. */
+  private readonly compareRange = Effect.fnUntraced({ self: this }, function*(
+    this: PastScript,
+    past: PastStore,
+    keys: ReadonlyArray<Key>,
+    at: number
+  ) {
+    const { copyAt, countUnsafe } = past
+    const entries = keys.flatMap((key) => this.entryAt(key, at) ?? [])
+    if (countUnsafe !== undefined) {
+      const { count, doubtful } = yield* reading(() => countUnsafe(everything, keys.length + 1, rev(at)))
+      const others = [...doubtful, ...this.deleted.map(({ key }) => key)].filter((key) => this.entryAt(key, at))
+      yield* expectEqual(`the count at ${at}`, count + others.length, entries.length)
+    }
+    if (copyAt !== undefined) {
+      yield* expectEqual(`the copy at ${at}`, yield* Effect.flatMap(copyAt(everything, rev(at)), readCopy), entries)
+    }
+  }, Effect.scoped)
 
   /** Reads a key at a revision from the store. */
   readonly readFrom = (store: Store, key: Key, at: number): Effect.Effect<Entry | null, unknown> =>
@@ -159,6 +182,14 @@ export const pastOf = (store: Store): Effect.Effect<PastStore, LawBroken> =>
   store.past === undefined
     ? Effect.fail(new LawBroken({ message: "the store has no reads of the past" }))
     : Effect.succeed(store.past)
+
+/** All entries of a copy. */
+export const readCopy = Effect.fnUntraced(function*(copy: EntryCopy | null) {
+  const entries: Array<Entry> = []
+  if (copy === null) return yield* new LawBroken({ message: "there is no copy, although there was a checkpoint" })
+  for (let next = yield* copy.next; next !== null; next = yield* copy.next) entries.push(...next)
+  return entries
+})
 
 /** Reads a key at a revision, in as many calls as it takes. */
 export const readAt = (past: PastStore, key: Key, at: number, keysOnly = false): Entry | null => {

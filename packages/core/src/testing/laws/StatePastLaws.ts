@@ -3,10 +3,10 @@
  * cluster runs with it all the same.
  */
 import { Effect } from "effect"
-import type { Entry, Key } from "../../domain/Entry.ts"
+import type { Key } from "../../domain/Entry.ts"
 import { linkReach } from "../../domain/HistoryEvent.ts"
-import type { EntryCopy, Scan } from "../../ports/StateStore.ts"
-import { pastOf, PastScript } from "./PastScript.ts"
+import type { Scan } from "../../ports/StateStore.ts"
+import { pastOf, PastScript, readCopy } from "./PastScript.ts"
 import { statePastSnapshotLaws } from "./StatePastSnapshotLaws.ts"
 import { everything, law, opened, rev } from "./StateSamples.ts"
 import type { StateStoreHarness, StateStoreLaw } from "./StateSamples.ts"
@@ -26,13 +26,6 @@ const saved = (harness: StateStoreHarness, script: PastScript) =>
   })
 
 const large = (salt: number): Uint8Array => new Uint8Array(3000).fill(salt)
-
-const copied = Effect.fnUntraced(function*(copy: EntryCopy | null) {
-  const entries: Array<Entry> = []
-  if (copy === null) return yield* new LawBroken({ message: "there is no copy, although there was a checkpoint" })
-  for (let next = yield* copy.next; next !== null; next = yield* copy.next) entries.push(...next)
-  return entries
-})
 
 /** Number of revisions in each checkpoint. */
 const groups = [[1, "one"], [2, "two"], [3, "three"], [100, "all"]] as const
@@ -309,8 +302,63 @@ const otherLaws: ReadonlyArray<StateStoreLaw> = [
           yield* store.checkpoint(script.checkpoint())
           for (const [i, copy] of copies.entries()) {
             yield* expectEqual("the revision", copy?.revision, 1)
-            yield* expectEqual(`copy ${i}`, yield* copied(copy), expected[i])
+            yield* expectEqual(`copy ${i}`, yield* readCopy(copy), expected[i])
           }
+        })))
+  )
+]
+
+/** A store that lacks the member in question satisfies these. */
+const optionalLaws: ReadonlyArray<StateStoreLaw> = [
+  law(
+    "a count passes as many keys of a range as it may, and names the next one",
+    (harness) =>
+      opened(harness, (store) =>
+        Effect.gen(function*() {
+          const { countUnsafe } = yield* pastOf(store)
+          if (countUnsafe === undefined) return
+          const script = new PastScript()
+          script.write(Object.fromEntries([...range(1000, 1699).map((n) => [`k${n}`, ""]), ["\0", ""], ["😀", ""]]))
+          yield* store.checkpoint(script.checkpoint())
+          const bounds = [{}, { from: "k1100\0" }, { to: "k1256" }, { prefix: "k11" }, { from: "l", to: "k" }]
+          for (
+            const scan of [...bounds, { from: "\uffff" }, { prefix: "j" }].map((one) => ({ ...everything, ...one }))
+          ) {
+            const keys = yield* reading(() => Array.from(store.scanUnsafe(scan), ({ key }) => key))
+            for (const most of [1, 100, 128, 256, 257, 701, 702, 5000]) {
+              const expected = [Math.min(most, keys.length), [], keys[most] ?? null]
+              for (const createdBy of [null, rev(1)]) {
+                const { count, doubtful, next } = yield* reading(() => countUnsafe(scan, most, createdBy))
+                yield* expectEqual(`${most} of ${JSON.stringify(scan)}`, [count, doubtful, next], expected)
+              }
+            }
+          }
+        }))
+  ),
+
+  law(
+    "a copy of the past outlasts a cut of the history, and can be read again",
+    (harness) =>
+      opened(harness, (store) =>
+        Effect.scoped(Effect.gen(function*() {
+          const { copyAt } = yield* pastOf(store)
+          if (copyAt === undefined) return
+          const script = new PastScript()
+          const names = range(1000, 1999).map((n) => `k${n}`)
+          script.write(Object.fromEntries(names.map((name, i) => [name, i % 10 === 0 ? large(i % 250) : `${i}`])))
+          script.write(Object.fromEntries(names.slice(100).map((name, i) => [name, i % 3 === 0 ? null : "changed"])))
+          yield* store.checkpoint(script.checkpoint())
+          yield* expectEqual("a revision to come", yield* copyAt(everything, rev(3)), null)
+          const forward = yield* copyAt(everything, rev(1))
+          const backward = yield* copyAt({ ...everything, prefix: "k11", reverse: true }, rev(1))
+          script.compactRevision = 2
+          yield* store.checkpoint(script.checkpoint())
+          yield* expectEqual("a revision that was cut", yield* copyAt(everything, rev(1)), null)
+          const entries = names.map((name) => script.entryAt(name as Key, 1))
+          yield* expectEqual("forward", yield* readCopy(forward), entries)
+          yield* expectEqual("backward", yield* readCopy(backward), entries.slice(100, 200).toReversed())
+          if (forward?.reread === undefined) return
+          yield* expectEqual("again", yield* readCopy({ ...forward, next: forward.reread() }), entries)
         })))
   )
 ]
@@ -321,5 +369,6 @@ export const statePastLaws: ReadonlyArray<StateStoreLaw> = [
   ...reachLaws,
   ...rangeLaws,
   ...otherLaws,
-  ...statePastSnapshotLaws
+  ...statePastSnapshotLaws,
+  ...optionalLaws
 ]

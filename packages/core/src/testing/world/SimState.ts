@@ -174,12 +174,13 @@ export class SimState {
 
   /** As a store with blocks of events does, it needs a second call for entries that changed since. */
   private reads(): PastStore {
-    const past = pastStore(this)
+    const { copyAt, countUnsafe, ...past } = pastStore(this)
+    const later: Partial<PastStore> = { copyAt: (scan, at) => failOnDamage(copyAt!(scan, at)), countUnsafe }
     return {
       ...past,
-      // Only here can a store in memory have a damaged row.
-      copy: (scan) =>
-        Effect.catchDefect(past.copy(scan), (cause) => isStorageFailed(cause) ? Effect.fail(cause) : Effect.die(cause)),
+      // A store that was written for the second release lacks these.
+      ...(this.world.random.fork(`store of ${this.node}`).chance(0.75) && later),
+      copy: (scan) => failOnDamage(past.copy(scan)),
       entryAtUnsafe: (key, at, keysOnly, from) => {
         const last = this.past.lastChange(key)
         return from === undefined && last !== undefined && last > at ? last : past.entryAtUnsafe(key, at, keysOnly)
@@ -336,6 +337,10 @@ export class SimState {
     }
   }
 }
+
+/** Only here can a store in memory have a damaged row. */
+const failOnDamage = <A, E, R>(copy: Effect.Effect<A, E, R>): Effect.Effect<A, E | StorageFailed, R> =>
+  Effect.catchDefect(copy, (cause) => isStorageFailed(cause) ? Effect.fail(cause) : Effect.die(cause))
 
 /** Number of commits that prepare a received snapshot before its install. */
 const preparingWrites = 3

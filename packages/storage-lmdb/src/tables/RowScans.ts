@@ -1,0 +1,79 @@
+/** Scans and counts of the sub-database `kv`. All of them throw `StorageFailed`. */
+import type { Entry, Key, KeyCount, Revision, Scan } from "@distkv/core"
+import type { RangeOptions } from "lmdb"
+import { reading } from "../io/Failure.ts"
+import { rangeOfScan } from "../lmdb/ScanRange.ts"
+import type { ViewOptions } from "./HistoryReader.ts"
+import { decodeRowUnsafe, readCreateRevisionUnsafe } from "./StateRows.ts"
+import type { StateTables } from "./StateTables.ts"
+
+const doing = "the state cannot be read"
+
+/** The keys that a count skips first. LMDB skips beyond the end of a range, so short ranges need short steps. */
+const firstStep = 128
+
+const noKeys: KeyCount = { count: 0, doubtful: [], next: null }
+
+/** As `scanUnsafe` of the store. */
+export function* scanRows(tables: StateTables, view: ViewOptions, scan: Scan): Generator<Entry, void, undefined> {
+  const range = rangeOfScan(scan)
+  if (range === null) return
+  const findValue = scan.keysOnly ? null : tables.finder(view)
+  const rows = reading(doing, () => tables.kv.getRange({ ...range, ...view })[Symbol.iterator]())
+  try {
+    while (true) {
+      const entry = reading(doing, () => {
+        const { done, value } = rows.next()
+        return done === true
+          ? null
+          : decodeRowUnsafe(value.key.toString() as Key, value.key, value.value, value.value.length, findValue)
+      })
+      if (entry === null) return
+      yield entry
+    }
+  } finally {
+    rows.return?.()
+  }
+}
+
+/** Counts the first `most` keys inside LMDB, which is about a hundred times as fast as reading their rows. */
+export const countKeys = ({ kv }: StateTables, view: ViewOptions, scan: Scan, most: number): KeyCount => {
+  const range = rangeOfScan(scan)
+  if (range === null) return noKeys
+  return reading(doing, () => {
+    let rest: RangeOptions = { ...range, ...view }
+    for (let count = 0;;) {
+      const offset = Math.min(most - count, Math.max(firstStep, count))
+      const [start] = kv.getKeys({ ...rest, offset, limit: 1 })
+      if (start === undefined) return { ...noKeys, count: count + kv.getKeysCount(rest) }
+      count += offset
+      if (count === most) return { ...noKeys, count, next: start.toString() as Key }
+      rest = { ...rest, start }
+    }
+  })
+}
+
+/** Counts those of the first `most` keys that existed at `createdBy`. No key was created again after `lastRebirth`. */
+export const countCreated = (
+  { kv }: StateTables,
+  view: ViewOptions,
+  scan: Scan,
+  most: number,
+  createdBy: Revision,
+  lastRebirth: Revision
+): KeyCount => {
+  const range = rangeOfScan(scan)
+  if (range === null) return noKeys
+  return reading(doing, () => {
+    const doubtful: Array<Key> = []
+    let count = 0
+    let passed = 0
+    for (const { key, value } of kv.getRange({ ...range, ...view })) {
+      if (passed++ === most) return { count, doubtful, next: key.toString() as Key }
+      const created = readCreateRevisionUnsafe(key, value)
+      if (created <= createdBy) count++
+      else if (created <= lastRebirth) doubtful.push(key.toString() as Key)
+    }
+    return { count, doubtful, next: null }
+  })
+}

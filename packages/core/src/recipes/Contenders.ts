@@ -16,7 +16,8 @@ export const keyFor = (prefix: string, lease: number): string => prefix + lease.
 /** Null for other entries below the prefix, such as the contenders for a longer name. */
 export const toContender = (prefix: string, { createRevision, key, leaseId, value }: Entry): Queued | null => {
   const id = key.slice(prefix.length)
-  const competes = /^[0-9a-f]{1,16}$/i.test(id) && Number.parseInt(id, 16) === leaseId
+  // The npm package etcd3 has its elections under the same prefix as ours, with ids in decimal.
+  const competes = /^[0-9a-f]{1,16}$/i.test(id) && (Number.parseInt(id, 16) === leaseId || id === `${leaseId}`)
   return competes && leaseId !== null ? { key, lease: leaseId, token: createRevision, value } : null
 }
 

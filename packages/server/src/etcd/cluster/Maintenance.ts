@@ -52,23 +52,23 @@ const cannotDisarm: Record<Alarm, Status> = {
   CORRUPT: new Status("FailedPrecondition", "distkv: this node's storage has failed; its log has the remedy")
 }
 
-const serveAlarm = Effect.fnUntraced(function*(call: Call<"AlarmResponse">, request: Received<"AlarmRequest">) {
+/** The alarms that the action has found or changed. */
+const actOnAlarms = Effect.fnUntraced(function*(call: Call<"AlarmResponse">, request: Received<"AlarmRequest">) {
   const { kv } = call.backend
   const action = enums.AlarmAction[request.action]
   if (action === undefined) return yield* Effect.fail(unknownAction)
   const denial = action === "GET" ? null : denyRole(call.caller.rights, "admin")
   if (denial !== null) return yield* denial
   const asked = enums.AlarmType[request.alarm]
-  if (action === "ACTIVATE") return asked === "NONE" ? {} : yield* Effect.fail(cannotActivate)
+  if (action === "ACTIVATE") return asked === "NONE" ? [] : yield* Effect.fail(cannotActivate)
   const status = yield* kv.status
   const alarm = findAlarm(status, yield* kv.metrics)
   const memberID = toNumericId(status.nodeId)
-  if (alarm === null) return {}
+  if (alarm === null) return []
   if (action === "DEACTIVATE") {
-    return asked === alarm && request.memberID === memberID ? yield* Effect.fail(cannotDisarm[alarm]) : {}
+    return asked === alarm && request.memberID === memberID ? yield* Effect.fail(cannotDisarm[alarm]) : []
   }
-  if (asked !== "NONE" && asked !== alarm) return {}
-  return { header: call.node.header(), alarms: [{ memberID, alarm: enums.AlarmType.indexOf(alarm) }] }
+  return asked === "NONE" || asked === alarm ? [{ memberID, alarm: enums.AlarmType.indexOf(alarm) }] : []
 })
 
 export const maintenanceMethods: ReadonlyArray<Method> = [
@@ -88,7 +88,8 @@ export const maintenanceMethods: ReadonlyArray<Method> = [
     response: "AlarmResponse",
     role: "read",
     pool: "localCalls",
-    serve: (call, request) => call.fork(serveAlarm(call, request))
+    serve: (call, request) =>
+      call.fork(Effect.map(actOnAlarms(call, request), (alarms) => ({ header: call.node.header(), alarms })))
   }),
   unary({
     path: "/etcdserverpb.Maintenance/Defragment",

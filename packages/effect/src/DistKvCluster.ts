@@ -52,4 +52,4 @@ export const layerWakeUp = (options: PrefixOption = {}): Layer.Layer<never, Inva
 export const layerWorkflows = (
   options: PrefixOption = {}
 ): Layer.Layer<WorkflowEngine, InvalidRequest, DistKv | Sharding | MessageStorage> =>
-  Layer.merge(engineLayer, layerWakeUp(options))
+  Layer.merge(engineLayer(options), layerWakeUp(options))

@@ -10,6 +10,8 @@
  *     done/<hash of type>/<time>/<id>                empty; exists from then on
  *     primary/<primary key>                          the request's id
  *     address/<hash of entity>/<id>                  the request's tag
+ *     run/<hash of entity>/…                         a workflow's parents and children: see `runs/Notes.ts`
+ *     retention/owner, retention/cursor/…            the process that deletes old runs, and how far it has come
  *
  * Each change of a request is one txn, guarded by the revision of its state.
  */
@@ -20,6 +22,8 @@ export interface EntityName {
   readonly entityType: string
   readonly entityId: string
 }
+
+export const hashEntity = ({ entityId, entityType }: EntityName): string => hash(`${escape(entityType)}/${entityId}`)
 
 export const layoutOf = (prefix: string) => ({
   runners: `${prefix}runner/`,
@@ -41,8 +45,11 @@ export const layoutOf = (prefix: string) => ({
   todo: (shard: string): string => `${prefix}todo/${escape(shard)}/`,
   primary: (keySegment: string): string => `${prefix}primary/${keySegment}`,
   /** Followed by the request's id. */
-  address: ({ entityId, entityType }: EntityName): string =>
-    `${prefix}address/${hash(`${escape(entityType)}/${entityId}`)}/`,
+  address: (entity: EntityName): string => `${prefix}address/${hashEntity(entity)}/`,
+  notes: (entity: EntityName): string => `${prefix}run/${hashEntity(entity)}/`,
+  sweeper: `${prefix}retention/owner`,
+  cursors: `${prefix}retention/cursor/`,
+  dones: `${prefix}done/`,
   /** Followed by the time of completion and the request's id. */
   done: (entityType: string): string => `${prefix}done/${hash(entityType)}/`
 })

@@ -5,6 +5,7 @@ import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Reply from "effect/cluster/Reply"
 import * as Snowflake from "effect/cluster/Snowflake"
 import { type PrefixOption, segment, sortable } from "../internal/Keys.ts"
+import { noteParent } from "../runs/Notes.ts"
 import { type Feed, makeFeed, SharedFeed } from "./backlog/Feed.ts"
 import { type Batch, commit } from "./Commit.ts"
 import { unprocessedById } from "./Deliveries.ts"
@@ -86,12 +87,16 @@ const encodedOver = (feed: Feed, fence: Fence | null): MessageStorage.Encoded =>
   // A stream goes on only after its chunk is acknowledged, so neither can wait for the end of a transaction.
   return {
     saveEnvelope: ({ deliverAt, envelope, primaryKey }) =>
-      envelope._tag === "Request" ? storageCall(saveRequest(records, envelope, primaryKey, deliverAt)) : Effect.as(
-        envelope._tag === "AckChunk"
-          ? commitNow({ steps: [State.acknowledge(envelope)] })
-          : write(State.interrupt(envelope)),
-        MessageStorage.SaveResultEncoded.Success()
-      ),
+      envelope._tag === "Request" ?
+        storageCall(
+          Effect.andThen(noteParent(records, envelope), saveRequest(records, envelope, primaryKey, deliverAt))
+        ) :
+        Effect.as(
+          envelope._tag === "AckChunk"
+            ? commitNow({ steps: [State.acknowledge(envelope)] })
+            : write(State.interrupt(envelope)),
+          MessageStorage.SaveResultEncoded.Success()
+        ),
     saveReply: (reply) =>
       reply._tag === "Chunk" ? commitNow({ steps: [State.answer(reply)] }) : write(State.answer(reply)),
     clearReplies: (id, options) => write(State.clearReplies(String(id), options?.expectedReplyId?.toString())),

@@ -5,11 +5,16 @@
  * a failed commit. It replays the workflow later, but first runs the compensations as if the workflow had failed. Such
  * a run is marked as abandoned here, as Effect does in an orderly handover, so that its compensations are skipped.
  */
+import { DistKv, type InvalidRequest } from "@distkv/core"
 import { Cause, Effect, Exit, Layer, Scope } from "effect"
 import * as ClusterWorkflowEngine from "effect/cluster/ClusterWorkflowEngine"
 import type { MessageStorage } from "effect/cluster/MessageStorage"
 import type { Sharding } from "effect/cluster/Sharding"
 import { WorkflowEngine, WorkflowInstance } from "effect/workflow/WorkflowEngine"
+import type { PrefixOption } from "../internal/Keys.ts"
+import { noteAwaits } from "../runs/Notes.ts"
+import { layoutFor } from "./Options.ts"
+import { makeRecords } from "./Records.ts"
 
 /**
  * This finalizer is added last, so it runs before the compensations. By then the engine has marked a run that was
@@ -23,13 +28,17 @@ const abandonIfCutOff = WorkflowInstance.use((instance) =>
     }))
 )
 
-export const engineLayer: Layer.Layer<WorkflowEngine, never, Sharding | MessageStorage> = Layer.effect(
-  WorkflowEngine,
-  WorkflowEngine.useSync((engine) =>
-    WorkflowEngine.of({
-      ...engine,
-      register: (workflow, execute) =>
-        engine.register(workflow, (payload, id) => Effect.onError(execute(payload, id), () => abandonIfCutOff))
-    })
-  )
-).pipe(Layer.provide(ClusterWorkflowEngine.layer))
+const makeEngine = Effect.fnUntraced(function*(options: PrefixOption) {
+  const engine = yield* WorkflowEngine
+  return WorkflowEngine.of({
+    ...engine,
+    deferredResult: noteAwaits(makeRecords(yield* DistKv, yield* layoutFor(options)), engine),
+    register: (workflow, execute) =>
+      engine.register(workflow, (payload, id) => Effect.onError(execute(payload, id), () => abandonIfCutOff))
+  })
+})
+
+export const engineLayer = (
+  options: PrefixOption
+): Layer.Layer<WorkflowEngine, InvalidRequest, DistKv | Sharding | MessageStorage> =>
+  Layer.provide(Layer.effect(WorkflowEngine, makeEngine(options)), ClusterWorkflowEngine.layer)

@@ -25,7 +25,8 @@ const forget = Effect.fnUntraced(function*(
 export const cleanup = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   prefix: string,
-  keep: { readonly timeToLive: Duration.Duration; readonly failedTimeToLive: Duration.Duration | undefined }
+  keep: { readonly timeToLive: Duration.Duration; readonly failedTimeToLive: Duration.Duration | undefined },
+  isSkipped: (escapedName: string) => boolean = () => false
 ): Effect.fn.Return<void, ServiceError> {
   const now = yield* Clock.currentTimeMillis
   let after: string | undefined
@@ -35,10 +36,11 @@ export const cleanup = Effect.fnUntraced(function*(
     const [name = "", kind = ""] = first.key.slice(prefix.length).split("/")
     after = first.key
     if (kind !== "claim" && kind !== "element") continue
+    // This sorts after all keys of the queue.
+    after = `${prefix}${name}/~`
+    if (isSkipped(name)) continue
     const queue = queueAt(kv, prefix + name)
     yield* forget(queue, "completed", now - Duration.toMillis(keep.timeToLive))
     if (keep.failedTimeToLive) yield* forget(queue, "failed", now - Duration.toMillis(keep.failedTimeToLive))
-    // This sorts after all keys of the queue.
-    after = `${prefix}${name}/~`
   }
 })

@@ -1,0 +1,58 @@
+/** Walks the indexes of requests. Keys and records of other forms are passed over. */
+import type { Entry, ListOptions } from "@distkv/core"
+import { Effect, Option, Predicate, Stream } from "effect"
+import type { Decode } from "../cluster/Failures.ts"
+import { idOf } from "../cluster/Layout.ts"
+import { decodeState, type Records } from "../cluster/Records.ts"
+
+/** Treats an unreadable entry as absent. */
+export const orNull = <A>(decode: Decode<A>): Decode<A | null> => (entry) =>
+  Effect.orElseSucceed(decode(entry), () => null)
+
+/** True if a key of an index ends with the id of a request. */
+export const endsWithId = ({ key }: Entry): boolean => /\/-?\d{1,20}$/.test(key)
+
+/** The pages of a range, each at its own revision. */
+export const listPages = ({ kv, note }: Records, range: ListOptions) =>
+  Stream.paginate(range.after, (after) =>
+    Effect.map(kv.list({ ...range, after }), (page) => [
+      [note(page)],
+      page.more ? Option.some(page.entries.at(-1)?.key) : Option.none()
+    ]))
+
+/** The folders directly below a prefix, with their first keys. It takes one read for each, whatever they hold. */
+export const listFolders = (
+  { kv, note }: Pick<Records, "kv" | "note">,
+  prefix: string,
+  limit: number,
+  start = prefix
+) =>
+  Stream.paginate(
+    { from: start } as ListOptions,
+    Effect.fnUntraced(function*(position) {
+      const range = { from: prefix, to: `${prefix}\u{10ffff}`, ...position }
+      const { entries } = note(yield* kv.list({ ...range, limit, keysOnly: true }))
+      const first = entries[0]?.key
+      if (first === undefined) return [[], Option.none<ListOptions>()] as const
+      const end = first.indexOf("/", prefix.length)
+      if (end < 0) return [[], Option.some<ListOptions>({ after: first })] as const
+      const folder = first.slice(0, end + 1)
+      const found = { folder, entries: entries.filter(({ key }) => key.startsWith(folder)) }
+      return [[found], Option.some<ListOptions>({ from: skipFolder(folder) })] as const
+    })
+  )
+
+/** The first key after all keys of a folder. */
+export const skipFolder = (folder: string): string => `${folder.slice(0, -1)}0`
+
+/** The types of entities that have requests in `done/`. The type is null if its first records are unreadable. */
+export const listDoneTypes = (records: Records, start?: string) =>
+  Stream.mapEffect(
+    listFolders(records, records.keys.dones, 8, start),
+    Effect.fnUntraced(function*({ entries, folder }) {
+      const stateKeys = entries.filter(endsWithId).map(({ key }) => records.keys.state(idOf(key)))
+      const { values } = yield* records.read(stateKeys, "stale", orNull(decodeState))
+      const state = values.filter(Predicate.isNotNull).find((one) => records.keys.done(one.entityType) === folder)
+      return { folder, entityType: state?.entityType ?? null }
+    })
+  )

@@ -31,5 +31,15 @@ export const exceptions: ReadonlyArray<Exception> = [
     tests: ["TestKVForLearner", "TestBalancerSupportLearner"],
     reason: "it adds a learner to etcd's cluster",
     output: /judge: changes members/
+  },
+  {
+    tests: ["TestLeaseKeepAliveHandleFailure", "TestTxnReadRetry"],
+    reason: "it always skips itself",
+    output: /--- SKIP/
+  },
+  {
+    tests: ["TestLeaseRenewLostQuorum"],
+    reason: "it skips itself unless two members stop and start within two seconds",
+    output: /waited too long for server stop and restart/
   }
 ]

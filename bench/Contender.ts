@@ -61,6 +61,8 @@ export interface LoadResult {
   readonly latency: Latency
   /** The processor time of a generator that measures its own, for all calls. */
   readonly generatorMicros?: number
+  /** The text of the first error, from a generator that tells it. */
+  readonly firstError?: string
 }
 
 /**

@@ -10,6 +10,8 @@ import { client } from "./sections/client.ts"
 import { commit, embedded, linearizable, mixed, stale, writes } from "./sections/comparisons.ts"
 import { cost } from "./sections/cost.ts"
 import { endurance } from "./sections/endurance.ts"
+import { etcdProtocol } from "./sections/etcd/protocol.ts"
+import { etcdUpdates } from "./sections/etcd/updates.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
 import { idle } from "./sections/idle.ts"
@@ -31,6 +33,7 @@ import { installTools } from "./Tools.ts"
 const everything: ReadonlyArray<Section> = [
   peers,
   client,
+  etcdProtocol,
   writes,
   linearizable,
   stale,
@@ -52,6 +55,7 @@ const everything: ReadonlyArray<Section> = [
   stress,
   growth,
   endurance,
+  etcdUpdates,
   profile
 ]
 const byName = new Map([...everything, check].map((section) => [section.name, section]))

@@ -1,12 +1,9 @@
 /** Three etcd nodes on loopback with data on disk, called by etcd's Go client, or by `wrk` at the HTTP gateway. */
-import { end, pidOf, readOutput, start, until } from "@distkv/harness"
+import { drawPort, end, pidOf, readOutput, start, until } from "@distkv/harness"
 import { type ChildProcess, spawnSync } from "node:child_process"
-import { once } from "node:events"
-import { mkdirSync } from "node:fs"
-import { createServer } from "node:net"
+import { mkdirSync, readdirSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
-import { fileURLToPath } from "node:url"
+import { dirname, join } from "node:path"
 import { type At, type Contender, type Level, type LoadResult, type Restarting, roundClients } from "../Contender.ts"
 import { formatKey } from "../load/Callers.ts"
 import { wrk } from "../load/Wrk.ts"
@@ -20,21 +17,6 @@ const goPath = "/usr/share/gocode"
 /** The version of the first `etcd` on the PATH, which is the one that runs; undefined if there is none. */
 export const readEtcdVersion = (): string | undefined =>
   /^etcd Version: (\S+)/m.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1]
-
-/** etcd's members must know each other's ports before they start. */
-const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
-  const servers = await Promise.all(Array.from({ length: count }, async () => {
-    const server = createServer().listen(0, "127.0.0.1")
-    await once(server, "listening")
-    return server
-  }))
-  const ports = servers.map((server) => {
-    const address = server.address()
-    return typeof address === "object" && address !== null ? address.port : 0
-  })
-  await Promise.all(servers.map(async (server) => once(server.close(), "close")))
-  return ports
-}
 
 interface Member {
   readonly name: string
@@ -57,17 +39,17 @@ export interface EtcdCluster extends Restarting {
   readonly peerPorts: () => ReadonlyArray<number>
 }
 
-const build = async (folder: string, generator: string): Promise<void> => {
-  mkdirSync(folder, { recursive: true })
-  const sources = ["main.go", "leases.go", "locks.go"].map((name) =>
-    fileURLToPath(new URL(`../load/etcd-load/${name}`, import.meta.url))
-  )
+/** Builds the load generator, which uses etcd's Go client, as the file `generator`. */
+export const buildGenerator = async (generator: string): Promise<void> => {
+  mkdirSync(dirname(generator), { recursive: true })
+  const folder = join(import.meta.dirname, "..", "load", "etcd-load")
+  const sources = readdirSync(folder).map((name) => join(folder, name))
   const cache = join(tmpdir(), "distkv-bench-go-cache")
   const env = { ...process.env, GO111MODULE: "off", GOPATH: goPath, GOCACHE: cache }
   await readOutput(["go", "build", "-o", generator, ...sources], { env })
 }
 
-const launch = (folder: string, name: string, client: number, peer: number, cluster: string): Member => {
+const launch = (folder: string, name: string, client: number, peer: number, flags: ReadonlyArray<string>): Member => {
   const args = [
     ["--name", name],
     ["--data-dir", join(folder, name)],
@@ -75,9 +57,8 @@ const launch = (folder: string, name: string, client: number, peer: number, clus
     ["--advertise-client-urls", `http://127.0.0.1:${client}`],
     ["--listen-peer-urls", `http://127.0.0.1:${peer}`],
     ["--initial-advertise-peer-urls", `http://127.0.0.1:${peer}`],
-    ["--initial-cluster", cluster],
     ["--log-level", "error"],
-    ["--quota-backend-bytes", "8000000000"]
+    flags
   ].flat()
   return { name, client, peer, child: start(["etcd", ...args], join(folder, `${name}.log`), { ipc: false }) }
 }
@@ -105,15 +86,15 @@ const canRead = async ({ client }: Member): Promise<boolean> => {
 const known = new Map<string, EtcdCluster>()
 
 /** Returns the same cluster for the same folder, so that the sections of a quick run share it. */
-export const etcd = (folder: string, nodes = 3): EtcdCluster => {
-  const cluster = known.get(folder) ?? make(folder, nodes)
+export const etcd = (folder: string, nodes = 3, flags = ["--quota-backend-bytes", "8000000000"]): EtcdCluster => {
+  const cluster = known.get(folder) ?? make(folder, nodes, flags)
   known.set(folder, cluster)
   return cluster
 }
 
-const make = (folder: string, nodes: number): EtcdCluster => {
+const make = (folder: string, nodes: number, flags: ReadonlyArray<string>): EtcdCluster => {
   let members: Array<Member> = []
-  let initial = ""
+  let initial: ReadonlyArray<string> = []
   let leader: Member | undefined
   const generator = join(folder, "etcd-load")
   const ordered = () => [
@@ -128,10 +109,11 @@ const make = (folder: string, nodes: number): EtcdCluster => {
     peerPorts: () => members.map(({ peer }) => peer),
     folders: () => members.map(({ name }) => join(folder, name)),
     start: async () => {
-      await build(folder, generator)
+      await buildGenerator(generator)
       const names = Array.from({ length: nodes }, (_, i) => `e${i + 1}`)
-      const ports = await freePorts(2 * nodes)
-      initial = names.map((name, i) => `${name}=http://127.0.0.1:${ports[i + nodes]}`).join(",")
+      const ports = await Promise.all(Array.from({ length: 2 * nodes }, drawPort))
+      const peers = names.map((name, i) => `${name}=http://127.0.0.1:${ports[i + nodes]}`)
+      initial = ["--initial-cluster", peers.join(","), ...flags]
       members = names.map((name, i) => launch(folder, name, ports[i] ?? 0, ports[i + nodes] ?? 0, initial))
     },
     ids: () => ordered().map(({ name }) => name),

@@ -1,4 +1,5 @@
 /** The performance targets, and tables that compare results with them. */
+import { findLatestEvent, findListMemoryRatio, findRefusedUpdates } from "./EtcdFigures.ts"
 import {
   cpuTime,
   findGroupCommitRatio,
@@ -69,6 +70,19 @@ const clientRatios: ReadonlyArray<readonly [label: string, rival: "etcd" | "etcd
   ["1 reading", "etcd3", 1.3],
   ["1 locking", "etcd", 1],
   ["65 locking", "etcd", 1]
+]
+
+/** The load of the section `etcd`, and the least ratio. */
+const etcdRatios: ReadonlyArray<readonly [label: string, least: number]> = [
+  ["64 putting", 1.2],
+  ["256 putting", 1.2],
+  ["64 updating", 1.2],
+  ["256 updating", 1.2],
+  ["64 getting", 0.8],
+  ["256 getting", 0.8],
+  ["pages", 1.2],
+  ["1,000 seeing", 1],
+  ["1,000 resuming", 1]
 ]
 
 const targets: ReadonlyArray<Target> = [
@@ -239,6 +253,12 @@ const targets: ReadonlyArray<Target> = [
     same(1),
     findLeaseCpuRatio("http, each", "etcd's gateway")
   ),
+  ...etcdRatios.map(([label, least]) =>
+    atLeast("etcd", `etcd's protocol, ${label} / etcd`, same(least), findRatioWithInterval(label, "distkv", "etcd"))
+  ),
+  atMost("etcd", "peak memory during ten lists at once / etcd's", same(0.5), findListMemoryRatio),
+  atMost("etcd", "latest event of a watch meanwhile, ms", same(250), findLatestEvent),
+  atMost("etcd-updates", "refused writes among the updates", same(0), findRefusedUpdates),
   // The history's 256 MiB, 16 MiB of cut events, and 48 MiB for the present entries and free pages.
   ...[1, 128].map((keys) =>
     atMost("history", `state file, MiB; keys per revision: ${keys}`, same(320), findStateFileSize(keys))

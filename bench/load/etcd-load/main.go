@@ -4,44 +4,15 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"math/rand"
-	"os"
-	"sort"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
 )
-
-type latency struct {
-	P50  float64 `json:"p50"`
-	P90  float64 `json:"p90"`
-	P99  float64 `json:"p99"`
-	P999 float64 `json:"p999"`
-	Max  float64 `json:"max"`
-}
-
-type result struct {
-	Operations int     `json:"operations"`
-	Errors     int     `json:"errors"`
-	Seconds    float64 `json:"seconds"`
-	Latency    latency `json:"latency"`
-	Micros     int64   `json:"generatorMicros"`
-}
-
-// The processor time of this process so far.
-func usedMicros() int64 {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		panic(err)
-	}
-	return (usage.Utime.Nano() + usage.Stime.Nano()) / 1000
-}
 
 // Sets a key if it exists, and fails otherwise.
 func replace(client *clientv3.Client, key, value string) error {
@@ -91,10 +62,8 @@ func fill(opened []*clientv3.Client, prefix string, from, keys, writers int, val
 				for i := first; i < first+perCall && i < keys; i++ {
 					puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%08d", prefix, i), value))
 				}
-				if _, err := client.Txn(context.Background()).Then(puts...).Commit(); err != nil {
-					fmt.Fprintln(os.Stderr, err)
-					os.Exit(1)
-				}
+				_, err := client.Txn(context.Background()).Then(puts...).Commit()
+				must(err)
 			}
 		}(opened[writer%len(opened)])
 	}
@@ -121,6 +90,9 @@ func main() {
 	leases := flag.Int("leases", 0, "instead keep this many leases alive until the standard input ends")
 	ttl := flag.Int64("ttl", 30, "with leases: their time to live in seconds")
 	filling := flag.Bool("fill", false, "write every key once, and end")
+	update := flag.Bool("update", false, "write as Kubernetes does: compare the revision, put, else get")
+	load := flag.String("load", "", "instead: page, list, fan-out, probe, history or resume")
+	changes := flag.Int("changes", 30, "with history and resume: the changes for each client")
 	flag.Parse()
 
 	all := strings.Split(*endpoints, ",")
@@ -130,69 +102,84 @@ func main() {
 	opened := make([]*clientv3.Client, *connections)
 	for i := range opened {
 		client, err := clientv3.New(clientv3.Config{Endpoints: []string{all[i%len(all)]}, DialTimeout: 5 * time.Second})
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
+		must(err)
 		opened[i] = client
 	}
 
-	if *leases > 0 {
-		if err := holdLeases(opened[0], *leases, *ttl); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		return
-	}
 	value := strings.Repeat("x", *valueBytes)
-	if *filling {
+	switch {
+	case *leases > 0:
+		must(holdLeases(opened[0], *leases, *ttl))
+	case *filling:
 		fill(opened, *prefix, *from, *keys, *clients, value)
-		return
-	}
-	took := make([][]float64, *clients)
-	failed := make([]int, *clients)
-	var group sync.WaitGroup
-	began, usedBefore := time.Now(), usedMicros()
-	for writer := 0; writer < *clients; writer++ {
-		group.Add(1)
-		go func(writer int) {
-			defer group.Done()
-			client := opened[writer%len(opened)]
-			random := rand.New(rand.NewSource(began.UnixNano() + int64(writer)))
-			locks := locker{client: client, keeps: *lock == "kept"}
-			for time.Since(began) < *duration {
-				key := fmt.Sprintf("%s%08d", *prefix, random.Intn(*keys))
-				reading := *reads > 0 && random.Float64() < *reads
-				asked := time.Now()
-				var err error
-				if *lock != "" {
-					err = locks.cycle(key)
-				} else {
-					err = ask(client, reading, *serializable, *txn, key, value)
-				}
-				// The time of a failed call counts too, as in the other generators.
-				if err != nil {
-					failed[writer]++
-				}
-				took[writer] = append(took[writer], time.Since(asked).Seconds()*1000)
+	case *load == "page":
+		page(opened, *prefix, *keys).print()
+	case *load == "list":
+		list(opened, *prefix, *keys).print()
+	case *load == "fan-out":
+		var end time.Time
+		fanOut(opened, *clients, "seen", value, 0, func() bool {
+			if end.IsZero() {
+				end = time.Now().Add(*duration)
 			}
-		}(writer)
+			return time.Now().Before(end)
+		}).print()
+	case *load == "probe":
+		probe(opened[0]).print()
+	case *load == "history":
+		writeHistory(opened, *clients, *changes, value)
+	case *load == "resume":
+		resume(opened, *clients, *changes).print()
+	default:
+		var known *revisions
+		if *update {
+			known = loadRevisions(opened[0], *prefix)
+		}
+		loop(*clients, *duration, func(caller int) func() error {
+			client := opened[caller%len(opened)]
+			random := rand.New(rand.NewSource(time.Now().UnixNano() + int64(caller)))
+			locks := locker{client: client, keeps: *lock == "kept"}
+			return func() error {
+				key := fmt.Sprintf("%s%08d", *prefix, random.Intn(*keys))
+				switch {
+				case *lock != "":
+					return locks.cycle(key)
+				case *update:
+					return known.update(client, key, value)
+				default:
+					return ask(client, *reads > 0 && random.Float64() < *reads, *serializable, *txn, key, value)
+				}
+			}
+		}).print()
 	}
-	group.Wait()
+}
 
-	done := result{Seconds: time.Since(began).Seconds(), Micros: usedMicros() - usedBefore}
+// Lets each caller repeat its call for the duration.
+func loop(callers int, duration time.Duration, makeCall func(caller int) func() error) result {
+	var mutex sync.Mutex
 	var millis []float64
-	for writer := range took {
-		millis = append(millis, took[writer]...)
-		done.Errors += failed[writer]
-	}
-	done.Operations = len(millis) - done.Errors
-	if len(millis) > 0 {
-		sort.Float64s(millis)
-		at := func(part float64) float64 { return millis[int(part*float64(len(millis)-1))] }
-		done.Latency = latency{at(0.5), at(0.9), at(0.99), at(0.999), at(1)}
-	}
-	if err := json.NewEncoder(os.Stdout).Encode(done); err != nil {
-		os.Exit(1)
-	}
+	errors, firstError := 0, ""
+	watch := startStopwatch()
+	together(callers, func(caller int) {
+		call := makeCall(caller)
+		var took []float64
+		for time.Since(watch.began) < duration {
+			asked := time.Now()
+			err := call()
+			took = append(took, millisSince(asked))
+			if err != nil {
+				mutex.Lock()
+				if errors++; errors == 1 {
+					firstError = err.Error()
+				}
+				mutex.Unlock()
+			}
+		}
+		mutex.Lock()
+		defer mutex.Unlock()
+		millis = append(millis, took...)
+	})
+	done := watch.stop(millis, errors)
+	done.FirstError = firstError
+	return done
 }

@@ -107,6 +107,11 @@ export class Gate {
     return other instanceof Caller ? other : otherOperator
   }
 
+  /** False if the cluster has no tokens and this server needs none. */
+  get hasCredentials(): boolean {
+    return !this.#isLoopback || this.#known?.isEmpty === false
+  }
+
   /** True if the result of `identify` rests on tokens that may be outdated. */
   isInDoubt(caller: Identified): boolean {
     if (this.#known === undefined || this.#known.isCurrent) return false

@@ -9,6 +9,7 @@ import type { EtcdLimits, EtcdNode } from "./calls/EtcdNode.ts"
 import { makeHeaders } from "./calls/Headers.ts"
 import { OpenCalls } from "./calls/OpenCalls.ts"
 import { GrpcServer } from "./grpc/GrpcServer.ts"
+import { JsonServer } from "./json/JsonServer.ts"
 import { methods } from "./Methods.ts"
 
 export interface EtcdParts {
@@ -64,6 +65,6 @@ export const serveEtcd = Effect.fnUntraced(
       grpc.drain()
       node.calls.drain()
     })
-    return { accept: grpc.accept, wrap: (handler) => handler }
+    return { accept: grpc.accept, wrap: new JsonServer(node, parts.shared, methods).wrap }
   }
 )

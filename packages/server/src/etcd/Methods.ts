@@ -1,4 +1,5 @@
 /** All methods of etcd's protocol that a node knows. */
+import { authMethods } from "./auth/AuthMethods.ts"
 import type { Method } from "./calls/Method.ts"
 import { clusterMethods } from "./cluster/ClusterMethods.ts"
 import { kvMethods } from "./kv/Methods.ts"
@@ -9,5 +10,6 @@ export const methods: ReadonlyArray<Method> = [
   ...kvMethods,
   ...leaseMethods,
   ...lockMethods,
+  ...authMethods,
   ...clusterMethods
 ]

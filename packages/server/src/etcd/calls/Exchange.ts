@@ -18,7 +18,7 @@ import type { Arrival, Wire } from "./Wire.ts"
 export const windowBytes: number = 256 * 1024
 
 const noRequest = new Status("Internal", "grpc: the request ended without a whole message")
-const slowRequest = new Status("DeadlineExceeded", "distkv: the request did not arrive in time")
+export const slowRequest: Status = new Status("DeadlineExceeded", "distkv: the request did not arrive in time")
 
 export class Exchange extends ServedCall implements OpenCall {
   previous: OpenCall | null = null

@@ -4,6 +4,7 @@ import type { Backend, Cancel, Run } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, type Scope, Stream, type Tracer } from "effect"
 import { Ticket } from "../../access/admission/Ticket.ts"
 import { Caller } from "../../access/Caller.ts"
+import { findCertificate } from "../../access/ClientCertificate.ts"
 import type { Identified } from "../../access/Gate.ts"
 import { parseTraceparent, putUnder } from "../../CallerSpans.ts"
 import { frame, prefixBytes, writePrefix } from "../wire/Framing.ts"
@@ -12,7 +13,7 @@ import type { EtcdNode } from "./EtcdNode.ts"
 import type { Call, Method } from "./Method.ts"
 import { Outbox } from "./Outbox.ts"
 import { nameOperation, nameOutcome } from "./Records.ts"
-import { beyondLimit, type Failure, type Status, statuses, toStatus } from "./Status.ts"
+import { beyondLimit, type Failure, Status, statuses, toStatus } from "./Status.ts"
 import type { Arrival, Wire } from "./Wire.ts"
 
 /** etcd's limit for a call, with its default election timeout. */
@@ -38,7 +39,7 @@ export abstract class ServedCall implements Call<MessageName> {
   protected isClosed = false
   readonly #startedMs: number
   readonly #span: Tracer.Span | null
-  readonly #hasSecret: boolean
+  readonly #arrival: Arrival
   #listeners: Array<() => void> | null = null
   /** True between the pieces of a message, when no status can be sent. */
   #isWithinMessage = false
@@ -52,7 +53,7 @@ export abstract class ServedCall implements Call<MessageName> {
     this.identified = node.gate.identify(arrival.connection, arrival.secret)
     this.ticket = this.openTicket()
     this.outbox = new Outbox(wire, (bytes) => this.ticket.give(this.#replyPool, bytes))
-    this.#hasSecret = arrival.secret !== undefined
+    this.#arrival = arrival
     this.#startedMs = node.metrics.begin()
     this.deadline = this.#startedMs + arrival.timeoutMs
     this.#span = node.spans?.start(method.path.slice(1), parseTraceparent(arrival.traceparent), "server") ?? null
@@ -146,8 +147,8 @@ export abstract class ServedCall implements Call<MessageName> {
 
   fail(failure: Failure): void {
     let status = toStatus(failure)
-    if (status === statuses.invalidToken && !this.#hasSecret && !(this.identified instanceof Caller)) {
-      status = statuses.userEmpty
+    if (status === statuses.invalidToken && !(this.identified instanceof Caller)) {
+      status = refuseStranger(this.#arrival)
     } else if (status.kind === "Unavailable" && performance.now() >= this.deadline) status = statuses.deadlineExceeded
     this.#finish(status, nameOutcome(failure))
   }
@@ -224,6 +225,16 @@ export abstract class ServedCall implements Call<MessageName> {
     }
     this.#listeners = null
   }
+}
+
+/** As in etcd, a valid certificate of an unknown user has no permissions. */
+const refuseStranger = ({ connection, secret }: Arrival): Status => {
+  if (secret !== undefined) return statuses.invalidToken
+  const certificate = findCertificate(connection)
+  if (certificate === undefined) return statuses.userEmpty
+  return "message" in certificate
+    ? new Status("Unauthenticated", `distkv: ${certificate.message}`)
+    : statuses.permissionDenied
 }
 
 /** True if the node is at fault, like a status of HTTP from 500 on. */

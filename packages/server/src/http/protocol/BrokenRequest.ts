@@ -12,6 +12,11 @@ export const noteResponse = (socket: Socket, response: ServerResponse): void => 
   responses.set(socket, response)
 }
 
+const endless = new WeakSet<ServerResponse>()
+
+/** Lifts the time limit for a request whose body is a stream. Its handler must then end the connection. */
+export const allowEndlessBody = (response: ServerResponse): void => void endless.add(response)
+
 const problemFor = (code: string | undefined): Problem => {
   switch (code) {
     case "HPE_HEADER_OVERFLOW":
@@ -57,6 +62,7 @@ const refuse = (problem: Problem, socket: Socket): void => {
 const refuseIfLate = (socket: Socket): void => {
   const before = responses.get(socket)
   const lateBody = before?.req.complete === false ? before : undefined
+  if (lateBody !== undefined && endless.has(lateBody)) return
   afterReading(() => {
     const latest = responses.get(socket)
     const lateHead = latest === before ? undefined : latest

@@ -113,6 +113,8 @@ export const makeRegistration = (store: RunnerStore, address: string) => {
   const oneAtATime = Semaphore.makeUnsafe(1).withPermits(1)
   let member: number | null = null
   let locks: LockLease | null = null
+  /** All member leases so far. After a stall, the entry may still be on one that has ended. */
+  const memberships = new Set<number | null>()
   let hasRegistered = false
 
   const grant = Effect.map(kv.leases.grant({ ttl }, { timeout }), ({ id }) => id)
@@ -127,6 +129,7 @@ export const makeRegistration = (store: RunnerStore, address: string) => {
     function*(runner: string, healthy: boolean) {
       hasRegistered = true
       const lease = member ??= yield* grant
+      memberships.add(lease)
       locks ??= { id: yield* grant, held: new Map() }
       return yield* writeRunner(store, address, lease, { runner, healthy, lockLease: locks.id })
     },
@@ -142,7 +145,7 @@ export const makeRegistration = (store: RunnerStore, address: string) => {
     const isOwn = yield* updateRunner(
       store,
       address,
-      (record, { leaseId }) => leaseId === member ? { ...record, lockLease: id } : null
+      (record, { leaseId }) => memberships.has(leaseId) ? { ...record, lockLease: id } : null
     )
     if (isOwn) return locks = { id, held: new Map() }
     yield* Effect.logWarning(`Another runner has registered as ${address}: give each runner its own address`)
@@ -166,7 +169,7 @@ export const makeRegistration = (store: RunnerStore, address: string) => {
     /** Leaves a successor's entry, and keeps the machine id: a runner that is stopping still draws ids. */
     unregister: Effect.gen(function*() {
       const { entries: [entry] } = yield* kv.getMany([keys.runner(address)], { timeout })
-      if (entry == null || (hasRegistered && entry.leaseId !== member)) return
+      if (entry == null || (hasRegistered && !memberships.has(entry.leaseId))) return
       yield* kv.delete(entry.key, { ifRevision: entry.modRevision, timeout })
     }).pipe(Effect.retry({ while: (error) => error._tag === "CompareFailed" }))
   }

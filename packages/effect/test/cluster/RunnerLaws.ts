@@ -1,5 +1,5 @@
 /** The laws of `RunnerStorage`. Effect's memory Layer grants everything, so they do not run on it. */
-import { type DistKv, OutcomeUnknown } from "@distkv/core"
+import { type DistKv, LeaseId, LeaseNotFound, OutcomeUnknown } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { deepStrictEqual } from "@effect/vitest/utils"
 import { Array as Arr, Effect, Fiber, Latch, Stream } from "effect"
@@ -90,6 +90,17 @@ export const runnerLaws = (store: Store): void => {
       deepStrictEqual(yield* a.acquire(2), [])
       yield* a.runners.unregister(a.address)
       assert.lengthOf(yield* restarted.listed, 2)
+    }))
+
+  it.live("knows its own entry after a stall, while its ended lease still holds that entry", () =>
+    Effect.gen(function*() {
+      const { a } = yield* two(({ leases }) => ({
+        leases: { ...leases, keepAlive: (lease) => Effect.fail(new LeaseNotFound({ lease: LeaseId.make(lease) })) }
+      }))
+      yield* a.refresh()
+      deepStrictEqual(yield* a.acquire(1), [1])
+      yield* a.runners.unregister(a.address)
+      deepStrictEqual(yield* a.listed, [[2, true]])
     }))
 
   it.live("deletes the locks of an interrupted acquire", () =>

@@ -11,6 +11,7 @@ import { cleanup } from "./internal/queue/Cleanup.ts"
 import { queueAt } from "./internal/queue/Layout.ts"
 import { offer } from "./internal/queue/Offer.ts"
 import { makeTake } from "./internal/queue/Take.ts"
+import { isTooLarge, makeSizeDefect } from "./internal/Refusals.ts"
 
 /** The options of the queues' store. */
 export interface Options extends PrefixOption {
@@ -26,6 +27,12 @@ const failsTo = (action: string, name: string) =>
     })
   )
 
+/** A `DurableQueue` repeats a failed offer without end, so one that can never succeed is a defect of its workflow. */
+const endRefusedOffer = <E>(name: string, error: E): Effect.Effect<never, E> =>
+  name.startsWith("DurableQueue/") && isTooLarge(error)
+    ? Effect.die(makeSizeDefect(`the payload for ${name}`, error))
+    : Effect.fail(error)
+
 const makeStore = Effect.fnUntraced(function*(
   { leaseTtl = "30 seconds", prefix = "queue/" }: Options
 ): Effect.fn.Return<PersistedQueue.PersistedQueueStore["Service"], never, DistKv | Scope.Scope> {
@@ -35,7 +42,10 @@ const makeStore = Effect.fnUntraced(function*(
   let turn = 0
   return {
     offer: (options) =>
-      Effect.suspend(() => offer(queueOf(options.name), options, turn++)).pipe(failsTo("offer to queue", options.name)),
+      Effect.suspend(() => offer(queueOf(options.name), options, turn++)).pipe(
+        Effect.catch((error) => endRefusedOffer(options.name, error)),
+        failsTo("offer to queue", options.name)
+      ),
     take: (options) => take(queueOf(options.name), options).pipe(failsTo("take from queue", options.name)),
     cleanup: (options) => cleanup(kv, prefix, options).pipe(failsTo("clean up the queues below", prefix))
   }

@@ -1,7 +1,8 @@
 /** How the cluster's storage fails. */
-import type { Entry } from "@distkv/core"
-import { Effect, Schema } from "effect"
+import type { Entry, ServiceError } from "@distkv/core"
+import { Cause, Effect, Schema } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
+import { isTooLarge, shorten } from "../internal/Refusals.ts"
 
 /** The storage refused a call, and changed nothing. It is the `cause` of a `PersistenceError`, or a defect. */
 export class ClusterRefused extends Schema.TaggedError<ClusterRefused>()("ClusterRefused", {
@@ -13,6 +14,27 @@ export class ClusterRefused extends Schema.TaggedError<ClusterRefused>()("Cluste
 export const storageCall = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, PersistenceError> =>
   effect.pipe(Effect.mapError((cause) => new PersistenceError({ cause })), Effect.withTracerEnabled(false))
 
+type MessageError = ServiceError | ClusterRefused | Cause.TimeoutError
+
+const needsOperator = (error: MessageError): boolean =>
+  error._tag === "ClusterRefused"
+    ? error.reason === "Unreadable"
+    : error._tag === "StorageFull" || (error._tag === "InvalidRequest" && !isTooLarge(error))
+
+export type MessageCall = <A>(effect: Effect.Effect<A, MessageError>) => Effect.Effect<A, PersistenceError>
+
+const logIfLasting = (error: MessageError): Effect.Effect<void> =>
+  needsOperator(error) ? Effect.logWarning(`The cluster's storage has failed: ${error.message}`) : Effect.void
+
+const cutOff = Effect.failSync(() => new Cause.TimeoutError("the runner is stopping, and the store does not answer"))
+
+/**
+ * Makes the calls of `MessageStorage`. Workflows repeat them silently, so a failure that will not pass by itself is
+ * logged. Effect also repeats them while it stops, so they fail at once if the runner `isCutOff`.
+ */
+export const makeMessageCall = (isCutOff: () => boolean): MessageCall => (effect) =>
+  storageCall(Effect.suspend(() => isCutOff() ? cutOff : Effect.tapError(effect, logIfLasting)))
+
 export type Decode<A> = (entry: Entry) => Effect.Effect<A, ClusterRefused>
 
 const utf8 = new TextDecoder()
@@ -23,11 +45,11 @@ export const textOf = (entry: Entry): string => utf8.decode(entry.value)
 export const decoder = <A>(schema: Schema.Codec<A>): Decode<A> => {
   const decode = Schema.decodeEffect(Schema.fromJsonString(schema))
   return (entry) =>
-    Effect.mapError(decode(textOf(entry)), () =>
+    Effect.mapError(decode(textOf(entry)), (error) =>
       new ClusterRefused({
         reason: "Unreadable",
         message: `${JSON.stringify(entry.key)} is not a record of the cluster: restore or delete it, ` +
-          "and keep other data out of the cluster's prefix"
+          `and keep other data out of the cluster's prefix (${shorten(error.message, 200)})`
       }))
 }
 

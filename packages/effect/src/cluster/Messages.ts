@@ -1,19 +1,19 @@
 /** Effect's `MessageStorage`. */
-import { DistKv, InvalidRequest, type ListOptions } from "@distkv/core"
-import { Array as Arr, Context, Effect, Option, Predicate, Schema, Stream } from "effect"
+import { DistKv, type ListOptions } from "@distkv/core"
+import { Array as Arr, Context, Effect, Option, Predicate, Stream } from "effect"
 import * as MessageStorage from "effect/cluster/MessageStorage"
-import * as Reply from "effect/cluster/Reply"
 import * as Snowflake from "effect/cluster/Snowflake"
 import { type PrefixOption, segment, sortable } from "../internal/Keys.ts"
 import { noteParent } from "../runs/Notes.ts"
 import { type Feed, makeFeed, SharedFeed } from "./backlog/Feed.ts"
-import { type Batch, commit } from "./Commit.ts"
+import { commit } from "./Commit.ts"
 import { unprocessedById } from "./Deliveries.ts"
-import { orSkip, storageCall, textOf } from "./Failures.ts"
+import { makeMessageCall, type MessageCall, orSkip, textOf } from "./Failures.ts"
 import { makeInbox } from "./Inbox.ts"
 import { type EntityName, idOf } from "./Layout.ts"
 import { layoutFor } from "./Options.ts"
 import { decodeReply, decodeRequest, decodeState, makeRecords, type Records } from "./Records.ts"
+import { type CommitNow, commitOrSaveDefect, endRefusedMessages, replaceLargeDeferred } from "./Refusals.ts"
 import * as State from "./RequestState.ts"
 import type { Fence } from "./Runners.ts"
 import { saveRequest } from "./SaveRequest.ts"
@@ -72,11 +72,10 @@ const deleteRequests = Effect.fnUntraced(function*(
   return deleted
 })
 
-const encodedOver = (feed: Feed, fence: Fence | null): MessageStorage.Encoded => {
+const encodedOver = (feed: Feed, messageCall: MessageCall, commitNow: CommitNow): MessageStorage.Encoded => {
   const { records } = feed
   const { keys } = records
   const inbox = makeInbox(feed)
-  const commitNow = (batch: Batch) => storageCall(Effect.asVoid(commit(records, fence, batch)))
   const write = (step: State.Step) =>
     useTransaction(records, (transaction) => {
       if (transaction === null) return commitNow({ steps: [step] })
@@ -88,7 +87,7 @@ const encodedOver = (feed: Feed, fence: Fence | null): MessageStorage.Encoded =>
   return {
     saveEnvelope: ({ deliverAt, envelope, primaryKey }) =>
       envelope._tag === "Request" ?
-        storageCall(
+        messageCall(
           Effect.andThen(noteParent(records, envelope), saveRequest(records, envelope, primaryKey, deliverAt))
         ) :
         Effect.as(
@@ -101,45 +100,43 @@ const encodedOver = (feed: Feed, fence: Fence | null): MessageStorage.Encoded =>
       reply._tag === "Chunk" ? commitNow({ steps: [State.answer(reply)] }) : write(State.answer(reply)),
     clearReplies: (id, options) => write(State.clearReplies(String(id), options?.expectedReplyId?.toString())),
     requestIdForPrimaryKey: (primaryKey) =>
-      storageCall(Effect.map(
+      messageCall(Effect.map(
         records.get([keys.primary(segment(primaryKey))], "linearizable"),
         ({ entries: [entry] }) => entry == null ? Option.none() : Option.some(Snowflake.Snowflake(textOf(entry)))
       )),
-    requestsForAddress: ({ address, tag }) => storageCall(requestsFor(records, address, tag)),
-    repliesFor: (ids) => storageCall(readReplies(records, ids, "unacknowledged")),
-    repliesForUnfiltered: (ids) => storageCall(readReplies(records, ids, "all")),
-    unprocessedMessages: (shards, now, options) => storageCall(inbox.take(shards, now, options)),
-    unprocessedMessagesById: (ids, now) => storageCall(unprocessedById(records, ids.map(String), now)),
+    requestsForAddress: ({ address, tag }) => messageCall(requestsFor(records, address, tag)),
+    repliesFor: (ids) => messageCall(readReplies(records, ids, "unacknowledged")),
+    repliesForUnfiltered: (ids) => messageCall(readReplies(records, ids, "all")),
+    unprocessedMessages: (shards, now, options) => messageCall(inbox.take(shards, now, options)),
+    unprocessedMessagesById: (ids, now) => messageCall(unprocessedById(records, ids.map(String), now)),
     resetRequests: (ids) => inbox.releaseRequests(ids.map(String)),
     resetAddresses: inbox.releaseAddresses,
     resetShards: inbox.releaseShards,
     clearAddress: (address) =>
-      storageCall(Effect.asVoid(deleteRequests(records, { prefix: keys.address(address) }, Infinity, () => true))),
+      messageCall(Effect.asVoid(deleteRequests(records, { prefix: keys.address(address) }, Infinity, () => true))),
     deleteProcessed: ({ completedBefore, entityType, limit }) => {
       const from = keys.done(entityType)
       const isOld = ({ done }: State.RequestState) => done !== null && done.at < completedBefore
-      return storageCall(
+      return messageCall(
         deleteRequests(records, { from, to: from + sortable(completedBefore) }, Math.floor(limit), isOld)
       )
     },
-    withTransaction: withTransaction(records, commitNow)
+    withTransaction: withTransaction(records, commitOrSaveDefect(commitNow))
   }
 }
 
-const isInvalid = Schema.is(InvalidRequest)
-
 export const makeMessages = Effect.fnUntraced(function*(options: PrefixOption, fence: Fence | null) {
   const feed = yield* makeFeed(makeRecords(yield* DistKv, yield* layoutFor(options)))
-  const storage = yield* MessageStorage.makeEncoded(encodedOver(feed, fence))
-  return Context.add(Context.make(SharedFeed, feed), MessageStorage.MessageStorage, {
-    ...storage,
-    // A result that is too large becomes a defect for the caller. Otherwise Effect would run the handler for ever.
-    saveReply: (outgoing) =>
-      Effect.catchTag(storage.saveReply(outgoing), "PersistenceError", (error) => {
-        const { _tag, id, requestId } = outgoing.reply
-        if (_tag !== "WithExit" || !isInvalid(error.cause) || error.cause.tooLarge !== true) return Effect.fail(error)
-        const defect = new Error(`the reply is too large to store; return a reference instead: ${error.cause.message}`)
-        return storage.saveReply(Reply.ReplyWithContext.fromDefect({ id, requestId, defect }))
-      })
+  const messageCall = makeMessageCall(fence?.isCutOff ?? (() => false))
+  const commitNow: CommitNow = (batch) => messageCall(Effect.asVoid(commit(feed.records, fence, batch)))
+  const encoded = encodedOver(feed, messageCall, commitNow)
+  const storage = yield* MessageStorage.makeEncoded({
+    ...encoded,
+    saveEnvelope: replaceLargeDeferred(encoded.saveEnvelope)
   })
+  return Context.add(
+    Context.make(SharedFeed, feed),
+    MessageStorage.MessageStorage,
+    endRefusedMessages(storage, commitNow)
+  )
 })

@@ -99,7 +99,7 @@ export const acknowledge = ({ id, replyId, requestId }: Envelope.AckChunkEncoded
     return index < 0 ? state : { ...state, waiting: state.waiting.slice(index + 1), ack: { id, replyId } }
   })
 
-export const interrupt = ({ id, requestId }: Envelope.InterruptEncoded): Step =>
+export const interrupt = ({ id, requestId }: Pick<Envelope.InterruptEncoded, "id" | "requestId">): Step =>
   update(requestId, (state) => state.interrupt === id ? state : { ...state, interrupt: id })
 
 export const lastReplyId = ({ done, lastChunk }: RequestState): string | undefined => (done ?? lastChunk)?.id

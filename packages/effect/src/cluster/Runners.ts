@@ -15,13 +15,20 @@ export interface Fence {
   readonly doubt: () => void
   /** True until the locks may have expired. By then, Effect has stopped the entities. */
   readonly isAlive: () => boolean
+  /** True if the runner is stopping, and the store does not answer. */
+  readonly isCutOff: () => boolean
 }
 
 interface LocalRunner extends Registration, ShardLocks {
   /** When the last successful `refresh` began, on the monotonic clock. */
   refreshedAt: number
   isInDoubt: boolean
+  /** The store did not answer when the runner began to stop. Its leases will expire, so nothing waits for it now. */
+  isCutOff: boolean
 }
+
+/** Effect waits up to 25 s for entities and shards when it stops. With these, a stop stays below 30 s. */
+const stopMs = { unregister: 2500, refresh: 500, releaseAll: 1000 }
 
 const fenceOf = ({ keys, ttl }: RunnerStore, runners: ReadonlyMap<string, LocalRunner>, now: () => number): Fence => ({
   guard: (wanted) => {
@@ -37,7 +44,8 @@ const fenceOf = ({ keys, ttl }: RunnerStore, runners: ReadonlyMap<string, LocalR
   doubt: () => {
     for (const runner of runners.values()) runner.isInDoubt = true
   },
-  isAlive: () => [...runners.values()].some(({ refreshedAt }) => now() - refreshedAt < ttl)
+  isAlive: () => [...runners.values()].some(({ isCutOff, refreshedAt }) => !isCutOff && now() - refreshedAt < ttl),
+  isCutOff: () => [...runners.values()].some(({ isCutOff, refreshedAt }) => isCutOff && now() - refreshedAt < ttl)
 })
 
 const listRunners = Effect.fnUntraced(function*({ keys, kv, timeout }: RunnerStore) {
@@ -45,6 +53,12 @@ const listRunners = Effect.fnUntraced(function*({ keys, kv, timeout }: RunnerSto
   const records = yield* Effect.forEach(entries, decodeRunner)
   return records.flatMap((record) => record === null ? [] : [[record.runner, record.healthy] as const])
 })
+
+const makeCall = ({ timeout }: RunnerStore) => <A, E>(effect: Effect.Effect<A, E>, limitMs = Infinity) => {
+  const duration = Math.min(timeout, limitMs)
+  const orElse = () => Effect.fail(new Cause.TimeoutError(`the store did not answer within ${duration} ms`))
+  return storageCall(Effect.timeoutOrElse(effect, { duration, orElse }))
+}
 
 /** `isFenced`: replies are saved with the fence. */
 export const makeRunners = Effect.fnUntraced(function*(options: ClusterOptions, isFenced: boolean) {
@@ -62,17 +76,14 @@ export const makeRunners = Effect.fnUntraced(function*(options: ClusterOptions, 
       ...registration,
       ...makeShardLocks(store, address, registration, scope),
       refreshedAt: -Infinity,
-      isInDoubt: false
+      isInDoubt: false,
+      isCutOff: false
     }
     runners.set(address, runner)
     return runner
   }
 
-  const call = <A, E>(effect: Effect.Effect<A, E>) =>
-    storageCall(Effect.timeoutOrElse(effect, {
-      duration: store.timeout,
-      orElse: () => Effect.fail(new Cause.TimeoutError(`the store did not answer within ${store.timeout} ms`))
-    }))
+  const call = makeCall(store)
 
   /**
    * Effect refreshes a single shard before each final reply. The fence checks that lock anyway, so the answer may come
@@ -81,12 +92,13 @@ export const makeRunners = Effect.fnUntraced(function*(options: ClusterOptions, 
   const refresh = Effect.fnUntraced(function*(address: string, shards: ReadonlyArray<string>) {
     const runner = at(address)
     const sentAt = now()
-    if (isFenced && shards.length === 1 && !runner.isInDoubt && sentAt - runner.refreshedAt < store.timeout / 2) {
+    const isRecent = sentAt - runner.refreshedAt < (runner.isCutOff ? store.ttl : store.timeout / 2)
+    if (isFenced && shards.length === 1 && !runner.isInDoubt && isRecent) {
       return shards.filter((shard) => runner.locks()?.held.has(shard))
     }
-    const held = yield* call(runner.refresh(shards))
+    const held = yield* call(runner.refresh(shards), runner.isCutOff && isRecent ? stopMs.refresh : Infinity)
     runner.refreshedAt = sentAt
-    runner.isInDoubt = false
+    runner.isInDoubt = runner.isCutOff = false
     return held
   })
 
@@ -98,13 +110,19 @@ export const makeRunners = Effect.fnUntraced(function*(options: ClusterOptions, 
         call(at(address).register(runner, healthy)),
         ({ cause }) => Effect.logWarning(`Could not register the runner ${address}: ${String(cause)}`)
       ),
-    unregister: (address) => call(at(address).unregister),
+    unregister: (address) =>
+      Effect.tapError(call(at(address).unregister, stopMs.unregister), ({ cause }) => {
+        at(address).isCutOff = true
+        return Effect.logWarning(`Could not unregister the runner ${address}, so it has to expire: ${String(cause)}`)
+      }),
     setRunnerHealth: (address, healthy) =>
       call(Effect.asVoid(updateRunner(store, address, (record) => ({ ...record, healthy })))),
     acquire: (address, shards) => call(at(address).acquire(shards)),
     refresh,
-    release: (address, shard) => call(at(address).release(shard)),
-    releaseAll: (address) => call(at(address).releaseAll)
+    release: (address, shard) =>
+      Effect.suspend(() => at(address).isCutOff ? at(address).abandon(shard) : call(at(address).release(shard))),
+    releaseAll: (address) =>
+      Effect.suspend(() => call(at(address).releaseAll, at(address).isCutOff ? stopMs.releaseAll : Infinity))
   })
   return { storage, fence: fenceOf(store, runners, now) }
 })

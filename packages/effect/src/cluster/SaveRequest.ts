@@ -25,7 +25,10 @@ const findOriginal = Effect.fnUntraced(function*(records: Records, newId: string
   if (byId == null && byPrimary == null) return null
   const id = byPrimary == null ? newId : textOf(byPrimary)
   const { values: [state] } = yield* records.read([keys.state(id)], revision, decodeState)
-  if (state == null) return yield* conflict(`${JSON.stringify(unique[1])} names a request that is missing: delete it`)
+  if (state == null) {
+    const refused = conflict(`${JSON.stringify(unique[1])} names a request that is missing: delete it`)
+    return yield* Effect.andThen(Effect.logWarning(refused.message), Effect.fail(refused))
+  }
   if (byPrimary == null && (state.primary !== wanted.primary || keys.address(state) !== keys.address(wanted))) {
     return yield* conflict(`a different request has the id ${id}: send this one again`)
   }

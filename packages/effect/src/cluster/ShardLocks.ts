@@ -115,7 +115,10 @@ export const makeShardLocks = (store: RunnerStore, address: string, registration
     held?.delete(shard)
   })
 
-  return { acquire, refresh, release }
+  /** Leaves the lock to the end of its lease, or to the next `refresh`. */
+  const abandon = (shard: string) => Effect.sync(() => void registration.locks()?.held.delete(shard))
+
+  return { abandon, acquire, refresh, release }
 }
 
 export type ShardLocks = ReturnType<typeof makeShardLocks>

@@ -2,7 +2,8 @@
 import { type Entry, Guard, type LeaseId, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
 import { Clock, Effect } from "effect"
 import { untilAvailable } from "../Outages.ts"
-import { addFailure, causeLength, type Failure, shorten } from "./Failure.ts"
+import { shorten } from "../Refusals.ts"
+import { addFailure, causeLength, type Failure } from "./Failure.ts"
 import { type Ready, readyKey, readyValue, stampOf, type StoredQueue } from "./Layout.ts"
 import type { Candidate } from "./Search.ts"
 

@@ -19,9 +19,6 @@ export const describeCause = (cause: Cause.Cause<unknown>): string => {
   return Cause.pretty(Predicate.hasProperty(wrapper, "cause") && Cause.isCause(wrapper.cause) ? wrapper.cause : cause)
 }
 
-export const shorten = (text: string, length: number): string =>
-  text.length <= length ? text : `${text.slice(0, length - 1).toWellFormed()}…`
-
 /**
  * The value of a failed element's `settled` entry: its JSON with the field `failure`. A value that is not a JSON object
  * becomes the field `damaged`.

@@ -1,6 +1,7 @@
 /** A response that may be too large for memory. Its length is known, but parts of it are read while it is sent. */
 import { Effect, Stream } from "effect"
 import type { Call } from "../calls/Method.ts"
+import { pieceBytes } from "../calls/Outbox.ts"
 import type { Failure } from "../calls/Status.ts"
 import { prefixBytes, writePrefix } from "../wire/Framing.ts"
 import type { MessageName } from "../wire/Messages.ts"
@@ -12,7 +13,7 @@ export interface Encoded {
 }
 
 /** A response up to this size is copied into one buffer. */
-const smallBytes = 64 * 1024
+export const smallBytes: number = 64 * 1024
 
 export const join = (all: ReadonlyArray<Encoded | Uint8Array>): Encoded => ({
   length: all.reduce((sum, { length }) => sum + length, 0),
@@ -27,15 +28,19 @@ export const nest = (number: number, message: Encoded): Encoded => {
   return join([Uint8Array.from([...head, rest]), message])
 }
 
+/** The call's share of memory counts a piece until the client has taken it. */
+const cut = (bytes: Uint8Array): Stream.Stream<Uint8Array> =>
+  Stream.fromArray(
+    Array.from({ length: Math.ceil(bytes.length / pieceBytes) }, (_, i) =>
+      bytes.subarray(i * pieceBytes, (i + 1) * pieceBytes))
+  )
+
 export const sendEncoded = (call: Call<MessageName>, { length, parts }: Encoded): Effect.Effect<void, Failure> => {
   if (length <= smallBytes && parts.every((part) => part instanceof Uint8Array)) {
     return Effect.sync(() => {
       call.sendFramed(writePrefix(Buffer.concat([new Uint8Array(prefixBytes), ...parts]), length))
     })
   }
-  const pieces = Stream.flatMap(
-    Stream.fromArray(parts),
-    (part) => part instanceof Uint8Array ? Stream.make(part) : part
-  )
+  const pieces = Stream.flatMap(Stream.fromArray(parts), (part) => part instanceof Uint8Array ? cut(part) : part)
   return call.sendPieces(length, pieces)
 }

@@ -39,14 +39,14 @@ describe("etcd's keys", () => {
       const keys = [...tails.map((tail) => stem + tail), "l", `${stem.slice(1)}l`].filter(isKey).map((key) =>
         bytes(key)
       )
-      for (const end of ends) {
+      const wrong = ends.filter((end) => {
         const bound = bytes(stem, end)
         const rounded = roundUp(bound)
         const roundedBytes = rounded === null ? bytes([0xff]) : bytes(rounded)
-        const isRight = (rounded === null || isKey(rounded)) &&
-          keys.every((key) => key.compare(bound) < 0 === key.compare(roundedBytes) < 0)
-        if (!isRight) expect.fail(`${stem.length} characters and ${Buffer.from(end).toString("hex")}`)
-      }
+        return (rounded !== null && !isKey(rounded)) ||
+          keys.some((key) => key.compare(bound) < 0 !== key.compare(roundedBytes) < 0)
+      })
+      expect(wrong).toEqual([])
     }
   })
 })

@@ -3,7 +3,7 @@
  * which either error is right.
  */
 import type { Message } from "../Etcd.ts"
-import { compare, del, get, put, txn } from "./Requests.ts"
+import { compare, del, get, idleDeletes, put, txn } from "./Requests.ts"
 
 export const leases: ReadonlyArray<number> = [7, 2 ** 40]
 
@@ -32,7 +32,7 @@ export class RandomRequests {
   next(): Message {
     this.#fault = this.#pick(["lease", "key", "compacted", "future"] as const)
     if (this.#isOneIn(40)) {
-      const revision = Math.max(2, this.#revision + 1 - this.#below(12))
+      const revision = Math.max(0, this.#revision + 1 - this.#below(12))
       if (revision <= this.#revision) this.#compacted = Math.max(this.#compacted, revision)
       return { compact: { revision, physical: this.#isOneIn(2) } }
     }
@@ -148,6 +148,8 @@ export class RandomRequests {
         return this.#txn(depth + 1, false)
       })
     }
-    return txn(this.#some(2, () => this.#compare()), branch(), branch())
+    // With these, the store's txn has no room for reads, so they go to the history.
+    const padding = depth === 0 && !isSerializable && this.#isOneIn(6) ? idleDeletes : []
+    return txn(this.#some(2, () => this.#compare()), [...branch(), ...padding], [...padding, ...branch()])
   }
 }

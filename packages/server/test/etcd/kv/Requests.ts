@@ -1,4 +1,5 @@
 /** Short forms of KV's requests and responses. */
+import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Client, Message } from "../Etcd.ts"
 
@@ -16,6 +17,12 @@ export const txn = (
 ): Message => ({
   request_txn: { compare, success, failure }
 })
+
+/** Deletes of nothing that take more operations than the store's txn has, if it must return their entries. */
+export const idleDeletes: ReadonlyArray<Message> = Array.from(
+  { length: 65 },
+  () => del("0", { range_end: "1", prev_kv: true })
+)
 
 const targets = ["version", "create_revision", "mod_revision", "value", "lease"] as const
 const results = ["=", ">", "<", "!="] as const
@@ -68,3 +75,27 @@ export const ask = (client: Client, operation: Message): Effect.Effect<string> =
     onSuccess: describeResponse,
     onFailure: ({ code, details }) => `${code} ${details}`
   })
+
+/** Sends the operations in turn, and compares the short form of each answer. */
+export const expectAnswers = (
+  client: Client,
+  rows: ReadonlyArray<readonly [operation: Message, expected: string]>
+): Effect.Effect<void> =>
+  Effect.forEach(
+    rows,
+    ([operation, expected], row) =>
+      Effect.map(ask(client, operation), (actual) => assert.strictEqual(actual, expected, `row ${row}\n`)),
+    { discard: true }
+  )
+
+export const errors = {
+  emptyKey: "3 etcdserver: key is not provided",
+  keyNotFound: "3 etcdserver: key not found",
+  duplicate: "3 etcdserver: duplicate key given in txn request",
+  tooMany: "3 etcdserver: too many operations in txn request",
+  tooLarge: "3 etcdserver: request is too large",
+  noLease: "5 etcdserver: requested lease not found",
+  denied: "7 etcdserver: permission denied",
+  compacted: "11 etcdserver: mvcc: required revision has been compacted",
+  future: "11 etcdserver: mvcc: required revision is a future revision"
+} as const

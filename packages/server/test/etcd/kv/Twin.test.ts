@@ -50,23 +50,22 @@ const startEtcd = Effect.gen(function*() {
   return client
 })
 
-describe.skipIf(program === undefined)("beside a real etcd", () =>
-  it.live.each(seeds)(
-    "a node answers like etcd, seed %i",
-    (seed) =>
-      onEtcd(function*(node) {
-        const etcd = yield* startEtcd
-        for (const id of leases) {
-          yield* etcd.call("Lease.LeaseGrant", { ID: id, TTL: 3600 })
-          yield* node.kv.leases.grant({ id, ttl: "1 hour" })
-        }
-        const requests = new RandomRequests(seed)
-        for (let i = 0; i < 2000; i++) {
-          const request = requests.next()
-          const [expected, actual] = yield* Effect.all([ask(etcd, request), ask(node, request)], { concurrency: 2 })
-          assert.strictEqual(actual, expected, `request ${i}: ${JSON.stringify(request)}\n`)
-          requests.observe(expected)
-        }
-      }),
-    600_000
-  ))
+const compareAnswers = (seed: number) =>
+  onEtcd(function*(node) {
+    const etcd = yield* startEtcd
+    for (const id of leases) {
+      yield* etcd.call("Lease.LeaseGrant", { ID: id, TTL: 3600 })
+      yield* node.kv.leases.grant({ id, ttl: "1 hour" })
+    }
+    const requests = new RandomRequests(seed)
+    for (let i = 0; i < 2000; i++) {
+      const request = requests.next()
+      const [expected, actual] = yield* Effect.all([ask(etcd, request), ask(node, request)], { concurrency: 2 })
+      assert.strictEqual(actual, expected, `request ${i}: ${JSON.stringify(request)}\n`)
+      requests.observe(expected)
+    }
+  })
+
+describe.skipIf(program === undefined)("beside a real etcd", () => {
+  it.live.each(seeds)("a node gives the same answers, seed %i", compareAnswers, 600_000)
+})

@@ -5,10 +5,11 @@
  * are few. Otherwise a second pass reads them again, as fast as the client takes them.
  */
 import type { Entry } from "@distkv/core"
-import { Effect, Stream } from "effect"
+import { type Array as Arr, Effect, Stream } from "effect"
+import { pieceBytes } from "../../calls/Outbox.ts"
 import type { Failure } from "../../calls/Status.ts"
 import { encode, measure } from "../../wire/Encode.ts"
-import { type Encoded, join } from "../Encoded.ts"
+import { type Encoded, join, smallBytes } from "../Encoded.ts"
 import { hasMore, isPage, type Order, type Query, toKeyValues } from "./Query.ts"
 import { maxSortedBytes, Sorter, tooMuchToSort } from "./Sorter.ts"
 import type { Entries, KvCall, Source } from "./Sources.ts"
@@ -18,8 +19,6 @@ const MiB = 1024 * 1024
 const keptBytes = 5 * MiB
 /** The same for pages. Kubernetes asks for up to 10,000 entries, and a second pass would slow it down. */
 const keptPageBytes = 32 * MiB
-/** Sorted entries are encoded this many at a time. */
-const sortedAtOnce = 64
 
 export interface Listing {
   readonly count: number
@@ -35,8 +34,23 @@ const encodeEntries = (field: Field, query: Query, entries: ReadonlyArray<Entry>
   return field === "kvs" ? encode("RangeResponse", { kvs }) : encode("DeleteRangeResponse", { prev_kvs: kvs })
 }
 
+/** Cuts entries into groups of about one piece of the connection. */
+const group = (entries: Arr.NonEmptyReadonlyArray<Entry>): Arr.NonEmptyArray<Array<Entry>> => {
+  const groups: Arr.NonEmptyArray<Array<Entry>> = [[]]
+  let bytes = 0
+  for (const entry of entries) {
+    if (bytes >= pieceBytes) {
+      groups.push([])
+      bytes = 0
+    }
+    groups.at(-1)!.push(entry)
+    bytes += entry.key.length + entry.value.length
+  }
+  return groups
+}
+
 const encodeStream = (field: Field, query: Query, entries: Entries): Stream.Stream<Uint8Array, Failure> =>
-  Stream.mapArray(entries, (some) => [encodeEntries(field, query, some)])
+  Stream.map(Stream.rechunk(Stream.mapArray(entries, group), 1), (some) => encodeEntries(field, query, some))
 
 /** Both fields have tags of one byte. */
 const measureEntries = (query: Query, entries: ReadonlyArray<Entry>): number =>
@@ -105,7 +119,7 @@ export class Lister {
         if (before + sorter.neededBytes > maxSortedBytes) return tooMuchToSort
         const more = before + sorter.bytes - this.#sortedBytes
         this.#sortedBytes += more
-        if (more > 0) return this.#call.ticket.take("replyBytes", more, true)
+        if (more > 0) return this.#call.ticket.take("replyBytes", more)
         this.#call.ticket.give("replyBytes", -more)
         return null
       }
@@ -117,17 +131,24 @@ export class Lister {
       const refusal = account()
       if (refusal !== null) return yield* Effect.fail(refusal)
       const length = measureEntries(query, sorted)
-      const fields = length <= MiB
+      const fields = length <= smallBytes
         ? join([encodeEntries(field, query, sorted)])
-        : { length, parts: [encodeStream(field, query, Stream.rechunk(Stream.fromArray(sorted), sortedAtOnce))] }
+        : { length, parts: [encodeStream(field, query, Stream.fromArray(sorted))] }
       return { count, more: hasMore(query, count, matching), fields }
     })
   }
 
+  /** Keeping only saves time, so it must leave room for the caller's other replies. */
   #keep(bytes: number, most: number): boolean {
-    if (this.#keptBytes + bytes > most || this.#call.ticket.take("replyBytes", bytes) !== null) return false
+    const { ticket } = this.#call
+    if (this.#keptBytes + bytes > most || ticket.take("replyBytes", bytes) !== null) return false
     this.#keptBytes += bytes
-    return true
+    if (this.#keptBytes <= smallBytes) return true
+    const spare = Math.floor(ticket.account.pools.replyBytes.limit / 8)
+    const hasRoom = ticket.take("replyBytes", spare) === null
+    if (hasRoom) ticket.give("replyBytes", spare)
+    else this.#release(bytes)
+    return hasRoom
   }
 
   #release(bytes: number): void {

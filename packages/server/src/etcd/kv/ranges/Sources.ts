@@ -20,6 +20,8 @@ export interface Source {
   readonly revision: number
   /** The number of all entries, if the streams may have only those of the query's page. */
   readonly count: number | undefined
+  /** True if all `entries` are read already. */
+  readonly isWhole: boolean
   readonly entries: Entries
   /** The same entries for a second pass. */
   readonly again: Entries
@@ -89,6 +91,7 @@ const openKey = (call: KvCall, key: string, at: number | undefined, consistency:
   return Effect.map(read(at), ({ found, revision }): Source => ({
     revision,
     count: found.length,
+    isWhole: true,
     entries: Stream.fromArray(found),
     again: Stream.unwrap(Effect.map(Effect.suspend(() => read(revision)), (later) => Stream.fromArray(later.found)))
   }))
@@ -124,26 +127,25 @@ export const openPages = (
     return {
       revision,
       count: page.count,
+      isWhole: !more,
       entries: more ? Stream.concat(Stream.fromArray(entries), rest) : Stream.fromArray(entries),
       again: readPages(call, pinned, query, undefined, most)
     }
   })
 }
 
-/** A large range is read from a copy, so that a compaction does not affect a slow client. */
+/** A long read goes to a copy of the range, so that a compaction does not affect a slow client. */
 export const openRange = (
   call: KvCall,
   part: Part,
   query: Query,
   consistency: Consistency
-): Effect.Effect<Source, Failure, Scope.Scope> => {
-  if (part.keys.key !== undefined || (isPage(query) && query.limit <= maxPageEntries)) {
-    return openPages(call, part, query, consistency)
-  }
-  return Effect.flatMap(call.backend.copy(toOptions(call, part, query, consistency)), ({ entries, revision }) => {
-    if (!isPage(query)) return Effect.succeed({ revision, count: undefined, entries, again: entries })
-    const first = Stream.take(entries, query.limit)
-    const counted = openPages(call, { ...part, at: revision }, { ...query, limit: 0, needsValues: false }, "stale")
-    return Effect.map(counted, ({ count }) => ({ revision, count, entries: first, again: first }))
+): Effect.Effect<Source, Failure, Scope.Scope> =>
+  Effect.flatMap(openPages(call, part, query, consistency), (pages) => {
+    const { count, isWhole, revision } = pages
+    if (isWhole || (isPage(query) && query.limit <= maxPageEntries)) return Effect.succeed(pages)
+    return Effect.map(call.backend.copy(toOptions(call, { ...part, at: revision }, query, "stale")), (copy): Source => {
+      const entries = isPage(query) ? Stream.take(copy.entries, query.limit) : copy.entries
+      return { revision, count, isWhole, entries, again: entries }
+    })
   })
-}

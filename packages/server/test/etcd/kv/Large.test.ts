@@ -1,0 +1,109 @@
+import { DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer } from "effect"
+import { type Etcd, type Message, onEtcd } from "../Etcd.ts"
+import { ask, compare, del, errors, expectAnswers, get, put, send, txn } from "./Requests.ts"
+
+const MiB = 1024 * 1024
+const maxValueBytes = 1.5 * MiB
+
+const node = DistKvLayer({
+  start: "bootstrap",
+  electionTimeout: 150,
+  heartbeat: 30,
+  limits: { valueBytes: maxValueBytes }
+})
+  .pipe(Layer.provide([MemoryTransport.layerAlone, MemoryLogStore.layer, MemoryStateStore.layer]))
+
+const nameKey = (place: number): string => `k${String(place).padStart(5, "0")}`
+const nameKeys = (from: number, to: number): ReadonlyArray<string> =>
+  Array.from({ length: to - from }, (_, place) => nameKey(from + place))
+const all = { range_end: "l" }
+
+/** Each value repeats its key. */
+const fill = ({ kv }: Etcd, count: number, valueBytes: number) =>
+  Effect.gen(function*() {
+    const step = Math.min(100, Math.floor(MiB / valueBytes))
+    for (let from = 0; from < count; from += step) {
+      const keys = nameKeys(from, Math.min(count, from + step))
+      yield* kv.setMany(keys.map((key) => [key, Buffer.alloc(valueBytes, key)]))
+    }
+  })
+
+const expectEntries = (entries: ReadonlyArray<Message>, keys: ReadonlyArray<string>, valueBytes: number): void => {
+  assert.strictEqual(entries.map(({ key }) => String(key)).join(), keys.join())
+  assert.isTrue(entries.every(({ key, value }) => value.equals(Buffer.alloc(valueBytes, key))))
+}
+
+describe("large requests and responses of etcd's KV", () => {
+  it.live("a value has up to 1.5 MiB, alone and in a txn", () =>
+    onEtcd(function*(etcd) {
+      const [largest, half] = [Buffer.alloc(maxValueBytes), Buffer.alloc(maxValueBytes / 2 + 1)]
+      yield* expectAnswers(etcd, [
+        [put("a", largest), "r2"],
+        [txn([compare("a", "mod_revision", "=", 2)], [put("a", largest)], [get("a")]), "r3 then {r3}"],
+        [put("a", Buffer.alloc(maxValueBytes + 1)), errors.tooLarge],
+        [txn([], [put("a", half)], [put("b", half)]), errors.tooLarge],
+        [txn([compare("a", "value", "=", half)], [put("b", half)]), errors.tooLarge]
+      ])
+    }, { node, maxValueBytes }))
+
+  it.live("a range of many entries is whole, in any order and at any revision", () =>
+    onEtcd(function*(etcd) {
+      const count = 10_100
+      yield* fill(etcd, count, 6)
+      const keys = nameKeys(0, count)
+      const rows: ReadonlyArray<readonly [Message, ReadonlyArray<string>, boolean, number?]> = [
+        [{}, keys, false],
+        [{ limit: 10_050, sort_order: 2 }, keys.toReversed().slice(0, 10_050), true],
+        [{ min_mod_revision: 101, limit: 150 }, nameKeys(9900, 10_050), true],
+        [{ sort_target: 4, sort_order: 2, limit: 3 }, keys.toReversed().slice(0, 3), true],
+        [{ revision: 3 }, nameKeys(0, 200), false, 200],
+        [{ limit: 1 }, nameKeys(0, 1), true]
+      ]
+      for (const [place, [options, expected, more, counted = count]] of rows.entries()) {
+        const inTxn = yield* send(etcd, txn([], [put(`x${place}`), get("k", { ...all, ...options })]))
+        for (
+          const response of [yield* send(etcd, get("k", { ...all, ...options })), inTxn.responses[1].response_range]
+        ) {
+          expectEntries(response.kvs, expected, 6)
+          assert.deepStrictEqual([response.more, response.count], [more, counted])
+        }
+      }
+      for (const prev_kv of [false, true]) {
+        assert.match(yield* ask(etcd, del("k", { ...all, prev_kv })), /^3 distkv: a range delete takes at most 10000/)
+      }
+      assert.match(yield* ask(etcd, txn([], [del("k", all)])), /^3 distkv: a txn .* at most 10000 entries/)
+      const deleted = yield* send(etcd, del("k", { range_end: nameKey(10_000), prev_kv: true }))
+      expectEntries(deleted.prev_kvs, nameKeys(0, 10_000), 6)
+    }, { node }), 120_000)
+
+  it.live("a response may be larger than the memory for replies", () =>
+    onEtcd(function*(etcd) {
+      const [count, bytes] = [48, MiB / 8]
+      yield* fill(etcd, count, bytes)
+      const keys = nameKeys(0, count)
+      expectEntries((yield* send(etcd, get("k", all))).kvs, keys, bytes)
+      expectEntries((yield* send(etcd, get("k", { ...all, limit: 40 }))).kvs, nameKeys(0, 40), bytes)
+      const filtered = yield* send(etcd, get("k", { ...all, min_mod_revision: 3, limit: 36 }))
+      expectEntries(filtered.kvs, nameKeys(8, 44), bytes)
+      const { responses } = yield* send(etcd, txn([], [del("k", { ...all, prev_kv: true }), get("k", all)]))
+      expectEntries(responses[0].response_delete_range.prev_kvs, keys, bytes)
+      assert.isEmpty(responses[1].response_range.kvs)
+    }, { node, maxReplyBytes: 5 * MiB }), 120_000)
+
+  it.live("a sort holds at most 64 MiB, and a limit makes it fit", () =>
+    onEtcd(function*(etcd) {
+      yield* fill(etcd, 65, MiB)
+      const sorted = { ...all, sort_target: 3, sort_order: 2 }
+      assert.match(
+        yield* ask(etcd, get("k", sorted)),
+        /^3 distkv: a response that is not sorted by key may hold 64 MiB/
+      )
+      expectEntries((yield* send(etcd, get("k", { ...sorted, limit: 2 }))).kvs, [nameKey(64), nameKey(63)], MiB)
+      assert.match(
+        yield* ask(etcd, txn([], [put("x"), get("k", sorted)])),
+        /^2 distkv: the txn was executed at revision 67/
+      )
+    }, { node }), 120_000)
+})

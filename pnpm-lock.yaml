@@ -319,6 +319,9 @@ importers:
         specifier: 8.23.4
         version: 8.23.4
     devDependencies:
+      '@distkv/effect':
+        specifier: workspace:*
+        version: link:../effect
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../harness

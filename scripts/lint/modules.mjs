@@ -78,6 +78,7 @@ export const arrows = {
   server: [
     "@distkv/core",
     "@distkv/core/internal",
+    "@distkv/effect/internal",
     "@distkv/files",
     "@distkv/transport-ssh",
     "@distkv/transport-ssh/internal",
@@ -122,6 +123,7 @@ export const entryPoints = [
   "@distkv/core/internal",
   "@distkv/core/internal/contract",
   "@distkv/effect",
+  "@distkv/effect/internal",
   "@distkv/files",
   "@distkv/promises",
   "@distkv/transport-ssh",

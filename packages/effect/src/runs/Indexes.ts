@@ -31,14 +31,16 @@ export const listFolders = (
     { from: start } as ListOptions,
     Effect.fnUntraced(function*(position) {
       const range = { from: prefix, to: `${prefix}\u{10ffff}`, ...position }
-      const { entries } = note(yield* kv.list({ ...range, limit, keysOnly: true }))
+      const { entries, revision } = note(yield* kv.list({ ...range, limit, keysOnly: true }))
       const first = entries[0]?.key
       if (first === undefined) return [[], Option.none<ListOptions>()] as const
+      // Only the first read needs a quorum.
+      const recent = { consistency: "stale", minRevision: revision } as const
       const end = first.indexOf("/", prefix.length)
-      if (end < 0) return [[], Option.some<ListOptions>({ after: first })] as const
+      if (end < 0) return [[], Option.some<ListOptions>({ ...recent, after: first })] as const
       const folder = first.slice(0, end + 1)
       const found = { folder, entries: entries.filter(({ key }) => key.startsWith(folder)) }
-      return [[found], Option.some<ListOptions>({ from: skipFolder(folder) })] as const
+      return [[found], Option.some<ListOptions>({ ...recent, from: skipFolder(folder) })] as const
     })
   )
 
@@ -46,9 +48,9 @@ export const listFolders = (
 export const skipFolder = (folder: string): string => `${folder.slice(0, -1)}0`
 
 /** The types of entities that have requests in `done/`. The type is null if its first records are unreadable. */
-export const listDoneTypes = (records: Records, start?: string) =>
+export const listDoneTypes = (records: Records) =>
   Stream.mapEffect(
-    listFolders(records, records.keys.dones, 8, start),
+    listFolders(records, records.keys.dones, 8),
     Effect.fnUntraced(function*({ entries, folder }) {
       const stateKeys = entries.filter(endsWithId).map(({ key }) => records.keys.state(idOf(key)))
       const { values } = yield* records.read(stateKeys, "stale", orNull(decodeState))

@@ -1,0 +1,90 @@
+/**
+ * The results of inspection, as JSON. Times are milliseconds since 1970. Names, payloads, results and causes are text
+ * from the store, which may hold any character.
+ */
+
+export type RunState = "running" | "suspended" | "succeeded" | "failed" | "interrupted" | "unreadable"
+
+export interface Outcome {
+  readonly state: RunState
+  /** The result as JSON, if there is one. */
+  readonly result: string | null
+  readonly cause: string | null
+}
+
+export interface RunReport extends Outcome {
+  readonly workflowName: string
+  readonly executionId: string
+  readonly startedAt: number | null
+  /** The time of its last reply: when it finished, or was suspended. */
+  readonly stoppedAt: number | null
+  readonly payload: string | null
+}
+
+export interface Wait {
+  readonly kind: "activity" | "sleep" | "deferred" | "child"
+  /** For a child, the name of its workflow. */
+  readonly name: string
+  readonly until?: number
+  readonly executionId?: string
+}
+
+export interface RunDetails extends RunReport {
+  /** The run that started it. */
+  readonly parent: { readonly workflowName: string; readonly executionId: string } | null
+  /** Empty if it has finished, runs its own code, or waits for something that was not recorded. */
+  readonly waitsFor: ReadonlyArray<Wait>
+}
+
+export interface StepReport extends Outcome {
+  readonly kind: Wait["kind"] | "unreadable"
+  readonly name: string
+  /** For an activity, counted from 1. */
+  readonly attempt?: number
+  /** For a sleep. */
+  readonly until?: number
+  /** For a child. */
+  readonly executionId?: string
+  readonly startedAt: number | null
+  readonly stoppedAt: number | null
+}
+
+/** A page takes a bounded amount of work, so it may be short or empty although more follows. */
+export interface Page<A> {
+  readonly items: ReadonlyArray<A>
+  /** Pass it as `after` to get the next page. Null at the end. */
+  readonly next: string | null
+}
+
+export interface RunPage extends Page<RunReport> {
+  /** The number of damaged or foreign records that were passed over. */
+  readonly unreadable: number
+}
+
+export interface OldestDue {
+  readonly ageMs: number
+  readonly entityType: string
+  readonly entityId: string
+}
+
+export interface QueueReport {
+  /** A name that is too long for a key is shown as its hash, which can be used in its place. */
+  readonly name: string
+  /** Not settled and not claimed. This includes elements that are delayed. */
+  readonly waiting: number
+  readonly running: number
+  readonly failed: number
+  /** The age of the oldest element that a worker could take. */
+  readonly oldestDueMs: number | null
+}
+
+export interface FailedElement {
+  /** Names this failure of the element, for a retry or a drop. */
+  readonly handle: string
+  readonly id: string
+  readonly failedAt: number | null
+  /** Null if they were not recorded, as by version 0.2.0. */
+  readonly attempts: number | null
+  readonly cause: string | null
+  readonly payload: string
+}

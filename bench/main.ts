@@ -27,6 +27,7 @@ import { traces } from "./sections/traces.ts"
 import { ttl } from "./sections/ttl.ts"
 import { txn } from "./sections/txn.ts"
 import { watchers } from "./sections/watchers.ts"
+import { workflows } from "./sections/workflows.ts"
 import { installTools } from "./Tools.ts"
 
 /** In the order in which they run. */
@@ -49,6 +50,7 @@ const everything: ReadonlyArray<Section> = [
   history,
   tokens,
   locks,
+  workflows,
   limits,
   cost,
   nodes,

@@ -263,6 +263,17 @@ const targets: ReadonlyArray<Target> = [
   ...[1, 128].map((keys) =>
     atMost("history", `state file, MiB; keys per revision: ${keys}`, same(320), findStateFileSize(keys))
   ),
+  ...([["32 executing", 2], ["1 executing", 1.2], ["32 queueing", 1.5]] as const).map(([label, least]) =>
+    atLeast("workflows", `${label} / PostgreSQL`, same(least), findRatioWithInterval(label, "embedded", "PostgreSQL"))
+  ),
+  ...["all due", "ten due"].map((due) =>
+    atMost(
+      "workflows",
+      `time to read ten messages, ${due}, long backlog / short`,
+      same(2),
+      findRatioWithInterval(`reading, ${due}`, "short backlog", "long backlog")
+    )
+  ),
   atMost("cost", "memory of an idle node, MB", same(160), findIdleMemory),
   atMost("growth", "memory of a node after 1 million keys of 256 bytes / etcd's", same(1), memoryAtMillion("filled")),
   atMost("growth", "the same after random writes and reads", same(1), memoryAtMillion("used")),

@@ -51,6 +51,16 @@ export interface ServedWatch {
   readonly resumedAt?: number | undefined
   /** The consumer cannot continue at another node, so the watch goes on while this one has no leader. */
   readonly isLocal?: boolean | undefined
+  /**
+   * The consumer only encodes the changes and sends them on. Its events are the same objects for all such watches, and
+   * must not be changed. A compaction does not end the watch while the node still has the events.
+   */
+  readonly isRelayed?: boolean | undefined
+  /**
+   * A watch of new changes begins after the writes that this node has in its log. Otherwise a follower may deliver one
+   * that was acknowledged before, because it hears of a commit only with the next message of its leader.
+   */
+  readonly isFresh?: boolean | undefined
 }
 
 /** A watch that needs no fiber while it waits. Read `begin` to its end, then call `ask` and `take` in turns. */
@@ -67,6 +77,15 @@ export interface WatchFeed {
   take(): readonly [WatchMessage, ...Array<WatchMessage>] | Compacted | ReadError
   /** Null if changes are about to be delivered, or the node has no contact with a leader. */
   progress(): WatchMessage | null
+  /** The revision up to which all changes were taken, also without a leader. Null if changes wait to be taken. */
+  reached(): number | null
+  /** Asks for a `Progress` message, as soon as all changes up to `revision` were taken. */
+  demand(revision: number): void
+  /**
+   * Waits until the node has applied every write that was acknowledged before, and returns its revision. If no leader
+   * confirms that within an election timeout, it returns the revision that the node has.
+   */
+  catchUp(): Effect.Effect<number>
   /** Must be called in the end, also after a failure. */
   close(): void
 }

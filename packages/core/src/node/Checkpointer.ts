@@ -11,9 +11,11 @@ import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { StateStore } from "../ports/StateStore.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import type { Watches } from "../raft/watches/Watches.ts"
 
 export interface CheckpointerOptions {
   readonly node: Pick<NodeState, "conditions" | "durable" | "machine">
+  readonly watches: Pick<Watches, "needsDroppedEvents">
   readonly interval: Duration.Duration
   readonly bytes: number
   /** Called after each successful checkpoint. */
@@ -39,7 +41,7 @@ const checksPerInterval = 10
 export const make = Effect.fnUntraced(function*(
   options: CheckpointerOptions
 ): Effect.fn.Return<Checkpointer, never, StateStore | Scope.Scope> {
-  const { bytes, interval, node, succeeded } = options
+  const { bytes, interval, node, succeeded, watches } = options
   const { conditions, machine } = node
   const store = yield* StateStore
   const clock = yield* Clock.Clock
@@ -50,6 +52,8 @@ export const make = Effect.fnUntraced(function*(
   // Installing a snapshot also makes a checkpoint.
   const mayBegin = () => machine.isDirty && !machine.isFrozen && !machine.isReplacing
   const follows = (index: LogIndex) => node.durable.index >= index
+  // Writes are refused only at several times this size.
+  const isDelayedByWatches = () => machine.dirtyBytes < 2 * bytes && watches.needsDroppedEvents
 
   let hurried = false
 
@@ -73,6 +77,7 @@ export const make = Effect.fnUntraced(function*(
         yield* pause
         if (hurried && mayBegin()) break
       }
+      for (let i = 0; i < checksPerInterval && isDelayedByWatches(); i++) yield* pause
       if (mayBegin()) yield* write
     }
   })

@@ -107,6 +107,7 @@ export const make = Effect.fnUntraced(function*(
   }, yield* spans)
   const checkpointer = yield* Checkpointer.make({
     node: state,
+    watches,
     interval: settings.checkpointInterval,
     bytes: settings.checkpointBytes,
     succeeded: () => offer({ _tag: "Checkpointed" })

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import type { ServedWatch } from "../DirectCalls.ts"
 import type { DistKv, WatchRange } from "../DistKv.ts"
 import { Compacted, type ReadError } from "../DistKvError.ts"
+import type { Revision } from "../domain/Position.ts"
 
 /** `compactRevision` is the cluster's revision. The remedy is the same as after a compaction. */
 class ForeignRevision extends Compacted {
@@ -15,15 +16,21 @@ class ForeignRevision extends Compacted {
   }
 }
 
-/** The read is linearizable, so a node that only lags behind waits and does not refuse. */
-export const checkResumePoint = (
+/** The store's revision, by a linearizable read. The caller may have no rights outside its range. */
+export const readRevision = (
   reads: Pick<DistKv["Service"], "list">,
   { from, key, prefix = key, to }: WatchRange,
+  timeout: number | undefined
+): Effect.Effect<Revision, ReadError> =>
+  Effect.map(reads.list({ prefix, from, to, limit: 1, keysOnly: true, timeout }), ({ revision }) => revision)
+
+/** A node that only lags behind waits and does not refuse. */
+export const checkResumePoint = (
+  reads: Pick<DistKv["Service"], "list">,
+  range: WatchRange,
   { resumedAt, timeout }: ServedWatch
 ): Effect.Effect<void, Compacted | ReadError> =>
   resumedAt === undefined ? Effect.void : Effect.flatMap(
-    // The caller may have no rights outside its range.
-    reads.list({ prefix, from, to, limit: 1, keysOnly: true, timeout }),
-    ({ revision }) =>
-      revision < resumedAt ? Effect.fail(new ForeignRevision({ compactRevision: revision })) : Effect.void
+    readRevision(reads, range, timeout),
+    (revision) => revision < resumedAt ? Effect.fail(new ForeignRevision({ compactRevision: revision })) : Effect.void
   )

@@ -86,7 +86,8 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
   const leases = makeLeaseCalls(node, calls, renewals)
   const txn = makeDirectTxn(node, calls, valueBytes)
   const copy = makeRangeCopies(node, calls)
-  const watchReads = { copy, getMany: entryCalls.getMany, list: entryCalls.list }
+  const applied = (timeoutMs: number) => calls.applied(timeoutMs)
+  const watchReads = { applied, copy, getMany: entryCalls.getMany, list: entryCalls.list }
   const service = withRecipes({
     ...entryCalls,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),

@@ -1,5 +1,5 @@
 /** The watches of a running node: how they begin, and how a consumer gets their changes. */
-import { Effect, type Scope, Stream } from "effect"
+import { Array as Arr, Effect, type Scope, Stream } from "effect"
 import type { DirectCalls, ServedWatch, WatchFeed } from "../DirectCalls.ts"
 import type { DistKv, EntriesOptions, WatchMessage, WatchRange } from "../DistKv.ts"
 import { Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
@@ -18,6 +18,8 @@ type Messages = readonly [WatchMessage, ...Array<WatchMessage>]
 
 /** The calls that read the present entries. */
 interface Reads extends Pick<DistKv["Service"], "getMany" | "list"> {
+  /** A linearizable read of nothing. */
+  readonly applied: (timeoutMs: number) => Effect.Effect<unknown, ReadError>
   readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, WatchError, Scope.Scope>
 }
 
@@ -85,14 +87,29 @@ class Feed implements WatchFeed {
   }
 
   take(): Messages | WatchError {
-    const [first, ...others] = this.watcher!.takeChanges()
-    return first === undefined ? this.source.node.watches.failureOf(this.watcher!)! : [first, ...others]
+    const changes = this.watcher!.takeChanges()
+    if (Arr.isReadonlyArrayNonEmpty(changes)) return changes
+    const { watches } = this.source.node
+    return watches.failureOf(this.watcher!) ?? [{ _tag: "Progress", revision: watches.deliveredUpTo(this.watcher!)! }]
   }
 
   progress(): WatchMessage | null {
     const { node } = this.source
     const revision = hasContact(node) ? node.watches.deliveredUpTo(this.watcher!) : null
     return revision === null ? null : { _tag: "Progress", revision }
+  }
+
+  reached(): number | null {
+    return this.source.node.watches.deliveredUpTo(this.watcher!)
+  }
+
+  demand(revision: number): void {
+    this.source.node.watches.demand(this.watcher!, revision)
+  }
+
+  catchUp(): Effect.Effect<number> {
+    const { node, reads } = this.source
+    return Effect.map(awaitCommitted(node, reads), () => node.state.machine.revision)
   }
 
   close(): void {
@@ -105,9 +122,10 @@ class Feed implements WatchFeed {
     const { compactRevision } = node.state.machine.counters
     if (since <= compactRevision) return answered(() => new Compacted({ compactRevision }))
     const { interval, previous, wanted } = this.watch
-    const { isLocal = false, stream } = this.served
+    const { isLocal = false, isRelayed, stream } = this.served
     const isRemote = this.source.isRemote && !isLocal
-    if (!this.isClosed) this.watcher = node.watches.open({ interval, wanted, previous, since, isRemote, stream, share })
+    if (this.isClosed) return null
+    this.watcher = node.watches.open({ interval, wanted, previous, since, isRemote, isRelayed, stream, share })
     return null
   }
 }
@@ -117,7 +135,7 @@ const prepare = Effect.fnUntraced(function*(
   { node, reads }: Source,
   range: WatchRange,
   watch: CheckedWatch,
-  { resumedAt = 0, timeout = defaultTimeoutMs }: ServedWatch
+  { isFresh = false, resumedAt = 0, timeout = defaultTimeoutMs }: ServedWatch
 ): Effect.fn.Return<RangeCopy | null, WatchError, Scope.Scope> {
   const refusal = node.refusal()
   if (refusal !== null) return yield* refusal
@@ -133,8 +151,16 @@ const prepare = Effect.fnUntraced(function*(
     left = yield* awaitFeature(node, "past", left)
     if (!node.state.machine.hasPast) return yield* keepsNoPast
   }
+  const { commit, log, role } = node.state
+  if (isFresh && watch.sinceRevision === null && role === "Follower" && commit < log.last) {
+    yield* awaitCommitted(node, reads)
+  }
   return watch.initial ? yield* readPresent(reads, watch, left) : null
 })
+
+/** A watch is correct without this, only later. So it goes on if no leader answers. */
+const awaitCommitted = (node: RaftNode, reads: Reads): Effect.Effect<void> =>
+  hasContact(node) ? Effect.ignore(reads.applied(node.state.parts.electionTimeout)) : Effect.void
 
 const keepsNoPast = new InvalidRequest({
   message: "the storage of this node cannot read replaced entries, so a watch here has no previous ones"

@@ -22,8 +22,10 @@ const passWork = rowWork / 8
 
 export class HistoryPages {
   private readonly overlay: Overlay
-  private readonly store: Pick<StateStore["Service"], "eventAtUnsafe" | "eventsUnsafe">
+  private readonly store: Pick<StateStore["Service"], "eventAtUnsafe" | "eventsUnsafe" | "past">
   private readonly counters: StoreCounters
+  /** The newest layer, and the compact revision before its first change. */
+  private noted: { readonly layer: object | undefined; readonly compactRevision: Revision } | null = null
 
   constructor(overlay: Overlay, store: HistoryPages["store"], counters: StoreCounters) {
     this.overlay = overlay
@@ -31,13 +33,30 @@ export class HistoryPages {
     this.counters = counters
   }
 
+  /** The node has all events above this revision. Those that a compaction drops stay until the next checkpoint begins. */
+  get keptAbove(): Revision {
+    const { counters, noted, overlay } = this
+    return (noted !== null && noted.layer === overlay.events.at(-1) ? noted : counters).compactRevision
+  }
+
+  /** The same for reads of the past: the lowest revision that the node has, if it keeps the past. */
+  get keptFrom(): Revision {
+    return Math.max(this.keptAbove, this.store.past?.since() ?? Infinity) as Revision
+  }
+
+  /** Call it before entries are applied. Otherwise their compactions count as carried out at once. */
+  noteKept(): void {
+    const layer = this.overlay.events.at(-1)
+    if (this.noted?.layer !== layer) this.noted = { layer, compactRevision: this.counters.compactRevision }
+  }
+
   /**
-   * The wanted events among those from a place on, which is above the compact revision; it looks at `most` at most. A
-   * number is a revision of which the store of this node has only the first event.
+   * The wanted events among those from a place on, which is above `keptAbove`; it looks at `most` at most. A number is a
+   * revision of which the store of this node has only the first event.
    */
   page(place: HistoryPlace, most: number, wanted: Wanted): EventPage | Revision {
-    const { events, firstRevision } = this.overlay
-    if (firstRevision === undefined || place.revision < firstRevision) {
+    const { events } = this.overlay
+    if (this.isStored(place.revision)) {
       const page = this.stored(place, most, wanted)
       if (typeof page === "number" || page.next !== null) return page
     }
@@ -50,6 +69,17 @@ export class HistoryPages {
       return page
     }
     return noEvents
+  }
+
+  /** True if the events of a revision are in no layer. */
+  isStored(revision: Revision): boolean {
+    const { firstRevision } = this.overlay
+    return firstRevision === undefined || revision < firstRevision
+  }
+
+  /** Counts the work on events that a reader has kept. */
+  addWork(work: number): void {
+    this.overlay.work += work
   }
 
   /** Calls `visit` for each event after a revision. Returns false if some of them are no longer in the layers. */

@@ -42,6 +42,7 @@ export class Applying {
   run(): void {
     const { log, machine, parts } = this.node
     if (this.readBack === null || machine.isReplacing) return
+    machine.history.noteKept()
     const most = machine.work + parts.turnWork
     while (machine.applied < this.node.commit) {
       if (machine.dirtyBytes > 2 * parts.maxDirtyBytes) {

@@ -9,14 +9,13 @@
 import { Compacted } from "../../DistKvError.ts"
 import type { Changes, ReplacedEntry, WatchEvent } from "../../DistKvWatch.ts"
 import type { Entry } from "../../domain/Entry.ts"
-import type { HistoryEvent, HistoryPlace, PreviousEntry } from "../../domain/HistoryEvent.ts"
-import { withTtl } from "../../domain/Lease.ts"
+import type { HistoryPlace } from "../../domain/HistoryEvent.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
+import type { SharedEvent } from "./SharedEvent.ts"
+import { pageEvents, type SharedHistory } from "./SharedHistory.ts"
 import type { Watch } from "./Watches.ts"
 
-/** Events examined in one step. */
-const pageEvents = 128
 /** Bytes after which changes are delivered. Also the memory held by a stalled consumer. */
 const batchBytes = 32 * 1024
 const eventWeight = 64
@@ -40,8 +39,11 @@ export class Watcher {
   isIdle = false
   /** True while it waits for its turn to read. */
   isReady = false
+  /** It may still read what compactions up to this revision have dropped, as long as the node has it. */
+  sparedUpTo = 0
   private readonly machine: StateMachine
-  private page: ReadonlyArray<HistoryEvent> = []
+  private readonly history: SharedHistory
+  private page: ReadonlyArray<SharedEvent> = []
   private open: Open | null = null
   /** The revision at which the search for a replaced entry continues. */
   private search: Revision | undefined
@@ -50,8 +52,9 @@ export class Watcher {
   /** Events to examine in the next step. The number is small if the last page was too large to deliver. */
   private stride = pageEvents
 
-  constructor(machine: StateMachine, watch: Watch) {
+  constructor(machine: StateMachine, history: SharedHistory, watch: Watch) {
     this.machine = machine
+    this.history = history
     this.watch = watch
     this.place = { revision: watch.since, position: 0 }
   }
@@ -70,10 +73,20 @@ export class Watcher {
     return this.open !== null
   }
 
+  /** The first revision that it has not read as a whole. */
+  get nextRevision(): Revision {
+    return (this.open ?? this.page[0]?.event ?? this.place).revision
+  }
+
+  /** True if the latest compaction does not end it. */
+  get isSpared(): boolean {
+    return this.watch.isRelayed === true || this.sparedUpTo >= this.machine.counters.compactRevision
+  }
+
   /** Forgets what was read beyond the changes, because the consumer may never ask for it. */
   takeChanges(): ReadonlyArray<Changes> {
     const { changes } = this
-    const revision = (this.open ?? this.page[0])?.revision
+    const revision = (this.open ?? this.page[0]?.event)?.revision
     if (revision !== undefined) {
       this.place = { revision, position: 0 }
       this.stride = Math.max(1, Math.min(pageEvents, changes.length))
@@ -91,19 +104,19 @@ export class Watcher {
    * only in the last case.
    */
   read(most: number): boolean | Compacted {
-    const { history, counters } = this.machine
+    const { counters } = this.machine
     for (let pages = 0;; pages++) {
       const taken = this.takePage(most)
       if (taken !== true) return taken
       if (this.open !== null && this.place.revision > this.open.revision) this.finish()
+      if (this.place.revision > counters.revision) return true
       if (this.bytes >= batchBytes) return false
       if (pages > 0) this.stride = Math.min(pageEvents, 2 * this.stride)
       if (this.machine.work >= most) return false
-      if (this.place.revision <= counters.compactRevision) {
+      if (this.place.revision <= (this.isSpared ? this.machine.history.keptAbove : counters.compactRevision)) {
         return new Compacted({ compactRevision: counters.compactRevision })
       }
-      if (this.place.revision > counters.revision) return true
-      const page = history.page(this.place, this.stride, this.watch.wanted)
+      const page = this.history.page(this.watch, this.place, this.stride, most)
       if (typeof page === "number") return new Compacted({ compactRevision: page })
       if (page.next === null) return true
       this.page = page.events
@@ -115,9 +128,9 @@ export class Watcher {
   private takePage(most: number): boolean | Compacted {
     const { page } = this
     for (let i = 0; i < page.length; i++) {
-      const event = page[i]!
-      if (this.open !== null && this.open.revision !== event.revision) this.finish()
-      const taken = this.bytes < batchBytes && this.take(event, most)
+      const shared = page[i]!
+      if (this.open !== null && this.open.revision !== shared.event.revision) this.finish()
+      const taken = this.bytes < batchBytes && this.take(shared, most)
       if (taken === true) continue
       this.page = page.slice(i)
       return taken
@@ -126,36 +139,46 @@ export class Watcher {
     return true
   }
 
-  private take(event: HistoryEvent, most: number): boolean | Compacted {
-    const { entry, key, revision } = event
-    const open = this.open ??= { revision, events: [], previousBytes: 0 }
-    const previous = this.watch.previous ? this.replaced(event, open, most) : undefined
+  private take(shared: SharedEvent, most: number): boolean | Compacted {
+    const open = this.open ??= { revision: shared.event.revision, events: [], previousBytes: 0 }
+    const previous = this.watch.previous ? this.replaced(shared, open, most) : undefined
     if (previous === "later") return false
     if (previous instanceof Compacted) return previous
-    const replaced = previous === undefined ? {} : { previous }
-    open.events.push(
-      entry !== null
-        ? { _tag: "Put", entry: withCopiedValue(entry), ...replaced }
-        : { _tag: event.expired === true ? "Expire" : "Delete", key, ...replaced }
-    )
+    open.events.push(this.watch.isRelayed === true ? shared.share(previous) : shared.copy(previous))
     return true
   }
 
   /** The entry that an event replaced; null if there was none. */
-  private replaced(event: HistoryEvent, open: Open, most: number): ReplacedEntry | null | "later" | Compacted {
-    const { key, previous, revision } = event
-    if (previous === null) return null
-    if (open.previousBytes > previousMost) return withoutValue(event, previous)
-    const { machine } = this
-    const before = (revision - 1) as Revision
-    if (before < machine.readableFrom) return new Compacted({ compactRevision: machine.readableFrom })
-    let found = machine.entryAt(key, before, false, this.search ?? revision)
-    while (typeof found === "number" && machine.work < most) found = machine.entryAt(key, before, false, found)
-    this.search = typeof found === "number" ? found : undefined
-    if (typeof found === "number") return "later"
-    if (found === null) throw new Error(`the entry of ${JSON.stringify(key)} before revision ${revision} is missing`)
+  private replaced(shared: SharedEvent, open: Open, most: number): ReplacedEntry | null | "later" | Compacted {
+    if (shared.event.previous === null) return null
+    if (open.previousBytes > previousMost) return shared.describeReplaced()
+    const found = this.findReplaced(shared, most)
+    if (found === "later" || found instanceof Compacted) return found
     open.previousBytes += found.value.length
-    return open.previousBytes > previousMost ? withoutValue(event, previous) : withCopiedValue(found)
+    return open.previousBytes > previousMost ? shared.describeReplaced() : found
+  }
+
+  private findReplaced(shared: SharedEvent, most: number): Entry | "later" | Compacted {
+    const { machine, search } = this
+    this.search = undefined
+    if (shared.replaced !== null) {
+      machine.history.addWork(shared.replaced.value.length)
+      return shared.replaced
+    }
+    const { key, revision } = shared.event
+    const before = (revision - 1) as Revision
+    if (before < (this.isSpared && machine.hasPast ? machine.history.keptFrom : machine.readableFrom)) {
+      return new Compacted({ compactRevision: machine.readableFrom })
+    }
+    let found = machine.entryAt(key, before, false, search ?? revision)
+    while (typeof found === "number" && machine.work < most) found = machine.entryAt(key, before, false, found)
+    if (found === null) throw new Error(`the entry of ${JSON.stringify(key)} before revision ${revision} is missing`)
+    if (typeof found === "number") {
+      this.search = found
+      return "later"
+    }
+    this.history.keepReplaced(shared, found)
+    return found
   }
 
   private finish(): void {
@@ -169,11 +192,3 @@ export class Watcher {
     }
   }
 }
-
-/** The value belongs to the consumer, who may write to it. */
-const withCopiedValue = (entry: Entry): Entry => ({ ...entry, value: entry.value.slice() })
-
-const withoutValue = (
-  { key }: HistoryEvent,
-  { createRevision, leaseId, modRevision, ttl, version }: PreviousEntry
-): ReplacedEntry => withTtl<ReplacedEntry>({ key, value: null, createRevision, modRevision, version, leaseId }, ttl)

@@ -4,6 +4,9 @@
  * turn.
  *
  * Only committed entries are applied, so a watch never delivers anything else.
+ *
+ * A compaction does not end a watch whose consumer waits for it, since the node has the dropped events until its next
+ * checkpoint. That checkpoint waits a little for such watches.
  */
 import { type Compacted, NoLeader, type Shutdown, type StorageFailed } from "../../DistKvError.ts"
 import type { Key } from "../../domain/Entry.ts"
@@ -12,6 +15,7 @@ import type { Revision } from "../../domain/Position.ts"
 import { moveToBack } from "../reads/TakingTurns.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { IntervalIndex } from "./IntervalIndex.ts"
+import { SharedHistory } from "./SharedHistory.ts"
 import { SharedStream } from "./SharedStream.ts"
 import { Watcher } from "./Watcher.ts"
 
@@ -25,6 +29,8 @@ export interface Watch {
   readonly previous: boolean
   /** The consumer can resume at another node, so the watch ends if this one has no leader. */
   readonly isRemote: boolean
+  /** See `ServedWatch`. */
+  readonly isRelayed?: boolean | undefined
   /** The same object for all watches that share a stream. */
   readonly stream?: object | undefined
   /** The credential that watches; undefined for the node's own process and for admins. */
@@ -50,6 +56,7 @@ const deliveryWork = 8192
 export class Watches {
   /** The number of watches that were ever opened. */
   opened = 0
+  readonly history: SharedHistory
   private readonly node: NodeState
   private readonly groups = new IntervalIndex<Group>()
   private readonly remote = new Set<Watcher>()
@@ -61,16 +68,32 @@ export class Watches {
   private readonly failures = new Map<Watcher, WatchFailure>()
   private readonly all = new Map<Watcher, Group>()
   private readonly streams = new WeakMap<object, SharedStream>()
+  /** Watches whose consumers want to know when they have reached a revision. */
+  private readonly demands = new Map<Watcher, number>()
+  /** The compact revision at the end of the last turn. */
+  private compacted = 0
   private isServing = false
   /** When this node last had a leader, or got its first remote watch (milliseconds, monotonic). */
   private ledAt = 0
 
   constructor(node: NodeState) {
     this.node = node
+    this.history = new SharedHistory(node.machine)
   }
 
   get count(): number {
     return this.all.size
+  }
+
+  /** True if a watch has yet to read events that the next checkpoint removes. */
+  get needsDroppedEvents(): boolean {
+    const { counters: { compactRevision }, history: { keptAbove } } = this.node.machine
+    if (compactRevision === keptAbove || this.idle === this.all.size) return false
+    for (const watcher of this.all.keys()) {
+      const { isIdle, isSpared, nextRevision } = watcher
+      if (!isIdle && isSpared && nextRevision > keptAbove && nextRevision <= compactRevision) return true
+    }
+    return false
   }
 
   /** True if the key is in the range of a watch. */
@@ -83,7 +106,7 @@ export class Watches {
     if (role === "Follower" && commit < log.last) turn.goOn()
     if (this.all.size === 0) this.seen = machine.revision
     if (this.remote.size === 0) this.ledAt = parts.clock()
-    const watcher = new Watcher(machine, watch)
+    const watcher = new Watcher(machine, this.history, watch)
     let group = this.groups.get(watch.interval)
     if (group === undefined) {
       group = { interval: watch.interval, idle: new Set(), count: 0 }
@@ -105,6 +128,7 @@ export class Watches {
     this.all.delete(watcher)
     this.remote.delete(watcher)
     this.failures.delete(watcher)
+    this.demands.delete(watcher)
     watcher.notify = null
     if (group.idle.delete(watcher)) this.idle--
     if (--group.count === 0) this.groups.remove(group.interval)
@@ -117,8 +141,15 @@ export class Watches {
     if (watcher.hasChanges || this.failures.has(watcher)) return notify()
     watcher.notify = notify
     this.release(watcher)
-    if (watcher.isIdle) return
-    this.enqueue(watcher)
+    if (watcher.isIdle && !this.demands.has(watcher)) return
+    if (!watcher.isIdle) this.enqueue(watcher)
+    if (!this.isServing) this.node.turn.goOn()
+  }
+
+  /** Makes `ask` call its `notify` also without changes, once everything up to `revision` was delivered. */
+  demand(watcher: Watcher, revision: number): void {
+    if (!this.all.has(watcher)) return
+    this.demands.set(watcher, Math.max(revision, this.demands.get(watcher) ?? 0))
     if (!this.isServing) this.node.turn.goOn()
   }
 
@@ -130,16 +161,17 @@ export class Watches {
    * The revision up to which everything was delivered; null if changes are pending. It is never above this node's
    * revision, even if the watch begins there.
    */
-  deliveredUpTo({ hasChanges, isIdle, isWithinRevision, place }: Watcher): Revision | null {
+  deliveredUpTo({ hasChanges, isIdle, isWithinRevision, nextRevision }: Watcher): Revision | null {
     if (hasChanges || isWithinRevision) return null
-    const delivered = Math.max(isIdle ? this.seen : 0, place.revision - 1)
+    const delivered = Math.max(isIdle ? this.seen : 0, nextRevision - 1)
     return Math.min(delivered, this.node.machine.revision) as Revision
   }
 
   /** Wakes watches for the events of this turn, and lets them read. */
   endTurn(): void {
+    const { machine, now } = this.node
+    this.history.sweep(now)
     if (this.all.size === 0) return
-    const { machine } = this.node
     if (this.remote.size > 0) this.checkLeader()
     // While a snapshot replaces the state, the store may already show the new one.
     if (machine.isReplacing) return
@@ -147,13 +179,31 @@ export class Watches {
       if (this.idle > 0 && !machine.history.visitAfter(this.seen, this.wake)) this.wakeAll()
       this.seen = machine.revision
     }
+    if (machine.counters.compactRevision > this.compacted) this.spare(machine.counters.compactRevision)
     if (this.ready.length > 0) this.serve()
+    if (this.demands.size > 0) this.meetDemands()
   }
 
   /** The node has stopped. */
   settleAll(reason: Shutdown | StorageFailed): void {
     for (const watcher of this.all.keys()) this.fail(watcher, reason)
     this.ready = []
+  }
+
+  private spare(compactRevision: Revision): void {
+    this.compacted = compactRevision
+    if (this.idle === this.all.size) return
+    for (const watcher of this.all.keys()) if (watcher.notify !== null) watcher.sparedUpTo = compactRevision
+  }
+
+  /** A consumer may demand again at once, which is for the next turn. */
+  private meetDemands(): void {
+    for (const watcher of Array.from(this.demands.keys())) {
+      const revision = this.demands.get(watcher) ?? Infinity
+      if (watcher.notify === null || (this.deliveredUpTo(watcher) ?? -1) < revision) continue
+      this.demands.delete(watcher)
+      this.notify(watcher)
+    }
   }
 
   private serve(): void {
@@ -173,6 +223,7 @@ export class Watches {
     }
     this.isServing = false
     if (this.ready === ready) ready.splice(0, next)
+    this.history.release(this.ready.length > 0)
     if (this.ready.length === 0) return
     moveToBack(this.ready, findShare, share)
     turn.goOn()

@@ -4,7 +4,7 @@ import type { NodeSummary } from "../../DirectCalls.ts"
 import type { DistKv, Status } from "../../DistKv.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { checkKeepAlives } from "../LeaseCalls.ts"
-import { checkResumePoint } from "../ResumePoint.ts"
+import { checkResumePoint, readRevision } from "../ResumePoint.ts"
 import { watchOver } from "../WatchStreams.ts"
 import type { Run } from "./Callbacks.ts"
 import { findNodeCalls, type ServerCalls } from "./NodeCalls.ts"
@@ -12,15 +12,22 @@ import { StreamFeed } from "./StreamFeed.ts"
 
 type Service = DistKv["Service"]
 
+const pollInterval = Duration.millis(100)
+const catchUpMs = 1000
+
 /** The node's own calls, or else their fallback. */
 export const serverCalls = (kv: Service): ServerCalls => findNodeCalls(kv) ?? fallbackCalls(kv)
 
 const fallbackCalls = (kv: Service): ServerCalls => {
-  const feed: ServerCalls["feed"] = (range, options, served = {}) =>
-    new StreamFeed(
+  const feed: ServerCalls["feed"] = (range, given, served = {}) => {
+    // A relayed watch may be asked for its progress at any time.
+    const options = served.isRelayed === true ? { progress: pollInterval, ...given } : given
+    return new StreamFeed(
       () => Stream.unwrap(Effect.map(checkResumePoint(kv, range, served), () => kv.watch(range, options))),
-      served.timeout
+      served.timeout,
+      () => readRevision(kv, range, catchUpMs)
     )
+  }
   return {
     feed,
     watch: watchOver(feed),
@@ -42,8 +49,6 @@ const fallbackCalls = (kv: Service): ServerCalls => {
     status: kv.status
   }
 }
-
-const pollInterval = Duration.millis(100)
 
 /** The fields that `nextChange` compares. */
 const describe = (exit: Exit.Exit<Status, unknown>): string => {

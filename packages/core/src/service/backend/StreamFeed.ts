@@ -11,16 +11,20 @@ export class StreamFeed implements WatchFeed {
   readonly progressMs = null
   private readonly watch: () => Stream.Stream<WatchMessage, WatchError>
   private readonly timeoutMs: number | undefined
-  private readonly demand = Latch.makeUnsafe(false)
+  private readonly readRevision: () => Effect.Effect<number, unknown>
+  private readonly wanted = Latch.makeUnsafe(false)
   private reader: Fiber.Fiber<void, WatchError> | null = null
   private batch: ReadonlyArray<WatchMessage> = []
   private ending: Cause.Cause<WatchError> | null = null
   private notify: (() => void) | null = null
+  /** The revision of the last message that was taken after `Started`. */
+  private revision: number | null = null
   private isClosed = false
 
-  /** `timeoutMs` limits the time until the first message. */
-  constructor(watch: () => Stream.Stream<WatchMessage, WatchError>, timeoutMs: number | undefined) {
+  /** `timeoutMs` limits the time until the first message. `readRevision` is a linearizable read. */
+  constructor(watch: StreamFeed["watch"], timeoutMs: number | undefined, readRevision: StreamFeed["readRevision"]) {
     this.watch = watch
+    this.readRevision = readRevision
     this.timeoutMs = timeoutMs
   }
 
@@ -50,7 +54,7 @@ export class StreamFeed implements WatchFeed {
     if (this.isClosed) return
     if (this.batch.length > 0 || this.ending !== null) return notify()
     this.notify = notify
-    this.demand.openUnsafe()
+    this.wanted.openUnsafe()
   }
 
   withdraw(): void {
@@ -60,6 +64,7 @@ export class StreamFeed implements WatchFeed {
   /** Throws if the stream has died. */
   take(): ReturnType<WatchFeed["take"]> {
     const [first, ...others] = this.batch
+    this.revision = this.batch.at(-1)?.revision ?? this.revision
     this.batch = []
     if (first !== undefined) return [first, ...others]
     return Option.getOrThrowWith(Cause.findErrorOption(this.ending!), () => Cause.squash(this.ending!))
@@ -67,6 +72,17 @@ export class StreamFeed implements WatchFeed {
 
   progress(): null {
     return null
+  }
+
+  reached(): number | null {
+    return this.revision
+  }
+
+  /** A service has no such call, so the answer is the next regular `Progress` of the stream. */
+  demand(): void {}
+
+  catchUp(): Effect.Effect<number> {
+    return Effect.orElseSucceed(Effect.suspend(this.readRevision), () => this.revision ?? 0)
   }
 
   close(): void {
@@ -80,10 +96,10 @@ export class StreamFeed implements WatchFeed {
     const read = Stream.runForEachArray(Stream.suspend(this.watch), (messages) =>
       Effect.suspend(() => {
         this.batch = messages
-        this.demand.closeUnsafe()
+        this.wanted.closeUnsafe()
         this.wake()
         // A stream that never waits must not block the event loop.
-        return Effect.andThen(Effect.yieldNow, this.demand.await)
+        return Effect.andThen(Effect.yieldNow, this.wanted.await)
       }))
     return Effect.uninterruptible(Effect.map(Effect.forkDetach(Effect.interruptible(read)), (reader) => {
       this.reader = reader

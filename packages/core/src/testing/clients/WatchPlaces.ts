@@ -57,6 +57,7 @@ export const watchHappenings = [
   "watch begun with entries",
   "watch found its history dropped",
   "replaced entry watched",
-  "progress watched"
+  "progress watched",
+  "progress of a stream answered"
 ] as const
 export type WatchHappening = (typeof watchHappenings)[number]

@@ -1,6 +1,6 @@
 /** I41, at the end of a run: each watch has delivered what its node had long before. */
 import { type History, outputOf } from "../clients/History.ts"
-import { changesAt } from "../clients/WatchCalls.ts"
+import { changesAt } from "../clients/WatchCheck.ts"
 import type { AppliedHistory } from "./AppliedHistory.ts"
 
 export const watchesDeliver = ({ calls, watches }: History, applied: AppliedHistory): ReadonlyArray<string> => {

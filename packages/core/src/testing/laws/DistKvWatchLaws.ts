@@ -187,6 +187,38 @@ const longLaws: ReadonlyArray<DistKvLaw> = [
         `Changes ${deletion + 1}: put a=after [c${deletion + 1} m${deletion + 1} v1] after nothing`
       ])
     })),
+  lawOfWatch("watches that catch up together each get their own changes", (kv, start) =>
+    Effect.gen(function*() {
+      const count = 300
+      const keys = Array.from({ length: count }, (_, i) => `k${i % 10}/${i % 3}`)
+      const written = yield* Effect.forEach(keys, (key) => kv.set(key, key), { concurrency: 50 })
+      const ranges: ReadonlyArray<readonly [WatchRange, RegExp]> = [
+        [{ key: "k1/1" }, /^k1.1/],
+        [{ prefix: "k2/" }, /^k2/],
+        [{ from: "k1/1", to: "k3/0" }, /^k(1.[12]|2)/],
+        [{ from: "k9" }, /^k9/],
+        [{ key: "k1/1" }, /^k1.1/]
+      ]
+      for (const [i, [range, pattern]] of ranges.entries()) {
+        const since = start + 1 + 7 * (i % 3)
+        const expected = written.flatMap(({ revision }, n) =>
+          pattern.test(keys[n]!) && revision >= since ? revision : []
+        )
+        const got = yield* kv.watch(range, { sinceRevision: since, previous: true }).pipe(
+          Stream.filter((message) => message._tag === "Changes"),
+          Stream.take(expected.length),
+          Stream.runCollect
+        )
+        yield* expectEqual("the revisions", got.map(({ revision }) => revision), expected.sort((a, b) => a - b))
+        for (const event of got.flatMap(({ events }) => events)) {
+          if (event._tag !== "Put") continue
+          const values = [event.entry.value, event.previous?.value ?? event.entry.value]
+          yield* expectEqual("the values", values.map(text), [event.entry.key, event.entry.key])
+          // A value belongs to its consumer.
+          for (const value of values) value.fill(0)
+        }
+      }
+    })),
   lawOfWatch("replaced values beyond 16 MiB at one revision are left out", (kv) =>
     Effect.gen(function*() {
       const value = new Uint8Array(1024 * 1024)
@@ -219,6 +251,19 @@ const endLaws: ReadonlyArray<DistKvLaw> = [
         const change = `Changes ${start + 2}: put a=2 [c${start + 1} m${start + 2} v2]`
         yield* expectNext("with the entry of before", next, [`${change} after a=1 [c${start + 1} m${start + 1} v1]`])
         yield* expectNext("the one that was there", kept, [change])
+      })
+  ),
+  lawOfWatch(
+    "a watch that is up to date gets a change that is compacted at once",
+    (kv, start) =>
+      Effect.gen(function*() {
+        yield* kv.set("a", "1")
+        const next = yield* watching(kv, { key: "a" }, { previous: true })
+        yield* expectNext("at first", next, [`Started ${start + 1}`])
+        // The compaction is refused if it overtakes the write.
+        yield* Effect.all([kv.set("a", "2"), Effect.result(kv.compact(start + 2))], { concurrency: "unbounded" })
+        const [before, after] = [1, 2].map((n) => `a=${n} [c${start + 1} m${start + n} v${n}]`)
+        yield* expectNext("then", next, [`Changes ${start + 2}: put ${after} after ${before}`])
       })
   ),
   lawOfWatch("progress tells that all changes were delivered", (kv, start) =>

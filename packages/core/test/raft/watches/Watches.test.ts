@@ -93,6 +93,7 @@ describe("watches", () => {
     assert.deepStrictEqual<unknown>([quick, slow].map((watcher) => watches.deliveredUpTo(watcher)), [4, 0])
     const cut = encodeCommand({ _tag: "CutHistory", revision: 3 as Revision })
     machine.apply(stamp(cut, term(1), index(machine.applied + 1)))
+    watches.endTurn()
     const late = listening(harness, slow)
     watches.endTurn()
     assert.deepStrictEqual(late, [])

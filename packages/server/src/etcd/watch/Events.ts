@@ -1,0 +1,54 @@
+/** Events as bytes. Each is a `WatchResponse` with only that event, so a response is its head and their concatenation. */
+import type { Entry, WatchEvent } from "@distkv/core"
+import { toKeyValue, toOptionalKeyValue } from "../kv/KeyValues.ts"
+import { encode } from "../wire/Encode.ts"
+import { enums } from "../wire/Messages.ts"
+import type { Sent } from "../wire/Types.ts"
+
+const deletion = enums.EventType.indexOf("DELETE")
+
+/** A fragment has at most this many bytes, or one event. */
+const fragmentBytes = 1024 * 1024
+
+export const toResponse = (event: WatchEvent, revision: number, previous: Entry | null): Sent<"WatchResponse"> => {
+  const prev_kv = toOptionalKeyValue(previous)
+  return {
+    events: [
+      event._tag === "Put"
+        ? { kv: toKeyValue(event.entry), prev_kv }
+        : { type: deletion, kv: { key: event.key, mod_revision: revision }, prev_kv }
+    ]
+  }
+}
+
+/** True if the node has left out the replaced value, because those of its revision are too large together. */
+export const lacksPrevious = ({ previous }: WatchEvent): boolean => previous?.value === null
+
+/** The replaced entry of an event that does not lack it. */
+export const takePrevious = ({ previous }: WatchEvent): Entry | null => previous as Entry | null | undefined ?? null
+
+/** The node gives all watches the same object for an event. */
+const encoded = new WeakMap<WatchEvent, Uint8Array>()
+
+export const encodeEvent = (event: WatchEvent, revision: number): Uint8Array => {
+  let bytes = encoded.get(event)
+  if (bytes === undefined) {
+    encoded.set(event, bytes = encode("WatchResponse", toResponse(event, revision, takePrevious(event))))
+  }
+  return bytes
+}
+
+/** Splits the events of a response into fragments. */
+export const splitFragments = <A extends { readonly length: number }>(events: ReadonlyArray<A>): Array<Array<A>> => {
+  const fragments: Array<Array<A>> = []
+  let bytes = Infinity
+  for (const event of events) {
+    if (bytes + event.length > fragmentBytes) {
+      fragments.push([])
+      bytes = 0
+    }
+    fragments.at(-1)!.push(event)
+    bytes += event.length
+  }
+  return fragments
+}

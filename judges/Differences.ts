@@ -7,10 +7,8 @@ import { expectTrue, type Judge } from "./Judge.ts"
 /** Each text occurs in one row of that table. */
 const rows = {
   keys: "UTF-8",
-  rangeDelete: "range delete",
   leaseIds: "lease id",
-  nestedTxns: "nested",
-  rangeGuards: "over a range",
+  peerUrls: "ssh://",
   members: "changes of members",
   users: "users and roles",
   snapshot: "Snapshot"

@@ -7,14 +7,17 @@ import { parseArgs } from "node:util"
 import { manual } from "./Differences.ts"
 import { goJudges } from "./go/Suites.ts"
 import { type Judge, Score } from "./Judge.ts"
+import { kubernetes } from "./kubernetes/Kubernetes.ts"
+import { patroni } from "./patroni/Patroni.ts"
 import { cacheFolder } from "./programs/Cache.ts"
 import { edges } from "./questions/edges/Edges.ts"
 import { etcdctl } from "./questions/Etcdctl.ts"
 import { json } from "./questions/Json.ts"
 import { distkv } from "./stores/Distkv.ts"
 import { etcd } from "./stores/Etcd.ts"
+import { traefik } from "./traefik/Traefik.ts"
 
-const judges: ReadonlyArray<Judge> = [edges, json, etcdctl, ...goJudges, manual]
+const judges: ReadonlyArray<Judge> = [edges, json, etcdctl, ...goJudges, traefik, patroni, kubernetes, manual]
 
 const help = `usage: npm run judges -- [NAME…] [options]     without a name, all judges run
 

@@ -79,9 +79,9 @@ const defineSuite = ({ about, files, goPackage, name }: Suite): Judge => ({
 export const goJudges: ReadonlyArray<Judge> = [
   defineSuite({
     name: "go-client",
-    about: "etcd's tests of its Go client: KV, txn, lease, watch, compaction, mirror, namespace",
+    about: "etcd's tests of its Go client: KV, txn, lease, watch, compaction, maintenance, and what is built on them",
     goPackage: "clientv3/integration",
-    files: /^(kv|txn|lease|watch|watch_fragment|mirror|namespace)_test/
+    files: /^(kv|txn|lease|watch|watch_fragment|leasing|mirror|namespace|maintenance)_test/
   }),
   defineSuite({
     name: "go-server",

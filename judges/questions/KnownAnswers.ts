@@ -14,13 +14,12 @@ const unimplemented = /^UNIMPLEMENTED/
 export const knownAnswers: ReadonlyMap<string, Known> = new Map([
   ...known("keys", /^INVALID_ARGUMENT.*key/, "limits: a key of 10,000 bytes", "limits: a key that is not UTF-8"),
   ...known("leaseIds", /^INVALID_ARGUMENT.*lease/, "limits: the largest lease id"),
+  ...known("peerUrls", /n0, ssh:..<address>, http:..<address>, false/, "etcdctl: member list"),
   ...known(
-    "nestedTxns",
-    unimplemented,
-    "nested-guards: a nested txn with a guard",
-    "nested-guards: nested guards see the state before the txn"
+    "peerUrls",
+    /"clientURLs":\["http:..<address>"\],"name":"n0","peerURLs":\["ssh:/,
+    "json-coordination: members"
   ),
-  ...known("rangeGuards", unimplemented, "txn: a guard over a range holds for all entries"),
   ...known("members", unimplemented, "cluster: MemberRemove", "cluster: MemberPromote"),
   ...known(
     "users",

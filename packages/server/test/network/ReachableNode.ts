@@ -59,6 +59,6 @@ export const reachableNode = Effect.fnUntraced(
     const client = { endpoints: [way === "SSH" ? `ssh://${host}:${raft.port}` : listener.url], ca: pair.cert, ssh }
     const transport = Context.get(context, SshTransport)
     const { drain } = Context.get(context, HttpServer)
-    return { authorize, client, dataDir, drain, hostKey, key, kv, listener, logged, open, raft, transport }
+    return { authorize, client, dataDir, dial, drain, hostKey, key, kv, listener, logged, open, raft, transport }
   }
 )

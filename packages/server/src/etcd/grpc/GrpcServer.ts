@@ -5,6 +5,7 @@ import type { EtcdNode } from "../calls/EtcdNode.ts"
 import { Exchange, windowBytes } from "../calls/Exchange.ts"
 import type { Method } from "../calls/Method.ts"
 import { unimplemented } from "../calls/Status.ts"
+import { greet } from "./Greeting.ts"
 import { readArrival } from "./Metadata.ts"
 import { StreamWire } from "./StreamWire.ts"
 
@@ -40,8 +41,10 @@ export class GrpcServer {
     this.#methods = new Map(methods.map((method) => [method.path, method]))
   }
 
-  readonly accept = (socket: Duplex): void => {
-    const session = http2.performServerHandshake(socket, sessionOptions)
+  readonly accept = (socket: Duplex): void => greet(socket, (frames) => this.#open(socket, frames))
+
+  #open(socket: Duplex, frames: Duplex): void {
+    const session = http2.performServerHandshake(frames, sessionOptions)
     this.#sessions.set(session, false)
     // After an error of the protocol or the socket, Node closes the connection and each of its streams.
     session.on("error", ignore).once("close", () => {

@@ -44,10 +44,19 @@ export const restoreCommand = Command.make("restore", {
     Flag.withDefault("127.0.0.1:12000")
   ),
   noTokens: toggle("no-tokens", "Leave out the access tokens of the backup", "reported"),
+  fromEtcd: toggle("from-etcd", "The file is a snapshot of etcd, made by etcdctl snapshot save", "none"),
+  skipHashCheck: toggle(
+    "skip-hash-check",
+    "With --from-etcd, do not check the file's SHA-256; a copy of member/snap/db has none",
+    "none"
+  ),
   file
 }, (flags) =>
   Effect.gen(function*() {
-    const { restore } = yield* Effect.promise(() => import("../offline/restore.ts"))
+    if (flags.skipHashCheck && !flags.fromEtcd) return yield* misused("--skip-hash-check needs --from-etcd")
+    const restore = flags.fromEtcd
+      ? (yield* Effect.promise(() => import("../offline/etcd/restoreFromEtcd.ts"))).restoreFromEtcd
+      : (yield* Effect.promise(() => import("../offline/restore.ts"))).restore
     yield* unlessStopped(restore({ ...flags, json: yield* Json }))
   })).pipe(
     Command.withDescription("Create the first node of a new cluster from a backup; requires a directory without data"),
@@ -55,7 +64,8 @@ export const restoreCommand = Command.make("restore", {
       {
         command: "distkv restore monday.backup --data-dir n1",
         description: "Then start the node in n1, and after it the others with empty directories"
-      }
+      },
+      { command: "distkv restore --from-etcd etcd.db --data-dir n1", description: "Move from etcd" }
     ])
   )
 

@@ -1,7 +1,8 @@
 /** Checks of data directories for commands that work without a node. */
-import { temporaryOf } from "@distkv/files"
+import { exists, temporaryOf } from "@distkv/files"
 import { Effect } from "effect"
 import * as fs from "node:fs/promises"
+import { dirname, join, resolve } from "node:path"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 
 /**
@@ -26,7 +27,9 @@ const harmless: ReadonlySet<string> = new Set([
   "lost+found"
 ])
 
-const errorMessage = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
+const isHarmless = (name: string): boolean => harmless.has(temporaryOf(name) ?? name)
+
+export const errorMessage = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
 
 /** Runs a file operation. Its failure ends the command. */
 export const onFiles = <A>(doing: string, run: () => Promise<A>): Effect.Effect<A, CommandFailed> =>
@@ -48,12 +51,36 @@ export const checkExists = (directory: string): Effect.Effect<void, CommandFaile
     (names) => names === null ? Effect.fail(failed(`the directory ${directory} does not exist`)) : Effect.void
   )
 
+/**
+ * Notes what a directory without data contains now. The result removes the keys and locks that were added since, and
+ * the directory and its parents if they are new and empty. Run it only while the directory is locked.
+ */
+export const prepareCleanup = (directory: string): Effect.Effect<Effect.Effect<void>, CommandFailed> =>
+  onFiles(`${directory} cannot be read`, async () => {
+    const before = await namesIn(directory) ?? []
+    const missing: Array<string> = []
+    for (let path = resolve(directory); !await exists(path) && path !== dirname(path); path = dirname(path)) {
+      missing.push(path)
+    }
+    const clean = async (): Promise<void> => {
+      for (const name of await fs.readdir(directory)) {
+        const isAdded = !before.includes(name) || name === "replacement.unfinished"
+        if (isAdded && isHarmless(name)) await fs.rm(join(directory, name), { recursive: true, force: true })
+      }
+      for (const path of missing) await fs.rmdir(path)
+    }
+    return Effect.catch(
+      onFiles(`${directory} cannot be cleaned up`, clean),
+      ({ message }) => Effect.logWarning(message)
+    )
+  })
+
 /** Fails if the directory has data. */
 export const checkWithoutData = Effect.fnUntraced(function*(
   directory: string
 ): Effect.fn.Return<void, CommandFailed> {
   const names = yield* onFiles(`${directory} cannot be read`, () => namesIn(directory))
-  const more = names?.find((name) => !harmless.has(temporaryOf(name) ?? name))
+  const more = names?.find((name) => !isHarmless(name))
   if (more !== undefined) {
     return yield* failed(
       `${directory} is not empty (it contains ${more}): use a directory that contains nothing but keys`

@@ -9,9 +9,9 @@ import { tokenTable } from "../commands/TokenCommands.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, shellWord } from "../Output.ts"
 import { openBackup } from "./BackupFile.ts"
-import { checkWithoutData } from "./directories.ts"
+import { checkWithoutData, prepareCleanup } from "./directories.ts"
 
-interface Flags {
+export interface RestoreFlags {
   readonly dataDir: string
   readonly nodeId: NodeId | undefined
   readonly raft: string
@@ -55,25 +55,39 @@ export const fillDirectory = Effect.fnUntraced(function*(
   return { header, clusterId }
 })
 
-/** Empty replicas that start first may found an empty cluster without the restored node. */
-const startSteps = (dataDir: string, raft: string): ReadonlyArray<string> => [
-  "Start this node first, and then the others with empty directories. Replicas need only their usual settings:",
-  `  distkv start --data-dir ${shellWord(dataDir)} --secret-file FILE --peers HOST:PORT`,
-  `In a cluster made by hand, start this node with --raft ${raft}, and the others with --join ${raft}.`
-]
+/** Creates the node in a directory without data. If that fails, the directory is left as it was. */
+export const createFirstNode = Effect.fnUntraced(function*(
+  { dataDir, nodeId: given, noTokens, raft }: RestoreFlags,
+  next: Effect.Effect<Uint8Array | null, CommandFailed>
+) {
+  const cleanUp = yield* prepareCleanup(dataDir)
+  const made = yield* Effect.mapError(LmdbStorage.replace(dataDir), asFailure)
+  // A node may have used the directory in the meantime.
+  yield* checkWithoutData(dataDir)
+  const nodeId = given ?? (yield* Offline.drawNodeId)
+  const first = { nodeId, address: raft as Address, raftPort: null }
+  const filled = yield* Effect.onError(fillDirectory(made.directory, dataDir, first, next, noTokens), () => cleanUp)
+  yield* made.putInPlace
+  return { ...filled, nodeId }
+})
 
-export const restore = (flags: Flags) =>
+/** Empty replicas that start first may found an empty cluster without the restored node. */
+export const noteStartSteps = ({ dataDir, raft }: RestoreFlags, moreFlags = ""): Effect.Effect<void> =>
+  Effect.forEach(
+    [
+      "Start this node first, and then the others with empty directories. Replicas need only their usual settings:",
+      `  distkv start --data-dir ${shellWord(dataDir)} --secret-file FILE --peers HOST:PORT${moreFlags}`,
+      `In a cluster made by hand, start this node with --raft ${raft}, and the others with --join ${raft}.`
+    ],
+    noteLine,
+    { discard: true }
+  )
+
+export const restore = (flags: RestoreFlags) =>
   Effect.scoped(Effect.gen(function*() {
-    const { dataDir, file, raft } = flags
+    const { dataDir, file } = flags
     yield* checkWithoutData(dataDir)
-    const next = yield* openBackup(file)
-    const made = yield* Effect.mapError(LmdbStorage.replace(dataDir), asFailure)
-    // A node may have used the directory in the meantime.
-    yield* checkWithoutData(dataDir)
-    const nodeId = flags.nodeId ?? (yield* Offline.drawNodeId)
-    const first = { nodeId, address: raft as Address, raftPort: null }
-    const { clusterId, header } = yield* fillDirectory(made.directory, dataDir, first, next, flags.noTokens)
-    yield* made.putInPlace
+    const { clusterId, header, nodeId } = yield* createFirstNode(flags, yield* openBackup(file))
     const revision = header.newRevision
     const keys = header.keys - (header.leased ?? 0)
     const tokens = header.tokens.map(tokenJson)
@@ -90,5 +104,5 @@ export const restore = (flags: Flags) =>
         : "These tokens are valid, even if they were revoked after the backup (--no-tokens drops them):"
       yield* printLine(`${heading}\n${tokenTable(tokens)}`)
     }
-    for (const line of startSteps(dataDir, raft)) yield* noteLine(line)
+    yield* noteStartSteps(flags)
   }))

@@ -1,4 +1,5 @@
 /** `@distkv/effect`: Layers that implement Effect's own services on the `DistKv` service. */
+export * as DistKvCircuitBreaker from "./DistKvCircuitBreaker.ts"
 export * as DistKvCluster from "./DistKvCluster.ts"
 export * as DistKvConfigProvider from "./DistKvConfigProvider.ts"
 export * as DistKvKeyValueStore from "./DistKvKeyValueStore.ts"

@@ -51,6 +51,30 @@ describe("the cluster's storage", () => {
       deepStrictEqual(writes, 2)
     }))
 
+  it.live("reads only the records that it returns, and writes only after a change of other keys", () =>
+    Effect.gen(function*() {
+      const counts = { keys: 0, writes: 0 }
+      const { kv, prefix, storage } = yield* ownerOn(memory, (kv) => ({
+        getMany: (keys, options) =>
+          Effect.tap(kv.getMany(keys, options), Effect.sync(() => counts.keys += keys.length)),
+        set: (key, value, options) => Effect.tap(kv.set(key, value, options), Effect.sync(() => counts.writes++))
+      }))
+      const measure = (options: Parameters<typeof take>[1]) =>
+        Effect.suspend(() => {
+          counts.keys = counts.writes = 0
+          return Effect.map(take(storage, options), ({ length }) => ({ length, ...counts }))
+        })
+      const save = (i: number) => saved(storage, { to: addressOf(String(i)), due: i % 2 === 0 ? 0 : 1e15 })
+      yield* Effect.forEach(Arr.range(1, 200), save, { concurrency: 50 })
+      deepStrictEqual(yield* measure({ limit: 10 }), { length: 10, keys: 21, writes: 0 })
+      deepStrictEqual(yield* measure({ addresses: [addressOf("200")] }), { length: 1, keys: 3, writes: 0 })
+      yield* Effect.all([take(storage), kv.set(`${prefix}other`, "")])
+      deepStrictEqual(
+        [yield* measure({}), yield* measure({})],
+        [1, 0].map((writes) => ({ length: 0, keys: 1, writes }))
+      )
+    }))
+
   it.live("reads more shards, requests and bytes than one call returns", () =>
     Effect.gen(function*() {
       const { storage } = yield* ownerOn(memory)

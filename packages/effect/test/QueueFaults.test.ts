@@ -164,6 +164,34 @@ describe("a queue's resources", () => {
       assert.deepStrictEqual(yield* (yield* process(kv)).drain, [])
     }))
 
+  it.live("passes over many claims once, and goes back to an element that is released, lost or offered late", () =>
+    Effect.gen(function*() {
+      const { claims, kv, process } = yield* setUp
+      let listed = 0
+      const count = (page: unknown) => listed += (page as { entries?: Array<unknown> } | null)?.entries?.length ?? 0
+      const worker = yield* process({
+        ...kv,
+        list: (options) => Effect.tap(kv.list(options), (page) => Effect.sync(() => count(page))),
+        txn: (txn) => Effect.tap(kv.txn(txn), ({ responses }) => Effect.sync(() => [...responses].forEach(count)))
+      })
+      const other = yield* process(kv)
+      const [released, completed] = yield* Effect.forEach(
+        ["released", "completed", "lost"],
+        (id) => Effect.andThen(other.offer(id, { id }), other.hold)
+      )
+      yield* Effect.replicateEffect(Effect.andThen(other.offer("job"), other.hold), 500, { concurrency: 100 })
+      yield* Effect.all([worker.drain, worker.drain, completed!.complete])
+      listed = 0
+      yield* Effect.andThen(other.offer("new"), worker.next)
+      assert.isBelow(listed, 450)
+      yield* released!.interrupt
+      assert.strictEqual(yield* worker.next, "released#1")
+      yield* kv.delete((yield* claims).find(({ key }) => key.endsWith("/lost"))!.key)
+      assert.strictEqual(yield* worker.next, "lost#2")
+      yield* Effect.provide(other.offer("late"), TestClock.layer())
+      assert.strictEqual(yield* worker.next, "late#1")
+    }))
+
   it.live("hands out more bytes at once than one txn returns", () =>
     Effect.gen(function*() {
       const { kv, process } = yield* setUp

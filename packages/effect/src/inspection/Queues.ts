@@ -3,7 +3,7 @@ import type { DistKv } from "@distkv/core"
 import { Clock, Effect, Predicate, Stream } from "effect"
 import { segment, unescape } from "../internal/Keys.ts"
 import { queueAt, type StoredQueue } from "../internal/queue/Layout.ts"
-import { search } from "../internal/queue/Search.ts"
+import { makePosition, search } from "../internal/queue/Search.ts"
 import { listFolders, skipFolder } from "../runs/Indexes.ts"
 import type { Page, QueueReport } from "./Reports.ts"
 
@@ -22,7 +22,8 @@ const describeQueue = Effect.fnUntraced(function*(queue: StoredQueue, name: stri
   const { entries } = yield* queue.kv.list({ prefix: queue.element, limit: 1, keysOnly: true })
   const failed = yield* count(`${queue.settled}failed/`)
   if (entries.length + failed === 0) return null
-  const { candidates: [oldest], claimed } = yield* search(queue, 1, 0)
+  const { candidates: [oldest] } = yield* search(queue, makePosition(queue), 1)
+  const claimed = yield* count(queue.claim)
   const waiting = Math.max(0, (yield* count(queue.ready)) - claimed)
   const oldestDueMs = oldest === undefined ? null : (yield* Clock.currentTimeMillis) - oldest.visibleAt
   return { name, waiting, running: claimed, failed, oldestDueMs } satisfies QueueReport

@@ -8,7 +8,7 @@ import { keepWatching, untilAvailable } from "../Outages.ts"
 import type { ProcessLease } from "../ProcessLease.ts"
 import { type Claim, claim, maxClaims } from "./Claim.ts"
 import type { StoredQueue } from "./Layout.ts"
-import { type Candidate, search } from "./Search.ts"
+import { type Candidate, makePosition, noteAdded, noteEnded, type Position, search } from "./Search.ts"
 
 export type Taker = Deferred.Deferred<Claim, ServiceError>
 
@@ -23,8 +23,7 @@ export class Takers {
   private readonly queue: StoredQueue
   private readonly lease: ProcessLease
   private readonly release: (claim: Claim) => Effect.Effect<void>
-  /** The number of claims at the last search. */
-  private claimed = 0
+  private readonly position: Position
   /** Refused claims in a row. */
   private refusals = 0
 
@@ -32,6 +31,7 @@ export class Takers {
     this.queue = queue
     this.lease = lease
     this.release = release
+    this.position = makePosition(queue)
   }
 
   add(taker: Taker): void {
@@ -65,15 +65,24 @@ export class Takers {
       }
     })
     return Effect.raceAllFirst([
-      this.wakeOn(this.queue.ready, (event) => event._tag === "Put" && event.entry.version === 1),
-      this.wakeOn(this.queue.claim, (event) => event._tag !== "Put"),
+      this.wakeOn(this.queue.ready, (event) => {
+        const isNew = event._tag === "Put" && event.entry.version === 1
+        if (isNew) noteAdded(this.position, event.entry.key)
+        return isNew
+      }),
+      this.wakeOn(this.queue.claim, (event) => {
+        if (event._tag !== "Put") noteEnded(this.queue, this.position, event.key)
+        return event._tag !== "Put"
+      }),
       serve
     ])
   }
 
-  private wakeOn(prefix: string, matters: (event: WatchEvent) => boolean): Effect.Effect<void, ServiceError> {
+  /** `note` returns true for an event that may let a taker go on. */
+  private wakeOn(prefix: string, note: (event: WatchEvent) => boolean): Effect.Effect<void, ServiceError> {
     return keepWatching(this.queue.kv, { prefix }, (message) => {
-      const mayHelp = message._tag !== "Changes" || message.events.some(matters)
+      if (message._tag === "Started") noteAdded(this.position, this.queue.ready)
+      const mayHelp = message._tag !== "Changes" || message.events.map(note).includes(true)
       return mayHelp && this.waiting.size > 0 ? this.changed.open : Effect.void
     })
   }
@@ -85,8 +94,7 @@ export class Takers {
       // The leader's process wins most races, so the others' workers would stay idle despite a backlog.
       const skipped = this.refusals < 2 ? 0 : yield* Random.nextIntBetween(0, maxSkipped)
       const wanted = Math.min(this.waiting.size, maxClaims)
-      const found = yield* untilAvailable(kv, search(this.queue, skipped + wanted, this.claimed))
-      this.claimed = found.claimed
+      const found = yield* untilAvailable(kv, search(this.queue, this.position, skipped + wanted))
       if (found.candidates.length === 0) {
         this.refusals = 0
         return found.nextAt

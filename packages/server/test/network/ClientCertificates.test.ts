@@ -1,7 +1,8 @@
 /** A client certificate stands for the token that its common name names. */
 import { DistKvClient, RemoteDistKv } from "@distkv/client"
 import { DistKv } from "@distkv/core"
-import { assert, describe, it } from "@effect/vitest"
+import { backendFor } from "@distkv/core/internal"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Context, Deferred, Effect, Fiber, Layer, Stream } from "effect"
 import * as fs from "node:fs"
 import * as https from "node:https"
@@ -61,6 +62,18 @@ describe("a client certificate", () => {
       assert.match(yield* ask(), /^200 {"name":"shop","role":"read"/)
       assert.match(yield* askOnce(node), /^401 .*needs a token/)
       assert.match(yield* (yield* browse(node))("/livez"), /^200 /)
+    }))
+
+  it.live("is judged anew once a node in doubt has caught up", () =>
+    onCertified(function*(node) {
+      const ask = yield* browse(node, yield* node.certify("shop"))
+      const known = backendFor(node.kv, Effect.runFork).access!.known
+      vi.spyOn(known, "isCurrent", "get").mockReturnValue(false)
+      const confirm = vi.spyOn(known, "confirm")
+      confirm.mockReturnValueOnce(Effect.orDie(Effect.asVoid(node.create("shop", "read"))))
+      assert.match(yield* ask(), /^200 /)
+      confirm.mockReturnValueOnce(Effect.orDie(Effect.asVoid(node.tokens.revoke("shop"))))
+      assert.match(yield* ask(), /^401 /)
     }))
 
   // fails-with: unverified-certificate-counts

@@ -17,6 +17,9 @@ import type { Arrival, Wire } from "./Wire.ts"
 /** The bytes that a client may still send to a paused call. */
 export const windowBytes: number = 256 * 1024
 
+/** A stream or a waiter takes up to 10 KB, as much as this many watches of one stream. */
+const watchesOfCall = 6
+
 const noRequest = new Status("Internal", "grpc: the request ended without a whole message")
 export const slowRequest: Status = new Status("DeadlineExceeded", "distkv: the request did not arrive in time")
 
@@ -121,7 +124,7 @@ export class Exchange extends ServedCall implements OpenCall {
     if (node.state.draining) return new Shutdown()
     if (!isKnown && method.role !== "public" && (hasCaughtUp || !node.gate.isInDoubt(identified))) return identified
     if (this.requiresLeader && node.backend.summary()?.leader === null) return statuses.noLeader
-    return this.ticket.take(method.pool, 1)
+    return this.ticket.take(method.pool, method.pool === "watches" ? watchesOfCall : 1)
   }
 
   /** Reads the inbox in the caller's time. */

@@ -51,6 +51,8 @@ export class GrpcServer {
       this.#sessions.delete(session)
       socket.destroy()
     })
+    // The HTTP server's sockets stay half open, and Node would wait for streams that can never end.
+    socket.once("end", () => session.destroy())
     session.once("connect", () => {
       if (!session.destroyed) session.setLocalWindowSize(connectionWindowBytes)
       if (this.#node.state.draining) session.close()
@@ -78,7 +80,8 @@ export class GrpcServer {
     const method = this.#methods.get(path)
     if (method === undefined) return wire.end(unimplemented(`unknown method ${path}`), null)
     const exchange = new Exchange(this.#node, method, wire, readArrival(socket, headers))
-    stream.on("close", () => exchange.close())
+    // After a reset without an error code, Node keeps a stream that is paused or has unsent bytes.
+    stream.on("aborted", () => setImmediate(() => stream.destroy())).on("close", () => exchange.close())
     stream.on("data", (chunk: Buffer) => exchange.push(chunk)).on("end", () => stream.aborted || exchange.finish())
     exchange.begin()
   }

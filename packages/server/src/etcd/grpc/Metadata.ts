@@ -19,12 +19,15 @@ export const findToken = (token: unknown, authorization: string | undefined): st
   return findSecret(authorization) ?? findSecret(authorization && `Bearer ${authorization}`)
 }
 
+/** A call keeps its arrival, and no pool counts that. A header of this length is neither a token nor a trace. */
+const shorten = <A>(header: A): A | string => typeof header === "string" && header.length > 1024 ? "-" : header
+
 export const readArrival = (connection: object, headers: IncomingHttpHeaders): Arrival => ({
   connection,
-  secret: findToken(headers["token"], headers.authorization),
+  secret: shorten(findToken(headers["token"], headers.authorization)),
   timeoutMs: parseTimeout(headers["grpc-timeout"]),
   requiresLeader: typeof headers["hasleader"] === "string" && headers["hasleader"].startsWith("true"),
-  traceparent: headers["traceparent"]
+  traceparent: shorten(headers["traceparent"])
 })
 
 /** Clients limit the size of trailers, and a message may quote a key. */

@@ -24,7 +24,7 @@ const findIllness = Effect.fnUntraced(function*({ state, status }: Shared, query
 const health: Probe = (shared, query) =>
   Effect.map(findIllness(shared, query), (reason) =>
     reason === null
-      ? jsonAnswer('{"health":"true"}', "")
+      ? jsonAnswer('{"health":"true","reason":""}', "")
       : { ...jsonAnswer(JSON.stringify({ health: "false", reason }), ""), status: 503 })
 
 export const probes: ReadonlyMap<string, Probe> = new Map([

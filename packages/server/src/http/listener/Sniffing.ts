@@ -7,8 +7,13 @@ const preface = Buffer.from("PRI ")
 /** Calls `decided` with the socket paused, and its bytes unread. A client that is silent for `timeoutMs` is closed. */
 export const sniff = (socket: Duplex, timeoutMs: number, decided: (isHttp2: boolean) => void): void => {
   const close = (): void => void socket.destroy()
-  const timer = timeoutMs === 0 ? undefined : setTimeout(close, timeoutMs)
-  const stopTimer = (): void => clearTimeout(timer)
+  let last: NodeJS.Immediate | undefined
+  // After a pause of this process, the bytes that have arrived meanwhile are read first.
+  const timer = timeoutMs === 0 ? undefined : setTimeout(() => last = setImmediate(close), timeoutMs)
+  const stopTimer = (): void => {
+    clearTimeout(timer)
+    clearImmediate(last)
+  }
   let seen: Buffer = Buffer.alloc(0)
   const look = (chunk: Buffer): void => {
     seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk])

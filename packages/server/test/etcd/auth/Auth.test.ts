@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as grpc from "@grpc/grpc-js"
 import { Effect } from "effect"
-import { operator } from "../../access/Guarded.ts"
+import { operator, send } from "../../access/Guarded.ts"
 import { issue } from "../../network/Certificates.ts"
 import { onCertified } from "../../network/Certified.ts"
 import { administer } from "../access/Admin.ts"
 import { findMethod, makeCodec, openOver, transports } from "../access/Transports.ts"
+import { onNodes, until } from "../cluster/Nodes.ts"
 import { connect, type Ended, type Message, onEtcd } from "../Etcd.ts"
 
 const describeEnd = ({ code, details }: Ended): string => `${code} ${details}`
@@ -71,3 +72,20 @@ it.live("a client certificate selects a token over gRPC, and a token that is sen
     assert.strictEqual(describeEnd(yield* Effect.flip(keeping.next)), "16 etcdserver: invalid auth token")
     assert.strictEqual(yield* put(shop), "7 etcdserver: permission denied")
   }, { etcd: true }))
+
+it.live("a node that is cut off accepts a known password, calls none wrong, and is not healthy", () =>
+  onNodes(function*({ byRole, isolate }) {
+    const [leader, node] = yield* byRole()
+    const created = yield* send(leader.url, null, "POST /v1/tokens", { body: { name: "shop", role: "read" } })
+    const password: string = JSON.parse(created.text).token
+    const logIn = (given: string, timeoutMs = 60_000) =>
+      node.call("Auth.Authenticate", { name: "shop", password: given }, { timeoutMs })
+    yield* logIn(password)
+    isolate(node)
+    yield* until(node.kv.status, (status) => status.leader === null)
+    assert.strictEqual((yield* logIn(password))["token"], password)
+    assert.oneOf((yield* Effect.flip(logIn("dkv_created_meanwhile", 300))).code, [4, 14])
+    const health = yield* send(node.url, null, "GET /health")
+    assert.deepInclude(health, { status: 503, text: '{"health":"false","reason":"RAFT NO LEADER"}' })
+    assert.strictEqual((yield* send(node.url, null, "GET /health?serializable=true")).status, 200)
+  }))

@@ -63,7 +63,10 @@ describe("etcd's protocol in JSON", () => {
         )
         const members = yield* post(etcd, "/v3/cluster/member/list", "{}")
         assert.match(members, /^200 {"members":\[{"clientURLs":\["http:\/\/kv:1"]}]}$/)
-        assert.deepInclude(yield* send(etcd.url, null, "GET /health"), { status: 200, text: '{"health":"true"}' })
+        assert.deepInclude(yield* send(etcd.url, null, "GET /health"), {
+          status: 200,
+          text: '{"health":"true","reason":""}'
+        })
       }, { node: aloneWith({ http: "http://kv:1" }) }),
       onEtcd(function*({ url }) {
         for (const line of ["GET /version", "GET /health", "POST /v3/kv/range"]) {

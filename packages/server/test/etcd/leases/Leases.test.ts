@@ -2,12 +2,12 @@ import { DistKv, DistKvLayer, NoLeader } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import * as loader from "@grpc/proto-loader"
 import { Deferred, Effect, Fiber, Layer } from "effect"
-import { Etcd3 } from "etcd3"
 import { connect } from "node:http2"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 import { aloneWith, connectAs, onNodes, until } from "../cluster/Nodes.ts"
 import { type Client, type Codec, onEtcd, protos } from "../Etcd.ts"
+import { openEtcd3 } from "./Etcd3.ts"
 
 const notFound = { code: 5, details: "etcdserver: requested lease not found" }
 const noLeader = { code: 14, details: "etcdserver: no leader" }
@@ -124,10 +124,7 @@ describe("etcd's leases", () => {
 
   it.live("work with the client etcd3", () =>
     onEtcd(function*({ kv, port }) {
-      const client = yield* Effect.acquireRelease(
-        Effect.sync(() => new Etcd3({ hosts: `127.0.0.1:${port}`, grpcOptions: { "grpc.enable_http_proxy": 0 } })),
-        (open) => Effect.sync(() => open.close())
-      )
+      const client = yield* openEtcd3(port)
       const lease = client.lease(60, { autoKeepAlive: false })
       const id = Number(yield* Effect.promise(() => lease.grant()))
       assert.strictEqual((yield* Effect.promise(() => lease.keepaliveOnce())).TTL, "60")

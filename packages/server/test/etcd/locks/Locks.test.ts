@@ -1,36 +1,11 @@
 import { DistKv, DistKvLayer, Op } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Layer, Option } from "effect"
-import { connectAs, onNodes, until } from "../cluster/Nodes.ts"
-import { type Client, type Message, onEtcd } from "../Etcd.ts"
+import { Context, Deferred, Effect, Exit, Fiber, Layer, Option, Scope } from "effect"
+import { HttpServer } from "../../../src/http/HttpServer.ts"
+import { connectAs, until } from "../cluster/Nodes.ts"
+import { connect, onEtcd } from "../Etcd.ts"
+import { countWatches, elect, grant, keysOf, lock, startWaiter, type Store, unknown, unlock } from "./Calls.ts"
 import { findMethod } from "./Services.ts"
-
-type Store = DistKv["Service"]
-
-const lock = ({ call }: Client, name: string, lease: number) => call(findMethod("Lock.Lock"), { name, lease })
-const unlock = ({ call }: Client, key: string) => call(findMethod("Lock.Unlock"), { key })
-const campaign = ({ call }: Client, name: string, lease: number, value: string) =>
-  call(findMethod("Election.Campaign"), { name, lease, value })
-const elect = ({ call }: Client, name: "Proclaim" | "Resign" | "Leader", request: Message) =>
-  call(findMethod(`Election.${name}`), request)
-
-const unknown = (details: string) => ({ code: 2, details })
-
-const grant = (kv: Store, ...ids: ReadonlyArray<number>) =>
-  Effect.forEach(ids, (id) => kv.leases.grant({ id, ttl: "5 minutes" }))
-
-const keysOf = (kv: Store) => Effect.map(kv.list(), ({ entries }) => entries.map(({ key }): string => key))
-
-const countWatches = (kv: Store) => Effect.map(kv.metrics, ({ store }) => store!.watches)
-
-/** Starts a call, and returns once it waits: it then watches its predecessor and its own key. */
-const startWaiter = Effect.fnUntraced(function*<A, E>(kv: Store, call: Effect.Effect<A, E>) {
-  const before = yield* countWatches(kv)
-  const fiber = yield* Effect.forkScoped(call)
-  yield* until(countWatches(kv), (count) => count === before + 2)
-  assert.isUndefined(fiber.pollUnsafe())
-  return fiber
-})
 
 describe("etcd's locks", () => {
   it.live("are granted in the order of the requests, whatever the keys", () =>
@@ -132,6 +107,43 @@ describe("etcd's locks", () => {
     }, { node: Layer.provide(Layer.effect(DistKv, deletingFirst), DistKvLayer.memory) })
   })
 
+  it.live("keep the lease that they have granted alive during the wait", () => {
+    const renewed: Array<number> = []
+    const withShortLeases = DistKv.useSync((kv): Store => ({
+      ...kv,
+      leases: {
+        ...kv.leases,
+        grant: (lease, options) => Effect.map(kv.leases.grant(lease, options), ({ id }) => ({ id, ttl: 60 })),
+        keepAlive: (id) => Effect.sync(() => ({ ttl: renewed.push(id) }))
+      }
+    }))
+    return onEtcd(function*(etcd) {
+      const { key } = yield* lock(etcd, "x", 0)
+      const waiter = yield* startWaiter(etcd.kv, lock(etcd, "x", 0))
+      renewed.length = 0
+      yield* until(Effect.succeed(renewed), ({ length }) => length >= 3)
+      yield* unlock(etcd, key)
+      const second = (yield* Fiber.join(waiter)).key
+      assert.isTrue(renewed.every((id) => `x/${id.toString(16)}` === second))
+    }, { node: Layer.provide(Layer.effect(DistKv, withShortLeases), DistKvLayer.memory) })
+  })
+
+  it.live("end the waits of a server that closes, and take their keys out", () =>
+    onEtcd(function*(etcd) {
+      const { kv } = etcd
+      const { key } = yield* lock(etcd, "x", 0)
+      const scope = yield* Scope.fork(yield* Effect.scope)
+      const other = yield* Layer.buildWithScope(Layer.fresh(HttpServer.layerBound({ port: 0, etcd: true })), scope)
+        .pipe(
+          Effect.provideService(DistKv, kv)
+        )
+      const client = yield* connect(Context.get(other, HttpServer).port)
+      const waiter = yield* startWaiter(kv, Effect.flip(lock(client, "x", 0)))
+      yield* Scope.close(scope, Exit.void)
+      assert.deepStrictEqual(yield* Fiber.join(waiter), { code: 14, details: "etcdserver: server stopped" })
+      yield* until(keysOf(kv), (keys) => keys.join() === key)
+    }))
+
   it.live("drop a waiter that leaves, runs out of time or loses its lease, and keep those behind it waiting", () =>
     onEtcd(function*(etcd) {
       const { call, kv } = etcd
@@ -169,104 +181,5 @@ describe("etcd's locks", () => {
       assert.strictEqual((yield* Effect.flip(lock(ada, "a", 1))).code, 2)
       assert.lengthOf(yield* etcd.kv.leases.list(), 1)
       assert.deepStrictEqual([(yield* lock(ada, "a", 0)).key], yield* keysOf(etcd.kv))
-    }))
-})
-
-describe("etcd's elections", () => {
-  it.live("elect one candidate after the other, and an observer sees each value", () =>
-    onEtcd(function*(etcd) {
-      const { kv, open } = etcd
-      yield* grant(kv, 2, 1, 3)
-      assert.deepStrictEqual(yield* Effect.flip(elect(etcd, "Leader", { name: "e" })), unknown("election: no leader"))
-      const observer = yield* open(findMethod("Election.Observe"))
-      yield* observer.send({ name: "e" })
-      yield* until(countWatches(kv), (count) => count === 1)
-      const seen = Effect.map(observer.next, ({ header, kv: { key, value } }) => [header.revision, key, value])
-
-      const { leader } = yield* campaign(etcd, "e", 2, "a")
-      assert.deepStrictEqual(leader, { name: "e", key: Buffer.from("e/2"), rev: 2, lease: 2 })
-      yield* elect(etcd, "Proclaim", { leader, value: "b" })
-      assert.deepStrictEqual((yield* campaign(etcd, "e", 2, "c")).leader, leader)
-      assert.deepStrictEqual((yield* campaign(etcd, "e", 2, "c")).header, { revision: 4 })
-      assert.deepStrictEqual(yield* Effect.all([seen, seen, seen]), [[2, "e/2", "a"], [3, "e/2", "b"], [4, "e/2", "c"]])
-
-      const second = yield* startWaiter(kv, campaign(etcd, "e", 1, "d"))
-      assert.deepStrictEqual(yield* elect(etcd, "Leader", { name: "e" }), {
-        header: { revision: 5 },
-        kv: { key: "e/2", create_revision: 2, mod_revision: 4, value: "c", lease: 2 }
-      })
-      assert.deepStrictEqual(yield* elect(etcd, "Resign", { leader }), { header: { revision: 6 } })
-      assert.deepInclude((yield* Fiber.join(second)).leader, { rev: 5, lease: 1 })
-      assert.deepStrictEqual(yield* seen, [6, "e/1", "d"])
-      yield* kv.leases.revoke(1)
-      yield* campaign(etcd, "e", 3, "e")
-      assert.deepStrictEqual(yield* seen, [8, "e/3", "e"])
-    }))
-
-  it.live("let only the present leader proclaim or resign", () =>
-    onEtcd(function*(etcd) {
-      const { kv } = etcd
-      yield* grant(kv, 1, 2)
-      const former = (yield* campaign(etcd, "e", 1, "a")).leader
-      yield* elect(etcd, "Resign", { leader: former })
-      const { leader } = yield* campaign(etcd, "e", 1, "b")
-      for (const stale of [former, { ...leader, rev: -1 }, { ...leader, key: "e/9", rev: 0 }]) {
-        const refusal = yield* Effect.flip(elect(etcd, "Proclaim", { leader: stale, value: "c" }))
-        assert.deepStrictEqual(refusal, unknown("election: not leader"))
-        assert.deepStrictEqual(yield* elect(etcd, "Resign", { leader: stale }), { header: { revision: 4 } })
-      }
-      for (const name of ["Proclaim", "Resign"] as const) {
-        assert.deepStrictEqual(yield* Effect.flip(elect(etcd, name, {})), unknown('"leader" field must be provided'))
-      }
-      yield* elect(etcd, "Proclaim", { leader: { ...leader, lease: 0 }, value: "d" })
-      assert.deepInclude((yield* elect(etcd, "Leader", { name: "e" })).kv, { value: "d", lease: 1 })
-      const losing = yield* startWaiter(kv, Effect.flip(campaign(etcd, "e", 2, "e")))
-      yield* kv.leases.revoke(2)
-      assert.deepStrictEqual(yield* Fiber.join(losing), unknown("election: not leader"))
-    }))
-
-  it.live("are distkv's own, in both directions", () =>
-    onEtcd(function*(etcd) {
-      const { kv } = etcd
-      const election = kv.election("x")
-      const { leader } = yield* campaign(etcd, "election/x", 0, "etcd's")
-      assert.strictEqual(Buffer.from(Option.getOrThrow(yield* election.leader).value).toString(), "etcd's")
-      assert.strictEqual((yield* Effect.flip(election.campaign("ours", { wait: 0 })))._tag, "LockTimeout")
-      yield* elect(etcd, "Resign", { leader })
-
-      const { resign } = yield* election.campaign("ours")
-      assert.strictEqual((yield* elect(etcd, "Leader", { name: "election/x" })).kv.value, "ours")
-      const waiter = yield* Effect.forkScoped(campaign(etcd, "election/x", 0, "etcd's"))
-      yield* until(countWatches(kv), (count) => count >= 2)
-      assert.isUndefined(waiter.pollUnsafe())
-      yield* resign
-      yield* Fiber.join(waiter)
-    }))
-})
-
-describe("waiters and observers", () => {
-  it.live("outlast a change of the leader and a compaction, unless they ask for a leader", () =>
-    onNodes(function*({ byRole, heal, isolate }) {
-      const [old, ...others] = yield* byRole()
-      yield* grant(old.kv, 1, 2, 3)
-      const { leader } = yield* campaign(others[0], "e", 1, "a")
-      const observer = yield* old.open(findMethod("Election.Observe"))
-      yield* observer.send({ name: "e" })
-      assert.strictEqual((yield* observer.next).kv.value, "a")
-      yield* until(countWatches(old.kv), (count) => count === 1)
-      const waiter = yield* startWaiter(old.kv, campaign(old, "e", 2, "b"))
-      const asking = old.call(findMethod("Lock.Lock"), { name: "e", lease: 3 }, { metadata: { hasleader: "true" } })
-      const strict = yield* startWaiter(old.kv, Effect.flip(asking))
-
-      isolate(old)
-      assert.deepStrictEqual(yield* Fiber.join(strict), { code: 14, details: "etcdserver: no leader" })
-      const [next] = yield* byRole(others)
-      const { header } = yield* elect(next, "Resign", { leader })
-      yield* next.kv.compact(header.revision)
-      assert.isUndefined(waiter.pollUnsafe())
-      heal(old)
-      assert.strictEqual((yield* Fiber.join(waiter)).leader.lease, 2)
-      assert.strictEqual((yield* observer.next).kv.value, "b")
-      yield* until(keysOf(next.kv), (keys) => keys.join() === "e/2")
     }))
 })

@@ -13,6 +13,7 @@ import { toGuard } from "./txns/Conditions.ts"
 import { encodeExecution, execute } from "./txns/Paths.ts"
 import { compile, interpret, type Outcome, type Program } from "./txns/Program.ts"
 import type { Step } from "./txns/Steps.ts"
+import { findSwap, serveSwap } from "./txns/Swap.ts"
 import { type Branch, maxOperations, parseTxn, type Tree, visitAll } from "./txns/Tree.ts"
 
 type TxnCall = Call<"TxnResponse">
@@ -105,6 +106,8 @@ export const txn: Method = unary({
     if (denial !== null) return call.fail(denial)
     call.isWrite = writes
     if (isSerializable(request)) return serveByPath(call, tree, true, false)
+    const swap = findSwap(tree)
+    if (swap !== null) return serveSwap(call, swap)
     const guards = tree.conditions.map(toGuard)
     const [success, failure] = [compileBranch(tree.success), compileBranch(tree.failure)]
     if (success === null || failure === null || !guards.every((guard) => guard !== null)) {

@@ -1,6 +1,10 @@
 import { DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
+import { once } from "node:events"
+import { connect } from "node:http2"
+import { decode } from "../../../src/etcd/wire/Decode.ts"
+import { frame, prefixBytes } from "../../../src/etcd/wire/Framing.ts"
 import { type Etcd, type Message, onEtcd } from "../Etcd.ts"
 import { ask, compare, del, errors, expectAnswers, get, put, send, txn } from "./Requests.ts"
 
@@ -91,6 +95,30 @@ describe("large requests and responses of etcd's KV", () => {
       expectEntries(responses[0].response_delete_range.prev_kvs, keys, bytes)
       assert.isEmpty(responses[1].response_range.kvs)
     }, { node, maxReplyBytes: 5 * MiB }), 120_000)
+
+  it.live("a client that pauses gets its whole range, despite writes and a compaction", () =>
+    onEtcd(function*(etcd) {
+      yield* fill(etcd, 12, MiB)
+      const session = yield* Effect.acquireRelease(Effect.sync(() => connect(etcd.url)), (open) =>
+        Effect.sync(() => open.destroy()))
+      const stream = session.request({
+        ":method": "POST",
+        ":path": "/etcdserverpb.KV/Range",
+        "content-type": "application/grpc"
+      })
+      stream.end(frame("RangeRequest", { key: "k", ...all }))
+      yield* Effect.promise(() =>
+        once(stream, "response")
+      )
+      yield* expectAnswers(etcd, [[del("k", all), "r14 deleted 12"], [put("x"), "r15"], [
+        { compact: { revision: 15 } },
+        "r15"
+      ]])
+      const bytes = Buffer.concat(yield* Effect.promise(() => stream.toArray()))
+      const response: Message = decode("RangeResponse", bytes.subarray(prefixBytes))
+      assert.strictEqual(response.header.revision, 13)
+      expectEntries(response.kvs, nameKeys(0, 12), MiB)
+    }, { node }), 120_000)
 
   it.live("a sort holds at most 64 MiB, and a limit makes it fit", () =>
     onEtcd(function*(etcd) {

@@ -36,6 +36,7 @@ export class RandomRequests {
       if (revision <= this.#revision) this.#compacted = Math.max(this.#compacted, revision)
       return { compact: { revision, physical: this.#isOneIn(2) } }
     }
+    if (this.#isOneIn(8)) return this.#swap()
     if (this.#isOneIn(2)) return this.#txn(0, this.#isOneIn(6))
     return this.#pick([
       () => this.#get(),
@@ -135,6 +136,16 @@ export class RandomRequests {
       this.#isOneIn(3) ? this.#end() : undefined
     )
     return this.#isOneIn(30) ? { ...made, [this.#pick(["target", "result"])]: 9 } : made
+  }
+
+  /** Kubernetes' txn, and txns that are almost like it. */
+  #swap(): Message {
+    const key = this.#pick(keys)
+    const choose = () => this.#isOneIn(8) ? this.#pick(keys) : key
+    const guard = compare(choose(), "mod_revision", this.#isOneIn(8) ? ">" : "=", this.#isOneIn(3) ? 0 : this.#recent())
+    const write = put(key, "", { ...this.#put().request_put, key })
+    const read = get(key, { ...this.#get().request_range, key: choose(), range_end: undefined })
+    return txn([guard], [write], this.#isOneIn(4) ? [] : [read])
   }
 
   #txn(depth: number, isSerializable: boolean): Message {

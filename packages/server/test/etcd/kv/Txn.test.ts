@@ -46,6 +46,27 @@ describe("etcd's Txn", () => {
       }
     }))
 
+  it.live("creates and updates as Kubernetes does", () =>
+    onEtcd(function*(etcd) {
+      const swap = (revision: number, ...otherwise: ReadonlyArray<Message>) =>
+        txn([compare("a", "mod_revision", "=", revision)], [put("a", `${revision}`, { prev_kv: true })], otherwise)
+      yield* expectAnswers(etcd, [
+        [swap(2, get("a")), "r1 else {r1}"],
+        [swap(0), "r2 then {r2}"],
+        [swap(0), "r2 else {}"],
+        [swap(2, get("a")), "r3 then {r3 [a=0 c2 m2 v1]}"],
+        [put("b"), "r4"],
+        [swap(2, get("a")), "r4 else {r4 [a=2 c2 m3 v2] count 1}"],
+        [swap(2, get("a", { count_only: true })), "r4 else {r4 count 1}"],
+        [swap(2, get("a", { revision: 2 })), "r4 else {r4 [a=0 c2 m2 v1] count 1}"],
+        [swap(2, get("b")), "r4 else {r4 [b=v c4 m4 v1] count 1}"],
+        [txn([compare("b", "mod_revision", "=", 3)], [put("a")]), "r4 else {}"],
+        [txn([compare("a", "mod_revision", "<", 3)], [put("a")]), "r4 else {}"],
+        [txn([compare("a", "version", "=", 3)], [put("a")]), "r4 else {}"],
+        [txn([compare("a", "mod_revision", "=", 3)], [put("a", "", { lease: 8 })]), errors.noLease]
+      ])
+    }))
+
   it.live("shows each operation what those before it did", () =>
     onEtcd(function*(etcd) {
       yield* expectAnswers(etcd, [

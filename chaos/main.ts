@@ -13,6 +13,7 @@ import { stability } from "./commands/stability.ts"
 import { transfer } from "./commands/transfer.ts"
 import { replicas } from "./replicas/replicas.ts"
 import { UsageError } from "./run/Options.ts"
+import { shop } from "./shop/shop.ts"
 
 const commands = new Map([
   ["mixed", mixed],
@@ -23,6 +24,7 @@ const commands = new Map([
   ["locks", locks],
   ["replicas", replicas],
   ["client", client],
+  ["shop", shop],
   ["access", access],
   ["limits", limits],
   ["flood", flood],

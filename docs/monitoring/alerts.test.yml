@@ -358,6 +358,38 @@ tests:
               summary: "bad keeps replacing its members."
               description: "distkv status lists the reasons. Look for replicas that crash, or raise --replace-after."
 
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_workflow_oldest_due_seconds{job="bad",instance="n1"}', values: 0+60x30 }
+      - { series: 'distkv_workflow_oldest_due_seconds{job="bad",instance="n2"}', values: 0+60x30 }
+      - { series: 'distkv_workflow_oldest_due_seconds{job="good",instance="n1"}', values: 2x18 9000 2x11 }
+      - { series: 'distkv_queue_oldest_due_seconds{job="bad",instance="n1",queue="mail"}', values: 0+60x30 }
+      - { series: 'distkv_queue_oldest_due_seconds{job="good",instance="n1",queue="mail"}', values: 30x30 }
+      - { series: 'distkv_queue_failed_elements{job="bad",instance="n1",queue="mail"}', values: 0 2x30 }
+      - { series: 'distkv_queue_failed_elements{job="good",instance="n1",queue="mail"}', values: 0x30 }
+    alert_rule_test:
+      - alertname: DistkvWorkflowMessageOverdue
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: "A message to a workflow or entity in bad has had no reply for over 10 minutes."
+              description: "distkv workflows names it. Check that a runner has its handler, and that the handler ends."
+      - alertname: DistkvQueueElementOverdue
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, queue: mail }
+            exp_annotations:
+              summary: "An element of the queue mail has waited for a worker for over 10 minutes."
+              description: "Start workers, or more of them."
+      - alertname: DistkvQueueElementsFailed
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, queue: mail }
+            exp_annotations:
+              summary: "The queue mail has failed elements."
+              description: "distkv queues NAME shows their causes, and retries or drops them."
+
   # An ordinary replacement raises no alert: n3 goes, n4 takes over, and n3 stays a silent learner for 10 minutes.
   - interval: 1m
     input_series:

@@ -196,3 +196,30 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not load a new certificate."
           description: "Its log says what is wrong with the files."
+
+  # These need a job that scrapes /metrics/workflows.
+  - name: distkv-workflows
+    rules:
+      - alert: DistkvWorkflowMessageOverdue
+        expr: max by (job) (distkv_workflow_oldest_due_seconds) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A message to a workflow or entity in {{ $labels.job }} has had no reply for over 10 minutes."
+          description: "distkv workflows names it. Check that a runner has its handler, and that the handler ends."
+
+      - alert: DistkvQueueElementOverdue
+        expr: max by (job, queue) (distkv_queue_oldest_due_seconds) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "An element of the queue {{ $labels.queue }} has waited for a worker for over 10 minutes."
+          description: "Start workers, or more of them."
+
+      - alert: DistkvQueueElementsFailed
+        expr: max by (job, queue) (distkv_queue_failed_elements) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue {{ $labels.queue }} has failed elements."
+          description: "distkv queues NAME shows their causes, and retries or drops them."

@@ -1,8 +1,8 @@
-import { DistKvPersistedQueue } from "distkv/effect"
-import { Effect, Schema } from "effect"
+import { DistKvPersistedQueue, DistKvRetention } from "distkv/effect"
+import { Effect, Layer, Schema } from "effect"
 import { PersistedQueue } from "effect/persistence"
 
-export const Queues = DistKvPersistedQueue.layer()
+export const Queues = Layer.merge(DistKvPersistedQueue.layer(), DistKvRetention.layer({ keep: "30 days" }))
 
 const mails = PersistedQueue.make({ name: "mails", schema: Schema.String, maxAttempts: 5 })
 

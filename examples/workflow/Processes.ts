@@ -33,6 +33,7 @@ const start = Effect.fn(function*(directory: string, raft: string, shared: Reado
     DISTKV_DATA_DIR: directory,
     DISTKV_RAFT: raft,
     HTTP_PORT: yield* freePort,
+    DASHBOARD_PORT: yield* freePort,
     HOST: host,
     PORT: yield* freePort,
     // With Effect's defaults, the others take over the work of a dead process after 35 seconds.

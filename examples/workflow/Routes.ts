@@ -1,5 +1,5 @@
 /** The shop's HTTP routes. Every process answers for every order, and all of them share one rate limit. */
-import { Effect, Layer, Schema } from "effect"
+import { Config, Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { RateLimiter } from "effect/persistence"
 import { ledgerOf, Order } from "./Order.ts"
@@ -7,7 +7,8 @@ import { ledgerOf, Order } from "./Order.ts"
 const placeOrder = Effect.gen(function*() {
   const order = yield* HttpServerRequest.schemaBodyJson(Order.payloadSchema)
   const limiter = yield* RateLimiter.RateLimiter
-  yield* limiter.consume({ key: "orders", limit: 2, window: "1 minute" })
+  const limit = yield* Config.withDefault(Config.Int("ORDERS_PER_MINUTE"), 2)
+  yield* limiter.consume({ key: "orders", limit, window: "1 minute" })
   yield* Order.execute(order, { discard: true })
   return HttpServerResponse.empty({ status: 202 })
 }).pipe(

@@ -3,10 +3,11 @@ import * as NodeClusterSocket from "@effect/platform-node/NodeClusterSocket"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { awaitReady, DistKvLayer } from "distkv"
-import { DistKvCluster, DistKvRateLimiter } from "distkv/effect"
+import { DistKvCluster, DistKvRateLimiter, DistKvRetention } from "distkv/effect"
 import { LmdbStorage } from "distkv/lmdb"
+import { HttpServer } from "distkv/server"
 import { SshTransport } from "distkv/ssh"
-import { Config, Console, Cron, DateTime, Layer } from "effect"
+import { Config, Console, Cron, DateTime, Duration, Effect, Layer } from "effect"
 import { ClusterCron } from "effect/cluster"
 import { HttpRouter } from "effect/http"
 import { createServer } from "node:http"
@@ -14,6 +15,12 @@ import { OrderLive } from "./Order.ts"
 import { Routes } from "./Routes.ts"
 
 const host = "127.0.0.1"
+
+const { dashboardPort, interval, keep } = Effect.runSync(Config.all({
+  dashboardPort: Config.Port("DASHBOARD_PORT"),
+  keep: Config.withDefault(Config.Duration("KEEP"), Duration.days(30)),
+  interval: Config.withDefault(Config.Duration("RETENTION_INTERVAL"), Duration.minutes(1))
+}))
 
 /** The node in this process. `DISTKV_SECRET` and `DISTKV_PEERS` are the same for all replicas. */
 const Store = DistKvLayer.config.pipe(Layer.provide([SshTransport.config, LmdbStorage.config]))
@@ -23,6 +30,12 @@ const Workflows = DistKvCluster.layerWorkflows().pipe(
   Layer.provideMerge(NodeClusterSocket.layer({ storage: "byo" })),
   Layer.provide(DistKvCluster.layer())
 )
+
+/** Deletes finished orders and reports. An order whose id is sent again after that is a new order. */
+const Retention = DistKvRetention.layer({ keep, interval })
+
+/** Serves the dashboard, `distkv workflows` and the metrics, on loopback. */
+const Dashboard = HttpServer.layerBound({ port: dashboardPort })
 
 /** Runs every two seconds, in one of the processes. */
 const Report = ClusterCron.make({
@@ -38,7 +51,7 @@ const Http = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
 )
 
 const Main = Http.pipe(
-  Layer.provide([OrderLive, Report]),
+  Layer.provide([OrderLive, Report, Retention, Dashboard]),
   Layer.provide([Workflows, DistKvRateLimiter.layer()]),
   Layer.provide(Layer.effectDiscard(awaitReady())),
   Layer.provide(Store)

@@ -15,6 +15,8 @@ import { identify, rights } from "./state/Session.ts"
 import { useStore } from "./state/Store.ts"
 import { Progress } from "./ui/Notices.tsx"
 import { WatchView } from "./watch/WatchView.tsx"
+import { QueuesView } from "./workflows/QueuesView.tsx"
+import { WorkflowsView } from "./workflows/WorkflowsView.tsx"
 
 const Shell = (): VNode => {
   const here = useStore(place)
@@ -35,7 +37,9 @@ const components: Readonly<Record<View, FunctionComponent<{ readonly place: Plac
   cluster: ClusterView,
   keys: KeysView,
   watch: WatchView,
-  locks: LocksView
+  locks: LocksView,
+  workflows: WorkflowsView,
+  queues: QueuesView
 }
 
 const Connecting = (): VNode => (

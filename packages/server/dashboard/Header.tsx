@@ -14,7 +14,9 @@ const titles: Readonly<Record<View, string>> = {
   cluster: "Cluster",
   keys: "Keys",
   watch: "Watch",
-  locks: "Locks & leases"
+  locks: "Locks & leases",
+  workflows: "Workflows",
+  queues: "Queues"
 }
 
 export const Header = ({ view }: { readonly view: View }): VNode => {

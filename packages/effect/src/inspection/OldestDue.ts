@@ -5,7 +5,7 @@ import { idOf, parseTodo } from "../cluster/Layout.ts"
 import { decodeState, type Records } from "../cluster/Records.ts"
 import { isUnprocessed } from "../cluster/RequestState.ts"
 import { sortable } from "../internal/Keys.ts"
-import { endsWithId, listFolders, orNull } from "../runs/Indexes.ts"
+import { endsWithId, listFolders, readOrNull } from "../runs/Indexes.ts"
 import { parseWorkflowType, toPrimary } from "../runs/Run.ts"
 import { readTime, type Stored } from "./Outcomes.ts"
 import type { OldestDue } from "./Reports.ts"
@@ -48,10 +48,11 @@ const findLatestMessage = Effect.fnUntraced(function*({ keys, kv }: Records, { s
 export const findOldestDue = Effect.fnUntraced(function*(records: Records) {
   const now = yield* Clock.currentTimeMillis
   const candidates = yield* listCandidates(records, now)
-  const { values } = yield* records.read(
+  const { values } = yield* readOrNull(
+    records,
     candidates.map(({ id }) => records.keys.state(id)),
     "stale",
-    orNull(decodeState)
+    decodeState
   )
   let oldest: OldestDue | null = null
   for (const [{ id, since }, state] of Arr.zip(candidates, values)) {

@@ -4,7 +4,7 @@ import * as Snowflake from "effect/cluster/Snowflake"
 import { decodeReply, decodeRequest, type Freshness, type Records } from "../cluster/Records.ts"
 import type { RequestState } from "../cluster/RequestState.ts"
 import { shorten } from "../internal/Refusals.ts"
-import { orNull } from "../runs/Indexes.ts"
+import { readOrNull } from "../runs/Indexes.ts"
 import { parentField, type RunName } from "../runs/Run.ts"
 import type { Outcome, RunReport } from "./Reports.ts"
 
@@ -78,13 +78,13 @@ const describeReply = (reply: unknown, length: number): Outcome => {
 
 /** The outcomes of up to `recordsPerRead` runs or activities. */
 export const readOutcomes = Effect.fnUntraced(function*(
-  { keys, read }: Records,
+  records: Records,
   requests: ReadonlyArray<Stored>,
   revision: Freshness,
   length: number
 ) {
-  const replyKeys = requests.map(({ id, state }) => keys.reply(id, state.next - 1))
-  const { values } = yield* read(replyKeys, revision, orNull(decodeReply))
+  const replyKeys = requests.map(({ id, state }) => records.keys.reply(id, state.next - 1))
+  const { values } = yield* readOrNull(records, replyKeys, revision, decodeReply)
   return Arr.zipWith(
     requests,
     values,
@@ -92,8 +92,11 @@ export const readOutcomes = Effect.fnUntraced(function*(
   )
 })
 
-export const readRequests = ({ keys, read }: Records, requests: ReadonlyArray<Stored>, revision: Freshness) =>
-  Effect.map(read(requests.map(({ id }) => keys.request(id)), revision, orNull(decodeRequest)), ({ values }) => values)
+export const readRequests = (records: Records, requests: ReadonlyArray<Stored>, revision: Freshness) =>
+  Effect.map(
+    readOrNull(records, requests.map(({ id }) => records.keys.request(id)), revision, decodeRequest),
+    ({ values }) => values
+  )
 
 /** `payload` is undefined if the request is unreadable. */
 export const toRunReport = (

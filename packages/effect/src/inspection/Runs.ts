@@ -6,7 +6,7 @@ import { type Entry, InvalidRequest } from "@distkv/core"
 import { Array as Arr, Effect, Predicate, Stream } from "effect"
 import { idOf, parseTodo } from "../cluster/Layout.ts"
 import { decodeState, type Records } from "../cluster/Records.ts"
-import { endsWithId, listDoneTypes, orNull } from "../runs/Indexes.ts"
+import { endsWithId, listDoneTypes, readOrNull } from "../runs/Indexes.ts"
 import { parseWorkflowType, type RunName, toPrimary, toWorkflowType } from "../runs/Run.ts"
 import { readOutcomes, readRequests, recordsPerRead, type Stored, toRunReport } from "./Outcomes.ts"
 import type { RunPage, RunReport, RunState } from "./Reports.ts"
@@ -46,7 +46,7 @@ const toFolder = (key: string): string => key.slice(0, key.lastIndexOf("/", key.
 
 /** Reads the next keys of an index with their states. `rest` is the key to go on after, or null at its end. */
 const readIndex = Effect.fnUntraced(function*(records: Records, name: string | undefined, position: Position) {
-  const { keys, kv, note, read } = records
+  const { keys, kv, note } = records
   const isTodo = position.index === "todo"
   const base = isTodo ? keys.todos : keys.dones
   const { entries, more, revision } = note(
@@ -62,7 +62,7 @@ const readIndex = Effect.fnUntraced(function*(records: Records, name: string | u
   // A run is never scheduled for later, so the rest of a shard can be skipped after the first request that is.
   const isScheduled = ({ key }: Entry) => isTodo && (parseTodo(keys.todos, key)?.due ?? 0) > 0
   const wanted = entries.filter((entry) => endsWithId(entry) && !isScheduled(entry))
-  const { values } = yield* read(wanted.map(({ key }) => keys.state(idOf(key))), revision, orNull(decodeState))
+  const { values } = yield* readOrNull(records, wanted.map(({ key }) => keys.state(idOf(key))), revision, decodeState)
   const found = Arr.zip(wanted, values).flatMap(([{ key }, state]) =>
     state === null ? [] : [{ id: idOf(key), state, key: key.slice(base.length) }]
   )

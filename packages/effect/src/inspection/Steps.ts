@@ -4,7 +4,7 @@ import { Array as Arr, Effect, Option, Predicate, Schema } from "effect"
 import { textOf } from "../cluster/Failures.ts"
 import { idOf } from "../cluster/Layout.ts"
 import { decodeState, type Records } from "../cluster/Records.ts"
-import { endsWithId, orNull } from "../runs/Indexes.ts"
+import { endsWithId, orNull, readOrNull } from "../runs/Indexes.ts"
 import { toNotePrefix } from "../runs/Notes.ts"
 import { clockPrefix, clockType, decodeRunName, type RunName, toClockEntity, toEntity, toRunKey } from "../runs/Run.ts"
 import { describeExit, plain, readOutcomes, readRequests, readTime, recordsPerRead, type Stored } from "./Outcomes.ts"
@@ -59,7 +59,7 @@ export const readSteps = Effect.fnUntraced(function*(
   const steps = entries.filter((entry) => !endsWithId(entry)).map(({ key }) => toUnreadable(key))
   for (const part of Arr.chunksOf(entries.filter(endsWithId).filter(isStep), recordsPerRead)) {
     const stateKeys = part.map(({ key }) => records.keys.state(idOf(key)))
-    const { revision, values } = yield* records.read(stateKeys, "stale", orNull(decodeState))
+    const { revision, values } = yield* readOrNull(records, stateKeys, "stale", decodeState)
     const found = Arr.zip(part, values).flatMap(([{ key }, state]) => state === null ? [] : [{ id: idOf(key), state }])
     const requests = yield* readRequests(records, found, revision)
     const outcomes = yield* readOutcomes(records, found, revision, length)
@@ -78,10 +78,11 @@ export const readSteps = Effect.fnUntraced(function*(
 })
 
 /** The requests `run` of up to `recordsPerRead` runs: null if there is none, undefined if it is unreadable. */
-export const findRuns = Effect.fnUntraced(function*({ get, keys, read }: Records, runs: ReadonlyArray<RunName>) {
+export const findRuns = Effect.fnUntraced(function*(records: Records, runs: ReadonlyArray<RunName>) {
+  const { get, keys } = records
   const { entries, revision } = yield* get(runs.map((run) => toRunKey(keys, run)), "linearizable")
   const ids = entries.map((entry) => entry && (/^-?\d{1,20}$/.test(textOf(entry)) ? textOf(entry) : "0"))
-  const { values } = yield* read(ids.map((id) => keys.state(id ?? "0")), revision, orNull(decodeState))
+  const { values } = yield* readOrNull(records, ids.map((id) => keys.state(id ?? "0")), revision, decodeState)
   const found = Arr.zipWith(ids, values, (id, state) => id === null ? null : state === null ? undefined : { id, state })
   return { found, revision }
 })

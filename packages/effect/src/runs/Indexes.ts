@@ -3,11 +3,26 @@ import type { Entry, ListOptions } from "@distkv/core"
 import { Effect, Option, Predicate, Stream } from "effect"
 import type { Decode } from "../cluster/Failures.ts"
 import { idOf } from "../cluster/Layout.ts"
-import { decodeState, type Records } from "../cluster/Records.ts"
+import { decodeState, type Freshness, type Records } from "../cluster/Records.ts"
 
 /** Treats an unreadable entry as absent. */
-export const orNull = <A>(decode: Decode<A>): Decode<A | null> => (entry) =>
+export const orNull = <A>(decode: Decode<A>): (entry: Entry) => Effect.Effect<A | null> => (entry) =>
   Effect.orElseSucceed(decode(entry), () => null)
+
+/** Like `records.read`, but a record that is unreadable is null. */
+export const readOrNull = Effect.fnUntraced(function*<A>(
+  { get }: Records,
+  wanted: ReadonlyArray<string>,
+  freshness: Freshness,
+  decode: Decode<A>
+) {
+  const { entries, revision } = yield* get(wanted, freshness)
+  const values = yield* Effect.forEach(
+    entries,
+    (entry) => entry === null ? Effect.succeed(null) : orNull(decode)(entry)
+  )
+  return { values, revision }
+})
 
 /** True if a key of an index ends with the id of a request. */
 export const endsWithId = ({ key }: Entry): boolean => /\/-?\d{1,20}$/.test(key)
@@ -28,8 +43,8 @@ export const listFolders = (
   start = prefix
 ) =>
   Stream.paginate(
-    { from: start } as ListOptions,
-    Effect.fnUntraced(function*(position) {
+    { from: start },
+    Effect.fnUntraced(function*(position: ListOptions) {
       const range = { from: prefix, to: `${prefix}\u{10ffff}`, ...position }
       const { entries, revision } = note(yield* kv.list({ ...range, limit, keysOnly: true }))
       const first = entries[0]?.key
@@ -53,7 +68,7 @@ export const listDoneTypes = (records: Records) =>
     listFolders(records, records.keys.dones, 8),
     Effect.fnUntraced(function*({ entries, folder }) {
       const stateKeys = entries.filter(endsWithId).map(({ key }) => records.keys.state(idOf(key)))
-      const { values } = yield* records.read(stateKeys, "stale", orNull(decodeState))
+      const { values } = yield* readOrNull(records, stateKeys, "stale", decodeState)
       const state = values.filter(Predicate.isNotNull).find((one) => records.keys.done(one.entityType) === folder)
       return { folder, entityType: state?.entityType ?? null }
     })

@@ -1,7 +1,6 @@
 import { DistKv } from "@distkv/core"
 import { simulate } from "@distkv/core/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { deepStrictEqual } from "@effect/vitest/utils"
 import { Array as Arr, Clock, Context, Effect, Layer } from "effect"
 import {
   awaitEmpty,
@@ -28,14 +27,14 @@ const beginAll = (cluster: Cluster, plans: Plans, ids = Object.keys(plans)): voi
   for (const id of ids) cluster.call("n1", begin(id, plans))
 }
 
-const expectRuns = (cluster: Cluster, ids: ReadonlyArray<string>): void =>
-  deepStrictEqual(cluster.call("n1", listRuns), ids.toSorted())
+const assertRuns = (cluster: Cluster, ids: ReadonlyArray<string>): void =>
+  assert.deepStrictEqual(cluster.call("n1", listRuns), ids.toSorted())
 
 /** Nothing is left in the end, no work was repeated, and nothing was deleted too early. */
 const endsClean = Effect.fnUntraced(function*(plans: Plans) {
   yield* awaitEmpty
   for (const [id, steps] of Object.entries(plans)) {
-    deepStrictEqual([id, yield* countWrites(id)], [id, steps.filter((step) => step === "work").map(() => 1)])
+    assert.deepStrictEqual([id, yield* countWrites(id)], [id, steps.filter((step) => step === "work").map(() => 1)])
   }
   yield* judgeHistory(plans)
 })
@@ -77,12 +76,12 @@ describe("retention on simulated nodes", () => {
     const cluster = start()
     beginAll(cluster, plans)
     cluster.run(keepMs - 2000)
-    expectRuns(cluster, Object.keys(plans))
+    assertRuns(cluster, Object.keys(plans))
     cluster.run(12_000)
-    expectRuns(cluster, ["sleeps", "waits", "works"])
+    assertRuns(cluster, ["sleeps", "waits", "works"])
     cluster.call("n1", signal("waits"))
     cluster.run(keepMs - 2000)
-    expectRuns(cluster, ["sleeps", "waits", "works"])
+    assertRuns(cluster, ["sleeps", "waits", "works"])
     cluster.call("n1", endsClean(plans))
   })
 
@@ -98,7 +97,7 @@ describe("retention on simulated nodes", () => {
     const cluster = start()
     beginAll(cluster, plans, ["parent", "shared", "latecomer", "spawner"])
     cluster.run(laterMs)
-    expectRuns(cluster, Object.keys(plans))
+    assertRuns(cluster, Object.keys(plans))
     for (const id of ["parent", "latecomer", "detached"]) cluster.call("n1", signal(id))
     cluster.call("n1", Effect.andThen(Effect.sleep(15_000), listRuns)).forEach((id) =>
       assert.oneOf(id, ["parent", "latecomer", "detached"])
@@ -113,7 +112,7 @@ describe("retention on simulated nodes", () => {
     beginAll(cluster, plans, ["parent", "spawner"])
     cluster.run(laterMs)
     assert.notMatch(cluster.call("n1", listStored).join("\n"), /^run\//m)
-    expectRuns(cluster, Object.keys(plans))
+    assertRuns(cluster, Object.keys(plans))
     for (const id of ["parent", "spawner"]) cluster.call("n1", signal(id))
     cluster.call("n1", endsClean(plans))
   })
@@ -127,7 +126,7 @@ describe("retention on simulated nodes", () => {
     cluster.call("n1", Effect.andThen(signal("job"), awaitEmpty))
     beginAll(cluster, plans)
     cluster.run(5000)
-    deepStrictEqual(cluster.call("n1", countWrites("job")), [2, 1])
+    assert.deepStrictEqual(cluster.call("n1", countWrites("job")), [2, 1])
   })
 
   // fails-with: retention-deletes-the-result-first
@@ -156,7 +155,7 @@ describe("retention on simulated nodes", () => {
     cluster.until("the deletion", () => deletes > 0, laterMs)
     beginAll(cluster, family, ["parent"])
     cluster.run(5000)
-    expectRuns(cluster, ["child", "parent"])
+    assertRuns(cluster, ["child", "parent"])
     cluster.call("n1", Effect.andThen(signal("parent"), endsClean(family)))
   })
 
@@ -176,7 +175,7 @@ describe("retention on simulated nodes", () => {
     const stored = cluster.call([...sweepers][1]!, listStored).filter((key) => key.endsWith("/state"))
     assert.isAtLeast(ticks.length, 11)
     assert.isAtMost(stored.length, 8)
-    deepStrictEqual(ticks, Arr.dedupe(ticks))
+    assert.deepStrictEqual(ticks, Arr.dedupe(ticks))
   })
 
   it("keeps a run with a damaged record, and passes over foreign keys", () => {
@@ -189,7 +188,7 @@ describe("retention on simulated nodes", () => {
     cluster.call("n1", DistKv.use((kv) => kv.setMany(foreign.map((key) => [`cluster/${key}`, "?"]))))
     beginAll(cluster, plans, ["whole"])
     cluster.run(laterMs)
-    expectRuns(cluster, ["damaged"])
+    assertRuns(cluster, ["damaged"])
     assert.includeMembers(cluster.call("n1", listStored), states)
   })
 

@@ -114,7 +114,7 @@ export const runner = ({ cron, wrap = (kv) => kv, wrapRunner = (kv) => kv }: Hoo
       shardLockExpiration: "6 seconds",
       refreshAssignmentsInterval: "2 seconds"
     })
-    const Retention = DistKvRetention.layer({ keep: 1, interval: 3000, queuePrefix: null })
+    const Retention = DistKvRetention.layer({ keep: 1, interval: 3000 })
     const Tick = cron === undefined ? Layer.empty : ClusterCron.make({
       name: "tick",
       cron: Cron.parseUnsafe("*/5 * * * * *", "UTC"),

@@ -1,14 +1,16 @@
 /** The current view. It is kept in the URL's fragment, so that links and the back button work. */
 import { Store } from "./Store.ts"
 
-export const views = ["cluster", "keys", "watch", "locks"] as const
+export const views = ["cluster", "keys", "watch", "locks", "workflows", "queues"] as const
 export type View = typeof views[number]
 
 export interface Place {
   readonly view: View
   readonly prefix: string
-  /** Empty if no key is selected. */
+  /** Empty if no key or run is selected. */
   readonly key: string
+  /** The selected workflow or queue. */
+  readonly name: string
   readonly isNew: boolean
 }
 
@@ -19,6 +21,7 @@ const current = (): Place => {
     view: views.find((view) => view === name) ?? "cluster",
     prefix: parameters.get("prefix") ?? "",
     key: parameters.get("key") ?? "",
+    name: parameters.get("name") ?? "",
     isNew: parameters.has("new")
   }
 }
@@ -26,7 +29,10 @@ const current = (): Place => {
 export const place: Store<Place> = new Store(current())
 addEventListener("hashchange", () => place.set(current()))
 
-export const linkTo = (view: View, parameters: Partial<Record<"prefix" | "key" | "new", string>> = {}): string => {
+export const linkTo = (
+  view: View,
+  parameters: Partial<Record<"prefix" | "key" | "name" | "new", string>> = {}
+): string => {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== "")).toString()
   return `#/${view}${query === "" ? "" : `?${query}`}`
 }

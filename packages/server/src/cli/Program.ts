@@ -15,6 +15,7 @@ import { compactCommand, deleteCommand, getCommand, listCommand, setCommand } fr
 import { tokenCommand } from "./commands/TokenCommands.ts"
 import { txnCommand } from "./commands/TxnCommand.ts"
 import { watchCommand } from "./commands/WatchCommand.ts"
+import { queuesCommand, workflowsCommand } from "./commands/WorkflowCommands.ts"
 import { CompletionsFlag } from "./Completions.ts"
 import { ExitStatus, statusForExit } from "./ExitStatus.ts"
 import { failureJson, failureLine, wantsJson } from "./Failure.ts"
@@ -45,6 +46,8 @@ export const command = Command.make("distkv").pipe(
     lockCommand,
     locksCommand,
     electCommand,
+    workflowsCommand,
+    queuesCommand,
     tokenCommand,
     keysCommand,
     memberCommand,

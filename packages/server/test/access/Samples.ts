@@ -114,6 +114,17 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
   "GET /metrics": [read()],
   "GET /dashboard/counters": [read()],
   "GET /dashboard/leases": [read()],
+  "GET /metrics/workflows": [
+    read("/metrics/workflows?cluster=AREA/&queues="),
+    read("/metrics/workflows?cluster=&queues=AREA/")
+  ],
+  "GET /dashboard/workflows": [read("/dashboard/workflows?prefix=AREA/")],
+  "GET /dashboard/workflows/runs": [read("/dashboard/workflows/runs?prefix=AREA/")],
+  "GET /dashboard/workflows/run": [read("/dashboard/workflows/run?prefix=AREA/&name=a&id=1")],
+  "GET /dashboard/queues": [read("/dashboard/queues?prefix=AREA/")],
+  "GET /dashboard/queues/failed": [read("/dashboard/queues/failed?prefix=AREA/&name=a")],
+  "POST /dashboard/queues/retry": [write("/dashboard/queues/retry?prefix=AREA/&name=a&handle=1")],
+  "POST /dashboard/queues/drop": [write("/dashboard/queues/drop?prefix=AREA/&name=a&handle=1")],
   "GET /openapi.json": [anybody()],
   "GET /docs": [anybody()],
   "GET /docs/script.js": [anybody()],

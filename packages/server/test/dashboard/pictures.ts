@@ -1,11 +1,14 @@
 /** `npm run pictures`: takes the pictures in `docs/images`, of three real nodes under a light load. */
+import { RemoteDistKv } from "@distkv/client"
+import { DistKv, LockHolder } from "@distkv/core"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
 import { setTimeout as sleep } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import type { Browser, Page } from "playwright-core"
 import { startCluster } from "../process/TestCluster.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
+import { layerShop, placeOrder } from "../workflows/Shop.ts"
 import { launchChromium } from "./Chromium.ts"
 
 const put = async (url: string, target: string, body: string): Promise<void> => {
@@ -71,6 +74,32 @@ const takePictures = async (browser: Browser, url: string, leaderPid: number): P
   await shoot(desktop, "keys")
 }
 
+const shootView = (browser: Browser, link: string, name: string, height: number, text: string) =>
+  Effect.promise(async () => {
+    const page = await browser.newPage({ viewport: { width: 1200, height } })
+    await page.goto(link)
+    await page.getByText(text).first().waitFor()
+    await sleep(1000)
+    await shoot(page, name)
+    await page.close()
+  })
+
+const showLocks = Effect.fnUntraced(function*(browser: Browser, url: string) {
+  const kv = yield* DistKv
+  const lock = (name: string, host: string) => Effect.provideService(kv.lock(name), LockHolder, { host })
+  yield* lock("migrations", "shop-1")
+  yield* lock("invoices/export", "billing-2")
+  yield* Effect.forkScoped(lock("migrations", "shop-3"))
+  yield* kv.election("scheduler").campaign("shop-2")
+  yield* shootView(browser, `${url}/#/locks`, "locks", 780, "shop-3")
+}, Effect.scoped)
+
+const showWorkflows = Effect.fnUntraced(function*(browser: Browser, url: string) {
+  const items = ["book", "piano", "unicorn", "lamp", "sofa", "statue"]
+  const ids = yield* Effect.forEach(items, (item, i) => placeOrder(1041 + i, item))
+  yield* shootView(browser, `${url}/#/workflows?key=${ids[4]}`, "workflows", 880, "Waits for")
+}, Effect.provide(layerShop()))
+
 NodeRuntime.runMain(Effect.scoped(Effect.gen(function*() {
   const browser = yield* Effect.acquireRelease(
     Effect.promise(() => launchChromium()),
@@ -80,4 +109,7 @@ NodeRuntime.runMain(Effect.scoped(Effect.gen(function*() {
   const leader = cluster.nodes.get(yield* cluster.leader)!
   const follower = [...cluster.nodes.values()].findLast((node) => node !== leader)!
   yield* Effect.promise(() => takePictures(browser, follower.ready.http, leader.pid))
+  const url = follower.ready.http
+  const client = yield* Layer.build(RemoteDistKv.layer({ endpoints: [url] }))
+  yield* Effect.provide(Effect.andThen(showLocks(browser, url), showWorkflows(browser, url)), client)
 })))

@@ -24,10 +24,18 @@ const promtool = (args: ReadonlyArray<string>, input = ""): string => {
 const found = (text: string, pattern: RegExp): Array<string> =>
   Array.from(text.matchAll(pattern), ([, one = ""]) => one)
 
-const scrape = ({ ready }: NodeProcess, ca: string): Effect.Effect<string> =>
+const scrape = ({ ready }: NodeProcess, ca: string, route = "/metrics"): Effect.Effect<string> =>
   Effect.promise(() =>
     new Promise<string>((resolve, reject) => {
-      https.get(`${ready.http}/metrics`, { ca }, (reply) => resolve(textOf(reply))).on("error", reject)
+      https.get(`${ready.http}${route}`, { ca }, (reply) => resolve(textOf(reply))).on("error", reject)
+    })
+  )
+
+const put = ({ ready }: NodeProcess, ca: string, key: string): Effect.Effect<string> =>
+  Effect.promise(() =>
+    new Promise<string>((resolve, reject) => {
+      https.request(`${ready.http}/v1/kv/${key}`, { ca, method: "PUT" }, (reply) => resolve(textOf(reply)))
+        .on("error", reject).end()
     })
   )
 
@@ -54,6 +62,9 @@ beforeAll(() =>
     const pages = Effect.forEach(nodes, (node) => scrape(node, pair.cert))
     const logs = () => nodes.map((node) => node.stderr()).join("\n")
     page = yield* eventually("a leader", patience, Effect.map(pages, (all) => all.find(isComplete)), logs)
+    // An element makes a queue, so that the page has the metrics of queues.
+    yield* put(nodes[0]!, pair.cert, "queue/mail/element/1")
+    page += yield* scrape(nodes[0]!, pair.cert, "/metrics/workflows")
   }))), testLimitMs)
 
 it("the certificate's end is a Unix time", () => {

@@ -30,6 +30,7 @@ import { sessions } from "./Sessions.ts"
 import { tokens } from "./Tokens.ts"
 import { txns } from "./Txns.ts"
 import { watches } from "./Watches.ts"
+import { workflows } from "./Workflows.ts"
 
 /** The rows by group. If an endpoint of `DistKvApi` has no row, this is a type error. */
 const rows: { readonly [Name in GroupName]: Rows<Name> } = {
@@ -71,7 +72,7 @@ const routeOf = (row: AnyRow, endpoint?: HttpApiEndpoint.Top): Route => ({
   hasPreconditions: row.preconditions === true,
   isIdempotent: row.idempotent === true,
   isJson: row.anyContentType !== true && endpoint?.payload.has("application/json") === true,
-  hasParameters: endpoint?.query !== undefined,
+  hasParameters: row.ownParameters === true || endpoint?.query !== undefined,
   maxBodyBytes: row.maxBodyBytes ?? defaultBodyBytes,
   maxJsonValues: row.anyContentType === true || endpoint?.payload.has("application/json") === true
     ? row.maxJsonValues ?? defaultJsonValues
@@ -98,7 +99,7 @@ const table = (() => {
     onEndpoint: ({ endpoint, group }) =>
       add(endpoint.method, endpoint.path, routeOf(rowOf(group.identifier, endpoint.identifier), endpoint))
   })
-  for (const [line, row] of Object.entries({ ...dashboard, ...docs(resources), ...trailingSlash })) {
+  for (const [line, row] of Object.entries({ ...dashboard, ...workflows, ...docs(resources), ...trailingSlash })) {
     const [method = "", path = ""] = line.split(" ")
     add(method, path, routeOf(row))
   }

@@ -34,6 +34,8 @@ export interface Policy {
   readonly maxJsonValues?: number
   /** Accepts JSON with any content type. */
   readonly anyContentType?: true
+  /** Checks its own query parameters, since `DistKvApi` does not define it. */
+  readonly ownParameters?: true
 }
 
 /** A route as the dispatcher uses it: its row, and what follows from its definition. */

@@ -1,0 +1,109 @@
+/** Effect's persisted queues, and the failed elements of one. */
+import type { FailedElement, Page, QueueReport } from "@distkv/effect/internal"
+import type { VNode } from "preact"
+import { useState } from "preact/hooks"
+import { call } from "../api/Http.ts"
+import { count, duration, visible } from "../model/Format.ts"
+import { linkTo, type Place } from "../state/Place.ts"
+import { useAction, writes } from "../state/Polling.ts"
+import { mayWrite } from "../state/Session.ts"
+import { Card, Table } from "../ui/Layout.tsx"
+import { Badge, Failure, Progress } from "../ui/Notices.tsx"
+import { usePages } from "./Pages.tsx"
+import { formatTime, PrefixForm, Text } from "./Parts.tsx"
+
+const refusals: Readonly<Record<string, string>> = {
+  gone: "nothing was changed: the element was retried or dropped in the meantime",
+  damaged: "the element is damaged, so it can only be dropped"
+}
+
+const FailedList = ({ place: { name, prefix } }: { readonly place: Place }): VNode => {
+  const [loaded, pager] = usePages(
+    (after, signal) => call<Page<FailedElement>>("dashboard/queues/failed", { prefix, name, after }, { signal }),
+    [prefix, name]
+  )
+  const { error, isBusy, run } = useAction()
+  const [dropping, setDropping] = useState<string | null>(null)
+  const resolve = (action: "retry" | "drop", handle: string) =>
+    run(async () => {
+      const resolution = await call<string>(`dashboard/queues/${action}`, { prefix, name, handle }, { method: "POST" })
+        .finally(() => writes.set(writes.value + 1))
+      if (resolution !== "done") throw new Error(refusals[resolution])
+    })
+  const offerActions = (handle: string) =>
+    dropping === handle
+      ? (
+        <div class="row">
+          <button class="danger" aria-disabled={isBusy} onClick={() => resolve("drop", handle)}>Drop for good</button>
+          <button onClick={() => setDropping(null)}>Cancel</button>
+        </div>
+      )
+      : (
+        <div class="row">
+          <button aria-disabled={isBusy} onClick={(event) => event.detail < 2 && resolve("retry", handle)}>
+            Retry
+          </button>
+          <button onClick={() => setDropping(handle)}>Drop</button>
+        </div>
+      )
+  return (
+    <Card title="Failed elements" aside={visible(name)}>
+      <Progress of={loaded} />
+      <Failure error={error} />
+      {loaded.value !== undefined && (
+        <Table
+          columns={["Id", "Failed", "Payload", "Cause", ...mayWrite() ? ["Actions"] : []]}
+          empty="No failed elements."
+          rows={loaded.value.items.map(({ attempts, cause, failedAt, handle, id, payload }) => ({
+            id: handle,
+            cells: [
+              <span class="mono">{visible(id)}</span>,
+              <>
+                {formatTime(failedAt)}
+                {attempts !== null && <div class="hint">in attempt {attempts}</div>}
+              </>,
+              <Text of={payload} />,
+              <Text of={cause} />,
+              ...mayWrite() ? [offerActions(handle)] : []
+            ]
+          }))}
+        />
+      )}
+      {pager}
+    </Card>
+  )
+}
+
+export const QueuesView = ({ place }: { readonly place: Place }): VNode => {
+  const { prefix } = place
+  const [loaded, pager] = usePages(
+    (after, signal) => call<Page<QueueReport>>("dashboard/queues", { prefix, after }, { signal }),
+    [prefix]
+  )
+  return (
+    <div class="stack workflows queues">
+      <h1 class="unseen">Queues</h1>
+      <Card title="Queues" aside={<PrefixForm place={place} fallback="queue/" />}>
+        <Progress of={loaded} />
+        {loaded.value !== undefined && (
+          <Table
+            columns={["Queue", "Waiting", "Running", "Failed", "Oldest due"]}
+            empty="No queues are stored below this prefix."
+            rows={loaded.value.items.map(({ failed, name, oldestDueMs, running, waiting }) => ({
+              id: name,
+              cells: [
+                <a href={linkTo("queues", { prefix, name })} aria-current={name === place.name}>{visible(name)}</a>,
+                count(waiting),
+                count(running),
+                failed === 0 ? 0 : <Badge tone="bad">{count(failed)}</Badge>,
+                oldestDueMs === null ? "–" : duration(oldestDueMs)
+              ]
+            }))}
+          />
+        )}
+        {pager}
+      </Card>
+      {place.name !== "" && <FailedList key={place.name} place={place} />}
+    </div>
+  )
+}

@@ -1,0 +1,50 @@
+/** `workflows` and `queues`. Their code is loaded when one of them runs. */
+import { SettingText } from "@distkv/core/internal"
+import { Effect, Option } from "effect"
+import { Argument, Command } from "effect/cli"
+import { runStates } from "../../workflows/RunStates.ts"
+import { choice, count, endpoints, orUndefined, timeout, toggle, valued } from "../Flags.ts"
+
+const optional = (name: string, description: string) =>
+  Argument.String(name).pipe(
+    Argument.withDescription(description),
+    Argument.optional,
+    Argument.map(Option.getOrUndefined)
+  )
+
+const text = (name: string, metavar: string, description: string) =>
+  orUndefined(valued(name, { ...SettingText.text, metavar }, description, "none"))
+
+export const workflowsCommand = Command.make(
+  "workflows",
+  {
+    endpoints,
+    timeout,
+    prefix: text("prefix", "prefix", "The prefix that DistKvCluster.layer was given (default: cluster/)"),
+    state: orUndefined(choice("state", runStates, "List the runs in this state", "none")),
+    limit: count("limit", 1, "List at most this many runs (default: all)", "none"),
+    name: optional("name", "List the runs of this workflow: the running ones, and then the latest first"),
+    id: optional("execution-id", "Show this run: its steps, its result or cause, and what it waits for")
+  },
+  (flags) =>
+    Effect.flatMap(Effect.promise(() => import("../workflows/showWorkflows.ts")), (code) => code.showWorkflows(flags))
+)
+  .pipe(Command.withDescription("Count, list or show the runs of Effect's durable workflows"))
+
+export const queuesCommand = Command.make(
+  "queues",
+  {
+    endpoints,
+    timeout,
+    prefix: text("prefix", "prefix", "The prefix that DistKvPersistedQueue.layer was given (default: queue/)"),
+    limit: count("limit", 1, "List at most this many queues or elements (default: all)", "none"),
+    retry: text("retry", "id", "Offer this failed element again, with all its attempts"),
+    drop: text("drop", "id", "Delete this failed element"),
+    retryAll: toggle("retry-all", "Retry all failed elements of the queue", "none"),
+    dropAll: toggle("drop-all", "Delete all failed elements of the queue", "none"),
+    name: optional("name", "List the failed elements of this queue with their causes, the latest first")
+  },
+  (flags) =>
+    Effect.flatMap(Effect.promise(() => import("../workflows/showQueues.ts")), (code) => code.showQueues(flags))
+)
+  .pipe(Command.withDescription("Show Effect's persisted queues, and retry or drop their failed elements"))

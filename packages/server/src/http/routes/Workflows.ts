@@ -1,0 +1,35 @@
+/** The routes for workflows and queues. Their code is loaded for the first request. */
+import { InvalidRequest } from "@distkv/core"
+import { Effect } from "effect"
+import type { CallName } from "../../workflows/Calls.ts"
+import type { RawRow } from "../serving/Route.ts"
+
+/** `distkv` contains that package. For `@distkv/server` alone it is optional. */
+const load = Effect.tryPromise({
+  try: () => import("../../workflows/Calls.ts"),
+  catch: (cause) =>
+    new InvalidRequest({
+      message: `this node cannot show workflows or queues; install @distkv/effect beside it: ${
+        (cause as Error).message
+      }`
+    })
+})
+
+const toRow = (rights: "read" | "write", name: CallName): RawRow => ({
+  rights,
+  operation: null,
+  ownParameters: true,
+  serve: (exchange, _, query) =>
+    exchange.run(() => Effect.flatMap(load, ({ calls }) => calls[name](exchange.serving, query)))
+})
+
+export const workflows: Readonly<Record<string, RawRow>> = {
+  "GET /metrics/workflows": toRow("read", "metrics"),
+  "GET /dashboard/workflows": toRow("read", "overview"),
+  "GET /dashboard/workflows/runs": toRow("read", "runs"),
+  "GET /dashboard/workflows/run": toRow("read", "run"),
+  "GET /dashboard/queues": toRow("read", "queues"),
+  "GET /dashboard/queues/failed": toRow("read", "failed"),
+  "POST /dashboard/queues/retry": toRow("write", "retry"),
+  "POST /dashboard/queues/drop": toRow("write", "drop")
+}

@@ -1,0 +1,50 @@
+import { DistKv } from "@distkv/core"
+import { Effect, Layer } from "effect"
+import { assert, describe, it } from "vitest"
+import { failMail, layerShop, placeOrder } from "../workflows/Shop.ts"
+import { chromiumFile } from "./Chromium.ts"
+import { button, expectText, expectTexts, memoryNode, region, sharedBrowser } from "./Visits.ts"
+
+describe.runIf(chromiumFile !== undefined)("the dashboard's workflows and queues", () => {
+  const visit = sharedBrowser()
+
+  it("shows runs below any prefix, follows a child, and retries and drops elements, all as text on a phone", async () => {
+    const { kv, run, url } = await memoryNode()
+    const markup = `'><img src=x onerror=alert(1)>${"w".repeat(100)}`
+    const shop = await run(Layer.build(Layer.provide(layerShop("app/"), Layer.succeed(DistKv, kv))))
+    const mails = Array.from({ length: 21 }, (_, i) => failMail(`mail ${i + 10}`, markup, markup))
+    const [sofa] = await run(Effect.provide(Effect.all([placeOrder(1, "sofa"), placeOrder(2, markup), ...mails]), shop))
+    const page = await visit(`${url}/#/workflows`, { viewport: { width: 340, height: 700 } })
+    const expectPlain = async () => {
+      assert.strictEqual(await page.locator("img").count(), 0)
+      assert.isAtMost(await page.evaluate<number>("document.documentElement.scrollWidth"), 340)
+    }
+
+    await expectText(region(page, "Workflows"), "No workflows are stored")
+    await page.getByLabel("Prefix").fill("app/cluster/")
+    await page.keyboard.press("Enter")
+    await expectText(region(page, "Runs"), markup)
+    await expectPlain()
+    await button(page, "suspended").click()
+    await expectTexts(region(page, "Runs").getByRole("link"), [sofa])
+    await region(page, "Runs").getByRole("link").click()
+    await expectText(region(page, "Selected run"), /Waits for child Shipment.*timeout.*3960/)
+    await region(page, "Selected run").getByRole("link", { name: "Shipment" }).first().click()
+    await expectText(region(page, "Selected run"), /Waits for sleep warehouse until .* Parent Order/)
+    await expectPlain()
+
+    await page.goto(`${url}/#/queues?prefix=app/queue/`)
+    await page.getByRole("link", { name: "shop/mail" }).click()
+    const failed = region(page, "Failed elements")
+    await expectText(failed, `Error: ${markup}`)
+    await expectPlain()
+    await button(failed, "Next").click()
+    await expectText(failed, /^Failed elements shop\/mail mail 10 /)
+    await button(failed, "Retry").click()
+    await expectText(failed, "No failed elements")
+    await button(failed, "Previous").click()
+    await button(failed, "Drop").first().click()
+    await button(failed, "Drop for good").click()
+    await expectText(region(page, "Queues"), "shop/mail 1 0 19")
+  })
+})

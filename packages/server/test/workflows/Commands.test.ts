@@ -1,0 +1,137 @@
+/** `distkv workflows`, `distkv queues` and their metrics, on what Effect's real engine has stored. */
+import { DistKv, DistKvLayer } from "@distkv/core"
+import { Effect, Layer, ManagedRuntime } from "effect"
+import { afterAll, assert, beforeAll, describe, expect, it } from "vitest"
+import { HttpServer } from "../../src/http/HttpServer.ts"
+import { runInProcess } from "../cli/InProcess.ts"
+import { failMail, layerShop, mail, Order, placeOrder } from "./Shop.ts"
+
+const runtime = ManagedRuntime.make(
+  Layer.merge(HttpServer.layerBound({ port: 0 }), layerShop("app/")).pipe(Layer.provideMerge(DistKvLayer.memory))
+)
+const hostile = "\u001b[31m\u009b2J\nred"
+const ids: Record<string, string> = {}
+let url = ""
+
+beforeAll(async () => {
+  url = (await runtime.runPromise(HttpServer)).url
+  for (const [id, item] of ["statue", "piano", "sofa", "unicorn", hostile].entries()) {
+    ids[item] = await runtime.runPromise(placeOrder(id, item))
+  }
+})
+afterAll(() => runtime.dispose())
+
+const run = (command: "workflows" | "queues", ...args: ReadonlyArray<string>) => {
+  const prefix = command === "workflows" ? "app/cluster/" : "app/queue/"
+  return Effect.runPromise(
+    runInProcess([command, "--endpoint", url, "--prefix", prefix, ...args], { isTerminal: true })
+  )
+}
+
+const runJson = async (...args: Parameters<typeof run>) => {
+  const { status, stderr, stdout } = await run(...args, "--json")
+  assert.deepStrictEqual([status, stderr], [0, ""])
+  return stdout.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line))
+}
+
+describe("distkv workflows", () => {
+  it("counts the runs by name and state, and names the oldest due message", async () => {
+    expect(await runJson("workflows")).toMatchObject([{
+      workflows: [
+        { name: "Order", running: 1, suspended: 2, succeeded: 1, failed: 1, interrupted: 0 },
+        { name: "Shipment", running: 0, suspended: 1, succeeded: 1 }
+      ],
+      oldestDue: { entityType: "Workflow/Order", entityId: ids["statue"] },
+      unreadableRecords: 0
+    }])
+    assert.match((await run("workflows")).stdout, /^Order +1 +2 +1 +1 +0 +0\n.*\nthe oldest due message has waited/m)
+  })
+
+  it("lists the running ones and then the latest, also by state and up to a limit", async () => {
+    const list = async (...args: Array<string>) => (await runJson("workflows", ...args)).map((one) => one.executionId)
+    assert.deepStrictEqual(
+      await list("Order"),
+      ["statue", hostile, "unicorn", "sofa", "piano"].map((item) => ids[item])
+    )
+    assert.deepStrictEqual(await list("Order", "--state", "suspended", "--limit", "1"), [ids["sofa"]])
+    assert.deepStrictEqual(await list("--state", "failed"), [ids["unicorn"]])
+  })
+
+  it("shows the attempts and the cause of a run", async () => {
+    const cause = `{"_tag":"Declined","reason":"over the limit"}`
+    expect(await runJson("workflows", "Order", ids["unicorn"]!)).toMatchObject([
+      { state: "failed", cause, payload: `{"id":3,"item":"unicorn"}`, startedAt: expect.stringMatching(/^20.*Z$/) },
+      { kind: "activity", name: "charge", attempt: 1, state: "failed", cause: expect.stringContaining("timeout") },
+      { kind: "activity", name: "charge", attempt: 2, state: "failed", cause }
+    ])
+    assert.include(await run("workflows", "Order", "missing"), { status: 1, stdout: "" })
+  })
+
+  it("says what a run waits for: an activity, a deferred, a child or a sleep", async () => {
+    const show = async (name: string, id: string | undefined) => (await runJson("workflows", name, id!))[0]
+    assert.deepStrictEqual((await show("Order", ids["statue"])).waitsFor, [{ kind: "activity", name: "carve" }])
+    assert.match((await run("workflows", "Order", ids["piano"]!)).stdout, /^waits for +deferred approval$/m)
+    const [child] = (await show("Order", ids["sofa"])).waitsFor
+    assert.include(child, { kind: "child", name: "Shipment" })
+    const { parent, payload, waitsFor: [sleep] } = await show("Shipment", child.executionId)
+    assert.deepStrictEqual([parent.executionId, payload, sleep.name], [ids["sofa"], `{"id":2,"hours":48}`, "warehouse"])
+    assert.closeTo(Date.parse(sleep.until) - Date.now(), 48 * 3_600_000, 3_600_000)
+  })
+
+  it("shows an interrupted run, and no escape sequence of a payload", async () => {
+    await runtime.runPromise(Order.interrupt(ids["piano"]!))
+    await expect.poll(() => runJson("workflows", "--state", "interrupted"), { timeout: 60_000 }).toHaveLength(1)
+    for (const args of [["Order"], ["Order", ids[hostile]!], ["Order", "--json"]]) {
+      const { stdout } = await run("workflows", ...args)
+      assert.include(stdout, "u009b2J")
+      assert.notMatch(stdout, /[^\P{Cc}\n]/u)
+    }
+  })
+})
+
+describe("distkv queues", () => {
+  it("shows failed elements with their causes, and retries or drops one or all", async () => {
+    for (const id of ["a/1", "b", "c", "d"]) await runtime.runPromise(failMail(id, `to ${id}`, `${hostile} ${id}`))
+    expect(await runJson("queues")).toEqual([{
+      name: "shop/mail",
+      waiting: 0,
+      running: 0,
+      failed: 4,
+      oldestDueMs: null
+    }])
+    expect((await runJson("queues", "shop/mail")).at(-1)).toMatchObject(
+      { id: "a/1", attempts: 1, payload: `"to a/1"`, cause: expect.stringContaining(`${hostile} a/1`) }
+    )
+    assert.notMatch((await run("queues", "shop/mail")).stdout, /[^\P{Cc}\n]/u)
+    expect(await runJson("queues", "shop/mail", "--retry", "a/1")).toEqual([{ retried: 1 }])
+    assert.include(await run("queues", "shop/mail", "--drop", "a/1"), { status: 1, stdout: "" })
+    assert.include(await run("queues", "shop/mail", "--drop", "b"), { status: 0, stdout: "dropped 1 element\n" })
+    assert.include(await run("queues", "--drop-all"), { status: 2 })
+
+    const metrics = await (await fetch(`${url}/metrics/workflows?cluster=app/cluster/&queues=app/queue/`)).text()
+    assert.isAbove(Number(/^distkv_workflow_oldest_due_seconds (.*)/m.exec(metrics)?.[1]), 0)
+    assert.includeMembers(metrics.split("\n"), [
+      `distkv_queue_waiting_elements{queue="shop/mail"} 1`,
+      `distkv_queue_failed_elements{queue="shop/mail"} 2`
+    ])
+
+    expect(await runJson("queues", "shop/mail", "--retry-all")).toEqual([{ retried: 2 }])
+    const taken = await runtime.runPromise(Effect.gen(function*() {
+      const queue = yield* mail
+      yield* queue.offer("again", { id: "b" })
+      return yield* Effect.replicateEffect(queue.take(Effect.succeed), 4)
+    }))
+    assert.sameMembers(taken, ["to a/1", "to c", "to d", "again"])
+  })
+
+  it("shows a damaged element, which can be dropped but not retried", async () => {
+    const stamp = "failed/0000000000001000"
+    const entries = [[`app/queue/old/settled/${stamp}/x`, "{"], ["app/queue/old/element/x", stamp]] as const
+    await runtime.runPromise(DistKv.use((kv) => kv.setMany([...entries, ["app/queue/foreign/key", ""]])))
+    assert.deepStrictEqual((await runJson("queues")).map(({ name }) => name), ["old", "shop/mail"])
+    expect(await runJson("queues", "old")).toMatchObject([{ id: "x", payload: `"{"`, attempts: null, cause: null }])
+    assert.include((await run("queues", "old", "--retry-all")).stderr, "damaged")
+    expect(await runJson("queues", "old", "--drop-all")).toEqual([{ dropped: 1 }])
+    assert.deepStrictEqual((await runJson("queues")).map(({ name }) => name), ["shop/mail"])
+  })
+})

@@ -10,11 +10,15 @@ import { rights, signOut } from "./state/Session.ts"
 import { Logo } from "./ui/Icons.tsx"
 import { Badge } from "./ui/Notices.tsx"
 
-const titles: Readonly<Record<View, string>> = {
+const titles: Readonly<Record<View, string | VNode>> = {
   cluster: "Cluster",
   keys: "Keys",
   watch: "Watch",
-  locks: "Locks & leases",
+  locks: (
+    <>
+      Locks<span class="wide">{" & leases"}</span>
+    </>
+  ),
   workflows: "Workflows",
   queues: "Queues"
 }

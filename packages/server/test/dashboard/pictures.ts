@@ -91,7 +91,7 @@ const showLocks = Effect.fnUntraced(function*(browser: Browser, url: string) {
   yield* lock("invoices/export", "billing-2")
   yield* Effect.forkScoped(lock("migrations", "shop-3"))
   yield* kv.election("scheduler").campaign("shop-2")
-  yield* shootView(browser, `${url}/#/locks`, "locks", 780, "shop-3")
+  yield* shootView(browser, `${url}/#/locks`, "locks", 820, "shop-3")
 }, Effect.scoped)
 
 const showWorkflows = Effect.fnUntraced(function*(browser: Browser, url: string) {

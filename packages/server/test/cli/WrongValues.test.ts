@@ -10,6 +10,8 @@ const free = new Set([
   "mark-file",
   "ready-file",
   "public-key",
+  "retry",
+  "drop",
   "tls-cert",
   "tls-key",
   "tls-client-ca",
@@ -60,7 +62,7 @@ describe("a wrong value", () => {
           .map((argument) => argument.name === "ttl" ? "7s" : "7")
         for (const flag of descriptor.flags) {
           const { name } = flag
-          for (const value of free.has(name) || `${path[0]} ${name}` === "token prefix" ? [""] : ["", "?!"]) {
+          for (const value of free.has(name) || (name === "prefix" && path[0] !== "delete") ? [""] : ["", "?!"]) {
             const what = `${path.join(" ")} --${name}=${value}`
             const byFlag = yield* call([...path, `--${name}=${value}`, ...operands], {})
             tried++

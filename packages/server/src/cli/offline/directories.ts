@@ -63,11 +63,11 @@ export const prepareCleanup = (directory: string): Effect.Effect<Effect.Effect<v
       missing.push(path)
     }
     const clean = async (): Promise<void> => {
-      for (const name of await fs.readdir(directory)) {
+      for (const name of await namesIn(directory) ?? []) {
         const isAdded = !before.includes(name) || name === "replacement.unfinished"
         if (isAdded && isHarmless(name)) await fs.rm(join(directory, name), { recursive: true, force: true })
       }
-      for (const path of missing) await fs.rmdir(path)
+      for (const path of missing) if (await exists(path)) await fs.rmdir(path)
     }
     return Effect.catch(
       onFiles(`${directory} cannot be cleaned up`, clean),

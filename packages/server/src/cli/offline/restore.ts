@@ -61,12 +61,24 @@ export const createFirstNode = Effect.fnUntraced(function*(
   next: Effect.Effect<Uint8Array | null, CommandFailed>
 ) {
   const cleanUp = yield* prepareCleanup(dataDir)
-  const made = yield* Effect.mapError(LmdbStorage.replace(dataDir), asFailure)
+  const explain = ({ message }: { readonly message: string }): CommandFailed =>
+    failed(
+      /no space left|quota exceeded/iu.test(message)
+        ? `there is no space left on the disk of ${dataDir}: make room for twice the data, and restore again`
+        : message
+    )
+  const made = yield* LmdbStorage.replace(dataDir).pipe(
+    Effect.tapErrorTag("StorageFailed", () => cleanUp),
+    Effect.mapError(explain)
+  )
   // A node may have used the directory in the meantime.
   yield* checkWithoutData(dataDir)
   const nodeId = given ?? (yield* Offline.drawNodeId)
   const first = { nodeId, address: raft as Address, raftPort: null }
-  const filled = yield* Effect.onError(fillDirectory(made.directory, dataDir, first, next, noTokens), () => cleanUp)
+  const filled = yield* fillDirectory(made.directory, dataDir, first, next, noTokens).pipe(
+    Effect.onError(() => cleanUp),
+    Effect.mapError(explain)
+  )
   yield* made.putInPlace
   return { ...filled, nodeId }
 })

@@ -71,7 +71,7 @@ describe("restore --from-etcd", () => {
       const flags = { file, nodeId: undefined, raft: "127.0.0.1:1", noTokens: false, json: true, skipHashCheck: false }
       for (const name of ["old", "new/n1"]) {
         const restoring = restoreFromEtcd({ ...flags, dataDir: path.join(home, name) })
-        assert.match((yield* Effect.flip(Effect.provideService(restoring, Disk, full))).message, /no space left/u)
+        assert.match((yield* Effect.flip(Effect.provideService(restoring, Disk, full))).message, /: make room/u)
       }
       const left = fs.readdirSync(home, { recursive: true, encoding: "utf8" }).sort()
       assert.deepStrictEqual(left, ["etcd.db", "old", path.join("old", "id_rsa.pub")])

@@ -265,11 +265,7 @@ export class TxnRun {
       this.entries += entries.length
       return { entries, more }
     }
-    let counted = 0
-    yield* this.within({ ...scan, reverse: false, keysOnly: true }, at, () => {
-      counted++
-      return this.entries + counted <= this.most
-    })
+    const counted = yield* this.view.count(scan, at, this.most - this.entries)
     // The page is a part of what was counted.
     this.entries += counted
     return { entries, more, count: counted }

@@ -6,13 +6,15 @@
  * Invariant: each key is changed at most once. So a range that was deleted stays empty, and later operations skip it.
  */
 import { compareKeys, type Entry, type Key, withoutValue } from "../../domain/Entry.ts"
-import { intersect, type KeyInterval, keysWith } from "../../domain/KeyInterval.ts"
+import { intersect, isWithin, type KeyInterval } from "../../domain/KeyInterval.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { isAttachingSet, type SetFlaw, type TxnOperationOf } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
 import { sideOf } from "../keys/KeyOrder.ts"
+import { toInterval } from "../keys/PageBounds.ts"
 import { RangeAt, type RangeSource } from "../keys/RangeAt.ts"
+import { RangeCount } from "../keys/RangeCount.ts"
 import { type Attachment, attachmentOf, detached, type LeaseTables } from "../tables/Attachment.ts"
 import { entryAfter } from "./KeyValue.ts"
 
@@ -23,10 +25,6 @@ export type KeyChange =
 
 const allKeys: KeyInterval = { from: "", to: null }
 
-/** The keys of a scan; null if it can have none. */
-const intervalOf = ({ from, prefix, to }: Scan): KeyInterval | null =>
-  intersect({ from: from ?? "", to }, prefix === null ? allKeys : keysWith(prefix))
-
 export class TxnView {
   /** The machine's `work` at which the turn ends. */
   most = 0
@@ -35,6 +33,8 @@ export class TxnView {
   /** The lease that the txn grants together with its changes. */
   granted: LeaseId | null = null
   private readonly sets: Array<Entry> = []
+  /** The keys that were changed one by one. All other changes are within cleared ranges. */
+  private readonly singleKeys: Array<Key> = []
   /** The keys that no range delete has covered, in order. */
   private uncleared: ReadonlyArray<KeyInterval> = [allKeys]
   /** How many keys more or less each lease holds after the changes so far. */
@@ -85,6 +85,7 @@ export class TxnView {
   set(key: Key, value: Uint8Array, before: StoredMetadata | null, attachment: Attachment): void {
     const entry = entryAfter((this.at + 1) as Revision, key, value, attachment, before)
     this.sets.push(entry)
+    this.singleKeys.push(key)
     this.changes.set(entry.key, { entry, before, attachment })
     if (before !== null) this.hold(before.leaseId, -1)
     this.hold(attachment.leaseId, 1)
@@ -95,6 +96,7 @@ export class TxnView {
   }
 
   delete(entries: ReadonlyArray<StoredMetadata>): void {
+    if (entries.length === 1) this.singleKeys.push(entries[0]!.key)
     for (const before of entries) {
       this.changes.set(before.key, { entry: null, before, attachment: null })
       this.hold(before.leaseId, -1)
@@ -103,7 +105,7 @@ export class TxnView {
 
   /** Notes that all entries of a range are deleted, so that it is not read again. */
   cleared(scan: Scan): void {
-    const gap = intervalOf(scan)
+    const gap = toInterval(scan)
     if (gap === null) return
     const sides = [{ from: "", to: gap.from }, ...(gap.to === null ? [] : [{ from: gap.to, to: null }])]
     this.uncleared = this.uncleared.flatMap((part) => sides.flatMap((side) => intersect(part, side) ?? []))
@@ -144,9 +146,26 @@ export class TxnView {
     while (range.take(this.most, each) === "later") yield
   }
 
+  /** The number of entries after the operations so far, or at another revision. It may stop anywhere above `limit`. */
+  *count(scan: Scan, at: Revision | null, limit: number): Generator<void, number> {
+    const parts = (at === null ? this.partsOf(scan) : [scan]).flatMap((part) => toInterval(part) ?? [])
+    let total = 0
+    for (const key of at === null ? this.singleKeys : []) {
+      const { before, entry } = this.changes.get(key)!
+      if (entry !== null && sideOf(scan, key) === 0) total++
+      if (before !== null && parts.some((part) => isWithin(part, key))) total--
+    }
+    for (const part of parts) {
+      const count = new RangeCount(this.source, part, at ?? this.at)
+      while (!count.goOn(this.most) && total + count.entries <= limit) yield
+      total += count.entries
+    }
+    return total
+  }
+
   /** The parts of a scan that are not cleared, in its order. */
   private partsOf(scan: Scan): ReadonlyArray<Scan> {
-    const whole = intervalOf(scan)
+    const whole = toInterval(scan)
     if (whole === null) return []
     const parts = this.uncleared.flatMap((part) => intersect(part, whole) ?? []).map((part) => ({ ...scan, ...part }))
     return scan.reverse ? parts.toReversed() : parts

@@ -53,7 +53,7 @@ export interface ServedWatch {
   readonly isLocal?: boolean | undefined
   /**
    * The consumer only encodes the changes and sends them on. Its events are the same objects for all such watches, and
-   * must not be changed. A compaction does not end the watch while the node still has the events.
+   * their fields must not be changed. A compaction does not end the watch while the node still has the events.
    */
   readonly isRelayed?: boolean | undefined
   /**

@@ -61,10 +61,13 @@ export class HistoryPages {
       if (typeof page === "number" || page.next !== null) return page
     }
     this.overlay.work += rowWork
+    const look = (key: Key): boolean => {
+      this.overlay.work += passWork
+      return wanted(key)
+    }
     for (const layer of events) {
-      const page = layer.page(place, most, wanted)
+      const page = layer.page(place, most, look)
       if (page.next === null) continue
-      this.overlay.work += passWork * most
       for (const { entry } of page.events) this.overlay.work += entry?.value.length ?? 0
       return page
     }

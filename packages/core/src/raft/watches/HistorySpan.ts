@@ -14,11 +14,18 @@ export interface Part {
   readonly start: HistoryPlace
   readonly next: HistoryPlace
   readonly keys: ReadonlyArray<Key>
-  /** The ranks of `keys`; once it has events, the rank of each event. */
-  ranks: ReadonlyArray<number>
   /** Null until they are read for all watches. */
-  events: ReadonlyArray<SharedEvent> | null
+  kept: KeptEvents | null
 }
+
+export interface KeptEvents {
+  readonly events: ReadonlyArray<SharedEvent>
+  /** The rank of each event's key. */
+  readonly ranks: Int32Array
+}
+
+/** A set of parts is the bits of a small integer. */
+export const maxParts = 30
 
 export class HistorySpan {
   readonly start: HistoryPlace
@@ -33,11 +40,15 @@ export class HistorySpan {
   private reader: Watch | null
   private sorted: ReadonlyArray<Key> = []
   private ranks: ReadonlyMap<Key, number> = new Map()
-  /** The ranks of the selected range: from `low` to below `high`. */
+  /** By rank: the parts that have the key. */
+  private partsByRank = new Int32Array(0)
+  /** The selected watch, its ranks from `low` to below `high`, and the parts that have them. */
+  private selected: Watch | null = null
   private low = 0
   private high = 0
+  private selectedParts = 0
 
-  /** `parts` follow each other without gaps. There is at least one. */
+  /** `parts` follow each other without gaps. There are 1 to `maxParts`. */
   constructor(parts: ReadonlyArray<Part>, reader: Watch) {
     this.parts = parts
     this.reader = reader
@@ -52,19 +63,19 @@ export class HistorySpan {
 
   /** Selects the range of a watch. Returns the first part that has one of its keys and ends after `place`. */
   select(watch: Watch, place: HistoryPlace): Part | undefined {
-    const isAhead = ({ next }: Part): boolean => comparePlaces(place, next) < 0
-    if (watch === this.reader) return this.parts.find((part) => isAhead(part) && part.keys.some(watch.wanted))
-    if (this.reader !== null) this.sort()
-    const { sorted } = this
-    const { from, to } = watch.interval
-    this.low = partition(sorted, (key) => compareKeys(key, from) < 0)
-    this.high = to === null ? sorted.length : partition(sorted, (key) => compareKeys(key, to) < 0)
-    if (this.low === this.high) return undefined
-    return this.parts.find((part) => isAhead(part) && this.findSelected(part, 0) < part.ranks.length)
+    const { parts } = this
+    const isAlone = watch === this.reader
+    if (!isAlone && watch !== this.selected) this.rank(watch)
+    for (let i = 0; i < parts.length; i++) {
+      if (!isAlone && (this.selectedParts >> i & 1) === 0) continue
+      const part = parts[i]!
+      if (comparePlaces(place, part.next) < 0 && (!isAlone || part.keys.some(watch.wanted))) return part
+    }
+    return undefined
   }
 
   /** The first index from `from` on whose rank is in the selected range, or the number of ranks. */
-  findSelected({ ranks }: Part, from: number): number {
+  findSelected({ ranks }: KeptEvents, from: number): number {
     const { high, low } = this
     let index = from
     while (index < ranks.length && (ranks[index]! < low || ranks[index]! >= high)) index++
@@ -73,14 +84,27 @@ export class HistorySpan {
 
   /** Keeps all events of a part. */
   fill(part: Part, events: ReadonlyArray<SharedEvent>): void {
-    part.events = events
-    part.ranks = events.map(({ event }) => this.ranks.get(event.key)!)
+    part.kept = { events, ranks: new Int32Array(events.map(({ event }) => this.ranks.get(event.key)!)) }
+  }
+
+  private rank(watch: Watch): void {
+    if (this.reader !== null) this.sort()
+    const { partsByRank, sorted } = this
+    const { from, to } = watch.interval
+    this.selected = watch
+    this.low = partition(sorted, (key) => compareKeys(key, from) < 0)
+    this.high = to === null ? sorted.length : partition(sorted, (key) => compareKeys(key, to) < 0)
+    this.selectedParts = 0
+    for (let rank = this.low; rank < this.high; rank++) this.selectedParts |= partsByRank[rank]!
   }
 
   private sort(): void {
     this.reader = null
     this.sorted = [...new Set(this.parts.flatMap(({ keys }) => keys))].sort(compareKeys)
-    const ranks = this.ranks = new Map(this.sorted.map((key, rank) => [key, rank]))
-    for (const part of this.parts) part.ranks = part.keys.map((key) => ranks.get(key)!)
+    this.ranks = new Map(this.sorted.map((key, rank) => [key, rank]))
+    this.partsByRank = new Int32Array(this.sorted.length)
+    for (const [i, { keys }] of this.parts.entries()) {
+      for (const key of keys) this.partsByRank[this.ranks.get(key)!]! |= 1 << i
+    }
   }
 }

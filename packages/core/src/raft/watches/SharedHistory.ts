@@ -14,7 +14,7 @@ import type { Revision } from "../../domain/Position.ts"
 import { partition } from "../../ports/SortedKeys.ts"
 import { rowWork } from "../../store/keys/Work.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
-import { HistorySpan, type Part } from "./HistorySpan.ts"
+import { HistorySpan, maxParts, type Part } from "./HistorySpan.ts"
 import { comparePlaces, SharedEvent, weigh } from "./SharedEvent.ts"
 import type { Watch } from "./Watches.ts"
 
@@ -71,8 +71,8 @@ export class SharedHistory {
     history.addWork(2 * rowWork)
     const part = span.select(watch, place)
     if (part === undefined) return { events: none, next: span.next }
-    if (part.events === null && span.isShared && this.spanBytes < maxSpanBytes) this.fill(span, part)
-    return part.events === null
+    if (part.kept === null && span.isShared && this.spanBytes < maxSpanBytes) this.fill(span, part)
+    return part.kept === null
       ? this.readAlone(watch, comparePlaces(place, part.start) < 0 ? part.start : place, count)
       : this.pick(span, part, place, count)
   }
@@ -100,7 +100,7 @@ export class SharedHistory {
 
   /** Call it after the watches of a turn have read. */
   release(areOthersWaiting: boolean): void {
-    if (areOthersWaiting && this.recentBytes < maxRecentBytes) return
+    if (this.recentBytes === 0 || (areOthersWaiting && this.recentBytes < maxRecentBytes)) return
     this.recent.clear()
     this.recentBytes = 0
   }
@@ -127,10 +127,11 @@ export class SharedHistory {
       const keys: Array<Key> = []
       const page = this.machine.history.page(start, pageEvents, (key) => keys.push(key) < 0)
       if (typeof page === "number" || page.next === null) break
-      parts.push({ start, next: page.next, keys, ranks: none, events: null })
+      parts.push({ start, next: page.next, keys, kept: null })
       start = page.next
       count += keys.length
-    } while (count < spanKeys && this.machine.work < most && (end === undefined || comparePlaces(start, end) < 0))
+      if (count >= spanKeys || parts.length === maxParts) break
+    } while (this.machine.work < most && (end === undefined || comparePlaces(start, end) < 0))
     if (parts.length === 0) return undefined
     const span = new HistorySpan(parts, watch)
     this.spans.splice(index, 0, span)
@@ -160,11 +161,11 @@ export class SharedHistory {
 
   /** The selected events of a part. */
   private pick(span: HistorySpan, part: Part, place: HistoryPlace, count: number): SharedPage {
-    const kept = part.events!
+    const kept = part.kept!.events
     const events: Array<SharedEvent> = []
-    let index = span.findSelected(part, partition(kept, ({ event }) => comparePlaces(event, place) < 0))
+    let index = span.findSelected(part.kept!, partition(kept, ({ event }) => comparePlaces(event, place) < 0))
     let work = 0
-    for (; index < kept.length && events.length < count; index = span.findSelected(part, index + 1)) {
+    for (; index < kept.length && events.length < count; index = span.findSelected(part.kept!, index + 1)) {
       events.push(kept[index]!)
       work += rowWork / 4 + (kept[index]!.event.entry?.value.length ?? 0)
     }

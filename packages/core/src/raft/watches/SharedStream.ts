@@ -10,6 +10,8 @@ const maxBytes = 1024 * 1024
 export class SharedStream {
   /** Watches that were asked while the stream was full, in that order. */
   readonly waiting: Set<Watcher> = new Set()
+  /** The last turn in which one of its watches was served. */
+  servedIn = 0
   private readonly held = new Map<Watcher, number>()
   private bytes = 0
 

@@ -52,6 +52,8 @@ interface Group {
 const leaderlessTimeouts = 3
 /** The work of handing changes to a consumer, which often encodes and sends them at once. */
 const deliveryWork = 8192
+/** The same if its stream has had changes in this turn already, since they are sent together. */
+const furtherDeliveryWork = 1024
 
 export class Watches {
   /** The number of watches that were ever opened. */
@@ -73,6 +75,8 @@ export class Watches {
   /** The compact revision at the end of the last turn. */
   private compacted = 0
   private isServing = false
+  /** The number of turns in which watches were served. */
+  private turns = 0
   /** When this node last had a leader, or got its first remote watch (milliseconds, monotonic). */
   private ledAt = 0
 
@@ -171,7 +175,7 @@ export class Watches {
   endTurn(): void {
     const { machine, now } = this.node
     this.history.sweep(now)
-    if (this.all.size === 0) return
+    if (this.all.size === 0) return this.history.release(false)
     if (this.remote.size > 0) this.checkLeader()
     // While a snapshot replaces the state, the store may already show the new one.
     if (machine.isReplacing) return
@@ -212,14 +216,17 @@ export class Watches {
     let end = machine.work + parts.turnWork / 2
     let next = 0
     let share: object | undefined
+    const turnNumber = ++this.turns
     this.isServing = true
     // A consumer may ask again at once, and then has its next turn after the others.
     while (next < ready.length && machine.work < end) {
       const watcher = ready[next]!
       share = watcher.watch.share
       if (this.read(watcher, machine.work + parts.turnWork / 8)) next++
-      this.admit(this.streamOf(watcher))
-      end -= deliveryWork
+      const stream = this.streamOf(watcher)
+      this.admit(stream)
+      end -= stream?.servedIn === turnNumber ? furtherDeliveryWork : deliveryWork
+      if (stream !== undefined) stream.servedIn = turnNumber
     }
     this.isServing = false
     if (this.ready === ready) ready.splice(0, next)

@@ -27,16 +27,15 @@ export const lacksPrevious = ({ previous }: WatchEvent): boolean => previous?.va
 /** The replaced entry of an event that does not lack it. */
 export const takePrevious = ({ previous }: WatchEvent): Entry | null => previous as Entry | null | undefined ?? null
 
-/** The node gives all watches the same object for an event. */
-const encoded = new WeakMap<WatchEvent, Uint8Array>()
+/** The node gives all watches the same object for an event. Its bytes are kept there, because a `WeakMap` is slow. */
+const encoded = Symbol("etcd's encoding")
 
-export const encodeEvent = (event: WatchEvent, revision: number): Uint8Array => {
-  let bytes = encoded.get(event)
-  if (bytes === undefined) {
-    encoded.set(event, bytes = encode("WatchResponse", toResponse(event, revision, takePrevious(event))))
-  }
-  return bytes
-}
+export const encodeEvent = (event: WatchEvent & { [encoded]?: Uint8Array }, revision: number): Uint8Array =>
+  event[encoded] ??= encode("WatchResponse", toResponse(event, revision, takePrevious(event)))
+
+/** A copy without the previous entry. */
+export const dropPrevious = (event: WatchEvent): WatchEvent =>
+  event._tag === "Put" ? { _tag: "Put", entry: event.entry } : { _tag: event._tag, key: event.key }
 
 /** Splits the events of a response into fragments. */
 export const splitFragments = <A extends { readonly length: number }>(events: ReadonlyArray<A>): Array<Array<A>> => {

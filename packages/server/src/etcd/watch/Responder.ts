@@ -17,7 +17,7 @@ export class Responder {
   #isCongested = false
   /** The responses that wait while another is sent in pieces; null at other times. */
   #deferred: Array<Uint8Array> | null = null
-  #waiting: Array<() => void> = []
+  #waiting = new Set<() => void>()
   /** Interrupts the fibers for which requests wait. */
   readonly #running = new Set<() => void>()
 
@@ -51,7 +51,12 @@ export class Responder {
   /** Calls `next` as soon as there is room for more. */
   awaitRoom(next: () => void): void {
     if (this.hasRoom) next()
-    else this.#waiting.push(next)
+    else this.#waiting.add(next)
+  }
+
+  /** Cancels `awaitRoom`. */
+  withdraw(next: () => void): void {
+    this.#waiting.delete(next)
   }
 
   /** Gives the stream to `sending` alone, and calls `next` after it. The stream must not be reserved. */
@@ -97,7 +102,6 @@ export class Responder {
   /** The call has ended. */
   close(): void {
     this.progress.clear()
-    this.#waiting = []
     // The call may end inside one of the fibers.
     for (const interrupt of this.#running) queueMicrotask(interrupt)
   }
@@ -116,7 +120,7 @@ export class Responder {
   readonly #onDrained = (): void => {
     const waiting = this.#waiting
     this.#isCongested = false
-    this.#waiting = []
+    this.#waiting = new Set()
     for (const next of waiting) this.awaitRoom(next)
   }
 }

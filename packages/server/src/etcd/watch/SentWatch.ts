@@ -8,7 +8,7 @@ import type { Changes, ServiceError, WatchEvent } from "@distkv/core"
 import { findReached, type ProgressMember, type WatchFeed } from "@distkv/core/internal"
 import type { Int64, Sent } from "../wire/Types.ts"
 import type { Asked } from "./CreateRequests.ts"
-import { encodeEvent, lacksPrevious, splitFragments } from "./Events.ts"
+import { dropPrevious, encodeEvent, lacksPrevious, splitFragments } from "./Events.ts"
 import { type DatedEvent, sendLargeResponse } from "./LargeResponse.ts"
 import type { Responder } from "./Responder.ts"
 
@@ -87,6 +87,8 @@ export class SentWatch implements ProgressMember {
   close(): void {
     this.#isClosed = true
     this.#forget()
+    this.#out.withdraw(this.#ask)
+    this.#out.withdraw(this.#onNews)
     this.feed.close()
     this.#out.progress.remove(this)
   }
@@ -123,7 +125,7 @@ export class SentWatch implements ProgressMember {
     const wanted = sendsPuts && sendsDeletes
       ? events
       : events.filter(({ _tag }) => _tag === "Put" ? sendsPuts : sendsDeletes)
-    return previous && revision === this.#bareRevision ? wanted.map((event) => ({ ...event, previous: null })) : wanted
+    return previous && revision === this.#bareRevision ? wanted.map(dropPrevious) : wanted
   }
 
   /** Returns false, and gathers nothing, if previous values are missing. */

@@ -33,7 +33,7 @@ export class HistoryPages {
     this.counters = counters
   }
 
-  /** The node has all events above this revision. Those that a compaction drops stay until the next checkpoint begins. */
+  /** The node has all events above this revision. Compacted ones stay until the next checkpoint begins. */
   get keptAbove(): Revision {
     const { counters, noted, overlay } = this
     return (noted !== null && noted.layer === overlay.events.at(-1) ? noted : counters).compactRevision
@@ -51,8 +51,8 @@ export class HistoryPages {
   }
 
   /**
-   * The wanted events among those from a place on, which is above `keptAbove`; it looks at `most` at most. A number is a
-   * revision of which the store of this node has only the first event.
+   * The wanted events among those from a place on, which is above `keptAbove`; it looks at `most` at most. A number is
+   * a revision of which the store of this node has only the first event.
    */
   page(place: HistoryPlace, most: number, wanted: Wanted): EventPage | Revision {
     const { events } = this.overlay

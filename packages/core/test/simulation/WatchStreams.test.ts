@@ -77,7 +77,7 @@ describe("a write and its compaction in one turn", () => {
 describe("progress on demand at a follower", () => {
   const follow = (cluster: SimCluster, id: string, ...keys: ReadonlyArray<string>) => {
     const answers: Array<number> = []
-    const context = cluster.call(id, Effect.context<never>())
+    const context = cluster.call(id, Effect.context())
     const progress = new StreamProgress(Effect.runForkWith(context), (revision) => void answers.push(revision))
     const members = keys.map((key) => ({ feed: begin(cluster, id, key), since: 0, isHolding: false }))
     for (const member of members) progress.add(member)

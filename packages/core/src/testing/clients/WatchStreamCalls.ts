@@ -120,7 +120,7 @@ class WatchedStream {
 export const runWatchStreams = (parts: ClientParts, applied: AppliedHistory): Effect.Effect<never> => {
   const random = parts.random.fork("watch streams")
   const once = Effect.scoped(Effect.gen(function*() {
-    const stream = new WatchedStream(parts, applied, random, Effect.runForkWith(yield* Effect.context<never>()))
+    const stream = new WatchedStream(parts, applied, random, Effect.runForkWith(yield* Effect.context()))
     yield* Effect.addFinalizer(() => Effect.sync(() => stream.progress.clear()))
     for (let step = 0; step < 12 && parts.pace() !== null; step++) {
       if (step === 0 || random.chance(0.25)) yield* stream.add()

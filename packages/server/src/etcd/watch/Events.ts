@@ -1,4 +1,4 @@
-/** Events as bytes. Each is a `WatchResponse` with only that event, so a response is its head and their concatenation. */
+/** Events as bytes. Each is a `WatchResponse` with only that event, so they can be appended to a response's head. */
 import type { Entry, WatchEvent } from "@distkv/core"
 import { toKeyValue, toOptionalKeyValue } from "../kv/KeyValues.ts"
 import { encode } from "../wire/Encode.ts"

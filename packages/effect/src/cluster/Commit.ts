@@ -8,7 +8,7 @@ import { sortable } from "../internal/Keys.ts"
 import { ClusterRefused } from "./Failures.ts"
 import { checksumEntity, type Layout } from "./Layout.ts"
 import { decodeState, type Records } from "./Records.ts"
-import { conflict, lastReplyId, type RequestState, type Step } from "./RequestState.ts"
+import { conflict, lastReplyId, type RequestState, type Step, type StoredState } from "./RequestState.ts"
 import type { Fence } from "./Runners.ts"
 
 /** Steps, with a handler's own guards and operations. */
@@ -32,10 +32,11 @@ interface Change {
 const changeOf = Effect.fnUntraced(function*(
   keys: Layout,
   id: string,
-  entry: Entry | null,
+  stored: Entry | StoredState | null,
   steps: ReadonlyArray<Step>
 ): Effect.fn.Return<Change, ClusterRefused> {
-  const before = entry && (yield* decodeState(entry))
+  const isDecoded = stored !== null && "state" in stored
+  const before = isDecoded ? stored.state : stored && (yield* decodeState(stored))
   const sets: Array<Op> = []
   const replies = new Map<number, string>()
   let after = before
@@ -54,7 +55,7 @@ const changeOf = Effect.fnUntraced(function*(
     if (after !== null && index >= after.first) sets.push(Op.set(keys.reply(id, index), text))
   }
   const isAnswered = steps.some(({ reply }) => reply !== undefined)
-  return { id, revision: entry?.modRevision ?? 0, before, after, sets, isAnswered }
+  return { id, revision: isDecoded ? stored.revision : stored?.modRevision ?? 0, before, after, sets, isAnswered }
 })
 
 const indexKey = (keys: Layout, id: string, { done, due, entityType, shard }: RequestState): string =>
@@ -156,54 +157,57 @@ const isSaved = Effect.fnUntraced(function*(
   return false
 })
 
-/** Commits a batch as one txn, and returns the number of requests that it changed. */
-export const commit = Effect.fnUntraced(function*(records: Records, fence: Fence | null, batch: Batch) {
-  const { keys, kv } = records
-  const requests = [...Map.groupBy(batch.steps, ({ id }) => id)]
-  const stateKeys = requests.map(([id]) => keys.state(id))
-  const { guards: ownGuards = [], ops: ownOps = [] } = batch
-  // Effect restarts an entity whose reply fails, so a reply waits for the store while the runner may own its shard.
-  const hasReply = batch.steps.some(({ reply }) => reply !== undefined)
-  let isRepeated = false
-  const patiently = <A, E extends { readonly _tag: string }>(call: Effect.Effect<A, E>): Effect.Effect<A, E> =>
-    fence === null || !hasReply ? call : call.pipe(
-      Effect.tapError(() => Effect.sync(() => isRepeated = true)),
-      Effect.retry({ while: ({ _tag }) => transient.has(_tag) && fence.isAlive(), schedule: Schedule.spaced(100) })
-    )
-  const plan = (entries: ReadonlyArray<Entry | null>) =>
-    Effect.forEach(requests, ([id, steps], i) => changeOf(keys, id, entries[i] ?? null, steps))
-  const planAt = (freshness: "stale" | "linearizable") =>
-    Effect.flatMap(patiently(records.get(stateKeys, freshness)), ({ entries }) => plan(entries))
-  const countOf = (changes: ReadonlyArray<Change>) => changes.filter(({ after, before }) => after !== before).length
-  const unchanged = ({ id, revision }: Change) => Guard.modRevision(keys.state(id), "=", revision)
+/** Commits a batch as one txn, and returns the number of requests that it changed. `findState` may save a read. */
+export const commit = Effect.fnUntraced(
+  function*(records: Records, fence: Fence | null, batch: Batch, findState?: (id: string) => StoredState | undefined) {
+    const { keys, kv } = records
+    const requests = [...Map.groupBy(batch.steps, ({ id }) => id)]
+    const stateKeys = requests.map(([id]) => keys.state(id))
+    const { guards: ownGuards = [], ops: ownOps = [] } = batch
+    // Effect restarts an entity whose reply fails, so a reply waits for the store while the runner may own its shard.
+    const hasReply = batch.steps.some(({ reply }) => reply !== undefined)
+    let isRepeated = false
+    const patiently = <A, E extends { readonly _tag: string }>(call: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+      fence === null || !hasReply ? call : call.pipe(
+        Effect.tapError(() => Effect.sync(() => isRepeated = true)),
+        Effect.retry({ while: ({ _tag }) => transient.has(_tag) && fence.isAlive(), schedule: Schedule.spaced(100) })
+      )
+    const plan = (entries: ReadonlyArray<Entry | StoredState | null | undefined>) =>
+      Effect.forEach(requests, ([id, steps], i) => changeOf(keys, id, entries[i] ?? null, steps))
+    const planAt = (freshness: "stale" | "linearizable") =>
+      Effect.flatMap(patiently(records.get(stateKeys, freshness)), ({ entries }) => plan(entries))
+    const countOf = (changes: ReadonlyArray<Change>) => changes.filter(({ after, before }) => after !== before).length
+    const unchanged = ({ id, revision }: Change) => Guard.modRevision(keys.state(id), "=", revision)
 
-  // This node's copy is enough for a guarded write. Refusing or changing nothing must not rest on an old state.
-  const guess = batch.steps.every(({ request }) => request !== undefined) ? plan([]) : planAt("stale")
-  let changes = yield* Effect.catchTag(guess, "ClusterRefused", () => Effect.succeed([]))
-  if (countOf(changes) === 0) changes = yield* planAt("linearizable")
-  while (countOf(changes) + ownGuards.length + ownOps.length > 0) {
-    const trim = trimOf(changes)
-    if (trim !== undefined) {
-      records.note(yield* kv.txn({ if: [unchanged(trim)], then: opsOf(keys, trim) }))
-      changes = yield* planAt("stale")
-      continue
+    // This node's copy is enough for a guarded write. Refusing or changing nothing must not rest on an old state.
+    const known = requests.map(([id, [step]]) => step?.request === undefined ? findState?.(id) : null)
+    const guess = known.includes(undefined) ? planAt("stale") : plan(known)
+    let changes = yield* Effect.catchTag(guess, "ClusterRefused", () => Effect.succeed([]))
+    if (countOf(changes) === 0) changes = yield* planAt("linearizable")
+    while (countOf(changes) + ownGuards.length + ownOps.length > 0) {
+      const trim = trimOf(changes)
+      if (trim !== undefined) {
+        records.note(yield* kv.txn({ if: [unchanged(trim)], then: opsOf(keys, trim) }))
+        changes = yield* planAt("stale")
+        continue
+      }
+      const conditions = yield* conditionsOf(keys, fence, changes)
+      const txn = kv.txn({
+        if: [...ownGuards, ...changes.map(unchanged), ...conditions.flatMap(([guards]) => guards)],
+        then: [...ownOps, ...changes.flatMap((change) => opsOf(keys, change))],
+        else: stateKeys.map((key) => Op.get(key))
+      })
+      // A txn that changes a state can be repeated: its guard fails the second time.
+      const result = records.note(yield* countOf(changes) > 0 ? patiently(txn) : txn)
+      if (result.succeeded && changes.some(changesTodo)) {
+        records.lastChange.revision = Math.max(records.lastChange.revision, result.revision)
+      }
+      if (result.succeeded || (isRepeated && (yield* isSaved(records, fence, changes, result.responses)))) break
+      if (changes.every(({ revision }, i) => revision === (result.responses[i]?.modRevision ?? 0))) {
+        return yield* Effect.flatMap(refusalOf(records, conditions), Effect.fail)
+      }
+      changes = yield* plan(result.responses)
     }
-    const conditions = yield* conditionsOf(keys, fence, changes)
-    const txn = kv.txn({
-      if: [...ownGuards, ...changes.map(unchanged), ...conditions.flatMap(([guards]) => guards)],
-      then: [...ownOps, ...changes.flatMap((change) => opsOf(keys, change))],
-      else: stateKeys.map((key) => Op.get(key))
-    })
-    // A txn that changes a state can be repeated: its guard fails the second time.
-    const result = records.note(yield* countOf(changes) > 0 ? patiently(txn) : txn)
-    if (result.succeeded && changes.some(changesTodo)) {
-      records.lastChange.revision = Math.max(records.lastChange.revision, result.revision)
-    }
-    if (result.succeeded || (isRepeated && (yield* isSaved(records, fence, changes, result.responses)))) break
-    if (changes.every(({ revision }, i) => revision === (result.responses[i]?.modRevision ?? 0))) {
-      return yield* Effect.flatMap(refusalOf(records, conditions), Effect.fail)
-    }
-    changes = yield* plan(result.responses)
+    return countOf(changes)
   }
-  return countOf(changes)
-})
+)

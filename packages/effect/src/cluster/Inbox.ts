@@ -12,11 +12,13 @@ import { type Delivery, listSignals, readRequests } from "./Deliveries.ts"
 import { orSkip } from "./Failures.ts"
 import { checksumEntity, idOf } from "./Layout.ts"
 import { decodeState } from "./Records.ts"
-import { isUnprocessed, type RequestState } from "./RequestState.ts"
+import { isUnprocessed, type RequestState, type StoredState } from "./RequestState.ts"
 
 interface Claim {
   readonly todo: Todo
   readonly state: RequestState
+  /** The `modRevision` of that state. */
+  readonly revision: number
   readonly until: number
   /** The ids of the acknowledgement and the interrupt that were returned. */
   signals: ReadonlyArray<string>
@@ -89,7 +91,7 @@ const readPage = Effect.fnUntraced(function*(feed: Feed, claims: Claims, read: R
     const request = requests.get(id)
     if (request !== undefined) deliveries.push(request)
     else if (known === undefined) continue
-    const claim = known ?? { todo, state, until: now + claimMs, signals: [] }
+    const claim = known ?? { todo, state, revision: modRevision, until: now + claimMs, signals: [] }
     const signals = listSignals(id, state)
     const fresh = signals.filter((signal) => !claim.signals.includes(signal.id))
     const left = fresh.splice(limit - deliveries.length)
@@ -153,6 +155,11 @@ export const makeInbox = (feed: Feed) => {
       const attempt = Effect.flatMap(feed.catchUp, () => readOnce(shards, now, options))
       return oneAtATime(Effect.catchTag(attempt, "Compacted", () => attempt))
     },
+    /** The state of a claimed request, unless it is known to have changed. */
+    findState: (id: string): StoredState | undefined => {
+      const claim = claims.get(id)
+      return claim?.revision === claim?.todo.modRevision ? claim : undefined
+    },
     releaseRequests: (ids: ReadonlyArray<string>) => Effect.sync(() => ids.forEach(release)),
     releaseAddresses: (addresses: ReadonlyArray<Address>) => releaseIf(isAtOneOf(addresses)),
     releaseShards: (shards: ReadonlyArray<string>) => {
@@ -161,3 +168,5 @@ export const makeInbox = (feed: Feed) => {
     }
   }
 }
+
+export type Inbox = ReturnType<typeof makeInbox>

@@ -5,11 +5,11 @@ import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Snowflake from "effect/cluster/Snowflake"
 import { type PrefixOption, segment, sortable } from "../internal/Keys.ts"
 import { noteParent } from "../runs/Notes.ts"
-import { type Feed, makeFeed, SharedFeed } from "./backlog/Feed.ts"
+import { makeFeed, SharedFeed } from "./backlog/Feed.ts"
 import { commit } from "./Commit.ts"
 import { unprocessedById } from "./Deliveries.ts"
 import { makeMessageCall, type MessageCall, orSkip, textOf } from "./Failures.ts"
-import { makeInbox } from "./Inbox.ts"
+import { type Inbox, makeInbox } from "./Inbox.ts"
 import { type EntityName, idOf } from "./Layout.ts"
 import { layoutFor } from "./Options.ts"
 import { decodeReply, decodeRequest, decodeState, makeRecords, type Records } from "./Records.ts"
@@ -44,10 +44,11 @@ const readReplies = Effect.fnUntraced(function*(
 })
 
 const requestsFor = Effect.fnUntraced(function*({ keys, kv, note, read }: Records, entity: EntityName, tag: string) {
-  const entries = yield* kv.entries({ prefix: keys.address(entity) }).pipe(
-    Stream.filter((entry) => textOf(entry) === JSON.stringify(tag)),
-    Stream.runCollect
-  )
+  const prefix = keys.address(entity)
+  // Each workflow asks this at its end, and a single page costs much less than a stream.
+  const page = yield* kv.list({ prefix })
+  const all = page.more ? yield* Stream.runCollect(kv.entries({ prefix })) : page.entries
+  const entries = all.filter((entry) => textOf(entry) === JSON.stringify(tag))
   for (const entry of entries) note({ revision: entry.modRevision })
   const { values } = yield* read(entries.map(({ key }) => keys.request(idOf(key))), "stale", decodeRequest)
   return values.filter(Predicate.isNotNull)
@@ -72,10 +73,13 @@ const deleteRequests = Effect.fnUntraced(function*(
   return deleted
 })
 
-const encodedOver = (feed: Feed, messageCall: MessageCall, commitNow: CommitNow): MessageStorage.Encoded => {
-  const { records } = feed
+const encodedOver = (
+  records: Records,
+  inbox: Inbox,
+  messageCall: MessageCall,
+  commitNow: CommitNow
+): MessageStorage.Encoded => {
   const { keys } = records
-  const inbox = makeInbox(feed)
   const write = (step: State.Step) =>
     useTransaction(records, (transaction) => {
       if (transaction === null) return commitNow({ steps: [step] })
@@ -128,8 +132,10 @@ const encodedOver = (feed: Feed, messageCall: MessageCall, commitNow: CommitNow)
 export const makeMessages = Effect.fnUntraced(function*(options: PrefixOption, fence: Fence | null) {
   const feed = yield* makeFeed(makeRecords(yield* DistKv, yield* layoutFor(options)))
   const messageCall = makeMessageCall(fence?.isCutOff ?? (() => false))
-  const commitNow: CommitNow = (batch) => messageCall(Effect.asVoid(commit(feed.records, fence, batch)))
-  const encoded = encodedOver(feed, messageCall, commitNow)
+  const inbox = makeInbox(feed)
+  const commitNow: CommitNow = (batch) =>
+    messageCall(Effect.asVoid(commit(feed.records, fence, batch, inbox.findState)))
+  const encoded = encodedOver(feed.records, inbox, messageCall, commitNow)
   const storage = yield* MessageStorage.makeEncoded({
     ...encoded,
     saveEnvelope: replaceLargeDeferred(encoded.saveEnvelope)

@@ -48,7 +48,9 @@ export const makeRecords = (kv: DistKv["Service"], keys: Layout) => {
 
   /** Any number of keys at one revision, with values of any size. */
   const get = (wanted: ReadonlyArray<string>, freshness: Freshness): Effect.Effect<Found, ReadError | Compacted> =>
-    wanted.length === 0 || wanted.length > keysPerCall
+    wanted.length === 0
+      ? Effect.succeed({ entries: [], revision: seen })
+      : wanted.length > keysPerCall
       ? inParts(wanted, freshness, keysPerCall)
       : Effect.suspend(() => kv.getMany(wanted, optionsFor(freshness))).pipe(
         Effect.map(note),

@@ -29,6 +29,12 @@ export const RequestState = Schema.Struct({
 })
 export type RequestState = typeof RequestState.Type
 
+/** A state, with the `modRevision` of its entry. */
+export interface StoredState {
+  readonly state: RequestState
+  readonly revision: number
+}
+
 /** A change of one request. */
 export interface Step {
   readonly id: string

@@ -1,5 +1,5 @@
 /** How names and numbers become segments of keys. Segments are separated by `/`. */
-import { createHash } from "node:crypto"
+import { hash as digest } from "node:crypto"
 
 /** The option that keeps a Layer's keys apart from all others. */
 export interface PrefixOption {
@@ -19,7 +19,7 @@ export const unescape = (escaped: string): string => escaped.replaceAll("%2F", "
  * The SHA-256 of a name, as a segment that no escaped name equals. It hashes UTF-16, since UTF-8 would turn all lone
  * surrogates into the same character.
  */
-export const hash = (name: string): string => `%%${createHash("sha256").update(name, "utf16le").digest("base64url")}`
+export const hash = (name: string): string => `%%${digest("sha256", Buffer.from(name, "utf16le"), "base64url")}`
 
 /** A segment for any name: escaped, or hashed if it is too long or malformed. Different names get different ones. */
 export const segment = (name: string): string => {

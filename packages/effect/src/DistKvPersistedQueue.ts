@@ -12,6 +12,7 @@ import { queueAt } from "./internal/queue/Layout.ts"
 import { offer } from "./internal/queue/Offer.ts"
 import { makeTake } from "./internal/queue/Take.ts"
 import { isTooLarge, makeSizeDefect } from "./internal/Refusals.ts"
+import { makeSharedTxn } from "./internal/SharedTxns.ts"
 
 /** The options of the queues' store. */
 export interface Options extends PrefixOption {
@@ -39,10 +40,11 @@ const makeStore = Effect.fnUntraced(function*(
   const kv = yield* DistKv
   const take = yield* makeTake(kv, yield* makeProcessLease(kv, leaseTtl))
   const queueOf = (name: string) => queueAt(kv, prefix + segment(name))
+  const sharedTxn = makeSharedTxn(kv)
   let turn = 0
   return {
     offer: (options) =>
-      Effect.suspend(() => offer(queueOf(options.name), options, turn++)).pipe(
+      Effect.suspend(() => offer(queueOf(options.name), options, turn++, sharedTxn)).pipe(
         Effect.catch((error) => endRefusedOffer(options.name, error)),
         failsTo("offer to queue", options.name)
       ),

@@ -164,6 +164,26 @@ describe("a queue's resources", () => {
       assert.deepStrictEqual(yield* (yield* process(kv)).drain, [])
     }))
 
+  it.live("shares commits between offers and between settlements, and none suffers from another's refusal", () =>
+    Effect.gen(function*() {
+      const { keys, kv, prefix, process } = yield* setUp
+      const { drain, hold, offer } = yield* process(kv)
+      const countCommits = <A, E>(calls: ReadonlyArray<Effect.Effect<A, E>>) =>
+        Effect.map(Effect.all([kv.status, Effect.all(calls, atOnce), kv.status]), ([a, , b]) => b.revision - a.revision)
+      assert.strictEqual(yield* countCommits(Arr.makeBy(20, (n) => offer(`${n}`, { id: `${n}` }))), 1)
+      const held = yield* Effect.replicateEffect(hold, 20)
+      assert.strictEqual(yield* countCommits(held.slice(2).map(({ complete }) => complete)), 1)
+      yield* kv.delete(`${prefix}q/claim/0`)
+      yield* Effect.all(held.slice(0, 2).map(({ complete }) => complete), atOnce)
+      yield* Effect.all([offer("known", { id: "5" }), offer("a")], atOnce)
+      yield* Effect.all(
+        [offer("b", { id: "b" }), offer("b", { id: "b" }), Effect.flip(offer("x".repeat(2 ** 20)))],
+        atOnce
+      )
+      assert.deepStrictEqual(yield* drain, ["0#2", "a#1", "b#1"])
+      assert.isEmpty((yield* keys).filter((key) => /claim|ready/.test(key)))
+    }))
+
   it.live("passes over many claims once, and goes back to an element that is released, lost or offered late", () =>
     Effect.gen(function*() {
       const { claims, kv, process } = yield* setUp
@@ -179,11 +199,11 @@ describe("a queue's resources", () => {
         ["released", "completed", "lost"],
         (id) => Effect.andThen(other.offer(id, { id }), other.hold)
       )
-      yield* Effect.replicateEffect(Effect.andThen(other.offer("job"), other.hold), 500, { concurrency: 100 })
+      yield* Effect.replicateEffect(Effect.andThen(other.offer("job"), other.hold), 200, { concurrency: 100 })
       yield* Effect.all([worker.drain, worker.drain, completed!.complete])
       listed = 0
       yield* Effect.andThen(other.offer("new"), worker.next)
-      assert.isBelow(listed, 450)
+      assert.isBelow(listed, 30)
       yield* released!.interrupt
       assert.strictEqual(yield* worker.next, "released#1")
       yield* kv.delete((yield* claims).find(({ key }) => key.endsWith("/lost"))!.key)

@@ -3,6 +3,7 @@ import { type Entry, Guard, type LeaseId, maxTxnOperations, Op, type ServiceErro
 import { Clock, Effect } from "effect"
 import { untilAvailable } from "../Outages.ts"
 import { shorten } from "../Refusals.ts"
+import type { SharedTxn } from "../SharedTxns.ts"
 import { addFailure, causeLength, type Failure } from "./Failure.ts"
 import { type Ready, readyKey, readyValue, stampOf, type StoredQueue } from "./Layout.ts"
 import type { Candidate } from "./Search.ts"
@@ -95,18 +96,24 @@ const changesFor = (claim: Claim, ending: Ending, now: number, room: number): Re
  * Changes nothing if the claim is gone: the element may belong to another worker by now. If the element nearly fills a
  * value, its cause is shortened or left out.
  */
-export const endClaim = (claim: Claim, ending: Ending, room = causeLength.failed): Effect.Effect<void, ServiceError> =>
+export const endClaim = (
+  sharedTxn: SharedTxn,
+  claim: Claim,
+  ending: Ending,
+  room = causeLength.failed
+): Effect.Effect<void, ServiceError> =>
   Effect.flatMap(Clock.currentTimeMillis, (now) => {
     const key = claim.queue.claim + claim.id
-    return claim.queue.kv.txn({
+    return sharedTxn({
       if: [Guard.modRevision(key, "=", claim.revision)],
       then: [Op.delete(key), ...changesFor(claim, ending, now, room)]
     }).pipe(
-      Effect.asVoid,
       Effect.catchTag(
         "InvalidRequest",
         (error) =>
-          error.tooLarge === true && room > 0 ? endClaim(claim, ending, Math.floor(room / 8)) : Effect.fail(error)
+          error.tooLarge === true && room > 0
+            ? endClaim(sharedTxn, claim, ending, Math.floor(room / 8))
+            : Effect.fail(error)
       )
     )
   })

@@ -3,6 +3,7 @@ import { Guard, Op, type ServiceError } from "@distkv/core"
 import { Clock, Duration, Effect, type Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { segment } from "../Keys.ts"
+import type { SharedTxn } from "../SharedTxns.ts"
 import { encodeElement, isStamp, readyKey, readyValue, type StoredQueue, textOf } from "./Layout.ts"
 
 type Offer = Parameters<PersistedQueue.PersistedQueueStore["Service"]["offer"]>[0]
@@ -11,14 +12,15 @@ type Offer = Parameters<PersistedQueue.PersistedQueueStore["Service"]["offer"]>[
 export const offer = Effect.fnUntraced(function*(
   queue: StoredQueue,
   { deduplicate, delay = Duration.zero, element, id, isCustomId }: Offer,
-  turn: number
+  turn: number,
+  sharedTxn: SharedTxn
 ): Effect.fn.Return<void, ServiceError | Schema.SchemaError> {
   const value = yield* encodeElement({ id, isCustomId, element })
   const visibleAt = Math.floor(yield* Clock.currentTimeMillis) + Duration.toMillis(delay)
   const ready = { id: segment(id), visibleAt, turn, attempts: 0, bytes: Buffer.byteLength(value) }
   const key = queue.element + ready.id
   const add = [Op.set(key, value), Op.set(readyKey(queue, ready), readyValue(ready))]
-  if (deduplicate !== "untilExecuted") return yield* Effect.asVoid(queue.kv.txn({ if: [Guard.absent(key)], then: add }))
+  if (deduplicate !== "untilExecuted") return yield* sharedTxn({ if: [Guard.absent(key)], then: add })
 
   let revision = 0
   let then: ReadonlyArray<Op> = add

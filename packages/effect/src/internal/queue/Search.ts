@@ -1,10 +1,17 @@
 /**
  * Finds the elements of a queue that can be taken. Claimed elements are still ready, and must be passed over.
  *
- * With few claims, each search lists them and begins at the oldest element. With many, it begins where the last one
- * stopped, and goes back only to an element that the watches report as new or free.
+ * In a quiet queue, each search lists the claims and begins at the oldest element. With many claims or takers, it begins
+ * where the last one stopped, and goes back only to an element that the watches report as new or free.
  */
-import { type Entry, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
+import {
+  type Entry,
+  maxTxnOperations,
+  Op,
+  type ServiceError,
+  type TxnListOptions,
+  type TxnListResponse
+} from "@distkv/core"
 import { Array as Arr, Clock, Effect } from "effect"
 import { idIn, type Ready, readyOf, type StoredQueue } from "./Layout.ts"
 
@@ -32,9 +39,13 @@ export interface Position {
   firstAdded: string | null
   /** The number of claims that the next search will probably pass over. */
   expected: number
+  /** The searches in a row that found few claims and few candidates. */
+  quietSearches: number
 }
 
 const fewClaims = 128
+const fewCandidates = 4
+const searchesUntilQuiet = 16
 const pageSize = 1000
 
 export const makePosition = ({ ready }: StoredQueue): Position => ({
@@ -42,20 +53,26 @@ export const makePosition = ({ ready }: StoredQueue): Position => ({
   passed: new Map(),
   ended: new Set(),
   firstAdded: null,
-  expected: 0
+  expected: 0,
+  quietSearches: Infinity
 })
 
-/** The order of the store, which is that of UTF-8. */
-const isBefore = (a: string, b: string): boolean => Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0
+/** A `ready` key without its id. These end with digits, so they sort in JavaScript as in the store. */
+const cutId = (key: string): string => key.slice(0, key.lastIndexOf("/") + 1)
 
 /** Makes the next search begin at this `ready` key, or before it. */
 export const noteAdded = (position: Position, key: string): void => {
-  if (position.firstAdded === null || isBefore(key, position.firstAdded)) position.firstAdded = key
+  if (position.firstAdded === null || key < position.firstAdded) position.firstAdded = cutId(key)
 }
 
 export const noteEnded = (queue: StoredQueue, position: Position, claimKey: string): void => {
   if (position.ended.size < position.passed.size + pageSize) position.ended.add(idIn(claimKey))
   else noteAdded(position, queue.ready)
+}
+
+/** The element is settled, or waits for a retry under another key. */
+export const noteRemoved = ({ passed }: Position, key: string): void => {
+  if (passed.get(idIn(key)) === key) passed.delete(idIn(key))
 }
 
 const findPresent = ({ kv }: StoredQueue, keys: ReadonlyArray<string>, atRevision?: number) =>
@@ -67,19 +84,31 @@ const findPresent = ({ kv }: StoredQueue, keys: ReadonlyArray<string>, atRevisio
 /** Goes back to the first element that is new, or that is still ready although its claim has ended. */
 const rewind = Effect.fnUntraced(function*(queue: StoredQueue, position: Position) {
   const { ended, firstAdded, passed } = position
-  if (firstAdded !== null && isBefore(firstAdded, position.from)) position.from = firstAdded
+  if (firstAdded !== null && firstAdded < position.from) position.from = firstAdded
   position.firstAdded = null
   if (position.from === queue.ready) passed.clear()
   const suspects = [...ended].flatMap((id) => passed.get(id) ?? [])
   for (const id of ended) passed.delete(id)
   ended.clear()
   if (suspects.length === 0) return
-  for (const key of yield* findPresent(queue, suspects)) if (isBefore(key, position.from)) position.from = key
+  for (const key of yield* findPresent(queue, suspects)) if (key < position.from) position.from = cutId(key)
 })
 
 /** Each claim rewrites the `ready` entry, so a first version is free. */
 const findClaims = (queue: StoredQueue, page: ReadonlyArray<Entry>, atRevision: number) =>
   findPresent(queue, page.filter(({ version }) => version > 1).map(({ key }) => queue.claim + idIn(key)), atRevision)
+
+/** The first page, and the keys of all claims if they were listed. */
+const readFirstPage = Effect.fnUntraced(function*(queue: StoredQueue, range: TxnListOptions) {
+  if (range.from !== queue.ready) {
+    const page = yield* queue.kv.list({ ...range, atRevision: undefined })
+    return { page, claims: null, atRevision: page.revision }
+  }
+  const { responses: [{ entries, more }, page], revision } = yield* queue.kv.txn({
+    then: [Op.list({ prefix: queue.claim, limit: fewClaims }), Op.list(range)]
+  })
+  return { page, claims: more ? null : entries.map(({ key }) => key), atRevision: revision }
+})
 
 /** Finds up to `wanted` elements at one revision. */
 export const search = Effect.fnUntraced(function*(
@@ -89,32 +118,32 @@ export const search = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Found, ServiceError> {
   yield* rewind(queue, position)
   const range = { from: position.from, to: `${queue.ready.slice(0, -1)}0` }
-  const limit = Math.min(pageSize, position.expected + wanted + 8)
-  const { responses: [claims, firstPage], revision: atRevision } = yield* queue.kv.txn({
-    then: [Op.list({ prefix: queue.claim, limit: fewClaims }), Op.list({ ...range, limit })]
-  })
+  const first = yield* readFirstPage(queue, { ...range, limit: Math.min(pageSize, position.expected + wanted + 8) })
+  const { atRevision, claims } = first
   const now = yield* Clock.currentTimeMillis
   const candidates: Array<Candidate> = []
   let nextAt = Infinity
   const isDone = () => nextAt < Infinity || candidates.length >= wanted
-  for (let page = firstPage; true;) {
-    const claimKeys = claims.more
-      ? yield* findClaims(queue, page.entries, atRevision)
-      : claims.entries.map(({ key }) => key)
-    const claimed = new Set(claimKeys.map(idIn))
+  for (let page: TxnListResponse = first.page; true;) {
+    const claimed = new Set((claims ?? (yield* findClaims(queue, page.entries, atRevision))).map(idIn))
     for (const entry of page.entries) {
       if (isDone()) break
-      if (claims.more && candidates.length === 0) position.from = entry.key
-      const id = idIn(entry.key)
-      if (claims.more && claimed.has(id)) position.passed.set(id, entry.key)
-      const ready = claimed.has(id) ? null : readyOf(queue, entry)
-      if (ready !== null && ready.visibleAt > now) nextAt = ready.visibleAt
-      else if (ready !== null) candidates.push({ ...ready, revision: entry.modRevision })
+      const isClaimed = claimed.has(idIn(entry.key))
+      const ready = isClaimed ? null : readyOf(queue, entry)
+      if (!isClaimed && ready === null) continue
+      if (candidates.length === 0) position.from = cutId(entry.key)
+      if (ready === null) position.passed.set(idIn(entry.key), entry.key)
+      else if (ready.visibleAt > now) nextAt = ready.visibleAt
+      else candidates.push({ ...ready, revision: entry.modRevision })
     }
     if (isDone() || !page.more) break
-    page = yield* queue.kv.list({ ...range, atRevision, after: page.entries.at(-1)?.key, limit: pageSize })
+    const limit = Math.min(pageSize, 4 * page.entries.length)
+    page = yield* queue.kv.list({ ...range, atRevision, after: page.entries.at(-1)?.key, limit })
   }
-  if (!claims.more) position.from = queue.ready
-  position.expected = candidates.length + (claims.more ? 0 : claims.entries.length)
+  const isBusy = position.passed.size > fewClaims || candidates.length > fewCandidates
+  position.quietSearches = isBusy ? 0 : position.quietSearches + 1
+  const isQuiet = position.quietSearches >= searchesUntilQuiet
+  if (isQuiet) position.from = queue.ready
+  position.expected = candidates.length + (isQuiet ? position.passed.size : 0)
   return { candidates, nextAt }
 }, (effect, queue, position) => Effect.tapError(effect, () => Effect.sync(() => noteAdded(position, queue.ready))))

@@ -4,6 +4,7 @@ import { Cause, Deferred, Duration, Effect, Exit, FiberSet, Result, type Scope }
 import { PersistedQueue } from "effect/persistence"
 import { untilAvailable } from "../Outages.ts"
 import type { ProcessLease } from "../ProcessLease.ts"
+import { makeSharedTxn } from "../SharedTxns.ts"
 import { type Claim, endClaim, type Ending } from "./Claim.ts"
 import { describeCause } from "./Failure.ts"
 import { decodeElement, type Element, type StoredQueue, textOf } from "./Layout.ts"
@@ -40,16 +41,17 @@ export const makeTake = Effect.fnUntraced(function*(
   lease: ProcessLease
 ): Effect.fn.Return<Take, never, Scope.Scope> {
   const fork = yield* FiberSet.makeRuntime()
+  const sharedTxn = makeSharedTxn(kv)
   const served = new Map<string, Takers>()
 
   // A claim that stayed on a living lease would block its element. So after a failure, the background takes over.
   const end = (claim: Claim, ending: Ending): Effect.Effect<void> => {
     const name = JSON.stringify(claim.queue.element + claim.id)
-    const later = untilAvailable(kv, endClaim(claim, ending)).pipe(
+    const later = untilAvailable(kv, endClaim(sharedTxn, claim, ending)).pipe(
       Effect.tapError(({ message }) => Effect.logWarning(`cannot settle ${name}, which may run again: ${message}`)),
       Effect.catch(() => lease.abandon(claim.lease))
     )
-    return endClaim(claim, ending).pipe(
+    return endClaim(sharedTxn, claim, ending).pipe(
       Effect.catch(() => Effect.sync(() => void fork(later))),
       Effect.andThen(
         ending._tag === "Failed" ? Effect.logWarning(`giving up on ${name}: ${ending.cause}`) : Effect.void

@@ -8,7 +8,7 @@ import { keepWatching, untilAvailable } from "../Outages.ts"
 import type { ProcessLease } from "../ProcessLease.ts"
 import { type Claim, claim, maxClaims } from "./Claim.ts"
 import type { StoredQueue } from "./Layout.ts"
-import { type Candidate, makePosition, noteAdded, noteEnded, type Position, search } from "./Search.ts"
+import { type Candidate, makePosition, noteAdded, noteEnded, noteRemoved, type Position, search } from "./Search.ts"
 
 export type Taker = Deferred.Deferred<Claim, ServiceError>
 
@@ -56,6 +56,8 @@ export class Takers {
   run(retire: () => void): Effect.Effect<void, ServiceError> {
     const serve = Effect.gen({ self: this }, function*() {
       while (true) {
+        // Workers whose elements were settled together come back together.
+        yield* Effect.yieldNow
         this.changed.closeUnsafe()
         const nextAt = this.waiting.size === 0 ? Infinity : yield* this.serveOnce()
         const waitMs = Math.min(idleMs, nextAt - (yield* Clock.currentTimeMillis))
@@ -68,6 +70,7 @@ export class Takers {
       this.wakeOn(this.queue.ready, (event) => {
         const isNew = event._tag === "Put" && event.entry.version === 1
         if (isNew) noteAdded(this.position, event.entry.key)
+        if (event._tag !== "Put") noteRemoved(this.position, event.key)
         return isNew
       }),
       this.wakeOn(this.queue.claim, (event) => {

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Applies each mutant to a copy of the core, and reports which invariant or test catches it:
+// Applies each mutant to a copy of its package, and reports which invariant or test catches it:
 //
 //   npm run mutants -- [--only id,id] [--seeds N] [--workers N] [--results FILE]
 //   npm run mutants -- --fit
@@ -31,7 +31,6 @@ import { isTried, mutate, readMutants } from "./mutants/list.mjs"
  */
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..")
-const core = join(root, "packages/core")
 /** A seed that takes longer than this is stuck. */
 const stuckAfterMs = 120_000
 /** Limits each run to 12 s of faults, the phase in which bugs show. */
@@ -72,23 +71,26 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
   process.once(signal, () => process.exit(128 + constants.signals[signal]))
 }
 
+/** The package of the mutant's test, or else the core. @param {Mutant} mutant */
+const findPackage = ({ fails: [file = "packages/core"] }) => file.split("/", 2).join("/")
+
 /**
- * A copy of the core with the mutant's changes.
+ * A copy of the package with the mutant's changes.
  * @param {Mutant} mutant
  */
 const copyWith = async (mutant) => {
   const directory = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
   directories.add(directory)
-  const copy = join(directory, "packages/core")
+  const [original, copy] = [join(root, findPackage(mutant)), join(directory, findPackage(mutant))]
   await mkdir(copy, { recursive: true })
   for (const name of ["src", "test", "package.json", "vitest.config.ts", "tsconfig.json"]) {
-    await cp(join(core, name), join(copy, name), { recursive: true })
+    await cp(join(original, name), join(copy, name), { recursive: true })
   }
   for (const name of await readdir(root)) {
     if (/^tsconfig.*\.json$/.test(name)) await cp(join(root, name), join(directory, name))
   }
   await symlink(join(root, "node_modules"), join(directory, "node_modules"))
-  await symlink(join(core, "node_modules"), join(copy, "node_modules"))
+  await symlink(join(original, "node_modules"), join(copy, "node_modules"))
   for (const [path, source] of applyMutant(mutant)) await writeFile(join(directory, path), source)
   return directory
 }
@@ -153,12 +155,12 @@ const test = async (mutant, directory, file) => {
     vitest,
     "run",
     "--root",
-    join(directory, "packages/core"),
+    join(directory, findPackage(mutant)),
     // One failure is enough, and a later test may wait forever.
     "--bail=1",
     "--reporter=json",
     `--outputFile=${output}`,
-    file.replace("packages/core/", "")
+    file.slice(findPackage(mutant).length + 1)
   ]
   // A failing test is the expected result. Other failures show in the report, or leave none.
   await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 300_000 }).catch(() => {})

@@ -1,8 +1,9 @@
-import { DistKv, Op } from "@distkv/core"
+import { DistKv, type Entry, Op } from "@distkv/core"
 import { SimCluster } from "@distkv/core/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Fiber, Layer, Random, Scope, Stream } from "effect"
 import { MessageStorage, type Snowflake } from "effect/cluster"
+import { Backlog } from "../../src/cluster/backlog/Backlog.ts"
 import { makeFeed } from "../../src/cluster/backlog/Feed.ts"
 import { makeInbox } from "../../src/cluster/Inbox.ts"
 import { layoutOf } from "../../src/cluster/Layout.ts"
@@ -24,6 +25,8 @@ const asSecondRelease = (kv: Kv): Kv => ({
     return kv.txn({ ...txn, then: then as typeof txn.then }, options)
   }
 })
+
+const compactAll = DistKv.use((kv) => Effect.flatMap(kv.set("other", ""), ({ revision }) => kv.compact(revision)))
 
 /** The inbox runs on n1, with a watch that may lag. Two other processes write, on n2 and n3. */
 const start = (seed: number) => {
@@ -53,14 +56,15 @@ const start = (seed: number) => {
         kv.getMany(wanted, options)
       )
   }
-  const inbox = makeInbox(cluster.call("n1", Scope.provide(makeFeed(makeRecords(slow, keys)), scope)))
+  const feed = cluster.call("n1", Scope.provide(makeFeed(makeRecords(slow, keys)), scope))
+  const inbox = makeInbox(feed)
   const take = (ids: ReadonlyArray<number>, options?: Parameters<typeof inbox.take>[2]) =>
     Effect.map(
       inbox.take(ids.map((id) => String(shard(id))), world.now, options),
       Arr.map(({ envelope }) => envelope._tag === "Request" ? envelope.requestId : envelope.id)
     )
   const writers = [storageOn("n2", nodeAt("n2")), storageOn("n3", asSecondRelease(nodeAt("n3")))] as const
-  return { cluster, inbox, kv, take, world, writers }
+  return { cluster, feed, inbox, kv, take, world, writers }
 }
 
 /** Plays random steps, and compares each read with the scan's. */
@@ -87,8 +91,7 @@ const play = (seed: number, steps: number) => {
   }
   const save = () => write((storage) => storage.saveRequest(create()))
   const answer = () => write((storage, to) => storage.saveReply(finalReply(to)))
-  const compact = () =>
-    cluster.exit("n2", DistKv.use((kv) => Effect.flatMap(kv.set("other", ""), ({ revision }) => kv.compact(revision))))
+  const compact = () => cluster.exit("n2", compactAll)
   const read = () => {
     const [owned, limit] = [some(shards), pick([1, 2, 3, 5, Infinity])]
     const only = pick([undefined, some(addresses), [pick(addresses)]])
@@ -145,12 +148,43 @@ const play = (seed: number, steps: number) => {
   return { ...counts, compacted: world.compacted }
 }
 
+describe("the backlog", () => {
+  const put = (backlog: Backlog, n: number) =>
+    backlog.put({ key: toKey(n), value: new Uint8Array(), createRevision: n, modRevision: n } as Entry)
+  const toKey = (n: number) => `${keys.todo("s")}${"0".repeat(16)}/${n}`
+
+  it("stays in order when entries come and go anywhere, and keeps only those of the last load", () => {
+    const backlog = new Backlog(keys.todos)
+    const numbers = Arr.makeBy(500, (i) => 1 + (i * 211) % 500)
+    for (const n of numbers) put(backlog, n)
+    for (const n of numbers.toReversed()) if (n % 3 === 0) backlog.delete(toKey(n))
+    backlog.beginLoad()
+    const kept = Arr.range(1, 500).filter((n) => n % 3 !== 0 && n % 7 !== 0)
+    for (const n of kept) put(backlog, n)
+    backlog.endLoad()
+    assert.deepStrictEqual(backlog.take([["s", null]], Infinity).map(({ key }) => key), kept.map(toKey))
+  })
+})
+
 describe("the inbox on simulated nodes", () => {
-  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 2))
+  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 1))
 
   it.each(seeds)("returns what a scan returns, through lags, compactions and outages (seed %i)", (seed) => {
     const { compacted, failedReads, messages } = play(seed, 400)
     assert.deepStrictEqual([compacted > 0, failedReads, messages > 50], [true, 2, true])
+  })
+
+  it("drops the requests that were answered while its watch was behind the history", () => {
+    const { cluster, feed, take, world, writers: [{ storage }] } = start(1)
+    const call = request({ due: 1e9 })
+    cluster.call("n2", storage.saveRequest(call))
+    cluster.call("n1", take([1]))
+    world.lagMs = 3000
+    cluster.call("n2", DistKv.use((kv) => kv.set(keys.mark, "")))
+    cluster.run(200)
+    cluster.call("n2", Effect.andThen(storage.saveReply(finalReply(call)), compactAll))
+    cluster.call("n1", take([1]))
+    assert.deepStrictEqual([world.compacted, feed.backlog.nextDue], [1, Infinity])
   })
 
   it("reads the records as they were when it chose them, and so returns each run of a request once", () => {

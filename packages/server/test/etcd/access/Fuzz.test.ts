@@ -13,7 +13,7 @@ import { decode, Malformed } from "../../../src/etcd/wire/Decode.ts"
 import { encode } from "../../../src/etcd/wire/Encode.ts"
 import { prefixBytes } from "../../../src/etcd/wire/Framing.ts"
 import { layouts } from "../../../src/etcd/wire/Layout.ts"
-import { isFull } from "../../process/TestNode.ts"
+import { isFull, testLimitMs } from "../../process/TestNode.ts"
 import { until } from "../cluster/Nodes.ts"
 import { type Ended, type Etcd, type Message, onEtcd } from "../Etcd.ts"
 import { administer } from "./Admin.ts"
@@ -134,7 +134,8 @@ describe.each(transports)("a token with a prefix, over %s,", (transport) => {
           assert.deepStrictEqual(yield* nodes[0].readOutside, before)
           yield* nodes[0].untilIdle
         }, { node: Layer.fresh(DistKvLayer.memory) })
-      })
+      }),
+    testLimitMs
   )
 
   it.live.runIf(isFull || transport === "JSON")(

@@ -303,7 +303,7 @@ export class DistKv extends Context.Service<DistKv, {
   ) => Effect.Effect<ListResult, ReadError | IfPast<At>>
   /**
    * All entries of a range at one revision, in key order. The range may have any size, and reading may take any time:
-   * writes and a cut of the history do not affect it. Only with `atRevision`, a slow reader can fail with `Compacted`.
+   * writes and a cut of the history do not affect it. Only with `atRevision` and a full disk, a cut can end it.
    */
   readonly entries: (options?: EntriesOptions) => Stream.Stream<Entry, ReadError | Compacted>
   /**

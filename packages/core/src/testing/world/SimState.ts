@@ -51,6 +51,8 @@ const firstReleaseEvent = ({ entry, historyBytes, key, position, previous, revis
 export class SimState {
   /** False for a store that was written for the first release: it cannot read the past. */
   keepsPast = true
+  /** False for a store that was written for the second release: it neither counts nor copies the past. */
+  copiesPast: boolean
   meta: StateMeta | null = null
   /** The last entry in the latest installed snapshot. */
   installed: LogId | null = null
@@ -86,6 +88,7 @@ export class SimState {
     this.device = device
     this.durableTermAt = durableTermAt
     this.observer = observer
+    this.copiesPast = world.random.fork(`store of ${node}`).chance(0.75)
   }
 
   /** The keys of all rows. */
@@ -178,8 +181,7 @@ export class SimState {
     const later: Partial<PastStore> = { copyAt: (scan, at) => failOnDamage(copyAt!(scan, at)), countUnsafe }
     return {
       ...past,
-      // A store that was written for the second release lacks these.
-      ...(this.world.random.fork(`store of ${this.node}`).chance(0.75) && later),
+      ...(this.copiesPast && later),
       copy: (scan) => failOnDamage(past.copy(scan)),
       entryAtUnsafe: (key, at, keysOnly, from) => {
         const last = this.past.lastChange(key)

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Applies each mutant to a copy of its package, and reports which invariant or test catches it:
+// Applies each mutant to a copy of the sources, and reports which invariant or test catches it:
 //
 //   npm run mutants -- [--only id,id] [--seeds N] [--workers N] [--results FILE]
 //   npm run mutants -- --fit
@@ -10,9 +10,9 @@
 // were caught, and runs only the remaining seeds of the others.
 import { execFile } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
+import { cp, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
 import { availableParallelism, constants, tmpdir } from "node:os"
-import { dirname, join } from "node:path"
+import { dirname, join, relative } from "node:path"
 import { performance } from "node:perf_hooks"
 import { fileURLToPath, pathToFileURL } from "node:url"
 import { promisify } from "node:util"
@@ -75,22 +75,21 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
 const findPackage = ({ fails: [file = "packages/core"] }) => file.split("/", 2).join("/")
 
 /**
- * A copy of the package with the mutant's changes.
+ * A copy of the core, or of all packages if the test is in another one, with the mutant's changes.
  * @param {Mutant} mutant
  */
 const copyWith = async (mutant) => {
   const directory = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
   directories.add(directory)
-  const [original, copy] = [join(root, findPackage(mutant)), join(directory, findPackage(mutant))]
-  await mkdir(copy, { recursive: true })
-  for (const name of ["src", "test", "package.json", "vitest.config.ts", "tsconfig.json"]) {
-    await cp(join(original, name), join(copy, name), { recursive: true })
+  // The links between packages are relative, so the copies use each other.
+  const filter = (/** @type {string} */ path) => !/^(packages\/)?[\w-]+\/dist$/.test(relative(root, path))
+  for (const name of findPackage(mutant) === "packages/core" ? ["packages/core"] : ["packages", "harness"]) {
+    await cp(join(root, name), join(directory, name), { recursive: true, verbatimSymlinks: true, filter })
   }
   for (const name of await readdir(root)) {
     if (/^tsconfig.*\.json$/.test(name)) await cp(join(root, name), join(directory, name))
   }
   await symlink(join(root, "node_modules"), join(directory, "node_modules"))
-  await symlink(join(original, "node_modules"), join(copy, "node_modules"))
   for (const [path, source] of applyMutant(mutant)) await writeFile(join(directory, path), source)
   return directory
 }

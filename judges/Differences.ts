@@ -7,6 +7,7 @@ import { expectTrue, type Judge } from "./Judge.ts"
 /** Each text occurs in one row of that table. */
 const rows = {
   keys: "UTF-8",
+  writeSize: "size of a write",
   leaseIds: "lease id",
   peerUrls: "ssh://",
   members: "changes of members",

@@ -41,5 +41,28 @@ export const exceptions: ReadonlyArray<Exception> = [
     tests: ["TestLeaseRenewLostQuorum"],
     reason: "it skips itself unless two members stop and start within two seconds",
     output: /waited too long for server stop and restart/
+  },
+  {
+    tests: ["TestV3LeaseNegativeID"],
+    reason: "it chooses lease ids below 1 and above 2^53",
+    output: /InvalidArgument.*lease/,
+    difference: "leaseIds"
+  },
+  {
+    tests: ["TestKVLargeRequests"],
+    reason: "it puts a value of 5 MiB",
+    output: /#1: expected <nil>, got etcdserver: request is too large\n--- FAIL/,
+    difference: "writeSize"
+  },
+  {
+    tests: ["TestMaintenanceSnapshotErrorInflight"],
+    reason: "it opens the database file of an etcd in its own process",
+    output: /cannot open database/
+  },
+  {
+    tests: ["TestMaintenanceSnapshotError"],
+    reason: "it calls Snapshot",
+    output: /Unimplemented/,
+    difference: "snapshot"
   }
 ]

@@ -40,7 +40,8 @@ export const distkv: Product = {
       env: {
         DISTKV_SECRET: secret,
         ...progressMs === undefined ? {} : { DISTKV_ETCD_PROGRESS_INTERVAL: `${progressMs}ms` },
-        ...requestBytes === undefined ? {} : { DISTKV_LIMITS_VALUE_BYTES: String(requestBytes) }
+        // etcd's limit also counts the key and the framing.
+        ...requestBytes === undefined ? {} : { DISTKV_LIMITS_VALUE_BYTES: String(Math.max(1, requestBytes - 32)) }
       },
       // With an IPC channel, the program could not restart itself with its V8 options.
       ipc: false

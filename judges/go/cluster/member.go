@@ -121,6 +121,9 @@ func (m *member) status() (*clientv3.StatusResponse, error) {
 	return client.Status(ctx, m.address)
 }
 
+// The names of distkv's metrics that mean the same as those of etcd.
+var ownNames = map[string]string{"etcd_debugging_mvcc_watcher_total": "distkv_watches"}
+
 // Metric returns the first value of a metric, or nothing.
 func (m *member) Metric(name string) (string, error) {
 	response, err := web.Get("http://" + m.address + "/metrics")
@@ -130,7 +133,7 @@ func (m *member) Metric(name string) (string, error) {
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
 	for _, line := range strings.Split(string(text), "\n") {
-		if strings.HasPrefix(line, name+" ") || strings.HasPrefix(line, name+"{") {
+		if end := strings.IndexAny(line, " {"); end > 0 && (line[:end] == name || line[:end] == ownNames[name]) {
 			return line[strings.LastIndex(line, " ")+1:], nil
 		}
 	}

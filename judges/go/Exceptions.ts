@@ -51,7 +51,7 @@ export const exceptions: ReadonlyArray<Exception> = [
   {
     tests: ["TestKVLargeRequests"],
     reason: "it puts a value of 5 MiB",
-    output: /#1: expected <nil>, got etcdserver: request is too large\n--- FAIL/,
+    output: /^(?!.*#[02-9]: ).*#1: expected <nil>, got etcdserver: request is too large/s,
     difference: "writeSize"
   },
   {

@@ -199,13 +199,14 @@ describe("a queue's resources", () => {
         ["released", "completed", "lost"],
         (id) => Effect.andThen(other.offer(id, { id }), other.hold)
       )
-      yield* Effect.replicateEffect(Effect.andThen(other.offer("job"), other.hold), 200, { concurrency: 100 })
+      const take = other.store.take({ name: "q", maxAttempts: 1, retryDelay: () => Effect.succeed(Duration.zero) })
+      yield* Effect.replicateEffect(Effect.andThen(other.offer("job"), take), 200, atOnce)
       yield* Effect.all([worker.drain, worker.drain, completed!.complete])
       listed = 0
       yield* Effect.andThen(other.offer("new"), worker.next)
       assert.isBelow(listed, 30)
       yield* released!.interrupt
-      assert.strictEqual(yield* worker.next, "released#1")
+      assert.strictEqual(yield* Effect.timeout(worker.next, "30 seconds"), "released#1")
       yield* kv.delete((yield* claims).find(({ key }) => key.endsWith("/lost"))!.key)
       assert.strictEqual(yield* worker.next, "lost#2")
       yield* Effect.provide(other.offer("late"), TestClock.layer())

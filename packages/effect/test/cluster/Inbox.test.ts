@@ -155,9 +155,9 @@ describe("the backlog", () => {
 
   it("stays in order when entries come and go anywhere, and keeps only those of the last load", () => {
     const backlog = new Backlog(keys.todos)
-    const numbers = Arr.makeBy(500, (i) => 1 + (i * 211) % 500)
+    const numbers = Arr.makeBy(500, (i) => 1 + (i * 37) % 500)
     for (const n of numbers) put(backlog, n)
-    for (const n of numbers.toReversed()) if (n % 3 === 0) backlog.delete(toKey(n))
+    for (const n of numbers) if (n % 3 === 0) backlog.delete(toKey(n))
     backlog.beginLoad()
     const kept = Arr.range(1, 500).filter((n) => n % 3 !== 0 && n % 7 !== 0)
     for (const n of kept) put(backlog, n)

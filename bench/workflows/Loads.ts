@@ -1,5 +1,5 @@
 /** The loads of the section `workflows`. They use only Effect's services, and so run on any store. */
-import { Array as Arr, Context, DateTime, Effect, Fiber, Layer, Option, Schema } from "effect"
+import { Array as Arr, Context, DateTime, Effect, Fiber, type Layer, Option, Schema } from "effect"
 import {
   DeliverAt,
   EntityAddress,

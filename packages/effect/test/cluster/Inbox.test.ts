@@ -2,7 +2,7 @@ import { DistKv, type Entry, Op } from "@distkv/core"
 import { SimCluster } from "@distkv/core/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Fiber, Layer, Random, Scope, Stream } from "effect"
-import { MessageStorage, type Snowflake } from "effect/cluster"
+import { MessageStorage, ShardId, type Snowflake } from "effect/cluster"
 import { Backlog } from "../../src/cluster/backlog/Backlog.ts"
 import { makeFeed } from "../../src/cluster/backlog/Feed.ts"
 import { makeInbox } from "../../src/cluster/Inbox.ts"
@@ -60,7 +60,7 @@ const start = (seed: number) => {
   const inbox = makeInbox(feed)
   const take = (ids: ReadonlyArray<number>, options?: Parameters<typeof inbox.take>[2]) =>
     Effect.map(
-      inbox.take(ids.map((id) => String(shard(id))), world.now, options),
+      inbox.take(ids.map((id) => ShardId.toString(shard(id))), world.now, options),
       Arr.map(({ envelope }) => envelope._tag === "Request" ? envelope.requestId : envelope.id)
     )
   const writers = [storageOn("n2", nodeAt("n2")), storageOn("n3", asSecondRelease(nodeAt("n3")))] as const
@@ -96,9 +96,16 @@ const play = (seed: number, steps: number) => {
     const [owned, limit] = [some(shards), pick([1, 2, 3, 5, Infinity])]
     const only = pick([undefined, some(addresses), [pick(addresses)]])
     const messages = cluster.call("n1", take(owned, { limit, addresses: only }))
-    const expected = scan.take(kv, world.now, limit, (state) =>
-      owned.some((id) => String(shard(id)) === state.shard) &&
-      (only?.some(({ entityId, shardId }) => entityId === state.entityId && String(shardId) === state.shard) ?? true))
+    const expected = scan.take(
+      kv,
+      world.now,
+      limit,
+      (state) =>
+        owned.some((id) => ShardId.toString(shard(id)) === state.shard) &&
+        (only?.some(({ entityId, shardId }) =>
+          entityId === state.entityId && ShardId.toString(shardId) === state.shard
+        ) ?? true)
+    )
     assert.deepStrictEqual(messages, cluster.call("n1", expected))
     counts.messages += messages.length
   }
@@ -126,14 +133,14 @@ const play = (seed: number, steps: number) => {
     () => world.now += pick([100, 100, 100, 200, 200, 200, -100, -100, 700_000]),
     () => world.lagMs = pick([0, 0, 30, 300]),
     () => {
-      const [id, address, lost] = [String(idOf(pick(requests))), pick(addresses), String(shard(pick(shards)))]
+      const [id, address, lost] = [String(idOf(pick(requests))), pick(addresses), ShardId.toString(shard(pick(shards)))]
       cluster.call(
         "n1",
         Effect.all([inbox.releaseRequests([id]), inbox.releaseAddresses([address]), inbox.releaseShards([lost])])
       )
       scan.release((state, claimed) =>
         claimed === id || state.shard === lost ||
-        (state.entityId === address.entityId && state.shard === String(address.shardId))
+        (state.entityId === address.entityId && state.shard === ShardId.toString(address.shardId))
       )
     },
     () => [save, answer, answer, compact].forEach((action) => action())

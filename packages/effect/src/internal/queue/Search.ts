@@ -1,8 +1,8 @@
 /**
  * Finds the elements of a queue that can be taken. Claimed elements are still ready, and must be passed over.
  *
- * In a quiet queue, each search lists the claims and begins at the oldest element. With many claims or takers, it begins
- * where the last one stopped, and goes back only to an element that the watches report as new or free.
+ * In a quiet queue, each search lists the claims and begins at the oldest element. With many claims or takers, it
+ * begins where the last one stopped, and goes back only to an element that the watches report as new or free.
  */
 import {
   type Entry,

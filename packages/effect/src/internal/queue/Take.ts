@@ -31,6 +31,12 @@ const endingOf = Effect.fnUntraced(function*(
   return { _tag: "Retry", delayMs: Duration.toMillis(yield* retryDelay(attempts)), cause }
 })
 
+/** The claim must also end if the retry schedule throws. */
+const orRetry = (ending: Exit.Exit<Ending>, attempt: Exit.Exit<unknown, unknown>): Ending =>
+  Exit.isSuccess(ending)
+    ? ending.value
+    : { _tag: "Retry", delayMs: 0, cause: describeCause(Exit.isFailure(attempt) ? attempt.cause : ending.cause) }
+
 /** There is one attempt too many if the last one died with its worker, or if `maxAttempts` was lowered. */
 const describeExhaustion = ({ cause }: Claim): string =>
   "no attempt is left, and the last one may have ended with its worker's process or lease" +
@@ -92,21 +98,7 @@ export const makeTake = Effect.fnUntraced(function*(
         }
         const stored = decoded.success
         yield* Effect.addFinalizer((exit) =>
-          // The claim must also end if the retry schedule throws.
-          Effect.onExit(
-            endingOf(exit, stored, attempts, options),
-            (ending) =>
-              end(
-                claim,
-                Exit.isSuccess(ending)
-                  ? ending.value
-                  : {
-                    _tag: "Retry",
-                    delayMs: 0,
-                    cause: describeCause(Exit.isFailure(exit) ? exit.cause : ending.cause)
-                  }
-              )
-          )
+          Effect.onExit(endingOf(exit, stored, attempts, options), (ending) => end(claim, orRetry(ending, exit)))
         )
         return { id: stored.id, attempts, element: stored.element }
       }

@@ -5,7 +5,7 @@ import { Ticket } from "../../access/admission/Ticket.ts"
 import { Caller } from "../../access/Caller.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { type Failure, statuses } from "../calls/Status.ts"
-import type { Received, Sent } from "../wire/Types.ts"
+import type { Received, Sent } from "../wire/MessageTypes.ts"
 
 /** It has no rights of its own, so that only the password counts. */
 const newConnection = (): object => ({})

@@ -7,7 +7,7 @@ import type { Ticket } from "../../access/admission/Ticket.ts"
 import type { Caller } from "../../access/Caller.ts"
 import type { Identified } from "../../access/Gate.ts"
 import type { MessageName } from "../wire/Messages.ts"
-import type { Received, Sent } from "../wire/Types.ts"
+import type { Received, Sent } from "../wire/MessageTypes.ts"
 import type { EtcdNode } from "./EtcdNode.ts"
 import type { Failure } from "./Status.ts"
 

@@ -8,7 +8,7 @@ import { Effect, Stream } from "effect"
 import { crc32 } from "node:zlib"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { statuses } from "../calls/Status.ts"
-import type { Received } from "../wire/Types.ts"
+import type { Received } from "../wire/MessageTypes.ts"
 
 /** The lengths keep the end of a key apart from the start of its value. */
 const addEntry = (sum: number, { createRevision, key, leaseId, modRevision, ttl, value, version }: Entry): number => {

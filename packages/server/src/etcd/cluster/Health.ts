@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { type Call, type Method, serverStream, unary } from "../calls/Method.ts"
 import { Status } from "../calls/Status.ts"
 import { enums } from "../wire/Messages.ts"
-import type { Received, Sent } from "../wire/Types.ts"
+import type { Received, Sent } from "../wire/MessageTypes.ts"
 
 const report = (status: typeof enums.ServingStatus[number]): Sent<"HealthCheckResponse"> => ({
   status: enums.ServingStatus.indexOf(status)

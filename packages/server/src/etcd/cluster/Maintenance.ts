@@ -6,7 +6,7 @@ import { toNumericId } from "../calls/Ids.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { Status, statuses, unimplemented } from "../calls/Status.ts"
 import { enums } from "../wire/Messages.ts"
-import type { Received } from "../wire/Types.ts"
+import type { Received } from "../wire/MessageTypes.ts"
 import { etcdVersion } from "./Version.ts"
 
 type Alarm = "NOSPACE" | "CORRUPT"

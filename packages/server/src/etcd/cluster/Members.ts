@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { toNumericId } from "../calls/Ids.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { statuses } from "../calls/Status.ts"
-import type { Received, Sent } from "../wire/Types.ts"
+import type { Received, Sent } from "../wire/MessageTypes.ts"
 
 const describeMember = ({ address, http, id, standing }: Member): Sent<"Member"> & { readonly ID: number } => ({
   ID: toNumericId(id),

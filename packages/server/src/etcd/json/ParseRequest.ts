@@ -5,7 +5,7 @@ import { shrink } from "../wire/Decode.ts"
 import { frame } from "../wire/Framing.ts"
 import { type Field, type Layout, layouts } from "../wire/Layout.ts"
 import type { MessageName } from "../wire/Messages.ts"
-import type { Int64 } from "../wire/Types.ts"
+import type { Int64 } from "../wire/MessageTypes.ts"
 import { invalidJson } from "./JsonObjects.ts"
 
 class Unfit extends Error {}

@@ -5,7 +5,7 @@
  */
 import { prefixBytes } from "../wire/Framing.ts"
 import type { Field, Layout } from "../wire/Layout.ts"
-import type { Int64 } from "../wire/Types.ts"
+import type { Int64 } from "../wire/MessageTypes.ts"
 
 /** A message whose end has not been reached. */
 interface Level {

@@ -1,6 +1,6 @@
 /** An entry as etcd's `KeyValue`. */
 import type { Entry } from "@distkv/core"
-import type { Sent } from "../wire/Types.ts"
+import type { Sent } from "../wire/MessageTypes.ts"
 
 /** The result shares the entry's value. A key with a time to live of its own has no lease. */
 export const toKeyValue = (entry: Entry): Sent<"KeyValue"> => ({

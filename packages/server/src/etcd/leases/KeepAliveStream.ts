@@ -8,7 +8,7 @@
 import { maxLeasesAtOnce } from "@distkv/core/internal"
 import { Exit, type Fiber } from "effect"
 import type { Call, Receiver } from "../calls/Method.ts"
-import type { Int64, Received } from "../wire/Types.ts"
+import type { Int64, Received } from "../wire/MessageTypes.ts"
 import { toLeaseId, toSeconds } from "./Leases.ts"
 
 /** The memory of an unanswered request, counted against its credential. */

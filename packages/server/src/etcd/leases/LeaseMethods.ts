@@ -3,7 +3,7 @@ import { Effect, Stream } from "effect"
 import { type Call, duplex, type Method, unary } from "../calls/Method.ts"
 import { beyondLimit, statuses } from "../calls/Status.ts"
 import { encode } from "../wire/Encode.ts"
-import type { Received } from "../wire/Types.ts"
+import type { Received } from "../wire/MessageTypes.ts"
 import { KeepAliveStream } from "./KeepAliveStream.ts"
 import { chooseTtl, grantAnyId, toLeaseId, toSeconds } from "./Leases.ts"
 

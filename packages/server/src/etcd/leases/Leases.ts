@@ -3,7 +3,7 @@ import { type Lease, type LeaseId, maxTtlMs, type WriteError } from "@distkv/cor
 import type { Backend } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { randomInt } from "node:crypto"
-import type { Int64 } from "../wire/Types.ts"
+import type { Int64 } from "../wire/MessageTypes.ts"
 
 /** Null if no lease can have this id. */
 export const toLeaseId = (id: Int64): LeaseId | null => typeof id === "number" && id > 0 ? id as LeaseId : null

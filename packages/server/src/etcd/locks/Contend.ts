@@ -10,7 +10,7 @@ import { Effect, Exit, Schedule, type Scope } from "effect"
 import type { Call } from "../calls/Method.ts"
 import type { Failure, Status } from "../calls/Status.ts"
 import { chooseTtl, grantAnyId, toLeaseId } from "../leases/Leases.ts"
-import type { Int64 } from "../wire/Types.ts"
+import type { Int64 } from "../wire/MessageTypes.ts"
 import { awaitDeletion, persist, type Store, type Survey, survey } from "./Queue.ts"
 import { checkKey, checkPrefix, refusals } from "./Refusals.ts"
 

@@ -3,7 +3,7 @@ import type { WatchRange } from "@distkv/core"
 import { type Failure, statuses, toStatus } from "../calls/Status.ts"
 import { isOpenEnd, roundUp, selectKeys } from "../kv/Keys.ts"
 import { enums } from "../wire/Messages.ts"
-import type { Received } from "../wire/Types.ts"
+import type { Received } from "../wire/MessageTypes.ts"
 
 export interface Asked {
   readonly range: WatchRange

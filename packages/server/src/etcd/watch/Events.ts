@@ -3,7 +3,7 @@ import type { Entry, WatchEvent } from "@distkv/core"
 import { toKeyValue, toOptionalKeyValue } from "../kv/KeyValues.ts"
 import { encode } from "../wire/Encode.ts"
 import { enums } from "../wire/Messages.ts"
-import type { Sent } from "../wire/Types.ts"
+import type { Sent } from "../wire/MessageTypes.ts"
 
 const deletion = enums.EventType.indexOf("DELETE")
 

@@ -7,7 +7,7 @@ import { Effect, Stream } from "effect"
 import type { Call } from "../calls/Method.ts"
 import { type Failure, statuses } from "../calls/Status.ts"
 import { encode, measure } from "../wire/Encode.ts"
-import type { Sent } from "../wire/Types.ts"
+import type { Sent } from "../wire/MessageTypes.ts"
 import { lacksPrevious, splitFragments, takePrevious, toResponse } from "./Events.ts"
 
 export interface DatedEvent {

@@ -5,7 +5,7 @@ import type { Call } from "../calls/Method.ts"
 import type { Failure } from "../calls/Status.ts"
 import { encode } from "../wire/Encode.ts"
 import { frame, prefixBytes, writePrefix } from "../wire/Framing.ts"
-import type { Sent } from "../wire/Types.ts"
+import type { Sent } from "../wire/MessageTypes.ts"
 
 /** The id in a response that belongs to no watch, or to all. */
 export const noWatch = -1

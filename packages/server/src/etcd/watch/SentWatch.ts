@@ -6,7 +6,7 @@
  */
 import type { Changes, ServiceError, WatchEvent } from "@distkv/core"
 import { findReached, type ProgressMember, type WatchFeed } from "@distkv/core/internal"
-import type { Int64, Sent } from "../wire/Types.ts"
+import type { Int64, Sent } from "../wire/MessageTypes.ts"
 import type { Asked } from "./CreateRequests.ts"
 import { dropPrevious, encodeEvent, lacksPrevious, splitFragments } from "./Events.ts"
 import { type DatedEvent, sendLargeResponse } from "./LargeResponse.ts"

@@ -3,7 +3,7 @@ import { InvalidRequest, type ServiceError, type WatchMessage } from "@distkv/co
 import type { WatchFeed } from "@distkv/core/internal"
 import { Cause, Exit, Option, Stream } from "effect"
 import type { Call, Receiver } from "../calls/Method.ts"
-import type { Int64, Received } from "../wire/Types.ts"
+import type { Int64, Received } from "../wire/MessageTypes.ts"
 import { type Asked, describeRefusal, readCreateRequest, reasons } from "./CreateRequests.ts"
 import { noWatch, Responder } from "./Responder.ts"
 import { SentWatch } from "./SentWatch.ts"

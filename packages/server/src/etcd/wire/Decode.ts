@@ -5,7 +5,7 @@
  */
 import { type Field, type Layout, layouts, noElements } from "./Layout.ts"
 import type { MessageName } from "./Messages.ts"
-import type { Int64, Received } from "./Types.ts"
+import type { Int64, Received } from "./MessageTypes.ts"
 
 export class Malformed extends Error {}
 

@@ -6,7 +6,7 @@
  */
 import { type Field, type Layout, layouts } from "./Layout.ts"
 import type { MessageName } from "./Messages.ts"
-import type { Int64, Sent } from "./Types.ts"
+import type { Int64, Sent } from "./MessageTypes.ts"
 
 type Message = Readonly<Record<string, unknown>>
 

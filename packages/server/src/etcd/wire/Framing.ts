@@ -1,7 +1,7 @@
 /** gRPC puts five bytes before each message: a flag for compression, and the length. */
 import { encode } from "./Encode.ts"
 import type { MessageName } from "./Messages.ts"
-import type { Sent } from "./Types.ts"
+import type { Sent } from "./MessageTypes.ts"
 
 export const prefixBytes = 5
 

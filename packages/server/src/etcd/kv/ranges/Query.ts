@@ -1,7 +1,7 @@
 /** The meaning of a `RangeRequest`: its keys, and the filters, order and limit that choose among their entries. */
 import { compareKeys, type Entry } from "@distkv/core"
 import { type Status, statuses } from "../../calls/Status.ts"
-import type { Received, Sent } from "../../wire/Types.ts"
+import type { Received, Sent } from "../../wire/MessageTypes.ts"
 import { type Selection, selectKeys } from "../Keys.ts"
 import { toKeyValue } from "../KeyValues.ts"
 

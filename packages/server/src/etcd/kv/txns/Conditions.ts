@@ -2,7 +2,7 @@
 import type { Comparison, Entry, Guard } from "@distkv/core"
 import { Effect, Stream } from "effect"
 import { type Failure, type Status, statuses } from "../../calls/Status.ts"
-import type { Int64, Received } from "../../wire/Types.ts"
+import type { Int64, Received } from "../../wire/MessageTypes.ts"
 import { roundUp, type Selection, selectKeys } from "../Keys.ts"
 import { queryAll } from "../ranges/Query.ts"
 import { type KvCall, openPages } from "../ranges/Sources.ts"

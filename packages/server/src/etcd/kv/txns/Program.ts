@@ -6,7 +6,7 @@
  */
 import type { Entry, Op, TxnResponse } from "@distkv/core"
 import type { TxnDeleteRangeResponse, TxnDeleteResponse, TxnListResponse, TxnSetResponse } from "@distkv/core"
-import type { Sent } from "../../wire/Types.ts"
+import type { Sent } from "../../wire/MessageTypes.ts"
 import { toKeyValue, toOptionalKeyValue } from "../KeyValues.ts"
 import { answerQuery, isPage, type Query } from "../ranges/Query.ts"
 import { maxPageEntries } from "../ranges/Sources.ts"

@@ -1,7 +1,7 @@
 /** The operations of a txn, checked as etcd checks them. A lone put or delete is one such step. */
 import { keyRule } from "@distkv/core/internal"
 import { beyondLimit, type Status, statuses } from "../../calls/Status.ts"
-import type { Int64, Received } from "../../wire/Types.ts"
+import type { Int64, Received } from "../../wire/MessageTypes.ts"
 import { decodeKey, type Selection, selectKeys } from "../Keys.ts"
 import type { Query } from "../ranges/Query.ts"
 

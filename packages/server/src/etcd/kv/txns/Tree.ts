@@ -1,7 +1,7 @@
 /** A `TxnRequest` with its nested txns, checked as etcd checks it. */
 import { isWithin, type KeyInterval } from "@distkv/core/internal"
 import { Status, statuses } from "../../calls/Status.ts"
-import type { Received } from "../../wire/Types.ts"
+import type { Received } from "../../wire/MessageTypes.ts"
 import { toInterval } from "../Keys.ts"
 import { parseQuery } from "../ranges/Query.ts"
 import { type Condition, parseCondition } from "./Conditions.ts"

@@ -29,6 +29,12 @@ const options = {
 const openSeconds = 15
 /** Locks of shards, runners, and the cron job's runs of the last half minute. */
 const keysAtRest = 500
+const keysPerOrder = 25
+/**
+ * The keys have levelled off if they never exceed those of the orders of this time: an order's sleep, its retention,
+ * and the delays after kills. Unlike a fixed number, this also fits a machine whose speed changes.
+ */
+const levelSeconds = 90
 
 interface Progress {
   placed: number
@@ -37,7 +43,7 @@ interface Progress {
   kills: number
   isOver: boolean
   /** The keys of Effect's cluster while orders were placed. The ledgers are the shop's data, and stay. */
-  readonly samples: Array<{ readonly placed: number; readonly keys: number }>
+  readonly samples: Array<{ readonly at: number; readonly placed: number; readonly keys: number }>
 }
 
 const isSoldOut = (id: number): boolean => id % 5 === 0
@@ -76,7 +82,7 @@ const sample = async (shop: Shop, progress: Progress, orders: number): Promise<v
     await sleep(2000)
     progress.lines = await shop.count("ledger/")
     const keys = await shop.count("cluster/")
-    progress.samples.push({ placed: progress.placed, keys })
+    progress.samples.push({ at: performance.now(), placed: progress.placed, keys })
     if (turn % 5 === 4) {
       console.log(`${progress.placed} orders, ${progress.lines} lines, ${keys} keys, ${progress.kills} kills`)
     }
@@ -98,6 +104,13 @@ const audit = async (shop: Shop, orders: number): Promise<void> => {
   throw new Violation(`${ledgers.size} ledgers for ${orders} orders, of which ${wrong.length} are wrong: ${examples}`)
 }
 
+/** The most keys that were stored for each order of the last `levelSeconds`. */
+const measureLevel = ({ samples }: Progress): number =>
+  maximum(samples.map(({ at, keys, placed }) => {
+    const earlier = samples.findLast((one) => one.at <= at - 1000 * levelSeconds)?.placed ?? 0
+    return (keys - keysAtRest) / Math.max(1, placed - earlier)
+  }))
+
 export const shop = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOwnOptions(args, options, help)
   if (values === undefined) return
@@ -109,7 +122,7 @@ export const shop = async (args: ReadonlyArray<string>): Promise<void> => {
   const directory = makeDirectory(values.dir, () => problems.length > 0)
   const progress: Progress = { placed: 0, lines: 0, kills: 0, isOver: false, samples: [] }
   const began = performance.now()
-  let keysLeft = Number.NaN
+  let [keysLeft, rightLedgers] = [Number.NaN, Number.NaN]
   try {
     const shop = await Shop.start(directory)
     await Promise.all([
@@ -118,6 +131,7 @@ export const shop = async (args: ReadonlyArray<string>): Promise<void> => {
       sample(shop, progress, orders)
     ])
     await audit(shop, orders)
+    rightLedgers = orders
     keysLeft = await shop.count("cluster/")
   } catch (error) {
     problems.push(describeError(error), `the data and logs are kept in ${directory}`)
@@ -133,10 +147,11 @@ export const shop = async (args: ReadonlyArray<string>): Promise<void> => {
     seconds: (performance.now() - began) / 1000,
     figures: [
       info("orders", progress.placed, ""),
+      info("right ledgers", rightLedgers, ""),
       atLeast("kills", progress.kills, 1, ""),
       info("most keys in the first half of the orders", first, ""),
-      // Without retention, it would be twice that of the first half.
-      atMost("most keys in the second half", second, Math.round(1.4 * first), ""),
+      info("most keys in the second half", second, ""),
+      atMost(`keys for each order of the last ${levelSeconds} s`, measureLevel(progress), keysPerOrder, ""),
       atMost("keys in the end, without the ledgers", keysLeft, keysAtRest, "")
     ],
     counts: {},

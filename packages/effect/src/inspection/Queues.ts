@@ -1,13 +1,11 @@
 /** The queues below a prefix, with their numbers of elements. */
 import type { DistKv } from "@distkv/core"
 import { Clock, Effect, Predicate, Stream } from "effect"
-import { segment, unescape } from "../internal/Keys.ts"
+import { isHash, segment, unescape } from "../internal/Keys.ts"
 import { queueAt, type StoredQueue } from "../internal/queue/Layout.ts"
 import { makePosition, search } from "../internal/queue/Search.ts"
 import { listFolders, skipFolder } from "../runs/Indexes.ts"
 import type { Page, QueueReport } from "./Reports.ts"
-
-const isHash = (name: string): boolean => /^%%[\w-]{43}$/.test(name)
 
 /** The segment for a name or id, which may be given as the hash that is shown for it. */
 export const toSegment = (name: string): string => isHash(name) ? name : segment(name)

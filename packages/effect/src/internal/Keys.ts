@@ -21,6 +21,8 @@ export const unescape = (escaped: string): string => escaped.replaceAll("%2F", "
  */
 export const hash = (name: string): string => `%%${digest("sha256", Buffer.from(name, "utf16le"), "base64url")}`
 
+export const isHash = (text: string): boolean => /^%%[\w-]{43}$/.test(text)
+
 /** A segment for any name: escaped, or hashed if it is too long or malformed. Different names get different ones. */
 export const segment = (name: string): string => {
   const escaped = escape(name)

@@ -14,7 +14,8 @@ import { listDoneTypes } from "../runs/Indexes.ts"
 import type { Pass } from "./Parts.ts"
 import { isSwept, visit } from "./Visit.ts"
 
-const pageSize = 128
+/** The keys of a page, for each cursor. */
+const pageSizes = { fresh: 512, again: 128 }
 /** The second cursor stops after this many pages without a deletion. */
 const idlePages = 2
 
@@ -23,10 +24,10 @@ const decodeCursors = Schema.decodeOption(
   Schema.fromJsonString(Schema.Struct({ fresh: Schema.String, again: Schema.String }))
 )
 
-const visitPage = Effect.fnUntraced(function*(pass: Pass, folder: string, cursor: string) {
+const visitPage = Effect.fnUntraced(function*(pass: Pass, folder: string, cursor: string, limit: number) {
   const { kv, note } = pass.records
   const range = { from: folder, to: folder + sortable(pass.cutoff), after: folder + cursor }
-  const { entries, more } = note(yield* kv.list({ ...range, limit: pageSize, keysOnly: true }))
+  const { entries, more } = note(yield* kv.list({ ...range, limit, keysOnly: true }))
   const hasDeleted = yield* visit(pass, entries)
   return { hasDeleted, more, last: entries.at(-1)?.key.slice(folder.length) ?? cursor }
 })
@@ -38,13 +39,13 @@ const sweepType = Effect.fnUntraced(function*(pass: Pass, owned: Guard, folder: 
   const write = (op: Op) => Effect.map(kv.txn({ if: [owned], then: [op] }), ({ succeeded }) => succeeded)
   const save = Effect.suspend(() => write(Op.set(key, JSON.stringify(cursors))))
   while (true) {
-    const { last, more } = yield* visitPage(pass, folder, cursors.fresh)
+    const { last, more } = yield* visitPage(pass, folder, cursors.fresh, pageSizes.fresh)
     cursors.fresh = last
     if (!more) break
     if (!(yield* save)) return
   }
   for (let idle = 0; idle < idlePages;) {
-    const { hasDeleted, last, more } = yield* visitPage(pass, folder, cursors.again)
+    const { hasDeleted, last, more } = yield* visitPage(pass, folder, cursors.again, pageSizes.again)
     // Nothing old is left, so no cursor is needed.
     if (last === "") return yield* stored === "" ? Effect.void : Effect.asVoid(write(Op.delete(key)))
     cursors.again = more ? last : ""
@@ -62,7 +63,7 @@ export const sweep = Effect.fnUntraced(function*(pass: Pass, owned: Guard) {
   const stored = new Map<string, string>(entries.map((entry) => [entry.key, textOf(entry)]))
   yield* Stream.runForEach(listDoneTypes(pass.records), ({ entityType, folder }) => {
     if (entityType !== null && !isSwept(entityType)) return Effect.void
-    const key = keys.cursors + folder.slice(keys.dones.length, -1).slice(0, 64)
+    const key = keys.cursors + folder.slice(keys.dones.length, -1)
     const cursors = stored.get(key) ?? ""
     stored.delete(key)
     return sweepType(pass, owned, folder, key, cursors)

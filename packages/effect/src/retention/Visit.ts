@@ -16,8 +16,8 @@ interface Done {
   readonly state: RequestState
 }
 
-/** The deletions of a page run side by side, so that they share commits to disk. */
-const concurrency = 16
+/** Deletions run side by side, as the workflows do. Otherwise they would fall behind on a busy or distant cluster. */
+const concurrency = 64
 
 const isCron = (entityType: string): boolean => entityType.startsWith("ClusterCron/")
 

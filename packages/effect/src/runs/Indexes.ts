@@ -4,6 +4,7 @@ import { Effect, Option, Predicate, Stream } from "effect"
 import type { Decode } from "../cluster/Failures.ts"
 import { idOf } from "../cluster/Layout.ts"
 import { decodeState, type Freshness, type Records } from "../cluster/Records.ts"
+import { isHash } from "../internal/Keys.ts"
 
 /** Treats an unreadable entry as absent. */
 export const orNull = <A>(decode: Decode<A>): (entry: Entry) => Effect.Effect<A | null> => (entry) =>
@@ -65,7 +66,10 @@ export const skipFolder = (folder: string): string => `${folder.slice(0, -1)}0`
 /** The types of entities that have requests in `done/`. The type is null if its first records are unreadable. */
 export const listDoneTypes = (records: Records) =>
   Stream.mapEffect(
-    listFolders(records, records.keys.dones, 8),
+    Stream.filter(
+      listFolders(records, records.keys.dones, 8),
+      ({ folder }) => isHash(folder.slice(records.keys.dones.length, -1))
+    ),
     Effect.fnUntraced(function*({ entries, folder }) {
       const stateKeys = entries.filter(endsWithId).map(({ key }) => records.keys.state(idOf(key)))
       const { values } = yield* readOrNull(records, stateKeys, "stale", decodeState)

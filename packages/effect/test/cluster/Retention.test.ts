@@ -164,7 +164,8 @@ describe("retention on simulated nodes", () => {
     const [ticks, sweepers] = [[] as Array<number>, new Set<string>()]
     const wrap: Hooks["wrap"] = (kv, node) => ({
       ...kv,
-      list: (options) => Effect.andThen(Effect.sync(() => sweepers.add(node)), kv.list(options))
+      list: (options) =>
+        Effect.andThen(Effect.sync(() => options?.from === "cluster/done/" && sweepers.add(node)), kv.list(options))
     })
     const cluster = start({ cron: (time) => ticks.push(time), wrap }, 3)
     cluster.run(laterMs)
@@ -184,7 +185,7 @@ describe("retention on simulated nodes", () => {
     beginAll(cluster, plans, ["damaged"])
     cluster.run(1000)
     const states = cluster.call("n1", listStored).filter((key) => key.endsWith("/state"))
-    const foreign = [states.at(-1)!, "done/x", "done/y/0/z", `done/${"z".repeat(990)}/0`, "retention/cursor/x"]
+    const foreign = [states.at(-1)!, "done/x", "done/y/0/z", `done/${"z".repeat(1005)}/0`, "retention/cursor/x"]
     cluster.call("n1", DistKv.use((kv) => kv.setMany(foreign.map((key) => [`cluster/${key}`, "?"]))))
     beginAll(cluster, plans, ["whole"])
     cluster.run(laterMs)

@@ -39,6 +39,7 @@ export class Shop {
         DISTKV_PEERS: peers.join(","),
         DISTKV_RAFT: raft,
         DISTKV_DATA_DIR: join(directory, `shop${i + 1}`),
+        NODE_COMPILE_CACHE: join(directory, "compiled"),
         HOST: host,
         PORT: await draw(),
         HTTP_PORT: await draw(),

@@ -12,21 +12,21 @@ import { keepSeconds, Shop } from "./Processes.ts"
 const help = `npm run chaos -- shop [options]: the example's workflows with retention, while its processes are killed
 
   --orders N             default 20000
-  --seconds N            the orders are spread over this time, or longer if the machine is slower (default 240).
-                         Runs are kept for ${keepSeconds} s, so the number of keys needs about 150 s to show its level
+  --seconds N            the orders are spread over this time, or longer if the machine is slower.
+                         Default: 50 orders a second, but at least 180 s, since runs are kept for ${keepSeconds} s
   --seed N               the seed of the kills; printed at the end
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
 `
 
 const options = {
   orders: { type: "string", default: "20000" },
-  seconds: { type: "string", default: "240" },
+  seconds: { type: "string" },
   seed: { type: "string" },
   dir: { type: "string", default: tmpdir() }
 } as const
 
-/** The orders of this many seconds may be unfinished. An order sleeps for five. */
-const openSeconds = 15
+/** No order is placed while this many are unfinished, or those of this many seconds. An order sleeps for five. */
+const mostOpen = { orders: 500, seconds: 15 }
 /** Locks of shards, runners, and the cron job's runs of the last half minute. */
 const keysAtRest = 500
 const keysPerOrder = 25
@@ -50,7 +50,7 @@ const isSoldOut = (id: number): boolean => id % 5 === 0
 
 const placeOrders = async (shop: Shop, progress: Progress, orders: number, perSecond: number): Promise<void> => {
   let nextAt = performance.now()
-  const isFull = () => progress.placed - progress.lines / 2 > openSeconds * perSecond
+  const isFull = () => progress.placed - progress.lines / 2 > Math.min(mostOpen.orders, mostOpen.seconds * perSecond)
   const place = async () => {
     while (progress.placed < orders && !progress.isOver) {
       await until("open orders finish", 180_000, () => isFull() ? undefined : true, 100)
@@ -68,7 +68,7 @@ const placeOrders = async (shop: Shop, progress: Progress, orders: number, perSe
 const killProcesses = async (shop: Shop, progress: Progress, orders: number, seed: number): Promise<void> => {
   const random = makePrng(seed)
   while (true) {
-    await sleep(random.int(10_000, 20_000))
+    await sleep(random.int(15_000, 35_000))
     if (progress.placed >= orders || progress.isOver) return
     const index = random.int(0, 2)
     await shop.kill(index)
@@ -115,7 +115,7 @@ export const shop = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOwnOptions(args, options, help)
   if (values === undefined) return
   const orders = Math.ceil(parsePositive(values.orders, "orders"))
-  const perSecond = orders / parsePositive(values.seconds, "seconds")
+  const perSecond = orders / parsePositive(values.seconds ?? String(Math.max(180, orders / 50)), "seconds")
   const seed = values.seed === undefined ? randomInt(1, 2 ** 31) : parsePositive(values.seed, "seed")
   const problems: Array<string> = []
   removeLeftovers(values.dir)

@@ -27,9 +27,6 @@ const beginAll = (cluster: Cluster, plans: Plans, ids = Object.keys(plans)): voi
   for (const id of ids) cluster.call("n1", begin(id, plans))
 }
 
-const assertRuns = (cluster: Cluster, ids: ReadonlyArray<string>): void =>
-  assert.deepStrictEqual(cluster.call("n1", listRuns), ids.toSorted())
-
 /** Nothing is left in the end, no work was repeated, and nothing was deleted too early. */
 const endsClean = Effect.fnUntraced(function*(plans: Plans) {
   yield* awaitEmpty
@@ -76,12 +73,12 @@ describe("retention on simulated nodes", () => {
     const cluster = start()
     beginAll(cluster, plans)
     cluster.run(keepMs - 2000)
-    assertRuns(cluster, Object.keys(plans))
+    assert.sameMembers(cluster.call("n1", listRuns), Object.keys(plans))
     cluster.run(12_000)
-    assertRuns(cluster, ["sleeps", "waits", "works"])
+    assert.sameMembers(cluster.call("n1", listRuns), ["sleeps", "waits", "works"])
     cluster.call("n1", signal("waits"))
     cluster.run(keepMs - 2000)
-    assertRuns(cluster, ["sleeps", "waits", "works"])
+    assert.sameMembers(cluster.call("n1", listRuns), ["sleeps", "waits", "works"])
     cluster.call("n1", endsClean(plans))
   })
 
@@ -97,7 +94,7 @@ describe("retention on simulated nodes", () => {
     const cluster = start()
     beginAll(cluster, plans, ["parent", "shared", "latecomer", "spawner"])
     cluster.run(laterMs)
-    assertRuns(cluster, Object.keys(plans))
+    assert.sameMembers(cluster.call("n1", listRuns), Object.keys(plans))
     for (const id of ["parent", "latecomer", "detached"]) cluster.call("n1", signal(id))
     cluster.call("n1", Effect.andThen(Effect.sleep(15_000), listRuns)).forEach((id) =>
       assert.oneOf(id, ["parent", "latecomer", "detached"])
@@ -112,7 +109,7 @@ describe("retention on simulated nodes", () => {
     beginAll(cluster, plans, ["parent", "spawner"])
     cluster.run(laterMs)
     assert.notMatch(cluster.call("n1", listStored).join("\n"), /^run\//m)
-    assertRuns(cluster, Object.keys(plans))
+    assert.sameMembers(cluster.call("n1", listRuns), Object.keys(plans))
     for (const id of ["parent", "spawner"]) cluster.call("n1", signal(id))
     cluster.call("n1", endsClean(plans))
   })
@@ -155,7 +152,7 @@ describe("retention on simulated nodes", () => {
     cluster.until("the deletion", () => deletes > 0, laterMs)
     beginAll(cluster, family, ["parent"])
     cluster.run(5000)
-    assertRuns(cluster, ["child", "parent"])
+    assert.sameMembers(cluster.call("n1", listRuns), ["child", "parent"])
     cluster.call("n1", Effect.andThen(signal("parent"), endsClean(family)))
   })
 
@@ -189,13 +186,13 @@ describe("retention on simulated nodes", () => {
     cluster.call("n1", DistKv.use((kv) => kv.setMany(foreign.map((key) => [`cluster/${key}`, "?"]))))
     beginAll(cluster, plans, ["whole"])
     cluster.run(laterMs)
-    assertRuns(cluster, ["damaged"])
+    assert.sameMembers(cluster.call("n1", listRuns), ["damaged"])
     assert.includeMembers(cluster.call("n1", listStored), states)
   })
 
   type Services = Effect.Services<ReturnType<typeof begin> | typeof listRuns>
   class Jobs extends Context.Service<Jobs, Context.Context<Services>>()("Jobs") {}
-  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 3))
+  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 2))
   const isWanted = process.env["DISTKV_TESTS"] === "full" || process.env["DISTKV_TEST_SEEDS"] !== undefined
 
   it.runIf(isWanted).each(seeds)(

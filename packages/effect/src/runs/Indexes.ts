@@ -65,15 +65,12 @@ export const skipFolder = (folder: string): string => `${folder.slice(0, -1)}0`
 
 /** The types of entities that have requests in `done/`. The type is null if its first records are unreadable. */
 export const listDoneTypes = (records: Records) =>
-  Stream.mapEffect(
-    Stream.filter(
-      listFolders(records, records.keys.dones, 8),
-      ({ folder }) => isHash(folder.slice(records.keys.dones.length, -1))
-    ),
-    Effect.fnUntraced(function*({ entries, folder }) {
+  listFolders(records, records.keys.dones, 8).pipe(
+    Stream.filter(({ folder }) => isHash(folder.slice(records.keys.dones.length, -1))),
+    Stream.mapEffect(Effect.fnUntraced(function*({ entries, folder }) {
       const stateKeys = entries.filter(endsWithId).map(({ key }) => records.keys.state(idOf(key)))
       const { values } = yield* readOrNull(records, stateKeys, "stale", decodeState)
       const state = values.filter(Predicate.isNotNull).find((one) => records.keys.done(one.entityType) === folder)
       return { folder, entityType: state?.entityType ?? null }
-    })
+    }))
   )

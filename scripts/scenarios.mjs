@@ -27,8 +27,9 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 const findFlaws = (mutant) => {
   const { changes, fails, name } = mutant
   const found = fails.filter((path) => !existsSync(join(root, path))).map((path) => `the mutant ${name}: no ${path}`)
-  if (isTried(mutant) && !changes.every(({ path }) => path.startsWith("packages/core/src/"))) {
-    found.push(`the mutant ${name}: \`npm run mutants\` tries changes of packages/core/src only`)
+  const isInCore = fails[0]?.startsWith("packages/core/") ?? true
+  if (isTried(mutant) && isInCore && !changes.every(({ path }) => path.startsWith("packages/core/src/"))) {
+    found.push(`the mutant ${name}: the core's tests and the simulation see changes of packages/core/src only`)
   }
   try {
     mutate(mutant, (path) => readFileSync(join(root, path), "utf8"))

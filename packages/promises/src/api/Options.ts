@@ -96,6 +96,10 @@ export interface HttpOptions {
   readonly insecureHttp?: boolean | undefined
   /** The URL at which clients reach this node, if it differs from `http`. */
   readonly advertiseHttp?: string | undefined
+  /** Also serve etcd's v3 protocol on the HTTP port. Values may then have 1.5 MiB by default. Default: false. */
+  readonly etcd?: boolean | undefined
+  /** The pause between the progress messages of etcd's watches with `progress_notify`. Default: 10 minutes. */
+  readonly etcdProgressInterval?: Duration | undefined
   /** A file with the operator's token, so that all replicas have the same. Default: a new token at each start. */
   readonly operatorTokenFile?: string | undefined
   /** On a loopback address, serve requests without a token as `admin` even if the cluster has tokens. */

@@ -10,6 +10,8 @@ const httpNames: Names<Omit<HttpOptions, "http">> = {
   tls: true,
   insecureHttp: true,
   advertiseHttp: true,
+  etcd: true,
+  etcdProgressInterval: true,
   operatorTokenFile: true,
   trustLoopback: true,
   rateLimit: true,

@@ -12,7 +12,7 @@ export interface Exception {
 
 export const exceptions: ReadonlyArray<Exception> = [
   {
-    tests: ["TestTLSGRPCRejectInsecureClient", "TestTLSGRPCRejectSecureClient", "TestTLSGRPCAcceptSecureAll"],
+    tests: ["TestTLSGRPCRejectInsecureClient", "TestTLSGRPCAcceptSecureAll"],
     reason: "it needs TLS between etcd's peers",
     output: /judge: settings of etcd/
   },

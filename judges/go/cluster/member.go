@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
 	"strings"
 	"testing"
@@ -143,8 +144,13 @@ func (m *member) Metric(name string) (string, error) {
 func NewClientV3(m *member) (*clientv3.Client, error) { return m.dial(m.GRPCAddr()) }
 
 func (m *member) dial(endpoint string) (*clientv3.Client, error) {
+	var secure *tls.Config
+	if m.ClientTLSInfo != nil {
+		secure, endpoint = &tls.Config{}, strings.Replace(endpoint, "http:", "https:", 1)
+	}
 	return newClientV3(clientv3.Config{
 		Endpoints:          []string{endpoint},
+		TLS:                secure,
 		DialTimeout:        5 * time.Second,
 		DialOptions:        append([]grpc.DialOption{grpc.WithBlock()}, m.DialOptions...),
 		MaxCallSendMsgSize: m.cfg.ClientMaxCallSendMsgSize,

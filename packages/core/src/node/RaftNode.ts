@@ -72,11 +72,8 @@ export const make = Effect.fnUntraced(function*(
 
   const tasks = yield* BackgroundTasks.make(offer)
   const committer = yield* Committer.make(settings.commitTimeout, settings.limits.inflightBytes / 2, tasks.persisted)
-  const snapshots = yield* Snapshots.make({
-    offer,
-    clusterId: () => state.clusterId,
-    bytesPerSecond: settings.limits.snapshotBytesPerSecond
-  })
+  const bytesPerSecond = settings.limits.snapshotBytesPerSecond
+  const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({
     id: identity.nodeId,
     incarnation: identity.incarnation,

@@ -9,7 +9,7 @@ import { tokenTable } from "../commands/TokenCommands.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, shellWord } from "../Output.ts"
 import { openBackup } from "./BackupFile.ts"
-import { checkWithoutData, prepareCleanup } from "./directories.ts"
+import { checkWithoutData } from "./directories.ts"
 
 export interface RestoreFlags {
   readonly dataDir: string
@@ -55,12 +55,12 @@ export const fillDirectory = Effect.fnUntraced(function*(
   return { header, clusterId }
 })
 
-/** Creates the node in a directory without data. If that fails, the directory is left as it was. */
+/** Creates the node in a directory without data. If that fails, only keys are left, and `cleanUp` runs. */
 export const createFirstNode = Effect.fnUntraced(function*(
   { dataDir, nodeId: given, noTokens, raft }: RestoreFlags,
-  next: Effect.Effect<Uint8Array | null, CommandFailed>
+  next: Effect.Effect<Uint8Array | null, CommandFailed>,
+  cleanUp: Effect.Effect<void> = Effect.void
 ) {
-  const cleanUp = yield* prepareCleanup(dataDir)
   const explain = ({ message }: { readonly message: string }): CommandFailed =>
     failed(
       /no space left|quota exceeded/iu.test(message)

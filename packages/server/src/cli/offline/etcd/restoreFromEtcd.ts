@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { isUtf8 } from "node:buffer"
 import { noteLine, printJson, printLine } from "../../Output.ts"
-import { checkWithoutData } from "../directories.ts"
+import { checkWithoutData, prepareCleanup } from "../directories.ts"
 import { createFirstNode, noteStartSteps, type RestoreFlags } from "../restore.ts"
 import { openEtcdSnapshot } from "./EtcdSnapshot.ts"
 
@@ -30,7 +30,8 @@ export const restoreFromEtcd = (flags: RestoreFlags & { readonly skipHashCheck: 
         ? printJson({ refusedKeyBase64: key.toString("base64"), reason })
         : noteLine(`${quoteKey(key)}: ${reason}`)
     const snapshot = yield* openEtcdSnapshot(file, { skipHashCheck, refuse })
-    const { clusterId, header: { keys, newRevision }, nodeId } = yield* createFirstNode(flags, snapshot.next)
+    const cleanUp = yield* prepareCleanup(dataDir)
+    const { clusterId, header: { keys, newRevision }, nodeId } = yield* createFirstNode(flags, snapshot.next, cleanUp)
     const { hasBothPages, leased, revision, roles, users } = snapshot
     if (json) {
       const leftOut = { leasedKeys: leased, users, roles }

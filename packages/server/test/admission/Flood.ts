@@ -60,7 +60,8 @@ export const burstsFor = (
       ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
       ...bytes === null ? [] : ["Content-Type: application/json", `Content-Length: ${bytes}`]
     ])
-  const allowed = samples.filter(({ isWide }) => isWide !== true)
+  const narrow = samples.filter(({ isWide }) => isWide !== true)
+  const allowed = narrow.length > 0 ? narrow : samples
   // Samples with the same headers differ only in how they name their keys.
   const different = [...new Map(allowed.toReversed().map((one) => [JSON.stringify(one.headers), one])).values()]
   const valid = [...different, ...heavy[line] ?? []].flatMap((sample): ReadonlyArray<Burst> => {

@@ -30,7 +30,7 @@ const signals = (kind: number): Burst =>
   })
 
 const makeBursts = (name: RequestName, { pipelined }: Size): ReadonlyArray<Burst> => {
-  const { request } = samples[name].find(({ reach }) => reach !== "wide")!
+  const { request } = samples[name].find(({ reach }) => reach !== "wide") ?? samples[name][0]!
   const waiting = { ...request, options: { ...request.options, minRevision: 999_999_999 } } as FrameRequest
   const repeated = [request, waiting, ...heavy.filter((one) => one.name === name)]
     .map((one) => encodeCalls(Array.from({ length: 4 * pipelined }, () => one)))

@@ -36,14 +36,14 @@ const exchangeKeys = Effect.fnUntraced(function*(dir: string, plan: Plan) {
 
 /** The arguments that start a node of the demo. A user can restart a node with them by hand. */
 const startFlags = (dir: string, node: PlannedNode): ReadonlyArray<string> => [
-  "--etcd",
   "--data-dir",
   dataDirPath(dir, node.id),
   "--raft",
   node.raft,
   "--http",
   node.http,
-  ...timing
+  ...timing,
+  "--etcd"
 ]
 
 const isNew = (dir: string, { id }: { readonly id: string }): boolean =>

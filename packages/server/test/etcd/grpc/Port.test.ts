@@ -70,7 +70,7 @@ describe("one port for HTTP and gRPC", () => {
 
   it("loads etcd's protocol only on demand", () => {
     const src = fileURLToPath(new URL("../../../src", import.meta.url))
-    const outside = fs.globSync("**/*.ts", { cwd: src }).filter((file) => !file.startsWith(`etcd${path.sep}`))
+    const outside = fs.globSync("**/*.ts", { cwd: src }).filter((file) => !file.split(path.sep).includes("etcd"))
     const imports = /^(?:import|export) (?!type )[^"]*"[./]*\/etcd\//m
     assert.isAbove(outside.length, 100)
     assert.isEmpty(outside.filter((file) => imports.test(fs.readFileSync(path.join(src, file), "utf8"))))

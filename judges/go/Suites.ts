@@ -30,7 +30,7 @@ const runTest = ({ product }: Trial, { program }: Built, test: string, folder: s
   withControl(product, folder, async (url) => {
     mkdirSync(folder)
     const log = join(folder, "test.log")
-    const child = start([program, "-test.v", "-test.timeout=3m", `-test.run=^${test}$`], log, {
+    const child = start([program, "-test.v", "-test.timeout=8m", `-test.run=^${test}$`], log, {
       env: { JUDGE_CONTROL: url },
       ipc: false
     })

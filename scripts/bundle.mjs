@@ -37,7 +37,10 @@ const began = new Date()
 mkdirSync(dist, { recursive: true })
 rmSync(building, { force: true, recursive: true })
 const { output } = await build({
-  input: { program: join(server, "src", "main.ts") },
+  input: {
+    program: join(server, "src", "main.ts"),
+    CommitThreadMain: join(server, "..", "storage-lmdb", "src", "lmdb", "commits", "CommitThreadMain.ts")
+  },
   platform: "node",
   external: ["lmdb", "ssh2"],
   plugins: [{ name: "dashboard", load: { filter: { id: /[\\/]DashboardPage\.ts$/ }, handler: pageModule } }],

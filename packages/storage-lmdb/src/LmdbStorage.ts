@@ -62,7 +62,9 @@ const openStores = Effect.fnUntraced(
     const lock = settings.lock ?? (yield* takeDirectory(settings.directory))
     const failStop = new FailStop()
     const shared = { disk, failStop, commitTimeoutMs: settings.commitTimeoutMs, abandoned: lock.keep }
-    const stateFile = { ...shared, path: join(settings.directory, "state.mdb"), name: "state" }
+    const run = Effect.runForkWith(yield* Effect.context())
+    const warn = (message: string): void => void run(Effect.logWarning(message))
+    const stateFile = { ...shared, warn, path: join(settings.directory, "state.mdb"), name: "state" }
     const identityFile = join(settings.directory, "identity.json")
 
     for (const file of [identityFile, settings.markFile]) {

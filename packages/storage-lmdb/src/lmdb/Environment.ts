@@ -1,24 +1,23 @@
 /**
  * One LMDB environment with a single writer. Commits are atomic, sequential, and durable once they succeed.
  *
- * The options are required for that. `overlappingSync` would make data readable before it is durable. With
- * `eventTurnBatching`, a failed commit would end the process instead of rejecting one promise. `batch` commits on one
- * of LMDB's threads, so it does not block the event loop. It would commit a partial batch if its body threw, so
- * everything is encoded and checked beforehand.
+ * `batch` commits on one of LMDB's threads, so it does not block the event loop. It would commit a partial batch if its
+ * body threw, so everything is encoded and checked beforehand. Batches of many small rows go to a thread of our own.
  */
 import type { StorageFailed } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
-import type { Database, RootDatabase, Transaction } from "lmdb"
-import { open } from "lmdb"
+import type { Database, Transaction } from "lmdb"
 import { statSync } from "node:fs"
 import { open as openFile } from "node:fs/promises"
 import { settlesSoon, watched } from "../io/CommitWatch.ts"
 import { type DiskFunctions, synchronousWritesFlush } from "../io/Disk.ts"
 import type { FailStop } from "../io/Failure.ts"
-import { storageFailed } from "../io/Failure.ts"
+import { describeCause, storageFailed } from "../io/Failure.ts"
+import { CommitThread } from "./commits/CommitThread.ts"
 import { prepareLmdbFile } from "./LmdbHeader.ts"
+import { openRoot, openTable, type Root } from "./Opening.ts"
 
 /** Methods that are missing in LMDB's types. */
 interface FastReads {
@@ -30,11 +29,6 @@ interface FastReads {
 
 export type Rows = Omit<Database<Buffer, Buffer>, keyof FastReads> & FastReads
 
-const binary = { encoding: "binary", keyEncoding: "binary" } as const
-
-/** Reserved address space. It takes no disk space, and the map grows beyond it if needed. */
-const mapBytes = 2 ** 36
-
 const pageBytes = 4096
 
 /** Number of pages in a sub-database, from LMDB's statistics. */
@@ -44,9 +38,15 @@ const countPages = (rows: Rows): number => {
   return overflowPages + treeLeafPageCount
 }
 
+const manyChanges = Number(process.env["X_MANY"] ?? 4096)
+const smallRowBytes = 2048
+
 /** Changes that are committed together. Keys are copied at the commit; values must not change until then. */
 export class Batch {
-  private readonly steps: Array<Rows | Buffer | null> = []
+  readonly steps: Array<Rows | Buffer | null> = []
+  /** The size of all keys and values. */
+  bytes = 0
+  private clears = false
   /** Approximate number of pages that the commit reads and writes: each change may touch another page. */
   pages = 0
 
@@ -54,18 +54,26 @@ export class Batch {
     return this.steps.length / 3
   }
 
+  /** True if the commit thread saves more than the copy for it costs. */
+  get suitsThread(): boolean {
+    return !this.clears && this.size >= manyChanges && this.bytes <= this.size * smallRowBytes
+  }
+
   put(rows: Rows, key: Buffer, value: Buffer): void {
+    this.bytes += key.length + value.length
     this.pages += 1 + value.length / pageBytes
     this.steps.push(rows, key, value)
   }
 
   remove(rows: Rows, key: Buffer): void {
+    this.bytes += key.length
     this.pages++
     this.steps.push(rows, key, null)
   }
 
   /** Removes all rows of a sub-database. */
   clear(rows: Rows): void {
+    this.clears = true
     this.pages += countPages(rows)
     this.steps.push(rows, null, null)
   }
@@ -108,15 +116,20 @@ export interface EnvironmentOptions {
   readonly commitTimeoutMs: number
   /** Called if a failed commit may still be in progress when the environment is closed. */
   readonly abandoned: () => void
+  readonly warn?: ((message: string) => void) | undefined
 }
 
 export class Environment {
-  private readonly root: RootDatabase<Buffer, Buffer>
+  private readonly root: Root
+  private readonly names = new Map<Rows, string>()
+  private readonly tables = new Map<string, Rows>()
+  /** Started with the first batch that suits it; null if it cannot be. */
+  private thread: Promise<CommitThread | null> | undefined
   private readonly options: EnvironmentOptions
   private durableBytes: number
 
   /** The file must be synced: its present size counts as durable. */
-  constructor(root: RootDatabase<Buffer, Buffer>, options: EnvironmentOptions) {
+  constructor(root: Root, options: EnvironmentOptions) {
     this.root = root
     this.options = options
     this.durableBytes = statSync(options.path).size
@@ -131,7 +144,12 @@ export class Environment {
   }
 
   rows(name: string): Rows {
-    return this.root.openDB({ name, ...binary })
+    let rows = this.tables.get(name)
+    if (rows === undefined) {
+      this.tables.set(name, rows = openTable(this.root, name))
+      this.names.set(rows, name)
+    }
+    return rows
   }
 
   /** A view of the committed data, unaffected by later commits until `done`. */
@@ -144,10 +162,11 @@ export class Environment {
     const { commitTimeoutMs, disk, failStop, name, path } = this.options
     failStop.check()
     if (batch.size === 0) return
+    const write = batch.suitsThread ? await this.prepareForThread(batch) : null
     const committed = disk.commit(async () => {
-      await this.root.batch(() => {
+      await (write?.() ?? this.root.batch(() => {
         batch.record()
-      })
+      }))
       if (!synchronousWritesFlush()) await flush(path)
     }).then(() => {
       this.durableBytes = statSync(path).size
@@ -157,11 +176,25 @@ export class Environment {
 
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
-    const closed = this.root.close().then(() => true)
+    const closed = Promise.resolve(this.thread).then((thread) => thread?.close()).then(() => this.root.close())
     if (failStop.failure === null) {
       await closed
     } else if (!await settlesSoon(closed)) {
       abandoned()
+    }
+  }
+
+  /** Returns the function that commits the batch, or null if there is no thread. */
+  private async prepareForThread(batch: Batch): Promise<(() => Promise<void>) | null> {
+    const thread = await (this.thread ??= CommitThread.start(this.options.path).catch((cause: unknown) => {
+      this.options.warn?.(`writes among many keys are slower, because no thread could start: ${describeCause(cause)}`)
+      return null
+    }))
+    if (thread === null) return null
+    const packed = await thread.pack(batch, this.names)
+    return async () => {
+      await thread.commit(packed)
+      this.root.resetReadTxn()
     }
   }
 }
@@ -170,19 +203,7 @@ export class Environment {
 export const openEnvironment = (options: EnvironmentOptions): Effect.Effect<Environment, StorageFailed, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.try({
-      try: () => {
-        const lmdbOptions = {
-          path: options.path,
-          ...binary,
-          maxDbs: 32,
-          mapSize: mapBytes,
-          overlappingSync: false,
-          eventTurnBatching: false,
-          permissionsMode: 0o600
-        }
-        const root = open<Buffer, Buffer>(lmdbOptions)
-        return new Environment(root, options)
-      },
+      try: () => new Environment(openRoot(options.path), options),
       catch: (cause) => storageFailed(`the ${options.name} ${options.path} cannot be opened`, cause)
     }),
     // A failed close loses nothing: everything acknowledged is durable.

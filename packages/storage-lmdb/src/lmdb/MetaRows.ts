@@ -1,10 +1,12 @@
 /** The sub-database `meta` of each environment: its format, its owner and its position. */
 import type { HardState, StateMeta } from "@distkv/core"
 import { Incarnation, LogId, Membership, NodeId, Revision, StorageFailed, Term } from "@distkv/core"
+import { untrustedData } from "@distkv/core/internal"
 import { Schema } from "effect"
 import type { Transaction } from "lmdb"
 import { newerFormat, reading } from "../io/Failure.ts"
 import type { Batch, Environment, Rows } from "./Environment.ts"
+import { unfinishedKey } from "./Opening.ts"
 import type { SmallRow } from "./SmallRow.ts"
 import { smallRow } from "./SmallRow.ts"
 
@@ -121,6 +123,9 @@ export class MetaRows {
     const meta = new MetaRows(reading(`the ${name} cannot be read`, () => environment.rows("meta")), name)
     const found = meta.getUnsafe(formatRow)
     if (found !== null && found > newest) throw newerFormat(`the ${name}`, found, newest)
+    if (reading(`the ${name} cannot be read`, () => meta.rows.doesExist(unfinishedKey))) {
+      throw untrustedData(`the ${name} is damaged: its last commit is incomplete`)
+    }
     meta.format = found ?? formats.first
     return meta
   }

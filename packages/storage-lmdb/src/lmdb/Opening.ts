@@ -1,0 +1,31 @@
+/** How an environment is opened. All threads must agree on it. */
+import { type Database, open, type RootDatabase } from "lmdb"
+
+export type Root = RootDatabase<Buffer, Buffer>
+
+const binary = { encoding: "binary", keyEncoding: "binary" } as const
+
+/** Reserved address space. It takes no disk space, and the map grows beyond it if needed. */
+const mapBytes = 2 ** 36
+
+/**
+ * `overlappingSync` would make data readable before it is durable. With `eventTurnBatching`, a failed commit would end
+ * the process instead of rejecting one promise.
+ */
+export const openRoot = (path: string): Root => {
+  const options = {
+    path,
+    ...binary,
+    maxDbs: 32,
+    mapSize: mapBytes,
+    overlappingSync: false,
+    eventTurnBatching: false,
+    permissionsMode: 0o600
+  }
+  return open<Buffer, Buffer>(options)
+}
+
+export const openTable = (root: Root, name: string): Database<Buffer, Buffer> => root.openDB({ name, ...binary })
+
+/** A row of `meta` that exists only within a commit of the commit thread. If it is found, that commit is incomplete. */
+export const unfinishedKey: Buffer = Buffer.from("unfinished")

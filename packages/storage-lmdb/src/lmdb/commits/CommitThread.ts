@@ -1,0 +1,104 @@
+/** Passes batches to the thread of `CommitThreadMain.ts`. */
+import { once } from "node:events"
+import { dirname, extname, join } from "node:path"
+import { fileURLToPath } from "node:url"
+import { Worker } from "node:worker_threads"
+import { Turns } from "../../io/Turns.ts"
+import type { ThreadData } from "./CommitThreadMain.ts"
+import { changeHeadBytes, type Committed, type PackedBatch, putChange } from "./PackedBatch.ts"
+
+/** The changes of a batch: for each its table, its key, and its value or null. */
+export interface Changes<Table> {
+  readonly steps: ReadonlyArray<Table | Buffer | null>
+  /** Of all keys and values. */
+  readonly bytes: number
+  readonly size: number
+}
+
+/** Larger memory is not kept for the next batch. */
+const keptBytes = 32 * 1024 * 1024
+/** A commit that takes longer at the exit of the process only waits for the disk. */
+const exitPatienceMs = 5000
+
+export class CommitThread {
+  readonly #worker: Worker
+  readonly #busy: Int32Array
+  readonly #ended: Promise<unknown>
+  #memory: ArrayBuffer | null = null
+  #failure: Error | null = null
+  #settle: ((answer: Committed) => void) | null = null
+
+  private constructor(worker: Worker, busy: Int32Array) {
+    this.#worker = worker
+    this.#busy = busy
+    const fail = (error: Error): void => {
+      this.#failure ??= error
+      this.#settle?.({ failure: error.message })
+    }
+    worker.on("message", (answer: Committed) => this.#settle?.(answer)).on("error", fail)
+    this.#ended = new Promise((resolve) => worker.once("exit", resolve)).then(() => {
+      process.off("exit", this.#awaitCommit)
+      fail(new Error("the commit thread has ended"))
+    })
+    process.on("exit", this.#awaitCommit)
+    worker.unref()
+  }
+
+  /** Rejects if there can be no such thread, for example because a bundler has left out its file. */
+  static async start(path: string): Promise<CommitThread> {
+    const own = fileURLToPath(import.meta.url)
+    const workerData: ThreadData = { path, busy: new Int32Array(new SharedArrayBuffer(4)) }
+    const worker = new Worker(join(dirname(own), `CommitThreadMain${extname(own)}`), {
+      name: "distkv commits",
+      // Options such as `--import` would run the service's own code again.
+      execArgv: [],
+      env: {},
+      resourceLimits: { maxYoungGenerationSizeMb: 8 },
+      workerData
+    })
+    await once(worker, "message")
+    return new CommitThread(worker, workerData.busy)
+  }
+
+  /** Copies the changes, in short turns. */
+  async pack<Table>({ bytes, size, steps }: Changes<Table>, names: ReadonlyMap<Table, string>): Promise<PackedBatch> {
+    const needed = bytes + size * changeHeadBytes
+    const kept = this.#memory
+    const memory = kept !== null && kept.byteLength >= needed ? kept : new ArrayBuffer(Math.ceil(1.25 * needed))
+    const [view, turns, tables] = [Buffer.from(memory), new Turns(), [] as Array<Table>]
+    this.#memory = null
+    let at = 0
+    for (let i = 0; i < steps.length; i += 3) {
+      const [table, value] = [steps[i] as Table, steps[i + 2] as Buffer | null]
+      if (!tables.includes(table)) tables.push(table)
+      at = putChange(view, at, tables.indexOf(table), steps[i + 1] as Buffer, value)
+      if (turns.isOver(value?.length)) await turns.next()
+    }
+    return { memory, bytes: at, tables: tables.map((table) => names.get(table)!) }
+  }
+
+  /** Resolves when the batch is durable. Calls must not overlap. */
+  async commit(batch: PackedBatch): Promise<void> {
+    if (this.#failure !== null) throw this.#failure
+    const answer = await new Promise<Committed>((resolve) => {
+      this.#settle = resolve
+      Atomics.store(this.#busy, 0, 1)
+      this.#worker.ref()
+      this.#worker.postMessage(batch, [batch.memory])
+    })
+    this.#settle = null
+    this.#worker.unref()
+    if ("failure" in answer) throw new Error(answer.failure)
+    if (answer.memory.byteLength <= keptBytes) this.#memory = answer.memory
+  }
+
+  /** Resolves when the thread has ended, after its commit. */
+  async close(): Promise<void> {
+    this.#worker.ref()
+    this.#worker.postMessage(null)
+    await this.#ended
+  }
+
+  /** Node would end the thread in the middle of its transaction, with LMDB's lock held. */
+  readonly #awaitCommit = (): void => void Atomics.wait(this.#busy, 0, 1, exitPatienceMs)
+}

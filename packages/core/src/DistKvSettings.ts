@@ -64,7 +64,7 @@ export const limitSettings = {
   /** … and this many bytes of them, whichever is less. */
   logBytes: Setting.bytes(64 * MiB),
   /** The maximum rate at which a snapshot is sent to followers. */
-  snapshotBytesPerSecond: Setting.bytes(32 * MiB),
+  snapshotBytesPerSecond: Setting.bytes(256 * MiB),
   /** The maximum size of a value, in bytes. */
   valueBytes: Setting.bytes(MiB)
 }

@@ -55,7 +55,9 @@ export const feature = {
   /** The leader keeps a number of voters (`upkeep` in a membership), and members say when they close (`leaving`). */
   upkeep: 524_288,
   /** A txn can grant a lease (`grant` in its record). */
-  txnGrants: 1_048_576
+  txnGrants: 1_048_576,
+  /** A follower takes a larger window of a snapshot's pieces (`raft/rules/SnapshotWindow.ts`). */
+  wideSnapshots: 16_777_216
 } as const
 
 /**

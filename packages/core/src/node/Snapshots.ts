@@ -20,6 +20,9 @@ import { receiveSnapshots } from "./SnapshotReceiver.ts"
 /** The pause after a snapshot could not be built. */
 const buildAgainAfter = Duration.seconds(1)
 
+/** Time that was not used for reading counts towards later reads up to this much, since timers fire late. */
+const creditSeconds = 0.01
+
 export interface Snapshots {
   readonly tasks: SnapshotTasks
   readonly counters: Readonly<SnapshotCounters>
@@ -93,6 +96,8 @@ const makeSender = Effect.fnUntraced(function*(
     }
   })
   const read = Effect.gen(function*() {
+    /** When the bytes that were read so far are paid for, in seconds. */
+    let paidAt = 0
     while (true) {
       const { id, length, offset, to } = yield* Queue.take(reads)
       const { current } = held
@@ -115,7 +120,8 @@ const makeSender = Effect.fnUntraced(function*(
       }
       counters.sentBytes += data.success.length
       offer({ _tag: "SnapshotRead", to, id, offset, data: data.success })
-      yield* Effect.sleep(Duration.millis(data.success.length / bytesPerSecond * 1000))
+      paidAt = Math.max(paidAt, seconds() - creditSeconds) + data.success.length / bytesPerSecond
+      if (paidAt > seconds()) yield* Effect.sleep(Duration.seconds(paidAt - seconds()))
     }
   })
   return {

@@ -14,10 +14,11 @@ import type { StateMeta } from "../../ports/StateStore.ts"
 import type { RowTables } from "../../store/tables/RowTables.ts"
 import type { WriteSessions } from "../../store/tables/WriteSessions.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { maxWindowBytes } from "../rules/SnapshotWindow.ts"
 import type { Incoming, SnapshotEvent } from "./SnapshotTasks.ts"
 
 /** Bytes that may wait to be stored. A leader has fewer in flight. */
-const waitingMost = 256 * 1024
+const waitingMost = 2 * maxWindowBytes
 /**
  * The disk space that a snapshot needs, as a multiple of its size: one part for the received file, one for the state
  * made from it. Some sizes of values need more; then the snapshot is given up once the disk reserve is reached.

@@ -3,24 +3,24 @@
  * them and sent in pieces, a few at a time. Each piece names its snapshot, so that a follower can resume after a broken
  * connection.
  *
- * Invariants: at most `windowBytes` are unacknowledged. A snapshot is sent only while the log continues from it. For an
+ * Invariants: no piece is read beyond the window. A snapshot is sent only while the log continues from it. For an
  * unreachable follower it is read at most once per heartbeat.
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { SnapshotProgress } from "../../domain/MemberReport.ts"
+import { hasFeature } from "../../domain/Membership.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { isSameSnapshot, type SnapshotId } from "../../domain/Snapshot.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { backOff } from "../rules/BackOff.ts"
 import type { Progress } from "../rules/Progress.ts"
+import { SnapshotWindow } from "../rules/SnapshotWindow.ts"
 import type { SnapshotEvent } from "./SnapshotTasks.ts"
-
-const windowBytes = 128 * 1024
-const pieceBytes = 32 * 1024
 
 interface Transfer {
   readonly id: SnapshotId
+  readonly window: SnapshotWindow
   acknowledged: number
   sent: number
   reading: boolean
@@ -93,6 +93,7 @@ export class SnapshotSending {
         continue
       }
       transfer.held = false
+      transfer.window.adapt(hasFeature(node.membership, "wideSnapshots"))
       const quiet = node.now - transfer.movedAt
       if (quiet < 2 * node.parts.heartbeat) continue
       if (quiet >= backOff(transfer.repeats + 1, 2 * node.parts.heartbeat)) {
@@ -140,8 +141,11 @@ export class SnapshotSending {
       return null
     }
     if (progress === "installing") transfer.acknowledged = id.bytes
-    else if (offset > transfer.acknowledged) transfer.acknowledged = Math.min(offset, id.bytes)
-    else if (offset < transfer.acknowledged && node.now - transfer.movedAt > node.parts.electionTimeout / 2) {
+    else if (offset > transfer.acknowledged) {
+      // The first reply may tell of bytes from an earlier leader.
+      transfer.window.count(Math.min(offset, transfer.sent) - transfer.acknowledged)
+      transfer.acknowledged = Math.min(offset, id.bytes)
+    } else if (offset < transfer.acknowledged && node.now - transfer.movedAt > node.parts.electionTimeout / 2) {
       // The follower has lost pieces, perhaps in a restart.
       transfer.acknowledged = offset
       transfer.sent = offset
@@ -178,10 +182,12 @@ export class SnapshotSending {
       return this.build()
     }
     if (transfer === undefined || !isSameSnapshot(transfer.id, current)) {
-      transfer = { id: current, acknowledged: 0, sent: 0, reading: false, held: false, movedAt: node.now, repeats: 0 }
+      const start = { acknowledged: 0, sent: 0, reading: false, held: false, movedAt: node.now, repeats: 0 }
+      transfer = { id: current, window: new SnapshotWindow(), ...start }
       this.transfers.set(id, transfer)
     }
     if (transfer.reading || transfer.held || transfer.sent >= current.bytes) return
+    const { bytes: windowBytes, pieceBytes } = transfer.window
     if (transfer.sent - transfer.acknowledged + pieceBytes > windowBytes) return
     transfer.reading = true
     node.parts.snapshots.read(id, current, transfer.sent, pieceBytes)

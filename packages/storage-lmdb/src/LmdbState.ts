@@ -23,19 +23,19 @@ import type {
   StoredMetadata,
   StoredSnapshot
 } from "@distkv/core"
-import { MalformedSnapshot, metaOfSnapshot, SnapshotUnwritten, StorageFailed } from "@distkv/core"
-import { Effect, type Scope } from "effect"
+import { metaOfSnapshot, type SnapshotUnwritten, StorageFailed } from "@distkv/core"
+import type { Effect, Scope } from "effect"
 import type { RangeOptions, Transaction } from "lmdb"
 import type { FailStop } from "./io/Failure.ts"
-import { cancellable, describeCause, reading, Repeated, Sequence, started } from "./io/Failure.ts"
+import { reading, Repeated, Sequence } from "./io/Failure.ts"
 import type { Environment } from "./lmdb/Environment.ts"
 import { Batch } from "./lmdb/Environment.ts"
 import type { MetaRows, Owner, PastMeta } from "./lmdb/MetaRows.ts"
 import { formats, generationRow, installedRow, ownerRow, pastRow, stateMetaRow } from "./lmdb/MetaRows.ts"
 import { OutgoingFiles, type StateView } from "./snapshots/OutgoingFiles.ts"
 import { startAfter } from "./snapshots/SnapshotBuild.ts"
-import { onFile, removeSnapshotFiles, SnapshotFile } from "./snapshots/SnapshotFile.ts"
-import { type Filled, fillTables } from "./snapshots/SnapshotInstall.ts"
+import { removeSnapshotFiles } from "./snapshots/SnapshotFile.ts"
+import { type Prepared, receiveSnapshot } from "./snapshots/SnapshotReceipt.ts"
 import { CheckpointBatch } from "./tables/CheckpointBatch.ts"
 import { sweepAlone } from "./tables/HistorySweep.ts"
 import type { FindValue } from "./tables/LargeValues.ts"
@@ -51,9 +51,6 @@ const sessionRowsAtOnce = 64
 
 const none = 0 as Revision
 const noPast: PastMeta = { since: none, lastRebirth: none, bytes: 0, swept: none }
-
-/** A snapshot that is ready to be installed. */
-type Prepared = Filled & { readonly tables: StateTables }
 
 export class LmdbState {
   private readonly environment: Environment
@@ -185,27 +182,12 @@ export class LmdbState {
 
   /** Starts receiving a snapshot. */
   get receive(): Effect.Effect<IncomingSnapshot, SnapshotUnwritten, Scope.Scope> {
-    // A snapshot that was prepared but not installed takes up space.
-    const clear = Effect.addFinalizer(() => Effect.sync(() => this.clearSoon()))
-    return Effect.map(Effect.andThen(clear, SnapshotFile.make(this.directory, "incoming")), (file) => {
-      let prepared: Prepared | null = null
-      return {
-        append: (bytes) => onFile("a snapshot cannot be received", () => file.append(bytes)),
-        prepare: cancellable(
-          async (isCancelled) => {
-            const tables = await this.writes.run(() => this.clearOther())
-            const commit = (batch: Batch) => this.writes.run(() => this.environment.commit(batch))
-            const filled = await fillTables(file, tables, commit, isCancelled)
-            prepared = { tables, ...filled }
-            return filled.header
-          },
-          (cause) =>
-            cause instanceof MalformedSnapshot || cause instanceof StorageFailed
-              ? cause
-              : new SnapshotUnwritten({ message: `a snapshot cannot be prepared: ${describeCause(cause)}`, cause })
-        ),
-        install: started("a snapshot cannot be installed", () => this.install(prepared))
-      }
+    return receiveSnapshot({
+      directory: this.directory,
+      clear: () => this.writes.run(() => this.clearOther()),
+      clearSoon: () => this.clearSoon(),
+      commit: (batch) => this.writes.run(() => this.environment.commit(batch)),
+      install: (prepared) => this.install(prepared)
     })
   }
 

@@ -62,9 +62,7 @@ export const buildSnapshot = async (
     if (isCancelled()) throw new Error("it is no longer needed")
     const full = chunks
     chunks = []
-    await work.turns.rest(async () => {
-      for (const chunk of full) await file.append(chunk)
-    })
+    await work.turns.rest(() => file.appendAll(full))
   }
   for (const add of [addEntriesUnsafe, ...(isWhole ? [addEventsUnsafe] : []), addSessionsUnsafe]) {
     for (let after: Buffer | null = null;;) {

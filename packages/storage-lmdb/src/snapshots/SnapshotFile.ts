@@ -59,6 +59,17 @@ export class SnapshotFile {
     }
   }
 
+  /** The same for several pieces, in one call if the system takes them all. */
+  async appendAll(pieces: ReadonlyArray<Uint8Array>): Promise<void> {
+    if (pieces.length === 0) return
+    let { bytesWritten } = await this.handle.writev([...pieces], this.written)
+    this.written += bytesWritten
+    for (const piece of pieces) {
+      if (bytesWritten < piece.length) await this.append(piece.subarray(bytesWritten))
+      bytesWritten = Math.max(0, bytesWritten - piece.length)
+    }
+  }
+
   /** Reads bytes at an offset; fewer than requested only at the end of the file. */
   async read(offset: number, length: number): Promise<Uint8Array> {
     const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, this.written - offset)))

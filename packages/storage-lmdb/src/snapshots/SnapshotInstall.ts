@@ -20,13 +20,11 @@ import { linkTo, PastWriter } from "../tables/PastWriter.ts"
 import { putSessionRow } from "../tables/SessionRows.ts"
 import type { StateTables } from "../tables/StateTables.ts"
 import { StateWriter } from "../tables/StateWriter.ts"
-import type { SnapshotFile } from "./SnapshotFile.ts"
+import type { NextBytes } from "./SnapshotArrival.ts"
 
-/** Number of bytes read from the file at a time. */
-const pieceBytes = 64 * 1024
 /** Approximate size of one commit, in changes and in bytes. */
 const commitRows = 2000
-const commitBytes = 1024 * 1024
+const commitBytes = 8 * 1024 * 1024
 
 /** The metadata read from a snapshot. */
 export interface Filled {
@@ -134,14 +132,13 @@ class Installation {
 }
 
 /**
- * Fills `tables`, which must be empty, from a complete snapshot. Throws `MalformedSnapshot` if the snapshot is invalid;
+ * Fills `tables`, which must be empty, from a snapshot. Throws `MalformedSnapshot` if the snapshot is invalid;
  * the content of `tables` is then useless.
  */
 export const fillTables = async (
-  file: SnapshotFile,
+  next: NextBytes,
   tables: StateTables,
-  commit: (batch: Batch) => Promise<void>,
-  isCancelled: () => boolean
+  commit: (batch: Batch) => Promise<void>
 ): Promise<Filled> => {
   let batch = new Batch()
   const installation = new Installation(tables, batch)
@@ -150,9 +147,7 @@ export const fillTables = async (
     row: (row) => installation.take(row)
   })
   const turns = new Turns()
-  for (let at = 0; at < file.bytes; at += pieceBytes) {
-    if (isCancelled()) throw new Error("it is no longer needed")
-    const piece = await file.read(at, pieceBytes)
+  for (let piece = await next(); piece !== null; piece = await next()) {
     reader.push(piece)
     if (installation.isFull) {
       const full = batch

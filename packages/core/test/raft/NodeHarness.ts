@@ -61,6 +61,8 @@ export class NodeHarness {
   readonly assembly: Assembly
   readonly node: NodeState
   now = 0
+  /** The length of the last read of a snapshot. */
+  readLength = 0
   /** When the disk's running commit began, or null. */
   busySince: number | null = null
   /** Peers to which nothing can be sent. */
@@ -82,7 +84,10 @@ export class NodeHarness {
     current: () => this.snapshot,
     build: () => void this.asked.push("build"),
     drop: () => void this.asked.push("drop"),
-    read: (to, _id, offset) => void this.asked.push(`read ${to} ${offset}`),
+    read: (to, _id, offset, length) => {
+      this.asked.push(`read ${to} ${offset}`)
+      this.readLength = length
+    },
     receive: (id) => void this.asked.push(`receive ${id.last.index}`),
     append: (bytes) => void this.asked.push(`append ${bytes.length}`),
     prepare: () => void this.asked.push("prepare"),

@@ -1,8 +1,10 @@
 /** How a leader sends snapshots to those who cannot be reached. */
 import { assert, describe, it } from "@effect/vitest"
+import { feature, ownFeatures } from "../../../src/domain/Features.ts"
 import type { SnapshotId } from "../../../src/domain/Snapshot.ts"
 import { Progress } from "../../../src/raft/rules/Progress.ts"
 import { SnapshotSending } from "../../../src/raft/snapshots/SnapshotSending.ts"
+import { cluster } from "../Clusters.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
 import { index, term } from "../rules/Logs.ts"
 import { node as id } from "../rules/Voters.ts"
@@ -202,5 +204,57 @@ describe("a snapshot that has just been built", () => {
     const { harness, sending } = built()
     sending.end()
     assert.deepStrictEqual(harness.asked, ["drop"])
+  })
+})
+
+describe("the window of a snapshot", () => {
+  const KiB = 1024
+  const large = { ...snapshot, bytes: 2 ** 40 }
+
+  /** The most unacknowledged KiB in each heartbeat interval, if the follower acknowledges these many in it. */
+  const findWindows = (features: number, speeds: ReadonlyArray<number>): ReadonlyArray<number> => {
+    const harness = new NodeHarness({ log: [1], membership: { ...cluster(3), features } }).lead([2])
+    const progress = new Progress(index(1), 0)
+    progress.needSnapshot(index(10))
+    const sending = new SnapshotSending(harness.node, new Map([[id(3), progress]]))
+    harness.snapshot = large
+    let [sent, acknowledged] = [0, 0]
+    const fill = (): number => {
+      for (sending.flush(); harness.asked.splice(0).length > 0; sending.flush()) {
+        const data = new Uint8Array(harness.readLength)
+        sending.take({ _tag: "SnapshotRead", to: id(3), id: large, offset: sent, data })
+        sent += data.length
+      }
+      return (sent - acknowledged) / KiB
+    }
+    return speeds.map((speed) => {
+      let most = 0
+      for (let done = 0; done < speed; done += 32) {
+        most = fill()
+        acknowledged += 32 * KiB
+        sending.receive(id(3), {
+          _tag: "SnapshotReply",
+          term: term(2),
+          id: large,
+          offset: acknowledged,
+          progress: "receiving"
+        })
+      }
+      sending.retry()
+      return most
+    })
+  }
+
+  it("widens on a fast link, and narrows again when the link slows down", () => {
+    const windows = findWindows(ownFeatures, [1024, 8192, 8192, 32, 4096 - 32, 32])
+    for (const [i, limit] of [128, 512, 2048, 2048, 128, 1024].entries()) {
+      assert.isAtMost(windows[i]!, limit, `interval ${i}`)
+      assert.isAtLeast(windows[i]!, 0.75 * limit, `interval ${i}`)
+    }
+  })
+
+  it("stays narrow on a slow link, and while a member is older", () => {
+    assert.deepStrictEqual(findWindows(ownFeatures, [256, 480, 256]), [128, 128, 128])
+    assert.deepStrictEqual(findWindows(ownFeatures & ~feature.wideSnapshots, [8192, 8192, 8192]), [128, 128, 128])
   })
 })

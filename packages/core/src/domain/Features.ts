@@ -57,7 +57,7 @@ export const feature = {
   /** A txn can grant a lease (`grant` in its record). */
   txnGrants: 1_048_576,
   /** A follower takes a larger window of a snapshot's pieces (`raft/rules/SnapshotWindow.ts`). */
-  wideSnapshots: 16_777_216
+  wideSnapshots: 2_097_152
 } as const
 
 /**

@@ -38,7 +38,7 @@ const countPages = (rows: Rows): number => {
   return overflowPages + treeLeafPageCount
 }
 
-const manyChanges = Number(process.env["X_MANY"] ?? 4096)
+const manyChanges = 4096
 const smallRowBytes = 2048
 
 /** Changes that are committed together. Keys are copied at the commit; values must not change until then. */

@@ -160,6 +160,16 @@ export class RaftLog {
     return entries
   }
 
+  /** True if the entries from `from` on are in the window, and have at most `maxBytes`. */
+  endsWithin(from: LogIndex, maxBytes: number): boolean {
+    if (from < this.windowStart) return false
+    let size = 0
+    for (let i = from; i <= this.last && size <= maxBytes; i = (i + 1) as LogIndex) {
+      size += this.ring[i & this.mask]!.record.length + entryOverhead
+    }
+    return size <= maxBytes
+  }
+
   /** Drops the oldest entries up to `upTo` from the window while it is larger than `maxBytes`. */
   evict(upTo: LogIndex, maxBytes: number): void {
     while (this.bytes > maxBytes && this.windowStart <= upTo) this.forgetFirst()

@@ -11,6 +11,7 @@ import type { AppendRequest, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import { before, type LogIndex, logStart, type Term } from "../../domain/Position.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { ContactRounds } from "../rules/ContactRounds.ts"
+import { Deferral, maxDeferredBytes } from "../rules/Deferral.ts"
 import { agreeingUpTo } from "../rules/LogMatching.ts"
 import { Progress } from "../rules/Progress.ts"
 import { SnapshotSending } from "../snapshots/SnapshotSending.ts"
@@ -37,6 +38,11 @@ export class Replication {
   private last: AppendRequest | null = null
   /** True if removed members get this turn's appends and no later ones. */
   private dismisses = false
+  private readonly deferral = new Deferral()
+  /** True if nothing is deferred in this turn. */
+  private releases = false
+  /** Since when some follower has had a deferred append; null if none has. */
+  private deferredAt: number | null = null
 
   /** `readForPeer` reads entries that have left the memory window; `EntriesRead` follows. */
   constructor(node: NodeState, readForPeer: (id: NodeId, from: LogIndex) => void) {
@@ -61,24 +67,57 @@ export class Replication {
     for (const id of this.progress.keys()) {
       if (!members.some((member) => member.id === id)) this.progress.delete(id)
     }
+    this.choosePrompt()
   }
 
   /** A membership was committed. All followers hear of it in this turn, and removed members hear nothing after it. */
   dismiss(): void {
     this.broadcast = true
     this.dismisses = true
+    this.release()
   }
 
-  /** Called with every heartbeat: tries links again that accepted nothing. */
-  retry(): void {
-    for (const progress of this.progress.values()) progress.refused = false
+  get isDeferring(): boolean {
+    return this.deferredAt !== null
+  }
+
+  /** True if `release` must follow. It may be called between turns. */
+  isBatchDue(now: number): boolean {
+    return this.deferredAt !== null && this.deferral.isDue(now, this.deferredAt, this.progress)
+  }
+
+  /** Sends the deferred appends in this turn. */
+  release(): void {
+    this.releases = true
+  }
+
+  /** Called with every heartbeat: begins a round, and tries links again that accepted nothing. */
+  beat(): void {
+    for (const progress of this.progress.values()) {
+      progress.refused = false
+      progress.hasCallers = false
+    }
     this.snapshots.retry()
+    this.choosePrompt()
+    this.beginRound()
+    this.release()
+  }
+
+  private choosePrompt(): void {
+    this.deferral.choose(this.node.id, this.node.membership, this.progress)
   }
 
   /** A write forwarded by `id` is in the log at `index`. Its caller waits until `id` knows that it is committed. */
   awaited(id: NodeId, index: LogIndex): void {
     const progress = this.progress.get(id)
     if (progress !== undefined) progress.awaited = index
+    this.called(id)
+  }
+
+  /** A caller on the follower `id` waits for this leader. */
+  called(id: NodeId): void {
+    const progress = this.progress.get(id)
+    if (progress !== undefined) progress.hasCallers = true
   }
 
   /** The watches of the follower `id` wait for commits, or no longer do. */
@@ -153,6 +192,7 @@ export class Replication {
     if (!reply.matched) this.rejected(progress, reply)
     else if (reply.index <= this.node.log.last && progress.matched(reply.index, this.round)) isNews = true
     if (isNews) progress.contactAt = this.node.now
+    if (isNews && this.deferral.spares(from, progress)) this.choosePrompt()
   }
 
   private rejected(progress: Progress, { hint, index }: PeerMessageOf<"AppendReply">): void {
@@ -209,6 +249,8 @@ export class Replication {
 
   /** Sends each follower all that it may get now. */
   flush(): void {
+    const since = this.deferredAt ?? this.node.now
+    this.deferredAt = null
     for (const [id, progress] of this.progress) {
       if (progress.forgot) {
         if (this.broadcast) this.refuse(id, progress.match)
@@ -216,15 +258,25 @@ export class Replication {
       }
       const { index: base } = this.node.log.base
       if (progress.next <= base || progress.state === "Snapshot") progress.needSnapshot(base)
-      const sent = this.sendNew(id, progress)
-      if (!sent && (this.broadcast || this.owesCommit(progress))) this.sendAppend(id, progress, [])
+      const isOwed = this.broadcast || progress.isDeferred || this.owesCommit(progress)
+      if (!isOwed && progress.next > this.node.log.last) continue
+      if (!progress.isDeferred) this.deferral.count(this.node.now)
+      progress.isDeferred = this.mayDefer(id, progress)
+      if (progress.isDeferred) this.deferredAt = since
+      else if (!this.sendNew(id, progress) && isOwed) this.sendAppend(id, progress, [])
     }
     this.snapshots.flush()
     this.broadcast = false
+    this.releases = false
     this.last = null
     if (!this.dismisses) return
     this.dismisses = false
     this.follow()
+  }
+
+  private mayDefer(id: NodeId, progress: Progress): boolean {
+    return !this.releases && this.deferral.spares(id, progress) && !this.owesCommit(progress) &&
+      this.node.log.endsWithin(progress.next, maxDeferredBytes)
   }
 
   /** Tells a follower that it has lost acknowledged entries, so that it stops voting. */

@@ -36,6 +36,7 @@ export class LeaderReads {
   /** A follower asks for the index at which it may serve its reads. */
   ask(from: NodeId, id: number): void {
     this.queue.ask(from, id)
+    this.replication.called(from)
   }
 
   /** Removes reads that have expired. */

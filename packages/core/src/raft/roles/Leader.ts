@@ -31,6 +31,7 @@ import type { FollowerView } from "./Observer.ts"
 import { answerVote, higherTerm, mayListen, refuseStale } from "./PeerRules.ts"
 import { StateDigestCheck } from "./StateDigestCheck.ts"
 import { sweep } from "./Sweeping.ts"
+import type { Batches } from "./Timers.ts"
 import type { RoleBehaviour } from "./Turn.ts"
 
 /** Reads entries that have left the memory, for a follower. `EntriesRead` follows. */
@@ -79,6 +80,8 @@ export class Leader implements Leadership, RoleBehaviour {
         return node.persisted(message)
       case "HeartbeatDue":
         return this.beat()
+      case "BatchDue":
+        return this.replication.release()
       case "Propose":
         node.writes.admit(message.write)
         return this.propose(message.write)
@@ -299,8 +302,7 @@ export class Leader implements Leadership, RoleBehaviour {
     const { node } = this
     if (!this.health.beat()) return node.turn.become("Follower")
     node.heardCommit(node.commit)
-    this.replication.retry()
-    this.replication.beginRound()
+    this.replication.beat()
     this.leases.beat()
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.takeParked()
@@ -320,6 +322,10 @@ export class Leader implements Leadership, RoleBehaviour {
 
   get progress(): ReadonlyMap<NodeId, FollowerView> {
     return this.replication.progress
+  }
+
+  get batches(): Batches {
+    return this.replication
   }
 
   get leaseUntil(): number {

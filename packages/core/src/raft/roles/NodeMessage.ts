@@ -45,6 +45,8 @@ export type NodeMessage =
   /** The election timeout has passed, unless the deadline was moved meanwhile. */
   | { readonly _tag: "ElectionDue" }
   | { readonly _tag: "HeartbeatDue" }
+  /** Deferred appends must be sent. */
+  | { readonly _tag: "BatchDue" }
   /** A write of a caller on this node. */
   | { readonly _tag: "Propose"; readonly write: PendingWrite }
   /** A read that the leader has to confirm. */

@@ -5,6 +5,7 @@
  * posts, so that messages already in the sockets are read first. The leader's heartbeat may be among them.
  */
 import { Clock, Duration, Effect } from "effect"
+import { checkMs } from "../rules/Deferral.ts"
 import type { NodeState } from "./NodeState.ts"
 
 /** Posts `ElectionDue` when the deadline has passed. Every contact with the leader moves the deadline. */
@@ -36,5 +37,22 @@ export const heartbeatTimer = Effect.fnUntraced(function*(node: NodeState): Effe
     if (late > heartbeat) yield* Effect.yieldNow
     node.parts.offer({ _tag: "HeartbeatDue" })
     due = Math.max(due + heartbeat, node.parts.clock())
+  }
+})
+
+/** A leader's deferred appends. */
+export interface Batches {
+  readonly isDeferring: boolean
+  isBatchDue(now: number): boolean
+}
+
+/** Posts `BatchDue` when deferred appends must be sent. It runs only while there are some. */
+export const batchTimer = Effect.fnUntraced(function*(node: NodeState, batches: Batches): Effect.fn.Return<never> {
+  const clock = yield* Clock.Clock
+  const pause = clock.sleep(Duration.millis(checkMs))
+  while (true) {
+    if (!batches.isDeferring) yield* node.conditions.until(() => batches.isDeferring)
+    yield* pause
+    if (batches.isBatchDue(node.parts.clock())) node.parts.offer({ _tag: "BatchDue" })
   }
 })

@@ -14,7 +14,7 @@ import type { Leader, ReadForPeer } from "./Leader.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
 import { Outsider } from "./Outsider.ts"
-import { electionTimer, heartbeatTimer } from "./Timers.ts"
+import { batchTimer, electionTimer, heartbeatTimer } from "./Timers.ts"
 import type { RoleBehaviour } from "./Turn.ts"
 
 /** Creates the roles that need more than Raft's state. */
@@ -81,6 +81,7 @@ const lead = Effect.fnUntraced(function*(
   }
   const leader = roles.lead(readForPeer)
   yield* Effect.forkScoped(heartbeatTimer(node))
+  yield* Effect.forkScoped(batchTimer(node, leader.batches))
   // If a peer's fiber fails, the log is damaged. That ends the node, not only the fiber.
   yield* Effect.raceFirst(pump(node, inbox, leader), Effect.andThen(FiberMap.join(peers), Effect.never))
   leader.end()

@@ -53,6 +53,10 @@ export class Progress {
   awaited = 0 as LogIndex
   /** Its watches wait for entries, so it wants to hear of every commit. */
   watches = false
+  /** It has forwarded a write or asked for a read since the last heartbeat. */
+  hasCallers = false
+  /** An append for it waits for the next batch (`Deferral.ts`). */
+  isDeferred = false
   private inflight: Array<Inflight> = []
   private inflightBytes = 0
 

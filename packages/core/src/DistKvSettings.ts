@@ -133,8 +133,8 @@ export const nodeSettings = {
       "(0.01 is 1%); it must be the same on all members"
   }),
   /**
-   * How often the state is checkpointed. A checkpoint is also made after `checkpointBytes` of changes. Default: 1 s,
-   * since rarer checkpoints do not increase throughput.
+   * How often the state is checkpointed. A checkpoint is also made after `checkpointBytes` of changes. Default: 1 s.
+   * Under a steady stream of writes, a shorter interval is stretched to 5 s.
    */
   checkpointInterval: Setting.duration({ minimum: "10 millis", maximum: "1 minute", default: "1 second" }),
   /**

@@ -37,6 +37,12 @@ export interface Checkpointer {
 
 /** How often the conditions are checked within an interval. */
 const checksPerInterval = 10
+/**
+ * A node is busy if it applies this many entries from one check to the next. A checkpoint holds up a few writes however
+ * small it is, so a busy node makes one only in this interval, or for the size of the changes.
+ */
+const busyEntries = 10
+const busyIntervalMs = 5000
 
 export const make = Effect.fnUntraced(function*(
   options: CheckpointerOptions
@@ -47,7 +53,8 @@ export const make = Effect.fnUntraced(function*(
   const clock = yield* Clock.Clock
   const counters = { count: 0, seconds: 0 }
   const now = () => monotonicMs(clock) / 1000
-  const pause = clock.sleep(Duration.millis(Duration.toMillis(interval) / checksPerInterval))
+  const pauseMs = Duration.toMillis(interval) / checksPerInterval
+  const pause = clock.sleep(Duration.millis(pauseMs))
 
   // Installing a snapshot also makes a checkpoint.
   const mayBegin = () => machine.isDirty && !machine.isFrozen && !machine.isReplacing
@@ -72,10 +79,14 @@ export const make = Effect.fnUntraced(function*(
   const run = Effect.gen(function*() {
     while (true) {
       yield* conditions.until(() => machine.isDirty)
+      let checks = checksPerInterval
       // The last checkpoint of a closing node may be under way beside this loop.
-      for (let i = 0; i < checksPerInterval && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
+      for (let i = 0; i < checks && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
+        const { applied } = machine
         yield* pause
         if (hurried && mayBegin()) break
+        const isBusy = machine.applied - applied >= busyEntries
+        checks = Math.max(checksPerInterval, isBusy ? busyIntervalMs / pauseMs : 0)
       }
       for (let i = 0; i < checksPerInterval && isDelayedByWatches(); i++) yield* pause
       if (mayBegin()) yield* write

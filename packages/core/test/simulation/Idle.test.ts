@@ -1,10 +1,26 @@
-/** Fibers that wait for a change of an idle node. */
+/** When a node makes checkpoints, and fibers that wait for a change of an idle node. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { directCalls } from "../../src/service/backend/PublicParts.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { followersOf, leaderOf, set } from "./calls.ts"
+
+describe("a busy node", () => {
+  it("makes a checkpoint every five seconds, and one as soon as the writes pause", () => {
+    const cluster = SimCluster.make({ nodes: 1, settings: { checkpointInterval: "1 second" } })
+    const leader = leaderOf(cluster)
+    const count = () => cluster.call(leader, Effect.flatMap(DistKv, (kv) => kv.metrics)).checkpoints
+    cluster.run(2000)
+    const before = count()
+    cluster.fork(leader, Effect.timeout(Effect.forever(Effect.delay(set("k", "v"), 5)), 7000))
+    const counts = [4500, 1000, 1400, 400].map((ms) => {
+      cluster.run(ms)
+      return count() - before
+    })
+    assert.deepStrictEqual(counts, [0, 1, 1, 2])
+  })
+})
 
 describe("an idle node", () => {
   it("makes no checkpoints, and one within the interval after a write", () => {

@@ -4,8 +4,8 @@ import { randomBytes } from "node:crypto"
 import type { Duplex } from "node:stream"
 import ssh2 from "ssh2"
 import { encryption } from "../src/wire/Encryption.ts"
-import { useFastCipher } from "../src/wire/PacketCipher.ts"
-import { algorithms } from "../src/wire/SshWire.ts"
+import { acceptLargePackets, useFastCipher } from "../src/wire/PacketCipher.ts"
+import { algorithms, largePacketBytes } from "../src/wire/SshWire.ts"
 import { dialSsh, makeKey, openChannel, settled } from "./support/raw.ts"
 
 /** Sizes around a block, around the limits of the padding, and larger than a packet. */
@@ -84,6 +84,32 @@ describe("the packet cipher", () => {
         yield* echoed(cipher, { server: true, client: true })
       }))
   }
+
+  it.live.each([true, false])(
+    "takes large packets across key exchanges only if it was told to (%s)",
+    (accepts) =>
+      Effect.gen(function*() {
+        let isFast = false
+        const port = yield* echoing("aes128-gcm@openssh.com", (connection) => {
+          const isFirst = !isFast
+          isFast = useFastCipher(connection)
+          if (accepts && isFirst) assert.strictEqual(acceptLargePackets(connection), isFast)
+        })
+        const peer = yield* dialSsh(port, { password: "any" })
+        yield* settled(() => peer.ready() || peer.closed())
+        const channel = yield* Effect.orDie(openChannel(peer.client, "raft"))
+        Reflect.set(Reflect.get(channel, "outgoing") as object, "packetSize", largePacketBytes)
+        const sent = randomBytes(30 * largePacketBytes)
+        const received: Array<Buffer> = []
+        let bytes = 0
+        channel.on("data", (piece: Buffer) => {
+          received.push(piece)
+          bytes += piece.length
+        }).write(sent)
+        yield* settled(() => bytes === sent.length || peer.closed())
+        assert.strictEqual(Buffer.concat(received).equals(sent), accepts && isFast)
+      })
+  )
 
   it("does not touch connections with unknown internals", () => {
     assert.isFalse(useFastCipher({}))

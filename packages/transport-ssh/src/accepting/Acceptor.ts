@@ -15,7 +15,7 @@ import { Refusals } from "../links/Refusals.ts"
 import type { Introduction } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
 import { filterBeforeLogin, filterMessages, isAllowedFromClient, kexInit } from "../wire/MessageFilter.ts"
-import { useFastCipher } from "../wire/PacketCipher.ts"
+import { acceptLargePackets, useFastCipher } from "../wire/PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import {
   algorithms,
@@ -197,7 +197,8 @@ export class Acceptor {
       const end = {
         socket,
         end: () => void connection.end(),
-        rekey: (done: () => void) => connection.rekey(done)
+        rekey: (done: () => void) => connection.rekey(done),
+        takesLargePackets: acceptLargePackets(connection)
       }
       peer = new PeerConnection(end, proved, null, this.events.connection)
       this.serve(connection, peer)

@@ -7,7 +7,7 @@ import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import type { Introduction } from "../secrets/Introduction.ts"
 import type { Purpose } from "../wire/Hello.ts"
 import { filterMessages } from "../wire/MessageFilter.ts"
-import { useFastCipher } from "../wire/PacketCipher.ts"
+import { acceptLargePackets, useFastCipher } from "../wire/PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
 import { algorithms, bulkLane, controlSubsystem, raftLane, sshIdent, sshUser } from "../wire/SshWire.ts"
 import { Login } from "./Login.ts"
@@ -133,7 +133,7 @@ export const logIn = (request: LoginRequest, ready: Ready): () => void => {
 /** Logs in, and opens the lanes of a link or a call. */
 export const dial = (request: DialRequest): () => void =>
   logIn(request, (client, socket, key) => {
-    const end = { socket, end: () => void client.end(), rekey: null }
+    const end = { socket, end: () => void client.end(), rekey: null, takesLargePackets: acceptLargePackets(client) }
     const connection = new PeerConnection(end, key, request.purpose, request.events)
     request.connected(connection)
     openLanes(client, connection, request.purpose)

@@ -32,9 +32,11 @@ export class FrameReader {
         if (this.wanted > this.limit) return `a frame of ${this.wanted} bytes, more than the maximum of ${this.limit}`
       }
       if (this.held < this.wanted) return null
-      const frame = this.take(this.wanted)
+      // The kind of a large frame arrives with the length, in another piece than the body.
+      const kind = this.take(1)[0] ?? 0
+      const body = this.take(this.wanted - 1)
       this.wanted = -1
-      if (!this.onFrame(frame[0] ?? 0, frame.subarray(1))) return null
+      if (!this.onFrame(kind, body)) return null
     }
   }
 

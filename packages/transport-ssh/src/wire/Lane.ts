@@ -5,7 +5,7 @@
  */
 import type { Duplex } from "node:stream"
 import { FrameReader } from "./FrameReader.ts"
-import { maxHelloBytes } from "./SshWire.ts"
+import { largePacketBytes, maxHelloBytes } from "./SshWire.ts"
 
 /** The maximum size of an ssh2 packet, in bytes. */
 const packetBytes = 32 * 1024
@@ -67,6 +67,11 @@ export class Lane {
       this.blocked = false
       this.flush()
     })
+  }
+
+  /** The peer takes larger packets than its ssh2 has announced. */
+  useLargePackets(): void {
+    if (this.channel !== null) Reflect.set(Reflect.get(this.channel, "outgoing"), "packetSize", largePacketBytes)
   }
 
   push(kind: number, body: Uint8Array): void {

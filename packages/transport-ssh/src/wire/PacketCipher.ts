@@ -9,11 +9,17 @@
  * addon is in use, nothing is replaced.
  */
 import { createCipheriv, createSecretKey, type KeyObject, randomFillSync } from "node:crypto"
+import { Writable } from "node:stream"
+import { blockBytes, type GcmAlgorithm, increment, lengthBytes, tagBytes } from "./Gcm.ts"
+import { PacketDecipher, type Receiver } from "./PacketDecipher.ts"
+import { largePacketBytes } from "./SshWire.ts"
 
-const lengthBytes = 4
-const tagBytes = 16
-const blockBytes = 16
 const minPadding = 4
+/** The largest packet that every implementation takes (RFC 4253, section 6.1). */
+const usualPacketBytes = 35_000
+const maxPacketBytes = largePacketBytes + 1024
+/** From this size on, a further copy of a packet costs more than writing it in three pieces. */
+const leastInPieces = 8192
 
 /** A buffer of random bytes for paddings. Each byte is used once. */
 class Padding {
@@ -32,11 +38,14 @@ class Padding {
 
 const padding = new Padding()
 
+/** The memory of every larger packet before its encryption, which follows its allocation at once. */
+let staging: Buffer | undefined
+
 /** The fields of ssh2's sender for AES in Galois/Counter Mode (RFC 5647). */
 interface Sender {
   readonly outSeqno: number
   readonly _onWrite: (bytes: Buffer) => void
-  readonly _encSSLName: "aes-128-gcm" | "aes-256-gcm"
+  readonly _encSSLName: GcmAlgorithm
   readonly _encKey: Buffer
   readonly _encIV: Buffer
 }
@@ -45,12 +54,14 @@ interface Sender {
 export class PacketCipher {
   outSeqno: number
   private readonly write: (bytes: Buffer) => void
-  private readonly algorithm: "aes-128-gcm" | "aes-256-gcm"
+  private readonly algorithm: GcmAlgorithm
   private readonly key: KeyObject
   private readonly nonce: Buffer
+  private readonly socket: Writable
   private dead = false
 
-  constructor(sender: Sender) {
+  constructor(sender: Sender, socket: Writable) {
+    this.socket = socket
     this.outSeqno = sender.outSeqno
     this.write = sender._onWrite
     this.algorithm = sender._encSSLName
@@ -67,7 +78,10 @@ export class PacketCipher {
     let padded = blockBytes - ((1 + payloadLength) % blockBytes)
     if (padded < minPadding) padded += blockBytes
     const length = 1 + payloadLength + padded
-    const packet = Buffer.allocUnsafe(lengthBytes + length)
+    const size = lengthBytes + length
+    const packet = size < leastInPieces || size > maxPacketBytes
+      ? Buffer.allocUnsafe(size)
+      : (staging ??= Buffer.allocUnsafeSlow(maxPacketBytes)).subarray(0, size)
     packet.writeUInt32BE(length, 0)
     packet[lengthBytes] = padded
     padding.put(packet, lengthBytes + 1 + payloadLength, padded)
@@ -78,24 +92,17 @@ export class PacketCipher {
   encrypt(packet: Buffer): void {
     if (this.dead) return
     const cipher = createCipheriv(this.algorithm, this.key, this.nonce)
-    const whole = Buffer.allocUnsafe(packet.length + tagBytes)
-    packet.copy(whole, 0, 0, lengthBytes)
-    cipher.setAAD(packet.subarray(0, lengthBytes))
-    whole.set(cipher.update(packet.subarray(lengthBytes)), lengthBytes)
+    const length = packet.subarray(0, lengthBytes)
+    cipher.setAAD(length)
+    const blocks = cipher.update(packet.subarray(lengthBytes))
     cipher.final()
-    whole.set(cipher.getAuthTag(), packet.length)
+    const tag = cipher.getAuthTag()
     increment(this.nonce)
     this.outSeqno = (this.outSeqno + 1) >>> 0
-    this.write(whole)
-  }
-}
-
-/** The nonce's last eight bytes count the packets; its first four stay. */
-const increment = (nonce: Buffer): void => {
-  for (let i = 11; i >= 4; i--) {
-    const next = ((nonce[i] ?? 0) + 1) & 0xff
-    nonce[i] = next
-    if (next !== 0) return
+    if (packet.length < leastInPieces) return this.write(Buffer.concat([length, blocks, tag], packet.length + tagBytes))
+    this.socket.cork()
+    for (const piece of [Buffer.from(length), blocks, tag]) this.write(piece)
+    this.socket.uncork()
   }
 }
 
@@ -106,29 +113,36 @@ const isSender = (sender: unknown): sender is Sender =>
   Buffer.isBuffer(sender._encKey) && "_encIV" in sender && Buffer.isBuffer(sender._encIV) &&
   sender._encIV.length === 12
 
-/** The fields of ssh2's receiver that are replaced. */
-interface Receiver {
-  _decipherSSLName: string
-  _decipherKey: Buffer | KeyObject
-}
-
 const isReceiver = (receiver: unknown): receiver is Receiver =>
   typeof receiver === "object" && receiver !== null && "_decipherSSLName" in receiver &&
   (receiver._decipherSSLName === "aes-128-gcm" || receiver._decipherSSLName === "aes-256-gcm") &&
-  "_decipherKey" in receiver && Buffer.isBuffer(receiver._decipherKey)
+  "_decipherKey" in receiver && Buffer.isBuffer(receiver._decipherKey) && "_decipherIV" in receiver &&
+  Buffer.isBuffer(receiver._decipherIV) && "_onPayload" in receiver && "inSeqno" in receiver
+
+/** The largest packet that each connection with replaced ciphers accepts, in bytes. */
+const packetLimits = new WeakMap<object, { bytes: number }>()
 
 /**
  * Replaces the ciphers of an ssh2 client, or of the server's side of a connection. Call it after each key exchange.
  * True if both directions were replaced.
  */
 export const useFastCipher = (connection: object): boolean => {
-  if (!("_protocol" in connection)) return false
+  if (!("_protocol" in connection) || !("_sock" in connection) || !(connection._sock instanceof Writable)) return false
   const protocol = connection._protocol
   if (typeof protocol !== "object" || protocol === null) return false
   if (!("_cipher" in protocol) || !("_decipher" in protocol)) return false
   const { _cipher: sender, _decipher: receiver } = protocol
-  if (!isSender(sender) || !isReceiver(receiver) || !Buffer.isBuffer(receiver._decipherKey)) return false
-  protocol._cipher = new PacketCipher(sender)
-  receiver._decipherKey = createSecretKey(receiver._decipherKey)
+  if (!isSender(sender) || !isReceiver(receiver)) return false
+  const limit = packetLimits.get(connection) ?? { bytes: usualPacketBytes }
+  packetLimits.set(connection, limit)
+  protocol._cipher = new PacketCipher(sender, connection._sock)
+  receiver.decrypt = new PacketDecipher(receiver, () => limit.bytes).decrypt
   return true
+}
+
+/** Lets a peer that has logged in send large packets. False if the ciphers are ssh2's own, which take none. */
+export const acceptLargePackets = (connection: object): boolean => {
+  const limit = packetLimits.get(connection)
+  if (limit !== undefined) limit.bytes = maxPacketBytes
+  return limit !== undefined
 }

@@ -21,7 +21,7 @@ import { sourceAddress } from "../accepting/LoginLimiter.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import { decodeHello, encodeHello, type Hello, pickLatestHello, type Purpose } from "./Hello.ts"
 import { Lane, takesPackets } from "./Lane.ts"
-import { frameKind, type LaneName, maxFrameBytes } from "./SshWire.ts"
+import { frameKind, type LaneName, largePackets, maxFrameBytes } from "./SshWire.ts"
 
 /** The underlying SSH connection. */
 export interface SshEnd {
@@ -30,6 +30,8 @@ export interface SshEnd {
   readonly end: () => void
   /** Starts a new key exchange; only the accepting side can do that. */
   readonly rekey: ((done: () => void) => void) | null
+  /** True if the peer may send large packets. */
+  readonly takesLargePackets?: boolean
 }
 
 export interface ConnectionEvents {
@@ -106,8 +108,14 @@ export class PeerConnection {
     }
     const lane = this.lanes[name]
     lane.attach(channel)
-    lane.push(frameKind.hello, encodeHello(this.events.hello(this.purpose)))
+    this.greet(lane)
     lane.flush()
+  }
+
+  private greet(lane: Lane): void {
+    const hello = this.events.hello(this.purpose)
+    const features = this.end.takesLargePackets === true ? hello.features | largePackets : hello.features
+    lane.push(frameKind.hello, encodeHello({ ...hello, features }))
   }
 
   /** Queues an encoded message. */
@@ -131,7 +139,7 @@ export class PeerConnection {
     // A caller needs only one answer, and the first hello was sufficient.
     if (this.closed || this.purpose === "call") return
     for (const lane of [this.lanes.raft, this.lanes.control, this.lanes.bulk]) {
-      if (lane.open) lane.push(frameKind.hello, encodeHello(this.events.hello(this.purpose)))
+      if (lane.open) this.greet(lane)
     }
     this.flush()
   }
@@ -259,6 +267,7 @@ export class PeerConnection {
     if (this.closed) return
     this.lanes[name].hasHello = true
     this.lanes[name].reader.limit = maxFrameBytes
+    if ((sent.features & largePackets) !== 0n) this.lanes[name].useLargePackets()
     const { control, raft } = this.lanes
     if (this.established || !control.hasHello || (this.purpose === "link" && !raft.hasHello)) return
     this.established = true

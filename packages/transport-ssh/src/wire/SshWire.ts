@@ -50,5 +50,11 @@ export const maxFrameBytes = maxMessageBytes + 1
 /** The maximum size of a frame before the first hello is accepted. */
 export const maxHelloBytes = 1024
 
+/** The most data in one packet, for a peer whose hello has the bit `largePackets`. Others get 32 KiB. */
+export const largePacketBytes: number = 256 * 1024
+
+/** A feature bit of one connection. Those of nodes are below 2^30. */
+export const largePackets: bigint = 1n << 32n
+
 /** The lanes of a connection. */
 export type LaneName = "raft" | "control" | "bulk"

@@ -23,6 +23,13 @@ const open = (directory: string) =>
 
 const names = ["a", "b"]
 
+/** Goes to the thread although the tables are small. */
+class ThreadBatch extends Batch {
+  override get suitsThread(): boolean {
+    return this.size > 100
+  }
+}
+
 /** By table and key. */
 const readAll = (environment: Environment, view = {}): Map<string, string> =>
   new Map(
@@ -35,7 +42,7 @@ const readAll = (environment: Environment, view = {}): Map<string, string> =>
 
 /** Sets and removes keys in no order, many of them several times, and notes the result in `model`. */
 const scatter = (environment: Environment, model: Map<string, string>, round: number, count: number): Batch => {
-  const batch = new Batch()
+  const batch = new ThreadBatch()
   for (let i = 0; i < count; i++) {
     const random = createHash("md5").update(`${round} ${i}`).digest()
     const [name, key] = [names[random[0]! % 2]!, `é${random.readUInt16LE(1) % 6000}`]
@@ -53,6 +60,23 @@ const differences = (found: Map<string, string>, expected: Map<string, string>):
   [...new Set([...found.keys(), ...expected.keys()])].filter((key) => found.get(key) !== expected.get(key))
 
 describe("a batch of many small rows", () => {
+  it.live("goes to the thread only if it is scattered over a large table", () =>
+    Effect.flatMap(Effect.flatMap(temporaryDirectory, open), (environment) =>
+      Effect.promise(async () => {
+        const fill = (step: number, bytes: number): Batch => {
+          const batch = new Batch()
+          for (let i = 0; i < 5000; i++) {
+            const key = Buffer.from(String(i * step % 5000).padStart(8, "0"))
+            batch.put(environment.rows("a"), key, Buffer.alloc(bytes))
+          }
+          return batch
+        }
+        assert.isFalse(fill(701, 100).suitsThread)
+        await environment.commit(fill(1, 3000))
+        const suits = [fill(701, 100), fill(1, 100), fill(701, 3000)].map((batch) => batch.suitsThread)
+        assert.deepStrictEqual(suits, [true, false, false])
+      })))
+
   it.live("has the effect of its changes in their order, between ordinary commits, and leaves views as they are", () =>
     Effect.gen(function*() {
       const directory = yield* temporaryDirectory
@@ -62,7 +86,6 @@ describe("a batch of many small rows", () => {
           for (const [round, count] of [5000, 100, 40_000, 5000, 100].entries()) {
             const before = new Map(model)
             const batch = scatter(environment, model, round, count)
-            assert.strictEqual(batch.suitsThread, count > 100)
             const transaction = environment.snapshot()
             await environment.commit(batch)
             assert.isEmpty(differences(readAll(environment), model))

@@ -16,6 +16,7 @@ import { type DiskFunctions, synchronousWritesFlush } from "../io/Disk.ts"
 import type { FailStop } from "../io/Failure.ts"
 import { describeCause, storageFailed } from "../io/Failure.ts"
 import { CommitThread } from "./commits/CommitThread.ts"
+import { estimatePages } from "./commits/PageEstimate.ts"
 import { prepareLmdbFile } from "./LmdbHeader.ts"
 import { openRoot, openTable, type Root } from "./Opening.ts"
 
@@ -38,7 +39,8 @@ const countPages = (rows: Rows): number => {
   return overflowPages + treeLeafPageCount
 }
 
-const manyChanges = 4096
+/** With fewer changed pages, LMDB's own thread is faster. */
+const manyPages = 4096
 const smallRowBytes = 2048
 
 /** Changes that are committed together. Keys are copied at the commit; values must not change until then. */
@@ -56,7 +58,8 @@ export class Batch {
 
   /** True if the commit thread saves more than the copy for it costs. */
   get suitsThread(): boolean {
-    return !this.clears && this.size >= manyChanges && this.bytes <= this.size * smallRowBytes
+    if (this.clears || this.size < manyPages || this.bytes > this.size * smallRowBytes) return false
+    return estimatePages(this.steps, countPages) >= manyPages
   }
 
   put(rows: Rows, key: Buffer, value: Buffer): void {

@@ -34,7 +34,7 @@ const commit = (batch: PackedBatch): void => {
   const tables = batch.tables.map(findTable)
   const meta = findTable("meta")
   // In the order of the keys, parts share few pages. Changes of the same key keep their order.
-  const changes = readChanges(batch).sort((a, b) => a.table - b.table || Buffer.compare(a.key, b.key))
+  const changes = readChanges(batch).sort((a, b) => a.order < b.order ? -1 : Number(a.order > b.order))
   const apply = (some: ReadonlyArray<Change>): void => {
     for (const { key, table, value } of some) {
       if (value === null) tables[table]!.removeSync(key)

@@ -66,7 +66,10 @@ export const copyToSlab = (bytes: Uint8Array, from: number): Uint8Array => {
   return new Uint8Array(copy.buffer, copy.byteOffset, copy.length)
 }
 
-/** Adds large values to one batch. */
+/** From one batch to the next, this many added values are remembered. */
+const maxRemembered = 65_536
+
+/** Adds large values to batches that are committed in order. */
 export class LargeValues {
   private readonly rows: Rows
   /** The checksums of the added values, by revision and key. */
@@ -76,8 +79,13 @@ export class LargeValues {
     this.rows = rows
   }
 
+  /** Called between batches. A snapshot's entries come first, and its events then repeat their values. */
+  trim(): void {
+    if (this.added.size > maxRemembered) this.added.clear()
+  }
+
   /**
-   * Adds the entry's value if it is large, unless this batch has it already. Returns its checksum, or null for a small
+   * Adds the entry's value if it is large, unless it was added already. Returns its checksum, or null for a small
    * value.
    */
   put(batch: Batch, { key, modRevision, value }: Entry): number | null {

@@ -10,7 +10,7 @@ export class StateWriter {
   private readonly tables: StateTables
   private batch: Batch
   private arena = new RowArena()
-  private large: LargeValues
+  private readonly large: LargeValues
   private readonly blocks: BlockWriter
 
   /** With a readable past, `historyBytes` are those of all earlier events; null without it. */
@@ -25,7 +25,7 @@ export class StateWriter {
   continueIn(batch: Batch): void {
     this.batch = batch
     this.arena = new RowArena()
-    this.large = new LargeValues(this.tables.large)
+    this.large.trim()
   }
 
   entry(entry: Entry): void {

@@ -74,7 +74,7 @@ export class SnapshotSending {
   /** Sends pieces to the followers that may get some now. After a heartbeat, it drops a snapshot that none needs. */
   flush(): void {
     for (const [id, progress] of this.progress) {
-      if (progress.state === "Snapshot" && !progress.forgot) this.serve(id)
+      if (progress.state === "Snapshot" && !progress.forgot) this.serve(id, progress)
       else this.transfers.delete(id)
     }
     if (!this.mayDrop) return
@@ -93,7 +93,7 @@ export class SnapshotSending {
         continue
       }
       transfer.held = false
-      transfer.window.adapt(hasFeature(node.membership, "wideSnapshots"))
+      transfer.window.adapt(node.now, hasFeature(node.membership, "wideSnapshots"))
       const quiet = node.now - transfer.movedAt
       if (quiet < 2 * node.parts.heartbeat) continue
       if (quiet >= backOff(transfer.repeats + 1, 2 * node.parts.heartbeat)) {
@@ -170,7 +170,7 @@ export class SnapshotSending {
     if (this.building || snapshots.current() !== null) snapshots.drop()
   }
 
-  private serve(id: NodeId): void {
+  private serve(id: NodeId, { contactAt }: Progress): void {
     const { node } = this
     const current = node.parts.snapshots.current()
     let transfer = this.transfers.get(id)
@@ -179,11 +179,13 @@ export class SnapshotSending {
       isSameSnapshot(current, this.suspect)
     if (current === null || isSuspect || current.last.index < node.log.base.index) {
       this.transfers.delete(id)
-      return this.build()
+      // For a member that is down, each snapshot would be outdated before it is needed.
+      if (node.now - contactAt < 2 * node.parts.electionTimeout) this.build()
+      return
     }
     if (transfer === undefined || !isSameSnapshot(transfer.id, current)) {
       const start = { acknowledged: 0, sent: 0, reading: false, held: false, movedAt: node.now, repeats: 0 }
-      transfer = { id: current, window: new SnapshotWindow(), ...start }
+      transfer = { id: current, window: new SnapshotWindow(node.now), ...start }
       this.transfers.set(id, transfer)
     }
     if (transfer.reading || transfer.held || transfer.sent >= current.bytes) return

@@ -55,6 +55,7 @@ describe("compaction", () => {
     const read = [4, 5, 6, 7, 8].map((at) => put(1, at))
     harness.deliver({ _tag: "Checkpointed" }, { _tag: "EntriesRead", to: id(3), entries: read })
     assert.deepStrictEqual(harness.compacted, [index(7)])
+    harness.deliver(rejected({ from: 3, term: 2, index: 7, hint: [1, 3], round: 1 }))
     assert.deepStrictEqual(harness.asked, ["build"])
   })
 

@@ -10,11 +10,12 @@ import { index, term } from "../rules/Logs.ts"
 import { node as id } from "../rules/Voters.ts"
 
 const snapshot: SnapshotId = { last: { term: term(2), index: index(10) }, bytes: 3, checksum: 7 }
+const alwaysInContact = Number.POSITIVE_INFINITY
 
 describe("a follower that needs a snapshot and cannot be reached", () => {
   it("has it read once a heartbeat, and gets it when it is back", () => {
     const harness = new NodeHarness({ log: [1] }).lead([2])
-    const progress = new Progress(index(1), 0)
+    const progress = new Progress(index(1), alwaysInContact)
     progress.needSnapshot(index(10))
     const sending = new SnapshotSending(harness.node, new Map([[id(3), progress]]))
     harness.snapshot = snapshot
@@ -37,6 +38,20 @@ describe("a follower that needs a snapshot and cannot be reached", () => {
   })
 })
 
+describe("a member that is down", () => {
+  it("has no snapshot built until it answers again", () => {
+    const harness = new NodeHarness({ log: [1] }).lead([2])
+    const progress = new Progress(index(1), harness.now - 2 * electionTimeout)
+    progress.needSnapshot(index(10))
+    const sending = new SnapshotSending(harness.node, new Map([[id(3), progress]]))
+    sending.flush()
+    assert.deepStrictEqual(harness.asked, [])
+    progress.contactAt = harness.now
+    sending.flush()
+    assert.deepStrictEqual(harness.asked, ["build"])
+  })
+})
+
 describe("a follower that finds its snapshot damaged", () => {
   const said = (progress: "damaged" | "done") => ({
     _tag: "SnapshotReply" as const,
@@ -50,7 +65,7 @@ describe("a follower that finds its snapshot damaged", () => {
   const sendingTo = (...ids: ReadonlyArray<number>) => {
     const harness = new NodeHarness({ log: [1] }).lead([2])
     const progress = new Map(ids.map((one) => {
-      const needing = new Progress(index(1), 0)
+      const needing = new Progress(index(1), alwaysInContact)
       needing.needSnapshot(index(10))
       return [id(one), needing] as const
     }))
@@ -171,7 +186,7 @@ describe("a follower that finds its snapshot damaged", () => {
 describe("a snapshot that has just been built", () => {
   const built = () => {
     const harness = new NodeHarness({ log: [1] }).lead([2])
-    const needing = new Progress(index(1), 0)
+    const needing = new Progress(index(1), alwaysInContact)
     needing.needSnapshot(index(10))
     const progress = new Map([[id(3), needing]])
     const sending = new SnapshotSending(harness.node, progress)
@@ -214,7 +229,7 @@ describe("the window of a snapshot", () => {
   /** The most unacknowledged KiB in each heartbeat interval, if the follower acknowledges these many in it. */
   const findWindows = (features: number, speeds: ReadonlyArray<number>): ReadonlyArray<number> => {
     const harness = new NodeHarness({ log: [1], membership: { ...cluster(3), features } }).lead([2])
-    const progress = new Progress(index(1), 0)
+    const progress = new Progress(index(1), alwaysInContact)
     progress.needSnapshot(index(10))
     const sending = new SnapshotSending(harness.node, new Map([[id(3), progress]]))
     harness.snapshot = large
@@ -240,6 +255,7 @@ describe("the window of a snapshot", () => {
           progress: "receiving"
         })
       }
+      harness.elapse(100).deliver()
       sending.retry()
       return most
     })

@@ -32,7 +32,15 @@ export const writesBy = (clients: number): Level => ({
   consistency: "linearizable"
 })
 
-/** The same writes, each as a transaction: compare, then put. The keys must exist. */
+/** Writes of another size by 64 clients, to keys of their own. Large values get fewer keys, to fit on any disk. */
+export const writesOf = (valueBytes: number): Level => ({
+  ...writesBy(64),
+  prefix: `${valueBytes}-`,
+  valueBytes,
+  keys: Math.min(10_000, Math.floor(2 ** 28 / valueBytes))
+})
+
+/** The same writes as `writesBy`, each as a transaction: compare, then put. The keys must exist. */
 export const txnsBy = (clients: number): Level => ({ ...writesBy(clients), txn: true })
 
 /** Reads of 10,000 keys of 256 bytes, all of which exist. */

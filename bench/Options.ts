@@ -38,7 +38,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --writes N       endurance, history: number of writes (default 10 million, 1.5 million)
   --rounds N       number of turns of each contender
   --seconds N      duration of each measurement
-  --warm-up N      seconds of the same load before a contender's first measurement (1 before later ones)
+  --warm-up N      least seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders
   --rows LIST      client: some of writes, reads, locks, watches; workflows: of workflows, queue, backlog;
                    etcd: some of put, txn, get, fan-out, resume, pages, lists

@@ -14,7 +14,7 @@ import { isInMemory } from "./report/Report.ts"
 export interface Plan {
   readonly rounds: number
   readonly seconds: number
-  /** Seconds of warm-up before a contender's first measurement at a level. Later ones get one second. */
+  /** The least seconds of warm-up before a contender's first measurement at a level. Later ones get one second. */
   readonly warmUp: number
 }
 
@@ -147,6 +147,22 @@ export const warmUp = async (contender: Contender, level: Level, seconds: number
   if (seconds > 0) await contender.load(level, seconds * 1000)
 }
 
+/** A node is several times slower until its code is compiled, which takes a number of calls, not a time. */
+const warmCalls = 20_000
+/** A slow load, such as one of large values or of locks, is warmed up for no longer than this. */
+const maxWarmSeconds = 20
+
+/** Repeats a load of `seconds` until it has made enough calls. */
+export const warmUpByCount = async (load: (ms: number) => Promise<LoadResult>, seconds: number): Promise<void> => {
+  if (seconds === 0) return
+  let [calls, spent] = [0, 0]
+  for (; calls < warmCalls && spent < maxWarmSeconds; spent += seconds) calls += (await load(seconds * 1000)).operations
+}
+
+/** The first warm-up of a plan, for reports. */
+export const describeWarmUp = ({ warmUp }: Plan): string =>
+  warmUp === 0 ? "no warm-up" : `a warm-up of ${warmCalls.toLocaleString("en")} calls or ${maxWarmSeconds} s`
+
 /** The maximum number of attempts at a measurement with a stable leader. */
 const attempts = 4
 
@@ -187,7 +203,8 @@ const turn = async (
   await testbed.wake(contender.clusters)
   const seen = warm.get(contender) ?? new Set()
   warm.set(contender, seen)
-  await warmUp(contender, group.level, seen.has(group.label) ? 1 : plan.warmUp)
+  if (seen.has(group.label)) await warmUp(contender, group.level, 1)
+  else await warmUpByCount((ms) => contender.load(group.level, ms), plan.warmUp)
   seen.add(group.label)
   const taken = await withStableLeader(
     contender.clusters,

@@ -4,6 +4,7 @@ import type { Options } from "./Options.ts"
 import { type Findings, reporter } from "./report/Report.ts"
 import { type ChartAxis, makeCharts, summarize, type Summary, summaryTable, whole } from "./report/Summary.ts"
 import {
+  describeWarmUp,
   estimateMinutes,
   fillAll,
   type Group,
@@ -83,9 +84,9 @@ export const defineComparison = (
         return save({
           notes: [
             ...contenders.map((one) => `${one.name}: ${one.describe}`),
-            `${plan.rounds} ${
-              plan.rounds === 1 ? "round" : "rounds"
-            } of ${plan.seconds} s, after ${plan.warmUp} s of warm-up (1 s from the second round on)`,
+            `${plan.rounds} ${plan.rounds === 1 ? "round" : "rounds"} of ${plan.seconds} s, after ${
+              describeWarmUp(plan)
+            } (1 s from the second round on)`,
             ...comparison.notes ?? [],
             ...options.only === undefined ? [] : ["only some of the contenders"],
             ...listFailures(summaries)

@@ -3,6 +3,7 @@ import { Violation } from "@distkv/harness"
 import { existsSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Options } from "./Options.ts"
+import { drawOverview } from "./report/Overview.ts"
 import { plot } from "./report/Plot.ts"
 import {
   type Chart,
@@ -63,6 +64,8 @@ export const document = ({ from = resultsFolder }: Options, names: ReadonlyArray
   if (reports.length === 0) throw new Violation(`${from} has no results: run \`npm run bench\` first`)
   const targets = allTargets((name, by) => read(name, by)[0])
   for (const chart of reports.flatMap(selectCharts)) writeFileSync(join(from, `${chart.file}.svg`), plot(chart))
+  const overview = drawOverview((name) => read(name, "JavaScript")[0])
+  if (overview !== null) writeFileSync(join(from, "performance.svg"), overview)
   const page = join(from, "results.md")
   writeFileSync(page, `${["# Results", formatTable(targets), ...reports.map(formatSection)].join("\n\n")}\n`)
   console.log(page)

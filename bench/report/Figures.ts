@@ -64,13 +64,16 @@ export const findRatio =
       }
   }
 
-/** The same for rates, with the 95 % confidence interval as the detail. */
+/** The ratio of the rates in each round. */
+export const listRatios = (raw: unknown, label: string, contender: string, rival: string): ReadonlyArray<number> =>
+  pairByRound(raw, label, contender, rival).map(([own, other]) => rate(own) / rate(other))
+
+/** The same as `findRatio` for rates, with the 95 % confidence interval as the detail. */
 export const findRatioWithInterval =
   (label: string, contender: string, rival: string) => (raw: unknown): Found | undefined => {
     const found = findRatio(label, contender, rival)(raw)
     if (found === undefined || found.rounds === 1) return found
-    const ratios = pairByRound(raw, label, contender, rival).map(([own, other]) => rate(own) / rate(other))
-    const { high, low } = computeInterval(ratios)
+    const { high, low } = computeInterval(listRatios(raw, label, contender, rival))
     return { ...found, detail: `${low.toFixed(2)} to ${high.toFixed(2)}` }
   }
 

@@ -16,8 +16,8 @@ const colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#b07d00", "#3a9bd1
 const dashes = ["", "6 3", "2 3", "8 3 2 3", "12 4", "4 2", "1 2"]
 
 /** An opaque background keeps the chart readable on light and dark pages. */
-const page = "#ffffff"
-const ink = { text: "#222222", axis: "#555555", grid: "#e2e2e2" }
+export const page = "#ffffff"
+export const ink = { text: "#222222", axis: "#555555", grid: "#e2e2e2" }
 
 type Position = (value: number) => number
 
@@ -71,10 +71,10 @@ const formatTick = (value: number): string => {
 
 const escape = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;")
 
-const text = (x: number, y: number, content: string, attributes = ""): string =>
+export const text = (x: number, y: number, content: string, attributes = ""): string =>
   `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" ${attributes}>${escape(content)}</text>`
 
-const rule = (x1: number, y1: number, x2: number, y2: number, attributes: string): string =>
+export const rule = (x1: number, y1: number, x2: number, y2: number, attributes: string): string =>
   `<line x1="${x1.toFixed(1)}" y1="${y1.toFixed(1)}" x2="${x2.toFixed(1)}" y2="${y2.toFixed(1)}" ${attributes}/>`
 
 /** Shifts each series slightly, so that bars at the same value do not overlap. */

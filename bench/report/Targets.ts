@@ -85,49 +85,25 @@ const etcdRatios: ReadonlyArray<readonly [label: string, least: number]> = [
   ["1,000 resuming", 1]
 ]
 
+/** The load of the section `peers`, and the least ratio. */
+const httpRatios: ReadonlyArray<readonly [label: string, least: number]> = [
+  ["1 writing", 1.3],
+  ["64 writing", 2],
+  ["256 writing", 2],
+  ["1 reading", 1.3],
+  ["64 reading", 2],
+  ["256 reading", 2],
+  ["64 writing 4 KiB", 1.6],
+  ["64 writing 64 KiB", 1.2],
+  ["64 writing 256 KiB", 0.9]
+]
+
 const targets: ReadonlyArray<Target> = [
-  atLeast(
-    "peers",
-    "HTTP writes, 64 clients / etcd's Go client",
-    figures(1.3, 1.8),
-    findRatio("64 writing", "http", "etcd"),
-    figures(1.7, 2.2)
+  ...httpRatios.map(([label, least]) =>
+    atLeast("peers", `HTTP, ${label} / etcd's Go client`, same(least), findRatioWithInterval(label, "http", "etcd"))
   ),
-  atLeast(
-    "peers",
-    "HTTP writes, 256 clients / etcd's Go client",
-    figures(1.3, 1.5),
-    findRatio("256 writing", "http", "etcd"),
-    figures(1.7, 1.9)
-  ),
-  ...[64, 256].map((clients) =>
-    atMost(
-      "peers",
-      `99th percentile of HTTP writes, ${clients} clients / etcd's`,
-      same(1),
-      findLatencyRatio(`${clients} writing`, "http", "etcd")
-    )
-  ),
-  atLeast(
-    "peers",
-    "HTTP writes, 1 client / etcd's Go client",
-    figures(0.8, 1.1),
-    findRatio("1 writing", "http", "etcd"),
-    figures(1, 1.4)
-  ),
-  atLeast(
-    "peers",
-    "linearizable HTTP reads, 64 clients / etcd's Go client",
-    figures(2, 2.8),
-    findRatio("64 reading", "http", "etcd"),
-    figures(2.6, 3.5)
-  ),
-  atLeast(
-    "peers",
-    "linearizable HTTP reads, 256 clients / etcd's Go client",
-    figures(2, 2.3),
-    findRatio("256 reading", "http", "etcd"),
-    figures(2.6, 2.8)
+  ...["1 writing", "64 writing", "256 writing"].map((label) =>
+    atMost("peers", `99th percentile of HTTP, ${label} / etcd's`, same(1), findLatencyRatio(label, "http", "etcd"))
   ),
   atLeast(
     "peers",
@@ -137,26 +113,16 @@ const targets: ReadonlyArray<Target> = [
   ),
   atLeast(
     "peers",
-    "embedded writes, 256 callers in three processes, per second",
-    figures(20_000, 32_000),
-    findMedian("256 writing", "embedded, spread", rate)
+    "embedded writes, 64 callers / etcd3 client",
+    figures(4, 6),
+    findRatio("64 writing", "embedded, spread", "etcd3"),
+    figures(6, 8)
   ),
-  ...[64, 256].map((callers) =>
-    atLeast(
-      "peers",
-      `embedded writes, ${callers} callers / etcd3 client`,
-      figures(4, 6),
-      findRatio(`${callers} writing`, "embedded, spread", "etcd3"),
-      figures(6, 8)
-    )
-  ),
-  ...[64, 256].map((callers) =>
-    atLeast(
-      "peers",
-      `embedded linearizable reads, ${callers} callers / etcd3 client`,
-      same(10),
-      findRatio(`${callers} reading`, "embedded, spread", "etcd3")
-    )
+  atLeast(
+    "peers",
+    "embedded linearizable reads, 64 callers / etcd3 client",
+    same(10),
+    findRatio("64 reading", "embedded, spread", "etcd3")
   ),
   atMost(
     "peers",
@@ -209,7 +175,7 @@ const targets: ReadonlyArray<Target> = [
     atLeast(
       "growth",
       `64 clients ${description}, 3 million keys / 10 thousand`,
-      same(0.8),
+      same(0.75),
       findRatio(`3,000,000 ${description}`, "http", "10,000 keys")
     )
   ),

@@ -14,6 +14,7 @@ import { makeCallTable, makeWatchTable, type WatchRound } from "../report/Client
 import { reporter } from "../report/Report.ts"
 import { compareWithTargets } from "../report/Targets.ts"
 import {
+  describeWarmUp,
   type Group,
   makePlan,
   measureLoad,
@@ -21,6 +22,7 @@ import {
   type Plan,
   type Testbed,
   warmUp,
+  warmUpByCount,
   withStableLeader,
   withTestbed
 } from "../Rounds.ts"
@@ -80,7 +82,9 @@ const measureRound = async (groups: ReadonlyArray<Group>, plan: Plan, round: num
   for (const { contenders, label, level } of groups) {
     for (const position of contenders.keys()) {
       const contender = contenders[(position + round - 1) % contenders.length]!
-      await warmUp(contender, level, round === 1 ? plan.warmUp : rewarmSeconds)
+      if (round > 1) await warmUp(contender, level, rewarmSeconds)
+      else if (level.clients === 1 || level.lock !== undefined) await warmUp(contender, level, 2 * plan.warmUp)
+      else await warmUpByCount((ms) => contender.load(level, ms), plan.warmUp)
       const taken = await withStableLeader(contender.clusters, () => measureLoad(contender, level, plan.seconds * 1000))
       if (taken === undefined) continue
       console.error(`round ${round}, ${label}, ${contender.name}: ${Math.round(taken.perSecond)}/s`)
@@ -136,7 +140,7 @@ const measure = async (testbed: Testbed, options: Options): Promise<void> => {
     return save({
       notes: [
         ...contenders.map(({ describe, name }) => `${name}: ${describe}`),
-        `rounds: ${plan.rounds} of ${plan.seconds} s, after ${plan.warmUp} s of warm-up (later ${rewarmSeconds} s)`,
+        `rounds: ${plan.rounds} of ${plan.seconds} s, after ${describeWarmUp(plan)} (later ${rewarmSeconds} s)`,
         "a ratio is the median of the rounds; in brackets, the 95 % interval of their geometric mean"
       ],
       tables: [

@@ -3,7 +3,7 @@ import { bareHttp, bareHttpContender } from "../clusters/BareHttp.ts"
 import { etcd, type EtcdCluster, etcdContender, gatewayContender } from "../clusters/EtcdCluster.ts"
 import { httpContender, servers } from "../clusters/Servers.ts"
 import { embeddedContender, etcd3Contender, inMemory, memoryContender, onDisk } from "../clusters/Services.ts"
-import { type Cluster, type Contender, type Level, readsBy, roundClients, writesBy } from "../Contender.ts"
+import { type Cluster, type Contender, type Level, readsBy, roundClients, writesBy, writesOf } from "../Contender.ts"
 import type { Options } from "../Options.ts"
 import type { ChartAxis } from "../report/Summary.ts"
 import { makePlan, type Testbed } from "../Rounds.ts"
@@ -186,18 +186,10 @@ export const embedded = defineComparison(
   }
 )
 
-const sizes: ReadonlyArray<readonly [label: string, bytes: number]> = [
-  ["16 B", 16],
-  ["256 B", 256],
-  ["4 KiB", 4096],
-  ["64 KiB", 65_536],
-  ["256 KiB", 262_144]
-]
-
 export const mixed = defineComparison(
   "mixed",
-  "Mixed loads and sizes of values",
-  "90 and 50 % linearizable reads, and writes of 16 B to 256 KiB, 64 clients",
+  "Mixed loads and tiny values",
+  "90 and 50 % linearizable reads, and writes of 16 bytes, 64 clients",
   (testbed, options) => {
     const [http, other] = [ours(testbed), theirs(testbed)]
     const contenders = [httpContender(http, "leader"), etcdContender(other, "leader")]
@@ -207,18 +199,7 @@ export const mixed = defineComparison(
       groups: [
         { label: "90 % reads", level: { ...level, reads: 0.9 }, contenders },
         { label: "50 % reads", level: { ...level, reads: 0.5 }, contenders },
-        ...sizes.slice(0, options.quick ? 1 : sizes.length).map(([label, valueBytes]) => ({
-          label,
-          // Each size has its own keys, or the next round's reads would find large values. The largest sizes get fewer
-          // keys, to fit on any disk.
-          level: {
-            ...level,
-            prefix: `${valueBytes}-`,
-            valueBytes,
-            keys: Math.min(10_000, Math.max(500, Math.floor(2 ** 28 / valueBytes)))
-          },
-          contenders
-        }))
+        { label: "16 B", level: writesOf(16), contenders }
       ],
       filled: [http, other],
       chooseRival: () => "etcd",

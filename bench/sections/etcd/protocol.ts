@@ -13,6 +13,7 @@ import {
   type Measurement,
   type Plan,
   type Testbed,
+  warmUpByCount,
   withStableLeader,
   withTestbed
 } from "../../Rounds.ts"
@@ -22,19 +23,14 @@ import { type System, valueBytes, withSystems } from "./Systems.ts"
 
 const title = "etcd's protocol"
 
-/** A node is several times slower until its code is compiled, which takes a number of calls, not a time. */
-const warmUp = async (system: System, row: Row, plan: Plan): Promise<void> => {
-  for (let [calls, turns] = [0, 0]; calls < 40_000 && turns < 5; turns++) {
-    calls += (await row.load(system, plan.warmUp * 1000)).operations
-  }
-}
-
 const takeTurn = async (testbed: Testbed, system: System, row: Row, plan: Plan, round: number) => {
   const clusters = [system.cluster]
   const contender: Contender = { name: system.name, describe: "", clusters, load: (_, ms) => row.load(system, ms) }
   await testbed.wake(clusters)
   // A piece of work gets no warm-up, which could fill a cache with its own answers.
-  if (row.isTimed && plan.warmUp > 0) await (round === 1 ? warmUp(system, row, plan) : row.load(system, 400))
+  if (row.isTimed && plan.warmUp > 0) {
+    await (round === 1 ? warmUpByCount((ms) => row.load(system, ms), plan.warmUp) : row.load(system, 400))
+  }
   return withStableLeader(clusters, () => measureLoad(contender, writesBy(row.clients), plan.seconds * 1000))
 }
 

@@ -1,8 +1,7 @@
 import type { LogIndex } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { randomBytes } from "node:crypto"
-import { open, readFile, stat } from "node:fs/promises"
+import { open, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { vi } from "vitest"
 import { filesIn } from "../../src/log/segments/SegmentFiles.ts"
@@ -32,26 +31,6 @@ describe("segments in a real directory", () => {
         assert.deepStrictEqual([again.base, again.last, again.hardState], [base, 200, hardState(1, "n1")])
         assert.deepStrictEqual(await again.read(151 as LogIndex, whole, whole), noOps(1, 151, 200))
         await again.close()
-      })))
-
-  it.effect("keep all bytes of appends of any size, and a write elsewhere changes only its own", () =>
-    Effect.flatMap(temporaryDirectory, (directory) =>
-      Effect.promise(async () => {
-        const file = await (await filesIn(directory)).create("a", 65_536)
-        const sizes = [64, 1, 4031, 4096, 4097, 5, 8192, 100_000, 9 * 2 ** 20, 3, 4090, 7]
-        const parts = sizes.map((size) => randomBytes(size))
-        let end = 0
-        for (const part of parts) {
-          await file.write(part, end)
-          end += part.length
-          assert.deepStrictEqual(await file.read(end - 1, 1), part.subarray(-1))
-        }
-        const expected = Buffer.concat(parts)
-        await file.write(expected.fill(7, 100, 200).subarray(100, 200), 100)
-        await file.close()
-        const stored = await readFile(join(directory, "a"))
-        assert.isTrue(stored.subarray(0, end).equals(expected))
-        assert.isTrue(stored.subarray(end).every((byte) => byte === 0))
       })))
 
   it.effect("are synced after each write on macOS, because synchronous writes may stay in the drive's cache", () =>

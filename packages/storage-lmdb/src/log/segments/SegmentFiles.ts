@@ -1,19 +1,14 @@
 /** The file operations that the segments need, so that tests can replace them with a disk that loses power. */
 import { makeDirectory, syncDirectory } from "@distkv/files"
-import { constants } from "node:fs"
+import { constants, write } from "node:fs"
 import type { FileHandle } from "node:fs/promises"
 import { open, readdir, rename, rm } from "node:fs/promises"
 import { join } from "node:path"
 import { synchronousWritesFlush } from "../../io/Disk.ts"
-import { AlignedMemory, DirectAppends } from "./DirectAppends.ts"
-import { readAll, writeAll } from "./FileBytes.ts"
 
 /** An open file. */
 export interface SegmentFile {
-  /**
-   * Resolves when the bytes are on stable storage. `bytes` must not change until then. A write that continues the last
-   * one may put up to 4 KiB of zeros after its bytes; only one such write may run at a time in a directory.
-   */
+  /** Resolves when the bytes are on stable storage. `bytes` must not change until then. */
   readonly write: (bytes: Buffer, position: number) => Promise<void>
   /** Returns a copy of up to `length` bytes; fewer at the end of the file. */
   readonly read: (position: number, length: number) => Promise<Buffer>
@@ -44,7 +39,6 @@ const zeros = Buffer.alloc(1024 * 1024)
 export const filesIn = async (directory: string): Promise<SegmentFiles> => {
   await makeDirectory(directory)
   const at = (name: string) => join(directory, name)
-  const memory = new AlignedMemory()
   return {
     list: () => readdir(directory),
     create: async (name, bytes) => {
@@ -56,9 +50,9 @@ export const filesIn = async (directory: string): Promise<SegmentFiles> => {
         await file.close()
       }
       await syncDirectory(directory)
-      return await openFile(at(name), memory)
+      return await openFile(at(name))
     },
-    open: (name) => openFile(at(name), memory),
+    open: (name) => openFile(at(name)),
     rename: async (from, to) => {
       await rename(at(from), at(to))
       await syncDirectory(directory)
@@ -77,23 +71,40 @@ const fill = async (file: FileHandle, bytes: number): Promise<void> => {
   }
 }
 
-const openFile = async (path: string, memory: AlignedMemory): Promise<SegmentFile> => {
+const openFile = async (path: string): Promise<SegmentFile> => {
   const isSynchronous = synchronousWritesFlush() && constants.O_DSYNC !== undefined
   const file = await open(path, constants.O_RDWR | (isSynchronous ? constants.O_DSYNC : 0), ownerOnly)
-  const direct = await DirectAppends.open(path, file, memory).catch(async (cause: unknown) => {
-    await file.close()
-    throw cause
-  })
   return {
     write: async (bytes, position) => {
-      if (direct !== null) return await direct.write(bytes, position)
       await writeAll(file.fd, bytes, position)
       if (!isSynchronous) await file.datasync()
     },
     read: (position, length) => readAll(file, position, length),
     bytes: async () => (await file.stat()).size,
-    close: async () => {
-      await Promise.all([file.close(), direct?.close()])
-    }
+    close: () => file.close()
   }
+}
+
+const writeAll = async (fd: number, bytes: Buffer, position: number): Promise<void> => {
+  for (let done = 0; done < bytes.length;) done += await writeSome(fd, bytes, done, position + done)
+}
+
+/** Replaces `FileHandle.write`, which takes 10 µs longer: a tenth of the disk's time for a small step. */
+const writeSome = (fd: number, bytes: Buffer, from: number, position: number): Promise<number> =>
+  new Promise((resolve, reject) => {
+    write(fd, bytes, from, bytes.length - from, position, (error, written) => {
+      if (error === null) resolve(written)
+      else reject(error)
+    })
+  })
+
+const readAll = async (file: FileHandle, position: number, length: number): Promise<Buffer> => {
+  const bytes = Buffer.allocUnsafeSlow(length)
+  let done = 0
+  while (done < length) {
+    const { bytesRead } = await file.read(bytes, done, length - done, position + done)
+    if (bytesRead === 0) break
+    done += bytesRead
+  }
+  return bytes.subarray(0, done)
 }

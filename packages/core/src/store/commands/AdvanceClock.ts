@@ -30,7 +30,7 @@ export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
 
   apply: (view, counters, { most, ms, term }, { ends, leases }) => {
     leases.advance({ term, ms })
-    const events = deleteKeys(view, counters, ends.takeDue(leases.clock.ms, most), true)
+    const events = deleteKeys(view, counters, ends.due(leases.clock.ms, most), true)
     return { outcome: { _tag: "Deleted", revision: counters.revision, deleted: events.length }, events }
   },
 

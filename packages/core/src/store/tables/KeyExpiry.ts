@@ -117,14 +117,15 @@ export class KeyExpiry implements RowTable {
     return Array.from(this.leased.get(lease) ?? none, ({ key }) => key).sort(compareKeys)
   }
 
-  /** The first `most` keys whose time is over at `now`, in order. Their deletion must be noted next. */
-  takeDue(now: number, most: number): ReadonlyArray<Key> {
+  /** The first `most` keys whose time is over at `now`, in order. They stay until their deletion is noted. */
+  due(now: number, most: number): ReadonlyArray<Key> {
     const found: Array<ExpiringKey> = []
     while (found.length < most && this.nextEnd <= now) {
       const expiring = this.timed.first!
       this.timed.remove(expiring)
       found.push(expiring)
     }
+    for (const expiring of found) this.timed.add(expiring)
     return found.map(({ key }) => key).sort(compareKeys)
   }
 

@@ -110,7 +110,8 @@ describe("settings", () => {
         268_435_456,
         100_000,
         67_108_864,
-        33_554_432,
+        // The speed of a snapshot was 32 MiB/s until 0.3.0.
+        268_435_456,
         1_048_576
       ])
       const wrong: ReadonlyArray<Core.SettingsInput> = [

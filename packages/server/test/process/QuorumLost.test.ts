@@ -21,18 +21,8 @@ it.live(
       const last = cluster.nodes.get("n3")!
       const status = (...flags: ReadonlyArray<string>) =>
         runCommand(["status", ...flags, "--endpoint", last.ready.http])
-      const awaitStatus = (what: string, holds: (told: Json) => boolean) =>
-        eventually(
-          what,
-          Duration.seconds(30),
-          Effect.map(status("--json"), ({ stdout }) => {
-            const told: Json = JSON.parse(stdout)
-            return holds(told) ? told : undefined
-          }),
-          cluster.logs
-        )
-      // On a busy machine, a member may be late for a moment.
-      const before = yield* awaitStatus("one failure is tolerated", (told) => told.failureTolerance === 1)
+      const before: Json = JSON.parse((yield* status("--json")).stdout)
+      assert.strictEqual(before.failureTolerance, 1, "whoever leads")
       assert.deepStrictEqual(before.members.map((member) => member.healthy), [true, true, true])
       for (const id of ["n1", "n2"]) {
         const victim = cluster.nodes.get(id)!
@@ -49,7 +39,15 @@ it.live(
       assert.match(lost, /^Unreachable: n1 \(127\.0\.0\.1:\d+\), n2 \(127\.0\.0\.1:\d+\)$/m)
       assert.match(lost, /^n1 +unreachable +yes +NO /m)
       // A lost connection is noticed before the silence of the leader.
-      const after = yield* awaitStatus("no leader is named", (told) => told.leader === null)
+      const after = yield* eventually(
+        "no leader is named",
+        Duration.seconds(30),
+        Effect.map(status("--json"), ({ stdout }) => {
+          const told: Json = JSON.parse(stdout)
+          return told.leader === null ? told : undefined
+        }),
+        cluster.logs
+      )
       assert.deepStrictEqual([after.leader, after.failureTolerance], [null, null])
       assert.deepStrictEqual(after.members.map((member) => [member.id, member.healthy, member.connected]), [
         ["n1", false, false],

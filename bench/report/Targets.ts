@@ -113,16 +113,26 @@ const targets: ReadonlyArray<Target> = [
   ),
   atLeast(
     "peers",
-    "embedded writes, 64 callers / etcd3 client",
-    figures(4, 6),
-    findRatio("64 writing", "embedded, spread", "etcd3"),
-    figures(6, 8)
+    "embedded writes, 256 callers in three processes, per second",
+    figures(20_000, 32_000),
+    findMedian("256 writing", "embedded, spread", rate)
   ),
-  atLeast(
-    "peers",
-    "embedded linearizable reads, 64 callers / etcd3 client",
-    same(10),
-    findRatio("64 reading", "embedded, spread", "etcd3")
+  ...[64, 256].map((callers) =>
+    atLeast(
+      "peers",
+      `embedded writes, ${callers} callers / etcd3 client`,
+      figures(4, 6),
+      findRatio(`${callers} writing`, "embedded, spread", "etcd3"),
+      figures(6, 8)
+    )
+  ),
+  ...[64, 256].map((callers) =>
+    atLeast(
+      "peers",
+      `embedded linearizable reads, ${callers} callers / etcd3 client`,
+      same(10),
+      findRatio(`${callers} reading`, "embedded, spread", "etcd3")
+    )
   ),
   atMost(
     "peers",
@@ -175,7 +185,7 @@ const targets: ReadonlyArray<Target> = [
     atLeast(
       "growth",
       `64 clients ${description}, 3 million keys / 10 thousand`,
-      same(0.75),
+      same(description === "writing" ? 0.75 : 0.8),
       findRatio(`3,000,000 ${description}`, "http", "10,000 keys")
     )
   ),

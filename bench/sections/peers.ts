@@ -21,7 +21,7 @@ export const peers = defineComparison(
     const inside = embeddedContender(services, "all")
     // Many clients come first. They warm the servers up for one, who would need minutes for that.
     const levels = options.clients ?? (options.quick ? [64] : [64, 256, 1])
-    const chooseContenders = (clients: number) => clients === 64 ? [overHttp, go, inside, npm] : [overHttp, go]
+    const chooseContenders = (clients: number) => clients > 1 ? [overHttp, go, inside, npm] : [overHttp, go]
     // Larger values have clusters of their own, since both systems go on cleaning up after them.
     const large = [
       httpContender(servers(testbed.makePath("http-large")), "leader"),

@@ -83,7 +83,6 @@ const measureRound = async (groups: ReadonlyArray<Group>, plan: Plan, round: num
     for (const position of contenders.keys()) {
       const contender = contenders[(position + round - 1) % contenders.length]!
       if (round > 1) await warmUp(contender, level, rewarmSeconds)
-      else if (level.clients === 1 || level.lock !== undefined) await warmUp(contender, level, 2 * plan.warmUp)
       else await warmUpByCount((ms) => contender.load(level, ms), plan.warmUp)
       const taken = await withStableLeader(contender.clusters, () => measureLoad(contender, level, plan.seconds * 1000))
       if (taken === undefined) continue

@@ -4,7 +4,7 @@
  * (SIGSTOP). The order rotates. A load of the same kind warms each contender up first.
  */
 import { atExit, endAll } from "@distkv/harness"
-import { mkdtempSync, rmSync } from "node:fs"
+import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { cpuMicros } from "./clusters/Usage.ts"
 import type { Cluster, Contender, Level, LoadResult } from "./Contender.ts"
@@ -44,8 +44,19 @@ export interface Measurement extends LoadResult {
   readonly cpuMicros: ReadonlyArray<{ readonly name: string; readonly perOperation: number }>
 }
 
-const signal = (cluster: Cluster, name: "SIGSTOP" | "SIGCONT") => {
-  for (const { pid } of cluster.processes()) process.kill(pid, name)
+/** The ends of all logs of processes with this name. The testbed's folder does not outlive a failure. */
+const readLogs = (folder: string, name: string): string =>
+  globSync(`*/${name}.log`, { cwd: folder })
+    .map((file) => `\n${file} ends with:\n${readFileSync(join(folder, file), "utf8").slice(-2000)}`).join("")
+
+const signal = (folder: string, cluster: Cluster, which: "SIGSTOP" | "SIGCONT") => {
+  for (const { name, pid } of cluster.processes()) {
+    try {
+      process.kill(pid, which)
+    } catch (cause) {
+      throw new Error(`${name} of ${cluster.name} has ended${readLogs(folder, name)}`, { cause })
+    }
+  }
 }
 
 /** A set of clusters in one temporary directory. Those that are not being measured are paused. */
@@ -81,7 +92,7 @@ export class Testbed {
 
   /** Resumes these clusters, and pauses all others. */
   async wake(clusters: ReadonlyArray<Cluster>): Promise<void> {
-    for (const cluster of this.#clusters) signal(cluster, clusters.includes(cluster) ? "SIGCONT" : "SIGSTOP")
+    for (const one of this.#clusters) signal(this.folder, one, clusters.includes(one) ? "SIGCONT" : "SIGSTOP")
     for (const cluster of clusters) await cluster.ready()
   }
 

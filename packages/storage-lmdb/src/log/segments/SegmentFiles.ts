@@ -64,10 +64,15 @@ export const filesIn = async (directory: string): Promise<SegmentFiles> => {
   }
 }
 
-/** If a segment is needed before it is filled, the log has to wait, so this uses few calls. */
+/**
+ * Takes one call, unless the system writes only a part. Each call waits for a turn of the event loop, and on a busy
+ * leader the log would need the segment before it is filled.
+ */
 const fill = async (file: FileHandle, bytes: number): Promise<void> => {
-  for (let at = 0; at < bytes; at += zeros.length) {
-    await writeAll(file.fd, zeros.subarray(0, Math.min(zeros.length, bytes - at)), at)
+  for (let at = 0; at < bytes;) {
+    const pieces: Array<Buffer> = []
+    for (let left = bytes - at; left > 0; left -= zeros.length) pieces.push(zeros.subarray(0, left))
+    at += (await file.writev(pieces, at)).bytesWritten
   }
 }
 

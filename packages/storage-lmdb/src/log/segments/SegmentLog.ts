@@ -48,6 +48,8 @@ export class SegmentLog {
   private owner: Incarnation | null
   /** The pending preparation of the next segment. */
   private making: Promise<void> | null = null
+  /** True while a step waits for that. */
+  private isAwaited = false
   private buffer = Buffer.allocUnsafeSlow(64 * 1024)
   private readers = 0
   /** Unneeded segments, which are reused or removed when there are no readers. */
@@ -157,15 +159,23 @@ export class SegmentLog {
     await Promise.all([...this.segments, ...this.freed].map(({ file }) => file.close()))
   }
 
+  private get hasNext(): boolean {
+    return this.current + 1 < this.segments.length
+  }
+
   /** The segment for the step: the current one, or the next one if that is full. */
   private async segmentFor(step: Step): Promise<OpenSegment> {
     const present = this.segments[this.current]
     if (present !== undefined) {
       if (this.at === segmentHeadBytes || this.at + frameSize(step) <= present.bytes) return present
     }
-    if (this.current + 1 >= this.segments.length) this.prepare()
-    // If the segment could not be prepared, this step fails.
-    await this.making
+    if (!this.hasNext) {
+      this.isAwaited = true
+      this.prepare()
+      // If the segment could not be prepared, this step fails.
+      await this.making
+      this.isAwaited = false
+    }
     this.current++
     this.at = segmentHeadBytes
     this.prepare()
@@ -203,14 +213,16 @@ export class SegmentLog {
     this.prepare()
   }
 
-  /** Prepares the next segment if there is none, and removes surplus files. */
+  /** Prepares the next segment if there is none, and removes surplus files unless the log needs that time. */
   private prepare(): void {
-    if (this.making !== null && this.current + 1 < this.segments.length && this.freed.length <= keptSpares) return
+    if (this.making !== null && this.hasNext && this.freed.length <= keptSpares) return
     const before = this.making?.catch(ignoreNoSpace) ?? Promise.resolve()
     this.making = before.then(async () => {
-      if (this.current + 1 >= this.segments.length) this.segments.push(await this.make())
+      if (!this.hasNext) this.segments.push(await this.make())
       // Oldest first: a crash must not leave a gap between segments.
-      while (this.freed.length > keptSpares && this.readers === 0) await this.discard(this.freed.shift()!)
+      while (this.freed.length > keptSpares && this.readers === 0 && this.hasNext && !this.isAwaited) {
+        await this.discard(this.freed.shift()!)
+      }
     })
     // The next step that needs the segment reports the failure.
     this.making.catch(ignore)

@@ -1,0 +1,65 @@
+/** On a busy leader each file operation takes a long turn of the event loop, so a step must wait for few of them. */
+import type { LogIndex } from "@distkv/core"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { open } from "node:fs/promises"
+import { setImmediate as nextTurn } from "node:timers/promises"
+import { vi } from "vitest"
+import { filesIn, type SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
+import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
+import { hardState, noOps, someIdentity, temporaryDirectory } from "../directories.ts"
+import { drawFrom, PowerDisk } from "./PowerDisk.ts"
+
+describe("the preparation of segments", () => {
+  it("lets steps go first when a compaction has left many files to remove", async () => {
+    const disk = new PowerDisk(drawFrom(1))
+    const files = disk.start(Number.MAX_SAFE_INTEGER)
+    let removals = 0
+    const remove: SegmentFiles["remove"] = async (name) => {
+      await nextTurn()
+      await files.remove(name)
+      removals++
+    }
+    const log = await SegmentLog.open({ ...files, remove }, 4096)
+    await log.claim(someIdentity.incarnation, hardState(1, "n1"))
+    const append = () => {
+      const entries = noOps(1, log.last + 1, log.last + 1)
+      return log.write({ hardState: null, base: null, reset: false, entries })
+    }
+    while (disk.files.length < 20) await append()
+    const perSegment = Math.ceil(log.last / 18)
+    const base = { term: noOps(1, 1, 1)[0]!.term, index: log.last }
+    await log.write({ hardState: null, base, reset: false, entries: [] })
+    removals = 0
+    for (let i = 0; i < 3 * perSegment; i++) await append()
+    assert.isAtMost(removals, 2)
+    await log.close()
+    assert.isAtMost(disk.files.length, 7, "the others are removed afterwards")
+    const again = await SegmentLog.open(disk.start(Number.MAX_SAFE_INTEGER), 4096)
+    const whole = Number.MAX_SAFE_INTEGER as LogIndex
+    assert.deepStrictEqual(await again.read(base.index, whole, whole), noOps(1, base.index + 1, log.last))
+  })
+
+  it.effect("fills a file in one call, and goes on after a partial write", () =>
+    Effect.flatMap(temporaryDirectory, (directory) =>
+      Effect.promise(async () => {
+        const probe = await open(directory)
+        const writev = vi.spyOn(Object.getPrototypeOf(probe) as typeof probe, "writev")
+        await probe.close()
+        const bytes = 3 * 1024 * 1024 + 100
+        const create = async () => {
+          writev.mockClear()
+          const file = await (await filesIn(directory)).create("next", bytes)
+          const size = await file.bytes()
+          await file.close()
+          return [size, writev.mock.calls.map(([, position]) => position)]
+        }
+        try {
+          assert.deepStrictEqual(await create(), [bytes, [0]])
+          writev.mockResolvedValueOnce({ bytesWritten: 1000, buffers: [] })
+          assert.deepStrictEqual(await create(), [bytes, [0, 1000]])
+        } finally {
+          writev.mockRestore()
+        }
+      })))
+})

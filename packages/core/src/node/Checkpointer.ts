@@ -43,6 +43,8 @@ const checksPerInterval = 10
  */
 const busyEntries = 10
 const busyIntervalMs = 5000
+/** A checkpoint of more entries holds up more writes than several smaller ones do. */
+const maxStretchedEntries = 4000
 
 export const make = Effect.fnUntraced(function*(
   options: CheckpointerOptions
@@ -80,12 +82,13 @@ export const make = Effect.fnUntraced(function*(
     while (true) {
       yield* conditions.until(() => machine.isDirty)
       let checks = checksPerInterval
+      const first = machine.applied
       // The last checkpoint of a closing node may be under way beside this loop.
       for (let i = 0; i < checks && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
         const { applied } = machine
         yield* pause
         if (hurried && mayBegin()) break
-        const isBusy = machine.applied - applied >= busyEntries
+        const isBusy = machine.applied - applied >= busyEntries && machine.applied - first < maxStretchedEntries
         checks = Math.max(checksPerInterval, isBusy ? busyIntervalMs / pauseMs : 0)
       }
       for (let i = 0; i < checksPerInterval && isDelayedByWatches(); i++) yield* pause

@@ -20,6 +20,21 @@ describe("a busy node", () => {
     })
     assert.deepStrictEqual(counts, [0, 1, 1, 2])
   })
+
+  it("makes one earlier after 4,000 entries", () => {
+    const cluster = SimCluster.make({ nodes: 1, settings: { checkpointInterval: "1 second" } })
+    const leader = leaderOf(cluster)
+    const count = () => cluster.call(leader, Effect.flatMap(DistKv, (kv) => kv.metrics)).checkpoints
+    cluster.run(2000)
+    const before = count()
+    const burst = Effect.all(Array.from({ length: 30 }, () => set("k", "v")), { concurrency: "unbounded" })
+    cluster.fork(leader, Effect.forever(Effect.andThen(Effect.forkChild(burst), Effect.sleep(15))))
+    const counts = [1800, 600].map((ms) => {
+      cluster.run(ms)
+      return count() - before
+    })
+    assert.deepStrictEqual(counts, [0, 1])
+  })
 })
 
 describe("an idle node", () => {

@@ -253,6 +253,7 @@ export class Replication {
     this.deferredAt = null
     for (const [id, progress] of this.progress) {
       if (progress.forgot) {
+        progress.isDeferred = false
         if (this.broadcast) this.refuse(id, progress.match)
         continue
       }

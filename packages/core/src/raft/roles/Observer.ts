@@ -14,6 +14,8 @@ export interface FollowerView {
   readonly match: LogIndex
   readonly next: LogIndex
   readonly underWay: ReadonlyArray<{ readonly last: LogIndex }>
+  /** True if an append for it waits for the next batch. */
+  readonly isDeferred?: boolean
 }
 
 /** A node's own state, valid only during the call that receives it. */

@@ -22,6 +22,7 @@ import { oneVote } from "./OneVote.ts"
 import { ordering } from "./Ordering.ts"
 import { ownTermCommit } from "./OwnTermCommit.ts"
 import { pastReads } from "./PastReads.ts"
+import { promptQuorum } from "./PromptQuorum.ts"
 import { bounded } from "./Quiescence.ts"
 import { quorumOfVoters } from "./QuorumOfVoters.ts"
 import { refusedIsSilent } from "./RefusedIsSilent.ts"
@@ -57,6 +58,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   stability,
   slowMinority,
   commitKnown,
+  promptQuorum,
   shortTurns,
   keptPast,
   pastReads,

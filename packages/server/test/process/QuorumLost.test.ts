@@ -17,12 +17,13 @@ it.live(
   "a node that has lost its quorum says so first, whom it cannot reach, and what to do",
   () =>
     Effect.gen(function*() {
-      const cluster = yield* startCluster(yield* temporaryDirectory, ["n1", "n2", "n3"])
+      // With the tests' usual 300 ms, one slow sync of a busy disk would make a member unhealthy for a moment.
+      const flags = ["--election-timeout", "1500ms", "--heartbeat", "100ms"]
+      const cluster = yield* startCluster(yield* temporaryDirectory, ["n1", "n2", "n3"], { flags })
       const last = cluster.nodes.get("n3")!
-      const status = (...flags: ReadonlyArray<string>) =>
-        runCommand(["status", ...flags, "--endpoint", last.ready.http])
+      const status = (...more: ReadonlyArray<string>) => runCommand(["status", ...more, "--endpoint", last.ready.http])
       const before: Json = JSON.parse((yield* status("--json")).stdout)
-      assert.strictEqual(before.failureTolerance, 1, "whoever leads")
+      assert.strictEqual(before.failureTolerance, 1, `${JSON.stringify(before)}\n${cluster.logs()}`)
       assert.deepStrictEqual(before.members.map((member) => member.healthy), [true, true, true])
       for (const id of ["n1", "n2"]) {
         const victim = cluster.nodes.get(id)!

@@ -26,6 +26,7 @@ import { tokens } from "./sections/tokens.ts"
 import { traces } from "./sections/traces.ts"
 import { ttl } from "./sections/ttl.ts"
 import { txn } from "./sections/txn.ts"
+import { values } from "./sections/values.ts"
 import { watchers } from "./sections/watchers.ts"
 import { workflows } from "./sections/workflows.ts"
 import { installTools } from "./Tools.ts"
@@ -33,6 +34,7 @@ import { installTools } from "./Tools.ts"
 /** In the order in which they run. */
 const everything: ReadonlyArray<Section> = [
   peers,
+  values,
   client,
   etcdProtocol,
   writes,

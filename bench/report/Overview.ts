@@ -26,10 +26,13 @@ const ways: ReadonlyArray<Way> = [
     title: "HTTP",
     section: "peers",
     contender: "http",
+    loads: { "1 writing": "writes, 1 caller", "1 reading": "reads, 1 caller", ...calls }
+  },
+  {
+    title: "HTTP, 64 callers",
+    section: "values",
+    contender: "http",
     loads: {
-      "1 writing": "writes, 1 caller",
-      "1 reading": "reads, 1 caller",
-      ...calls,
       "64 writing 4 KiB": "writes of 4 KiB",
       "64 writing 64 KiB": "writes of 64 KiB",
       "64 writing 256 KiB": "writes of 256 KiB"

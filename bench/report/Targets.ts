@@ -85,22 +85,21 @@ const etcdRatios: ReadonlyArray<readonly [label: string, least: number]> = [
   ["1,000 resuming", 1]
 ]
 
-/** The load of the section `peers`, and the least ratio. */
-const httpRatios: ReadonlyArray<readonly [label: string, least: number]> = [
-  ["1 writing", 1.3],
-  ["64 writing", 2],
-  ["256 writing", 2],
-  ["1 reading", 1.3],
-  ["64 reading", 2],
-  ["256 reading", 2],
-  ["64 writing 4 KiB", 1.6],
-  ["64 writing 64 KiB", 1.2],
-  ["64 writing 256 KiB", 0.9]
+const httpRatios: ReadonlyArray<readonly [section: string, label: string, least: number]> = [
+  ["peers", "1 writing", 1.3],
+  ["peers", "64 writing", 2],
+  ["peers", "256 writing", 2],
+  ["peers", "1 reading", 1.3],
+  ["peers", "64 reading", 2],
+  ["peers", "256 reading", 2],
+  ["values", "64 writing 4 KiB", 1.6],
+  ["values", "64 writing 64 KiB", 1.2],
+  ["values", "64 writing 256 KiB", 0.9]
 ]
 
 const targets: ReadonlyArray<Target> = [
-  ...httpRatios.map(([label, least]) =>
-    atLeast("peers", `HTTP, ${label} / etcd's Go client`, same(least), findRatioWithInterval(label, "http", "etcd"))
+  ...httpRatios.map(([section, label, least]) =>
+    atLeast(section, `HTTP, ${label} / etcd's Go client`, same(least), findRatioWithInterval(label, "http", "etcd"))
   ),
   ...["1 writing", "64 writing", "256 writing"].map((label) =>
     atMost("peers", `99th percentile of HTTP, ${label} / etcd's`, same(1), findLatencyRatio(label, "http", "etcd"))

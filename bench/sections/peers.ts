@@ -4,7 +4,7 @@ import { bareHttp, bareHttpContender } from "../clusters/BareHttp.ts"
 import { etcd, etcdContender } from "../clusters/EtcdCluster.ts"
 import { httpContender, servers } from "../clusters/Servers.ts"
 import { embeddedContender, etcd3Contender, onDisk } from "../clusters/Services.ts"
-import { readsBy, writesBy, writesOf } from "../Contender.ts"
+import { readsBy, writesBy } from "../Contender.ts"
 import { compareWithTargets } from "../report/Targets.ts"
 import { makePlan } from "../Rounds.ts"
 import { defineComparison } from "../Section.ts"
@@ -22,12 +22,6 @@ export const peers = defineComparison(
     // Many clients come first. They warm the servers up for one, who would need minutes for that.
     const levels = options.clients ?? (options.quick ? [64] : [64, 256, 1])
     const chooseContenders = (clients: number) => clients > 1 ? [overHttp, go, inside, npm] : [overHttp, go]
-    // Larger values have clusters of their own, since both systems go on cleaning up after them.
-    const large = [
-      httpContender(servers(testbed.makePath("http-large")), "leader"),
-      etcdContender(etcd(testbed.makePath("etcd-large")), "leader")
-    ]
-    const sizes = options.clients !== undefined || options.quick ? [] : [4, 64, 256]
     return {
       plan: makePlan(options),
       groups: [
@@ -41,8 +35,7 @@ export const peers = defineComparison(
           level: readsBy(clients, "linearizable"),
           contenders: chooseContenders(clients)
         })),
-        { label: "64 reading stale", level: readsBy(64, "stale"), contenders: [overHttp, bareHttpContender(bare)] },
-        ...sizes.map((size) => ({ label: `64 writing ${size} KiB`, level: writesOf(size * 1024), contenders: large }))
+        { label: "64 reading stale", level: readsBy(64, "stale"), contenders: [overHttp, bareHttpContender(bare)] }
       ],
       filled: [http, other, services],
       chooseRival: (name, label) => {

@@ -28,6 +28,8 @@ export interface Section {
 export interface Comparison {
   readonly plan: Plan
   readonly groups: ReadonlyArray<Group>
+  /** True if each group has all its rounds before the next begins. */
+  readonly isSequential?: boolean
   /** The clusters whose keys must be written first, because the load reads them. */
   readonly filled: ReadonlyArray<Cluster>
   readonly chooseRival: (contender: string, label: string) => string
@@ -96,7 +98,10 @@ export const defineComparison = (
           raw: measurements
         })
       }
-      const measurements = await run(testbed, groups, plan, conclude)
+      const measurements: Array<Measurement> = []
+      for (const some of comparison.isSequential === true ? groups.map((group) => [group]) : [groups]) {
+        measurements.push(...await run(testbed, some, plan, (further) => conclude([...measurements, ...further])))
+      }
       print(conclude(measurements))
     })
 })

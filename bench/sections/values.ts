@@ -36,6 +36,8 @@ export const values = defineComparison(
         ]
       }
     }),
+    // A history ages while its cluster is paused. After a long pause, one turn would have to remove all of it.
+    isSequential: true,
     filled: [],
     chooseRival: () => "etcd",
     axis: "clients",

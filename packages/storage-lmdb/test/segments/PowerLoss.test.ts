@@ -1,6 +1,8 @@
 import type { LogEntry, LogIndex, Term } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
+import { setImmediate as nextTurn } from "node:timers/promises"
 import type { Step } from "../../src/log/segments/Frame.ts"
+import type { SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
 import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, someIdentity } from "../directories.ts"
 import { after, completes, contentOf, entryWith, lastOf, type Model, nothingYet } from "./LogModel.ts"
@@ -32,6 +34,15 @@ const nextStep = (draw: Draw, model: Model): Step => {
   return { ...nothing, entries: Array.from({ length: count }, (_, i) => anEntry(draw, term, first + i)) }
 }
 
+/** Steps overtake the preparation of the next segment, so that full ones grow. */
+const withSlowRenames = (files: SegmentFiles): SegmentFiles => ({
+  ...files,
+  rename: async (from, to) => {
+    for (let turns = 0; turns < 10; turns++) await nextTurn()
+    await files.rename(from, to)
+  }
+})
+
 /** Runs a node's log through this many power losses. Returns the number of completed steps. */
 const live = async (seed: number, lives: number): Promise<number> => {
   const draw = drawFrom(seed)
@@ -40,7 +51,7 @@ const live = async (seed: number, lives: number): Promise<number> => {
   let steps = 0
   for (let life = 0; life < lives; life++) {
     const files = disk.start(1 + Math.floor(draw() * 60))
-    const opening = SegmentLog.open(files, 16 * 1024)
+    const opening = SegmentLog.open(life % 3 === 0 ? withSlowRenames(files) : files, 16 * 1024)
     if (!await completes(opening, disk)) continue
     const log = await opening
     const found = await contentOf(log)

@@ -31,13 +31,40 @@ describe("the preparation of segments", () => {
     const base = { term: noOps(1, 1, 1)[0]!.term, index: log.last }
     await log.write({ hardState: null, base, reset: false, entries: [] })
     removals = 0
-    for (let i = 0; i < 3 * perSegment; i++) await append()
+    for (let i = 0; i < 8 * perSegment; i++) await append()
     assert.isAtMost(removals, 2)
     await log.close()
     assert.isAtMost(disk.files.length, 7, "the others are removed afterwards")
     const again = await SegmentLog.open(disk.start(Number.MAX_SAFE_INTEGER), 4096)
     const whole = Number.MAX_SAFE_INTEGER as LogIndex
     assert.deepStrictEqual(await again.read(base.index, whole, whole), noOps(1, base.index + 1, log.last))
+  })
+
+  it("goes on in the full segment while the next is not ready, up to five times its size", async () => {
+    const disk = new PowerDisk(drawFrom(1))
+    const files = disk.start(Number.MAX_SAFE_INTEGER)
+    const held = Promise.withResolvers<void>()
+    let creations = 0
+    const create: SegmentFiles["create"] = async (name, bytes) => {
+      if (++creations === 2) await held.promise
+      return await files.create(name, bytes)
+    }
+    const log = await SegmentLog.open({ ...files, create }, 4096)
+    await log.claim(someIdentity.incarnation, hardState(1, "n1"))
+    const append = () => {
+      const entries = noOps(1, log.last + 1, log.last + 1)
+      return log.write({ hardState: null, base: null, reset: false, entries }).then(() => true)
+    }
+    let step = append()
+    for (let i = 0; i < 2000 && await Promise.race([step, nextTurn(false)]); i++) step = append()
+    const grown = await (await files.open(disk.files[0]!)).bytes()
+    assert.closeTo(grown, 5 * 4096 - 100, 100)
+    held.resolve()
+    await step
+    await log.close()
+    const again = await SegmentLog.open(disk.start(Number.MAX_SAFE_INTEGER), 4096)
+    const whole = Number.MAX_SAFE_INTEGER as LogIndex
+    assert.deepStrictEqual(await again.read(1 as LogIndex, whole, whole), noOps(1, 1, log.last))
   })
 
   it.effect("fills a file in one call, and goes on after a partial write", () =>

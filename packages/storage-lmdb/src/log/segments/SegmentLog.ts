@@ -32,6 +32,10 @@ const unfinished = "next"
 /** Number of unneeded segments that are kept for reuse. */
 const keptSpares = 1
 
+/** While the next segment is being prepared, a full one may grow by this many times its size, up to `maxGrowthBytes`. */
+const maxGrowth = 4
+const maxGrowthBytes = 64 * 1024 * 1024
+
 /** A buffer larger than this is released after the step that needed it. */
 const keptBufferBytes = 4 * 1024 * 1024
 
@@ -48,7 +52,9 @@ export class SegmentLog {
   private owner: Incarnation | null
   /** The pending preparation of the next segment. */
   private making: Promise<void> | null = null
-  /** True while a step waits for that. */
+  /** The number of preparations that have not ended. */
+  private preparations = 0
+  /** True while a step waits for one. */
   private isAwaited = false
   private buffer = Buffer.allocUnsafeSlow(64 * 1024)
   private readers = 0
@@ -167,7 +173,7 @@ export class SegmentLog {
   private async segmentFor(step: Step): Promise<OpenSegment> {
     const present = this.segments[this.current]
     if (present !== undefined) {
-      if (this.at === segmentHeadBytes || this.at + frameSize(step) <= present.bytes) return present
+      if (this.at === segmentHeadBytes || this.at + frameSize(step) <= this.endOf(present)) return present
     }
     if (!this.hasNext) {
       this.isAwaited = true
@@ -180,6 +186,15 @@ export class SegmentLog {
     this.at = segmentHeadBytes
     this.prepare()
     return this.segments[this.current]!
+  }
+
+  /**
+   * The offset up to which steps may be written. A preparation takes about ten turns of the event loop. A busy leader
+   * that waited for them would fall behind its followers, and hand leadership over as if its disk were slow.
+   */
+  private endOf(present: OpenSegment): number {
+    if (this.hasNext || this.preparations === 0) return present.bytes
+    return Math.max(present.bytes, this.segmentBytes + Math.min(maxGrowth * this.segmentBytes, maxGrowthBytes))
   }
 
   private withState(step: Step): Step {
@@ -217,13 +232,14 @@ export class SegmentLog {
   private prepare(): void {
     if (this.making !== null && this.hasNext && this.freed.length <= keptSpares) return
     const before = this.making?.catch(ignoreNoSpace) ?? Promise.resolve()
+    this.preparations++
     this.making = before.then(async () => {
       if (!this.hasNext) this.segments.push(await this.make())
       // Oldest first: a crash must not leave a gap between segments.
       while (this.freed.length > keptSpares && this.readers === 0 && this.hasNext && !this.isAwaited) {
         await this.discard(this.freed.shift()!)
       }
-    })
+    }).finally(() => this.preparations--)
     // The next step that needs the segment reports the failure.
     this.making.catch(ignore)
   }

@@ -37,12 +37,22 @@ export interface Committer {
 const looks = 10
 
 /**
- * `persisted` is called synchronously after each commit, with its size. A commit has at most `stepBytes` of records, or
- * a single larger entry.
+ * A commit takes a turn of the event loop, and in a turn a busy leader accepts more than a step. It would fall behind
+ * its followers. So if more than two steps wait, a commit may hold up to this many.
  */
+const maxSteps = 4
+
+export interface CommitSize {
+  /** The usual limit of a commit's records, in bytes. A larger entry has a commit of its own. */
+  readonly stepBytes: number
+  /** A commit exceeds that limit only as far as it would take this long, at the speed of the one before. */
+  readonly quickMs: number
+}
+
+/** `persisted` is called synchronously after each commit, with its size. */
 export const make = Effect.fnUntraced(function*(
   commitTimeout: Duration.Duration,
-  stepBytes: number,
+  { quickMs, stepBytes }: CommitSize,
   persisted: (message: Persisted, bytes: number) => void
 ): Effect.fn.Return<Committer, never, LogStore> {
   const store = yield* LogStore
@@ -71,20 +81,25 @@ export const make = Effect.fnUntraced(function*(
   })
 
   const run = Effect.gen(function*() {
+    let quickBytes = 0
     while (true) {
       const waiting = yield* Queue.takeAll(queue)
+      const steps = waiting.reduce((sum, { bytes }) => sum + bytes, 0) > 2 * stepBytes ? maxSteps : 1
       for (let from = 0; from < waiting.length;) {
+        const limit = Math.max(stepBytes, Math.min(quickBytes, steps * stepBytes))
         let to = from
         let bytes = 0
         do bytes += waiting[to++]!.bytes
-        while (to < waiting.length && bytes + waiting[to]!.bytes <= stepBytes)
+        while (to < waiting.length && bytes + waiting[to]!.bytes <= limit)
         const write = merged(waiting, from, to)
         const began = now()
         busySince = began
         yield* Effect.uninterruptible(store.write(write))
         busySince = null
         counters.commits++
-        counters.seconds += (now() - began) / 1000
+        const ms = now() - began
+        quickBytes = bytes * quickMs / Math.max(ms, 1)
+        counters.seconds += ms / 1000
         counters.bytes += bytes
         persisted(completion(waiting[to - 1]!.number, write), bytes)
         from = to

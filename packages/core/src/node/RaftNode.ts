@@ -71,7 +71,7 @@ export const make = Effect.fnUntraced(function*(
   const { log, machine, memberships } = yield* recoverState(found, settings.limits.logWindowBytes)
 
   const tasks = yield* BackgroundTasks.make(offer)
-  const committer = yield* Committer.make(settings.commitTimeout, settings.limits.inflightBytes / 2, tasks.persisted)
+  const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted)
   const bytesPerSecond = settings.limits.snapshotBytesPerSecond
   const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({
@@ -123,6 +123,12 @@ export const make = Effect.fnUntraced(function*(
 })
 
 const spans = Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber)))
+
+/** A commit that takes half an election timeout counts as a slow disk. */
+const commitSizeOf = ({ electionTimeout, limits }: Settings): Committer.CommitSize => ({
+  stepBytes: limits.inflightBytes / 2,
+  quickMs: Duration.toMillis(electionTimeout) / 3
+})
 
 const timingAndLimits = ({ checkpointBytes, clockDrift, electionTimeout, heartbeat, limits }: Settings) => ({
   electionTimeout: Duration.toMillis(electionTimeout),

@@ -61,10 +61,11 @@ const make = Effect.gen(function*() {
     spaceLeft: Effect.succeed(null)
   })
   const hand = new HandClock()
-  const committer = yield* Committer.make(limit, stepBytes, (message) => persisted.push(message)).pipe(
-    Effect.provideService(LogStore, store),
-    Effect.provideService(Clock.Clock, hand.clock)
-  )
+  const committer = yield* Committer.make(limit, { stepBytes, quickMs: 300 }, (message) => persisted.push(message))
+    .pipe(
+      Effect.provideService(LogStore, store),
+      Effect.provideService(Clock.Clock, hand.clock)
+    )
   yield* Effect.forkScoped(committer.run)
   const watch = yield* Effect.forkScoped(Effect.provideService(committer.watch, Clock.Clock, hand.clock))
   // A write cannot be interrupted: what is still under way has to end before the committer can.
@@ -107,7 +108,7 @@ describe("Committer", () => {
 
   it.effect("writes what waits at once, up to a bound, and names a write when all of it is durable", () =>
     Effect.gen(function*() {
-      const { committer, finish, persisted } = yield* make
+      const { committer, finish, hand, persisted } = yield* make
       committer.submit(1, noHardState)
       yield* settled
       // While the first is under way: three that fit together, and one that has to be written in three steps.
@@ -117,6 +118,7 @@ describe("Committer", () => {
       const entries = [entryOf(4, 900), entryOf(5, 900), entryOf(6, 3000), entryOf(7, 1)]
       committer.submit(5, { hardState: { term: 2 as Term, votedFor: null }, entries })
       for (let i = 0; i < 5; i++) {
+        yield* hand.pass(300)
         finish[i]?.()
         yield* settled
       }
@@ -129,6 +131,29 @@ describe("Committer", () => {
         [5, 7, undefined]
       ])
     }))
+
+  it.effect.each([
+    { entries: 20, ms: 10, ends: [2, 10, 18, 20] },
+    { entries: 20, ms: 150, ends: [2, 6, 14, 20] },
+    { entries: 8, ms: 400, ends: [2, 4, 6, 8] },
+    { entries: 4, ms: 10, ends: [2, 4] }
+  ])(
+    "writes $entries half steps in commits that end at $ends, if each takes $ms ms",
+    ({ ends, entries, ms }) =>
+      Effect.gen(function*() {
+        const { committer, finish, hand, persisted } = yield* make
+        committer.submit(1, { hardState: null, entries: [entryOf(0, stepBytes)] })
+        yield* settled
+        for (let i = 1; i <= entries; i++) committer.submit(i + 1, { hardState: null, entries: [entryOf(i, 1000)] })
+        for (let i = 0; i < finish.length; i++) {
+          // Only the last case finds a fast disk at once.
+          yield* hand.pass(i === 0 && entries > 4 ? 300 : ms)
+          finish[i]?.()
+          yield* settled
+        }
+        assert.deepStrictEqual(persisted.map(({ last }) => Number(last?.index)), [0, ...ends])
+      })
+  )
 
   it.effect("does not add up commits that follow each other without a pause", () =>
     Effect.gen(function*() {

@@ -32,7 +32,7 @@ const unfinished = "next"
 /** Number of unneeded segments that are kept for reuse. */
 const keptSpares = 1
 
-/** While the next segment is being prepared, a full one may grow by this many times its size, up to `maxGrowthBytes`. */
+/** Until the next segment is ready, a full one may grow by this many times its size, up to `maxGrowthBytes`. */
 const maxGrowth = 4
 const maxGrowthBytes = 64 * 1024 * 1024
 

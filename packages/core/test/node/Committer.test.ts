@@ -133,21 +133,20 @@ describe("Committer", () => {
     }))
 
   it.effect.each([
-    { entries: 20, ms: 10, ends: [2, 10, 18, 20] },
-    { entries: 20, ms: 150, ends: [2, 6, 14, 20] },
-    { entries: 8, ms: 400, ends: [2, 4, 6, 8] },
-    { entries: 4, ms: 10, ends: [2, 4] }
+    { entries: 20, firstMs: 300, ms: 10, ends: [2, 10, 18, 20] },
+    { entries: 20, firstMs: 300, ms: 150, ends: [2, 6, 14, 20] },
+    { entries: 8, firstMs: 300, ms: 400, ends: [2, 4, 6, 8] },
+    { entries: 4, firstMs: 10, ms: 10, ends: [2, 4] }
   ])(
     "writes $entries half steps in commits that end at $ends, if each takes $ms ms",
-    ({ ends, entries, ms }) =>
+    ({ ends, entries, firstMs, ms }) =>
       Effect.gen(function*() {
         const { committer, finish, hand, persisted } = yield* make
         committer.submit(1, { hardState: null, entries: [entryOf(0, stepBytes)] })
         yield* settled
         for (let i = 1; i <= entries; i++) committer.submit(i + 1, { hardState: null, entries: [entryOf(i, 1000)] })
         for (let i = 0; i < finish.length; i++) {
-          // Only the last case finds a fast disk at once.
-          yield* hand.pass(i === 0 && entries > 4 ? 300 : ms)
+          yield* hand.pass(i === 0 ? firstMs : ms)
           finish[i]?.()
           yield* settled
         }

@@ -34,9 +34,19 @@ const nextStep = (draw: Draw, model: Model): Step => {
   return { ...nothing, entries: Array.from({ length: count }, (_, i) => anEntry(draw, term, first + i)) }
 }
 
-/** Steps overtake the preparation of the next segment, so that full ones grow. */
-const withSlowRenames = (files: SegmentFiles): SegmentFiles => ({
+const segmentBytes = 16 * 1024
+
+/** Steps overtake the preparation of the next segment, so that full ones grow. `grows` is called for each such step. */
+const withSlowRenames = (files: SegmentFiles, grows: () => void): SegmentFiles => ({
   ...files,
+  create: async (name, bytes) => {
+    const file = await files.create(name, bytes)
+    const write: typeof file.write = (frame, position) => {
+      if (position >= segmentBytes) grows()
+      return file.write(frame, position)
+    }
+    return { ...file, write }
+  },
   rename: async (from, to) => {
     for (let turns = 0; turns < 10; turns++) await nextTurn()
     await files.rename(from, to)
@@ -44,14 +54,14 @@ const withSlowRenames = (files: SegmentFiles): SegmentFiles => ({
 })
 
 /** Runs a node's log through this many power losses. Returns the number of completed steps. */
-const live = async (seed: number, lives: number): Promise<number> => {
+const live = async (seed: number, lives: number, grows: () => void): Promise<number> => {
   const draw = drawFrom(seed)
   const disk = new PowerDisk(draw)
   let model = nothingYet
   let steps = 0
   for (let life = 0; life < lives; life++) {
     const files = disk.start(1 + Math.floor(draw() * 60))
-    const opening = SegmentLog.open(life % 3 === 0 ? withSlowRenames(files) : files, 16 * 1024)
+    const opening = SegmentLog.open(life % 3 === 0 ? withSlowRenames(files, grows) : files, segmentBytes)
     if (!await completes(opening, disk)) continue
     const log = await opening
     const found = await contentOf(log)
@@ -70,7 +80,7 @@ const live = async (seed: number, lives: number): Promise<number> => {
         steps++
       } else {
         // The pending step was written completely or not at all.
-        const rest = await SegmentLog.open(disk.start(Number.POSITIVE_INFINITY), 16 * 1024)
+        const rest = await SegmentLog.open(disk.start(Number.POSITIVE_INFINITY), segmentBytes)
         const now = await contentOf(rest)
         const wanted = JSON.stringify(now) === JSON.stringify(model) ? model : after(model, step)
         assert.deepStrictEqual(now, wanted, `${where}, the pending step`)
@@ -87,8 +97,9 @@ const seeds = process.env["DISTKV_TESTS"] === "full" ? 20 : 6
 
 describe("segments after power losses", () => {
   it("hold all durable data and no partial step, whichever sectors of the last write were written", async () => {
-    let steps = 0
-    for (let seed = 1; seed <= seeds; seed++) steps += await live(seed, 30)
+    let [steps, growths] = [0, 0]
+    for (let seed = 1; seed <= seeds; seed++) steps += await live(seed, 30, () => growths++)
+    assert.isAbove(growths, 10 * seeds, "steps beyond the end of a full segment")
     assert.isAbove(steps, 150 * seeds)
   }, 300_000)
 })

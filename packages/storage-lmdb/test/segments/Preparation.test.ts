@@ -67,6 +67,28 @@ describe("the preparation of segments", () => {
     assert.deepStrictEqual(await again.read(1 as LogIndex, whole, whole), noOps(1, 1, log.last))
   })
 
+  it("leaves out the last step if the power was lost before the file had grown to its end", async () => {
+    const disk = new PowerDisk(drawFrom(1))
+    const files = disk.start(Number.MAX_SAFE_INTEGER)
+    const create: SegmentFiles["create"] = (name, bytes) =>
+      disk.files.length === 0 ? files.create(name, bytes) : new Promise(() => {})
+    const log = await SegmentLog.open({ ...files, create }, 4096)
+    await log.claim(someIdentity.incarnation, hardState(1, "n1"))
+    const file = await files.open(disk.files[0]!)
+    while (await file.bytes() < 2 * 4096) {
+      await log.write({ hardState: null, base: null, reset: false, entries: noOps(1, log.last + 1, log.last + 1) })
+    }
+    const whole = Number.MAX_SAFE_INTEGER as LogIndex
+    for (const missing of [1, 100]) {
+      const after = new PowerDisk(drawFrom(1)).start(Number.MAX_SAFE_INTEGER)
+      const kept = await file.read(0, await file.bytes() - missing)
+      await (await after.create(disk.files[0]!, kept.length)).write(kept, 0)
+      const again = await SegmentLog.open(after, 4096)
+      assert.deepStrictEqual(await again.read(1 as LogIndex, whole, whole), noOps(1, 1, log.last - 1))
+      await again.close()
+    }
+  })
+
   it.effect("fills a file in one call, and goes on after a partial write", () =>
     Effect.flatMap(temporaryDirectory, (directory) =>
       Effect.promise(async () => {

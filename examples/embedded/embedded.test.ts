@@ -25,11 +25,11 @@ const textOf = (file: string): string => fs.readFileSync(fileURLToPath(new URL(f
 
 describe("distkv inside a service", () => {
   it.each([
-    ["docs/GUIDE.md", "main.ts"],
-    ["docs/CALLS.md", "keys.ts"],
-    ["docs/CALLS.md", "users.ts"],
-    ["docs/GUIDE.md", "server.ts"],
-    ["docs/CLUSTER.md", "discovery.ts"]
+    ["docs/start/effect.md", "main.ts"],
+    ["docs/guides/collections.md", "keys.ts"],
+    ["docs/guides/collections.md", "users.ts"],
+    ["docs/start/effect.md", "server.ts"],
+    ["docs/operations/clustering.md", "discovery.ts"]
   ])("%s shows %s as it is", (page, file) => {
     assert.include(textOf(`../../${page}`), `\`\`\`ts\n${textOf(`./${file}`)}\`\`\`\n`)
   })

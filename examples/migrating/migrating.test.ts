@@ -26,7 +26,7 @@ const everywhere = <A, E, R>(times: number, effect: Effect.Effect<A, E, R>) =>
   Effect.all(Arr.makeBy(times, (node) => on(node, effect)), { concurrency: "unbounded" })
 
 it("the guide links to each file of this folder", () => {
-  const guide = read("../../docs/MIGRATING.md")
+  const guide = read("../../docs/guides/migrating.md")
   const files = fs.readdirSync(import.meta.dirname).filter((name) => !name.endsWith(".test.ts"))
   assert.isEmpty(files.filter((name) => !guide.includes(`examples/migrating/${name})`)))
 })

@@ -33,6 +33,6 @@ it("without its guard it does not, and the simulation names the seed", () => {
 
 it("the manual shows this file", () => {
   const read = (file: string): string => fs.readFileSync(new URL(file, import.meta.url), "utf8")
-  const [, code = "no code"] = /^```ts\n(.*?)^```/ms.exec(read("../../docs/SIMULATING.md")) ?? []
+  const [, code = "no code"] = /^```ts\n(.*?)^```/ms.exec(read("../../docs/guides/testing.md")) ?? []
   assert.include(read("./TicketShop.test.ts"), code)
 })

@@ -7,7 +7,7 @@ const textOf = (file: string): string => fs.readFileSync(path.join(import.meta.d
 
 describe("the shop with a durable workflow", () => {
   it("is shown in the manual as it is", () => {
-    const text = textOf("../../docs/WORKFLOWS.md")
+    const text = textOf("../../docs/effect/workflows.md")
     const parts = [...text.matchAll(/^```ts\n(.*?)^```/gms)].flatMap(([, code = ""]) => code.split("\n\n"))
     assert.isNotEmpty(parts)
     for (const part of parts) assert.include(textOf("main.ts") + textOf("Order.ts"), part)

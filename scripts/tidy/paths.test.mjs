@@ -1,7 +1,7 @@
 import { assert, describe, it } from "vitest"
 import { checkFolderSizes, checkGlobs, checkMentionedPaths, maxFilesInFolder, Tree } from "./paths.mjs"
 
-const tree = new Tree(["packages/core/src/raft/rules/Quorum.ts", "docs/GUIDE.md", "scripts/check.mjs"])
+const tree = new Tree(["packages/core/src/raft/rules/Quorum.ts", "docs/start/effect.md", "scripts/check.mjs"])
 
 /** @param {string} path @param {string} text */
 const findMissing = (path, text) =>
@@ -17,18 +17,18 @@ describe("the check of patterns", () => {
 describe("the check of mentioned paths", () => {
   it("accepts full, shortened and relative paths", () => {
     const text = "`packages/core/src/raft/`, `rules/Quorum.ts`, `Quorum.ts` and `../scripts/check.mjs`"
-    assert.deepStrictEqual(findMissing("docs/GUIDE.md", text), [])
+    assert.deepStrictEqual(findMissing("docs/start/effect.md", text), [])
   })
 
   it("ignores keys, routes, generated files and the reader's files", () => {
     const text = "`shop/page`, `/v1/kv`, `bench/results/NAME.json`, `node_modules/effect/AGENTS.md`, `app.ts`"
-    assert.deepStrictEqual(findMissing("docs/GUIDE.md", text), [])
+    assert.deepStrictEqual(findMissing("docs/start/effect.md", text), [])
   })
 
   it("finds moved files in documents, comments and scripts", () => {
     const text = "`packages/core/src/rules`, `src/Quorum.ts`, `Gone.ts`"
     const missing = ["packages/core/src/rules", "src/Quorum.ts", "Gone.ts"]
-    assert.deepStrictEqual(findMissing("docs/GUIDE.md", text), missing)
+    assert.deepStrictEqual(findMissing("docs/start/effect.md", text), missing)
     assert.deepStrictEqual(findMissing("bench/main.ts", `/** ${text} */\nconst name = \`Other.ts\``), missing)
     assert.deepStrictEqual(findMissing("scripts/check.mjs", `run("scripts/gone.mjs")`), ["scripts/gone.mjs"])
   })

@@ -2,7 +2,7 @@
  * The service: a strongly consistent key-value store, replicated by a node that runs inside this process.
  *
  * Writes, and reads at the default consistency, are linearizable. Each call has one deadline, which covers queueing,
- * forwarding and commit, so no call hangs. See `docs/ARCHITECTURE.md`.
+ * forwarding and commit, so no call hangs. See `docs/internals/architecture.md`.
  */
 import { Context, type Effect, type Stream } from "effect"
 import type {

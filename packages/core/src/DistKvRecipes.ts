@@ -1,4 +1,4 @@
-/** Locks, elections and live values, as callers of the service see them. See `docs/RECIPES.md`. */
+/** Locks, elections and live values, as callers of the service see them. See `docs/guides/locks.md`. */
 import type { Effect, Option, Schema, Scope, Stream } from "effect"
 import type { CompareFailed, LockLost, LockTimeout, ReadError, WriteError } from "./DistKvError.ts"
 import type { LeaseId } from "./domain/Lease.ts"

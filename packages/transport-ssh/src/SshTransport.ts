@@ -1,6 +1,6 @@
 /**
  * The transport between nodes over SSH: public keys on both sides, one connection per pair, and separate lanes for Raft
- * traffic and control requests. `docs/ARCHITECTURE.md` describes it; the `Transport` port states its laws.
+ * traffic and control requests. `docs/internals/architecture.md` describes it; the `Transport` port states its laws.
  */
 import {
   type Address,

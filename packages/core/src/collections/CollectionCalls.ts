@@ -1,4 +1,4 @@
-/** Collections, as their callers see them. See `docs/CALLS.md`. */
+/** Collections, as their callers see them. See `docs/guides/collections.md`. */
 import type { Effect, Option, Scope, Stream } from "effect"
 import type {
   AtRevision,

@@ -6,9 +6,9 @@ import { allInvariants } from "../../src/testing/invariants/index.ts"
 import { faultClasses } from "../../src/testing/SimPlan.ts"
 import { SimWorld } from "../../src/testing/world/SimWorld.ts"
 
-const list = readFileSync(new URL("../../../../docs/INVARIANTS.md", import.meta.url), "utf8")
+const list = readFileSync(new URL("../../../../docs/internals/invariants.md", import.meta.url), "utf8")
 
-describe("docs/INVARIANTS.md", () => {
+describe("docs/internals/invariants.md", () => {
   it("lists every invariant that is checked at each step", () => {
     const view = new GlobalView(new SimWorld({ seed: 1 }))
     const ids = new Set(allInvariants.map((invariant) => invariant(view).id))

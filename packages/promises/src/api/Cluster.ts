@@ -1,4 +1,4 @@
-/** The members of a cluster, and the reports of a node. `docs/MONITORING.md` explains the reports. */
+/** The members of a cluster, and the reports of a node. `docs/operations/monitoring.md` explains the reports. */
 import type { Abortable, CallOptions } from "./Keys.ts"
 
 /** A member of a cluster. */

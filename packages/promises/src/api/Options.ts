@@ -1,4 +1,4 @@
-/** The options of `open` and `connect`. `docs/SETTINGS.md` has the details of a node's settings. */
+/** The options of `open` and `connect`. `docs/operations/tuning.md` has the details of a node's settings. */
 import type { Duration } from "./Keys.ts"
 
 /** The severity of a log entry. */

@@ -1,6 +1,6 @@
 /**
  * A property that holds at every step. Each invariant is a small object that receives events and reports violations.
- * Events without a method cost nothing. `docs/INVARIANTS.md` lists them with their place in the paper.
+ * Events without a method cost nothing. `docs/internals/invariants.md` lists them with their place in the paper.
  */
 import type { Outcome } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"

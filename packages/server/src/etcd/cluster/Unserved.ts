@@ -33,9 +33,13 @@ export const unservedMethods: ReadonlyArray<Method> = [
   ...refuse("Maintenance", "there is no snapshot in etcd's format; use `distkv backup FILE`", {
     Snapshot: "/maintenance/snapshot"
   }, serverStream),
-  ...refuse("Maintenance", "there is no downgrade of etcd's version; see docs/VERSIONS.md for distkv's versions", {
-    Downgrade: "/maintenance/downgrade"
-  }),
+  ...refuse(
+    "Maintenance",
+    "there is no downgrade of etcd's version; see docs/operations/upgrading.md for distkv's versions",
+    {
+      Downgrade: "/maintenance/downgrade"
+    }
+  ),
   ...refuse("KV", "RangeStream is not served; Range returns a range of any size", { RangeStream: null }, serverStream),
   ...refuse("Auth", "a node needs credentials while the cluster has tokens; manage them with `distkv token`", {
     AuthEnable: "/auth/enable",

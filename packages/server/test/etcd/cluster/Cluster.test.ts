@@ -190,7 +190,7 @@ describe("methods that distkv does not serve", () => {
         ["Cluster.MemberAdd", { peerURLs: ["http://a.test:1"] }, "distkv member"],
         ["Cluster.MemberRemove", { ID: 12 }, "distkv member"],
         ["Maintenance.Snapshot", {}, "distkv backup"],
-        ["Maintenance.Downgrade", {}, "VERSIONS.md"],
+        ["Maintenance.Downgrade", {}, "upgrading.md"],
         ["Auth.AuthEnable", {}, "distkv token"],
         ["Auth.UserAdd", { name: "ada", password: "x" }, "distkv token"],
         ["Auth.RoleList", {}, "distkv token create"]

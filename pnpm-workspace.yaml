@@ -3,11 +3,9 @@ packages:
   - examples
   - scripts
   - bench
-  - chaos
-  - deploy/check
-  - harness
-  - judges
-  - reference
+  - scripts/reference
+  - tests
+  - tests/*
 # The root is the package that users install, and lists only what building it needs. The tools are in scripts/package.json,
 # and their commands in the root's node_modules/.bin all the same.
 publicHoistPattern:

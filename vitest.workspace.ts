@@ -31,7 +31,7 @@ class LongFilesFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
-    projects: ["packages/*", "examples", "chaos", "harness", "reference", "scripts"],
+    projects: ["packages/*", "examples", "tests/chaos", "tests/harness", "scripts/reference", "scripts"],
     sequence: { sequencer: LongFilesFirst }
   }
 })

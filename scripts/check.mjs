@@ -45,7 +45,7 @@ const listRounds = (vitestArgs) => [
     {
       name: "scenarios",
       finds: "a scenario has neither a test nor a reason, or a mutant does not fit the source",
-      command: ["node", "scripts/scenarios.mjs", "--check"]
+      command: ["node", "tests/simulation/scenarios/main.mjs", "--check"]
     }
   ],
   [

@@ -33,8 +33,10 @@ const onWindows = process.platform === "win32"
 
 /** The files that determine what is installed. */
 const manifests = () => {
-  const folders = readdirSync(join(root, "packages")).sort().map((name) => join("packages", name))
-  const tools = ["bench", "chaos", "deploy/check", "examples", "harness", "judges", "reference", "scripts"]
+  const folders = ["packages", "tests"].flatMap((parent) =>
+    readdirSync(join(root, parent)).sort().map((name) => join(parent, name))
+  )
+  const tools = ["bench", "examples", "scripts", "scripts/reference", "tests"]
   const files = [".", ...tools, ...folders].map((folder) => join(folder, "package.json"))
   return [...files, "pnpm-lock.yaml", "pnpm-workspace.yaml", ".npmrc"].filter((file) => existsSync(join(root, file)))
 }

@@ -50,7 +50,7 @@ export const checkGlobs = (tree, path, globs) =>
     .map((glob) => ({ path, message: `${glob} matches no file` }))
 
 const isGenerated = /(^|\/)(dist|node_modules|results)(\/|$)/
-const isFromRoot = /^(packages|scripts|bench|chaos|deploy|harness|judges|docs|examples|reference)\//
+const isFromRoot = /^(packages|scripts|bench|deploy|tests|docs|examples)\//
 /** A bare name in lower case, such as `app.ts`, may be a file of the reader's. */
 const isSourceFile = /(\/[\w.-]+|^[A-Z][\w.-]*)\.(tsx?|mjs|md|script)$/
 
@@ -64,7 +64,7 @@ const isSourceFile = /(\/[\w.-]+|^[A-Z][\w.-]*)\.(tsx?|mjs|md|script)$/
 export const checkMentionedPaths = (tree, { path, text }) => {
   const isDocument = path.endsWith(".md")
   if (!isDocument && !/\.(tsx?|mjs)$/.test(path)) return []
-  const isScript = /^scripts\/.*(?<!\.test)\.mjs$/.test(path)
+  const isScript = /^(scripts|tests)\/.*(?<!\.test)\.mjs$/.test(path)
   /** @param {string} name */
   const exists = (name) => tree.suffixes.has(name) || tree.paths.has(posix.join(posix.dirname(path), name))
   return text.split("\n").flatMap((content, i) => {

@@ -8,7 +8,7 @@ import * as path from "node:path"
 import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
-import { findStruckNames } from "../../../reference/Editor.ts"
+import { findStruckNames } from "../../../scripts/reference/Editor.ts"
 import { listLoadedNodeParts } from "./ClientModules.ts"
 import { assertPlainTypes, assertWorksWithRequire } from "./InstalledPromises.ts"
 

@@ -1,0 +1,87 @@
+/** `npm run docs`: builds the API reference from the declarations that users get, into `scripts/reference/dist`. */
+import { execFileSync } from "node:child_process"
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { basename, dirname, join } from "node:path"
+import { Application, Converter, type ProjectReflection, ReflectionKind, TSConfigReader } from "typedoc"
+import { describeModule, showTypes } from "./Declarations.ts"
+import { type Entry, readMainEntries } from "./Entries.ts"
+import { readNames } from "./Names.ts"
+
+const root = dirname(dirname(import.meta.dirname))
+const out = join(import.meta.dirname, "dist")
+const copy = join(out, "declarations")
+
+execFileSync(process.execPath, [join(root, "scripts", "build.mjs")], { stdio: "inherit" })
+rmSync(out, { recursive: true, force: true })
+cpSync(join(root, "dist"), copy, { recursive: true })
+
+/** The other `@distkv/*` packages have no public names beyond those of `distkv`. */
+const entries: ReadonlyArray<Entry> = [
+  ...readMainEntries(root).map(({ source, specifier }) => ({
+    specifier,
+    source: join(copy, "distkv", `${basename(source, ".ts")}.d.ts`)
+  })),
+  { specifier: "@distkv/files", source: join(copy, "files", "index.d.ts") }
+]
+const names = readNames(entries)
+
+const rewrite = (file: string, change: (text: string) => string): void =>
+  writeFileSync(file, change(readFileSync(file, "utf8")))
+
+for (const file of globSync("**/*.d.ts", { cwd: copy })) rewrite(join(copy, file), showTypes)
+for (const { source, specifier } of entries) rewrite(source, (text) => describeModule(text, specifier))
+for (const { file, kind, name } of [...names.values()].flat()) {
+  if (kind === "namespace") rewrite(file, (text) => describeModule(text, name))
+}
+
+/** typedoc does not see a deprecation on a re-export, so the names come from the compiler. */
+const removeDeprecated = (project: ProjectReflection): void => {
+  for (const module of project.children ?? []) {
+    const exported = names.get(module.name)
+    if (exported === undefined) throw new Error(`${module.name} has no opening comment`)
+    const deprecated = new Set(exported.filter(({ isDeprecated }) => isDeprecated).map(({ name }) => name))
+    const reflections = (module.children ?? []).flatMap((child) => [
+      { name: child.name, reflection: child },
+      ...(child.children ?? []).map((member) => ({ name: `${child.name}.${member.name}`, reflection: member }))
+    ])
+    for (const { name, reflection } of reflections) if (deprecated.has(name)) project.removeReflection(reflection)
+  }
+}
+
+/** Removes the base classes that the compiler invents for services and errors, and members for Effect's own use. */
+const removeNoise = (project: ProjectReflection): void => {
+  const isInvented = (type: { toString(): string } | undefined) => /_(base|calls)\b/.test(String(type))
+  for (const owner of project.getReflectionsByKind(ReflectionKind.Class)) {
+    if (!owner.isDeclaration() || owner.extendedTypes?.some(isInvented) !== true) continue
+    const isService = owner.extendedTypes.length > 1
+    delete owner.extendedTypes
+    for (const member of [...owner.children ?? []]) {
+      if (member.name.startsWith("~") || (isService && member.name === "constructor")) project.removeReflection(member)
+      delete member.inheritedFrom
+    }
+  }
+}
+
+const tsconfig = join(copy, "tsconfig.json")
+const compilerOptions = { module: "nodenext", target: "es2024", strict: true, skipLibCheck: true, types: ["node"] }
+writeFileSync(tsconfig, JSON.stringify({ compilerOptions, files: entries.map(({ source }) => source) }))
+
+const app = await Application.bootstrap({
+  name: "distkv",
+  entryPoints: entries.map(({ source }) => source),
+  tsconfig,
+  readme: "none",
+  disableSources: true,
+  excludeExternals: true,
+  excludePrivate: true
+}, [new TSConfigReader()])
+app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
+  removeDeprecated(project)
+  removeNoise(project)
+})
+
+const project = await app.convert()
+if (project !== undefined) await app.generateDocs(project, join(out, "html"))
+rmSync(copy, { recursive: true })
+if (project === undefined || app.logger.hasErrors() || app.logger.hasWarnings()) process.exit(1)
+app.logger.info(`open ${join(out, "html", "index.html")}`)

@@ -1,0 +1,244 @@
+#!/usr/bin/env node
+// Applies each mutant to a copy of the sources, and reports which invariant or test catches it:
+//
+//   npm run mutants -- [--only id,id] [--seeds N] [--workers N] [--results FILE]
+//   npm run mutants -- --fit
+//
+// The mutants, and what must catch each, are in tests/mutants/bugs; those that only scenarios catch are left to
+// `npm run scenarios -- --prove`. The exit status is 1 if a mutant is not caught within the seeds, or no longer fits
+// the source; `--fit` checks only that all fit. With a results file a later call continues: it skips the mutants that
+// were caught, and runs only the remaining seeds of the others.
+import { execFile } from "node:child_process"
+import { readFileSync, rmSync } from "node:fs"
+import { cp, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
+import { availableParallelism, constants, tmpdir } from "node:os"
+import { dirname, join, relative } from "node:path"
+import { performance } from "node:perf_hooks"
+import { fileURLToPath, pathToFileURL } from "node:url"
+import { promisify } from "node:util"
+import { Worker } from "node:worker_threads"
+import { endWithUsage, parseNumber, readArguments } from "../../scripts/arguments.mjs"
+import { Findings } from "./findings.mjs"
+import { isTried, mutate, readMutants } from "./list.mjs"
+
+/** @typedef {import("./list.mjs").Mutant} Mutant */
+/**
+ * @typedef {object} Verdict
+ * @property {Mutant} mutant
+ * @property {string | null} by The invariant or test that caught it; null if none did.
+ * @property {number} seeds The number of seeds that it took; 0 for a test.
+ * @property {string} detail
+ */
+
+const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..")
+/** A seed that takes longer than this is stuck. */
+const stuckAfterMs = 120_000
+/** Limits each run to 12 s of faults, the phase in which bugs show. */
+const tail = ".d12000"
+
+const usage = "npm run mutants -- [--only id,id] [--seeds N] [--workers N] [--results FILE] | --fit"
+const options = readArguments(usage, {
+  only: { type: "string" },
+  seeds: { type: "string", default: "500" },
+  workers: { type: "string" },
+  results: { type: "string" },
+  fit: { type: "boolean", default: false }
+})
+const maxSeeds = parseNumber(usage, "seeds", options.seeds)
+const workers = options.workers === undefined
+  ? availableParallelism()
+  : Math.max(1, parseNumber(usage, "workers", options.workers))
+
+/** The changed files of a mutant; throws if it does not fit the source. @param {Mutant} mutant */
+const applyMutant = (mutant) => mutate(mutant, (path) => readFileSync(join(root, path), "utf8"))
+
+/** @param {Mutant} mutant */
+const findMisfit = (mutant) => {
+  try {
+    applyMutant(mutant)
+    return []
+  } catch (error) {
+    return [/** @type {Error} */ (error).message]
+  }
+}
+
+/** The existing copies. They are removed however the process ends. */
+const directories = /** @type {Set<string>} */ (new Set())
+process.once("exit", () => {
+  for (const directory of directories) rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
+})
+for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
+  process.once(signal, () => process.exit(128 + constants.signals[signal]))
+}
+
+/** The package of the mutant's test, or else the core. @param {Mutant} mutant */
+const findPackage = ({ fails: [file = "packages/core"] }) => file.split("/", 2).join("/")
+
+/**
+ * A copy of the core, or of all packages if the test is in another one, with the mutant's changes.
+ * @param {Mutant} mutant
+ */
+const copyWith = async (mutant) => {
+  const directory = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
+  directories.add(directory)
+  // The links between packages are relative, so the copies use each other.
+  const filter = (/** @type {string} */ path) => !/^(packages|tests)\/[\w-]+\/dist$/.test(relative(root, path))
+  for (const name of findPackage(mutant) === "packages/core" ? ["packages/core"] : ["packages", "tests/harness"]) {
+    await cp(join(root, name), join(directory, name), { recursive: true, verbatimSymlinks: true, filter })
+  }
+  for (const name of await readdir(root)) {
+    if (/^tsconfig.*\.json$/.test(name)) await cp(join(root, name), join(directory, name))
+  }
+  await symlink(join(root, "node_modules"), join(directory, "node_modules"))
+  for (const [path, source] of applyMutant(mutant)) await writeFile(join(directory, path), source)
+  return directory
+}
+
+/**
+ * @param {Mutant} mutant
+ * @param {string} directory
+ * @param {number} done The number of seeds that earlier calls tried without success.
+ * @param {number} last The last seed to try.
+ * @returns {Promise<Verdict>}
+ */
+const simulate = (mutant, directory, done, last = maxSeeds) =>
+  new Promise((resolve) => {
+    const entry = pathToFileURL(join(directory, "packages/core/src/testing/index.ts")).href
+    const worker = new Worker(new URL("./worker.mjs", import.meta.url), {
+      workerData: { entry, from: done + 1, seeds: last - done, tail },
+      stderr: true
+    })
+    let seeds = done
+    const end = (/** @type {string | null} */ by, /** @type {string} */ detail) => {
+      clearTimeout(timer)
+      void worker.terminate()
+      resolve({ mutant, by, seeds, detail })
+    }
+    let timer = setTimeout(() => end("stuck", "a seed never ended"), stuckAfterMs)
+    worker.on("message", ({ token, violation }) => {
+      seeds++
+      clearTimeout(timer)
+      timer = setTimeout(() => end("stuck", "a seed never ended"), stuckAfterMs)
+      if (violation !== null) end(violation.invariant, `${token}: ${violation.message.split("\n")[0]}`)
+    })
+    worker.on("error", (error) => end("defect", error.message))
+    worker.on("exit", () => end(null, ""))
+  })
+
+/** The runs of the unchanged code, by seed. */
+const controls = /** @type {Map<number, Promise<Verdict>>} */ (new Map())
+
+/** Throws if the seed that caught a mutant fails without it too. @param {Verdict} verdict */
+const confirm = async ({ by, mutant, seeds }) => {
+  if (by === null) return
+  // A seed that did not end is not counted.
+  const seed = by === "stuck" || by === "defect" ? seeds + 1 : seeds
+  const control = controls.get(seed) ?? simulate(mutant, root, seed - 1, seed)
+  controls.set(seed, control)
+  const found = await control
+  if (found.by !== null) throw new Error(`${mutant.name}: the unchanged code fails too: ${found.by} ${found.detail}`)
+}
+
+const run = promisify(execFile)
+
+/**
+ * @param {Mutant} mutant
+ * @param {string} directory
+ * @param {string} file
+ * @returns {Promise<Verdict>}
+ */
+const test = async (mutant, directory, file) => {
+  const vitest = join(root, "node_modules/vitest/vitest.mjs")
+  const output = join(directory, "report.json")
+  const args = [
+    vitest,
+    "run",
+    "--root",
+    join(directory, findPackage(mutant)),
+    // One failure is enough, and a later test may wait forever.
+    "--bail=1",
+    "--reporter=json",
+    `--outputFile=${output}`,
+    file.slice(findPackage(mutant).length + 1)
+  ]
+  // A failing test is the expected result. Other failures show in the report, or leave none.
+  await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 300_000 }).catch(() => {})
+  const report = JSON.parse(await readFile(output, "utf8"))
+  /** @type {ReadonlyArray<{ status: string, fullName: string }>} */
+  const tests = report.testResults.flatMap((/** @type {{ assertionResults: object }} */ each) => each.assertionResults)
+  if (tests.length === 0) throw new Error(`${mutant.name}: ${file} has no tests`)
+  const failed = tests.find(({ status }) => status === "failed")
+  return { mutant, by: failed === undefined ? null : file, seeds: 0, detail: failed?.fullName ?? "" }
+}
+
+/** @param {Mutant} mutant */
+const judge = async (mutant) => {
+  const known = findings.of(mutant)
+  if (known !== null && (known.by !== null || known.seeds >= maxSeeds)) return { mutant, ...known }
+  const directory = await copyWith(mutant)
+  try {
+    const [file] = mutant.fails
+    const verdict = file === undefined
+      ? await simulate(mutant, directory, known?.seeds ?? 0)
+      : await test(mutant, directory, file)
+    if (file === undefined) await confirm(verdict)
+    findings.add(mutant, verdict)
+    return verdict
+  } finally {
+    await rm(directory, { recursive: true, force: true })
+    directories.delete(directory)
+  }
+}
+
+/** @param {Mutant} mutant */
+const expected = ({ breaks, fails }) => [...breaks, ...fails]
+
+const findings = new Findings(options.results)
+
+/** @param {Verdict} verdict */
+const isNamed = ({ by, mutant }) => by !== null && expected(mutant).includes(by)
+
+/** @param {ReadonlyArray<Verdict>} verdicts */
+const summary = (verdicts) => {
+  const caught = verdicts.filter(({ by }) => by !== null)
+  const counts = caught.filter(({ seeds }) => seeds > 0).map(({ seeds }) => seeds).sort((a, b) => a - b)
+  const median = counts[Math.floor(counts.length / 2)] ?? 0
+  return `${caught.length} of ${verdicts.length} mutants caught, ${caught.filter(isNamed).length} as ` +
+    `expected; by simulation after ${median} seeds at the median, ${counts.at(-1) ?? 0} at most`
+}
+
+const mutants = readMutants()
+const chosen = options.only?.split(",").map((name) => {
+  const mutant = mutants.get(name) ?? endWithUsage(usage, `there is no mutant ${name}`)
+  if (options.fit || isTried(mutant)) return mutant
+  return endWithUsage(usage, `only scenarios catch ${name}: npm run scenarios -- --prove ${name}`)
+}) ?? [...mutants.values()]
+const began = performance.now()
+const misfits = chosen.flatMap(findMisfit)
+for (const text of misfits) console.error(text)
+if (options.fit || misfits.length > 0) process.exit(misfits.length > 0 ? 1 : 0)
+/** @type {Array<Verdict>} */
+const verdicts = []
+/** @type {Array<string>} */
+const broken = []
+const queue = chosen.filter(isTried).values()
+await Promise.all(Array.from({ length: workers }, async () => {
+  for (const mutant of queue) {
+    try {
+      const verdict = await judge(mutant)
+      verdicts.push(verdict)
+      const mark = verdict.by === null ? "✗" : isNamed(verdict) ? "✓" : "~"
+      console.log(
+        `${mark} ${mutant.name}: ${verdict.by ?? "not caught"} ` +
+          `(expected ${expected(mutant).join(", ")})` +
+          `${verdict.seeds > 0 ? ` after ${verdict.seeds} seeds` : ""} ${verdict.detail.slice(0, 160)}`
+      )
+      if (!isNamed(verdict)) console.log(`  ${mutant.says}`)
+    } catch (error) {
+      broken.push(mutant.name)
+      console.error(`✗ ${/** @type {Error} */ (error).stack}`)
+    }
+  }
+}))
+console.log(`${summary(verdicts)} (${((performance.now() - began) / 1000).toFixed(0)} s)`)
+process.exitCode = broken.length === 0 && verdicts.every(({ by }) => by !== null) ? 0 : 1

@@ -1,0 +1,204 @@
+#!/usr/bin/env node
+// Runs simulated clusters, one per seed, on all cores:
+//
+//   npm run sim -- [--seeds N] [--minutes M] [--from S] [--nodes N] [--ms N] [--off class,class] [--no-shrink]
+//   npm run sim -- --results FILE [--seeds N] [--hours H] [--minutes M]
+//   npm run sim -- --seeds N --twice
+//   npm run sim -- --power-cuts N
+//   npm run sim -- --replay TOKEN
+//   npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
+//   npm run sim -- --replacements N [--from S]
+//   npm run sim -- --clients [--seeds N] [--from S] | [--replay SEED]
+//
+// Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. With a results file, a
+// later call resumes where the last one stopped, for whatever reason. Seeds, hours and power cuts then count over all
+// calls, and minutes for this call only. `--twice` runs each seed twice and compares the two executions. A thousand
+// runs or more must also cover every class of faults, every change of role, and every message in every role.
+//
+// A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
+// the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
+//
+// `--replicas` runs identical replicas, which found and keep their cluster, on one core; with `--founding` only until
+// it is whole. `--replacements` replaces three replicas so often. `--clients` runs the client against nodes that fail.
+import { spawnSync } from "node:child_process"
+import { availableParallelism } from "node:os"
+import { fileURLToPath } from "node:url"
+import { parseNumber, readArguments } from "../../scripts/arguments.mjs"
+import { Pool } from "./pool.mjs"
+import { Results } from "./results.mjs"
+
+const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--results FILE] [--from S] [--nodes N] [--ms N] " +
+  "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --replay TOKEN | " +
+  "--replicas [--founding] | --replacements N | --clients"
+
+const options = readArguments(usage, {
+  seeds: { type: "string" },
+  minutes: { type: "string" },
+  hours: { type: "string" },
+  results: { type: "string" },
+  "power-cuts": { type: "string" },
+  twice: { type: "boolean", default: false },
+  from: { type: "string", default: "1" },
+  nodes: { type: "string" },
+  ms: { type: "string" },
+  off: { type: "string" },
+  replay: { type: "string" },
+  replicas: { type: "boolean", default: false },
+  founding: { type: "boolean", default: false },
+  clients: { type: "boolean", default: false },
+  replacements: { type: "string" },
+  workers: { type: "string" },
+  "no-shrink": { type: "boolean", default: false }
+})
+const numbers =
+  /** @type {const} */ (["seeds", "minutes", "hours", "power-cuts", "from", "nodes", "ms", "workers", "replacements"])
+for (const name of numbers) parseNumber(usage, name, options[name] ?? "0")
+
+/** The part of each token after the seed. */
+const kind = [
+  ...(options["power-cuts"] === undefined ? [] : [".power"]),
+  ...(options.nodes === undefined ? [] : [`.n${options.nodes}`]),
+  ...(options.ms === undefined ? [] : [`.d${options.ms}`]),
+  ...(options.off === undefined ? [] : [`.off-${options.off.split(",").join("-")}`])
+].join("")
+
+/** @typedef {import("../../packages/core/src/testing/Simulation.ts").SimReport} SimReport */
+
+/** @param {SimReport} report */
+const line = ({ token, violation }) => `${token}: ${violation?.invariant} ${violation?.message.split("\n")[0]}`
+
+/** @param {SimReport} report */
+const print = (report) => {
+  if (report.violation === null) return
+  const { at, invariant, message } = report.violation
+  console.log(report.timeline)
+  console.log(`\n${invariant} after ${at.toFixed(3)} ms: ${message}`)
+  console.log(`replay: npm run sim -- --replay ${report.token}`)
+}
+
+/**
+ * Removes classes of faults and shortens the run, as long as the same invariant breaks.
+ * @param {Pool} pool
+ * @param {SimReport} report
+ */
+const shrink = async (pool, report) => {
+  const { faultClasses } = await import("@distkv/core/testing")
+  const { planOf, tokenOf: write } = await import("@distkv/core/internal/testing")
+  let best = report
+  const tryPlan = async (
+    /** @type {import("../../packages/core/src/testing/SimPlan.ts").PlanOverrides} */ overrides
+  ) => {
+    const plan = planOf(best.token)
+    const token = write({ ...plan, overrides: { ...plan.overrides, ...overrides } })
+    const next = await pool.run({ token })
+    if (next.violation?.invariant !== report.violation?.invariant) return
+    best = next
+  }
+  for (const name of faultClasses) {
+    const plan = planOf(best.token)
+    if (plan.classes.has(name)) await tryPlan({ off: [...(plan.overrides.off ?? []), name] })
+  }
+  for (let i = 0; i < 6; i++) await tryPlan({ faultMs: Math.ceil(planOf(best.token).faultMs / 2) })
+  return best
+}
+
+const replay = async (/** @type {string} */ token) => {
+  const pool = new Pool(1)
+  const report = await pool.run({ token, events: 100_000 })
+  await pool.end()
+  print(report)
+  const { timeline: _, ...rest } = report
+  console.log(rest)
+  return report.violation === null ? 0 : 1
+}
+
+/** Yields seeds until a limit is reached or a signal arrives. */
+const seeds = function*(/** @type {Results} */ results) {
+  const limit = (/** @type {string | undefined} */ value) => value === undefined ? Infinity : Number(value)
+  const { hours, minutes } = options
+  const cuts = limit(options["power-cuts"])
+  const isBounded = [minutes, hours, options["power-cuts"]].some((value) => value !== undefined)
+  const count = options.seeds === undefined && !isBounded ? 200 : limit(options.seeds)
+  const { totals } = results
+  let isEnded = false
+  const end = () => void (isEnded = true)
+  process.once("SIGINT", end).once("SIGTERM", end)
+  while (
+    !isEnded && results.taken < count && totals.secondsNow < limit(minutes) * 60 &&
+    totals.simulatedHours < limit(hours) && totals.sums.powerCuts < cuts
+  ) yield results.take()
+}
+
+const many = async () => {
+  const results = new Results(options.results, { from: Number(options.from), kind })
+  const { totals } = results
+  const pool = new Pool(options.workers === undefined ? availableParallelism() : Math.max(1, Number(options.workers)))
+  /** @type {Array<SimReport>} */
+  const bad = []
+  let shownAt = 0
+  await pool.drain(seeds(results), async (seed) => {
+    const token = `${seed}${kind}`
+    let report = await pool.run({ token })
+    if (options.twice) {
+      const { hash, steps } = await pool.run({ token })
+      if (hash !== report.hash || steps !== report.steps) {
+        report = { ...report, violation: { invariant: "I26", message: "the two executions differ", at: 0 } }
+      }
+    }
+    results.add(seed, report)
+    if (report.violation !== null) {
+      bad.push(report)
+      console.log(`${process.stdout.isTTY ? "\r\u001b[2K" : ""}${line(report)}`)
+    }
+    if (process.stdout.isTTY) process.stdout.write(`\r\u001b[2K${totals.progress()}`)
+    else if (totals.secondsNow - shownAt > 30) {
+      shownAt = totals.secondsNow
+      console.log(totals.progress())
+    }
+  })
+  results.save()
+  console.log(`${process.stdout.isTTY ? "\r\u001b[2K" : ""}${totals.progress()}`)
+  console.log([totals.summary(), ...results.calls()].join("\n"))
+  if (options.twice) {
+    console.log(`${totals.runs} seeds run twice: ${totals.violations === 0 ? "identical" : "NOT identical"}`)
+  }
+  for (const violated of totals.violated) console.log(violated)
+  const first = bad.sort((a, b) => a.simulatedMs - b.simulatedMs)[0]
+  if (first !== undefined) {
+    print(options["no-shrink"] || first.violation?.invariant === "I26" ? first : await shrink(pool, first))
+  }
+  await pool.end()
+  // Coverage is required only if all classes of faults are on.
+  const isWhole = totals.runs >= 1000 && options.off === undefined && options["power-cuts"] === undefined
+  const missing = isWhole ? totals.missing(totals.runs / 100) : []
+  if (missing.length > 0) console.log(`too rare: ${missing.join(", ")}`)
+  return totals.violations === 0 && missing.length === 0 ? 0 : 1
+}
+
+const replicas = async () => {
+  const { replayStorm, runReplacements, runStorms } = await import("./replicas.mjs")
+  const { founding, minutes, replacements, seeds = minutes === undefined ? 200 : Infinity } = options
+  const from = Number(options.from)
+  if (replacements !== undefined) return runReplacements(Number(replacements), from)
+  if (options.replay !== undefined) return replayStorm(parseNumber(usage, "replay", options.replay), founding)
+  return runStorms({ from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity), foundingOnly: founding })
+}
+
+const clients = () => {
+  const program = fileURLToPath(new URL("../../packages/client/test/simulation/main.ts", import.meta.url))
+  const { from, replay: seed, seeds = "300" } = options
+  const numbers = seed === undefined
+    ? [parseNumber(usage, "from", from), parseNumber(usage, "seeds", seeds)]
+    : [parseNumber(usage, "replay", seed), 1, "timeline"]
+  return spawnSync(process.execPath, [program, ...numbers.map(String)], { stdio: "inherit" }).status ?? 2
+}
+
+try {
+  if (options.clients) process.exitCode = clients()
+  else if (options.replicas || options.founding || options.replacements !== undefined) {
+    process.exitCode = await replicas()
+  } else process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
+} catch (error) {
+  console.error(error)
+  process.exit(2)
+}

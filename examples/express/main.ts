@@ -74,4 +74,4 @@ const server = app.use(answerError).listen(env.PORT, env.HOST, (error) => {
   console.log(`listening on port ${env.PORT}`)
 })
 
-process.once("SIGTERM", () => server.close(() => void kv.close()))
+for (const name of ["SIGTERM", "SIGINT"]) process.once(name, () => server.close(() => void kv.close()))

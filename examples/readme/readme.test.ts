@@ -43,7 +43,7 @@ const start = Effect.fnUntraced(function*(cwd: string, variables: Readonly<Recor
       }),
       () => true
     )
-  return { call, ended, output: () => output }
+  return { call, child, ended, output: () => output }
 })
 
 it("the README shows the files of this folder", () => {
@@ -57,6 +57,21 @@ it.live("the Express program ticks with the live value, and takes the lock", () 
     yield* call("PUT", "/limits", { perMinute: 60 })
     yield* waitFor(Effect.sync(output), (text) => text.includes("tick { perMinute: 60 }"))
     assert.isAbove((yield* call("POST", "/invoices")).token, 0)
+  }))
+
+it.live("it survives an error of its leader's body, and gives up the leadership on SIGTERM and SIGINT", () =>
+  Effect.gen(function*() {
+    const failing = app
+      .replace("  for await", '  if (runs++ === 0) throw "the first run fails"\n$&')
+      .replace("console.error", "console.log")
+      .replace('"10s"', '"1h"')
+    const folder = yield* makeProject(`let runs = 0\n${failing}`)
+    for (const signal of ["SIGTERM", "SIGINT"] as const) {
+      const { child, ended, output } = yield* start(folder)
+      yield* waitFor(Effect.sync(output), (text) => text.includes("the first run fails\ntick null"))
+      child.kill(signal)
+      assert.deepStrictEqual(yield* ended, [0, null])
+    }
   }))
 
 it.live("as three replicas, they share the value, the lock and the leadership", () =>

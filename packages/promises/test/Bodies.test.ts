@@ -150,3 +150,39 @@ it("an election can be observed, and resign ends all its campaigns", async () =>
   await waiting
   assert.deepStrictEqual([leadership.signal.aborted, await election.leader()], [true, null])
 })
+
+it("with onError, whileLeader resigns, reports the error, and campaigns again", async () => {
+  const kv = await openForTest()
+  const own = new Error("the job failed")
+  const seen: Array<unknown> = []
+  const onError = async (error: unknown) => seen.push(error, await kv.election("e").leader())
+  const result = await kv.whileLeader("e", () => seen.length === 0 ? Promise.reject(own) : "done", { onError })
+  assert.deepStrictEqual([result, seen], ["done", [own, null]])
+})
+
+it("onError can end the call by throwing, aborting or closing, and gets no error of the arguments", async () => {
+  const kv = await openForTest()
+  const fail = () => Promise.reject(new Error("the job failed"))
+  const own = new Error("giving up")
+  await expect(kv.whileLeader("e", fail, { onError: () => Promise.reject(own) })).rejects.toBe(own)
+  const controller = new AbortController()
+  await rejection(
+    "Aborted",
+    kv.whileLeader("e", fail, { signal: controller.signal, onError: () => controller.abort() })
+  )
+  await rejection("InvalidRequest", kv.whileLeader("", fail, { onError: () => Promise.reject(own) }))
+  await rejection("InvalidRequest", kv.whileLeader("e", fail, { onError: true as never }))
+  assert.isUndefined(await kv.whileLeader("e", fail, { onError: () => kv.close() }))
+})
+
+it("onError also gets the error of a body that close has stopped", async () => {
+  const kv = await openForTest()
+  const own = new Error("the cleanup failed")
+  const onError = vi.fn<(error: unknown) => void>()
+  await kv.whileLeader("e", async ({ signal }) => {
+    void kv.close()
+    await aborted(signal)
+    throw own
+  }, { onError })
+  assert.deepStrictEqual(onError.mock.calls, [[own]])
+})

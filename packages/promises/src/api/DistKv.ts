@@ -101,7 +101,8 @@ export interface DistKv extends AsyncDisposable {
   /**
    * Runs `body` on one process at a time. If the leadership is lost, it aborts the body's `signal`, waits for the body,
    * campaigns again, and runs the body again once elected. It outlasts outages of the cluster. It ends when the body
-   * ends by itself, or with undefined after `close`.
+   * ends by itself, or with undefined after `close`. If you do not await it, pass `onError`: otherwise an error of the
+   * body is an unhandled rejection, which ends the process.
    */
   readonly whileLeader: <A>(
     name: string,

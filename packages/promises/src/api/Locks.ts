@@ -29,6 +29,11 @@ export interface LockOptions extends TryLockOptions, WaitOptions {}
 export interface WhileLeaderOptions extends HoldOptions, Abortable {
   /** The value that observers see. Default: empty. */
   readonly value?: Value | undefined
+  /**
+   * Gets an error of the body, or a refusal of the credentials, in place of the caller. The leadership is given up
+   * first. The call waits for this function, and campaigns again a second later. Throw here to end the call.
+   */
+  readonly onError?: ((error: unknown) => unknown) | undefined
 }
 
 /** A holder of a lock, or a candidate of an election. */

@@ -1,7 +1,8 @@
 /** The twins of the calls for locks and elections. */
 import type { ElectedLeader, Leadership, Lock } from "@distkv/core/internal/contract"
-import { Effect, Exit, Option } from "effect"
+import { Effect, Exit, Option, Predicate } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
+import { DistKvError } from "../api/DistKvError.ts"
 import type * as Locks from "../api/Locks.ts"
 import { Body, type Thrown } from "../running/Bodies.ts"
 import { Readable } from "../running/Entries.ts"
@@ -121,33 +122,57 @@ const makeElection = (kv: Service, runner: Runner, name: string, options?: Locks
   }
 }
 
+/** The pause after an error, in which another process can take over. */
+const pauseAfterError = Effect.sleep("1 second")
+
+const isRefusal = (error: unknown): boolean =>
+  error instanceof DistKvError && (error.code === "Unauthorized" || error.code === "Forbidden")
+
+const makeWhileLeader = (kv: Service, runner: Runner): DistKv["whileLeader"] =>
+async <A>(
+  name: string,
+  f: (leadership: Locks.LeaderContext) => A | PromiseLike<A>,
+  options?: Locks.WhileLeaderOptions
+) => {
+  checkBody("whileLeader", f)
+  const [signal, given = {}] = splitSignal(options)
+  if (!Predicate.isObject(given as unknown)) throw toError(invalid("options must be an object"))
+  const { onError, ...rest } = given
+  if (onError !== undefined && typeof onError !== "function") throw toError(invalid("onError must be a function"))
+  const task = runner.begin(signal)
+  const body = new Body<A>(runner, task, describeEnd("leadership", name)("may be lost"))
+  // The call goes on after a loss, so no caller gets an error that the body throws while it stops.
+  const logThrown = Effect.suspend(() => {
+    if (task.reason !== null) return Effect.void
+    return Effect.flatMap(Effect.promise(() => body.takeThrown()), (thrown) =>
+      thrown === null
+        ? Effect.void
+        : Effect.logWarning(`the leader of ${JSON.stringify(name)} failed while it stopped:`, thrown.error))
+  })
+  const lead = Effect.suspend(() =>
+    kv.whileLeader(name, rest)((_, leadership) =>
+      Effect.onInterrupt(body.run((signal) => f({ ...pickLeader(runner, leadership), signal })), () => logThrown)
+    )
+  )
+  try {
+    while (true) {
+      const exit = await task.run(lead)
+      const thrown = await body.takeThrown()
+      try {
+        return conclude(findFailure(exit) === closedMeanwhile ? Exit.succeed(undefined) : exit, thrown)
+      } catch (error) {
+        // Another campaign cannot mend wrong arguments, or a node that has stopped.
+        if (onError === undefined || (thrown === null && !isRefusal(error))) throw error
+        await onError(error)
+      }
+      await task.run(pauseAfterError)
+    }
+  } finally {
+    await task.stop()
+  }
+}
+
 export const makeElectionCalls = (kv: Service, runner: Runner): Pick<DistKv, "election" | "whileLeader"> => ({
   election: (name, options) => makeElection(kv, runner, name, options),
-  whileLeader: async <A>(
-    name: string,
-    f: (leadership: Locks.LeaderContext) => A | PromiseLike<A>,
-    options?: Locks.WhileLeaderOptions
-  ) => {
-    checkBody("whileLeader", f)
-    const [signal, rest] = splitSignal(options)
-    const task = runner.begin(signal)
-    const body = new Body<A>(runner, task, describeEnd("leadership", name)("may be lost"))
-    // The call goes on after a loss, so no caller gets an error that the body throws while it stops.
-    const logThrown = Effect.suspend(() => {
-      if (task.reason !== null) return Effect.void
-      return Effect.flatMap(Effect.promise(() => body.takeThrown()), (thrown) =>
-        thrown === null
-          ? Effect.void
-          : Effect.logWarning(`the leader of ${JSON.stringify(name)} failed while it stopped:`, thrown.error))
-    })
-    const exit = await task.run(
-      Effect.suspend(() =>
-        kv.whileLeader(name, rest)((_, leadership) =>
-          Effect.onInterrupt(body.run((signal) => f({ ...pickLeader(runner, leadership), signal })), () => logThrown)
-        )
-      )
-    )
-    await task.stop()
-    return conclude(findFailure(exit) === closedMeanwhile ? Exit.succeed(undefined) : exit, await body.takeThrown())
-  }
+  whileLeader: makeWhileLeader(kv, runner)
 })

@@ -29,7 +29,7 @@ export class Body<A> {
     this.loss = loss
   }
 
-  /** Waits for the latest run. If it was aborted and then failed by itself, this returns its error, once. */
+  /** Waits for the latest run. If it failed, and not just because of its signal, this returns its error, once. */
   takeThrown(): Promise<Thrown | null> {
     const { settled } = this
     this.settled = Promise.resolve(null)
@@ -49,6 +49,7 @@ export class Body<A> {
         } catch (error) {
           if (signal.aborted) return isCausedBy(signal.reason, error) ? null : { error }
           resume(Exit.die(error))
+          return { error }
         }
         return null
       })

@@ -17,17 +17,18 @@ const rows = {
 
 export type Difference = keyof typeof rows
 
-export const describeDifference = (difference: Difference): string => `see “${rows[difference]}” in docs/ETCD.md`
+export const describeDifference = (difference: Difference): string =>
+  `see “${rows[difference]}” in docs/reference/etcd-compatibility.md`
 
 /** The rows of the tables below a heading that speaks of differences. */
 const readTable = (): ReadonlyArray<string> =>
-  readFileSync(join(repository, "docs", "ETCD.md"), "utf8").split(/^(?=#+ )/m)
+  readFileSync(join(repository, "docs", "reference", "etcd-compatibility.md"), "utf8").split(/^(?=#+ )/m)
     .filter((section) => /^#+ .*differ/i.test(section))
     .flatMap((section) => section.split("\n").filter((line) => line.startsWith("|")))
 
 export const manual: Judge = {
   name: "manual",
-  about: "each difference that the judges accept has its row in docs/ETCD.md",
+  about: "each difference that the judges accept has its row in docs/reference/etcd-compatibility.md",
   install: async () => undefined,
   run: async ({ score }) => {
     const table = readTable().map((row) => row.toLowerCase())

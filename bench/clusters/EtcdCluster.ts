@@ -1,5 +1,5 @@
 /** Three etcd nodes on loopback with data on disk, called by etcd's Go client, or by `wrk` at the HTTP gateway. */
-import { drawPort, end, pidOf, readOutput, start, until } from "@distkv/harness"
+import { drawPort, end, type EtcdMember, pidOf, readOutput, spawnEtcd, until } from "@distkv/harness"
 import { type ChildProcess, spawnSync } from "node:child_process"
 import { mkdirSync, readdirSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -18,10 +18,13 @@ const goPath = "/usr/share/gocode"
 export const readEtcdVersion = (): string | undefined =>
   /^etcd Version: (\S+)/m.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1]
 
-interface Member {
+interface Ports {
   readonly name: string
   readonly client: number
   readonly peer: number
+}
+
+interface Member extends Ports {
   readonly child: ChildProcess
 }
 
@@ -47,20 +50,6 @@ export const buildGenerator = async (generator: string): Promise<void> => {
   const cache = join(tmpdir(), "distkv-bench-go-cache")
   const env = { ...process.env, GO111MODULE: "off", GOPATH: goPath, GOCACHE: cache }
   await readOutput(["go", "build", "-o", generator, ...sources], { env })
-}
-
-const launch = (folder: string, name: string, client: number, peer: number, flags: ReadonlyArray<string>): Member => {
-  const args = [
-    ["--name", name],
-    ["--data-dir", join(folder, name)],
-    ["--listen-client-urls", `http://127.0.0.1:${client}`],
-    ["--advertise-client-urls", `http://127.0.0.1:${client}`],
-    ["--listen-peer-urls", `http://127.0.0.1:${peer}`],
-    ["--initial-advertise-peer-urls", `http://127.0.0.1:${peer}`],
-    ["--log-level", "error"],
-    flags
-  ].flat()
-  return { name, client, peer, child: start(["etcd", ...args], join(folder, `${name}.log`), { ipc: false }) }
 }
 
 /** The leader, if all members agree on it. */
@@ -94,7 +83,16 @@ export const etcd = (folder: string, nodes = 3, flags = ["--quota-backend-bytes"
 
 const make = (folder: string, nodes: number, flags: ReadonlyArray<string>): EtcdCluster => {
   let members: Array<Member> = []
-  let initial: ReadonlyArray<string> = []
+  const locate = ({ client, name, peer }: Ports): EtcdMember => ({
+    name,
+    dataDir: join(folder, name),
+    url: `http://127.0.0.1:${client}`,
+    peer: `127.0.0.1:${peer}`
+  })
+  const launch = (one: Ports, all: ReadonlyArray<Ports>): Member => ({
+    ...one,
+    child: spawnEtcd(locate(one), all.map(locate), flags)
+  })
   let leader: Member | undefined
   const generator = join(folder, "etcd-load")
   const ordered = () => [
@@ -112,9 +110,8 @@ const make = (folder: string, nodes: number, flags: ReadonlyArray<string>): Etcd
       await buildGenerator(generator)
       const names = Array.from({ length: nodes }, (_, i) => `e${i + 1}`)
       const ports = await Promise.all(Array.from({ length: 2 * nodes }, drawPort))
-      const peers = names.map((name, i) => `${name}=http://127.0.0.1:${ports[i + nodes]}`)
-      initial = ["--initial-cluster", peers.join(","), ...flags]
-      members = names.map((name, i) => launch(folder, name, ports[i] ?? 0, ports[i + nodes] ?? 0, initial))
+      const all = names.map((name, i): Ports => ({ name, client: ports[i] ?? 0, peer: ports[i + nodes] ?? 0 }))
+      members = all.map((one) => launch(one, all))
     },
     ids: () => ordered().map(({ name }) => name),
     kill: async (id) => {
@@ -125,8 +122,8 @@ const make = (folder: string, nodes: number, flags: ReadonlyArray<string>): Etcd
       const at = members.findIndex(({ name }) => name === id)
       const member = members[at]
       if (member === undefined) throw new Error(`etcd has no member ${id}`)
-      const { client, name, peer } = member
-      members[at] = launch(folder, name, client, peer, initial)
+      const { client } = member
+      members[at] = launch(member, members)
       const listens = async () => (await fetch(`http://127.0.0.1:${client}/version`)).ok ? true : undefined
       await until(`${id} listens`, longLimitMs, listens, 10)
     },

@@ -1,11 +1,11 @@
 /** The replicas of the Compose file, as Compose itself reads it. */
-import { readOutput } from "@distkv/harness"
+import { readOutput, system } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { cpSync, mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Deployment, Replica, Site } from "./Deployment.ts"
 import { probeByCommand } from "./Probes.ts"
-import { deployFolder, step, system } from "./Run.ts"
+import { deployFolder, step } from "./Run.ts"
 import type { Environment } from "./Sandbox.ts"
 
 interface Service {

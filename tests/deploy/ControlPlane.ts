@@ -1,10 +1,10 @@
 /** A Kubernetes API server with its controllers, in the namespace of clients. There is no scheduler and no kubelet. */
-import { type Command, end, readOutput, start, until } from "@distkv/harness"
+import { type Command, end, makeIdentity, readOutput, start, until } from "@distkv/harness"
 import { randomUUID } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Site } from "./Deployment.ts"
-import { patienceMs, system } from "./Run.ts"
+import { patienceMs } from "./Run.ts"
 
 export interface ControlPlane {
   /** Runs `kubectl`. A warning is a failure. */
@@ -15,22 +15,11 @@ export interface ControlPlane {
 /** The namespace that `kubectl` works in. */
 export const namespace = "shop"
 
-/** Makes a certificate that is its own authority, as `tls.crt` and `tls.key` in `directory`. */
-export const makeCertificate = (directory: string, names: string): { certificate: string; key: string } => {
-  const [certificate, key] = [join(directory, "tls.crt"), join(directory, "tls.key")]
-  system(
-    "openssl",
-    ...["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-subj", "/CN=check"],
-    ...["-addext", `subjectAltName=${names}`, "-keyout", key, "-out", certificate]
-  )
-  return { certificate, key }
-}
-
 export const startControlPlane = async ({ directory, network }: Site): Promise<ControlPlane> => {
   const inHub = (...command: ReadonlyArray<string>): Command => ["ip", "netns", "exec", network.hub, ...command]
   const launch = (name: string, ...args: ReadonlyArray<string>) =>
     start(inHub(name, ...args), join(directory, `${name}.log`), { ipc: false })
-  const { certificate, key } = makeCertificate(directory, "IP:127.0.0.1")
+  const { cert: certificate, key } = makeIdentity(directory, "tls", { names: "IP:127.0.0.1" })
   const [token, tokens, config] = [randomUUID(), join(directory, "tokens.csv"), join(directory, "kubeconfig")]
   writeFileSync(tokens, `${token},admin,admin,system:masters\n`)
   writeFileSync(

@@ -1,9 +1,9 @@
 /** Carries out the Dockerfile in a directory. An instruction that is not implemented here is an error. */
-import { readOutput } from "@distkv/harness"
+import { readOutput, system } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs"
 import { basename, dirname, join, matchesGlob } from "node:path"
-import { deployFolder, repository, system } from "./Run.ts"
+import { deployFolder, repository } from "./Run.ts"
 import { enterRoot, type Environment, type User } from "./Sandbox.ts"
 
 export interface Image {

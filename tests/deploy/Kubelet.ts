@@ -1,10 +1,10 @@
 /** Turns a pod into a replica. This is a model of the kubelet: its variables, probes, and the modes of its volumes. */
+import { system } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { chmodSync, chownSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Probe, Replica, Site } from "./Deployment.ts"
 import { probeByRequest } from "./Probes.ts"
-import { system } from "./Run.ts"
 import type { Environment, Mount } from "./Sandbox.ts"
 
 interface HttpProbe {

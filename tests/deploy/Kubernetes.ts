@@ -1,9 +1,9 @@
 /** The replicas of the manifests: the pods that the real controllers create, with the names that they publish. */
-import { until } from "@distkv/harness"
+import { makeIdentity, until } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { type ControlPlane, makeCertificate, namespace } from "./ControlPlane.ts"
+import { type ControlPlane, namespace } from "./ControlPlane.ts"
 import type { Deployment, Site } from "./Deployment.ts"
 import { describePod, type Pod, type Secrets } from "./Kubelet.ts"
 import { probeByCommand } from "./Probes.ts"
@@ -58,8 +58,10 @@ const bindPods = async (kubectl: Kubectl, directory: string, pods: ReadonlyArray
 
 const makeTlsSecret = (directory: string): Secrets[string] => {
   mkdirSync(directory)
-  const files = makeCertificate(directory, `DNS:*.distkv-peers.${namespace}.svc,DNS:distkv.${namespace}.svc`)
-  const certificate = readFileSync(files.certificate, "utf8")
+  const files = makeIdentity(directory, "tls", {
+    names: `DNS:*.distkv-peers.${namespace}.svc,DNS:distkv.${namespace}.svc`
+  })
+  const certificate = readFileSync(files.cert, "utf8")
   return { "tls.crt": certificate, "ca.crt": certificate, "tls.key": readFileSync(files.key, "utf8") }
 }
 

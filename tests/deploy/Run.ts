@@ -1,13 +1,8 @@
 /** The paths and the output of a run. */
-import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 
 export const deployFolder: string = join(import.meta.dirname, "..", "..", "deploy")
 export const repository: string = join(deployFolder, "..")
-
-/** Runs a short command and returns its output. Throws with its error output if it fails. */
-export const system = (command: string, ...args: ReadonlyArray<string>): string =>
-  execFileSync(command, args, { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] })
 
 /** Runs one step, and prints a line if it succeeds. */
 export const step = async <A>(description: string, run: () => Promise<A> | A): Promise<A> => {

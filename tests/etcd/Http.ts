@@ -1,10 +1,10 @@
 /** HTTP requests with an authority of one's own, which `fetch` does not take. */
+import type { Identity } from "@distkv/harness"
 import { readFileSync } from "node:fs"
 import { type IncomingMessage, request as plainRequest } from "node:http"
 import { request as secureRequest } from "node:https"
 import { text } from "node:stream/consumers"
 import { Mismatch } from "./Judge.ts"
-import type { Identity } from "./stores/Certificates.ts"
 
 export interface Request {
   readonly method?: string

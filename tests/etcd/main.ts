@@ -13,11 +13,12 @@ import { cacheFolder } from "./programs/Cache.ts"
 import { edges } from "./questions/edges/Edges.ts"
 import { etcdctl } from "./questions/Etcdctl.ts"
 import { json } from "./questions/Json.ts"
+import { twin } from "./questions/Twin.ts"
 import { distkv } from "./stores/Distkv.ts"
 import { etcd } from "./stores/Etcd.ts"
 import { traefik } from "./traefik/Traefik.ts"
 
-const judges: ReadonlyArray<Judge> = [edges, json, etcdctl, ...goJudges, traefik, patroni, kubernetes, manual]
+const judges: ReadonlyArray<Judge> = [edges, json, etcdctl, twin, ...goJudges, traefik, patroni, kubernetes, manual]
 
 const help = `usage: npm run judges -- [NAME…] [options]     without a name, all judges run
 

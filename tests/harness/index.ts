@@ -1,8 +1,13 @@
 /** Starts nodes and other processes for tests, chaos runs and benchmarks. This package is never published. */
+export * from "./Certificates.ts"
 export * from "./Checkout.ts"
 export * from "./Cleanup.ts"
+export * from "./Etcd.ts"
 export * from "./Extremes.ts"
+export * from "./Namespaces.ts"
 export * from "./Nodes.ts"
 export * from "./Ports.ts"
 export * from "./Processes.ts"
+export * from "./Seeds.ts"
+export * from "./System.ts"
 export * from "./Waiting.ts"

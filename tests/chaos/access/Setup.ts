@@ -1,10 +1,9 @@
 /** Keys, certificates and nodes, made with the commands that docs/NETWORK.md shows. */
-import { type Command, isAlive, launchNode, logFileFor, programFile, until } from "@distkv/harness"
+import { type Command, isAlive, launchNode, logFileFor, makeIdentity, programFile, until } from "@distkv/harness"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect } from "effect"
 import type { ChildProcess } from "node:child_process"
 import { readFileSync } from "node:fs"
-import { system } from "../run/Resources.ts"
 
 export const distkv: Command = [process.execPath, programFile]
 
@@ -18,19 +17,11 @@ export const workIn = (directory: string): void => {
   }
 }
 
-const request = (name: string, ...more: ReadonlyArray<string>): void => {
-  const key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc"
-  system("openssl", ...`req -x509 ${key} -subj /CN=${name} -keyout ${name}.key -out ${name}.crt`.split(" "), ...more)
-}
-
-export const makeAuthority = (): void => request("ca")
+export const makeAuthority = (): void => void makeIdentity(".", "ca")
 
 /** Writes a new certificate and key, and returns the flags that serve them. */
 export const issue = (name: string, ip: string): string => {
-  request(
-    name,
-    ...`-CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:${ip}`.split(" ")
-  )
+  makeIdentity(".", name, { authority: { cert: "ca.crt", key: "ca.key" }, names: `IP:${ip}` })
   return `--tls-cert ${name}.crt --tls-key ${name}.key`
 }
 

@@ -1,6 +1,6 @@
 /** Tries the limits of HTTP just below and above, then fills them all at once, on a node with capped memory. */
 import { parseHostPort } from "@distkv/core/internal"
-import { end, isAlive, pidOf } from "@distkv/harness"
+import { end, isAlive, pidOf, system } from "@distkv/harness"
 import { SshTunnels } from "@distkv/transport-ssh"
 import { Effect } from "effect"
 import type { ChildProcess } from "node:child_process"
@@ -12,7 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import * as tls from "node:tls"
 import { parsePositive, readOptions } from "../run/Options.ts"
 import { info } from "../run/Report.ts"
-import { makeDirectory, removeLeftovers, system } from "../run/Resources.ts"
+import { makeDirectory, removeLeftovers } from "../run/Resources.ts"
 import { Checks } from "./Checks.ts"
 import { issue, makeAuthority, makeKey, startNode, workIn } from "./Setup.ts"
 

@@ -1,8 +1,8 @@
 /** Small file systems that fill up. */
-import { atExit } from "@distkv/harness"
+import { atExit, system } from "@distkv/harness"
 import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeSync } from "node:fs"
 import { join } from "node:path"
-import { system, trySystem } from "../run/Resources.ts"
+import { trySystem } from "../run/Resources.ts"
 
 /** Tries to mount a file system in this directory. */
 export const canMount = (directory: string): boolean => {

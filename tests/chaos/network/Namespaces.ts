@@ -2,15 +2,13 @@
  * Puts each node in its own network namespace, all on one bridge. The neighbour tables are static. To silence a link,
  * its entry gets an unused hardware address, so that packets vanish as they would behind a broken switch.
  */
-import { atExit } from "@distkv/harness"
+import { Bridge, inNamespace, pinNeighbour, toMacAddress, unusedMacAddress } from "@distkv/harness"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { named, system, trySystem } from "../run/Resources.ts"
+import { named, trySystem } from "../run/Resources.ts"
 import type { Network } from "./Network.ts"
 
 const ipAddress = (node: number): string => `10.77.0.${node + 1}`
-const macAddress = (node: number): string => `02:00:00:00:4b:${(node + 1).toString(16).padStart(2, "0")}`
-const unusedMac = "02:00:00:00:4b:ff"
 const raftPort = 12_000
 
 /** Tries to create a namespace. Being root is not always enough. */
@@ -21,12 +19,6 @@ export const canUseNamespaces = (): boolean => {
     trySystem("ip", "-n", name, "link", "add", "end0", "type", "veth", "peer", "name", "end1") !== undefined
   trySystem("ip", "netns", "delete", name)
   return works
-}
-
-const makeNamespace = (name: string): void => {
-  system("ip", "netns", "add", name)
-  atExit(() => system("ip", "netns", "delete", name))
-  system("ip", "-n", name, "link", "set", "lo", "up")
 }
 
 /** Resets a namespace's connections to an address, as a router that lost its state would. Returns their number. */
@@ -58,38 +50,25 @@ const canReset = async (namespace: string): Promise<boolean> => {
 export const makeNamespaces = async (nodes: number): Promise<Network> => {
   const hub = named("hub")
   const namespaceName = (node: number): string => named(`n${node + 1}`)
-  makeNamespace(hub)
-  system("ip", "-n", hub, "link", "add", "br0", "type", "bridge")
-  system("ip", "-n", hub, "link", "set", "br0", "up")
   const sources = Array.from({ length: 20 }, (_, i) => `10.77.0.${200 + i}`)
-  for (const source of sources) system("ip", "-n", hub, "address", "add", `${source}/24`, "dev", "br0")
+  const bridge = new Bridge(hub, sources)
   const all = Array.from({ length: nodes }, (_, node) => node)
-  for (const node of all) {
-    const name = namespaceName(node)
-    makeNamespace(name)
-    system("ip", "-n", hub, "link", "add", `p${node}`, "type", "veth", "peer", "name", "eth0", "netns", name)
-    system("ip", "-n", hub, "link", "set", `p${node}`, "master", "br0", "up")
-    system("ip", "-n", name, "link", "set", "eth0", "address", macAddress(node))
-    system("ip", "-n", name, "address", "add", `${ipAddress(node)}/24`, "dev", "eth0")
-    system("ip", "-n", name, "link", "set", "eth0", "up")
-  }
-  const route = (from: number, to: number, hardware: string): void => {
-    const entry = [ipAddress(to), "lladdr", hardware, "dev", "eth0", "nud", "permanent"]
-    system("ip", "-n", namespaceName(from), "neighbour", "replace", ...entry)
-  }
-  for (const from of all) for (const to of all) if (from !== to) route(from, to, macAddress(to))
+  for (const node of all) bridge.attach(namespaceName(node), ipAddress(node))
+  const route = (from: number, to: number, mac = toMacAddress(ipAddress(to))): void =>
+    pinNeighbour(namespaceName(from), ipAddress(to), mac)
+  for (const from of all) for (const to of all) if (from !== to) route(from, to)
   const resets = await canReset(namespaceName(0))
   const silent = new Map<string, () => void>()
   return {
     kind: "namespaces",
     raftFlags: (node) => ["--raft", `${ipAddress(node)}:${raftPort}`],
     raftAddress: (node) => `${ipAddress(node)}:${raftPort}`,
-    outside: { at: (command) => ["ip", "netns", "exec", hub, ...command], sources },
-    at: (node, command) => ["ip", "netns", "exec", namespaceName(node), ...command],
+    outside: { at: (command) => inNamespace(hub, command), sources },
+    at: (node, command) => inNamespace(namespaceName(node), command),
     started: () => undefined,
     silence: (from, to) => {
-      route(from, to, unusedMac)
-      silent.set(`${from}-${to}`, () => route(from, to, macAddress(to)))
+      route(from, to, unusedMacAddress)
+      silent.set(`${from}-${to}`, () => route(from, to))
     },
     heal: () => {
       for (const restore of silent.values()) restore()

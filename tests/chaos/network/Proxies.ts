@@ -2,7 +2,7 @@
  * A proxy in front of each node's SSH port. It works on machines without namespaces, and can always reset connections.
  * It identifies the calling node by the process that owns the other end of the socket.
  */
-import { atExit } from "@distkv/harness"
+import { atExit, drawPort } from "@distkv/harness"
 import { readdirSync, readFileSync, readlinkSync } from "node:fs"
 import { connect, createServer, type Socket } from "node:net"
 import type { Network } from "./Network.ts"
@@ -38,20 +38,10 @@ const ownsSocket = (pid: number, inode: string): boolean => {
   }
 }
 
-const freePort = (): Promise<number> =>
-  new Promise((resolve, reject) => {
-    const server = createServer()
-    server.once("error", reject)
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address()
-      server.close(() => resolve(typeof address === "object" && address !== null ? address.port : 0))
-    })
-  })
-
 export const makeProxies = async (nodes: number): Promise<Network> => {
   const pids = new Map<number, number>()
   const ports: Array<number> = []
-  for (let node = 0; node < nodes; node++) ports.push(await freePort())
+  for (let node = 0; node < nodes; node++) ports.push(await drawPort())
   const silent = new Set<string>()
   const pipes = new Set<Pipe>()
 

@@ -1,8 +1,7 @@
 /** Hosts on one bridge, each with its own network namespace, host name and hosts file. One name stands for them all. */
-import type { Command } from "@distkv/harness"
+import { type Attachment, Bridge, type Command, pinNeighbour, runIp, system, unusedMacAddress } from "@distkv/harness"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { system } from "../run/Resources.ts"
 
 export const serviceName = "kv"
 
@@ -25,30 +24,21 @@ export class Hosts {
   private readonly directory: string
   private readonly present = new Set<Host>()
   private readonly callers = new Set<Host>()
-  /** Each host's port of the bridge. */
-  private readonly ports = new Map<Host, string>()
+  private readonly bridge = new Bridge(null, [toIp(254)])
+  private readonly links = new Map<Host, Attachment>()
   private created = 0
 
   constructor(directory: string) {
     this.directory = join(directory, "hosts")
     mkdirSync(this.directory)
-    system("ip", "link", "add", "br0", "address", "02:00:00:00:4c:fe", "up", "type", "bridge")
-    system("ip", "address", "add", `${toIp(254)}/24`, "dev", "br0")
   }
 
   /** Creates a host, and adds its address to the name. Without a number, it gets an address that was never used. */
   add(name: string, number: number = this.created + 1): Host {
     const host = { name, number, ip: toIp(number) }
-    const port = `p${++this.created}`
-    // An address keeps its hardware address, so that no neighbour's entry is stale if it is used again.
-    const mac = `02:00:00:00:4c:${number.toString(16).padStart(2, "0")}`
-    system("ip", "netns", "add", name)
-    system("ip", "link", "add", port, "master", "br0", "up", "type", "veth", "peer", "name", "eth0", "netns", name)
-    system("ip", "-n", name, "address", "add", `${host.ip}/24`, "dev", "eth0")
-    system("ip", "-n", name, "link", "set", "eth0", "address", mac, "up")
-    system("ip", "-n", name, "link", "set", "lo", "up")
+    this.created++
     writeFileSync(join(this.directory, name), "")
-    this.ports.set(host, port)
+    this.links.set(host, this.bridge.attach(name, host.ip))
     this.present.add(host)
     this.publish()
     return host
@@ -64,20 +54,16 @@ export class Hosts {
 
   /** Drops all packets between two hosts, by sending them to an unused hardware address. Returns the undo. */
   silence(one: Host, other: Host): () => void {
-    const change = (action: string, ...entry: ReadonlyArray<string>) => {
-      for (const [from, to] of [[one, other], [other, one]] as const) {
-        system("ip", "-n", from.name, "neighbour", action, to.ip, "dev", "eth0", ...entry)
-      }
-    }
-    change("replace", "lladdr", "02:00:00:00:4c:ff", "nud", "permanent")
-    return () => change("delete")
+    const directions = [[one, other], [other, one]] as const
+    for (const [from, to] of directions) pinNeighbour(from.name, to.ip, unusedMacAddress)
+    return () => directions.forEach(([from, to]) => runIp(from.name, "neighbour", "delete", to.ip, "dev", "eth0"))
   }
 
   /** Limits a host's link in both directions to a rate of `tc`, with a queue of half a second. Returns the undo. */
   throttle(host: Host, rate: string): () => void {
     const change = (action: string, ...queue: ReadonlyArray<string>) => {
       system("tc", "-n", host.name, "qdisc", action, "dev", "eth0", "root", ...queue)
-      system("tc", "qdisc", action, "dev", this.ports.get(host)!, "root", ...queue)
+      system("tc", "qdisc", action, "dev", this.links.get(host)!.port, "root", ...queue)
     }
     change("add", "tbf", "rate", rate, "burst", "4kb", "latency", "500ms")
     return () => change("delete")
@@ -89,8 +75,7 @@ export class Hosts {
   }
 
   remove(host: Host): void {
-    system("ip", "-n", host.name, "link", "delete", "eth0")
-    system("ip", "netns", "delete", host.name)
+    this.links.get(host)!.remove()
     this.present.delete(host)
     this.publish()
   }

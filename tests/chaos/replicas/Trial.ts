@@ -1,6 +1,7 @@
 /** One run of a scenario: its replicas, the writes to them, and the figures and problems that it finds. */
 import { type Command, heapFlags, until, type Violation } from "@distkv/harness"
 import { atMost, type Figure, info } from "../run/Report.ts"
+import type { Outcome } from "../sandbox/Sandbox.ts"
 import { type ClusterView, readCluster } from "./Calls.ts"
 import { distkv, Fleet, httpFlags, patienceMs, type Replica } from "./Fleet.ts"
 import { auditJob, type JobFindings, readJobEvents } from "./JobAudit.ts"
@@ -27,13 +28,6 @@ export interface TrialSetup {
   /** Empty unless the scenario needs it. */
   readonly oldProgram: string
 }
-
-export interface Outcome {
-  readonly figures: ReadonlyArray<Figure>
-  readonly problems: ReadonlyArray<string>
-}
-
-export const secondsSince = (time: number): number => (performance.now() - time) / 1000
 
 export class Trial implements Outcome {
   readonly setup: TrialSetup

@@ -2,8 +2,7 @@
  * The directories, namespaces and mounts of a run. They are removed when it ends. If a run is killed, the next one
  * removes its leftovers, which it recognises by the process id in their names.
  */
-import { atExit } from "@distkv/harness"
-import { execFileSync } from "node:child_process"
+import { atExit, system } from "@distkv/harness"
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -12,10 +11,6 @@ export const prefix = "distkv-chaos"
 
 /** A name that belongs to this run. */
 export const named = (name: string): string => `${prefix}-${process.pid}-${name}`
-
-/** Runs a command and returns its output. Throws with its error output if it fails. */
-export const system = (command: string, ...args: ReadonlyArray<string>): string =>
-  execFileSync(command, args, { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] })
 
 /** Like `system`, but returns undefined if the command fails. */
 export const trySystem = (command: string, ...args: ReadonlyArray<string>): string | undefined => {

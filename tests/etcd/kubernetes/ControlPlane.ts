@@ -2,12 +2,11 @@
  * A Kubernetes control plane on loopback. One API server has its watch cache, and one has none, so that lists and
  * watches reach the store. There is no kubelet: pods are scheduled, and never run.
  */
-import { type Command, drawPort, end, start } from "@distkv/harness"
+import { type Command, drawPort, end, makeIdentity, start } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
 import { randomUUID } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { forLoopback, makeIdentity } from "../stores/Certificates.ts"
 import type { Store } from "../stores/Store.ts"
 import { Api } from "./Api.ts"
 
@@ -24,8 +23,8 @@ export interface ControlPlane {
 export const eventSeconds = 10
 
 export const prepareControlPlane = async (folder: string, store: Store): Promise<ControlPlane> => {
-  const { cert, key } = makeIdentity(folder, "kubernetes", forLoopback)
-  const accounts = makeIdentity(folder, "accounts", [])
+  const { cert, key } = makeIdentity(folder, "kubernetes", { names: "IP:127.0.0.1" })
+  const accounts = makeIdentity(folder, "accounts")
   const [token, tokens, config] = [randomUUID(), join(folder, "tokens.csv"), join(folder, "kubeconfig")]
   const [cachedPort, directPort] = [await drawPort(), await drawPort()]
   const connect = (port: number): Api => new Api(`https://127.0.0.1:${port}`, cert, token)

@@ -1,5 +1,5 @@
 /** A real etcd, and its `etcdctl`. */
-import { type Command, logFileFor, readOutput, start } from "@distkv/harness"
+import { type Command, readOutput, spawnEtcd } from "@distkv/harness"
 import { randomUUID } from "node:crypto"
 import { join } from "node:path"
 import { readBody } from "../Http.ts"
@@ -29,27 +29,18 @@ export const etcd: Product = {
     const root = await unpackFromDebian({ name: "etcd", release: "trixie", packages, dependencies: "none" })
     putOnPath(join(root, "usr", "bin"))
   },
-  launch: ({ credentials, electionMs, members, progressMs, requestBytes, tls }, { dataDir, name, peer, url }) =>
-    start(
-      [
-        "etcd",
-        ...[`--name=${name}`, `--data-dir=${dataDir}`, "--log-level=error"],
-        ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
-        ...[`--listen-peer-urls=http://${peer}`, `--initial-advertise-peer-urls=http://${peer}`],
-        `--initial-cluster=${members.map((member) => `${member.name}=http://${member.peer}`).join(",")}`,
-        ...electionMs === undefined
-          ? []
-          : [`--election-timeout=${electionMs}`, `--heartbeat-interval=${electionMs / 10}`],
-        ...progressMs === undefined ? [] : [`--experimental-watch-progress-notify-interval=${progressMs}ms`],
-        ...requestBytes === undefined ? [] : [`--max-request-bytes=${requestBytes}`],
-        ...tls === undefined ? [] : [`--cert-file=${tls.server.cert}`, `--key-file=${tls.server.key}`],
-        ...tls !== undefined && credentials === "certificate"
-          ? ["--client-cert-auth", `--trusted-ca-file=${tls.ca}`]
-          : []
-      ],
-      logFileFor(dataDir),
-      { ipc: false }
-    ),
+  launch: ({ credentials, electionMs, members, progressMs, requestBytes, tls }, member) =>
+    spawnEtcd(member, members, [
+      ...electionMs === undefined
+        ? []
+        : [`--election-timeout=${electionMs}`, `--heartbeat-interval=${electionMs / 10}`],
+      ...progressMs === undefined ? [] : [`--experimental-watch-progress-notify-interval=${progressMs}ms`],
+      ...requestBytes === undefined ? [] : [`--max-request-bytes=${requestBytes}`],
+      ...tls === undefined ? [] : [`--cert-file=${tls.server.cert}`, `--key-file=${tls.server.key}`],
+      ...tls !== undefined && credentials === "certificate"
+        ? ["--client-cert-auth", `--trusted-ca-file=${tls.ca}`]
+        : []
+    ]),
   readRole: async ({ tls }, { name, url }) => {
     const metrics = await readBody(`${url}/metrics`, { ca: tls?.ca, identity: tls?.client })
     if (!/^etcd_server_has_leader 1/m.test(metrics)) throw new Mismatch(`${name} knows no leader`)

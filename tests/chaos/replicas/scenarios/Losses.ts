@@ -2,9 +2,10 @@
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { atMost, info } from "../../run/Report.ts"
+import { secondsSince } from "../../sandbox/Sandbox.ts"
 import { readCluster, urlFor } from "../Calls.ts"
 import { dataDirIn, type Replica } from "../Fleet.ts"
-import { electionTimeoutMs, type Scenario, secondsSince, type Trial } from "../Trial.ts"
+import { electionTimeoutMs, type Scenario, type Trial } from "../Trial.ts"
 
 const callAsOperator = ({ fleet }: Trial, replica: Replica, ...args: ReadonlyArray<string>): Promise<string> =>
   fleet.operate(...args, "--endpoint", urlFor(replica), "--token-file", fleet.tokenFile)

@@ -1,10 +1,11 @@
 /** Replicas come and go while a majority lives. */
 import { maximum, until } from "@distkv/harness"
 import { atLeast, info, percentile } from "../../run/Report.ts"
+import { secondsSince } from "../../sandbox/Sandbox.ts"
 import { readCluster } from "../Calls.ts"
 import { patienceMs, type Replica, type Stop } from "../Fleet.ts"
 import { readJobEvents } from "../JobAudit.ts"
-import { type Scenario, secondsSince, type Trial } from "../Trial.ts"
+import type { Scenario, Trial } from "../Trial.ts"
 
 type Order = "stop first" | "start first"
 

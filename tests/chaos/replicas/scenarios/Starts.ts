@@ -1,9 +1,10 @@
 /** The first start of a cluster, and later starts of all its replicas. */
 import { setTimeout as sleep } from "node:timers/promises"
 import { atMost } from "../../run/Report.ts"
+import { secondsSince } from "../../sandbox/Sandbox.ts"
 import { readCluster } from "../Calls.ts"
 import type { Placement, Stop } from "../Fleet.ts"
-import { type Scenario, secondsSince, type Trial } from "../Trial.ts"
+import type { Scenario, Trial } from "../Trial.ts"
 
 /** Starts replicas. All running ones must serve within 10 s, including the time that Node takes to start. */
 const startLast = async (trial: Trial, name: string, placements: ReadonlyArray<Placement>): Promise<void> => {

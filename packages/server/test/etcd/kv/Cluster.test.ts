@@ -1,7 +1,8 @@
+import { isFull } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { startCluster } from "../../process/TestCluster.ts"
-import { isFull, temporaryDirectory, testLimitMs } from "../../process/TestNode.ts"
+import { temporaryDirectory, testLimitMs } from "../../process/TestNode.ts"
 import { connect } from "../Etcd.ts"
 import { ask, compare, errors, get, put, send, txn } from "./Requests.ts"
 

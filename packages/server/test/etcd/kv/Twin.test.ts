@@ -1,13 +1,11 @@
 /**
  * Sends the same random requests to a node and to a real etcd, and compares the answers. It runs if `DISTKV_ETCD` names
- * the program `etcd`, version 3.4 or later. `DISTKV_SEEDS` is the number of runs.
+ * the program `etcd`, version 3.4 or later. `npm run judges -- twin` sets that.
  */
+import { drawPort, end, listSeeds, spawnEtcd } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
-import { spawn } from "node:child_process"
-import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
-import { type AddressInfo, createServer } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { connect, onEtcd } from "../Etcd.ts"
@@ -15,35 +13,18 @@ import { leases, RandomRequests } from "./RandomRequests.ts"
 import { ask, get, send } from "./Requests.ts"
 
 const program = process.env["DISTKV_ETCD"]
-const seeds = Array.from({ length: Number(process.env["DISTKV_SEEDS"] ?? 5) }, (_, seed) => seed + 1)
-
-const findFreePort = Effect.promise(async () => {
-  const server = createServer().listen(0, "127.0.0.1")
-  await once(server, "listening")
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), "close")
-  return port
-})
 
 const startEtcd = Effect.gen(function*() {
-  const port = yield* findFreePort
-  const [clients, peers] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${yield* findFreePort}`]
+  const port = yield* Effect.promise(drawPort)
+  const peer = `127.0.0.1:${yield* Effect.promise(drawPort)}`
   const directory = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "distkv-etcd-"))),
     (path) => Effect.sync(() => rmSync(path, { recursive: true }))
   )
-  const flags = [
-    `--data-dir=${directory}`,
-    `--listen-client-urls=${clients}`,
-    `--advertise-client-urls=${clients}`,
-    `--listen-peer-urls=${peers}`,
-    `--initial-advertise-peer-urls=${peers}`,
-    `--initial-cluster=default=${peers}`,
-    "--unsafe-no-fsync"
-  ]
+  const member = { name: "twin", dataDir: join(directory, "twin"), url: `http://127.0.0.1:${port}`, peer }
   yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(program!, flags, { stdio: "ignore" })),
-    (child) => Effect.promise(async () => child.kill("SIGKILL") && await once(child, "exit"))
+    Effect.sync(() => spawnEtcd(member, [member], ["--unsafe-no-fsync"], program)),
+    (child) => Effect.promise(() => end(child))
   )
   const client = yield* connect(port)
   yield* Effect.retry(send(client, get("a")), { schedule: Schedule.spaced("100 millis"), times: 300 })
@@ -67,5 +48,5 @@ const compareAnswers = (seed: number) =>
   })
 
 describe.skipIf(program === undefined)("beside a real etcd", () => {
-  it.live.each(seeds)("a node gives the same answers, seed %i", compareAnswers, 600_000)
+  it.live.each(listSeeds(5))("a node gives the same answers, seed %i", compareAnswers, 600_000)
 })

@@ -2,14 +2,20 @@
  * Each scenario runs as the first process of its own network, mount and PID namespaces. So its names and addresses
  * collide with nothing, it has no route to the outside, and the kernel removes all that it made when it ends.
  */
-import { type Command, spawnChild } from "@distkv/harness"
+import { type Command, spawnChild, system } from "@distkv/harness"
 import { once } from "node:events"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { UsageError } from "../run/Options.ts"
 import { type Figure, isPassed, printFigures } from "../run/Report.ts"
-import { system, trySystem } from "../run/Resources.ts"
-import { type Outcome, secondsSince } from "./Trial.ts"
+import { trySystem } from "../run/Resources.ts"
+
+export interface Outcome {
+  readonly figures: ReadonlyArray<Figure>
+  readonly problems: ReadonlyArray<string>
+}
+
+export const secondsSince = (time: number): number => (performance.now() - time) / 1000
 
 const inSandbox = (command: Command): Command => [
   "unshare",

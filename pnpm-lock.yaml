@@ -147,6 +147,9 @@ importers:
 
   packages/core:
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -178,6 +181,9 @@ importers:
         specifier: workspace:*
         version: link:../transport-ssh
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       rolldown:
         specifier: 1.3.2
         version: 1.3.2
@@ -193,6 +199,9 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../core
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
@@ -328,6 +337,9 @@ importers:
         specifier: 3.5.9
         version: 3.5.9
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -350,6 +362,9 @@ importers:
         specifier: 2.0.0
         version: 2.0.0
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))

@@ -83,7 +83,7 @@ const copyWith = async (mutant) => {
   directories.add(directory)
   // The links between packages are relative, so the copies use each other.
   const filter = (/** @type {string} */ path) => !/^(packages|tests)\/[\w-]+\/dist$/.test(relative(root, path))
-  for (const name of findPackage(mutant) === "packages/core" ? ["packages/core"] : ["packages", "tests/harness"]) {
+  for (const name of [findPackage(mutant) === "packages/core" ? "packages/core" : "packages", "tests/harness"]) {
     await cp(join(root, name), join(directory, name), { recursive: true, verbatimSymlinks: true, filter })
   }
   for (const name of await readdir(root)) {

@@ -1,8 +1,7 @@
 /** What users install: packed as for a release, in folders outside the checkout, with npm and the registry. */
+import { drawPort, isFull } from "@distkv/harness"
 import { execFileSync, spawnSync } from "node:child_process"
-import { randomInt } from "node:crypto"
 import * as fs from "node:fs"
-import * as net from "node:net"
 import * as os from "node:os"
 import * as path from "node:path"
 import { fileURLToPath } from "node:url"
@@ -14,7 +13,6 @@ import { assertPlainTypes, assertWorksWithRequire } from "./InstalledPromises.ts
 
 const root = fileURLToPath(new URL("../../..", import.meta.url))
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-installed-"))
-const isFull = process.env["DISTKV_TESTS"] === "full"
 const packed = path.join(folder, "packed")
 
 /** As a user's shell has it: without what npm tells the commands that it runs, save how to reach the registry. */
@@ -57,14 +55,6 @@ const guideExample = (): string => {
   assert.isDefined(example, "the guide has an example that runs")
   return example
 }
-
-/** A free port below those that the system assigns to outgoing connections. */
-const drawPort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const port = randomInt(20_000, 32_768)
-    const server = net.createServer().once("error", () => resolve(drawPort()))
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(port)))
-  })
 
 /** The variables with which the guide runs its example, but on a port that is free. */
 const drawVariables = async (): Promise<Readonly<Record<string, string>>> => {

@@ -1,11 +1,12 @@
 /** I54 for rate limits: every process is served, however far it is from the leader. */
 import { SimCluster } from "@distkv/core/testing"
+import { listSeeds } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { RateLimiter } from "effect/persistence"
 import { DistKvRateLimiter } from "../src/index.ts"
 
-const seeds = Array.from({ length: Number(process.env.PROGRESS_SEEDS ?? 1) }, (_, i) => i + 1)
+const seeds = listSeeds(1)
 const callsPerNode = 60
 
 describe.each(seeds)("with seed %i", (seed) => {

@@ -19,6 +19,7 @@ import {
 } from "@distkv/core"
 import { TransportStation } from "@distkv/core/internal/testing"
 import { SimCluster } from "@distkv/core/testing"
+import { isFull } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { setImmediate } from "node:timers/promises"
@@ -29,7 +30,7 @@ import { draws, frame, makeKey } from "./support/raw.ts"
 
 const { append, samples, vote } = TransportStation
 const frames = Number(
-  process.env["DISTKV_HOSTILE_FRAMES"] ?? (process.env["DISTKV_TESTS"] === "full" ? 30_000 : 10_000)
+  process.env["DISTKV_HOSTILE_FRAMES"] ?? (isFull ? 30_000 : 10_000)
 )
 const { keys: [key] } = parseAuthorizedKeys(makeKey().publicKey)
 if (key === undefined) throw new Error("a fresh key is acceptable")

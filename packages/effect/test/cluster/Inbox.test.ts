@@ -1,5 +1,6 @@
 import { DistKv, type Entry, Op } from "@distkv/core"
 import { SimCluster } from "@distkv/core/testing"
+import { listSeeds } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Fiber, Layer, Random, Scope, Stream } from "effect"
 import { MessageStorage, ShardId, type Snowflake } from "effect/cluster"
@@ -174,7 +175,7 @@ describe("the backlog", () => {
 })
 
 describe("the inbox on simulated nodes", () => {
-  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 1))
+  const seeds = listSeeds(1)
 
   it.each(seeds)("returns what a scan returns, through lags, compactions and outages (seed %i)", (seed) => {
     const { compacted, failedReads, messages } = play(seed, 400)

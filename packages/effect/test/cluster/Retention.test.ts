@@ -1,5 +1,6 @@
 import { DistKv } from "@distkv/core"
 import { simulate } from "@distkv/core/testing"
+import { isFull, listSeeds } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Clock, Context, Effect, Layer } from "effect"
 import {
@@ -192,8 +193,8 @@ describe("retention on simulated nodes", () => {
 
   type Services = Effect.Services<ReturnType<typeof begin> | typeof listRuns>
   class Jobs extends Context.Service<Jobs, Context.Context<Services>>()("Jobs") {}
-  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 2))
-  const isWanted = process.env["DISTKV_TESTS"] === "full" || process.env["DISTKV_TEST_SEEDS"] !== undefined
+  const seeds = listSeeds(2)
+  const isWanted = isFull || process.env["DISTKV_SEEDS"] !== undefined
 
   it.runIf(isWanted).each(seeds)(
     "deletes everything finished and nothing else through random faults (seed %i)",

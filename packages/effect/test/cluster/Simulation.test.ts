@@ -1,5 +1,6 @@
 import { Guard } from "@distkv/core"
 import { SimCluster, simulate } from "@distkv/core/testing"
+import { listSeeds } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { deepStrictEqual } from "@effect/vitest/utils"
 import { Array as Arr, Context, Effect, Layer, Option, Schedule } from "effect"
@@ -115,7 +116,7 @@ describe("three runners on simulated nodes", () => {
     assert.isAtLeast(commits, 14)
   })
 
-  const seeds = Arr.range(1, Number(process.env["DISTKV_TEST_SEEDS"] ?? 2))
+  const seeds = listSeeds(2)
 
   it.each(seeds)("complete every workflow, with each write once, through random faults (seed %i)", (seed) => {
     let completed = 0

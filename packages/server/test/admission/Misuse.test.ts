@@ -6,6 +6,7 @@
  * `npm run test:full` makes the floods 20 times larger, and takes about a quarter of an hour.
  */
 import { requestNames } from "@distkv/client/internal"
+import { isFull } from "@distkv/harness"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Layer, type Scope } from "effect"
 import { readFileSync } from "node:fs"
@@ -15,7 +16,7 @@ import { send, type Sent } from "../access/Guarded.ts"
 import { samples } from "../access/Samples.ts"
 import { floodFrames } from "../frames/Flood.ts"
 import { startCluster } from "../process/TestCluster.ts"
-import { eventually, isFull, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
+import { eventually, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
 import { burstsFor, flood, type Size } from "./Flood.ts"
 
 const MiB = 1024 * 1024

@@ -1,11 +1,11 @@
 /** Damaged messages and arguments of the wrong type, on both sides. The seeds are fixed. */
 import { FrameLink, type FrameRequest, requestNames } from "@distkv/client/internal"
 import { makePrng, type Prng } from "@distkv/core/testing"
+import { isFull } from "@distkv/harness"
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Stream } from "effect"
 import type { Caller } from "../../src/access/Caller.ts"
 import { createToken } from "../../src/access/TokenAdministration.ts"
-import { isFull } from "../process/TestNode.ts"
 import { ask, encodeCalls, encodeHello, findOutcome, linkOver, until } from "./Clients.ts"
 import { type Frames, onFrames } from "./MemoryFrames.ts"
 import { makeSamples } from "./Samples.ts"

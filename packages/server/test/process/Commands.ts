@@ -1,7 +1,8 @@
 /** Runs commands without the cost of a process, if they need none. */
+import { isFull } from "@distkv/harness"
 import type { Effect } from "effect"
 import { runInProcess } from "../cli/InProcess.ts"
-import { type Ended, isFull, patience, runProgram, type SpawnOptions, type TestFailed, within } from "./TestNode.ts"
+import { type Ended, patience, runProgram, type SpawnOptions, type TestFailed, within } from "./TestNode.ts"
 
 /** These commands handle no signals, open no store, and do not end their process. */
 const plain = /^(get|set|delete|list|txn|compact|status|member|transfer|token|keys|init|lease (?!keepalive))/

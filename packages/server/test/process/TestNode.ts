@@ -13,9 +13,6 @@ export const patience = Duration.minutes(5)
 /** The time limit of a test that starts many processes, in milliseconds. */
 export const testLimitMs = 900_000
 
-/** True in `npm run test:full`. */
-export const isFull = process.env["DISTKV_TESTS"] === "full"
-
 /** The exit status and the output of a process. */
 export interface Ended {
   readonly status: number | null

@@ -1,5 +1,6 @@
 /** The start and the end of a node's thread. */
 import { Discovery, DistKv, type ServiceError } from "@distkv/core"
+import { isFull } from "@distkv/harness"
 import { ServerLayer, type ServerOptions } from "@distkv/server"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { assert, describe, it } from "@effect/vitest"
@@ -8,7 +9,7 @@ import * as fs from "node:fs"
 import * as path from "node:path"
 import { pathToFileURL } from "node:url"
 import { logInto, until } from "../network/ReachableNode.ts"
-import { isFull, spawnProgram, temporaryDirectory } from "../process/TestNode.ts"
+import { spawnProgram, temporaryDirectory } from "../process/TestNode.ts"
 import { makeForwarder, once, secret } from "../replicas/Replicas.ts"
 import { findChild, inThread, nextWorker } from "./Threads.ts"
 

@@ -1,6 +1,7 @@
 /** A node in its own thread has the services of one that is not. */
 import { DistKv, isStorageFailed } from "@distkv/core"
 import { distKvLaws } from "@distkv/core/testing"
+import { isFull } from "@distkv/harness"
 import { HttpServer, ServerLayer } from "@distkv/server"
 import { SshTransport } from "@distkv/transport-ssh"
 import { assert, layer } from "@effect/vitest"
@@ -10,7 +11,7 @@ import * as net from "node:net"
 import * as path from "node:path"
 import { HttpListener } from "../../src/http/listener/HttpListener.ts"
 import { until } from "../network/ReachableNode.ts"
-import { isFull, temporaryDirectory } from "../process/TestNode.ts"
+import { temporaryDirectory } from "../process/TestNode.ts"
 import { portOf } from "../replicas/Replicas.ts"
 import { blockDuring, inThread } from "./Threads.ts"
 

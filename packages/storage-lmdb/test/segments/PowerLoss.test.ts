@@ -1,4 +1,5 @@
 import type { LogEntry, LogIndex, Term } from "@distkv/core"
+import { isFull } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { setImmediate as nextTurn } from "node:timers/promises"
 import type { Step } from "../../src/log/segments/Frame.ts"
@@ -93,7 +94,7 @@ const live = async (seed: number, lives: number, grows: () => void): Promise<num
   return steps
 }
 
-const seeds = process.env["DISTKV_TESTS"] === "full" ? 20 : 6
+const seeds = isFull ? 20 : 6
 
 describe("segments after power losses", () => {
   it("hold all durable data and no partial step, whichever sectors of the last write were written", async () => {

@@ -1,7 +1,8 @@
 /**
  * I54: every process makes progress, however far it is from the leader and however late its answers come.
- * `PROGRESS_SEEDS=100 vitest run Progress` tries more seeds.
+ * `DISTKV_SEEDS=100 vitest run Progress` tries more seeds.
  */
+import { listSeeds } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
 import type { EntryChange } from "../../../src/DistKv.ts"
@@ -9,7 +10,7 @@ import type { Entry } from "../../../src/domain/Entry.ts"
 import type { SimCluster } from "../../../src/testing/world/SimCluster.ts"
 import { type Kv, lateClient, type Process, startCluster } from "./Processes.ts"
 
-const seeds = Array.from({ length: Number(process.env.PROGRESS_SEEDS ?? 1) }, (_, i) => i + 1)
+const seeds = listSeeds(1)
 
 const countIn = (entry: Entry | null): number => entry === null ? 0 : Number(Buffer.from(entry.value).toString())
 const increment = (entry: Entry | null): readonly [null, EntryChange] => [null, { value: `${countIn(entry) + 1}` }]

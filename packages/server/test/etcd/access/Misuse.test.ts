@@ -2,12 +2,12 @@
  * Callers misuse every method: they read nothing, never finish a request, or open thousands of streams. Meanwhile
  * another token is served, and afterwards every pool is empty. `npm run test:full` makes the floods larger.
  */
+import { isFull } from "@distkv/harness"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Method } from "../../../src/etcd/calls/Method.ts"
 import { frame } from "../../../src/etcd/wire/Framing.ts"
 import { until } from "../../network/ReachableNode.ts"
-import { isFull } from "../../process/TestNode.ts"
 import { type Etcd, onEtcd } from "../Etcd.ts"
 import { administer } from "./Admin.ts"
 import { type Burst, flood, openDeafSession } from "./Floods.ts"

@@ -1,11 +1,12 @@
 /** Single streams, each with connections of its own. */
-import type {
-  EntriesOptions,
-  Entry,
-  ServiceError,
-  WatchMessage,
-  WatchOptions,
-  WatchRange
+import {
+  capture,
+  type EntriesOptions,
+  type Entry,
+  type ServiceError,
+  type WatchMessage,
+  type WatchOptions,
+  type WatchRange
 } from "@distkv/core/internal/contract"
 import { Effect, Stream } from "effect"
 import type { Unreachable } from "./calls/Unreachable.ts"
@@ -23,12 +24,17 @@ const overHttp = <A>(nodes: Nodes, open: (remote: Remote) => Stream.Stream<A, Fa
   Stream.unwrap(Effect.map(connectScoped(nodes, Infinity), (chooser) => open(remoteOverChooser(chooser, 0))))
 
 /** All entries of a range, from the nodes with these URLs or options. */
-export const readRange = (nodes: Nodes, options: EntriesOptions): Stream.Stream<Entry, Failure> =>
-  overHttp(nodes, (remote) => entriesChecked(remote, options))
+export const readRange = (nodes: Nodes, options: EntriesOptions): Stream.Stream<Entry, Failure> => {
+  const own = capture(options)
+  return overHttp(nodes, (remote) => entriesChecked(remote, own))
+}
 
 /** The changes of a range, from the nodes with these URLs or options. */
 export const watchRange = (
   nodes: Nodes,
   range: WatchRange,
   options: WatchOptions = {}
-): Stream.Stream<WatchMessage, Failure> => overHttp(nodes, (remote) => watchChecked(remote, range, options))
+): Stream.Stream<WatchMessage, Failure> => {
+  const own = capture([range, options] as const)
+  return overHttp(nodes, (remote) => watchChecked(remote, ...own))
+}

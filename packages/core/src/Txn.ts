@@ -1,5 +1,6 @@
 /** Transactions, as callers of `DistKv.txn` write them. */
 import type { AttachOptions, GrantOptions, LeaseOption, SetOptions } from "./DistKv.ts"
+import { capture } from "./domain/calls/Capture.ts"
 import type { Entry } from "./domain/Entry.ts"
 import type { Revision } from "./domain/Position.ts"
 import type {
@@ -55,11 +56,16 @@ export const Guard = {
   modRevision: numberGuard("modRevision"),
   lease: numberGuard("lease"),
   /** Compares the value by its bytes. It does not hold for an absent key, whatever the comparison. */
-  value: (key: string, op: Comparison, operand: Uint8Array | string): Guard => ({ key, target: "value", op, operand }),
+  value: (key: string, op: Comparison, operand: Uint8Array | string): Guard => ({
+    key,
+    target: "value",
+    op,
+    operand: capture(operand)
+  }),
   absent: (key: string): Guard => ({ key, target: "version", op: "=", operand: 0 }),
   present: (key: string): Guard => ({ key, target: "version", op: ">", operand: 0 }),
   /** No key exists in the range. */
-  empty: (range: TxnRange): Guard => ({ empty: range })
+  empty: (range: TxnRange): Guard => ({ empty: capture(range) })
 }
 
 /** The options of `DistKv.set` that apply to a txn. */
@@ -122,12 +128,12 @@ export type Op = SetOp | DeleteOp | DeleteRangeOp | GetOp | ListOp
 /** Makes operations. They have the options of the calls of the same name, as far as those apply to a txn. */
 export const Op = {
   set: (key: string, value: Uint8Array | string, options?: TxnSetOptions): SetOp => ({
-    set: { ...options, key, value }
+    set: { ...capture(options), key, value: capture(value) }
   }),
-  delete: (key: string, options?: TxnDeleteOptions): DeleteOp => ({ delete: { ...options, key } }),
-  deleteRange: (options: TxnDeleteRangeOptions): DeleteRangeOp => ({ deleteRange: options }),
-  get: (key: string, options?: TxnGetOptions): GetOp => ({ get: { ...options, key } }),
-  list: (options: TxnListOptions = {}): ListOp => ({ list: options })
+  delete: (key: string, options?: TxnDeleteOptions): DeleteOp => ({ delete: { ...capture(options), key } }),
+  deleteRange: (options: TxnDeleteRangeOptions): DeleteRangeOp => ({ deleteRange: capture(options) }),
+  get: (key: string, options?: TxnGetOptions): GetOp => ({ get: { ...capture(options), key } }),
+  list: (options: TxnListOptions = {}): ListOp => ({ list: capture(options) })
 }
 
 /** The operations of one branch of a transaction, in order. */

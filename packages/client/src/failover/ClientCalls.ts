@@ -1,5 +1,5 @@
 /** The calls of `DistKvClient`. Those on entries take the way of `RemoteDistKv`; the others are HTTP requests. */
-import { defaultTimeoutMs, InvalidRequest, readMillis } from "@distkv/core/internal/contract"
+import { capturing, defaultTimeoutMs, InvalidRequest, readMillis } from "@distkv/core/internal/contract"
 import { Effect, Exit, identity } from "effect"
 import type { Failure } from "../calls/Link.ts"
 import type { Chooser } from "../choice/Chooser.ts"
@@ -40,7 +40,7 @@ export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
   /** The checks are stricter than this client, which ignores unknown options. So HTTP decides on what they refuse. */
   const prefer = <Name extends keyof Client & keyof typeof checked>(name: Name): Client[Name] => {
     const [first, second] = [checked[name], http[name]] as Array<(...args: Array<unknown>) => unknown>
-    return ((...args: Array<unknown>) => {
+    return capturing((...args: Array<unknown>) => {
       const call = first!(...args)
       return Exit.isExit(call) ? second!(...args) : call
     }) as Client[Name]

@@ -1,5 +1,5 @@
 /** Makes the chooser of a client from its options. Nothing is connected before the first call. */
-import type { InvalidRequest } from "@distkv/core/internal/contract"
+import { capture, type InvalidRequest } from "@distkv/core/internal/contract"
 import { Effect, type Scope } from "effect"
 import type { Chooser } from "../choice/Chooser.ts"
 import type { Resolve } from "../choice/Job.ts"
@@ -40,13 +40,19 @@ export const connectTo = Effect.fnUntraced(function*(
 
 /** The same, after a check of the options. */
 export const connect = (
-  options: ClientOptions | ReadonlyArray<string>,
+  given: ClientOptions | ReadonlyArray<string>,
   httpCalls: number
 ): Effect.Effect<Chooser<NodeLink>, InvalidRequest> =>
-  Effect.flatMap(
-    Effect.suspend(() => Effect.fromResult(endpointsOf(options))),
-    (endpoints) => connectTo(endpoints, "endpoints" in options && options.webSocket === false ? Infinity : httpCalls)
-  )
+  Effect.suspend(() => {
+    // Tunnels are a service, which a copy would break.
+    const options: ClientOptions = "endpoints" in given
+      ? { ...capture(given), ssh: given.ssh }
+      : { endpoints: [...given] }
+    return Effect.flatMap(
+      Effect.fromResult(endpointsOf(options)),
+      (endpoints) => connectTo(endpoints, options.webSocket === false ? Infinity : httpCalls)
+    )
+  })
 
 /** The same, until the scope closes. */
 export const connectScoped = (

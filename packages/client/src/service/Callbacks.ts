@@ -1,6 +1,7 @@
 /** The most frequent calls of a remote service, with a callback instead of an Effect. */
 import {
   type AtRevision,
+  captureValue,
   type DistKv,
   type InvalidRequest,
   type LeaseOption,
@@ -19,7 +20,7 @@ import type { Remote } from "./Remote.ts"
 
 type Done<A> = (exit: Exit.Exit<A, ServiceError>) => void
 
-/** These take the same options and give the same results as the calls of `DistKv`. */
+/** These take the same options and give the same results as the calls of `DistKv`. The options must be a copy. */
 export interface Callbacks {
   readonly get: (key: string, options: ReadOptions & AtRevision | undefined, done: Done<ReadEntry>) => void
   readonly set: (
@@ -57,7 +58,7 @@ export const withCallbacks = (service: DistKv["Service"], { begin }: Remote): Di
       beginChecked(call, refuseGet(key, options), Requests.deadlineOf("read", options), toGetError, done)
     },
     set: (key, value, options, done) => {
-      const call: Call = { name: "set", args: [key, value], options }
+      const call: Call = { name: "set", args: [key, captureValue(value)], options }
       beginChecked(call, refuseSet(key, value, options), Requests.deadlineOf("set", options), toSetError, done)
     }
   })

@@ -1,5 +1,12 @@
 /** `DistKv` over remote nodes, with the same interface, checks and errors as an embedded node. */
-import { type DistKv, leaseOver, modifyOver, Requests, withRecipes } from "@distkv/core/internal/contract"
+import {
+  type DistKv,
+  leaseOver,
+  modifyOver,
+  Requests,
+  withCapturedArguments,
+  withRecipes
+} from "@distkv/core/internal/contract"
 import { type Clock, Effect, Stream } from "effect"
 import { makeAdministration } from "./Administration.ts"
 import { withCallbacks } from "./Callbacks.ts"
@@ -30,5 +37,5 @@ export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service
     },
     stopped
   })
-  return withCallbacks(service, remote)
+  return withCallbacks(withCapturedArguments(service), remote)
 }

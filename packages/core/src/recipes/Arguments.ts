@@ -2,6 +2,7 @@
 import { Effect, Predicate } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions } from "../DistKvRecipes.ts"
+import { findUnknownName } from "../domain/calls/Capture.ts"
 import { maxTtlMs } from "../domain/Lease.ts"
 import { defaultTimeoutMs, type DurationInput } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
@@ -34,7 +35,7 @@ export const checkQueueName = (kind: QueueKind, name: string): Checked<QueueName
 export const checkOptions = (options: unknown, names: ReadonlyArray<string>): Checked<void> => {
   if (options === undefined) return Effect.void
   if (!Predicate.isObject(options)) return refuse("options must be an object")
-  const unknown = Object.keys(options).find((name) => !names.includes(name))
+  const unknown = findUnknownName(options, new Set(names))
   return unknown === undefined
     ? Effect.void
     : refuse(`unknown option ${JSON.stringify(unknown)}; the options are: ${names.join(", ")}`)

@@ -1,6 +1,7 @@
 /** Checks of callers' arguments. Callers without types may pass anything. */
 import type { CallOptions, WriteOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
+import { findUnknownName } from "../domain/calls/Capture.ts"
 import { isKey, type Key, keyRule } from "../domain/Entry.ts"
 import { type LeaseId, maxTtlMs } from "../domain/Lease.ts"
 import { defaultTimeoutMs, type DurationInput, millisOf } from "../domain/Milliseconds.ts"
@@ -29,7 +30,8 @@ export const readMillis = (name: string, input: DurationInput): Checked<number> 
 /** The time until the deadline in milliseconds. An option that is not among `names` is refused, never ignored. */
 export const checkTimeout = (names: ReadonlySet<string>, options: CallOptions | undefined): Checked<number> => {
   if (options !== undefined && !isObject(options)) return invalid("options must be an object")
-  for (const name in options) if (!names.has(name)) return invalid(`unknown option ${JSON.stringify(name)}`)
+  const unknown = findUnknownName(options, names)
+  if (unknown !== undefined) return invalid(`unknown option ${JSON.stringify(unknown)}`)
   if (options?.timeout === undefined) return defaultTimeoutMs
   const ms = readMillis("timeout", options.timeout)
   if (typeof ms !== "number") return ms

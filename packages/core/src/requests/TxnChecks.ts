@@ -1,5 +1,6 @@
 /** Checks the arguments of `txn`, and makes its command. */
 import { InvalidRequest } from "../DistKvError.ts"
+import { findUnknownName } from "../domain/calls/Capture.ts"
 import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
@@ -35,6 +36,7 @@ const optionNames: Readonly<Record<string, ReadonlySet<string>>> = {
   )
 }
 
+const operationNames = new Set(Object.keys(optionNames))
 const guardNames = new Set(["key", "target", "op", "operand"])
 const rangeNames = new Set(ranges)
 const txnNames = new Set(["if", "then", "else", "grant"])
@@ -42,7 +44,7 @@ const txnNames = new Set(["if", "then", "else", "grant"])
 /** Refuses anything but an object with only these fields. */
 const checkFields = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
   if (!isObject(value)) return invalid(`${what} must be an object`)
-  const unknown = Object.keys(value).find((name) => !names.has(name))
+  const unknown = findUnknownName(value, names)
   return unknown === undefined ? null : invalid(`${what} has the unknown option ${JSON.stringify(unknown)}`)
 }
 
@@ -79,7 +81,7 @@ const checkGuard = (guard: Guard): Checked<TxnGuard> => {
 }
 
 const checkOperation = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
-  const names = isObject(op) ? Object.keys(op) : []
+  const names = isObject(op) && findUnknownName(op, operationNames) === undefined ? Object.keys(op) : []
   const name = names[0] ?? ""
   const known = Object.hasOwn(optionNames, name) ? optionNames[name] : undefined
   if (names.length !== 1 || known === undefined) {

@@ -12,4 +12,4 @@ export const isSameBytes = (a: Uint8Array, b: Uint8Array): boolean => {
 }
 
 /** Copies the value: a caller may write to it, and the log and the state must not change. */
-export const owned = <E extends Entry>(entry: E): E => ({ ...entry, value: entry.value.slice() })
+export const owned = <E extends Entry>(entry: E): E => ({ ...entry, value: new Uint8Array(entry.value) })

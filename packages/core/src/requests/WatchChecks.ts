@@ -1,6 +1,7 @@
 /** Checks of the arguments of `watch`. Clients use them too. */
 import type { WatchOptions, WatchRange } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
+import { findUnknownName } from "../domain/calls/Capture.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { type KeyInterval, keysWith, onlyKey } from "../domain/KeyInterval.ts"
 import type { DurationInput } from "../domain/Milliseconds.ts"
@@ -31,8 +32,8 @@ const optionNames = new Set<string>(
 const needsOneSelector = "a watch needs exactly one of: a key, a prefix, from and/or to, all"
 
 const unknownIn = (names: ReadonlySet<string>, given: object): InvalidRequest | null => {
-  for (const name in given) if (!names.has(name)) return invalid(`unknown option ${JSON.stringify(name)}`)
-  return null
+  const name = findUnknownName(given, names)
+  return name === undefined ? null : invalid(`unknown option ${JSON.stringify(name)}`)
 }
 
 const checkTarget = (range: WatchRange): Checked<WatchTarget> => {

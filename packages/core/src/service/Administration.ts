@@ -10,6 +10,7 @@ import {
   NoLeader,
   OutcomeUnknown
 } from "../DistKvError.ts"
+import { findUnknownName } from "../domain/calls/Capture.ts"
 import { parseReachable } from "../domain/HostPort.ts"
 import { type Address, NodeId, refusalText } from "../domain/Identity.ts"
 import { findMember, type Member } from "../domain/Membership.ts"
@@ -115,9 +116,8 @@ const addMember = (
   const timeout = deadlineOf("call", options)
   if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
   if (!isObject(member)) return invalid("a member must be an object with id, address and publicKey")
-  for (const name in member) {
-    if (!memberNames.has(name)) return invalid(`unknown field ${JSON.stringify(name)} in a member`)
-  }
+  const unknown = findUnknownName(member, memberNames)
+  if (unknown !== undefined) return invalid(`unknown field ${JSON.stringify(unknown)} in a member`)
   const { address, id } = member
   const publicKey = typeof member.publicKey === "string" ? parsePublicKey(member.publicKey) : null
   const learner = checkFlag("learner", member.learner)
@@ -134,7 +134,7 @@ const addMember = (
       checkIdentity(node, { id, address, publicKey }, Math.min(timeout / 2, identifyMs)),
       Effect.suspend(() => ask(node, command, Math.max(1, deadline - node.state.parts.clock())))
     ),
-    (result) => result._tag === "Admitted" ? Effect.succeed(result.member) : unexpected(result)
+    (result) => result._tag === "Admitted" ? Effect.succeed({ ...result.member }) : unexpected(result)
   )
 }
 
@@ -183,7 +183,8 @@ const change = <A>(
   })
 }
 
-const changedMember = (result: AdminResult): Member | undefined => result._tag === "Changed" ? result.member : undefined
+const changedMember = (result: AdminResult): Member | undefined =>
+  result._tag === "Changed" ? { ...result.member } : undefined
 
 const removeMember = (
   node: RaftNode,

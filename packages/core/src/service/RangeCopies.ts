@@ -10,6 +10,7 @@ import type { EntryCopy, Scan } from "../ports/StateStore.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
 import type { Checked } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
+import { owned } from "../requests/Values.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
 import type { Share } from "./Share.ts"
 import { withTime } from "./TimeLeft.ts"
@@ -111,7 +112,7 @@ const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]
         yield* checkRunning(node)
         const entries = yield* runCopyStep(node, next)
         if (entries === null) return [[], Option.none<null>()] as const
-        return [entries.map((entry) => withTime(node, entry)), Option.some(null)] as const
+        return [entries.map((entry) => owned(withTime(node, entry))), Option.some(null)] as const
       }))
   })
 }
@@ -136,7 +137,7 @@ const copyFromSnapshot = Effect.fnUntraced(function*(
       row: (row) => {
         if (row._tag !== "Entry" || !isWithin(scan, row.entry)) return
         const { entry } = row
-        found.push(withTime(node, scan.keysOnly ? withoutValue(entry) : { ...entry, value: entry.value.slice() }))
+        found.push(withTime(node, scan.keysOnly ? withoutValue(entry) : owned(entry)))
       }
     })
     return Stream.flattenIterable(Stream.map(readSnapshot(node, snapshot), (bytes) => {

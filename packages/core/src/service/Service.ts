@@ -2,11 +2,13 @@
 import { Effect, Stream } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { Shutdown } from "../DistKvError.ts"
+import { capture } from "../domain/calls/Capture.ts"
 import type { ClusterReport } from "../domain/MemberReport.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { leaseOver } from "../recipes/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
+import { withCapturedArguments } from "../requests/CapturedCalls.ts"
 import { deadlineOf } from "../requests/Requests.ts"
 import { placeOf } from "../requests/SessionChecks.ts"
 import { deleteCommand, setCommand } from "../requests/WriteChecks.ts"
@@ -25,11 +27,11 @@ import { makeFeeds } from "./WatchFeeds.ts"
 import { watchOver } from "./WatchStreams.ts"
 import { makeWrites, toDeleteResult, toSetResult } from "./Writes.ts"
 
-/** Reads a node's state unless it is closed. A node that has failed still answers. */
+/** Copies a part of a node's state unless it is closed. A node that has failed still answers. */
 const whileOpen = (node: RaftNode) => <A>(look: () => A): Effect.Effect<A, Shutdown> =>
   Effect.suspend(() => {
     const refusal = node.refusal()
-    return refusal?._tag === "Shutdown" ? Effect.fail(refusal) : Effect.succeed(look())
+    return refusal?._tag === "Shutdown" ? Effect.fail(refusal) : Effect.succeed(capture(look()))
   })
 
 const makeNodeCalls = (
@@ -88,7 +90,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
   const copy = makeRangeCopies(node, calls)
   const applied = (timeoutMs: number) => calls.applied(timeoutMs)
   const watchReads = { applied, copy, getMany: entryCalls.getMany, list: entryCalls.list }
-  const service = withRecipes({
+  const service = withCapturedArguments(withRecipes({
     ...entryCalls,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),
     watch: watchOver(makeFeeds(node, watchReads, false, calls.share)),
@@ -98,7 +100,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
     txn: txnOver(txn),
     status: ifOpen(() => status()),
     metrics: ifOpen(() => readMetrics(node, calls.counters)),
-    join: (address, options) => Administration.join(node, address, options),
+    join: (address, options) => Effect.map(Administration.join(node, address, options), capture),
     members: {
       list: ifOpen(() => memberStatuses(state)),
       ...Administration.memberCalls(node)
@@ -109,7 +111,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
       return backup(node, timeout, calls.applied(timeout))
     },
     stopped: node.stopped
-  })
+  }))
   addAccess(service, node, calls, renewals, common.known)
   const feed = makeFeeds(node, watchReads, true, calls.share)
   const nodeCalls = makeNodeCalls(node, calls, valueBytes, {

@@ -1,5 +1,13 @@
 /** The twins of the calls for keys. */
-import type { Entry, ReadEntry, SetResult, TxnResponse, WatchEvent, WatchMessage } from "@distkv/core/internal/contract"
+import {
+  capture,
+  type Entry,
+  type ReadEntry,
+  type SetResult,
+  type TxnResponse,
+  type WatchEvent,
+  type WatchMessage
+} from "@distkv/core/internal/contract"
 import type { DistKv } from "../api/DistKv.ts"
 import type { WriteOutcome } from "../api/Keys.ts"
 import type { Txn, TxnResult } from "../api/Txn.ts"
@@ -40,7 +48,7 @@ export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): R
   get: async (key, options) => {
     const isDirect = direct !== null && !hasSignal(options)
     const exit = isDirect
-      ? await runner.submit<ReadEntry>((done) => direct.get(key, options, done))
+      ? await runner.submit<ReadEntry>((done) => direct.get(key, capture(options), done))
       : await runner.run("read", options, (rest) => kv.get(key, rest))
     if (findFailure(exit)?._tag === "KeyNotFound") return null
     const entry = unwrap(exit)
@@ -52,7 +60,10 @@ export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): R
   },
   list: async (options) => withEntries(await runner.call("read", options, (rest) => kv.list(rest))),
   entries: (options) => iterate(runner, "finite", options, (rest) => kv.entries(rest), toEntry),
-  watch: (range, options) => iterate(runner, "endless", options, (rest) => kv.watch(range, rest), toMessage)
+  watch: (given, options) => {
+    const range = capture(given)
+    return iterate(runner, "endless", options, (rest) => kv.watch(range, rest), toMessage)
+  }
 })
 
 type Writes = Pick<
@@ -63,7 +74,7 @@ type Writes = Pick<
 export const makeWrites = (kv: Service, runner: Runner, direct: Direct | null): Writes => ({
   set: async (key, value, options) => {
     const exit = direct !== null && !hasSignal(options)
-      ? await runner.submit<SetResult>((done) => direct.set(key, value, options, done))
+      ? await runner.submit<SetResult>((done) => direct.set(key, value, capture(options), done))
       : await runner.run("write", options, (rest) => kv.set(key, value, rest))
     return withPrevious(unwrap(exit))
   },

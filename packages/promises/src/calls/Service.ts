@@ -1,6 +1,6 @@
 /** The service that the twins call. */
 import type { Callbacks } from "@distkv/client/internal"
-import type { DistKv } from "@distkv/core/internal/contract"
+import { type DistKv, findUnknownName } from "@distkv/core/internal/contract"
 import { Effect, Stream } from "effect"
 import { type Failure, invalid } from "../running/Failures.ts"
 
@@ -15,7 +15,7 @@ export interface Direct extends Callbacks {
 /** For a call that has no options in the service, and so only `signal` here. */
 export const withoutOptions =
   <A, R>(effect: Effect.Effect<A, Failure, R>) => (rest: object | undefined): Effect.Effect<A, Failure, R> => {
-    const [name] = Object.keys(rest ?? {})
+    const name = findUnknownName(rest, new Set())
     return name === undefined ? effect : Effect.fail(invalid(`unknown option ${JSON.stringify(name)}`))
   }
 

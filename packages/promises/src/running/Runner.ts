@@ -1,8 +1,9 @@
 /** Runs the Effects of one store, and knows all that are in progress, so that `close` can end them. */
+import { capture } from "@distkv/core/internal/contract"
 import { Cause, type Context, Deferred, Effect, Exit, type Fiber, type Scope } from "effect"
 import type { Abortable } from "../api/Keys.ts"
 import { abortedBy, closedBefore, closedMeanwhile, type Failure, unwrap } from "./Failures.ts"
-import { hasSignal, type Rest, splitSignal } from "./Signals.ts"
+import { addAbortListener, hasSignal, removeAbortListener, type Rest, splitSignal } from "./Signals.ts"
 import { awaitExit, type Fork, Task } from "./Task.ts"
 
 /** A write may take effect although it was aborted. */
@@ -34,7 +35,7 @@ export class Runner {
     if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
     return hasSignal(options)
       ? this.runAbortably(kind, options, make, (fiber) => this.count((done) => fiber.addObserver(done)))
-      : this.count((done) => this.fork(make(options)).addObserver(done))
+      : this.count((done) => this.fork(make(capture(options))).addObserver(done))
   }
 
   /** Runs a call that needs no fiber, and cannot be aborted. */
@@ -114,9 +115,9 @@ export class Runner {
     if (signal.aborted) return Exit.fail(abortedBy(signal, kind === "write" ? "no" : null))
     const fiber = this.fork(make(rest))
     const interrupt = () => fiber.interruptUnsafe()
-    signal.addEventListener("abort", interrupt)
+    addAbortListener(signal, interrupt)
     const exit = await wait(fiber)
-    signal.removeEventListener("abort", interrupt)
+    removeAbortListener(signal, interrupt)
     const isAborted = exit._tag === "Failure" && Cause.hasInterrupts(exit.cause) && signal.aborted
     return isAborted ? Exit.fail(abortedBy(signal, kind === "write" ? "unknown" : null)) : exit
   }

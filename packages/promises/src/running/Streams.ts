@@ -1,4 +1,5 @@
 /** Streams as async iterables. */
+import { capture } from "@distkv/core/internal/contract"
 import { Cause, Effect, type Exit, Stream } from "effect"
 import type { Abortable } from "../api/Keys.ts"
 import { closedMeanwhile, type Failure, findFailure, toError, unwrap } from "./Failures.ts"
@@ -9,7 +10,7 @@ import type { Task } from "./Task.ts"
 /** `close` ends an endless stream quietly. A finite one fails, so that a part of it is not taken for the whole. */
 export type Length = "endless" | "finite"
 
-export const iterate = <Options extends Abortable, A, B>(
+const makeIterable = <Options extends Abortable, A, B>(
   runner: Runner,
   length: Length,
   options: Options | undefined,
@@ -57,3 +58,7 @@ export const iterate = <Options extends Abortable, A, B>(
     return iterator
   }
 })
+
+/** The stream begins with each iteration, but the options are read now. */
+export const iterate: typeof makeIterable = (runner, length, options, make, convert) =>
+  makeIterable(runner, length, capture(options), make, convert)

@@ -1,6 +1,7 @@
 /** Work that outlasts one call, with its own scope: a stream, a body, a held lock, or the store itself. */
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
 import { abortedBy, type Failure } from "./Failures.ts"
+import { addAbortListener, removeAbortListener } from "./Signals.ts"
 
 export type Fork = <A, E>(effect: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
 
@@ -35,7 +36,7 @@ export class Task {
     this.fork = fork
     this.signal = signal
     if (signal?.aborted === true) this.abort()
-    else signal?.addEventListener("abort", this.abort)
+    else if (signal !== undefined) addAbortListener(signal, this.abort)
   }
 
   /** Runs one Effect at a time in the task's scope. It fails with the task's reason if `stop` interrupts it. */
@@ -54,7 +55,7 @@ export class Task {
   async acquire<A, E>(effect: Effect.Effect<A, E, Scope.Scope>): Promise<Exit.Exit<A, E | Failure>> {
     const exit = await this.run(effect)
     if (exit._tag === "Success" && this.reason === null) {
-      this.signal?.removeEventListener("abort", this.abort)
+      removeAbortListener(this.signal, this.abort)
       this.isHeld = true
       return exit
     }
@@ -67,7 +68,7 @@ export class Task {
   stop(reason: Failure = finished): Promise<Exit.Exit<void>> {
     if (this.reason !== null) return this.ended
     this.reason = reason
-    this.signal?.removeEventListener("abort", this.abort)
+    removeAbortListener(this.signal, this.abort)
     this.onStop?.(reason)
     const { fiber } = this
     const idle = fiber === null ? Effect.void : this.isInterruptible ? Fiber.interrupt(fiber) : Fiber.await(fiber)

@@ -1,7 +1,7 @@
 /** `connect`. It loads no part of a node, and SSH only for `ssh://` endpoints. */
 import { RemoteDistKv } from "@distkv/client"
 import { findCallbacks } from "@distkv/client/internal"
-import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
+import { capture, DistKv as ServiceKey } from "@distkv/core/internal/contract"
 import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { ConnectOptions } from "../api/Options.ts"
@@ -41,7 +41,8 @@ const build = (options: ConnectOptions): Build =>
  * A client of running nodes: `await connect({ endpoints: ["https://kv:11000"], token })`. It connects when a call needs
  * it, and fails over between the endpoints.
  */
-export const connect = async (options: ConnectOptions): Promise<DistKv> => {
+export const connect = async (given: ConnectOptions): Promise<DistKv> => {
+  const options = capture(given)
   checkNames("connect", options, names)
   return await start(options, false, build(options))
 }

@@ -1,5 +1,5 @@
 /** `open`. The parts of a node are loaded when it is called, so that a client does not load them. */
-import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
+import { capture, DistKv as ServiceKey } from "@distkv/core/internal/contract"
 import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { HttpOptions, Listen, MemoryOptions, NodeOptions, OpenOptions } from "../api/Options.ts"
@@ -106,7 +106,8 @@ const buildInMemory: Build = Effect.gen(function*() {
  * - `open({ dataDir, peers, secret })` is one of several identical replicas. It waits for the others.
  * - `open({ memory: true })` keeps nothing on disk.
  */
-export const open = async (options: OpenOptions): Promise<DistKv> => {
+export const open = async (given: OpenOptions): Promise<DistKv> => {
+  const options = capture(given)
   if ((options as Partial<MemoryOptions> | undefined)?.memory === true) {
     checkNames("a node in memory", options, memoryNames)
     return await start(options, true, buildInMemory)

@@ -3,6 +3,7 @@ import {
   awaitReady,
   defaultTimeoutMs,
   DistKv as ServiceKey,
+  findUnknownName,
   LockHolder,
   readMillis
 } from "@distkv/core/internal/contract"
@@ -48,7 +49,7 @@ export const omitStartOptions = <Options extends StartOptions>(options: Options)
 /** A misspelt option must not be ignored: without its `peers`, a replica would found a cluster of its own. */
 export const checkNames = (call: string, options: unknown, names: object): void => {
   if (typeof options !== "object" || options === null) throw toError(invalid(`${call} needs an object of options`))
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(names, name))
+  const unknown = findUnknownName(options, new Set(Object.keys(names)))
   if (unknown !== undefined) throw toError(invalid(`${call} has no option ${JSON.stringify(unknown)}`))
 }
 

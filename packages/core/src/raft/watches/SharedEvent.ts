@@ -43,8 +43,8 @@ export class SharedEvent {
     const { entry } = this.event
     return toWatchEvent(
       this.event,
-      entry && { ...entry, value: entry.value.slice() },
-      previous && { ...previous, value: previous.value?.slice() ?? null }
+      entry && { ...entry, value: new Uint8Array(entry.value) },
+      previous && { ...previous, value: previous.value && new Uint8Array(previous.value) }
     )
   }
 

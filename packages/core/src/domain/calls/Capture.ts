@@ -1,0 +1,104 @@
+/**
+ * Copies the arguments of a call when it is made. The call may be encoded, repeated or answered much later, and its
+ * caller may reuse arrays, buffers and options at once.
+ */
+import { Result } from "effect"
+
+/** Lists the fields of a copy that the original did not enumerate, such as the getters of its class. */
+const hidden = Symbol("hidden fields")
+
+type Fields = Record<string, unknown> & { [hidden]?: ReadonlyArray<string> }
+
+/** No valid argument is as deep or as large. The rest is left uncopied, for the checks to refuse. */
+const maxDepth = 6
+const maxFields = 50_000
+
+const readKind = (value: unknown): string => Object.prototype.toString.call(value)
+
+const isByteArray = (value: unknown): value is Uint8Array =>
+  value instanceof Uint8Array || (ArrayBuffer.isView(value) && readKind(value) === "[object Uint8Array]")
+
+/** False for an error, a date, a signal, a `Duration`, a `Redacted` and the like, which work only as themselves. */
+const isData = (value: object): boolean =>
+  readKind(value) === "[object Object]" && !("pipe" in value) && !("addEventListener" in value) &&
+  !(value instanceof Error)
+
+/** True for `Object.prototype` of any realm. */
+const isRoot = (prototype: object): boolean =>
+  prototype === Object.prototype ||
+  (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, "isPrototypeOf"))
+
+/** A getter that throws may be no option at all. If it is one, its check refuses the error. */
+const readHidden = (original: object, name: string): unknown =>
+  Result.merge(Result.try({
+    try: (): unknown => Reflect.get(original, name),
+    catch: (cause) => new Error(`the getter ${name} has thrown`, { cause })
+  }))
+
+const copyFields = (original: object, depth: number, budget: { left: number }): Fields => {
+  const fields: Fields = { ...original }
+  for (let owner: object | null = original; owner !== null && !isRoot(owner); owner = Object.getPrototypeOf(owner)) {
+    for (const name of Object.getOwnPropertyNames(owner)) {
+      budget.left--
+      if (name in fields) continue
+      fields[name] = readHidden(original, name)
+      const isListed = Object.prototype.propertyIsEnumerable.call(owner, name) && typeof fields[name] !== "function"
+      if (!isListed) fields[hidden] = [...fields[hidden] ?? [], name]
+    }
+  }
+  for (const name of Object.keys(fields)) {
+    if (typeof fields[name] === "object") fields[name] = copy(fields[name], depth + 1, budget)
+  }
+  return fields
+}
+
+const copy = (value: unknown, depth: number, budget: { left: number }): unknown => {
+  if (typeof value !== "object" || value === null || depth > maxDepth || --budget.left < 0) return value
+  if (isByteArray(value)) return new Uint8Array(value)
+  if (!Array.isArray(value)) return isData(value) ? copyFields(value, depth, budget) : value
+  return value.length > maxFields ? value : value.map((element) => copy(element, depth + 1, budget))
+}
+
+/**
+ * A deep copy of bytes, arrays and objects. Each getter is read once. Getters and inherited fields become ordinary
+ * fields, so that a spread keeps them. Check the names of a copy with `findUnknownName`.
+ */
+export const capture = <A>(argument: A): A =>
+  typeof argument === "object" ? copy(argument, 0, { left: maxFields }) as A : argument
+
+/** Small values share a buffer, since a buffer for each would cost several times as much as the copy. */
+const slabBytes = 16 * 1024
+let slab = new ArrayBuffer(0)
+let slabUsed = 0
+
+/** `capture` for the value of a set. The copy must not be handed to a caller. */
+export const captureValue = (value: Uint8Array | string): Uint8Array | string => {
+  if (!isByteArray(value)) return value
+  const { length } = value
+  if (length > slabBytes / 8) return new Uint8Array(value)
+  if (slabUsed + length > slab.byteLength) {
+    slab = new ArrayBuffer(slabBytes)
+    slabUsed = 0
+  }
+  const bytes = new Uint8Array(slab, slabUsed, length)
+  slabUsed += length
+  bytes.set(value)
+  return bytes
+}
+
+/**
+ * The first field that is not among `names`. A class may have getters and methods besides its options: those are no
+ * mistake, and are removed from the copy that `capture` has made.
+ */
+export const findUnknownName = (
+  given: object | undefined,
+  names: Pick<ReadonlySet<string>, "has">
+): string | undefined => {
+  let unknown: string | undefined
+  for (const name in given) {
+    if (names.has(name)) continue
+    if ((given as Fields)[hidden]?.includes(name) === true) Reflect.deleteProperty(given, name)
+    else unknown ??= name
+  }
+  return unknown
+}

@@ -1,0 +1,61 @@
+/**
+ * The outermost layer of a node's and a client's `DistKv`: each call gets copies of its arguments. Each member is
+ * written out, so that a new call does not compile without its line.
+ */
+import type { DistKv } from "../DistKv.ts"
+import { capture, captureValue } from "../domain/calls/Capture.ts"
+
+type Service = DistKv["Service"]
+
+/** The same function of up to three arguments, which it gets as copies. */
+export const capturing = <F extends (first: never, second: never, third: never) => unknown>(call: F): F =>
+  ((first, second, third) => call(capture(first), capture(second), capture(third))) as F
+
+export const withCapturedArguments = (kv: Service): Service => ({
+  get: (key, options) => kv.get(key, capture(options)),
+  getMany: capturing(kv.getMany),
+  list: capturing(kv.list),
+  entries: capturing(kv.entries),
+  watch: capturing(kv.watch),
+  set: (key, value, options) => kv.set(key, captureValue(value), capture(options)),
+  setMany: capturing(kv.setMany),
+  delete: capturing(kv.delete),
+  deleteRange: capturing(kv.deleteRange),
+  txn: capturing(kv.txn),
+  modify: capturing(kv.modify),
+  openSession: capturing(kv.openSession),
+  outcome: capturing(kv.outcome),
+  compact: capturing(kv.compact),
+  leases: {
+    grant: capturing(kv.leases.grant),
+    keepAlive: capturing(kv.leases.keepAlive),
+    revoke: capturing(kv.leases.revoke),
+    get: capturing(kv.leases.get),
+    list: capturing(kv.leases.list)
+  },
+  lease: capturing(kv.lease),
+  lock: capturing(kv.lock),
+  tryLock: capturing(kv.tryLock),
+  withLock: capturing(kv.withLock),
+  election: (name, options) => {
+    const election = kv.election(name, capture(options))
+    return { ...election, campaign: capturing(election.campaign) }
+  },
+  whileLeader: capturing(kv.whileLeader),
+  live: (key, schema, options) => kv.live(key, schema, capture(options)),
+  liveMap: (prefix, schema, options) => kv.liveMap(prefix, schema, capture(options)),
+  status: kv.status,
+  metrics: kv.metrics,
+  join: capturing(kv.join),
+  members: {
+    list: kv.members.list,
+    add: capturing(kv.members.add),
+    remove: capturing(kv.members.remove),
+    promote: capturing(kv.members.promote),
+    demote: capturing(kv.members.demote),
+    updateAddress: capturing(kv.members.updateAddress)
+  },
+  transferLeadership: capturing(kv.transferLeadership),
+  snapshot: capturing(kv.snapshot),
+  stopped: kv.stopped
+})

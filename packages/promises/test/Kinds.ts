@@ -1,0 +1,26 @@
+/** One store of each kind, for the tests of a file. */
+import * as fs from "node:fs"
+import * as os from "node:os"
+import * as path from "node:path"
+import { afterAll, beforeAll, describe } from "vitest"
+import { connect, type DistKv, open } from "../src/index.ts"
+
+/** Declares the tests once for each kind. They share its store, so each needs keys of its own. */
+export const forEachKind = (declare: (store: () => DistKv) => void): void =>
+  describe.each(["memory", "disk", "thread", "frames", "HTTP"])("%s", (kind) => {
+    const stores: Array<DistKv> = []
+    let dataDir = ""
+    beforeAll(async () => {
+      dataDir = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-promises-"))
+      const isRemote = kind === "frames" || kind === "HTTP"
+      const onDisk = { dataDir, thread: kind === "thread", http: isRemote && { port: 0 } }
+      const node = await open({ ...kind === "memory" ? { memory: true } : onDisk, logLevel: "none" })
+      stores.push(node)
+      if (isRemote) stores.unshift(await connect({ endpoints: [node.url!], webSocket: kind === "frames" }))
+    }, 120_000)
+    afterAll(async () => {
+      for (const store of stores) await store.close()
+      fs.rmSync(dataDir, { recursive: true, force: true })
+    }, 60_000)
+    declare(() => stores[0]!)
+  })

@@ -21,6 +21,7 @@ publicHoistPattern:
 allowBuilds:
   cpu-features: false
   dprint: false
+  koffi: false
   lmdb: false
   msgpackr-extract: false
   protobufjs: false

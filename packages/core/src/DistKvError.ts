@@ -323,16 +323,19 @@ export class Shutdown extends Schema.TaggedError<Shutdown>()("Shutdown", {
   }
 }
 
-/** Another process uses the data directory: a node, or a command that works on its files. */
+/** The data directory is in use: by a node, or by a command that works on its files. */
 export class AlreadyOpened extends Schema.TaggedError<AlreadyOpened>()("AlreadyOpened", {
-  directory: Schema.String
+  directory: Schema.String,
+  /** The process that holds it, in words. Absent if that has left no name, as versions up to 0.3.0 do. */
+  holder: Schema.optionalKey(Schema.String)
 }, { httpApiStatus: httpStatus.AlreadyOpened }) {
   [respondable](): Effect.Effect<HttpServerResponse> {
     return answerOf(this)
   }
   readonly applied: Applied = "no"
   override get message() {
-    return `${this.directory} is in use by another process: stop that process, or use another directory`
+    const holder = this.holder ?? "another process"
+    return `${this.directory} is in use by ${holder}: close it there, or use another directory`
   }
 }
 

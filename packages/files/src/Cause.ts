@@ -1,6 +1,12 @@
+/** Also true for an error of another realm, such as those of Node's modules under Jest. */
+export const isError = (cause: unknown): cause is Error =>
+  cause instanceof Error || Object.prototype.toString.call(cause) === "[object Error]"
+
+export const describeCause = (cause: unknown): string => isError(cause) ? cause.message : String(cause)
+
 /** The error code of a failed system call; undefined for any other error. */
 export const codeOf = (cause: unknown): string | undefined =>
-  cause instanceof Error && "code" in cause && typeof cause.code === "string" ? cause.code : undefined
+  isError(cause) && "code" in cause && typeof cause.code === "string" ? cause.code : undefined
 
 /** Error codes of a file system that does not support an operation. */
 const unsupported: ReadonlySet<string | undefined> = new Set(["EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"])

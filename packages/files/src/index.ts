@@ -4,7 +4,7 @@
  */
 export { createFile, createFileSync } from "./createFile.ts"
 export { checkDirectory, makeDirectory, makeDirectorySync, syncDirectory } from "./Directories.ts"
-export { type FileLock, lockFile, tryLock, tryLockFile } from "./FileLock.ts"
+export { type FileLock, lockFile, tryLock, tryLockFile } from "./locks/FileLock.ts"
 export type { PendingFile } from "./PendingFile.ts"
 export { exists, readFileIfPresent } from "./present.ts"
 export { removeFile, removeLeftovers, removeLeftoversSync } from "./removing.ts"

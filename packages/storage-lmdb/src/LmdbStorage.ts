@@ -3,11 +3,12 @@
  *
  * The directory holds `state.mdb` and the log, which is in the folder `log` or in `log.mdb`, apart from the state so
  * that a checkpoint never delays a commit of the log. It also holds `identity.json`, the `mark` unless configured
- * elsewhere, and `lock`. All files are accessible to their owner only.
+ * elsewhere, `lock`, `lock.holder` and `.gitignore`. All files are accessible to their owner only.
  */
 import type { StartError, StorageFailed } from "@distkv/core"
 import { InvalidRequest, LogStore, StateStore } from "@distkv/core"
-import { checkDirectory, makeDirectory, removeLeftovers } from "@distkv/files"
+import { checkDirectory, removeLeftovers } from "@distkv/files"
+import { makeDataDirectory } from "@distkv/files/internal"
 import type { Config, Scope } from "effect"
 import { Context, Effect, Layer } from "effect"
 import { existsSync } from "node:fs"
@@ -57,7 +58,7 @@ const openStores = Effect.fnUntraced(
     const disk = yield* Disk
     yield* started(
       `the directory ${settings.directory} cannot be used`,
-      () => settings.existing ? checkDirectory(settings.directory) : makeDirectory(settings.directory)
+      () => settings.existing ? checkDirectory(settings.directory) : makeDataDirectory(settings.directory)
     )
     const lock = settings.lock ?? (yield* takeDirectory(settings.directory))
     const failStop = new FailStop()

@@ -31,7 +31,12 @@ describe("creating keys", () => {
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory
       yield* Keys.init(dir)
-      assert.deepStrictEqual(fs.readdirSync(dir).sort(), ["authorized.keys", "id_ed25519", "id_ed25519.pub"])
+      assert.deepStrictEqual(fs.readdirSync(dir).sort(), [
+        ".gitignore",
+        "authorized.keys",
+        "id_ed25519",
+        "id_ed25519.pub"
+      ])
     }))
 
   it.effect("creates only one key if several processes try at the same time", () =>

@@ -16,7 +16,7 @@ export type ErrorFields =
       | "StorageFull"
       | "Unauthorized"
   }
-  | { readonly code: "AlreadyOpened"; readonly directory: string }
+  | { readonly code: "AlreadyOpened"; readonly directory: string; readonly holder?: string }
   | { readonly code: "Compacted"; readonly compactRevision: number }
   | { readonly code: "CompareFailed"; readonly current: Entry | null; readonly revision: number }
   | {

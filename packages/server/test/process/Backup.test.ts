@@ -120,7 +120,7 @@ describe("a backup", () => {
       fs.writeFileSync(file, whole)
       flip(file)
       assert.match(yield* refusal(["restore", file, "--data-dir", restored]), /damaged: the checksum of chunk/u)
-      const keys = ["authorized.keys", "id_ed25519", "id_ed25519.pub", "lock"]
+      const keys = [".gitignore", "authorized.keys", "id_ed25519", "id_ed25519.pub", "lock"]
       assert.deepStrictEqual(fs.readdirSync(restored).sort(), keys, "only keys are left")
       fs.writeFileSync(file, whole)
       assert.strictEqual((yield* json(["restore", file, "--data-dir", restored])).keys, 5)

@@ -9,6 +9,7 @@
 import type { AlreadyOpened } from "@distkv/core"
 import { StorageFailed } from "@distkv/core"
 import { exists, makeDirectory, syncDirectory } from "@distkv/files"
+import { ignoreFile, makeDataDirectory } from "@distkv/files/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
 import { readdir, rename, rm, stat } from "node:fs/promises"
@@ -43,12 +44,12 @@ export const replace = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Replacement, AlreadyOpened | StorageFailed, Scope.Scope> {
   const home = resolve(place)
   const directory = join(home, unfinished)
-  yield* started(`the directory ${home} cannot be used`, () => makeDirectory(home))
+  yield* started(`the directory ${home} cannot be used`, () => makeDataDirectory(home))
   const lock = yield* takeDirectory(home)
   yield* Effect.addFinalizer(() => Effect.ignore(started("removing unfinished data", () => remove(directory))))
   yield* started(`no directory can be created in ${home}`, () => makeDirectory(directory))
   const commit = started(`the new data of ${home} cannot be put in place`, async () => {
-    await remove(join(directory, "lock"))
+    for (const name of ["lock", ignoreFile]) await remove(join(directory, name))
     await checkMovable(home, await readdir(directory))
     await makeDirectory(join(directory, leaving))
     await move(directory, join(home, whole))

@@ -11,6 +11,7 @@ import { Effect } from "effect"
 import type { Database, Transaction } from "lmdb"
 import { statSync } from "node:fs"
 import { open as openFile } from "node:fs/promises"
+import { lockReaderTable } from "../directory/ReaderTableLock.ts"
 import { settlesSoon, watched } from "../io/CommitWatch.ts"
 import { type DiskFunctions, synchronousWritesFlush } from "../io/Disk.ts"
 import type { FailStop } from "../io/Failure.ts"
@@ -130,12 +131,15 @@ export class Environment {
   private thread: Promise<CommitThread | null> | undefined
   private readonly options: EnvironmentOptions
   private durableBytes: number
+  private readonly unlockReaderTable: () => void
 
   /** The file must be synced: its present size counts as durable. */
   constructor(root: Root, options: EnvironmentOptions) {
     this.root = root
     this.options = options
     this.durableBytes = statSync(options.path).size
+    this.snapshot().done()
+    this.unlockReaderTable = lockReaderTable(options.path)
   }
 
   /**
@@ -180,6 +184,7 @@ export class Environment {
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
     const closed = Promise.resolve(this.thread).then((thread) => thread?.close()).then(() => this.root.close())
+      .finally(this.unlockReaderTable)
     if (failStop.failure === null) {
       await closed
     } else if (!await settlesSoon(closed)) {

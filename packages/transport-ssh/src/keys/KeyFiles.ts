@@ -5,6 +5,7 @@
  */
 import { StorageFailed } from "@distkv/core"
 import * as files from "@distkv/files"
+import { makeDataDirectorySync } from "@distkv/files/internal"
 import { Effect } from "effect"
 import * as fs from "node:fs"
 
@@ -37,7 +38,7 @@ const attempt = <A>(what: string, file: string, change: () => A): Effect.Effect<
   Effect.try({ try: change, catch: failed(what, file) })
 
 export const makeDirectory = (directory: string): Effect.Effect<void, StorageFailed> =>
-  attempt("create", directory, () => files.makeDirectorySync(directory, 0o777))
+  attempt("create", directory, () => makeDataDirectorySync(directory, 0o777))
 
 /**
  * Creates a file with its final permissions from the start. Returns false and changes nothing if there is one already,

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 
 /**
- * The files that a directory without data may have: keys, the empty files that lock the directory and the keys, the
+ * The files that a directory without data may have: keys, the files that lock it or hide it from git, the
  * remains of an interrupted restore, the entries that file systems put into their roots, and temporary files of these.
  */
 const harmless: ReadonlySet<string> = new Set([
@@ -22,6 +22,8 @@ const harmless: ReadonlySet<string> = new Set([
   "operator.url",
   "operator.listen",
   "lock",
+  "lock.holder",
+  ".gitignore",
   "replacement.unfinished",
   "replacement",
   "lost+found"

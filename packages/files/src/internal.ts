@@ -1,0 +1,4 @@
+/** `@distkv/files/internal`: for the other packages, and closed to users. */
+export { ignoreFile, makeDataDirectory, makeDataDirectorySync } from "./DataDirectory.ts"
+export { lockDescriptor } from "./locks/DescriptorLocks.ts"
+export { takeLock } from "./locks/FileLock.ts"

@@ -1,0 +1,79 @@
+/**
+ * The file `lock.holder`, which names the process that holds the directory, as JSON. That process keeps it locked, so
+ * the file of a killed process, or one in a copy of the directory, names nobody.
+ */
+import { lockDescriptor } from "@distkv/files/internal"
+import { Result, Schema } from "effect"
+import { closeSync, fstatSync, openSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs"
+import { hostname } from "node:os"
+import { join } from "node:path"
+
+export const holderFile = "lock.holder"
+
+const Content = Schema.fromJsonString(Schema.Struct({
+  pid: Schema.Int,
+  host: Schema.String,
+  /** Linux's name of the namespace in which the pid is valid. */
+  namespace: Schema.NullOr(Schema.String),
+  since: Schema.String
+}))
+type Content = typeof Content.Type
+
+const identifyProcess = (): Content => ({
+  pid: process.pid,
+  host: hostname(),
+  namespace: Result.getOrNull(Result.try(() => readlinkSync("/proc/self/ns/pid"))),
+  since: new Date().toISOString()
+})
+
+const describe = ({ host, namespace, pid, since }: Content): string => {
+  const own = identifyProcess()
+  const isNear = host === own.host && namespace === own.namespace
+  const container = host === own.host && !isNear ? " in another container" : ""
+  return isNear && pid === own.pid
+    ? `this process (pid ${pid}, since ${since})`
+    : `another process (pid ${pid}${container} on ${host}, since ${since})`
+}
+
+export interface Holder {
+  readonly name: string
+  /** False if this system cannot tell whether the file is still locked. */
+  readonly isCertain: boolean
+}
+
+/** Null if the file is missing, unreadable or left over. */
+export const readHolder = (directory: string): Holder | null =>
+  Result.getOrNull(Result.try(() => {
+    const descriptor = openSync(join(directory, holderFile), "r")
+    try {
+      // The holder locks before it writes, so the test below is never in its way.
+      const name = describe(Schema.decodeSync(Content)(readFileSync(descriptor, "utf8")))
+      const outcome = lockDescriptor(descriptor, "shared")
+      return outcome === "done" ? null : { name, isCertain: outcome === "conflict" }
+    } finally {
+      closeSync(descriptor)
+    }
+  }))
+
+/** Names this process, which must hold the directory. Returns the function that removes the file. */
+export const writeHolder = (directory: string): () => void => {
+  const path = join(directory, holderFile)
+  rmSync(path, { force: true })
+  const descriptor = openSync(path, "wx", 0o600)
+  const remove = (): void => {
+    try {
+      // The directory may have been replaced by that of another node.
+      if (statSync(path, { throwIfNoEntry: false })?.ino === fstatSync(descriptor).ino) rmSync(path)
+    } finally {
+      closeSync(descriptor)
+    }
+  }
+  try {
+    lockDescriptor(descriptor, "exclusive")
+    writeFileSync(descriptor, `${Schema.encodeSync(Content)(identifyProcess())}\n`)
+  } catch (cause) {
+    remove()
+    throw cause
+  }
+  return remove
+}

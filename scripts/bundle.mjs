@@ -37,10 +37,7 @@ const began = new Date()
 mkdirSync(dist, { recursive: true })
 rmSync(building, { force: true, recursive: true })
 const { output } = await build({
-  input: {
-    program: join(server, "src", "main.ts"),
-    CommitThreadMain: join(server, "..", "storage-lmdb", "src", "lmdb", "commits", "CommitThreadMain.ts")
-  },
+  input: { program: join(server, "src", "main.ts") },
   platform: "node",
   external: ["lmdb", "ssh2"],
   plugins: [{ name: "dashboard", load: { filter: { id: /[\\/]DashboardPage\.ts$/ }, handler: pageModule } }],

@@ -1,11 +1,11 @@
 /** Creates and syncs directories, so that their entries survive a power loss. */
 import { mkdirSync } from "node:fs"
-import { mkdir } from "node:fs/promises"
 import { dirname } from "node:path"
 import { codeOf, isUnsupported } from "./Cause.ts"
 import { OpenFile } from "./OpenFile.ts"
 import { orNull, statOf } from "./present.ts"
 import { call, run, runSync, type Steps } from "./Steps.ts"
+import { fileSystem } from "./threads/fileSystem.ts"
 
 /**
  * Makes creations, renames and removals in a directory durable, if the system can. Windows and some network and FUSE
@@ -39,7 +39,7 @@ function* making(directory: string, mode: number): Steps<void> {
   for (let at = directory; (yield* orNull(statOf(at))) === null; at = dirname(at)) missing.unshift(at)
   for (const made of missing) {
     try {
-      yield* call(() => mkdirSync(made, { mode }), () => mkdir(made, { mode }))
+      yield* call(() => mkdirSync(made, { mode }), () => fileSystem.mkdir(made, { mode }))
     } catch (cause) {
       // Another process may have made it at the same time.
       if (codeOf(cause) !== "EEXIST") throw cause

@@ -1,15 +1,7 @@
 /** An open file. */
 import * as fs from "node:fs"
-import { promisify } from "node:util"
 import { call, type Steps } from "./Steps.ts"
-
-const open = promisify(fs.open)
-const close = promisify(fs.close)
-const fstat = promisify(fs.fstat)
-const fchmod = promisify(fs.fchmod)
-const fchown = promisify(fs.fchown)
-const fsync = promisify(fs.fsync)
-const write = promisify(fs.write)
+import { callOnThread, type FileStats, statOnThread, writeOnThread } from "./threads/Calls.ts"
 
 export class OpenFile {
   private readonly descriptor: number
@@ -20,31 +12,33 @@ export class OpenFile {
   }
 
   static *open(path: string, flags: string | number, mode?: number): Steps<OpenFile> {
-    return new OpenFile(yield* call(() => fs.openSync(path, flags, mode), () => open(path, flags, mode)))
+    return new OpenFile(
+      yield* call(() => fs.openSync(path, flags, mode), () => callOnThread<number>("open", path, flags, mode))
+    )
   }
 
-  stat(): Steps<fs.Stats> {
-    return call(() => fs.fstatSync(this.descriptor), () => fstat(this.descriptor))
+  stat(): Steps<FileStats> {
+    return call(() => fs.fstatSync(this.descriptor), () => statOnThread("fstat", this.descriptor))
   }
 
   chmod(mode: number): Steps<void> {
-    return call(() => fs.fchmodSync(this.descriptor, mode), () => fchmod(this.descriptor, mode))
+    return call(() => fs.fchmodSync(this.descriptor, mode), () => callOnThread("fchmod", this.descriptor, mode))
   }
 
   chown(uid: number, gid: number): Steps<void> {
-    return call(() => fs.fchownSync(this.descriptor, uid, gid), () => fchown(this.descriptor, uid, gid))
+    return call(() => fs.fchownSync(this.descriptor, uid, gid), () => callOnThread("fchown", this.descriptor, uid, gid))
   }
 
   /** Makes the content durable. */
   sync(): Steps<void> {
-    return call(() => fs.fsyncSync(this.descriptor), () => fsync(this.descriptor))
+    return call(() => fs.fsyncSync(this.descriptor), () => callOnThread("fsync", this.descriptor))
   }
 
   /** Writes at the file's own position, and returns how many bytes the system took. */
   write(bytes: Uint8Array, offset: number, length: number): Steps<number> {
     return call(
       () => fs.writeSync(this.descriptor, bytes, offset, length),
-      async () => (await write(this.descriptor, bytes, offset, length)).bytesWritten
+      () => writeOnThread(this.descriptor, [bytes.subarray(offset, offset + length)], null)
     )
   }
 
@@ -53,6 +47,6 @@ export class OpenFile {
     if (!this.isOpen) return
     // The system closes a descriptor even if it reports an error, and may then give the number to another file.
     this.isOpen = false
-    yield* call(() => fs.closeSync(this.descriptor), () => close(this.descriptor))
+    yield* call(() => fs.closeSync(this.descriptor), () => callOnThread("close", this.descriptor))
   }
 }

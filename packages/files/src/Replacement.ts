@@ -1,13 +1,14 @@
 /** A temporary file that replaces another one by a rename. */
 import { randomBytes } from "node:crypto"
-import { renameSync, rmSync, type Stats } from "node:fs"
-import { rename, rm } from "node:fs/promises"
+import { renameSync, rmSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 import { codeOf, isUnsupported } from "./Cause.ts"
 import { syncing } from "./Directories.ts"
 import { OpenFile } from "./OpenFile.ts"
 import type { PendingSteps } from "./PendingFile.ts"
 import { call, type Steps } from "./Steps.ts"
+import type { FileStats } from "./threads/Calls.ts"
+import { fileSystem } from "./threads/fileSystem.ts"
 import { writeAll } from "./writeAll.ts"
 
 /** File systems limit names to 255 bytes, so a long one is shortened. */
@@ -25,7 +26,7 @@ export const isTemporaryFor = (place: string, name: string): boolean => temporar
 
 /** Removes a file, if it exists. */
 export const remove = (path: string): Steps<void> =>
-  call(() => rmSync(path, { force: true }), () => rm(path, { force: true }))
+  call(() => rmSync(path, { force: true }), () => fileSystem.rm(path, { force: true }))
 
 /** Changes owner and group; -1 keeps one of them. False if the user or the file system cannot. */
 function* giveTo(file: OpenFile, uid: number, gid: number): Steps<boolean> {
@@ -43,7 +44,7 @@ function* giveTo(file: OpenFile, uid: number, gid: number): Steps<boolean> {
  * replaced by another user becomes that user's. If its group changes too, the new group gets no more rights than all
  * users have.
  */
-function* keepRights(file: OpenFile, old: Stats): Steps<void> {
+function* keepRights(file: OpenFile, old: FileStats): Steps<void> {
   const made = yield* file.stat()
   let mode = old.mode & 0o777
   const kept = (made.uid === old.uid && made.gid === old.gid) || (yield* giveTo(file, old.uid, old.gid)) ||
@@ -64,7 +65,7 @@ export class Replacement implements PendingSteps {
   }
 
   /** `old` is the file at `place`, or null if there is none; `mode` applies to a new file. */
-  static *begin(place: string, old: Stats | null, mode: number | undefined): Steps<Replacement> {
+  static *begin(place: string, old: FileStats | null, mode: number | undefined): Steps<Replacement> {
     const temporary = temporaryFor(place)
     const file = yield* OpenFile.open(temporary, "wx", old === null ? mode : 0o600)
     const replacement = new Replacement(file, temporary, place)
@@ -90,7 +91,7 @@ export class Replacement implements PendingSteps {
 
   *commit(): Steps<void> {
     const temporary = yield* this.finish()
-    yield* call(() => renameSync(temporary, this.place), () => rename(temporary, this.place))
+    yield* call(() => renameSync(temporary, this.place), () => fileSystem.rename(temporary, this.place))
     yield* syncing(dirname(this.place))
   }
 

@@ -1,13 +1,14 @@
 /** The file that a write to a path reaches, following links as `open` does. */
-import { lstatSync, readlinkSync, realpathSync, statfsSync, type Stats } from "node:fs"
-import { lstat, readlink, realpath, statfs } from "node:fs/promises"
+import { lstatSync, readlinkSync, realpathSync, statfsSync } from "node:fs"
 import { basename, dirname, isAbsolute, join, sep } from "node:path"
 import { orNull, statOf } from "./present.ts"
 import { call, type Steps } from "./Steps.ts"
+import type { FileStats } from "./threads/Calls.ts"
+import { fileSystem } from "./threads/fileSystem.ts"
 
 export type Target =
   /** A regular file, or a name that is free: another file may be renamed to it. */
-  | { readonly _tag: "File"; readonly path: string; readonly found: Stats | null }
+  | { readonly _tag: "File"; readonly path: string; readonly found: FileStats | null }
   /** A device, or anything else that only `open` can reach. Written in place, never replaced. */
   | { readonly _tag: "Device"; readonly path: string }
   | { readonly _tag: "Pipe"; readonly path: string }
@@ -18,7 +19,7 @@ const procfs = 0x9fa0
 function* isInProcfs(path: string): Steps<boolean> {
   if (process.platform !== "linux") return false
   const folder = dirname(path)
-  return (yield* call(() => statfsSync(folder), () => statfs(folder))).type === procfs
+  return (yield* call(() => statfsSync(folder), () => fileSystem.statfs(folder))).type === procfs
 }
 
 interface Place {
@@ -31,10 +32,10 @@ interface Place {
 function* followLinks(path: string, isGuess = false): Steps<Place> {
   const folder = dirname(path)
   // A link may contain `..` after another link, so only the system may resolve its text.
-  const place = join(yield* call(() => realpathSync(folder), () => realpath(folder)), basename(path))
-  const found = yield* orNull(call(() => lstatSync(place), () => lstat(place)))
+  const place = join(yield* call(() => realpathSync(folder), () => fileSystem.realpath(folder)), basename(path))
+  const found = yield* orNull(call(() => lstatSync(place), () => fileSystem.lstat(place)))
   if (found?.isSymbolicLink() !== true) return { path: place, isGuess }
-  const next = yield* call(() => readlinkSync(place), () => readlink(place))
+  const next = yield* call(() => readlinkSync(place), () => fileSystem.readlink(place))
   return yield* followLinks(
     isAbsolute(next) ? next : dirname(place) + sep + next,
     isGuess || (yield* isInProcfs(place))

@@ -1,6 +1,5 @@
 /** Creates a file if it does not exist yet. */
 import { linkSync } from "node:fs"
-import { link } from "node:fs/promises"
 import { dirname } from "node:path"
 import { codeOf, isUnsupported } from "./Cause.ts"
 import { syncing } from "./Directories.ts"
@@ -8,6 +7,7 @@ import { OpenFile } from "./OpenFile.ts"
 import { remove, Replacement } from "./Replacement.ts"
 import { call, run, runSync, type Steps } from "./Steps.ts"
 import { targetOf } from "./Target.ts"
+import { fileSystem } from "./threads/fileSystem.ts"
 import { writeAll } from "./writeAll.ts"
 
 /** FAT and some network file systems have no hard links. */
@@ -32,7 +32,7 @@ function* create(place: string, content: Uint8Array, mode: number | undefined): 
   try {
     yield* pending.write(content)
     const temporary = yield* pending.finish()
-    yield* call(() => linkSync(temporary, place), () => link(temporary, place))
+    yield* call(() => linkSync(temporary, place), () => fileSystem.link(temporary, place))
   } catch (cause) {
     if (!isWithoutLinks(cause)) throw cause
     yield* createInPlace(place, content, mode)

@@ -1,11 +1,11 @@
 /** Removes files, and the temporary files of interrupted writers. */
 import { readdirSync } from "node:fs"
-import { readdir } from "node:fs/promises"
 import { dirname, join } from "node:path"
 import { orNull } from "./present.ts"
 import { isTemporaryFor, remove } from "./Replacement.ts"
 import { call, run, runSync, type Steps } from "./Steps.ts"
 import { targetOf } from "./Target.ts"
+import { fileSystem } from "./threads/fileSystem.ts"
 
 function* removing(path: string): Steps<void> {
   const target = yield* targetOf(path)
@@ -16,7 +16,7 @@ function* clearing(path: string): Steps<void> {
   const target = yield* orNull(targetOf(path))
   if (target === null) return
   const folder = dirname(target.path)
-  for (const name of (yield* orNull(call(() => readdirSync(folder), () => readdir(folder)))) ?? []) {
+  for (const name of (yield* orNull(call(() => readdirSync(folder), () => fileSystem.readdir(folder)))) ?? []) {
     if (isTemporaryFor(target.path, name)) yield* remove(join(folder, name))
   }
 }

@@ -1,14 +1,9 @@
 import { createFile, makeDirectory } from "@distkv/files"
+import { fileSystem } from "@distkv/files/internal"
 import * as fs from "node:fs"
-import * as promises from "node:fs/promises"
 import { join } from "node:path"
 import { assert, it, vi } from "vitest"
 import { temporaryFolder } from "./folders.ts"
-
-vi.mock(import("node:fs/promises"), async (original) => {
-  const real = await original()
-  return { ...real, link: vi.fn<typeof real.link>(real.link) }
-})
 
 it("creates a file once when several callers try at the same time", async () => {
   const folder = await temporaryFolder()
@@ -24,11 +19,11 @@ it("creates a file once when several callers try at the same time", async () => 
 it("creates a file on a file system without hard links", async () => {
   const folder = await temporaryFolder()
   for (const code of ["EPERM", "ENOTSUP"]) {
-    vi.mocked(promises.link).mockRejectedValueOnce(Object.assign(new Error(code), { code }))
+    vi.spyOn(fileSystem, "link").mockRejectedValueOnce(Object.assign(new Error(code), { code }))
     assert.isTrue(await createFile(join(folder, code), code))
     assert.strictEqual(fs.readFileSync(join(folder, code), "utf8"), code)
   }
-  vi.mocked(promises.link).mockRejectedValueOnce(Object.assign(new Error("broken"), { code: "EIO" }))
+  vi.spyOn(fileSystem, "link").mockRejectedValueOnce(Object.assign(new Error("broken"), { code: "EIO" }))
   assert.include(await createFile(join(folder, "EIO"), "text").then(String, String), "broken")
   assert.deepStrictEqual(fs.readdirSync(folder).sort(), ["ENOTSUP", "EPERM"])
 })

@@ -1,14 +1,9 @@
 import { lockFile, replaceFile } from "@distkv/files"
+import { fileSystem } from "@distkv/files/internal"
 import * as fs from "node:fs"
-import * as promises from "node:fs/promises"
 import { join } from "node:path"
 import { assert, it, vi } from "vitest"
 import { temporaryFolder } from "./folders.ts"
-
-vi.mock(import("node:fs/promises"), async (original) => {
-  const real = await original()
-  return { ...real, stat: vi.fn<typeof real.stat>(real.stat) as unknown as typeof real.stat }
-})
 
 /** A link to a file that another writer replaces right after the next look at it. */
 const replacedMeanwhile = async (): Promise<string> => {
@@ -16,7 +11,7 @@ const replacedMeanwhile = async (): Promise<string> => {
   fs.writeFileSync(join(folder, "a"), "old")
   fs.writeFileSync(join(folder, "other"), "of another writer")
   fs.symlinkSync("a", join(folder, "link"))
-  vi.mocked(promises.stat).mockImplementationOnce((path) => {
+  vi.spyOn(fileSystem, "stat").mockImplementationOnce((path) => {
     const found = fs.statSync(path)
     fs.renameSync(join(folder, "other"), join(folder, "a"))
     return Promise.resolve(found)

@@ -2,8 +2,8 @@
 import { type HostPort, InvalidRequest } from "@distkv/core"
 import { formatHostPort } from "@distkv/core/internal"
 import { replaceFile } from "@distkv/files"
+import { fileSystem } from "@distkv/files/internal"
 import { Effect, Redacted } from "effect"
-import { rm } from "node:fs/promises"
 import { join } from "node:path"
 import { newSecret, operatorStart } from "./access/Secrets.ts"
 import { readTokenText } from "./access/TokenFile.ts"
@@ -12,7 +12,7 @@ export const operatorFiles = { token: "operator.token", url: "operator.url", lis
 
 const write = async (file: string, text: string): Promise<void> => {
   // An old file may be a link, or readable by others.
-  await rm(file, { force: true })
+  await fileSystem.rm(file, { force: true })
   await replaceFile(file, `${text}\n`, { mode: 0o600 })
 }
 

@@ -23,9 +23,9 @@ const open = (directory: string) =>
 
 const names = ["a", "b"]
 
-/** Goes to the thread although the tables are small. */
-class ThreadBatch extends Batch {
-  override get suitsThread(): boolean {
+/** Is committed in parts although the tables are small. */
+class ScatteredBatch extends Batch {
+  override get isScattered(): boolean {
     return this.size > 100
   }
 }
@@ -42,7 +42,7 @@ const readAll = (environment: Environment, view = {}): Map<string, string> =>
 
 /** Sets and removes keys in no order, many of them several times, and notes the result in `model`. */
 const scatter = (environment: Environment, model: Map<string, string>, round: number, count: number): Batch => {
-  const batch = new ThreadBatch()
+  const batch = new ScatteredBatch()
   for (let i = 0; i < count; i++) {
     const random = createHash("md5").update(`${round} ${i}`).digest()
     const [name, key] = [names[random[0]! % 2]!, `é${random.readUInt16LE(1) % 6000}`]
@@ -60,7 +60,7 @@ const differences = (found: Map<string, string>, expected: Map<string, string>):
   [...new Set([...found.keys(), ...expected.keys()])].filter((key) => found.get(key) !== expected.get(key))
 
 describe("a batch of many small rows", () => {
-  it.live("goes to the thread only if it is scattered over a large table", () =>
+  it.live("is committed in parts only if it is scattered over a large table", () =>
     Effect.flatMap(Effect.flatMap(temporaryDirectory, open), (environment) =>
       Effect.promise(async () => {
         const fill = (step: number, bytes: number): Batch => {
@@ -71,9 +71,9 @@ describe("a batch of many small rows", () => {
           }
           return batch
         }
-        assert.isFalse(fill(701, 100).suitsThread)
+        assert.isFalse(fill(701, 100).isScattered)
         await environment.commit(fill(1, 3000))
-        const suits = [fill(701, 100), fill(1, 100), fill(701, 3000)].map((batch) => batch.suitsThread)
+        const suits = [fill(701, 100), fill(1, 100), fill(701, 3000)].map((batch) => batch.isScattered)
         assert.deepStrictEqual(suits, [true, false, false])
       })))
 

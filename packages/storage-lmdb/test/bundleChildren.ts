@@ -13,11 +13,10 @@ declare module "vitest" {
 
 export const setup = async (project: TestProject): Promise<() => void> => {
   const children = join(import.meta.dirname, "children")
-  const commitThread = join(import.meta.dirname, "..", "src", "lmdb", "commits", "CommitThreadMain.ts")
   // Inside the package, because the bundles have to find LMDB.
   const dir = mkdtempSync(join(import.meta.dirname, "..", "node_modules", ".children-"))
   await build({
-    input: [commitThread, ...readdirSync(children).map((name) => join(children, name))],
+    input: readdirSync(children).map((name) => join(children, name)),
     platform: "node",
     external: ["lmdb"],
     logLevel: "warn",

@@ -1,7 +1,6 @@
 /** Reads a file that holds a token or another short line. */
+import { readFileStart } from "@distkv/files/internal"
 import { Effect } from "effect"
-import { createReadStream } from "node:fs"
-import { buffer } from "node:stream/consumers"
 
 /** Enough for any token. The file may be a device without an end. */
 const maxBytes = 4096
@@ -13,7 +12,7 @@ const detectEncoding = ([first]: Buffer): string => first === 0xff ? "utf-16le" 
 export const readTokenText = (file: string): Effect.Effect<string, string | undefined> =>
   Effect.tryPromise({
     try: async () => {
-      const bytes = await buffer(createReadStream(file, { end: maxBytes }))
+      const bytes = await readFileStart(file, maxBytes + 1)
       return new TextDecoder(detectEncoding(bytes)).decode(bytes).trim()
     },
     catch: (cause) => (cause as NodeJS.ErrnoException).code

@@ -25,8 +25,7 @@
 import { type HardState, type Incarnation, type LogIndex, type NodeId, StorageFailed, type Term } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
 import { readFileIfPresent, replaceFile } from "@distkv/files"
-import type { FileHandle } from "node:fs/promises"
-import { open } from "node:fs/promises"
+import { fileSystem, type ThreadFile } from "@distkv/files/internal"
 import { crc32 } from "node:zlib"
 import { newerFormat } from "../io/Failure.ts"
 
@@ -91,7 +90,7 @@ const decode = (bytes: Buffer): Slot | number | null => {
 export class MarkFile {
   readonly path: string
   private latest: Slot | null
-  private file: FileHandle | null = null
+  private file: ThreadFile | null = null
 
   private constructor(path: string, latest: Slot | null) {
     this.path = path
@@ -129,7 +128,7 @@ export class MarkFile {
   /** Resolves when the mark is durable. Calls must not overlap. */
   async write(mark: Mark): Promise<void> {
     const sequence = (this.latest?.sequence ?? 0) + 1
-    this.file ??= await open(this.path, "r+")
+    this.file ??= await fileSystem.open(this.path, "r+")
     const { bytesWritten } = await this.file.write(encode(sequence, mark), 0, slotBytes, (sequence % 2) * slotBytes)
     if (bytesWritten !== slotBytes) {
       throw new StorageFailed({ message: `the mark ${this.path} was only partly written` })

@@ -9,10 +9,9 @@
 import type { AlreadyOpened } from "@distkv/core"
 import { StorageFailed } from "@distkv/core"
 import { exists, makeDirectory, syncDirectory } from "@distkv/files"
-import { ignoreFile, makeDataDirectory } from "@distkv/files/internal"
+import { fileSystem, ignoreFile, makeDataDirectory } from "@distkv/files/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
-import { readdir, rename, rm, stat } from "node:fs/promises"
 import { dirname, join, resolve } from "node:path"
 import { started } from "../io/Failure.ts"
 import { type DirectoryLock, lockDirectory } from "./DirectoryLock.ts"
@@ -50,7 +49,7 @@ export const replace = Effect.fnUntraced(function*(
   yield* started(`no directory can be created in ${home}`, () => makeDirectory(directory))
   const commit = started(`the new data of ${home} cannot be put in place`, async () => {
     for (const name of ["lock", ignoreFile]) await remove(join(directory, name))
-    await checkMovable(home, await readdir(directory))
+    await checkMovable(home, await fileSystem.readdir(directory))
     await makeDirectory(join(directory, leaving))
     await move(directory, join(home, whole))
   })
@@ -75,9 +74,9 @@ export const takeDirectory = Effect.fnUntraced(function*(
 
 /** Fails if an entry of the directory is a mount point, which cannot be renamed. */
 const checkMovable = async (home: string, names: ReadonlyArray<string>): Promise<void> => {
-  const { dev } = await stat(home)
+  const { dev } = await fileSystem.stat(home)
   for (const place of names.map((name) => join(home, name))) {
-    if (await exists(place) && (await stat(place)).dev !== dev) {
+    if (await exists(place) && (await fileSystem.stat(place)).dev !== dev) {
       throw new StorageFailed({
         message: `${place} is on another volume than ${home}, so it cannot be moved: unmount it`
       })
@@ -89,12 +88,12 @@ type Move = (from: string, to: string) => Promise<void>
 
 /** Renames durably. */
 const move: Move = async (from, to) => {
-  await rename(from, to)
+  await fileSystem.rename(from, to)
   await syncDirectory(dirname(to))
   await syncDirectory(dirname(from))
 }
 
-const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true })
+const remove = (path: string): Promise<void> => fileSystem.rm(path, { recursive: true, force: true })
 
 /** Moves the files of a committed replacement up, after moving old files of the same name away. */
 export const finish = async (directory: string, moving: Move = move): Promise<string | null> => {
@@ -102,7 +101,7 @@ export const finish = async (directory: string, moving: Move = move): Promise<st
   if (!await exists(from)) return null
   const old = join(from, leaving)
   await makeDirectory(old)
-  const names = (await readdir(from)).filter((name) => name !== leaving)
+  const names = (await fileSystem.readdir(from)).filter((name) => name !== leaving)
   // A new log is always in segments, so `log.mdb` belongs to the old data.
   for (const name of ["log.mdb", "log.mdb-lock", ...names]) {
     const place = join(directory, name)
@@ -110,7 +109,7 @@ export const finish = async (directory: string, moving: Move = move): Promise<st
     if (names.includes(name)) await moving(join(from, name), place)
   }
   let keptAs: string | null = null
-  if ((await readdir(old)).length > 0) {
+  if ((await fileSystem.readdir(old)).length > 0) {
     keptAs = await unusedName(join(directory, kept))
     await moving(old, keptAs)
   }

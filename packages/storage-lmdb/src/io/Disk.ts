@@ -1,6 +1,6 @@
 /** Disk operations of the storage other than file access, so that tests can replace them. */
+import { fileSystem } from "@distkv/files/internal"
 import { Context } from "effect"
-import { statfs } from "node:fs/promises"
 
 export interface DiskFunctions {
   /** Runs one commit of an environment. */
@@ -25,7 +25,7 @@ export const computeFreeBytes = (
 
 export const realDisk: DiskFunctions = {
   commit: (run) => run(),
-  freeBytes: async (directory) => computeFreeBytes(await statfs(directory))
+  freeBytes: async (directory) => computeFreeBytes(await fileSystem.statfs(directory))
 }
 
 export const Disk = Context.Reference<DiskFunctions>("@distkv/storage-lmdb/Disk", { defaultValue: () => realDisk })

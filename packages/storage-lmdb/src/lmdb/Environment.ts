@@ -1,16 +1,16 @@
 /**
  * One LMDB environment with a single writer. Commits are atomic, sequential, and durable once they succeed.
  *
- * `batch` commits on one of LMDB's threads, so it does not block the event loop. It would commit a partial batch if its
- * body threw, so everything is encoded and checked beforehand. Batches of many small rows go to a thread of our own.
+ * A thread of our own commits them, because LMDB's asynchronous `batch` waits in libuv's pool. That is used only while
+ * no thread can start. It would commit a partial batch if its body threw, so everything is encoded and checked before.
  */
 import type { StorageFailed } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
+import { fileSystem } from "@distkv/files/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
 import type { Database, Transaction } from "lmdb"
 import { statSync } from "node:fs"
-import { open as openFile } from "node:fs/promises"
 import { lockReaderTable } from "../directory/ReaderTableLock.ts"
 import { settlesSoon, watched } from "../io/CommitWatch.ts"
 import { type DiskFunctions, synchronousWritesFlush } from "../io/Disk.ts"
@@ -40,7 +40,7 @@ const countPages = (rows: Rows): number => {
   return overflowPages + treeLeafPageCount
 }
 
-/** With fewer changed pages, LMDB's own thread is faster. */
+/** With fewer changed pages, one plain transaction is faster. */
 const manyPages = 4096
 const smallRowBytes = 2048
 
@@ -57,8 +57,8 @@ export class Batch {
     return this.steps.length / 3
   }
 
-  /** True if the commit thread saves more than the copy for it costs. */
-  get suitsThread(): boolean {
+  /** True if it changes so many pages that it is faster to sort it, and commit it in nested transactions. */
+  get isScattered(): boolean {
     if (this.clears || this.size < manyPages || this.bytes > this.size * smallRowBytes) return false
     return estimatePages(this.steps, countPages) >= manyPages
   }
@@ -99,7 +99,7 @@ export class Batch {
 
 /** LMDB completes a commit by writing its meta page synchronously; this flushes that page from the drive's cache. */
 const flush = async (path: string): Promise<void> => {
-  const file = await openFile(path, "r")
+  const file = await fileSystem.open(path, "r")
   try {
     await file.datasync()
   } finally {
@@ -109,6 +109,9 @@ const flush = async (path: string): Promise<void> => {
 
 /** Extra time for each page of a commit on a slow disk, in milliseconds: a large commit must not count as stuck. */
 const slowestPageMs = 1
+
+/** The pause after the thread could not start. */
+const retryMs = 10_000
 
 export interface EnvironmentOptions {
   /** The environment's file. */
@@ -124,11 +127,16 @@ export interface EnvironmentOptions {
 }
 
 export class Environment {
+  /** Is told of each commit when it begins. The function that it returns is called once that has succeeded. */
+  observer: ((batch: Batch) => () => void) | null = null
   private readonly root: Root
   private readonly names = new Map<Rows, string>()
   private readonly tables = new Map<string, Rows>()
-  /** Started with the first batch that suits it; null if it cannot be. */
+  /** Started with the first batch; null if it cannot be. */
   private thread: Promise<CommitThread | null> | undefined
+  /** When to try again to start it. */
+  private retryAt = Infinity
+  private hasWarned = false
   private readonly options: EnvironmentOptions
   private durableBytes: number
   private readonly unlockReaderTable: () => void
@@ -150,6 +158,11 @@ export class Environment {
     return this.durableBytes
   }
 
+  /** The sub-databases that have been opened. */
+  get allRows(): ReadonlyArray<Rows> {
+    return [...this.tables.values()]
+  }
+
   rows(name: string): Rows {
     let rows = this.tables.get(name)
     if (rows === undefined) {
@@ -169,7 +182,8 @@ export class Environment {
     const { commitTimeoutMs, disk, failStop, name, path } = this.options
     failStop.check()
     if (batch.size === 0) return
-    const write = batch.suitsThread ? await this.prepareForThread(batch) : null
+    const ended = this.observer?.(batch)
+    const write = await this.prepareForThread(batch)
     const committed = disk.commit(async () => {
       await (write?.() ?? this.root.batch(() => {
         batch.record()
@@ -179,6 +193,7 @@ export class Environment {
       this.durableBytes = statSync(path).size
     })
     await watched(name, committed, Math.round(commitTimeoutMs + batch.pages * slowestPageMs), failStop)
+    ended?.()
   }
 
   async close(): Promise<void> {
@@ -194,8 +209,12 @@ export class Environment {
 
   /** Returns the function that commits the batch, or null if there is no thread. */
   private async prepareForThread(batch: Batch): Promise<(() => Promise<void>) | null> {
+    if (performance.now() >= this.retryAt) [this.thread, this.retryAt] = [undefined, Infinity]
     const thread = await (this.thread ??= CommitThread.start(this.options.path).catch((cause: unknown) => {
-      this.options.warn?.(`writes among many keys are slower, because no thread could start: ${describeCause(cause)}`)
+      const effect = "checkpoints are slower, and wait in the thread pool of the process"
+      if (!this.hasWarned) this.options.warn?.(`${effect}, because no thread could start: ${describeCause(cause)}`)
+      this.hasWarned = true
+      this.retryAt = performance.now() + retryMs
       return null
     }))
     if (thread === null) return null

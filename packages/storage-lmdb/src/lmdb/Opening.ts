@@ -3,7 +3,7 @@ import { type Database, open, type RootDatabase } from "lmdb"
 
 export type Root = RootDatabase<Buffer, Buffer>
 
-const binary = { encoding: "binary", keyEncoding: "binary" } as const
+export const binary = { encoding: "binary", keyEncoding: "binary" } as const
 
 /** Reserved address space. It takes no disk space, and the map grows beyond it if needed. */
 const mapBytes = 2 ** 36
@@ -12,18 +12,16 @@ const mapBytes = 2 ** 36
  * `overlappingSync` would make data readable before it is durable. With `eventTurnBatching`, a failed commit would end
  * the process instead of rejecting one promise.
  */
-export const openRoot = (path: string): Root => {
-  const options = {
-    path,
-    ...binary,
-    maxDbs: 32,
-    mapSize: mapBytes,
-    overlappingSync: false,
-    eventTurnBatching: false,
-    permissionsMode: 0o600
-  }
-  return open<Buffer, Buffer>(options)
-}
+export const rootOptions = {
+  ...binary,
+  maxDbs: 32,
+  mapSize: mapBytes,
+  overlappingSync: false,
+  eventTurnBatching: false,
+  permissionsMode: 0o600
+} as const
+
+export const openRoot = (path: string): Root => open<Buffer, Buffer>({ path, ...rootOptions })
 
 export const openTable = (root: Root, name: string): Database<Buffer, Buffer> => root.openDB({ name, ...binary })
 

@@ -14,7 +14,7 @@ const commit: typeof realDisk.commit = (run) => {
 const options = { path, name: "state", failStop: new FailStop(), commitTimeoutMs: 60_000, abandoned: fail, warn: fail }
 const environment = new Environment(openRoot(path), { ...options, disk: { ...realDisk, commit } })
 for (round = 1; round < 1000; round++) {
-  const batch = Object.defineProperty(new Batch(), "suitsThread", { value: true })
+  const batch = Object.defineProperty(new Batch(), "isScattered", { value: true })
   for (let i = 0; i < 6000; i++) batch.put(environment.rows("a"), Buffer.from(String(i)), Buffer.from(String(round)))
   await environment.commit(batch)
   process.stdout.write(`${round}\n`)

@@ -1,7 +1,8 @@
 import type { LogIndex } from "@distkv/core"
+import { fileSystem } from "@distkv/files/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { open, stat } from "node:fs/promises"
+import { stat } from "node:fs/promises"
 import { join } from "node:path"
 import { vi } from "vitest"
 import { filesIn } from "../../src/log/segments/SegmentFiles.ts"
@@ -36,7 +37,7 @@ describe("segments in a real directory", () => {
   it.effect("are synced after each write on macOS, because synchronous writes may stay in the drive's cache", () =>
     Effect.flatMap(temporaryDirectory, (directory) =>
       Effect.promise(async () => {
-        const probe = await open(directory)
+        const probe = await fileSystem.open(directory, "r")
         const syncs = vi.spyOn(Object.getPrototypeOf(probe) as typeof probe, "datasync")
         await probe.close()
         const platform = vi.spyOn(process, "platform", "get")

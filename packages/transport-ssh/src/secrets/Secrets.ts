@@ -1,10 +1,9 @@
 /** Reads and checks the secrets of a cluster. No message shows any part of one. */
 import { InvalidRequest } from "@distkv/core"
 import type { Mac } from "@distkv/core/internal"
+import { readFileStart } from "@distkv/files/internal"
 import { Effect, Redacted } from "effect"
-import { createHmac, scrypt } from "node:crypto"
-import { createReadStream } from "node:fs"
-import { buffer } from "node:stream/consumers"
+import { createHmac, scryptSync } from "node:crypto"
 
 /** One secret, or several separated by commas or line breaks. */
 type SecretText = string | Redacted.Redacted
@@ -39,7 +38,7 @@ const mayBeSecret = (name: string): boolean => /dkv_\w{28}|^(?!\/)[\w+/=,-]{32,}
 const readFile = Effect.fnUntraced(function*(file: string): Effect.fn.Return<string, InvalidRequest> {
   const name = mayBeSecret(file) ? "that was named" : file
   const bytes = yield* Effect.tryPromise({
-    try: () => buffer(createReadStream(file, { end: maxFileBytes })),
+    try: () => readFileStart(file, maxFileBytes + 1),
     catch: (cause) => invalid(`the secret file ${name} cannot be read (${(cause as NodeJS.ErrnoException).code})`)
   })
   if (bytes.length > maxFileBytes) return yield* invalid(`the secret file ${name} is larger than 16 KiB; ${remedy}`)
@@ -84,13 +83,12 @@ export const readSecrets = Effect.fnUntraced(function*(
   return secrets.map((one) => Redacted.make(one))
 })
 
-/** scrypt makes it expensive to guess a weak secret from a proof, which any host that this node dials is sent. */
+/**
+ * scrypt makes it expensive to guess a weak secret from a proof, which any host that this node dials is sent. It runs
+ * once, at the start, and blocks: its asynchronous form would wait in libuv's pool.
+ */
 export const deriveMac = (secret: Redacted.Redacted): Effect.Effect<Mac> =>
-  Effect.callback((resume) =>
-    scrypt(Redacted.value(secret), "distkv cluster secret", 32, (error, key) =>
-      resume(
-        error === null
-          ? Effect.succeed((text) => createHmac("sha256", key).update(text).digest("hex"))
-          : Effect.die(error)
-      ))
-  )
+  Effect.sync(() => {
+    const key = scryptSync(Redacted.value(secret), "distkv cluster secret", 32)
+    return (text) => createHmac("sha256", key).update(text).digest("hex")
+  })

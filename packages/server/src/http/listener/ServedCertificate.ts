@@ -5,8 +5,8 @@
  * once two polls agree and the pair is valid. Until then the previous pair stays, so a renewal needs no atomic write.
  */
 import { InvalidRequest } from "@distkv/core"
+import { fileSystem } from "@distkv/files/internal"
 import { Clock, Effect, Result, Semaphore } from "effect"
-import { readFile } from "node:fs/promises"
 import type { TlsFiles } from "../../ServerConfig.ts"
 import { type CertificatePair, doubtsAbout, pairOf, type TlsContents } from "./CertificatePair.ts"
 import { CertifiedClients } from "./CertifiedClients.ts"
@@ -16,7 +16,7 @@ const dayMs = 86_400_000
 
 const read = (what: string, file: string): Effect.Effect<Buffer, string> =>
   Effect.tryPromise({
-    try: () => readFile(file),
+    try: () => fileSystem.readFile(file),
     catch: (cause) =>
       `the TLS ${what} ${file} cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`
   })

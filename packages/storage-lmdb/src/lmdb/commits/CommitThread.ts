@@ -1,24 +1,44 @@
-/** Passes batches to the thread of `CommitThreadMain.ts`. */
-import { once } from "node:events"
-import { dirname, extname, join } from "node:path"
-import { fileURLToPath } from "node:url"
-import { Worker } from "node:worker_threads"
+/** Passes batches to the thread of `CommitThreadSource.ts`. */
+import { startThread } from "@distkv/files/internal"
+import { createRequire } from "node:module"
+import type { Worker } from "node:worker_threads"
 import { Turns } from "../../io/Turns.ts"
-import type { ThreadData } from "./CommitThreadMain.ts"
+import { binary, rootOptions, unfinishedKey } from "../Opening.ts"
+import { commitThreadSource, type ThreadData } from "./CommitThreadSource.ts"
 import { changeHeadBytes, type Committed, type PackedBatch, putChange } from "./PackedBatch.ts"
 
-/** The changes of a batch: for each its table, its key, and its value or null. */
+/** The changes of a batch: for each its table, its key or null, and its value or null. */
 export interface Changes<Table> {
   readonly steps: ReadonlyArray<Table | Buffer | null>
   /** Of all keys and values. */
   readonly bytes: number
   readonly size: number
+  readonly isScattered: boolean
 }
 
 /** Larger memory is not kept for the next batch. */
 const keptBytes = 32 * 1024 * 1024
 /** A commit that takes longer at the exit of the process only waits for the disk. */
 const exitPatienceMs = 5000
+
+/** The `busy` words of all threads. They share one listener, because Node warns of more than ten. */
+const running = new Set<Int32Array>()
+
+/** Node would end a thread in the middle of its transaction, with LMDB's lock held. */
+const awaitCommits = (): void => {
+  for (const busy of running) Atomics.wait(busy, 0, 1, exitPatienceMs)
+}
+
+const addRunning = (busy: Int32Array): void => {
+  if (running.add(busy).size === 1) process.on("exit", awaitCommits)
+}
+
+const removeRunning = (busy: Int32Array): void => {
+  if (running.delete(busy) && running.size === 0) process.off("exit", awaitCommits)
+}
+
+/** A bundle in CommonJS has no `import.meta.url`. */
+const findLmdb = (): string => createRequire((import.meta.url as string | undefined) ?? __filename).resolve("lmdb")
 
 export class CommitThread {
   readonly #worker: Worker
@@ -37,31 +57,36 @@ export class CommitThread {
     }
     worker.on("message", (answer: Committed) => this.#settle?.(answer)).on("error", fail)
     this.#ended = new Promise((resolve) => worker.once("exit", resolve)).then(() => {
-      process.off("exit", this.#awaitCommit)
+      removeRunning(busy)
       fail(new Error("the commit thread has ended"))
     })
-    process.on("exit", this.#awaitCommit)
     worker.unref()
   }
 
-  /** Rejects if there can be no such thread, for example because a bundler has left out its file. */
+  /** Rejects if there can be no such thread, for example because the process has no descriptors left. */
   static async start(path: string): Promise<CommitThread> {
-    const own = fileURLToPath(import.meta.url)
-    const workerData: ThreadData = { path, busy: new Int32Array(new SharedArrayBuffer(4)) }
-    const worker = new Worker(join(dirname(own), `CommitThreadMain${extname(own)}`), {
-      name: "distkv commits",
-      // Options such as `--import` would run the service's own code again.
-      execArgv: [],
-      env: {},
-      resourceLimits: { maxYoungGenerationSizeMb: 8 },
-      workerData
-    })
-    await once(worker, "message")
-    return new CommitThread(worker, workerData.busy)
+    const busy = new Int32Array(new SharedArrayBuffer(4)).fill(1)
+    const data: ThreadData = {
+      lmdb: findLmdb(),
+      rootOptions: { path, ...rootOptions },
+      tableOptions: binary,
+      unfinishedKey,
+      busy
+    }
+    addRunning(busy)
+    try {
+      return new CommitThread(await startThread("distkv commits", commitThreadSource, data), busy)
+    } catch (cause) {
+      removeRunning(busy)
+      throw cause
+    }
   }
 
   /** Copies the changes, in short turns. */
-  async pack<Table>({ bytes, size, steps }: Changes<Table>, names: ReadonlyMap<Table, string>): Promise<PackedBatch> {
+  async pack<Table>(
+    { bytes, isScattered, size, steps }: Changes<Table>,
+    names: ReadonlyMap<Table, string>
+  ): Promise<PackedBatch> {
     const needed = bytes + size * changeHeadBytes
     const kept = this.#memory
     const memory = kept !== null && kept.byteLength >= needed ? kept : new ArrayBuffer(Math.ceil(1.25 * needed))
@@ -71,10 +96,10 @@ export class CommitThread {
     for (let i = 0; i < steps.length; i += 3) {
       const [table, value] = [steps[i] as Table, steps[i + 2] as Buffer | null]
       if (!tables.includes(table)) tables.push(table)
-      at = putChange(view, at, tables.indexOf(table), steps[i + 1] as Buffer, value)
+      at = putChange(view, at, tables.indexOf(table), steps[i + 1] as Buffer | null, value)
       if (turns.isOver(value?.length)) await turns.next()
     }
-    return { memory, bytes: at, tables: tables.map((table) => names.get(table)!) }
+    return { memory, bytes: at, isScattered, tables: tables.map((table) => names.get(table)!) }
   }
 
   /** Resolves when the batch is durable. Calls must not overlap. */
@@ -98,7 +123,4 @@ export class CommitThread {
     this.#worker.postMessage(null)
     await this.#ended
   }
-
-  /** Node would end the thread in the middle of its transaction, with LMDB's lock held. */
-  readonly #awaitCommit = (): void => void Atomics.wait(this.#busy, 0, 1, exitPatienceMs)
 }

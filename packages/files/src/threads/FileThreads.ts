@@ -1,0 +1,127 @@
+/**
+ * The threads that make our file calls. Node makes asynchronous ones in libuv's pool, which has one queue for the whole
+ * process: behind a service's password hashes, a write would wait for minutes, and could not be taken back.
+ *
+ * A thread takes about 10 MiB, so there is only one until calls get in each other's way. A call that hangs delays the
+ * others only until another thread has started.
+ */
+import { setTimeout } from "node:timers"
+import { FileThread, type Request } from "./FileThread.ts"
+import { runInSharedPool } from "./runInSharedPool.ts"
+
+interface Job {
+  readonly request: Request
+  readonly resolve: (value: unknown) => void
+  readonly reject: (cause: unknown) => void
+}
+
+/** Another thread starts if the queue has not moved for this long. */
+const stallMs = 50
+const maxThreads = 64
+/** Up to `maxBusyThreads`, another one also starts if a queue forms this often within `crowdedMs`. */
+const crowdedQueues = 32
+const crowdedMs = 10_000
+const maxBusyThreads = 4
+/** The pause after a thread could not start, as when the process has no descriptors left. */
+const retryMs = 5000
+
+export class FileThreads {
+  /** Calls take the first idle one, so that the last one is unused if it is not needed. */
+  #threads: Array<FileThread> = []
+  readonly #used = new WeakSet<FileThread>()
+  readonly #queue: Array<Job> = []
+  readonly #start: () => Promise<FileThread>
+  readonly #unusedMs: number
+  #isStarting = false
+  #isWatching = false
+  #retryAt = 0
+  #queues = { count: 0, since: 0 }
+
+  /** All threads but one end once they have been unused for `unusedMs`. */
+  constructor(start: () => Promise<FileThread> = () => FileThread.start(), unusedMs = 30_000) {
+    this.#start = start
+    this.#unusedMs = unusedMs
+  }
+
+  /** Calls that overlap may run in any order. */
+  run(request: Request): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ request, resolve, reject })
+      this.#dispatch()
+      if (this.#queue.length === 1) this.#countQueue()
+    })
+  }
+
+  #dispatch(): void {
+    for (const thread of this.#threads) {
+      if (this.#queue.length === 0) return
+      if (thread.isIdle && !thread.hasEnded) this.#assign(thread, this.#queue.shift()!)
+    }
+    if (this.#queue.length === 0) return
+    if (this.#countThreads() === 0) this.#grow()
+    else this.#watchQueue()
+  }
+
+  #assign(thread: FileThread, { reject, request, resolve }: Job): void {
+    this.#used.add(thread)
+    try {
+      thread.run(request, (answer) => {
+        if (typeof answer === "number") resolve(answer)
+        else if ("value" in answer) resolve(answer.value)
+        else reject(Object.assign(new Error(answer.failure.message), answer.failure))
+        this.#dispatch()
+      })
+    } catch (cause) {
+      reject(cause)
+      this.#dispatch()
+    }
+  }
+
+  #countThreads(): number {
+    this.#threads = this.#threads.filter((thread) => !thread.hasEnded)
+    return this.#threads.length
+  }
+
+  #countQueue(): void {
+    const now = performance.now()
+    if (now - this.#queues.since > crowdedMs) this.#queues = { count: 0, since: now }
+    if (++this.#queues.count >= crowdedQueues && this.#countThreads() < maxBusyThreads) this.#grow()
+  }
+
+  #watchQueue(): void {
+    if (this.#isWatching) return
+    this.#isWatching = true
+    const [first] = this.#queue
+    setTimeout(() => {
+      this.#isWatching = false
+      if (this.#queue[0] === first && this.#countThreads() < maxThreads) this.#grow()
+      this.#dispatch()
+    }, stallMs).unref()
+  }
+
+  #grow(): void {
+    if (this.#isStarting) return
+    if (performance.now() < this.#retryAt) {
+      if (this.#countThreads() > 0) return
+      for (const { request, resolve } of this.#queue.splice(0)) resolve(runInSharedPool(request))
+      return
+    }
+    this.#isStarting = true
+    void this.#start().then((thread) => {
+      if (this.#threads.push(thread) > 1) this.#endIfUnused(thread)
+    }, () => {
+      this.#retryAt = performance.now() + retryMs
+    }).then(() => {
+      this.#isStarting = false
+      this.#queues.count = 0
+      this.#dispatch()
+    })
+  }
+
+  #endIfUnused(thread: FileThread): void {
+    setTimeout(() => {
+      if (this.#used.delete(thread) || !thread.isIdle) this.#endIfUnused(thread)
+      else thread.end()
+    }, this.#unusedMs).unref()
+  }
+}

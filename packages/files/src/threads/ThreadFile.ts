@@ -1,0 +1,83 @@
+/** An open file, like Node's `FileHandle`, whose calls do not wait in libuv's pool. It must be closed. */
+import { callOnThread, type FileStats, readOnThread, statOnThread, writeOnThread } from "./Calls.ts"
+
+const zeroBytes = 64 * 1024
+
+export class ThreadFile {
+  readonly #descriptor: number
+  #calls = 0
+  #closed: Promise<void> | null = null
+  #onIdle: (() => void) | null = null
+
+  constructor(descriptor: number) {
+    this.#descriptor = descriptor
+  }
+
+  /** May write only a part. The bytes must not change until this settles. */
+  write(bytes: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesWritten: number }> {
+    return this.writev([length === bytes.length ? bytes : bytes.subarray(offset, offset + length)], position)
+  }
+
+  /** The same for several pieces. */
+  async writev(pieces: ReadonlyArray<Uint8Array>, position: number): Promise<{ bytesWritten: number }> {
+    return { bytesWritten: await this.#use((descriptor) => writeOnThread(descriptor, pieces, position)) }
+  }
+
+  /** Writes this many zeros at the start of the file, in one call unless the system takes only a part. */
+  async fill(bytes: number): Promise<void> {
+    const zeros = new Uint8Array(zeroBytes)
+    for (let at = 0; at < bytes;) {
+      const pieces: Array<Uint8Array> = []
+      for (let left = bytes - at; left > 0; left -= zeroBytes) pieces.push(zeros.subarray(0, left))
+      at += await this.#call<number>("writev", pieces, at)
+    }
+  }
+
+  /** Up to `length` bytes, in a new buffer. Reads at the file's own position if `position` is null. */
+  readAt(position: number | null, length: number): Promise<Buffer> {
+    return this.#use((descriptor) => readOnThread("read", descriptor, length, position))
+  }
+
+  /** Takes one copy more than `readAt`. */
+  async read(into: Uint8Array, offset: number, length: number, position: number): Promise<{ bytesRead: number }> {
+    return { bytesRead: (await this.readAt(position, length)).copy(into, offset) }
+  }
+
+  stat(): Promise<FileStats> {
+    return this.#use((descriptor) => statOnThread("fstat", descriptor))
+  }
+
+  truncate(bytes: number): Promise<void> {
+    return this.#call("ftruncate", bytes)
+  }
+
+  datasync(): Promise<void> {
+    return this.#call("fdatasync")
+  }
+
+  sync(): Promise<void> {
+    return this.#call("fsync")
+  }
+
+  /** Waits for calls in progress and refuses later ones, because the system gives the descriptor to another file. */
+  close(): Promise<void> {
+    return this.#closed ??= new Promise<void>((resolve) => {
+      if (this.#calls === 0) resolve()
+      else this.#onIdle = resolve
+    }).then(() => callOnThread("close", this.#descriptor))
+  }
+
+  #call<A = void>(name: string, ...args: ReadonlyArray<unknown>): Promise<A> {
+    return this.#use((descriptor) => callOnThread<A>(name, descriptor, ...args))
+  }
+
+  async #use<A>(call: (descriptor: number) => Promise<A>): Promise<A> {
+    if (this.#closed !== null) throw Object.assign(new Error("file closed"), { code: "EBADF" })
+    this.#calls++
+    try {
+      return await call(this.#descriptor)
+    } finally {
+      if (--this.#calls === 0) this.#onIdle?.()
+    }
+  }
+}

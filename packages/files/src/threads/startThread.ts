@@ -1,0 +1,25 @@
+/** Starts a small worker that has no file of its own, and takes nothing over from the program around it. */
+import { once } from "node:events"
+import { Worker } from "node:worker_threads"
+
+/**
+ * Resolves at the worker's first message. `source` is CommonJS. It is text, and not a function, because bundlers and
+ * coverage tools put calls of their own helpers into functions.
+ */
+export const startThread = async (name: string, source: string, workerData: unknown): Promise<Worker> => {
+  // A worker without the program's options would not be bound by its permissions.
+  if (process.permission !== undefined) throw new Error("the process runs with --permission")
+  const worker = new Worker(source, {
+    name,
+    eval: true,
+    // Options such as `--import`, also in NODE_OPTIONS, would run the service's own code again.
+    execArgv: [],
+    env: {},
+    // Otherwise the files that a thread has opened are closed when it ends.
+    trackUnmanagedFds: false,
+    resourceLimits: { maxYoungGenerationSizeMb: 8 },
+    workerData
+  })
+  await once(worker, "message")
+  return worker
+}

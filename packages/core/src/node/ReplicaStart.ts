@@ -46,5 +46,6 @@ export const makeReplicaState = (settings: ReplicaSettings, clock: Clock.Clock):
   isLeaving: false,
   told: null,
   hasPlace: false,
+  hasSurveyed: settings.peers.length === 0,
   report: { waiting: null, missing: [], otherClusters: [] }
 })

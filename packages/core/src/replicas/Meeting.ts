@@ -17,7 +17,11 @@ export const Presence = Schema.Struct({
   clusterId: Schema.NullOr(ClusterId),
   hasLeader: Schema.Boolean,
   /** The number of voters with which it would found a cluster; null if it founds none. */
-  expect: Schema.NullOr(Schema.Int)
+  expect: Schema.NullOr(Schema.Int),
+  /** Its commit index. Versions up to 0.3.0 send neither this nor the next field. */
+  commit: Schema.optionalKey(Schema.Int),
+  /** True if it needs no other vote to lead. */
+  isSoleVoter: Schema.optionalKey(Schema.Boolean)
 })
 export type Presence = typeof Presence.Type
 

@@ -13,6 +13,14 @@ export const hasLeader = ({ election, leader, parts, role }: NodeState): boolean
 export const readClusterId = ({ clusterId, log, membership }: NodeState): ClusterId | null =>
   clusterId ?? (log.last > 0 ? foundedClusterId(membership) : null)
 
+/** True for a sole voter that may not campaign yet. */
+export const isSurveying = ({ ownMembership, replica }: NodeState): boolean =>
+  replica?.hasSurveyed === false && ownMembership.isSoleVoter
+
+/** True if the other replica runs on a copy of this node's directory, or this node on a copy of the other's. */
+export const isTwin = (node: NodeState, other: Presence): boolean =>
+  other.incarnation === node.parts.incarnation && other.run !== node.session.run
+
 export const readPresence = (node: NodeState): Presence => ({
   id: node.id,
   incarnation: node.parts.incarnation,
@@ -22,5 +30,7 @@ export const readPresence = (node: NodeState): Presence => ({
   features: ownFeatures,
   clusterId: readClusterId(node),
   hasLeader: node.ownMembership.refused === null && hasLeader(node),
-  expect: node.replica?.mayFound === true ? node.replica.expect : null
+  expect: node.replica?.mayFound === true ? node.replica.expect : null,
+  commit: node.commit,
+  isSoleVoter: node.ownMembership.isSoleVoter
 })

@@ -2,7 +2,7 @@
  * The fiber that finds a replica's cluster. It meets the discovered addresses again and again, and then founds a
  * cluster, joins one, or tells the transport where the members are now. Raft's state changes only by its messages.
  */
-import { Duration, Effect, Latch, Option, type Scope } from "effect"
+import { Cause, Duration, Effect, Latch, Option, type Scope } from "effect"
 import type { ReplicaStatus } from "../DistKvStatus.ts"
 import { isWildcardAddress } from "../domain/HostPort.ts"
 import type { Address, ClusterId, PublicKey } from "../domain/Identity.ts"
@@ -22,6 +22,7 @@ import { hasPlace } from "./Place.ts"
 import { hasLeader, readClusterId } from "./Presence.ts"
 import { describeLack, readReplicaStatus } from "./Report.ts"
 import { makeReportLog } from "./ReportLog.ts"
+import { SoleVoter } from "./SoleVoter.ts"
 import { type Answer, Survey } from "./Survey.ts"
 
 /** How long results last, in election timeouts. */
@@ -59,10 +60,15 @@ class Replica {
     function*(this: Replica): Effect.fn.Return<void, never, Scope.Scope> {
       const { answering, meetings, node, replica, wake } = this
       const { state } = node
+      const soleVoter = new SoleVoter(node, replica)
+      const met = (from: Presence, address: Address | null): void => {
+        if (soleVoter.meet(from, address)) wake.openUnsafe()
+      }
       const survey: Survey = yield* Survey.make({
         node: state,
         meetings,
         discovery: Option.getOrUndefined(yield* Effect.serviceOption(Discovery)),
+        met,
         changed: (answer) => {
           if (answer !== null) this.meet(survey, answer.publicKey, answer.from, answer.address, true)
           wake.openUnsafe()
@@ -73,6 +79,7 @@ class Replica {
         if (request === null || node.refusal() !== null) return
         this.meet(survey, publicKey, request.from, request.from.address, false)
         answering.answer(publicKey, request, (answer) => reply(replyText.encode(answer)))
+        met(request.from, request.from.address)
       })
       const steps = { founding: new Founding(state, survey, answering), joining: new Joining(node, survey) }
       const log = makeReportLog(state)
@@ -80,14 +87,19 @@ class Replica {
         wake.closeUnsafe()
         yield* this.refresh(survey)
         this.findOwnAddress(survey)
-        const waiting = yield* this.step(survey, steps)
+        const waiting = (yield* soleVoter.step(survey)) ?? (yield* this.step(survey, steps))
         replica.report = { waiting, missing: survey.missing(false), otherClusters: this.listOtherClusters(survey) }
         hasPlace(state, replica)
         yield* log(readReplicaStatus(state, replica))
         const pause = state.parts.electionTimeout / (replica.hasPlace && waiting === null ? 1 : 4)
         yield* Effect.timeoutOption(wake.await, Duration.millis(pause))
       })
-      yield* Effect.forkScoped(Effect.raceFirst(Effect.forever(round), Effect.exit(node.stopped)))
+      const rounds = Effect.forever(Effect.catchDefect(round, (defect) =>
+        Effect.andThen(
+          Effect.logError("looking after the other replicas has failed, trying again", Cause.die(defect)),
+          Effect.sleep(Duration.millis(lasts.settled * state.parts.electionTimeout))
+        )))
+      yield* Effect.forkScoped(Effect.raceFirst(rounds, Effect.exit(node.stopped)))
       yield* Effect.addFinalizer(() =>
         Effect.andThen(leave(node, replica), () => log(readReplicaStatus(state, replica)))
       )

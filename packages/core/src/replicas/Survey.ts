@@ -5,7 +5,7 @@ import type { Address, PublicKey } from "../domain/Identity.ts"
 import type { Discovery } from "../ports/Discovery.ts"
 import type { Meetings } from "../ports/Transport.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
-import { type Question, type Reply, replyText, requestText } from "./Meeting.ts"
+import { type Presence, type Question, type Reply, replyText, requestText } from "./Meeting.ts"
 import { readPresence } from "./Presence.ts"
 
 /** The reply of the replica at an address. */
@@ -27,6 +27,8 @@ interface Finding {
   readonly at: number
   /** The duration of the meeting; 0 if it failed. */
   readonly tookMs: number
+  /** Who has replied, even if the reply does not count as an answer. */
+  readonly from: Presence | null
   readonly result: Result.Result<Answer, string>
 }
 
@@ -41,6 +43,8 @@ export interface SurveyParts {
   readonly node: NodeState
   readonly meetings: Meetings
   readonly discovery: Discovery["Service"] | undefined
+  /** Called for each reply, also one that does not count as an answer. */
+  readonly met: (from: Presence, address: Address) => void
   /** Called after each new answer, failure or change of the addresses. */
   readonly changed: (answer: Answer | null) => void
 }
@@ -82,9 +86,19 @@ export class Survey {
     })
   }
 
+  /** All replicas that have replied, including those with a copy of this one's key. */
+  get present(): ReadonlyArray<Pick<Answer, "address" | "from">> {
+    return [...this.findings].flatMap(([address, { from }]) => from === null ? [] : [{ address, from }])
+  }
+
   /** The duration of the slowest meeting that gave one of the answers, in milliseconds. */
   get slowestMs(): number {
     return Math.max(0, ...[...this.findings.values()].map(({ tookMs }) => tookMs))
+  }
+
+  /** True if each name and each address has had a result, even a failure. */
+  get hasTriedAll(): boolean {
+    return this.peers.every((name) => this.names.has(name)) && this.addresses.every((one) => this.findings.has(one))
   }
 
   /** The names and addresses that have failed. With `untried`, also those that have had no result yet. */
@@ -136,8 +150,9 @@ export class Survey {
 
   /** Meets the replica at an address, and notes the result. */
   ask(address: Address, question: Question): Effect.Effect<Answer, string> {
-    const { changed, meetings, node } = this.parts
+    const { changed, meetings, met, node } = this.parts
     let began = 0
+    let from: Presence | null = null
     const meet = Effect.suspend(() => {
       began = node.parts.clock()
       return meetings.meet(address, requestText.encode({ from: readPresence(node), question }), meetingMs(node))
@@ -146,6 +161,8 @@ export class Survey {
       Effect.flatMap(({ ownAddress, publicKey, reply: text }) => {
         const reply = replyText.decode(text)
         if (reply === null) return Effect.fail("its reply cannot be read; it may run a much newer version")
+        from = reply.from
+        met(from, address)
         return publicKey === node.parts.publicKey && reply.from.run !== node.session.run
           ? Effect.fail("it has a copy of this replica's key: each replica needs a data directory of its own")
           : Effect.succeed({ ...reply, address, publicKey, ownAddress })
@@ -153,7 +170,7 @@ export class Survey {
       Effect.result,
       Effect.flatMap((result) => {
         const at = node.parts.clock()
-        this.findings.set(address, { at, tookMs: Result.isSuccess(result) ? at - began : 0, result })
+        this.findings.set(address, { at, tookMs: Result.isSuccess(result) ? at - began : 0, from, result })
         changed(Result.getOrNull(result))
         return Effect.fromResult(result)
       })

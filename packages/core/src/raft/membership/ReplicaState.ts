@@ -21,6 +21,8 @@ export interface ReplicaState extends ReplicaSettings {
   told: { readonly term: Term; readonly at: number } | null
   /** True once this run has passed the readiness check of the voters. */
   hasPlace: boolean
+  /** False until a sole voter may campaign: it first looks for rivals among its peers. */
+  hasSurveyed: boolean
   /** The latest findings about the other replicas. */
   report: Pick<ReplicaStatus, "waiting" | "missing" | "otherClusters">
 }

@@ -19,6 +19,7 @@ interface Station {
   readonly id: NodeId
   readonly address: Address
   readonly host: SimHost
+  readonly network: ReplicaNetwork
   readonly macs: ReadonlyArray<Mac>
   readonly located: Map<NodeId, Address>
   readonly linked: WeakSet<Station>
@@ -33,6 +34,8 @@ export class ReplicaNetwork extends SimNetwork {
   readonly secrets = new SimSecrets(this.world)
   /** The addresses at which a stranger listens. */
   readonly strangers = new Set<Address>()
+  /** The networks of other worlds, whose replicas can be met, but get no messages. */
+  neighbours: ReadonlyArray<ReplicaNetwork> = []
   /** The number of meetings that were begun. */
   meetingCount = 0
   /** True if replicas listen on all interfaces, and have to find their addresses. */
@@ -54,6 +57,7 @@ export class ReplicaNetwork extends SimNetwork {
       id,
       address: address as Address,
       host,
+      network: this,
       macs: this.secretsOf(id).map(macFor),
       located: new Map(),
       linked: new WeakSet(),
@@ -131,12 +135,16 @@ export class ReplicaNetwork extends SimNetwork {
     }
   }
 
+  private findStation(address: Address): Station | undefined {
+    return this.stations.get(this.endpointAt(address)?.identity.nodeId ?? "")
+  }
+
   private meet(from: Station, address: Address, request: string, timeoutMs: number): Effect.Effect<Met, string> {
     return Effect.callback((resume) => {
       this.meetingCount++
       const fail = (reason: string) => () => resume(Effect.fail(reason))
       const timer = from.host.after(timeoutMs, fail("it did not answer"))
-      const to = this.stations.get(this.endpointAt(address)?.identity.nodeId ?? "")
+      const to = [this, ...this.neighbours].map((network) => network.findStation(address)).find(Boolean)
       const ends = { dialer: publicKeyOf(from.id), acceptor: publicKeyOf(to?.id ?? "") }
       if (this.strangers.has(address)) {
         this.secrets.pose(ends.dialer, from.macs)
@@ -158,7 +166,8 @@ export class ReplicaNetwork extends SimNetwork {
 
   /** A request that has left arrives even if its sender has crashed since. */
   private pass(from: Station, to: Station, text: string, isReply: boolean, arrive: () => void): void {
-    const isLost = from.host.isDead || !this.reaches(from.id, to.id) || this.chance.chance(this.faults.dropChance) ||
+    const isCut = from.network === to.network && !this.reaches(from.id, to.id)
+    const isLost = from.host.isDead || isCut || this.chance.chance(this.faults.dropChance) ||
       this.dropsMeeting?.(from.id, to.id, text, isReply) === true
     if (isLost) return
     this.world.timeline.mixText(text)

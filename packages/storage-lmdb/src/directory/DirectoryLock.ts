@@ -9,6 +9,7 @@ import { Effect } from "effect"
 import { join, resolve } from "node:path"
 import { describeCause } from "../io/Failure.ts"
 import { holderFile, readHolder, writeHolder } from "./HolderFile.ts"
+import { describeUnguarded } from "./HolderGuard.ts"
 
 /** A directory's lock, which can outlive its scope. */
 export interface DirectoryLock {
@@ -36,19 +37,20 @@ const take = Effect.fnUntraced(function*(
       new StorageFailed({ message: `the directory ${directory} cannot be locked: ${describeCause(cause)}`, cause })
   })
   const holder = readHolder(directory)
-  // A holder is there despite a free lock if somebody took `lock` for stale, and removed it.
+  // A holder is there despite a free lock if its lock was weak, or if somebody took `lock` for stale and removed it.
   if (lock === null || holder?.isCertain === true) {
     lock?.release()
     return yield* new AlreadyOpened({ directory, ...holder !== null && { holder: holder.name } })
   }
+  const written = yield* changeHolder(directory, () => writeHolder(resolve(directory)))
   if (lock.weakness !== null) {
     yield* Effect.logWarning(
       `the lock on ${directory} is weak, because ${lock.weakness}. If this process reads or copies the directory, ` +
-        "a second one can open it and corrupt it: install koffi beside distkv or its bundle, and use a local disk"
+        `${describeUnguarded(written?.guard)} can open it too and corrupt it: ` +
+        "install koffi beside distkv or its bundle, and use a local disk"
     )
   }
-  const removeHolder = yield* changeHolder(directory, () => writeHolder(resolve(directory)))
-  return { release: Effect.andThen(changeHolder(directory, () => removeHolder?.()), Effect.sync(lock.release)) }
+  return { release: Effect.andThen(changeHolder(directory, () => written?.remove()), Effect.sync(lock.release)) }
 })
 
 /** Holds the lock on the directory until the scope is closed. */

@@ -1,12 +1,12 @@
 /**
- * The file `lock.holder`, which names the process that holds the directory, as JSON. That process keeps it locked, so
+ * The file `lock.holder`, which names the process that holds the directory, as JSON. That process keeps it open, so
  * the file of a killed process, or one in a copy of the directory, names nobody.
  */
-import { lockDescriptor } from "@distkv/files/internal"
 import { Result, Schema } from "effect"
 import { closeSync, fstatSync, openSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { hostname } from "node:os"
 import { join } from "node:path"
+import { Guard, setGuard, testGuard } from "./HolderGuard.ts"
 
 export const holderFile = "lock.holder"
 
@@ -15,11 +15,13 @@ const Content = Schema.fromJsonString(Schema.Struct({
   host: Schema.String,
   /** Linux's name of the namespace in which the pid is valid. */
   namespace: Schema.NullOr(Schema.String),
-  since: Schema.String
+  since: Schema.String,
+  descriptor: Schema.Int,
+  guard: Guard
 }))
 type Content = typeof Content.Type
 
-const identifyProcess = (): Content => ({
+const identifyProcess = (): Omit<Content, "descriptor" | "guard"> => ({
   pid: process.pid,
   host: hostname(),
   namespace: Result.getOrNull(Result.try(() => readlinkSync("/proc/self/ns/pid"))),
@@ -37,7 +39,7 @@ const describe = ({ host, namespace, pid, since }: Content): string => {
 
 export interface Holder {
   readonly name: string
-  /** False if this system cannot tell whether the file is still locked. */
+  /** False if this system cannot tell whether the file is still open. */
   readonly isCertain: boolean
 }
 
@@ -47,16 +49,16 @@ export const readHolder = (directory: string): Holder | null =>
     const descriptor = openSync(join(directory, holderFile), "r")
     try {
       // The holder locks before it writes, so the test below is never in its way.
-      const name = describe(Schema.decodeSync(Content)(readFileSync(descriptor, "utf8")))
-      const outcome = lockDescriptor(descriptor, "shared")
-      return outcome === "done" ? null : { name, isCertain: outcome === "conflict" }
+      const content = Schema.decodeSync(Content)(readFileSync(descriptor, "utf8"))
+      const state = testGuard(descriptor, content)
+      return state === "free" ? null : { name: describe(content), isCertain: state === "held" }
     } finally {
       closeSync(descriptor)
     }
   }))
 
-/** Names this process, which must hold the directory. Returns the function that removes the file. */
-export const writeHolder = (directory: string): () => void => {
+/** Names this process, which must hold the directory. */
+export const writeHolder = (directory: string): { readonly guard: Guard; readonly remove: () => void } => {
   const path = join(directory, holderFile)
   rmSync(path, { force: true })
   const descriptor = openSync(path, "wx", 0o600)
@@ -69,11 +71,11 @@ export const writeHolder = (directory: string): () => void => {
     }
   }
   try {
-    lockDescriptor(descriptor, "exclusive")
-    writeFileSync(descriptor, `${Schema.encodeSync(Content)(identifyProcess())}\n`)
+    const guard = setGuard(descriptor)
+    writeFileSync(descriptor, `${Schema.encodeSync(Content)({ ...identifyProcess(), descriptor, guard })}\n`)
+    return { guard, remove }
   } catch (cause) {
     remove()
     throw cause
   }
-  return remove
 }

@@ -1,11 +1,13 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { execFileSync, spawnSync } from "node:child_process"
+import { execFileSync, spawn, spawnSync } from "node:child_process"
+import { once } from "node:events"
 import * as fs from "node:fs"
 import { hostname } from "node:os"
 import { join } from "node:path"
+import { createInterface } from "node:readline"
 import { inject } from "vitest"
-import { holdOpen, runChild } from "../child.ts"
+import { runChild } from "../child.ts"
 import { noOps, openDirectory, temporaryDirectory } from "../directories.ts"
 import { refusal, usedDirectory } from "../refusals.ts"
 
@@ -63,16 +65,32 @@ it.live.skipIf(process.platform !== "linux")(
     })
 )
 
-it.live("a bundle without koffi beside it still locks, and warns", () =>
-  Effect.gen(function*() {
-    const directory = yield* usedDirectory()
-    const command = [join(yield* copy(inject("bundledChildren")), "lock.mjs"), directory]
-    const lock = () => execFileSync(process.execPath, command, { encoding: "utf8", env: {} })
-    const kill = yield* holdOpen(directory)
-    assert.include(lock(), "in use by another process (pid")
-    yield* kill
-    assert.match(lock(), /is weak, because the optional package koffi cannot be loaded.*locked$/s)
-  }))
+for (const hasFlock of [true, false]) {
+  const name = `a bundle without koffi keeps a directory that it has read, ${hasFlock ? "with" : "without"} flock`
+  it.live.skipIf(!hasContainers)(name, () =>
+    Effect.gen(function*() {
+      const directory = yield* temporaryDirectory
+      const program = join(yield* copy(inject("bundledChildren")), "lock.mjs")
+      const options = { encoding: "utf8", env: { PATH: hasFlock ? process.env["PATH"] : directory } } as const
+      const lock = (place: string) => execFileSync(process.execPath, [program, place], options)
+      const holder = spawn(process.execPath, [program, directory, "hold"], options)
+      yield* Effect.addFinalizer(() => Effect.sync(() => holder.kill("SIGKILL")))
+      const lines = createInterface(holder.stdout)[Symbol.asyncIterator]()
+      const readLine = Effect.promise(async (): Promise<string> => (await lines.next()).value ?? "")
+      assert.include(yield* readLine, "is weak, because the optional package koffi cannot be loaded")
+      assert.strictEqual(yield* readLine, "locked")
+      holder.kill("SIGSTOP")
+      const refusals = [lock(directory), yield* lockInChild(directory)]
+      if (hasFlock) {
+        refusals.push(execFileSync("unshare", [...container, process.execPath, program, directory], options))
+      }
+      for (const text of refusals) assert.include(text, `in use by another process (pid ${holder.pid} `)
+      assert.match(lock(yield* copy(directory)), /^locked$/m)
+      holder.kill("SIGKILL")
+      yield* Effect.promise(() => once(holder, "exit"))
+      assert.match(lock(directory), /^locked$/m)
+    }))
+}
 
 it.live("git ignores a directory that was new or empty, but no other files of a project", () =>
   Effect.gen(function*() {

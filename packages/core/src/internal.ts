@@ -72,6 +72,7 @@ export {
 } from "./formats/RecordCodec.ts"
 export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
 export * as Offline from "./node/Offline.ts"
+export type { ExpiringKey, ExpiryIndex, ExpiryPlace } from "./ports/ExpiryIndex.ts"
 export { answerProofs, isAnswerRight, type Mac, offerProofs } from "./ports/SecretProofs.ts"
 export { type FollowerView, type NodeObserver, type NodeView, Observer } from "./raft/roles/Observer.ts"
 export { type RangeCopy } from "./RangeCopy.ts"
@@ -101,4 +102,5 @@ export { findReached, type ProgressMember, StreamProgress } from "./service/Stre
 export * as Setting from "./Setting.ts"
 export { Spans } from "./Spans.ts"
 export { entryOf, fieldsOf } from "./store/Commands.ts"
+export { decodeExpiryRow, firstExpiryBlock, isExpiryBlock } from "./store/expiry/ExpiryRows.ts"
 export { readStoredRange, type TakeEntries } from "./store/keys/StoredRange.ts"

@@ -26,6 +26,8 @@ import type {
 import { metaOfSnapshot, type SnapshotUnwritten, StorageFailed } from "@distkv/core"
 import type { Effect, Scope } from "effect"
 import type { RangeOptions, Transaction } from "lmdb"
+import { buildIndex } from "./expiry/IndexBuild.ts"
+import { IndexReader } from "./expiry/IndexReader.ts"
 import type { FailStop } from "./io/Failure.ts"
 import { reading, Repeated, Sequence } from "./io/Failure.ts"
 import type { Environment } from "./lmdb/Environment.ts"
@@ -53,6 +55,8 @@ const none = 0 as Revision
 const noPast: PastMeta = { since: none, lastRebirth: none, bytes: 0, swept: none }
 
 export class LmdbState {
+  /** Set by `openExpiry`, unless the disk has no room for the index. */
+  expiry: IndexReader | undefined
   private readonly environment: Environment
   private readonly meta: MetaRows
   private readonly failStop: FailStop
@@ -134,7 +138,7 @@ export class LmdbState {
         })
       }
       const { pastMeta: past, position, tables } = this
-      const encoder = new CheckpointBatch({ tables, position, past }, checkpoint)
+      const encoder = new CheckpointBatch({ tables, position, past, isIndexed: this.expiry !== undefined }, checkpoint)
       const next = await encoder.encode()
       const { batch, swept } = encoder
       if (tables.hasLarge) this.meta.raiseFormat(batch, formats.largeValues)
@@ -153,6 +157,21 @@ export class LmdbState {
     await removeSnapshotFiles(this.directory)
     if (this.owned) await this.writes.run(() => this.clearOther())
     this.sweeping.begin()
+  }
+
+  /** Brings the index of expiring keys up to date. Call it before the first checkpoint. */
+  openExpiry(spaceLeft: () => Promise<number>): Promise<void> {
+    return this.writes.run(async () => {
+      const { position, tables } = this
+      const build = {
+        tables,
+        spaceLeft,
+        rows: this.sessionsUnsafe(),
+        commit: (batch: Batch) => this.environment.commit(batch)
+      }
+      if (position !== null && !await buildIndex({ ...build, applied: position.applied.index })) return
+      this.expiry = new IndexReader(() => this.tables, () => this.view)
+    })
   }
 
   /** Builds a snapshot of the last checkpoint; null if there is none. */

@@ -17,6 +17,7 @@ import { checkConsistencyUnsafe } from "./ConsistencyCheck.ts"
 import { readIdentity } from "./directory/IdentityFile.ts"
 import { MarkFile } from "./directory/MarkFile.ts"
 import { takeDirectory } from "./directory/Replacement.ts"
+import { noRoomForIndex } from "./expiry/IndexBuild.ts"
 import { Disk } from "./io/Disk.ts"
 import { FailStop, started, storageFailed } from "./io/Failure.ts"
 import { type EnvironmentOptions, openEnvironment, prepareFiles } from "./lmdb/Environment.ts"
@@ -107,6 +108,8 @@ const openStores = Effect.fnUntraced(
       yield* started("the state cannot be written", () => stores.state.claim(identity))
     }
     yield* started("leftover snapshots cannot be removed", () => stores.state.removeLeftovers())
+    yield* started("the expiring keys cannot be indexed", () => stores.state.openExpiry(spaceLeft))
+    if (stores.state.expiry === undefined) warn(noRoomForIndex)
     // If the mark cannot be written, the store stops, and the next write reports it.
     yield* started("the mark cannot be written", () => stores.log.raiseMark())
     const raiseMark = Effect.ignore(started("the mark cannot be written", () => stores.log.raiseMark()))
@@ -185,6 +188,7 @@ const stateStore = (state: LmdbState, sizeUnsafe: () => number): StateStore["Ser
     snapshot: (clusterId, content) => state.snapshot(clusterId, content),
     receive: state.receive,
     past: state.past,
+    expiry: state.expiry,
     sizeUnsafe
   })
 

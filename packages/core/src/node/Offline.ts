@@ -4,7 +4,6 @@
  */
 import { Clock, Effect, Result, type Scope } from "effect"
 import { isStorageFailed, StorageFailed } from "../DistKvError.ts"
-import { compareBytes } from "../domain/Bytes.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { ownFeatures } from "../domain/Features.ts"
 import type { HistoryEvent } from "../domain/HistoryEvent.ts"
@@ -24,8 +23,11 @@ import {
 } from "../ports/StateStore.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { decodeCommand } from "../store/Commands.ts"
-import { isAheadOfClock, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
+import { checkExpiryIndex, countRows } from "../store/expiry/IndexCheck.ts"
+import { isAheadOfClock, isForNewCluster, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
+import { applyRowChanges } from "../store/tables/ChangedRows.ts"
 import { RowTables } from "../store/tables/RowTables.ts"
+import { isOfToken } from "../store/tables/Tokens.ts"
 import { drawChance } from "./Identify.ts"
 import { recoverState } from "./Recovery.ts"
 
@@ -142,13 +144,13 @@ export const checkState: Effect.Effect<StateFindings, StorageFailed, StateStore>
     note(`the state holds ${entries} entries, but its metadata says ${meta.keys}`)
   }
   const events = yield* checkHistory(store, meta, note)
-  const tables = new RowTables()
   let rows = 0
   const failure = attempt(() => {
-    const all = [...store.sessionsUnsafe()]
-    rows = all.length
-    const flaw = tables.load(all)
+    rows = countRows(store.sessionsUnsafe())
+    const flaw = new RowTables().open(store)
     if (flaw !== null) note(`a session row is damaged: ${flaw}`)
+    const difference = store.expiry === undefined ? null : checkExpiryIndex(store.expiry, store.sessionsUnsafe())
+    if (difference !== null) note(`the index of expiring keys is damaged: ${difference}`)
   })
   if (failure !== null) note(failure)
   return { meta, entries, bytes, events, sessions: rows, problems }
@@ -217,27 +219,34 @@ export const remains: Effect.Effect<Remains, StorageFailed, LogStore | StateStor
     }
   }
   const membership = memberships.current
-  const { meta } = machine.freeze()
-  const rows = [...machine.timeRows(), ...machine.tables.tokens.rows()].sort(compareBytes)
+  const { meta, sessions } = machine.freeze()
+  const rows = applyRowChanges((yield* StateStore).sessionsUnsafe(), sessions)
   const chunks: Array<Uint8Array> = []
   const writer = new SnapshotWriter(headerOfState(withoutHistory(meta), null), (chunk) => void chunks.push(chunk))
   let from: Key | null = null
   let isOver = false
-  const addRows = (): void => {
-    let seen = 0
+  let hasEntries = true
+  const addEntries = (): void => {
     for (const entry of machine.scan(scanFrom(from))) {
       if (entry.key === from) continue
       writer.add({ _tag: "Entry", entry })
       from = entry.key
-      if (++seen === rowsPerTurn) return
+      if (chunks.length > 0) return
     }
-    isOver = true
-    for (const row of rows) writer.add({ _tag: "Session", row })
-    writer.end()
+    hasEntries = false
+  }
+  const addRow = (): void => {
+    const { done, value: row } = rows.next()
+    isOver = done === true
+    if (done === true) writer.end()
+    else if (isForNewCluster(row) || isOfToken(row)) writer.add({ _tag: "Session", row })
   }
   const next = Effect.try({
     try: () => {
-      while (chunks.length === 0 && !isOver) addRows()
+      while (chunks.length === 0 && !isOver) {
+        if (hasEntries) addEntries()
+        else addRow()
+      }
       return chunks.shift() ?? null
     },
     catch: (cause) => isStorageFailed(cause) ? cause : new StorageFailed({ message: "the state cannot be read", cause })

@@ -15,7 +15,7 @@ export const loadTables = Effect.fnUntraced(function*(
   store: StateStore["Service"]
 ): Effect.fn.Return<RowTables, StorageFailed> {
   const tables = new RowTables()
-  const rows = tables.loading(store.sessionsUnsafe())
+  const rows = tables.opening(store)
   while (true) {
     const last = yield* Effect.try({
       try: () => {

@@ -22,6 +22,7 @@ import type { Membership } from "../domain/Membership.ts"
 import type { LogId, Revision } from "../domain/Position.ts"
 import type { SessionRow } from "../domain/SessionRow.ts"
 import type { MalformedSnapshot, SnapshotHeader, SnapshotId } from "../domain/Snapshot.ts"
+import type { ExpiryIndex } from "./ExpiryIndex.ts"
 
 export type { EventPage, HistoryEvent, HistoryPlace, PreviousEntry } from "../domain/HistoryEvent.ts"
 
@@ -267,6 +268,11 @@ export class StateStore extends Context.Service<StateStore, {
   readonly receive: Effect.Effect<IncomingSnapshot, SnapshotUnwritten, Scope.Scope>
   /** Reads of the past. Stores that were written for the first release do not have it. */
   readonly past?: PastStore | undefined
+  /**
+   * Finds the keys with a lease or a time to live. Without it, a node keeps them all in memory. Its type is
+   * not public yet: a store that wraps another passes it on, unless it changes the rows of `sessions`.
+   */
+  readonly expiry?: ExpiryIndex | undefined
   /** The size of the state on disk, in bytes. A store in memory does not have it. */
   readonly sizeUnsafe?: (() => number) | undefined
 }>()("@distkv/core/StateStore") {}

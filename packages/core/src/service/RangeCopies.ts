@@ -13,7 +13,7 @@ import type { Page } from "../requests/Page.ts"
 import { owned } from "../requests/Values.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
 import type { Share } from "./Share.ts"
-import { withTime } from "./TimeLeft.ts"
+import { readTimes, withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */
 export type ReadPage = (
@@ -112,7 +112,9 @@ const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]
         yield* checkRunning(node)
         const entries = yield* runCopyStep(node, next)
         if (entries === null) return [[], Option.none<null>()] as const
-        return [entries.map((entry) => owned(withTime(node, entry))), Option.some(null)] as const
+        yield* checkRunning(node)
+        const shown = yield* readTimes(node, () => entries.map((entry) => owned(withTime(node, entry))))
+        return [shown, Option.some(null)] as const
       }))
   })
 }
@@ -140,10 +142,9 @@ const copyFromSnapshot = Effect.fnUntraced(function*(
         found.push(withTime(node, scan.keysOnly ? withoutValue(entry) : owned(entry)))
       }
     })
-    return Stream.flattenIterable(Stream.map(readSnapshot(node, snapshot), (bytes) => {
+    return Stream.flattenIterable(Stream.mapEffect(readSnapshot(node, snapshot), (bytes) => {
       found = []
-      reader.push(bytes)
-      return found
+      return Effect.as(readTimes(node, () => reader.push(bytes)), found)
     }))
   })
   return { revision: snapshot.header.revision, entries }

@@ -48,7 +48,7 @@ import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
-import { withTime } from "./TimeLeft.ts"
+import { readTimes, withTime } from "./TimeLeft.ts"
 import { type Refused, refusedTxn, takenLease, tooLarge } from "./TxnRefusals.ts"
 
 type Command = CommandOf<"GuardedTxn">
@@ -163,9 +163,9 @@ class TxnCall {
     const { calls, command, node } = this
     return Effect.flatMap(
       Effect.suspend(() => calls.read(linearizable, this.left, txnLook(node.state, command))),
-      ({ end, revision }) =>
+      ({ end, revision }): Effect.Effect<TxnResult, ReadError | Refused> =>
         end._tag === "Executed"
-          ? Effect.succeed(toResult(node, end.succeeded, revision, end.responses ?? []))
+          ? readTimes(node, () => toResult(node, end.succeeded, revision, end.responses ?? []))
           : Effect.fail(refusedTxn(end, command))
     )
   }
@@ -191,7 +191,7 @@ class TxnCall {
   }
 
   private write(command: Command, resume: Resume): void {
-    const { calls, node, place } = this
+    const { calls, place } = this
     calls.beginWrite<TxnDone, Refused>(
       command,
       this.left,
@@ -216,14 +216,22 @@ class TxnCall {
       place,
       (exit) => {
         if (Exit.isFailure(exit)) return resume(Exit.failCause(exit.cause))
-        const { responses, revision, succeeded } = exit.value
+        const done = exit.value
         resume(
-          responses
-            ? Exit.succeed(toResult(node, succeeded, revision, responses))
-            : Effect.map(this.again(exit.value), (found) => toResult(node, succeeded, revision, found))
+          done.responses
+            ? this.answer(done, done.responses)
+            : Effect.flatMap(this.again(done), (found) => this.answer(done, found))
         )
       }
     )
+  }
+
+  private answer(
+    { revision, succeeded }: TxnDone,
+    responses: ReadonlyArray<TxnResponse>
+  ): Exit.Exit<TxnResult, OutcomeUnknown | SessionExpired> {
+    const result = readTimes(this.node, () => toResult(this.node, succeeded, revision, responses))
+    return Exit.mapError(result, (error) => this.lost(revision, error))
   }
 
   /** The responses of a txn that was executed before. */

@@ -21,7 +21,7 @@ import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
 import type { Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
-import { isOfTimedKey } from "./tables/KeyExpiry.ts"
+import { isOfTimedKey } from "./expiry/ExpiryRows.ts"
 import { isOfClock } from "./tables/Leases.ts"
 import { isOfToken, tokenIn } from "./tables/Tokens.ts"
 
@@ -74,7 +74,7 @@ export const chooseStart = (header: SnapshotHeader, { chance, nowMs }: RestoreTi
 }
 
 /** True for the rows of tables that a new cluster takes over: those of times to live. */
-const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || isOfTimedKey(row)
+export const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || isOfTimedKey(row)
 
 /** The header of the new cluster's snapshot. */
 export const renewedHeader = (

@@ -32,6 +32,7 @@ import type { ClusterState } from "./commands/Definition.ts"
 import { type Change, emptyCounters, type KeyValueView, type StoreCounters } from "./commands/KeyValue.ts"
 import type { Prepared, PreparedSource } from "./commands/Prepared.ts"
 import { digestedReply, isCopy, note, prepareCopy, recall } from "./ExactlyOnce.ts"
+import type { KeyExpiry } from "./expiry/KeyExpiry.ts"
 import { HistoryPages } from "./HistoryPages.ts"
 import { historyBytesAt } from "./keys/HistoryLimits.ts"
 import { Overlay } from "./keys/Overlay.ts"
@@ -39,7 +40,6 @@ import { type Candidate, candidatesOf, PastReads } from "./keys/PastReads.ts"
 import { RecentCounts } from "./keys/RecentCounts.ts"
 import { commandWork } from "./keys/Work.ts"
 import { StateDigest } from "./StateDigest.ts"
-import type { KeyExpiry } from "./tables/KeyExpiry.ts"
 import type { Leases } from "./tables/Leases.ts"
 import { RowTables } from "./tables/RowTables.ts"
 import { TokenChanges } from "./tables/TokenChanges.ts"
@@ -51,7 +51,7 @@ export const flawOfRows = (flaw: string): string => `a session row is damaged: $
 /** The tables of the last checkpoint. Throws `StorageFailed`. */
 const tablesIn = (store: StateStore["Service"]): RowTables => {
   const tables = new RowTables()
-  const flaw = tables.load(store.sessionsUnsafe())
+  const flaw = tables.open(store)
   if (flaw !== null) throw new StorageFailed({ message: flawOfRows(flaw) })
   return tables
 }
@@ -73,7 +73,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
   readonly counts = new RecentCounts()
   readonly tokenChanges: TokenChanges
   /** Do not keep a reference: a snapshot replaces them. */
-  tables = new RowTables()
+  tables: RowTables
   private readonly store: StateStore["Service"]
   private readonly overlay: Overlay
   private readonly past: PastReads | null
@@ -94,9 +94,8 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     this.overlay = new Overlay(store)
     this.past = store.past === undefined ? null : new PastReads(this.overlay, store, store.past)
     this.history = new HistoryPages(this.overlay, store, this.counters)
-    if (meta === null) return
     this.tables = tablesIn(store)
-    this.begin(meta)
+    if (meta !== null) this.begin(meta)
   }
 
   /** The sessions as of the last applied entry. */
@@ -144,7 +143,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
 
   /** The bytes of changes that are in no checkpoint yet. */
   get dirtyBytes(): number {
-    return this.overlay.bytes
+    return this.overlay.bytes + this.ends.dirtyBytes
   }
 
   /** The number of changes that are in no checkpoint yet. */
@@ -173,7 +172,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
 
   /** The work of applying and reading here, in the unit of `Work.ts`. */
   get work(): number {
-    return this.overlay.work
+    return this.overlay.work + this.ends.work
   }
 
   /**
@@ -291,7 +290,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
    * doubtful keys. Null if the store cannot count.
    */
   countPart(scan: Scan, at: Revision, most: number): KeyCount | null {
-    return this.past?.countPart(scan, at, this.revision, most) ?? null
+    return this.past?.countPart(scan, at, this.revision, most - this.ends.work) ?? null
   }
 
   /** True if the last checkpoint includes this revision, which must have been applied. */
@@ -307,14 +306,9 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
       : historyBytes - historyBytesAt(this.eventAt, historyBytes, revision)
   }
 
-  /** The rows of the clock and of all keys with a time to live, in order, for a new cluster. */
-  timeRows(): ReadonlyArray<Uint8Array> {
-    return this.ends.timedCount === 0 ? [] : [this.leases.clockRow(), ...this.ends.timedRows()]
-  }
-
   /** Sorts the changes for the next scan, until `work` has reached `most`. Returns true if all are sorted. */
   order(most: number): boolean {
-    return this.overlay.order(most)
+    return this.overlay.order(most - this.ends.work)
   }
 
   /** Freezes the changes since the last call for a checkpoint. Reads still see them. */
@@ -337,6 +331,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
   /** The checkpoint has succeeded: the state store contains the frozen overlay. */
   thaw(): void {
     this.overlay.thaw()
+    this.ends.saved()
     this.savedIndex = this.frozenIndex
   }
 
@@ -358,6 +353,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     this.next = null
     this.overlay.clear()
     this.counts.clear()
+    this.overlay.work += this.ends.work
     this.tables = tables ?? tablesIn(this.store)
     this.begin(meta)
     this.tokenChanges.applied()

@@ -8,6 +8,7 @@ import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import type { Checkpoint, StateStore } from "../../src/ports/StateStore.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
 import { StateMachine } from "../../src/store/StateMachine.ts"
+import { makeExpiryIndex } from "../../src/testing/world/SimExpiryIndex.ts"
 
 export const clusterId = "0123456789abcdef0123456789abcdef" as ClusterId
 
@@ -38,9 +39,16 @@ const strict = (state: MemoryStateStore.MemoryState): StateStore["Service"] => {
 
 export class Machine {
   private readonly state = new MemoryStateStore.MemoryState()
-  private readonly store = strict(this.state)
-  inner = new StateMachine(this.store, null)
+  private readonly store: StateStore["Service"]
+  inner: StateMachine
   private frozen: Checkpoint | null = null
+
+  /** With the size of its cache, the store has an index of the expiring keys. */
+  constructor(cacheBytes?: number) {
+    const expiry = cacheBytes === undefined ? undefined : makeExpiryIndex(() => this.state.sessions(), cacheBytes)
+    this.store = { ...strict(this.state), expiry }
+    this.inner = new StateMachine(this.store, null)
+  }
 
   /** A machine that begins with the snapshot of `source`, transferred in small pieces. */
   static of(source: Machine): Machine {

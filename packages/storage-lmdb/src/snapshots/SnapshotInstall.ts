@@ -11,6 +11,7 @@ import {
   type SnapshotRow
 } from "@distkv/core"
 import { hasFeature, linkReach, pastOf, snapshotVersion } from "@distkv/core/internal"
+import { IndexWriter } from "../expiry/IndexWriter.ts"
 import { Turns } from "../io/Turns.ts"
 import { Batch } from "../lmdb/Environment.ts"
 import type { PastMeta } from "../lmdb/MetaRows.ts"
@@ -70,11 +71,13 @@ class Installation {
   private writer: StateWriter
   private past: PastWriter | null = null
   private readonly lengths = new LargeLengths()
+  private readonly index: IndexWriter
 
   constructor(tables: StateTables, batch: Batch) {
     this.tables = tables
     this.batch = batch
     this.writer = new StateWriter(tables, batch, null)
+    this.index = new IndexWriter(tables)
   }
 
   /** True if the batch is large enough for a commit. */
@@ -96,6 +99,7 @@ class Installation {
   /** Continues in another batch. The present one must be committed before the next row. */
   continueIn(batch: Batch): void {
     this.past?.deleted.flush(this.batch)
+    this.index.flush(this.batch)
     this.batch = batch
     this.writer.continueIn(batch)
     this.bytes = 0
@@ -110,11 +114,13 @@ class Installation {
       this.bytes += row.event.key.length + (row.event.entry?.value.length ?? 0) + (row.replaced?.length ?? 0)
     } else {
       putSessionRow(this.batch, this.tables.sessions, row.row)
+      this.index.add(this.batch, row.row)
       this.bytes += row.row.length
     }
   }
 
-  end(): PastMeta | null {
+  end(header: SnapshotHeader): PastMeta | null {
+    this.index.end(this.batch, header.last.index)
     this.writer.end()
     this.past?.deleted.flush(this.batch)
     return this.past?.past ?? null
@@ -158,7 +164,7 @@ export const fillTables = async (
     if (turns.isOver(piece.length)) await turns.next()
   }
   const { header } = reader.end()
-  const past = installation.end()
+  const past = installation.end(header)
   await commit(batch)
   return { header, past }
 }

@@ -7,6 +7,7 @@
  */
 import type { Checkpoint, HistoryEvent, Key, Revision, StateMeta } from "@distkv/core"
 import { hasFeature, untrustedData } from "@distkv/core/internal"
+import { IndexWriter } from "../expiry/IndexWriter.ts"
 import { reading } from "../io/Failure.ts"
 import { Turns } from "../io/Turns.ts"
 import { Batch } from "../lmdb/Environment.ts"
@@ -29,6 +30,8 @@ export interface Before {
   readonly position: StateMeta | null
   /** Null if no past was kept. */
   readonly past: PastMeta | null
+  /** False if the tables lack the index of expiring keys. */
+  readonly isIndexed: boolean
 }
 
 export class CheckpointBatch {
@@ -69,10 +72,13 @@ export class CheckpointBatch {
     if (past === null) await this.addEvents()
     else await this.addPast(past)
     writer.end()
+    const index = this.before.isIndexed ? new IndexWriter(tables) : null
     for (const row of sessions) {
       changeSessionRow(batch, tables.sessions, row)
+      index?.change(batch, row)
       if (turns.isOver()) await turns.next()
     }
+    index?.end(batch, this.checkpoint.meta.applied.index)
     return past === null ? null : { ...past.past, ...this.links.meta, swept: this.swept!.swept }
   }
 

@@ -29,9 +29,12 @@ export const putSessionRow = (batch: Batch, rows: Rows, bytes: Uint8Array): void
 }
 
 /** A copy of the row as the core encoded it. Throws `StorageFailed` if the row is damaged. */
-export const sessionRowUnsafe = (key: Buffer, stored: Buffer): Uint8Array => {
+export const sessionRowUnsafe = (key: Buffer, stored: Buffer): Uint8Array => viewSessionRowUnsafe(key, stored).slice()
+
+/** The same without a copy. */
+export const viewSessionRowUnsafe = (key: Buffer, stored: Buffer): Uint8Array => {
   const end = stored.length - checksumBytes
-  const row = end < 0 ? new Uint8Array(0) : new Uint8Array(stored.buffer, stored.byteOffset, end).slice()
+  const row = end < 0 ? new Uint8Array(0) : new Uint8Array(stored.buffer, stored.byteOffset, end)
   if (end < key.length || stored.readUInt32LE(end) !== crc32(row) || !key.equals(row.subarray(0, key.length))) {
     throw untrustedData(`the session row ${key.toString("hex")} is damaged: it differs from what was written`)
   }

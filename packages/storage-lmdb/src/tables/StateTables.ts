@@ -18,6 +18,7 @@ export class StateTables {
   readonly large: Rows
   readonly history: Rows
   readonly sessions: Rows
+  readonly expiry: Rows
   readonly deleted: Rows
   /**
    * Large values as earlier versions stored them, under the key alone. Each is removed with the next change of its key.
@@ -37,13 +38,14 @@ export class StateTables {
     this.values = open("values")
     this.history = open("history")
     this.sessions = open("sessions")
+    this.expiry = open("expiry")
     this.deleted = open("deleted")
     this.hasValues = !isEmptyUnsafe(this.values)
     this.hasLarge = !isEmptyUnsafe(this.large)
   }
 
   private get all(): ReadonlyArray<Rows> {
-    return [this.kv, this.large, this.values, this.history, this.sessions, this.deleted]
+    return [this.kv, this.large, this.values, this.history, this.sessions, this.expiry, this.deleted]
   }
 
   get isEmpty(): boolean {

@@ -120,7 +120,7 @@ export class LeaseKeeper {
     const { ends } = machine
     this.replication.clock = ends.timedCount > 0 ? this.clock : undefined
     // More keys were over than one entry may delete.
-    if (mayEnd && ends.nextEnd <= this.loggedMs && machine.applied >= this.expiryIndex) {
+    if (mayEnd && ends.nextEnd <= this.loggedMs && this.mayEndKeys) {
       this.advance(this.loggedMs, keysAtOnce)
     }
     if (!this.hasBeat) return
@@ -259,9 +259,18 @@ export class LeaseKeeper {
     if (this.due.length > 0) this.round = this.replication.beginRound()
   }
 
+  /**
+   * If millions of keys are due, they end as fast as checkpoints write their deletion, and leave room for other writes.
+   * New keys do not count, so that writers cannot outrun the expiry.
+   */
+  private get mayEndKeys(): boolean {
+    const { machine, parts } = this.node
+    return machine.applied >= this.expiryIndex && machine.ends.netRemovedBytes <= parts.maxDirtyBytes / 4
+  }
+
   private endKeys(): void {
     const { machine } = this.node
-    if (machine.ends.timedCount === 0 || machine.applied < this.expiryIndex) return
+    if (machine.ends.timedCount === 0 || !this.mayEndKeys) return
     const ms = this.clock
     const interval = Math.min(logIntervalMs.longest, Math.max(logIntervalMs.shortest, this.loggedMs - this.beganMs))
     if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, keysAtOnce)

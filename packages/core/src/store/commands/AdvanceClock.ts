@@ -9,6 +9,7 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Term } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, internal } from "./Definition.ts"
+import { ExpirySearch } from "./ExpirySearch.ts"
 import { deleteKeys } from "./KeyValue.ts"
 
 export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
@@ -27,6 +28,9 @@ export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
     if (most > maxDeleteRange) reader.reject("too many keys")
     return { _tag: "AdvanceClock", term, ms, most }
   },
+
+  prepare: ({ most, ms }, source) =>
+    new ExpirySearch(source, source.ends.readDue(ms, most), () => source.ends.due(ms, most)),
 
   apply: (view, counters, { most, ms, term }, { ends, leases }) => {
     leases.advance({ term, ms })

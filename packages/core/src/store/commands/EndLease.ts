@@ -5,8 +5,8 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { ExpirySearch } from "./ExpirySearch.ts"
 import { deleteKeys, nothing } from "./KeyValue.ts"
-import { LeaseSearch } from "./LeaseSearch.ts"
 
 const hasExpired = 1
 
@@ -25,7 +25,8 @@ export const endLease: Definition<CommandOf<"EndLease">> = {
     return { _tag: "EndLease", lease, expired: reader.flags(hasExpired) !== 0 }
   },
 
-  prepare: ({ lease }, source) => new LeaseSearch(source, source.ends.keysOf(lease)),
+  prepare: ({ lease }, source) =>
+    new ExpirySearch(source, source.ends.readLease(lease), () => source.ends.keysOf(lease)),
 
   apply: (view, counters, { expired, lease }, { ends, leases }) => {
     if (leases.find(lease) === undefined) return nothing({ _tag: "LeaseNotFound", revision: counters.revision })

@@ -17,8 +17,8 @@ import type { Entry, EntryMetadata, Key } from "../../domain/Entry.ts"
 import { withTtl } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { HistoryEvent, PreviousEntry, Scan, StateMeta, StoredMetadata } from "../../ports/StateStore.ts"
+import type { KeyTime } from "../expiry/KeyExpiry.ts"
 import type { Attachment } from "../tables/Attachment.ts"
-import type { KeyTime } from "../tables/KeyExpiry.ts"
 import type { FinishedTxn } from "./TxnRun.ts"
 
 /** The state before a command, as the command sees it. */

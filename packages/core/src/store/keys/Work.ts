@@ -9,6 +9,8 @@ export const commandWork = 1024
 export const rowWork = 512
 /** Passing a key of the store without reading its row. */
 export const keyWork = 64
+/** Reading an expiring key from the index of the store. */
+export const expiryWork = 2048
 /** Finding an event of the history. */
 export const eventWork = 16 * 1024
 /** Sorting a run of changes for scans. */

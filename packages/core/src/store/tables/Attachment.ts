@@ -6,7 +6,7 @@ import { type LeaseId, maxLeaseKeys } from "../../domain/Lease.ts"
 import { hasFeature, type Membership } from "../../domain/Membership.ts"
 import type { SetFlaw } from "../../domain/Txn.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
-import type { KeyExpiry, KeyTime } from "./KeyExpiry.ts"
+import type { KeyExpiry, KeyTime } from "../expiry/KeyExpiry.ts"
 import type { Leases } from "./Leases.ts"
 
 export interface Attachment {

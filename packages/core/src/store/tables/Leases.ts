@@ -97,10 +97,6 @@ export class Leases implements RowTable {
     this.fingerprint.add(term, this.clock.ms)
   }
 
-  clockRow(): Uint8Array {
-    return encodeClock(this.clock)
-  }
-
   takeRows(): ReadonlyArray<SessionRow> {
     if (this.changed.size === 0 && !this.clockHasChanged) return []
     const rows = [...this.changed].map((id): SessionRow => {

@@ -1,6 +1,6 @@
 /**
  * The replicated state beside keys and history, such as write sessions. Each part is a table of rows. Checkpoints and
- * snapshots contain the rows, and a `StateStore` keeps them without reading them.
+ * snapshots contain the rows, and a `StateStore` need not read them.
  *
  * The key of a row is two numbers up to 2^53 - 1 (`domain/SessionRow.ts`). The first is for the table to choose, such
  * as the id of a session. The second is the number of the table times 2^48, plus a number below 2^48 that is again for
@@ -11,8 +11,9 @@
  * (`domain/Features.ts`), and must have no rows until the membership has that feature.
  */
 import { sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
+import type { StateStore } from "../../ports/StateStore.ts"
+import { KeyExpiry } from "../expiry/KeyExpiry.ts"
 import { Fingerprint } from "./Fingerprint.ts"
-import { KeyExpiry } from "./KeyExpiry.ts"
 import { Leases } from "./Leases.ts"
 import { SessionOwners } from "./SessionOwners.ts"
 import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
@@ -37,6 +38,18 @@ export class RowTables {
     this.all = [this.sessions, this.leases, this.ends, this.tokens, this.sessionOwners, ...others]
   }
 
+  /** Fills empty tables from a store, in small steps. Returns the first flaw. Throws `StorageFailed`. */
+  *opening(store: StateStore["Service"]): Generator<void, string | null> {
+    const { expiry } = store
+    if (expiry !== undefined) yield* this.ends.open(expiry)
+    return yield* this.loading(expiry?.otherRowsUnsafe() ?? store.sessionsUnsafe())
+  }
+
+  /** The same in one step. */
+  open(store: StateStore["Service"]): string | null {
+    return finish(this.opening(store))
+  }
+
   /** Fills empty tables with all rows of a store or snapshot, one in each step. Returns the first flaw. */
   *loading(rows: Iterable<Uint8Array>): Generator<void, string | null> {
     for (const row of rows) {
@@ -51,16 +64,19 @@ export class RowTables {
 
   /** The same in one step. */
   load(rows: Iterable<Uint8Array>): string | null {
-    const loading = this.loading(rows)
-    while (true) {
-      const { done, value } = loading.next()
-      if (done === true) return value
-    }
+    return finish(this.loading(rows))
   }
 
   /** The rows that have changed since the last call. */
   takeRows(): ReadonlyArray<SessionRow> {
     return this.all.flatMap((table) => table.takeRows())
+  }
+}
+
+const finish = <A>(steps: Generator<void, A>): A => {
+  while (true) {
+    const { done, value } = steps.next()
+    if (done === true) return value
   }
 }
 

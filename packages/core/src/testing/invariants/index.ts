@@ -7,6 +7,7 @@ import { electionSafety } from "./ElectionSafety.ts"
 import { exactlyOnce } from "./ExactlyOnce.ts"
 import type { GlobalView } from "./GlobalView.ts"
 import { identity } from "./Identity.ts"
+import { indexedExpiry } from "./IndexedExpiry.ts"
 import type { Invariant } from "./Invariant.ts"
 import { keptPast } from "./KeptPast.ts"
 import { leaderAppendOnly } from "./LeaderAppendOnly.ts"
@@ -64,6 +65,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   pastReads,
   leaseTimes,
   leasesEnd,
+  indexedExpiry,
   wholeRevisions,
   measuredTxns
 ]

@@ -6,6 +6,7 @@ import type { ClusterId, NodeId } from "../../domain/Identity.ts"
 import { hasFeature } from "../../domain/Membership.ts"
 import type { LogId, LogIndex, Revision, Term } from "../../domain/Position.ts"
 import { SessionRowMap } from "../../domain/SessionRow.ts"
+import type { ExpiryIndex } from "../../ports/ExpiryIndex.ts"
 import { MemoryPast, metadataOf, pastStore } from "../../ports/MemoryPast.ts"
 import { MemoryReceiver, type ReadSnapshot, snapshotOf } from "../../ports/MemorySnapshot.ts"
 import { pageOf } from "../../ports/MemoryStateStore.ts"
@@ -28,6 +29,7 @@ import {
 } from "../../ports/StateStore.ts"
 import type { SimDevice } from "./SimDevice.ts"
 import type { DiskObserver } from "./SimDisk.ts"
+import { makeExpiryIndex } from "./SimExpiryIndex.ts"
 import type { SimWorld } from "./SimWorld.ts"
 
 /** A copy of a state. */
@@ -53,6 +55,8 @@ export class SimState {
   keepsPast = true
   /** False for a store that was written for the second release: it neither counts nor copies the past. */
   copiesPast: boolean
+  /** Undefined for a store without an index of expiring keys, as in the first three releases. */
+  readonly expiry: ExpiryIndex | undefined
   meta: StateMeta | null = null
   /** The last entry in the latest installed snapshot. */
   installed: LogId | null = null
@@ -89,6 +93,9 @@ export class SimState {
     this.durableTermAt = durableTermAt
     this.observer = observer
     this.copiesPast = world.random.fork(`store of ${node}`).chance(0.75)
+    const random = world.random.fork(`expiry of ${node}`)
+    const cacheBytes = random.chance(0.5) ? 0 : 500
+    this.expiry = random.chance(0.75) ? makeExpiryIndex(() => this.sessions.all(), cacheBytes) : undefined
   }
 
   /** The keys of all rows. */
@@ -171,6 +178,7 @@ export class SimState {
       installed: this.device.read(() => this.installed),
       snapshot: (clusterId, content) => this.device.read(() => this.snapshot(clusterId, content)),
       receive: Effect.sync(() => this.receive()),
+      expiry: this.expiry,
       past: this.keepsPast ? this.reads() : undefined
     })
   }

@@ -81,3 +81,18 @@ describe("the time that a key has left", () => {
     assert.isAbove(withTime(assembly, node.machine.get("a" as Key)!).expiresInMs!, 8000)
   })
 })
+
+it("a leader ends a great number of keys no faster than checkpoints write their deletion", () => {
+  const harness = leading({ maxDirtyBytes: 8_000_000 })
+  const { machine } = harness.node
+  for (let i = 0; i < 2500; i++) harness.set(`k${i}`, { ttl: 100 })
+  harness.settle()
+  machine.freeze()
+  machine.thaw()
+  harness.pass(1000)
+  assert.strictEqual(machine.ends.timedCount, 500)
+  machine.freeze()
+  machine.thaw()
+  harness.pass(100)
+  assert.strictEqual(machine.ends.timedCount, 0)
+})

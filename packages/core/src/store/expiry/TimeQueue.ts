@@ -2,12 +2,9 @@
  * The keys with a time to live, the next one to end first: a binary heap whose elements know their places, so that a
  * key that is set again leaves nothing behind.
  */
-export interface Timed {
-  /** When it ends, in milliseconds of the store's clock. */
-  readonly until: number
-  /** The revision that set it and the place of its event there, which make the order the same on all replicas. */
-  readonly revision: number
-  readonly position: number
+import { comparePlaces, type ExpiryPlace } from "../../ports/ExpiryIndex.ts"
+
+export interface Timed extends ExpiryPlace {
   /** Its place in the queue; -1 if it is in none. */
   place: number
 }
@@ -24,6 +21,11 @@ export class TimeQueue<A extends Timed> {
     return this.heap[0]
   }
 
+  /** True if at least `count` elements are before a place. The cost depends on `count`, and not on the size. */
+  hasBefore(bound: ExpiryPlace, count: number): boolean {
+    return this.countBefore(bound, count, 0) === count
+  }
+
   add(item: A): void {
     this.heap.push(item)
     this.rise(item, this.heap.length - 1)
@@ -37,6 +39,13 @@ export class TimeQueue<A extends Timed> {
     if (last === item) return
     this.rise(last, place)
     if (last.place === place) this.sink(last, place)
+  }
+
+  /** Counts up to `most` in the part of the heap from `place` down. */
+  private countBefore(bound: ExpiryPlace, most: number, place: number): number {
+    if (most === 0 || place >= this.heap.length || !isBefore(this.heap[place]!, bound)) return 0
+    const count = 1 + this.countBefore(bound, most - 1, 2 * place + 1)
+    return count + this.countBefore(bound, most - count, 2 * place + 2)
   }
 
   private rise(item: A, from: number): void {
@@ -71,9 +80,4 @@ export class TimeQueue<A extends Timed> {
   }
 }
 
-const isBefore = (a: Timed, b: Timed): boolean =>
-  a.until !== b.until
-    ? a.until < b.until
-    : a.revision !== b.revision
-    ? a.revision < b.revision
-    : a.position < b.position
+const isBefore = (a: ExpiryPlace, b: ExpiryPlace): boolean => comparePlaces(a, b) < 0

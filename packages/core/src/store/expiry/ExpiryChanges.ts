@@ -1,0 +1,44 @@
+/** The changes of the expiring keys between two checkpoints. A key that comes and goes leaves nothing here. */
+import type { Key } from "../../domain/Entry.ts"
+import type { SessionRow } from "../../domain/SessionRow.ts"
+import type { ExpiringKey } from "../../ports/ExpiryIndex.ts"
+import { encodeExpiryRow, encodeRemoval } from "./ExpiryRows.ts"
+import { type HeldKey, weighKey } from "./HeldKeys.ts"
+
+/** The memory that a change takes beside its key, here and while a checkpoint writes its row and its index. */
+const changeOverhead = 1280
+
+export class ExpiryChanges {
+  /** The rows are made one by one, so that a checkpoint begins quickly. */
+  readonly added = new Map<HeldKey, SessionRow>()
+  /** The keys whose earlier row is void. */
+  readonly removed = new Map<Key, SessionRow>()
+  /** The weight of the added keys in `HeldKeys`. */
+  addedWeight = 0
+  private removedWeight = 0
+
+  get addedBytes(): number {
+    return this.addedWeight + changeOverhead * this.added.size
+  }
+
+  get removedBytes(): number {
+    return this.removedWeight + changeOverhead * this.removed.size
+  }
+
+  add(held: HeldKey): void {
+    this.added.set(held, encodeExpiryRow(held))
+    this.addedWeight += weighKey(held.key)
+  }
+
+  /** Returns false if the key was not added here. */
+  takeBack(held: HeldKey): boolean {
+    if (!this.added.delete(held)) return false
+    this.addedWeight -= weighKey(held.key)
+    return true
+  }
+
+  remove(expiring: ExpiringKey): void {
+    this.removed.set(expiring.key, encodeRemoval(expiring))
+    this.removedWeight += weighKey(expiring.key)
+  }
+}

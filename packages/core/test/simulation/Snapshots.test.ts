@@ -84,8 +84,8 @@ describe("a snapshot", () => {
     }
     heard = cluster.now
     cluster.heal()
-    // Pieces take a while, so that whoever does not wait for answers has a lot of them under way.
-    cluster.network.slow(leader, follower, 150)
+    // The link is narrow, so that whoever does not wait for answers has a lot of pieces under way.
+    cluster.network.faults.bytesPerMs = 1200
     const began = cluster.now
     for (let i = 0; installedAt(cluster, follower) === 0 && i < 500; i++) {
       cluster.call(leader, set("load", `${i}`))
@@ -93,7 +93,7 @@ describe("a snapshot", () => {
     }
     assert.isAbove(cluster.now - began, 1000, "two megabytes at two megabytes a second")
     assert.isAbove(sent, 2_000_000)
-    assert.isAtMost(most, 128 * 1024)
+    assert.isAtMost(most, 256 * 1024, "the first piece finds the link empty, and doubles the window once")
     assert.isBelow(longest, electionTimeoutMs / 2)
     assert.strictEqual(cluster.view.elections, elections)
     cluster.converge()

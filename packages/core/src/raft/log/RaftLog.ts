@@ -18,8 +18,9 @@ const entryOverhead = 64
  */
 export const spareBytes: number = 128 * 1024
 
-/** The log's size is recorded at each index in which none of these bits is set. */
+/** The log's size is recorded at each index in which none of these bits is set, and after each large entry. */
 const sizeGrain = 15
+const largeBytes = 64 * 1024
 
 export class RaftLog {
   readonly terms: TermRuns
@@ -84,7 +85,9 @@ export class RaftLog {
     const size = entry.record.length + entryOverhead
     this.bytes += size
     this.total += size
-    if ((entry.index & sizeGrain) === 0) this.sizes.push({ index: entry.index, total: this.total })
+    if ((entry.index & sizeGrain) === 0 || size >= largeBytes) {
+      this.sizes.push({ index: entry.index, total: this.total })
+    }
   }
 
   /** Removes the entry at `index` and all later ones. */
@@ -131,16 +134,15 @@ export class RaftLog {
    * entries from before the start of the process, they count as empty.
    */
   lowestWithin(maxBytes: number): LogIndex {
-    let low = 0
-    let high = this.sizes.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.total - this.sizes[middle]!.total <= maxBytes) high = middle
-      else low = middle + 1
-    }
+    const low = this.findSize((size) => this.total - size.total <= maxBytes)
     const { base } = this
     if (low === 0) return base.index
     return Math.max(base.index, this.sizes[low]?.index ?? this.last) as LogIndex
+  }
+
+  /** About how many bytes the entries after `index` have. As in `lowestWithin`, unknown sizes count as empty. */
+  bytesAfter(index: number): number {
+    return this.total - (this.sizes[this.findSize((size) => size.index >= index)]?.total ?? this.total)
   }
 
   /**
@@ -173,6 +175,18 @@ export class RaftLog {
   /** Drops the oldest entries up to `upTo` from the window while it is larger than `maxBytes`. */
   evict(upTo: LogIndex, maxBytes: number): void {
     while (this.bytes > maxBytes && this.windowStart <= upTo) this.forgetFirst()
+  }
+
+  /** The place of the first recorded size from which on `holds` is true. */
+  private findSize(holds: (size: LogSize) => boolean): number {
+    let low = 0
+    let high = this.sizes.length
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (holds(this.sizes[middle]!)) high = middle
+      else low = middle + 1
+    }
+    return low
   }
 
   private forgetFirst(): void {

@@ -213,11 +213,6 @@ export class Replication {
     if (done !== null && done <= this.node.log.last) this.progress.get(from)?.helped(done)
   }
 
-  /** The lowest index after which a follower in contact may still need entries. */
-  needed(): number {
-    return this.snapshots.needed((id) => this.isLive(id, 2 * this.node.parts.electionTimeout))
-  }
-
   /** The last index that all followers hold; infinite if there are none. */
   replicated(): number {
     let lowest = Number.POSITIVE_INFINITY

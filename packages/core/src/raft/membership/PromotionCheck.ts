@@ -3,7 +3,7 @@
  *
  * A learner catches up in rounds. A round ends when the learner holds the entries that the leader had at its beginning.
  * The learner has caught up when its last round took less than an election timeout and it lags by less than 1,000
- * entries.
+ * entries. Entries that were sent a moment ago do not count, since their number grows with the distance.
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import { voterIds } from "../../domain/Membership.ts"
@@ -46,6 +46,11 @@ export class PromotionCheck {
     for (const id of this.reports.keys()) if (!this.replication.progress.has(id)) this.reports.delete(id)
   }
 
+  /** True if `id` is one of those learners. */
+  isWatched(id: NodeId): boolean {
+    return this.catchUps.has(id)
+  }
+
   /** True if `id` is one of those learners, keeps up, and is reached by the live voters among `connected`. */
   isReady(id: NodeId, connected: ReadonlySet<NodeId>): boolean {
     const { now, parts } = this.node
@@ -59,7 +64,7 @@ export class PromotionCheck {
     if (!this.isLive(id)) return `${id} is not in contact with the leader`
     const lag = log.last - this.replication.match(id)
     const lastRoundMs = this.catchUps.get(id)?.lastRoundMs ?? Number.POSITIVE_INFINITY
-    if (lag >= caughtUpEntries || lastRoundMs >= parts.electionTimeout) {
+    if (lag - this.countJustSent(id) >= caughtUpEntries || lastRoundMs >= parts.electionTimeout) {
       // Indexes jump if a backup was restored, so entries before the log do not count.
       const needsSnapshot = this.replication.match(id) < log.base.index
       return `${id} has not caught up: it ${needsSnapshot ? "needs a snapshot first" : `is ${lag} entries behind`}`
@@ -92,6 +97,15 @@ export class PromotionCheck {
     return voterIds(this.node.membership).filter((voter) =>
       voter !== id && this.isLive(voter) && !reaches(this.linksOf(voter), id)
     )
+  }
+
+  /** The entries on their way to a learner whose current round is younger than half an election timeout. */
+  private countJustSent(id: NodeId): number {
+    const { now, parts } = this.node
+    const progress = this.replication.progress.get(id)
+    const startedAt = this.catchUps.get(id)?.startedAt ?? Number.NEGATIVE_INFINITY
+    if (progress?.state !== "Replicate" || now - startedAt >= parts.electionTimeout / 2) return 0
+    return progress.next - 1 - progress.match
   }
 
   private linksOf(id: NodeId): ReadonlyArray<Link> | undefined {

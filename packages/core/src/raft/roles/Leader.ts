@@ -9,6 +9,7 @@ import { findMember, type Membership } from "../../domain/Membership.ts"
 import type { Envelope } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { needsClock } from "../../store/Commands.ts"
+import { CatchingUp } from "../catchup/CatchingUp.ts"
 import { LeaseKeeper, type LeaseRequest } from "../leases/LeaseKeeper.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"
@@ -24,10 +25,10 @@ import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 import { takeBackgroundEvent } from "./BackgroundEvents.ts"
 import { LeaderHealth } from "./LeaderHealth.ts"
-import type { Leadership } from "./Leadership.ts"
+import type { Leadership, LogNeed } from "./Leadership.ts"
 import type { Administer, NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
-import type { FollowerView } from "./Observer.ts"
+import type { FollowerView, Slowdown } from "./Observer.ts"
 import { answerVote, higherTerm, mayListen, refuseStale } from "./PeerRules.ts"
 import { StateDigestCheck } from "./StateDigestCheck.ts"
 import { sweep } from "./Sweeping.ts"
@@ -44,6 +45,7 @@ export class Leader implements Leadership, RoleBehaviour {
   private readonly changes: MembershipChanges
   private readonly transfer: LeadershipTransfer
   private readonly health: LeaderHealth
+  private readonly catchingUp: CatchingUp
   private readonly digestCheck: StateDigestCheck
   private readonly reads: LeaderReads
   private readonly reporting: Reporting
@@ -58,6 +60,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.changes = new MembershipChanges(node, this.replication, (membership) => this.configure(membership))
     this.transfer = new LeadershipTransfer(node, this.replication)
     this.health = new LeaderHealth(node, this.replication, this.transfer, this.changes.promotion)
+    this.catchingUp = new CatchingUp(node, this.replication, this.changes.promotion)
     this.digestCheck = new StateDigestCheck(node)
     this.reporting = new Reporting(node, this.replication, this.changes.promotion)
     node.leadership = this
@@ -241,7 +244,9 @@ export class Leader implements Leadership, RoleBehaviour {
     // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
     if (node.diskSpace.isFull) this.health.offer()
     if (this.holdsWrites || (needsClock(write.record) && !this.leases.tellTime())) return node.writes.park(write)
-    if (this.log.take(write) && write.origin !== null) this.replication.awaited(write.origin.from, write.index)
+    if (!this.log.take(write)) return
+    this.catchingUp.spend(write.record.length)
+    if (write.origin !== null) this.replication.awaited(write.origin.from, write.index)
   }
 
   private configure(membership: Membership): LogIndex {
@@ -286,9 +291,9 @@ export class Leader implements Leadership, RoleBehaviour {
     }
   }
 
-  /** True if new writes must wait, for a successor or because this node is leaving the cluster. */
+  /** True if new writes must wait: for a successor, for a follower, or because this node is leaving the cluster. */
   private get holdsWrites(): boolean {
-    return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving
+    return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null
   }
 
   /** This node has lost its vote by a committed change. */
@@ -306,10 +311,19 @@ export class Leader implements Leadership, RoleBehaviour {
     this.leases.beat()
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.takeParked()
+    this.pace()
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
     if (!this.transfer.isUnderWay) this.log.cutHistory()
     this.digestCheck.tick()
+  }
+
+  /** Takes the writes that have waited for a follower, before any new ones. */
+  private pace(): void {
+    const wasSlowed = this.slowdown !== null
+    this.catchingUp.beat()
+    if (wasSlowed) this.takeParked()
+    this.catchingUp.refuseLate()
   }
 
   /** The next leader takes this node's vote, if a learner stands by. */
@@ -340,8 +354,12 @@ export class Leader implements Leadership, RoleBehaviour {
     return this.reporting.report()
   }
 
-  needed(): number {
-    return this.replication.needed()
+  get slowdown(): Slowdown | null {
+    return this.catchingUp.slowdown
+  }
+
+  needed(): LogNeed {
+    return this.catchingUp.needed()
   }
 
   replicated(): number {

@@ -1,7 +1,15 @@
 /** The part of a node that exists only while it leads, as seen by the rest of the node. */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { ClusterReport } from "../../domain/MemberReport.ts"
-import type { FollowerView } from "./Observer.ts"
+import type { FollowerView, Slowdown } from "./Observer.ts"
+
+/** The part of a leader's log that followers need. */
+export interface LogNeed {
+  /** The index after which they may still need entries; infinite if none needs any. */
+  readonly after: number
+  /** The largest snapshot of those that are catching up, 0 if they needed none; null if none is catching up. */
+  readonly snapshotBytes: number | null
+}
 
 export interface Leadership {
   readonly progress: ReadonlyMap<NodeId, FollowerView>
@@ -12,8 +20,8 @@ export interface Leadership {
   readonly report: () => ClusterReport
   /** Counts of everything held for callers and peers; see `heldBy`. */
   readonly held: () => Readonly<Record<string, number>>
-  /** The index after which a follower in contact may still need entries; infinite if none needs any. */
-  readonly needed: () => number
+  readonly needed: () => LogNeed
+  readonly slowdown: Slowdown | null
   /** The last index that all followers hold, also those out of contact; infinite if there are none. */
   readonly replicated: () => number
 }

@@ -18,6 +18,13 @@ export interface FollowerView {
   readonly isDeferred?: boolean
 }
 
+/** A leader makes new writes wait for a follower that catches up. */
+export interface Slowdown {
+  readonly follower: NodeId
+  /** When the leader last decided so (milliseconds, monotonic). */
+  readonly decidedAt: number
+}
+
 /** A node's own state, valid only during the call that receives it. */
 export interface NodeView {
   readonly id: NodeId
@@ -44,6 +51,7 @@ export interface NodeView {
   readonly durable: { readonly term: Term; readonly votedFor: NodeId | null; readonly index: LogIndex }
   /** Null unless the node leads. */
   readonly progress: ReadonlyMap<NodeId, FollowerView> | null
+  readonly slowdown?: Slowdown | null
   readonly limits: Limits
   readonly pending: { readonly writes: number; readonly reads: number; readonly bytes: number }
   /**

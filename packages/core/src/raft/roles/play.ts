@@ -9,6 +9,7 @@ import type { StorageFailed } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { LogStore } from "../../ports/LogStore.ts"
+import { warnOfSlowdowns } from "../catchup/SlowdownWarning.ts"
 import { Candidate } from "./Candidate.ts"
 import type { Leader, ReadForPeer } from "./Leader.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
@@ -82,6 +83,7 @@ const lead = Effect.fnUntraced(function*(
   const leader = roles.lead(readForPeer)
   yield* Effect.forkScoped(heartbeatTimer(node))
   yield* Effect.forkScoped(batchTimer(node, leader.batches))
+  yield* Effect.forkScoped(warnOfSlowdowns(node))
   // If a peer's fiber fails, the log is damaged. That ends the node, not only the fiber.
   yield* Effect.raceFirst(pump(node, inbox, leader), Effect.andThen(FiberMap.join(peers), Effect.never))
   leader.end()

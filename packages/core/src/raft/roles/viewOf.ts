@@ -50,6 +50,9 @@ export const viewOf = (node: NodeState): NodeView => ({
   get progress() {
     return node.leadership?.progress ?? null
   },
+  get slowdown() {
+    return node.leadership?.slowdown ?? null
+  },
   limits: node.parts.limits,
   get pending() {
     return { writes: node.writes.count, reads: node.reads.count, bytes: node.writes.bytes }

@@ -35,6 +35,8 @@ export class Progress {
   private matchedInRound = 0
   /** True if it returned without entries that it had acknowledged. */
   forgot = false
+  /** True while its disk has no room for entries. */
+  lacksRoom = false
   /**
    * When it last gave a new answer, or else when it was added (milliseconds, monotonic). An answer counts when it
    * arrives: large entries on a slow link keep one busy for longer than a timeout.
@@ -57,6 +59,8 @@ export class Progress {
   hasCallers = false
   /** An append for it waits for the next batch (`Deferral.ts`). */
   isDeferred = false
+  /** The bytes of entries and snapshots that it has acknowledged to this leader. */
+  acknowledgedBytes = 0
   private inflight: Array<Inflight> = []
   private inflightBytes = 0
 
@@ -93,9 +97,14 @@ export class Progress {
 
   /** True if an append may be sent now. `windowBytes` limits the bytes without an answer. */
   maySend(windowBytes: number): boolean {
-    if (this.refused || this.forgot) return false
+    if (this.refused || this.forgot || this.lacksRoom) return false
     if (this.state === "Snapshot") return false
     return this.state === "Probe" ? !this.paused : this.inflightBytes < windowBytes
+  }
+
+  /** It has acknowledged so many more bytes. */
+  count(bytes: number): void {
+    this.acknowledgedBytes += bytes
   }
 
   /** It has answered a round that began at `at`. */
@@ -128,6 +137,7 @@ export class Progress {
     let done = 0
     while (done < this.inflight.length && this.inflight[done]!.last <= this.match) {
       this.inflightBytes -= this.inflight[done]!.bytes
+      this.count(this.inflight[done]!.bytes)
       done++
     }
     if (done > 0) this.inflight.splice(0, done)

@@ -1,40 +1,96 @@
 /**
- * How much of a snapshot may be unacknowledged (thesis §5.1). Other messages wait behind it on a shared link.
+ * How much of a snapshot may be unacknowledged (thesis §5.1). Other messages wait behind it on a shared link, so the
+ * window follows the delay that it causes: the part of a round trip above the least one. Distance is no such delay.
  *
- * Invariant: the window is its minimum, or at most what the follower has recently acknowledged in `windowMs`.
+ * One prompt piece widens the window, and only a whole period of late ones narrows it. A queue delays every piece,
+ * while a busy process delays only some.
+ *
+ * Invariant: the window grows only after a piece that was delayed by less than `queueMs`, and at most doubles in a
+ * round trip.
  */
 
 /** The window of a follower without the feature `wideSnapshots`. */
 export const minWindowBytes: number = 128 * 1024
 export const maxWindowBytes: number = 2 * 1024 * 1024
 const piecesPerWindow = 4
-const windowMs = 50
+/** The delay that a snapshot may cause. */
+const queueMs = 50
+const periodMs = 500
+
+interface SentPiece {
+  readonly end: number
+  readonly at: number
+  readonly windowBytes: number
+  /** The window that its delay tells of. A wider one counts only once it is filled, or a round trip old. */
+  readonly triedBytes: number
+}
+
+interface Period {
+  readonly since: number
+  pieces: number
+  leastMs: number
+  /** The widest window that one of its pieces has justified. */
+  widest: number
+  /** True if all its pieces were sent with the narrowest window. */
+  isNarrow: boolean
+}
+
+const beginPeriod = (since: number): Period => ({
+  since,
+  pieces: 0,
+  leastMs: Number.POSITIVE_INFINITY,
+  widest: minWindowBytes,
+  isNarrow: true
+})
 
 export class SnapshotWindow {
   bytes: number = minWindowBytes
-  private acknowledged = 0
-  private since: number
+  /** The least round trip; null before the first. */
+  leastMs: number | null = null
+  private readonly underWay: Array<SentPiece> = []
+  private lastAcknowledged: SentPiece | null = null
+  private period: Period
 
   constructor(now: number) {
-    this.since = now
+    this.period = beginPeriod(now)
   }
 
+  /** It changes only in steps, since pieces of mixed sizes leave gaps in the window that look like a faster link. */
   get pieceBytes(): number {
-    return this.bytes / piecesPerWindow
+    return Math.floor(this.bytes / minWindowBytes) * minWindowBytes / piecesPerWindow
   }
 
-  count(bytes: number): void {
-    this.acknowledged += bytes
+  /** A piece up to `end` was sent. A repeated one keeps its first time, since the answer may be to either copy. */
+  sent(end: number, now: number): void {
+    const { bytes, lastAcknowledged: last, underWay } = this
+    if (end <= (underWay.at(-1)?.end ?? 0)) return
+    const triedBytes = last === null ? bytes : Math.min(bytes, Math.max(end - last.end, last.windowBytes))
+    underWay.push({ end, at: now, windowBytes: bytes, triedBytes })
   }
 
-  /** Called with every heartbeat. The window is a power of two. */
-  adapt(now: number, mayWiden: boolean): void {
-    const ms = now - this.since
-    if (ms < 2 * windowMs) return
-    const most = mayWiden ? Math.min(maxWindowBytes, this.acknowledged * windowMs / ms) : 0
-    this.bytes = minWindowBytes
-    while (2 * this.bytes <= most) this.bytes *= 2
-    this.acknowledged = 0
-    this.since = now
+  /** The follower has stored all bytes before `offset`. */
+  acknowledged(offset: number, now: number, mayWiden: boolean): void {
+    while (this.underWay.length > 0 && this.underWay[0]!.end <= offset) {
+      this.lastAcknowledged = this.underWay.shift()!
+      this.measure(this.lastAcknowledged, now, mayWiden ? maxWindowBytes : minWindowBytes)
+    }
+    const { period } = this
+    if (now - period.since < periodMs || period.pieces < piecesPerWindow) return
+    // A delay that remains with the narrowest window has another cause, such as a new route or a busy node.
+    if (period.isNarrow) this.leastMs = period.leastMs
+    this.bytes = period.widest
+    this.period = beginPeriod(now)
+  }
+
+  private measure({ at, triedBytes, windowBytes }: SentPiece, now: number, most: number): void {
+    const { period } = this
+    const ms = now - at
+    this.leastMs = Math.min(this.leastMs ?? ms, ms)
+    const justified = Math.min(most, Math.floor(triedBytes * Math.min(2, (this.leastMs + queueMs) / ms)))
+    period.pieces++
+    period.isNarrow &&= windowBytes === minWindowBytes
+    period.leastMs = Math.min(period.leastMs, ms)
+    period.widest = Math.max(period.widest, justified)
+    if (justified > triedBytes) this.bytes = Math.max(this.bytes, justified)
   }
 }

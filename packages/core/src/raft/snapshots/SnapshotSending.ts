@@ -20,7 +20,7 @@ import type { SnapshotEvent } from "./SnapshotTasks.ts"
 
 interface Transfer {
   readonly id: SnapshotId
-  readonly window: SnapshotWindow
+  window: SnapshotWindow
   acknowledged: number
   sent: number
   reading: boolean
@@ -56,7 +56,7 @@ export class SnapshotSending {
   needed(isLive: (id: NodeId) => boolean): number {
     let needed = Number.POSITIVE_INFINITY
     for (const [id, progress] of this.progress) {
-      if (progress.forgot || !isLive(id)) continue
+      if (progress.forgot || progress.lacksRoom || !isLive(id)) continue
       const place = progress.state === "Snapshot" ? this.transfers.get(id)?.id.last.index ?? 0 : progress.match
       needed = Math.min(needed, place)
     }
@@ -93,10 +93,12 @@ export class SnapshotSending {
         continue
       }
       transfer.held = false
-      transfer.window.adapt(node.now, hasFeature(node.membership, "wideSnapshots"))
       const quiet = node.now - transfer.movedAt
       if (quiet < 2 * node.parts.heartbeat) continue
-      if (quiet >= backOff(transfer.repeats + 1, 2 * node.parts.heartbeat)) {
+      // No piece is lost only because its follower is far away. A very long round trip tells of a loss, though.
+      const { leastMs } = transfer.window
+      const roundTripMs = leastMs !== null && leastMs < node.parts.electionTimeout ? leastMs : 0
+      if (quiet >= backOff(transfer.repeats + 1, 2 * Math.max(node.parts.heartbeat, roundTripMs))) {
         transfer.repeats++
         transfer.sent = transfer.acknowledged
       }
@@ -117,8 +119,10 @@ export class SnapshotSending {
     if (transfer === undefined || !isSameSnapshot(transfer.id, event.id)) return
     transfer.reading = false
     if (event.data.length === 0 || event.offset !== transfer.sent) return
-    if (this.send(event.to, transfer, event.offset, event.data)) transfer.sent += event.data.length
-    else transfer.held = true
+    if (this.send(event.to, transfer, event.offset, event.data)) {
+      transfer.sent += event.data.length
+      transfer.window.sent(transfer.sent, this.node.now)
+    } else transfer.held = true
   }
 
   /**
@@ -143,12 +147,14 @@ export class SnapshotSending {
     if (progress === "installing") transfer.acknowledged = id.bytes
     else if (offset > transfer.acknowledged) {
       // The first reply may tell of bytes from an earlier leader.
-      transfer.window.count(Math.min(offset, transfer.sent) - transfer.acknowledged)
+      this.progress.get(from)?.count(Math.min(offset - transfer.acknowledged, transfer.window.bytes))
+      transfer.window.acknowledged(offset, node.now, hasFeature(node.membership, "wideSnapshots"))
       transfer.acknowledged = Math.min(offset, id.bytes)
     } else if (offset < transfer.acknowledged && node.now - transfer.movedAt > node.parts.electionTimeout / 2) {
       // The follower has lost pieces, perhaps in a restart.
       transfer.acknowledged = offset
       transfer.sent = offset
+      transfer.window = new SnapshotWindow(node.now)
     } else {
       // Since it answers, nothing sent earlier is still in flight. Lost pieces are due soon, however long it was
       // silent.

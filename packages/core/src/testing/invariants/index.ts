@@ -1,4 +1,5 @@
 /** All invariants that are checked at every step of a simulated cluster. */
+import { boundedSlowdown } from "./BoundedSlowdown.ts"
 import { commitKnown } from "./CommitKnown.ts"
 import { commitOnDurableQuorum } from "./CommitOnDurableQuorum.ts"
 import { committedImmutable } from "./CommittedImmutable.ts"
@@ -58,6 +59,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   bounded,
   stability,
   slowMinority,
+  boundedSlowdown,
   commitKnown,
   promptQuorum,
   shortTurns,

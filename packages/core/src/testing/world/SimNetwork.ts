@@ -39,6 +39,8 @@ interface LinkState {
   clogUntil: number
   /** Additional delay of all messages, in milliseconds. */
   extraMs: number
+  /** A bandwidth of its own, instead of that of all links. */
+  bytesPerMs: number | null
   /** Bytes in flight, without duplicates made by the network. */
   bytesInFlight: number
   /** Arrival time of the last message of each lane, for keeping the order. */
@@ -134,6 +136,7 @@ export class SimNetwork {
     for (const link of this.links.values()) {
       link.isCut = false
       link.extraMs = 0
+      link.bytesPerMs = null
       link.clogUntil = Math.min(link.clogUntil, this.world.now)
     }
   }
@@ -146,6 +149,11 @@ export class SimNetwork {
   /** Sets an additional delay for all messages on a link. */
   slow(from: string, to: string, ms: number): void {
     this.link(from, to).extraMs = ms
+  }
+
+  /** Sets the bandwidth of one link. */
+  narrow(from: string, to: string, bytesPerMs: number): void {
+    this.link(from, to).bytesPerMs = bytesPerMs
   }
 
   /** True if `node` accepts the key of `peer`, which is the default. */
@@ -279,7 +287,8 @@ export class SimNetwork {
     }
     const lane = laneOf(packet.message)
     if (link.passedAt > this.world.now) this.counts.queued++
-    link.passedAt = Math.max(this.world.now, link.passedAt) + packet.bytes.length / faults.bytesPerMs
+    link.passedAt = Math.max(this.world.now, link.passedAt) +
+      packet.bytes.length / (link.bytesPerMs ?? faults.bytesPerMs)
     let arrival = link.passedAt + delay
     if (!faults.reorders) arrival = Math.max(arrival, link.lastArrival[lane])
     else if (arrival < link.lastArrival[lane]) this.counts.reordered++
@@ -363,6 +372,7 @@ export class SimNetwork {
         isCut: false,
         clogUntil: 0,
         extraMs: 0,
+        bytesPerMs: null,
         bytesInFlight: 0,
         lastArrival: noTimes(),
         passedAt: 0

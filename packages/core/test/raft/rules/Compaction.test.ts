@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { LogIndex } from "../../../src/domain/Position.ts"
-import { type CompactionView, dropUpTo } from "../../../src/raft/rules/Compaction.ts"
+import { type CompactionView, dropUpTo, roomForFollowers } from "../../../src/raft/rules/Compaction.ts"
 
 const index = (n: number) => n as LogIndex
 
@@ -11,6 +11,8 @@ const log = (last: number, weight: number, more: Partial<CompactionView> = {}): 
   lowestWithin: (bytes) => index(Math.max(0, last - Math.floor(bytes / weight))),
   checkpointed: index(last),
   needed: Number.POSITIVE_INFINITY,
+  roomBytes: 3_200_000,
+  isAwaited: false,
   ...more
 })
 
@@ -40,5 +42,25 @@ describe("how much of a log is kept", () => {
     assert.strictEqual(dropUpTo(log(5000, 1, { needed: 300 }), limits), 300)
     assert.isNull(dropUpTo(log(5000, 1, { base: index(300), needed: 300 }), limits))
     assert.strictEqual(dropUpTo(log(40_000, 1, { needed: 300 }), limits), 8000)
+  })
+
+  it("is bounded only by its room while a follower catches up", () => {
+    assert.strictEqual(dropUpTo(log(40_000, 1, { needed: 300, isAwaited: true }), limits), 300)
+    assert.strictEqual(dropUpTo(log(40_000, 100, { needed: 300, isAwaited: true }), limits), 8000)
+  })
+
+  it("is less than the bounds allow if the disk is short of space", () => {
+    assert.strictEqual(dropUpTo(log(90, 1000, { roomBytes: 40_000 }), limits), 70)
+    assert.strictEqual(dropUpTo(log(90, 1000, { roomBytes: 40_000, needed: 10 }), limits), 50)
+  })
+
+  it("grows with a follower's snapshot, up to half of what the disk could give it", () => {
+    const MiB = 2 ** 20
+    const findRoom = (snapshot: number, disk: number): number =>
+      roomForFollowers({ ...limits, logBytes: 64 * MiB }, snapshot * MiB, disk * MiB) / MiB
+    assert.deepStrictEqual(
+      [findRoom(0, 1e6), findRoom(5000, 1e6), findRoom(5000, 300), findRoom(5000, -10)],
+      [2048, 7048, 150, 8]
+    )
   })
 })

@@ -226,51 +226,75 @@ describe("the window of a snapshot", () => {
   const KiB = 1024
   const large = { ...snapshot, bytes: 2 ** 40 }
 
-  /** The most unacknowledged KiB in each heartbeat interval, if the follower acknowledges these many in it. */
-  const findWindows = (features: number, speeds: ReadonlyArray<number>): ReadonlyArray<number> => {
+  interface Link {
+    readonly roundTripMs: (ms: number) => number
+    readonly kibPerMs?: (ms: number) => number
+    readonly readMs?: number
+    readonly features?: number
+  }
+
+  /** Sends for 30 s. Tells of the last 10 s: the speed, the most that was in flight, and the longest queue. */
+  const send = ({ features = ownFeatures, kibPerMs = () => 1000, readMs = 0, roundTripMs }: Link) => {
     const harness = new NodeHarness({ log: [1], membership: { ...cluster(3), features } }).lead([2])
     const progress = new Progress(index(1), alwaysInContact)
     progress.needSnapshot(index(10))
     const sending = new SnapshotSending(harness.node, new Map([[id(3), progress]]))
     harness.snapshot = large
-    let [sent, acknowledged] = [0, 0]
-    const fill = (): number => {
-      for (sending.flush(); harness.asked.splice(0).length > 0; sending.flush()) {
-        const data = new Uint8Array(harness.readLength)
-        sending.take({ _tag: "SnapshotRead", to: id(3), id: large, offset: sent, data })
-        sent += data.length
+    const zeros = new Uint8Array(2048 * KiB)
+    const replies: Array<{ readonly at: number; readonly offset: number }> = []
+    const seen = { kibPerMs: 0, mostKib: 0, queueMs: 0, copies: 0 }
+    let [sent, acknowledged, freeAt, askedAt] = [0, 0, 0, 0]
+    for (let ms = 0; ms < 30_000; ms++) {
+      harness.node.turn.now = harness.now + ms
+      if (ms === 20_000) Object.assign(seen, { kibPerMs: 0, mostKib: 0, queueMs: 0, copies: 0 })
+      while (replies.length > 0 && replies[0]!.at <= ms) {
+        const { offset } = replies.shift()!
+        seen.kibPerMs += (offset - acknowledged) / KiB / 10_000
+        acknowledged = offset
+        sending.receive(id(3), { _tag: "SnapshotReply", term: term(2), id: large, offset, progress: "receiving" })
       }
-      return (sent - acknowledged) / KiB
+      if (ms % harness.node.parts.heartbeat === 0) sending.retry()
+      if (harness.asked.length === 0) askedAt = ms
+      sending.flush()
+      if (harness.asked.length === 0 || ms < askedAt + readMs) continue
+      const offset = Number(harness.asked.pop()!.split(" ")[2])
+      sending.take({ _tag: "SnapshotRead", to: id(3), id: large, offset, data: zeros.subarray(0, harness.readLength) })
+      for (const { message: { data } } of harness.take("SnapshotPiece")) {
+        if (data.length === 0) continue
+        freeAt = Math.max(freeAt, ms) + data.length / KiB / kibPerMs(ms)
+        if (offset === sent) sent += data.length
+        else seen.copies++
+        replies.push({ at: freeAt + roundTripMs(ms), offset: sent })
+        seen.mostKib = Math.max(seen.mostKib, (sent - acknowledged) / KiB)
+        seen.queueMs = Math.max(seen.queueMs, freeAt - ms)
+      }
     }
-    return speeds.map((speed) => {
-      let most = 0
-      for (let done = 0; done < speed; done += 32) {
-        most = fill()
-        acknowledged += 32 * KiB
-        sending.receive(id(3), {
-          _tag: "SnapshotReply",
-          term: term(2),
-          id: large,
-          offset: acknowledged,
-          progress: "receiving"
-        })
-      }
-      harness.elapse(100).deliver()
-      sending.retry()
-      return most
-    })
+    return seen
   }
 
-  it("widens on a fast link, and narrows again when the link slows down", () => {
-    const windows = findWindows(ownFeatures, [1024, 8192, 8192, 32, 4096 - 32, 32])
-    for (const [i, limit] of [128, 512, 2048, 2048, 128, 1024].entries()) {
-      assert.isAtMost(windows[i]!, limit, `interval ${i}`)
-      assert.isAtLeast(windows[i]!, 0.75 * limit, `interval ${i}`)
-    }
+  it.each([10, 30, 80, 300, 450])("opens fully at a round trip of %i ms, and nothing is sent twice", (ms) => {
+    const { copies, kibPerMs, mostKib } = send({ roundTripMs: () => ms })
+    assert.deepStrictEqual({ copies, mostKib }, { copies: 0, mostKib: 2048 })
+    assert.isAbove(kibPerMs, 0.8 * 2048 / ms)
+  })
+
+  it("opens for a busy follower, and on a busy leader", () => {
+    assert.isAbove(send({ roundTripMs: (ms) => 120 - ms % 120 }).kibPerMs, 0.5 * 2048 / 120)
+    assert.isAbove(send({ roundTripMs: () => 40, readMs: 60 }).kibPerMs, 0.9 * 512 / 60)
+  })
+
+  it("opens again after the route has become longer", () => {
+    assert.strictEqual(send({ roundTripMs: (ms) => ms < 3000 ? 2 : 150 }).mostKib, 2048)
+  })
+
+  it.each([1, 80])("fills a link that has slowed down, but not its queue, at a round trip of %i ms", (ms) => {
+    const { kibPerMs, queueMs } = send({ roundTripMs: () => ms, kibPerMs: (at) => at < 3000 ? 100 : 4 })
+    assert.isAbove(kibPerMs, 3.6)
+    assert.isBelow(queueMs, 100, "50 ms and the rounding to whole pieces; the widest window would take over 400")
   })
 
   it("stays narrow on a slow link, and while a member is older", () => {
-    assert.deepStrictEqual(findWindows(ownFeatures, [256, 480, 256]), [128, 128, 128])
-    assert.deepStrictEqual(findWindows(ownFeatures & ~feature.wideSnapshots, [8192, 8192, 8192]), [128, 128, 128])
+    assert.isAtMost(send({ roundTripMs: () => 1, kibPerMs: () => 0.5 }).mostKib, 160)
+    assert.strictEqual(send({ roundTripMs: () => 80, features: ownFeatures & ~feature.wideSnapshots }).mostKib, 128)
   })
 })

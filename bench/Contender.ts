@@ -11,10 +11,8 @@ export interface Level {
   readonly valueBytes: number
   /** The fraction of calls that read. The others write. */
   readonly reads: number
-  /** The consistency of reads. `stale` is etcd's `serializable`; etcd has nothing like `lease`. */
-  readonly consistency: "linearizable" | "lease" | "stale"
-  /** Each write is a transaction that sets a key if it exists. Only `wrk` and etcd's Go client support this load. */
-  readonly txn?: true
+  /** The consistency of reads. `stale` is etcd's `serializable`. */
+  readonly consistency: "linearizable" | "stale"
   /** Each call takes and releases a lock, with a new lease or with one that the client keeps. */
   readonly lock?: "new" | "kept"
 }
@@ -39,9 +37,6 @@ export const writesOf = (valueBytes: number): Level => ({
   valueBytes,
   keys: Math.min(10_000, Math.floor(2 ** 28 / valueBytes))
 })
-
-/** The same writes as `writesBy`, each as a transaction: compare, then put. The keys must exist. */
-export const txnsBy = (clients: number): Level => ({ ...writesBy(clients), txn: true })
 
 /** Reads of 10,000 keys of 256 bytes, all of which exist. */
 export const readsBy = (clients: number, consistency: Level["consistency"]): Level => ({

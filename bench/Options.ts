@@ -32,17 +32,16 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --quick          short turns on shared clusters; only shows that everything works
   --clients LIST   numbers of concurrent clients
   --keys LIST      growth, ttl, etcd: numbers of keys; client: number of idle watches; workflows: the long backlog
-  --mib N          stress: size of the snapshot that a follower installs (default 256);
-                   etcd-updates: size of all updates (default 10240)
+  --mib N          stress: size of the snapshot that a follower installs (default 256)
   --minutes N      start no further section after this time
-  --writes N       endurance, history: number of writes (default 10 million, 1.5 million)
+  --writes N       history: number of writes (default 1.5 million)
   --rounds N       number of turns of each contender
   --seconds N      duration of each measurement
   --warm-up N      least seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders
   --rows LIST      client: some of writes, reads, locks, watches; workflows: of workflows, queue, backlog;
                    etcd: some of put, txn, get, fan-out, resume, pages, lists
-  --at leader|all  commit, etcd: the nodes that the clients call (default leader)
+  --at leader|all  etcd: the nodes that the clients call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;
                    bench/results/quick with --quick)

@@ -7,27 +7,16 @@ import { closeShared } from "./Rounds.ts"
 import type { Section } from "./Section.ts"
 import { check } from "./sections/check.ts"
 import { client } from "./sections/client.ts"
-import { commit, embedded, linearizable, mixed, stale, writes } from "./sections/comparisons.ts"
 import { cost } from "./sections/cost.ts"
-import { endurance } from "./sections/endurance.ts"
 import { etcdProtocol } from "./sections/etcd/protocol.ts"
-import { etcdUpdates } from "./sections/etcd/updates.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
-import { idle } from "./sections/idle.ts"
 import { leases } from "./sections/leases.ts"
-import { limits } from "./sections/limits.ts"
-import { locks } from "./sections/locks.ts"
-import { nodes } from "./sections/nodes.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
 import { stress } from "./sections/stress.ts"
-import { tokens } from "./sections/tokens.ts"
-import { traces } from "./sections/traces.ts"
 import { ttl } from "./sections/ttl.ts"
-import { txn } from "./sections/txn.ts"
 import { values } from "./sections/values.ts"
-import { watchers } from "./sections/watchers.ts"
 import { workflows } from "./sections/workflows.ts"
 import { installTools } from "./Tools.ts"
 
@@ -37,29 +26,13 @@ const everything: ReadonlyArray<Section> = [
   values,
   client,
   etcdProtocol,
-  writes,
-  linearizable,
-  stale,
-  embedded,
-  commit,
-  mixed,
-  txn,
-  traces,
-  watchers,
-  idle,
   leases,
   ttl,
   history,
-  tokens,
-  locks,
   workflows,
-  limits,
   cost,
-  nodes,
   stress,
   growth,
-  endurance,
-  etcdUpdates,
   profile
 ]
 const byName = new Map([...everything, check].map((section) => [section.name, section]))

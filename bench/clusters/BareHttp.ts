@@ -34,5 +34,5 @@ export const bareHttpContender = (server: BareHttp): Contender => ({
   name: "node:http",
   describe: "a node:http server that answers from memory, under wrk",
   clusters: [server],
-  load: (level, ms) => wrk([server.address()], "distkv", level, ms)
+  load: (level, ms) => wrk([server.address()], level, ms)
 })

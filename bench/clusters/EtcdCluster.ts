@@ -1,4 +1,4 @@
-/** Three etcd nodes on loopback with data on disk, called by etcd's Go client, or by `wrk` at the HTTP gateway. */
+/** Three etcd nodes on loopback with data on disk, called by etcd's Go client. */
 import { drawPort, end, type EtcdMember, pidOf, readOutput, spawnEtcd, until } from "@distkv/harness"
 import { type ChildProcess, spawnSync } from "node:child_process"
 import { mkdirSync, readdirSync } from "node:fs"
@@ -6,7 +6,6 @@ import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { type At, type Contender, type Level, type LoadResult, type Restarting, roundClients } from "../Contender.ts"
 import { formatKey } from "../load/Callers.ts"
-import { wrk } from "../load/Wrk.ts"
 import { defaultLimitMs, longLimitMs } from "./Limits.ts"
 
 /** The Debian packages of etcd, the sources of its client library, and Go. */
@@ -177,17 +176,8 @@ export const etcdContender = (cluster: EtcdCluster, at: At): Contender => ({
         `-prefix=${level.prefix}`,
         `-value-bytes=${level.valueBytes}`,
         `-reads=${level.reads}`,
-        `-txn=${level.txn === true}`,
         `-lock=${level.lock ?? ""}`,
         `-serializable=${level.consistency === "stale"}`
       ])
     ) as LoadResult
-})
-
-/** etcd under `wrk`, through the gateway that speaks JSON over HTTP. */
-export const gatewayContender = (cluster: EtcdCluster): Contender => ({
-  name: "etcd's gateway",
-  describe: "three etcd nodes, wrk at the leader's HTTP gateway (JSON)",
-  clusters: [cluster],
-  load: (level, ms) => wrk(cluster.endpoints("leader"), "gateway", level, ms)
 })

@@ -145,5 +145,5 @@ export const httpContender = (cluster: Servers, at: At): Contender => ({
   name: at === "leader" ? cluster.name : `${cluster.name}, spread`,
   describe: `distkv, three servers over SSH, on disk, wrk at ${at === "leader" ? "the leader" : "all three"}`,
   clusters: [cluster],
-  load: (level, ms) => wrk(cluster.addresses(at), "distkv", level, ms)
+  load: (level, ms) => wrk(cluster.addresses(at), level, ms)
 })

@@ -161,14 +161,6 @@ const makeOnDisk = (folder: string): Services =>
     }
   })
 
-/** Three nodes in memory, with the callers in the same process. */
-export const memoryContender = (services: Services): Contender => ({
-  name: services.name,
-  describe: "distkv, three nodes and the callers in one process, in memory, every message encoded",
-  clusters: [services],
-  load: (level, ms) => services.load("leader", level, ms)
-})
-
 /** Embedded nodes, with the callers in their processes. */
 export const embeddedContender = (services: Services, at: At): Contender => ({
   name: at === "leader" ? "embedded" : "embedded, spread",

@@ -9,18 +9,11 @@ export const packages = ["wrk"]
 
 const script = fileURLToPath(new URL("wrk.lua", import.meta.url))
 
-const formatQuery = (protocol: "distkv" | "gateway", consistency: Level["consistency"]): string => {
-  if (consistency === "linearizable") return ""
-  return protocol === "gateway" ? `,"serializable":true` : `?consistency=${consistency}`
-}
-
 /** Loads these addresses (`host:port`) with one thread each. A single client calls only the first. */
 export const wrk = async (
   addresses: ReadonlyArray<string>,
-  protocol: "distkv" | "gateway",
   level: Level,
   ms: number,
-  token?: string,
   onStart?: (child: ChildProcess) => void
 ): Promise<LoadResult> => {
   const at = level.clients >= addresses.length ? addresses : addresses.slice(0, 1)
@@ -33,10 +26,7 @@ export const wrk = async (
     BENCH_PREFIX: level.prefix,
     BENCH_VALUE_BYTES: String(level.valueBytes),
     BENCH_READS: String(level.reads),
-    BENCH_QUERY: formatQuery(protocol, level.consistency),
-    BENCH_HEADERS: token === undefined ? "" : `Authorization: Bearer ${token}\r\n`,
-    BENCH_PROTOCOL: protocol,
-    BENCH_TXN: String(level.txn === true)
+    BENCH_QUERY: level.consistency === "linearizable" ? "" : `?consistency=${level.consistency}`
   }
   const size = [`-t${at.length}`, `-c${connections}`, `-d${Math.ceil(ms / 1000)}s`]
   const args = [...size, "--timeout", "10s", "-s", script, `http://${at[0] ?? ""}`]

@@ -1,6 +1,4 @@
--- Reads and writes random keys, with one wrk thread per node, and prints one line of JSON at the end. BENCH_PROTOCOL is
--- distkv or gateway (etcd's JSON over HTTP). If BENCH_TXN is true, each write is a transaction that sets a key if it
--- exists.
+-- Reads and writes random keys, with one wrk thread per node, and prints one line of JSON at the end.
 local addresses = {}
 local threads = 0
 
@@ -15,55 +13,8 @@ function setup(thread)
   threads = threads + 1
 end
 
-local letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
-
-local function base64(text)
-  local out = {}
-  for i = 1, #text, 3 do
-    local a, b, c = text:byte(i, i + 2)
-    local n = a * 65536 + (b or 0) * 256 + (c or 0)
-    for shift, there in ipairs({ true, true, b ~= nil, c ~= nil }) do
-      local at = math.floor(n / 64 ^ (4 - shift)) % 64 + 1
-      out[#out + 1] = there and letters:sub(at, at) or "="
-    end
-  end
-  return table.concat(out)
-end
-
 -- The constant parts of requests are built once, since the generator shares the machine with the servers.
-local function layOutGateway(host, query, body)
-  names = {}
-  for i = 1, keys do names[i] = base64(string.format("%s%08d", prefix, i - 1)) end
-  local function layOut(path, fields)
-    local length = #'{"key":""' + #names[1] + #fields
-    local head = "POST " .. path .. " HTTP/1.1\r\n" .. host .. "Content-Type: application/json\r\nContent-Length: "
-    return head .. length .. '\r\n\r\n{"key":"', '"' .. fields
-  end
-  getHead, get = layOut("/v3/kv/range", query .. "}")
-  putHead, put = layOut("/v3/kv/put", ',"value":"' .. base64(body) .. '"}')
-end
-
--- A transaction has the key twice: in its guard, and in its put. All names are equally long.
-local function layOutTxn(path, host, name, before, between, after)
-  local length = #before + #between + #after + 2 * #name
-  local head = "POST " .. path .. " HTTP/1.1\r\n" .. host .. "Content-Type: application/json\r\nContent-Length: "
-  putHead = head .. length .. "\r\n\r\n" .. before
-  txnBetween, put = between, after
-end
-
-local function layOutGatewayTxn(host, body)
-  layOutTxn("/v3/kv/txn", host, names[1], '{"compare":[{"key":"',
-    '","target":"VERSION","result":"GREATER","version":"0"}],"success":[{"request_put":{"key":"',
-    '","value":"' .. base64(body) .. '"}}]}')
-end
-
-local function layOutDistkvTxn(host, body)
-  layOutTxn("/v1/txn", host, string.format("%08d", 0), '{"if":[{"key":"' .. prefix,
-    '","target":"version","op":">","operand":0}],"then":[{"set":{"key":"' .. prefix,
-    '","value":"' .. base64(body) .. '"}}]}')
-end
-
-local function layOutDistkv(host, query, body)
+local function layOut(host, query, body)
   getHead, putHead = "GET /v1/kv/" .. prefix, "PUT /v1/kv/" .. prefix
   get = query .. " HTTP/1.1\r\n" .. host .. "\r\n"
   put = " HTTP/1.1\r\n" .. host .. "Content-Type: application/octet-stream\r\nContent-Length: " .. #body .. "\r\n\r\n" ..
@@ -75,19 +26,15 @@ function init()
   keys = tonumber(os.getenv("BENCH_KEYS"))
   prefix = os.getenv("BENCH_PREFIX")
   reads = tonumber(os.getenv("BENCH_READS"))
-  local gateway = os.getenv("BENCH_PROTOCOL") == "gateway"
-  local layOut = gateway and layOutGateway or layOutDistkv
-  local host = "Host: " .. wrk.host .. ":" .. wrk.port .. "\r\n" .. os.getenv("BENCH_HEADERS")
+  local host = "Host: " .. wrk.host .. ":" .. wrk.port .. "\r\n"
   local body = string.rep("x", tonumber(os.getenv("BENCH_VALUE_BYTES")))
   layOut(host, os.getenv("BENCH_QUERY"), body)
-  if os.getenv("BENCH_TXN") == "true" then (gateway and layOutGatewayTxn or layOutDistkvTxn)(host, body) end
 end
 
 function request()
   local key = math.random(1, keys)
-  local name = names and names[key] or string.format("%08d", key - 1)
+  local name = string.format("%08d", key - 1)
   if reads > 0 and math.random() < reads then return getHead .. name .. get end
-  if txnBetween then return putHead .. name .. txnBetween .. name .. put end
   return putHead .. name .. put
 end
 

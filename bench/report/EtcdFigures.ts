@@ -1,7 +1,6 @@
 /** The figures of etcd's protocol that are not rates. */
 import { maximum } from "@distkv/harness"
 import type { ListMeasurement } from "../sections/etcd/Rows.ts"
-import type { Updates } from "../sections/etcd/updates.ts"
 import { findMedian, findRatio, type Found } from "./Figures.ts"
 import { computeInterval } from "./Interval.ts"
 import { whole } from "./Summary.ts"
@@ -26,9 +25,4 @@ export const findLatestEvent = (raw: unknown): Found | undefined => {
   const found = findMedian("lists", "distkv", (one) => (one as ListMeasurement).events.max)(raw)
   const value = maximum(selectLists(raw, "distkv").map(({ events }) => events.max))
   return found === undefined ? undefined : { ...found, value, detail: `median of the rounds ${whole(found.value)}` }
-}
-
-export const findRefusedUpdates = (raw: unknown): Found | undefined => {
-  const own = (raw as ReadonlyArray<Updates>).find(({ system }) => system === "distkv")
-  return own === undefined ? undefined : { value: own.refused, detail: `${whole(own.mib)} MiB`, rounds: 1, errors: 0 }
 }

@@ -2,9 +2,7 @@
 import { maximum } from "@distkv/harness"
 import type { Measurement } from "../Rounds.ts"
 import type { HistorySize } from "../sections/history.ts"
-import type { IdleRound } from "../sections/idle.ts"
 import type { Holding } from "../sections/leases.ts"
-import { bareKind, type Committed } from "../sections/limits.ts"
 import type { WatchRound } from "./ClientTables.ts"
 import { computeInterval } from "./Interval.ts"
 import { median, millis, whole } from "./Summary.ts"
@@ -105,27 +103,6 @@ export const cpuTime = (whose: "leader" | "follower"): Pick => ({ cpuMicros }) =
   return (whose === "leader" ? leader : sum / followers.length) ?? Number.NaN
 }
 
-/** Records per second relative to the bare file, for the commit size with the lowest ratio. */
-export const findGroupCommitRatio = (kind: string) => (raw: unknown): Found | undefined => {
-  const { commits = [] } = raw as { readonly commits?: ReadonlyArray<Committed> }
-  const ratios = Map.groupBy(
-    commits.filter((one) => one.kind === kind).flatMap(({ recordsPerSecond, records, round }) => {
-      const bare = commits.find((one) => one.kind === bareKind && one.records === records && one.round === round)
-      return bare === undefined ? [] : [{ records, ratio: recordsPerSecond / bare.recordsPerSecond }]
-    }),
-    ({ records }) => records
-  )
-  const medians = [...ratios].map(([records, all]) => ({
-    records,
-    rounds: all.length,
-    value: median(all.map(({ ratio }) => ratio))
-  }))
-  const [least] = medians.toSorted((a, b) => a.value - b.value)
-  if (least === undefined) return undefined
-  const { records, rounds, value } = least
-  return { value, rounds, errors: 0, detail: `lowest at ${records} per commit` }
-}
-
 /** The resident memory of a node without data, in MB. */
 export const findIdleMemory = (raw: unknown): Found | undefined => {
   const { idles = [] } = raw as {
@@ -148,14 +125,6 @@ export const findLeaseCpuRatio = (contender: string, rival: string) => (raw: unk
     rounds: pairs.length,
     errors: pairs.flat().reduce((sum, { errors }) => sum + errors, 0)
   }
-}
-
-/** Writes per second with idle watchers, relative to those without. */
-export const findWatchedRatio = (arrangement: string) => (raw: unknown): Found | undefined => {
-  const { rounds = [] } = raw as { readonly rounds?: ReadonlyArray<IdleRound> }
-  const ratios = rounds.filter((round) => round.arrangement === arrangement)
-    .map(({ plain, watched }) => watched.perSecond / plain.perSecond)
-  return ratios.length === 0 ? undefined : { value: computeInterval(ratios).mean, rounds: ratios.length, errors: 0 }
 }
 
 /** The largest state file while the history was at its limit, in MiB. */

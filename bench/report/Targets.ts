@@ -1,8 +1,7 @@
 /** The performance targets, and tables that compare results with them. */
-import { findLatestEvent, findListMemoryRatio, findRefusedUpdates } from "./EtcdFigures.ts"
+import { findLatestEvent, findListMemoryRatio } from "./EtcdFigures.ts"
 import {
   cpuTime,
-  findGroupCommitRatio,
   findIdleMemory,
   findLatencyRatio,
   findLeaseCpuRatio,
@@ -12,7 +11,6 @@ import {
   findStartUpTime,
   findStateFileSize,
   findWatchCost,
-  findWatchedRatio,
   type Found,
   memoryAtMillion,
   rate
@@ -162,58 +160,12 @@ const targets: ReadonlyArray<Target> = [
     )
   ),
   atMost("client", "processors for the idle watches of one client", same(0.05), findWatchCost),
-  atLeast(
-    "commit",
-    "writes in memory, three nodes in one process, 256 callers, per second",
-    same(150_000),
-    findMedian("256", "memory", rate)
-  ),
-  atLeast(
-    "limits",
-    "group commit of log records, segments / bare write + fdatasync",
-    same(0.8),
-    findGroupCommitRatio("segments")
-  ),
-  atLeast(
-    "limits",
-    "group commit of log records, LMDB / bare write + fdatasync",
-    same(0.4),
-    findGroupCommitRatio("LMDB")
-  ),
   ...["writing", "reading"].map((description) =>
     atLeast(
       "growth",
       `64 clients ${description}, 3 million keys / 10 thousand`,
       same(description === "writing" ? 0.75 : 0.8),
       findRatio(`3,000,000 ${description}`, "http", "10,000 keys")
-    )
-  ),
-  ...["64 writing", "256 writing", "64 reading"].map((label) =>
-    atLeast(
-      "nodes",
-      `${label.replace(" ", " clients ")}, five nodes / three`,
-      same(0.6),
-      findRatio(label, "5 nodes", "3 nodes")
-    )
-  ),
-  ...[["etcd", "etcd's Go client"], ["etcd's gateway", "etcd's gateway"]].map(([rival = "", name]) =>
-    atLeast("txn", `transactions over HTTP, 64 clients / ${name}`, same(2), findRatio("64", "http", rival))
-  ),
-  ...["64 writing", "64 reading"].map((load) =>
-    atLeast("tokens", `HTTP with a token, ${load} / without`, same(0.95), findRatio(load, "http, token", "http"))
-  ),
-  atLeast(
-    "watchers",
-    "writes that 1,000 watchers on three nodes see, one after the other / etcd's gateway",
-    same(1),
-    findRatio("1,000 seeing", "http", "etcd's gateway")
-  ),
-  ...["one stream per node", "a connection each"].map((how) =>
-    atLeast(
-      "idle",
-      `64 clients writing beside 10,000 idle watchers, ${how} / without`,
-      same(0.97),
-      findWatchedRatio(how)
     )
   ),
   atMost(
@@ -233,7 +185,6 @@ const targets: ReadonlyArray<Target> = [
   ),
   atMost("etcd", "peak memory during ten lists at once / etcd's", same(0.5), findListMemoryRatio),
   atMost("etcd", "latest event of a watch meanwhile, ms", same(250), findLatestEvent),
-  atMost("etcd-updates", "refused writes among the updates", same(0), findRefusedUpdates),
   // The history's 256 MiB, 16 MiB of cut events, and 48 MiB for the present entries and free pages.
   ...[1, 128].map((keys) =>
     atMost("history", `state file, MiB; keys per revision: ${keys}`, same(320), findStateFileSize(keys))

@@ -117,7 +117,7 @@ const whole: Kind = {
       })
     const [before, now] = [makeCluster(sides[0]), makeCluster(sides[1])]
     const at = (cluster: Servers, level: Level): Load => (ms, started) =>
-      wrk(cluster.addresses("leader"), "distkv", level, ms, undefined, started)
+      wrk(cluster.addresses("leader"), level, ms, started)
     return { clusters: [before, now], load: (level, ms) => interleaved([at(before, level), at(now, level)], ms) }
   }
 }

@@ -14,20 +14,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// Sets a key if it exists, and fails otherwise.
-func replace(client *clientv3.Client, key, value string) error {
-	exists := clientv3.Compare(clientv3.Version(key), ">", 0)
-	done, err := client.Txn(context.Background()).If(exists).Then(clientv3.OpPut(key, value)).Commit()
-	if err == nil && !done.Succeeded {
-		return fmt.Errorf("no key %s", key)
-	}
-	return err
-}
-
-func ask(client *clientv3.Client, reading, serializable, txn bool, key, value string) error {
-	if !reading && txn {
-		return replace(client, key, value)
-	}
+func ask(client *clientv3.Client, reading, serializable bool, key, value string) error {
 	if !reading {
 		_, err := client.Put(context.Background(), key, value)
 		return err
@@ -84,7 +71,6 @@ func main() {
 	valueBytes := flag.Int("value-bytes", 256, "size of each value")
 	reads := flag.Float64("reads", 0, "fraction of the calls that read")
 	serializable := flag.Bool("serializable", false, "read the local state of the node")
-	txn := flag.Bool("txn", false, "write with transactions that compare first")
 	lock := flag.String("lock", "", "instead take and release locks, with a lease that is new or kept")
 	from := flag.Int("from", 0, "with fill: skip this many keys")
 	leases := flag.Int("leases", 0, "instead keep this many leases alive until the standard input ends")
@@ -147,7 +133,7 @@ func main() {
 				case *update:
 					return known.update(client, key, value)
 				default:
-					return ask(client, *reads > 0 && random.Float64() < *reads, *serializable, *txn, key, value)
+					return ask(client, *reads > 0 && random.Float64() < *reads, *serializable, key, value)
 				}
 			}
 		}).print()

@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks"
 import { setTimeout as sleep } from "node:timers/promises"
 import { assert, expect, it, vi } from "vitest"
-import type { DistKv, LogEntry } from "../src/index.ts"
+import { type DistKv, type LogEntry, Op } from "../src/index.ts"
 import { aborted, countEntries, openForTest, rejection } from "./Stores.ts"
 
 /** Makes some commits, for which a release that did not wait for the body would have had time. */
@@ -185,4 +185,51 @@ it("onError also gets the error of a body that close has stopped", async () => {
     throw own
   }, { onError })
   assert.deepStrictEqual(onError.mock.calls, [[own]])
+})
+
+it.each(["withLock", "whileLeader"] as const)(
+  "%s aborts the signal of an ended body before the release",
+  async (name) => {
+    const kv = await openForTest()
+    for (const end of [() => "done", () => Promise.reject(new Error("one task has failed"))]) {
+      let seen: Promise<unknown> | undefined
+      await Promise.allSettled([kv[name]("l", ({ guard, signal }) => {
+        signal.addEventListener("abort", () => {
+          seen = kv.txn({ if: [guard], then: [Op.set("a", "")] }).then((
+            { succeeded }
+          ) => [succeeded, signal.reason.code])
+        })
+        return end()
+      })])
+      assert.deepStrictEqual(await seen, [true, "LockLost"])
+    }
+  }
+)
+
+it.each(["withLock", "whileLeader"] as const)("%s returns its result if that abort aborts the caller", async (name) => {
+  const kv = await openForTest()
+  const controller = new AbortController()
+  const call = kv[name]("l", ({ signal }) => {
+    signal.addEventListener("abort", () => controller.abort())
+    return "paid"
+  }, { signal: controller.signal })
+  assert.strictEqual(await call, "paid")
+})
+
+it("the listeners of signals run in the holder's context, also if another request closes the store", async () => {
+  const kv = await openForTest()
+  const request = new AsyncLocalStorage<string>()
+  const seen: Array<unknown> = []
+  const listen = ({ signal }: { readonly signal: AbortSignal }) =>
+    signal.addEventListener("abort", () => seen.push(request.getStore()))
+  await request.run("holder", async () => {
+    for (const held of [kv.lock("l"), kv.lease({ ttl: "1m" }), kv.election("e").campaign("")]) listen(await held)
+    await kv.whileLeader("f", (leadership) => {
+      listen(leadership)
+      void request.run("other", () => kv.close())
+      return aborted(leadership.signal)
+    })
+  })
+  await kv.close()
+  assert.deepStrictEqual(seen, ["holder", "holder", "holder", "holder"])
 })

@@ -51,7 +51,10 @@ export interface LockContext extends Contender {
   readonly ttl: number
   /** A txn with this guard succeeds only while the lock is held. */
   readonly guard: Guard
-  /** Aborted when the holder must stop. For a lock, a third of the ttl is then left, unless its entry was deleted. */
+  /**
+   * Aborted when the body has ended, and when it must stop. Before a loss, a third of the ttl is then left, unless the
+   * lock's entry was deleted.
+   */
   readonly signal: AbortSignal
 }
 

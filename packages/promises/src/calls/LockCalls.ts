@@ -4,14 +4,14 @@ import { Effect, Exit, Option, Predicate } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
 import type * as Locks from "../api/Locks.ts"
-import { Body, type Thrown } from "../running/Bodies.ts"
+import { Body, type DescribeEnd, type Thrown } from "../running/Bodies.ts"
 import { Readable } from "../running/Entries.ts"
 import { closedMeanwhile, type Failure, findFailure, invalid, toError, unwrap } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
 import { iterate } from "../running/Streams.ts"
 import type { Task } from "../running/Task.ts"
-import { type DescribeEnd, makeHeld } from "./Held.ts"
+import { makeHeld } from "./Held.ts"
 import { type Service, streamWithoutOptions, withoutOptions } from "./Service.ts"
 
 const describeEnd = (kind: "lock" | "leadership", name: string): DescribeEnd => (event) => ({
@@ -66,7 +66,7 @@ export const makeLockCalls = (kv: Service, runner: Runner): Pick<DistKv, "lock" 
       checkBody("withLock", f)
       const [signal, rest] = splitSignal(options)
       const task = runner.begin(signal)
-      const body = new Body<A>(runner, task, describeEnd("lock", name)("may be lost"))
+      const body = new Body<A>(runner, task, describeEnd("lock", name))
       const exit = await task.run(Effect.suspend(() =>
         kv.withLock(name, rest)((_, lock) =>
           // Once the body has ended by itself, an abort during the release must not hide its result.
@@ -140,7 +140,7 @@ async <A>(
   const { onError, ...rest } = given
   if (onError !== undefined && typeof onError !== "function") throw toError(invalid("onError must be a function"))
   const task = runner.begin(signal)
-  const body = new Body<A>(runner, task, describeEnd("leadership", name)("may be lost"))
+  const body = new Body<A>(runner, task, describeEnd("leadership", name))
   // The call goes on after a loss, so no caller gets an error that the body throws while it stops.
   const logThrown = Effect.suspend(() => {
     if (task.reason !== null) return Effect.void

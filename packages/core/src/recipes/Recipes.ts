@@ -1,7 +1,7 @@
 /** The recipes of `DistKv`, built on its other calls, so that nodes and remote clients share them. */
 import type { DistKv, Recipes } from "../DistKv.ts"
 import { electionOver, whileLeaderOver } from "./Elections.ts"
-import { liveOver } from "./Live.ts"
+import { liveOver } from "./live/Live.ts"
 import { locksOver } from "./Locks.ts"
 import { Queues } from "./Queues.ts"
 

@@ -1,5 +1,5 @@
 /** The calls that recipes are built on, and how recipes retry them. */
-import { Clock, Effect, Result } from "effect"
+import { Cause, Clock, Effect, Result } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { maxTimerMs, monotonicMs } from "../domain/Milliseconds.ts"
@@ -37,11 +37,12 @@ const pauseMs = 100
 const choosePause = (error: ServiceError): number =>
   error._tag === "Overloaded" ? Math.max(pauseMs, error.retryAfterMs) : pauseMs
 
+const sleepUnlessStopped = <E>(kv: Pick<Store, "stopped">, error: E, ms: number): Effect.Effect<void, E> =>
+  Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(ms))
+
 /** Pauses before another attempt. Fails with the error if no attempt can succeed. */
 export const pauseAfter = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
-  isTransient(error)
-    ? Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(choosePause(error)))
-    : Effect.fail(error)
+  isTransient(error) ? sleepUnlessStopped(kv, error, choosePause(error)) : Effect.fail(error)
 
 /** Repeats an idempotent call until the deadline. Each attempt gets the time that is left. */
 export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>(
@@ -59,5 +60,34 @@ export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>
     const reported = isTransient(error) ? unknown ?? error : error
     if ((yield* now) + choosePause(error) >= deadline) return yield* Effect.fail(reported)
     yield* Effect.mapError(pauseAfter(kv, error), () => reported)
+  }
+})
+
+const maxRestartMs = 5000
+
+/**
+ * Runs a background task again after any error, until the store stops: even refused credentials may be replaced. No
+ * caller gets these errors, so they are logged. The task runs `recovered` whenever it has been served.
+ */
+export const keepFollowing = Effect.fnUntraced(function*<E extends ServiceError, R>(
+  kv: Pick<Store, "stopped">,
+  title: string,
+  task: (recovered: Effect.Effect<void>) => Effect.Effect<void, E, R>
+): Effect.fn.Return<void, E, R> {
+  let failures = 0
+  const recovered = Effect.suspend(() => {
+    if (failures === 0) return Effect.void
+    failures = 0
+    return Effect.logInfo(`${title} follows the store again`)
+  })
+  const logDefect = (defect: unknown) => Effect.logError(`${title} no longer follows the store`, Cause.die(defect))
+  while (true) {
+    const result = yield* Effect.result(Effect.tapDefect(task(recovered), logDefect))
+    if (Result.isSuccess(result)) return
+    const error = result.failure
+    if (failures++ === 0) {
+      yield* Effect.logWarning(`${title} is out of date until the store serves it again: ${error.message}`)
+    }
+    yield* sleepUnlessStopped(kv, error, Math.min(pauseMs * 2 ** failures, maxRestartMs))
   }
 })

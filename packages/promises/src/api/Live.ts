@@ -41,7 +41,10 @@ export interface LiveMapState<A> extends LiveStatus {
   readonly invalid: ReadonlyMap<string, InvalidValue>
 }
 
-/** A local copy that is kept up to date until it or the store is closed. */
+/**
+ * A local copy that is kept up to date until it or the store is closed. All its readers get the same objects, so do not
+ * change them.
+ */
 export interface Live<State> extends AsyncDisposable {
   readonly state: () => State
   /** The current state, then each new one; a slow consumer skips to the latest. */

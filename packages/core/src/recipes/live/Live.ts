@@ -1,16 +1,16 @@
 /** `live` and `liveMap`. */
 import { Deferred, Effect, Option, Result, Schema, type Scope, Stream } from "effect"
-import type { DistKv, WatchRange } from "../DistKv.ts"
-import type { ReadError } from "../DistKvError.ts"
-import type { LiveMap, LiveMapState, LiveOptions, LiveValue, LiveValueState, Recipes } from "../DistKvRecipes.ts"
-import type { Entry, Key } from "../domain/Entry.ts"
-import { checkMillis, checkOptions, refuse, schemaRule } from "./Arguments.ts"
-import { follow, type Update } from "./Follow.ts"
-import { inOwnScope } from "./Hold.ts"
+import type { DistKv, WatchRange } from "../../DistKv.ts"
+import type { ReadError } from "../../DistKvError.ts"
+import type { LiveMap, LiveMapState, LiveOptions, LiveValue, LiveValueState, Recipes } from "../../DistKvRecipes.ts"
+import type { Entry, Key } from "../../domain/Entry.ts"
+import { checkMillis, checkOptions, refuse, schemaRule } from "../Arguments.ts"
+import { follow, type Update } from "../Follow.ts"
+import { inOwnScope } from "../Hold.ts"
+import { awaitReadyOver, type ReadyStore } from "../Ready.ts"
+import { keepFollowing, now, pauseAfter, sleepUntil } from "../Store.ts"
 import { LiveCopy } from "./LiveCopy.ts"
 import { findEarlierValue } from "./LiveHistory.ts"
-import { awaitReadyOver, type ReadyStore } from "./Ready.ts"
-import { now, pauseAfter, sleepUntil } from "./Store.ts"
 
 type LiveStore = ReadyStore & Pick<DistKv["Service"], "get">
 
@@ -116,7 +116,18 @@ const start = Effect.fnUntraced(function*<A, R>(
     Effect.andThen(Effect.sleep(progress)),
     Effect.forever
   )
-  const run = Effect.raceFirst(Stream.runForEach(follow(kv, range, progress), take), noticeSilence)
+  const followOnce = (recovered: Effect.Effect<void>) =>
+    Effect.catch(
+      Stream.runForEach(follow(kv, range, progress), (update) => Effect.andThen(take(update), recovered)),
+      (error) => {
+        // The first failure goes to the caller, if it still waits.
+        if (!Deferred.isDoneUnsafe(ready)) return Effect.asVoid(Deferred.fail(ready, error))
+        copy.loseLeader()
+        return Effect.fail(error)
+      }
+    )
+  const title = `the live copy of "${String(range.key ?? range.prefix)}"`
+  const run = Effect.raceFirst(keepFollowing(kv, title, followOnce), noticeSilence)
   return yield* inOwnScope(Effect.fnUntraced(function*(scope) {
     const fiber = yield* Effect.forkIn(run, scope)
     fiber.addObserver((exit) => {

@@ -1,8 +1,8 @@
 /** Finds the value that a live copy would hold if it had followed a key all along. */
 import { Effect, Option, Result } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import type { ReadError } from "../DistKvError.ts"
-import type { Entry } from "../domain/Entry.ts"
+import type { DistKv } from "../../DistKv.ts"
+import type { ReadError } from "../../DistKvError.ts"
+import type { Entry } from "../../domain/Entry.ts"
 
 /** Each earlier value costs one read. */
 export const maxEarlierValues = 1000

@@ -1,9 +1,9 @@
 /** The decoded entries behind a live value or a live map. */
 import { Cause, Deferred, Effect, Exit, Result, Stream } from "effect"
-import type { ReadError } from "../DistKvError.ts"
-import type { InvalidValue, LiveMapState } from "../DistKvRecipes.ts"
-import type { Revision } from "../domain/Position.ts"
-import type { Update } from "./Follow.ts"
+import type { ReadError } from "../../DistKvError.ts"
+import type { InvalidValue, LiveMapState } from "../../DistKvRecipes.ts"
+import type { Revision } from "../../domain/Position.ts"
+import type { Update } from "../Follow.ts"
 
 export class LiveCopy<A> {
   readonly values = new Map<string, A>()

@@ -5,15 +5,16 @@
  * and writes the result with a guard on the entry that it started from. Calls that arrive during a write share the next
  * one. Processes that compete for a key take turns.
  */
-import { type Clock, Deferred, Effect } from "effect"
+import { type Clock, Effect } from "effect"
 import type { CallOptions, DistKv, EntryChange, ModifyResult } from "../DistKv.ts"
-import { type CompareFailed, InvalidRequest, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
+import { InvalidRequest } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import { checkTimeout, keyOf } from "../requests/Checks.ts"
 import { checkChanger } from "../requests/FunctionChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
-import { type ModifyCall, ModifyQueue, type StoreCalls, unserved } from "./ModifyQueue.ts"
+import { ModifyCall, type ModifyError } from "./ModifyCall.ts"
+import { ModifyQueue, type StoreCalls } from "./ModifyQueue.ts"
 import { Tickets } from "./Tickets.ts"
 
 /** The keys that have calls at present. */
@@ -53,20 +54,11 @@ export const modifyOver = (
     const timeout = checkTimeout(writeOptions.call, options)
     if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
     return Effect.clockWith((clock) => {
-      const deadline = monotonicMs(clock) + timeout
-      const answer = Deferred.makeUnsafe<ModifyResult<unknown>, Exclude<WriteError, CompareFailed> | LeaseNotFound>()
-      const call: ModifyCall = { f, deadline, answer, isTaken: false, isOver: false }
-      // Once the call is taken, the store's own calls end in time, and report what happened.
-      const untilLate = Effect.flatMap(Effect.sleep(timeout), () => {
-        if (call.isTaken) return Effect.never
-        // From now on, it must not be taken.
-        call.isOver = true
-        return Effect.fail(unserved())
-      })
+      const call = new ModifyCall(f, monotonicMs(clock) + timeout)
       return Effect.ensuring(
-        Effect.andThen(enter(checkedKey, call, clock), Effect.raceFirst(Deferred.await(answer), untilLate)),
-        Effect.sync(() => void (call.isOver = true))
-      ) as Effect.Effect<ModifyResult<A>, Exclude<WriteError, CompareFailed> | LeaseNotFound>
+        Effect.andThen(enter(checkedKey, call, clock), call.awaitAnswer(timeout)),
+        Effect.sync(() => call.leave())
+      ) as Effect.Effect<ModifyResult<A>, ModifyError>
     })
   }
 }

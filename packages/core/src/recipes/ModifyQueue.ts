@@ -1,13 +1,14 @@
 /** Serves all `modify` calls of this process for one key. */
 import { Cause, type Clock, Deferred, Effect, Exit, Random, Result } from "effect"
 import type { DistKv, ModifyResult } from "../DistKv.ts"
-import { type CompareFailed, DeadlineExceeded, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
+import type { LeaseNotFound, WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { withTtl } from "../domain/Lease.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
-import { changeTogether, type Decision, entryAfter, type Modifier, type NewValue } from "./SharedChange.ts"
+import { type ModifyCall, type ModifyError, unserved } from "./ModifyCall.ts"
+import { changeTogether, type Decision, entryAfter, type NewValue, type SharedChange } from "./SharedChange.ts"
 import type { Tickets } from "./Tickets.ts"
 import { Turns } from "./Turns.ts"
 
@@ -22,18 +23,7 @@ export interface ModifyQueueParts {
   readonly clock: Clock.Clock
 }
 
-type ModifyError = Exclude<WriteError, CompareFailed> | LeaseNotFound
-
-export interface ModifyCall {
-  readonly f: Modifier
-  /** On the monotonic clock, in milliseconds. */
-  readonly deadline: number
-  readonly answer: Deferred.Deferred<ModifyResult<unknown>, ModifyError>
-  /** The call is being worked on. */
-  isTaken: boolean
-  /** The call was answered, or its caller is gone. */
-  isOver: boolean
-}
+type Shared = SharedChange<ModifyCall>
 
 /** The entry, as far as this process knows it. */
 interface Known {
@@ -49,10 +39,8 @@ const toleranceMs = 10
 const maxPauseMs = 100
 /** The number of writes, successful or not, after which there is a pause. */
 const writesInARow = 4
-
-/** The error of a call that did nothing before its deadline, although there was a leader. */
-export const unserved = (): DeadlineExceeded =>
-  new DeadlineExceeded({ message: "other changes of the key took until the deadline; nothing was done" })
+/** Calls that have decided wait this long for pending ones to share their write. */
+const gatherMs = 50
 
 /** A new entry has nothing to keep. */
 const chooseAttachment = ({ attached }: NewValue, entry: Entry | null): NewValue["attached"] =>
@@ -147,14 +135,34 @@ export class ModifyQueue {
 
   /** Makes one call of the store, and answers the calls that it decides. */
   private attempt(): Effect.Effect<void> {
-    const { key, known, taken, turns, valueBytes } = this
+    const { known, taken, turns } = this
     const now = this.now()
     const late = taken.filter(({ deadline }) => deadline <= now)
     if (late.length > 0) return Effect.sync(() => this.fail(Cause.fail(unserved()), late))
     const until = taken.reduce((least, { deadline }) => Math.min(least, deadline), Infinity)
     turns?.serveUntil(until)
     if (known === null) return turns?.checkDuring(this.read("stale", until)) ?? this.read("stale", until)
-    const { change, decisions } = changeTogether(taken, key, known.entry, valueBytes)
+    const gathered = this.gather(known, now + Math.min(gatherMs, (until - now) / 2), until)
+    return Effect.flatMapEager(gathered, (shared) => this.conclude(shared, known, until))
+  }
+
+  /** Collects decisions. It waits for the first call up to the deadline, and for further ones up to `writeAt`. */
+  private gather(known: Known, writeAt: number, until: number, begun?: Shared): Effect.Effect<Shared> {
+    const shared = changeTogether(this.taken, this.key, known.entry, this.valueBytes, begun)
+    const { decisions: { length }, pending } = shared
+    const call = this.taken[length]
+    if (pending === undefined || call === undefined || call.isOver) return Effect.succeed(shared)
+    call.prepare(pending)
+    const left = (length === 0 ? until : writeAt) - this.now()
+    return left <= 0 ? Effect.succeed(shared) : Effect.flatMap(
+      Effect.timeoutOption(pending.ended.await, Math.ceil(left)),
+      () => call.isOver || this.now() >= until ? Effect.succeed(shared) : this.gather(known, writeAt, until, shared)
+    )
+  }
+
+  private conclude({ change, decisions }: Shared, known: Known, until: number): Effect.Effect<void> {
+    const { turns } = this
+    if (decisions.length === 0) return Effect.void
     if (change !== null) {
       const write = Effect.suspend(() => this.write(change, decisions, known, until))
       return turns?.writeOrWait(write, () => this.startOver()) ?? write

@@ -1,5 +1,5 @@
 /** Applies the functions of `modify` calls to an entry in memory. Consecutive calls can share a write. */
-import { Exit, Result } from "effect"
+import { type Effect, Exit, Latch, Result } from "effect"
 import type { AttachOptions, EntryChange, LeaseOption } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
@@ -13,6 +13,17 @@ import { owned } from "../requests/Values.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 
 export type Modifier = (entry: Entry | null) => readonly [result: unknown, change: EntryChange]
+
+/** The result of a function that cannot decide yet. Its call keeps its place, and it is called again after `work`. */
+export class Pending {
+  readonly work: Effect.Effect<void>
+  /** Opens when the work has ended, or its caller is gone. */
+  readonly ended: Latch.Latch = Latch.makeUnsafe()
+
+  constructor(work: Effect.Effect<void>) {
+    this.work = work
+  }
+}
 
 /** A new value, and what the key is attached to. */
 export interface NewValue {
@@ -36,6 +47,10 @@ export interface SharedChange<Call> {
   readonly decisions: ReadonlyArray<Decision<Call>>
   /** Their combined change. */
   readonly change: Change
+  /** Their part of `maxSharedBytes`. */
+  readonly bytes: number
+  /** What the next call waits for, if that is why it has no decision. */
+  readonly pending?: Pending
 }
 
 /** The calls that share a write may have values of this many bytes together, so that other fibers do not wait long. */
@@ -53,30 +68,32 @@ const canReplace = (next: NonNullable<Change>, before: NonNullable<Change>): boo
   next !== "delete" && before !== "delete" &&
   (before.attached.lease === undefined || before.attached.lease === next.attached.lease)
 
-/** Calls the functions one after the other, each with the entry that the one before left. */
+/** Calls the functions one after the other, each with the entry that the one before left. Continues `begun`. */
 export const changeTogether = <Call extends { readonly f: Modifier }>(
   calls: ReadonlyArray<Call>,
   key: Key,
   stored: Entry | null,
-  valueBytes: number
+  valueBytes: number,
+  begun: SharedChange<Call> = { decisions: [], change: null, bytes: 0 }
 ): SharedChange<Call> => {
-  const decisions: Array<Decision<Call>> = []
-  let entry = stored
-  let change: Change = null
-  let bytes = 0
-  for (const call of calls) {
-    bytes += callBytes + (entry?.value.length ?? 0)
-    if (decisions.length > 0 && bytes > maxSharedBytes) break
-    const decision = decide(call, entry, valueBytes)
+  const decisions = [...begun.decisions]
+  let { bytes, change } = begun
+  while (decisions.length < calls.length) {
+    const entry = change === null ? stored : change === "delete" ? null : entryAfter(key, stored, change)
+    const size = callBytes + (entry?.value.length ?? 0)
+    if (decisions.length > 0 && bytes + size > maxSharedBytes) break
+    const decision = decide(calls[decisions.length]!, entry, valueBytes)
+    const result = Exit.isSuccess(decision.exit) ? decision.exit.value : null
+    if (result instanceof Pending) return { decisions, change, bytes, pending: result }
+    bytes += size
     const next = decision.change
     if (next !== null && change !== null && !canReplace(next, change)) break
     decisions.push(decision)
     if (next === null) continue
     change = next === "delete" ? next : { value: next.value, attached: attachedAfter(change, next.attached) }
     if (change !== "delete" && change.value.length > maxPassedBytes) break
-    entry = change === "delete" ? null : entryAfter(key, stored, change)
   }
-  return { decisions, change }
+  return { decisions, change, bytes }
 }
 
 /** The lease or ttl after two changes in a row. With `keepLease`, the second keeps that of the first. */

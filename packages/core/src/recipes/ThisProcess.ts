@@ -1,11 +1,21 @@
-/** The only file of core that looks at its process, for the default of `LockHolder`. Simulations provide their own. */
+/**
+ * The only file of core that looks at its process: for the default of `LockHolder`, of which simulations provide their
+ * own, and for the asynchronous context of callers.
+ */
 import { Result } from "effect"
+
+interface Modules {
+  readonly "node:os": { readonly hostname: () => string }
+  readonly "node:async_hooks": {
+    readonly AsyncResource: new(type: string) => { readonly runInAsyncScope: <A>(f: () => A) => A }
+  }
+}
 
 /** The parts of Node, Bun and Deno that are used. A browser has none of them. */
 interface Runtime {
   readonly process?: {
     readonly pid?: number
-    readonly getBuiltinModule?: (name: "node:os") => { readonly hostname: () => string } | undefined
+    readonly getBuiltinModule?: <Name extends keyof Modules>(name: Name) => Modules[Name] | undefined
   }
   readonly Deno?: { readonly permissions: { readonly querySync: (permission: object) => { readonly state: string } } }
 }
@@ -20,4 +30,13 @@ const readHostName = (runtime: Runtime): string | undefined => {
 export const identifyProcess = (): { readonly host: string | undefined; readonly pid: number | undefined } => {
   const runtime = globalThis as Runtime
   return { host: Result.getOrUndefined(Result.try(() => readHostName(runtime))), pid: runtime.process?.pid }
+}
+
+const asyncHooks = (globalThis as Runtime).process?.getBuiltinModule?.("node:async_hooks")
+
+/** Lets a function see the present content of every `AsyncLocalStorage`, whichever fiber calls it later. */
+export const bindToCaller = <From, To>(f: (from: From) => To): (from: From) => To => {
+  if (asyncHooks === undefined) return f
+  const resource = new asyncHooks.AsyncResource("distkv")
+  return (from) => resource.runInAsyncScope(() => f(from))
 }

@@ -2,7 +2,7 @@
  * `@distkv/core/internal/contract`: all that the client needs of core, and closed to users. It has the service's type,
  * the errors, the checks of arguments and the recipes, and loads neither Raft nor the store.
  */
-export { type Codec, plainCodec, type ValueFormat } from "./collections/Codec.ts"
+export { type Codec, plainCodec, type Replaced, type ValueFormat } from "./collections/Codec.ts"
 export { Collection, makeCollection } from "./collections/Collection.ts"
 export type {
   CollectionEntriesOptions,
@@ -18,6 +18,7 @@ export type {
   UpdateResult
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
+export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
 export {
   type AddMember,
   type AtRevision,

@@ -12,7 +12,7 @@ it("writes take the schema's input and store it as plain JSON; reads return its 
   const users = kv.collection("users/", User)
   expectTypeOf(users).toEqualTypeOf<Collection<z.output<typeof User>, z.input<typeof User>>>()
   await users.set("ann", { name: "Ann" }, { ttl: "1h" })
-  assert.strictEqual((await kv.get("users/ann"))?.text(), '{"name":"Ann"}')
+  assert.strictEqual((await kv.get("users/ann"))?.text(), '{"name":"Ann","visits":0}')
   assert.deepStrictEqual([await users.get("ann"), await users.get("bob")], [{ name: "Ann", visits: 0 }, null])
   const visit = () => users.update("ann", (user) => ({ ...user, visits: user.visits + 1 }))
   await Promise.all([visit(), visit()])

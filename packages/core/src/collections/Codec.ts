@@ -1,17 +1,24 @@
 /** Converts the values of a collection to bytes and back. */
-import { Cause, type Context, Effect, Exit, Result, Schema } from "effect"
+import { Context, Effect, Exit, References, Result, Schema, Tracer } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
+import { copyValue } from "./Copy.ts"
+import { writeJson } from "./Json.ts"
+
+/** What an update has made its value from. */
+export type Replaced<A> = { readonly bytes: Uint8Array } | { readonly initial: A }
 
 /**
  * Reads values of type `A` and writes values of type `In`. The error is the reason, as text.
  *
  * A codec returns an `Exit` if it has the result at once, as `Effect.succeed` and `Effect.fail` do. Only then can
- * `op.set` use it, and updates share commits.
+ * `op.set` use it.
  */
 export interface Codec<A, In = A> {
-  readonly encode: (value: In) => Effect.Effect<Uint8Array, string>
+  readonly encode: (value: In, replaced?: Replaced<A>) => Effect.Effect<Uint8Array, string>
+  /** For `op.set`, if the codec can have the result at once more often than `encode` does. */
+  readonly encodeNow?: (value: In) => Effect.Effect<Uint8Array, string>
   readonly decode: (bytes: Uint8Array) => Effect.Effect<A, string>
 }
 
@@ -35,11 +42,7 @@ const toBytes = (value: Uint8Array | string): Effect.Effect<Uint8Array, string> 
 
 const plainCodecs: Readonly<Record<ValueFormat, Codec<unknown>>> = {
   json: {
-    encode: (value) =>
-      Effect.flatMapEager(
-        attempt((): string | undefined => JSON.stringify(value), String),
-        (text) => text === undefined ? Effect.fail(`JSON has no value of the type ${typeof value}`) : toBytes(text)
-      ),
+    encode: (value) => Result.match(writeJson(value), { onSuccess: toBytes, onFailure: Effect.fail }),
     // The parser's own message quotes the value, which may be a secret.
     decode: (bytes) =>
       Effect.flatMapEager(
@@ -53,7 +56,9 @@ const plainCodecs: Readonly<Record<ValueFormat, Codec<unknown>>> = {
   },
   bytes: {
     encode: (value) =>
-      value instanceof Uint8Array ? Effect.succeed(value) : Effect.fail('the format "bytes" needs a Uint8Array'),
+      value instanceof Uint8Array
+        ? Effect.succeed(new Uint8Array(value))
+        : Effect.fail('the format "bytes" needs a Uint8Array'),
     decode: Effect.succeed
   }
 }
@@ -72,17 +77,8 @@ export const runCodec = <From, To>(
   return isSettled ? converted : Effect.catchDefect(converted, (defect) => Effect.fail(String(defect)))
 }
 
-/** Tries a Schema synchronously. One that waits or needs a service dies there, and is run again as an Effect. */
-const preferSync = <From, To, R>(
-  now: (from: From) => Exit.Exit<To, Schema.SchemaError>,
-  later: (from: From) => Effect.Effect<To, Schema.SchemaError, R>,
-  context: Context.Context<R>
-) =>
-(from: From): Effect.Effect<To, string> => {
-  const exit = now(from)
-  const isFinal = Exit.isSuccess(exit) || !Cause.hasDies(exit.cause)
-  return Effect.mapErrorEager(isFinal ? exit : Effect.provideContext(later(from), context), ({ message }) => message)
-}
+const toReason = <A>(converted: Effect.Effect<A, Schema.SchemaError>): Effect.Effect<A, string> =>
+  Effect.mapErrorEager(converted, ({ message }) => message)
 
 /** With JSON, types that JSON lacks, such as `Date`, `Option` and `bigint`, get the JSON form of their Schema. */
 export const schemaCodec = <A, R>(
@@ -93,11 +89,26 @@ export const schemaCodec = <A, R>(
   const plain = plainCodec(format)
   if (plain instanceof InvalidRequest) return plain
   const stored: Schema.Codec<A, unknown, R, R> = format === "json" ? Schema.toCodecJson(schema) : schema
-  const pure = stored as Schema.Codec<A, unknown>
-  const encode = preferSync(Schema.encodeUnknownExit(pure), Schema.encodeUnknownEffect(stored), context)
-  const decode = preferSync(Schema.decodeUnknownExit(pure), Schema.decodeUnknownEffect(stored), context)
+  // A Schema gets the services that its collection was made with. All else, also the span, is that of each call.
+  const services = Context.omit(Tracer.ParentSpan, References.CurrentLogAnnotations)(context) as Context.Context<R>
+  const provide = <To, E>(converted: Effect.Effect<To, E, R>): Effect.Effect<To, E> =>
+    Exit.isExit(converted) ? converted as Effect.Effect<To, E> : Effect.provideContext(converted, services)
+  const encodeLater = Schema.encodeUnknownEffect(stored)
+  const encodeAtOnce = Schema.encodeUnknownExit(stored.pipe(Schema.middlewareEncoding(provide)))
+  const decode = Schema.decodeUnknownEffect(stored)
+  const encode = (value: A) => {
+    const encoded = encodeLater(value)
+    // A Schema that waits reads its later fields when the caller may have changed them.
+    const own = Exit.isExit(encoded) ? encoded : encodeLater(copyValue(value))
+    return Effect.flatMapEager(toReason(provide(own)), plain.encode)
+  }
   return {
-    encode: (value) => Effect.flatMapEager(encode(value), plain.encode),
-    decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), decode)
+    encode,
+    encodeNow: (value) => {
+      const exit = encodeAtOnce(value)
+      // A Schema that waits dies there.
+      return Exit.hasDies(exit) ? encode(value) : Effect.flatMapEager(toReason(exit), plain.encode)
+    },
+    decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), (json) => toReason(provide(decode(json))))
   }
 }

@@ -2,12 +2,15 @@
 import { Effect, Exit, Option, Schema } from "effect"
 import { DistKv } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
+import { capture } from "../domain/calls/Capture.ts"
 import { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
 import { type LiveDecoder, openCopy, viewMap, viewValue } from "../recipes/live/Live.ts"
+import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBound, type Checked, invalid } from "../requests/Checks.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type Codec, schemaCodec, type ValueFormat } from "./Codec.ts"
 import type { CollectionCalls } from "./CollectionCalls.ts"
+import { copyValue } from "./Copy.ts"
 import { Keyspace } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
 import { entries, list, watch } from "./Ranges.ts"
@@ -23,7 +26,7 @@ type Store = DistKv["Service"]
 
 /** An operation cannot fail, so it carries the error in place of its value, and the txn fails with that. */
 const encodeNow = <A, In>(keys: Keyspace<A, In>, key: string, value: In): Uint8Array => {
-  const encoded = keys.encode(key, value)
+  const encoded = keys.encodeNow(key, value)
   const carried = Exit.isExit(encoded)
     ? Option.getOrElse(Exit.getSuccess(encoded), () => Option.getOrThrow(Exit.findErrorOption(encoded)))
     : invalid(
@@ -43,7 +46,7 @@ const makeTxnParts = <A, In>(
     set: (key, value, options) => Op.set(keys.toFull(key), encodeNow(keys, key, value), options),
     delete: (key) => Op.delete(keys.toFull(key)),
     get: (key, options) => Op.get(keys.toFull(key), options),
-    list: (options = {}) => Op.list(keys.toFullRange(options))
+    list: (options = {}) => Op.list(keys.toFullRange(capture(options)))
   }
 })
 
@@ -52,16 +55,18 @@ const makeLiveParts = <A, In>(kv: Store, keys: Keyspace<A, In>): Pick<Collection
   const decode: LiveDecoder<A, never> = (entry) =>
     Effect.result(Effect.mapBoth(keys.decode(entry), { onFailure: (e) => e.reason, onSuccess: (e) => e.value }))
   return {
-    live: (key, options) =>
+    live: capturing((key, options) =>
       checkOptions(options, optionNames.live).pipe(
         Effect.flatMap(() => openCopy(kv, { key: keys.toFull(key) }, prefix, decode, options)),
         Effect.map((copy) => viewValue(copy, key))
-      ),
-    liveMap: (options) =>
+      )
+    ),
+    liveMap: capturing((options) =>
       checkOptions(options, optionNames.live).pipe(
         Effect.flatMap(() => openCopy(kv, { prefix }, prefix, decode, options)),
         Effect.map(viewMap)
       )
+    )
   }
 }
 
@@ -81,20 +86,26 @@ export const makeCollection = <A, In>(kv: Store, prefix: string, codec: Codec<A,
     key: (key) => keys.toFull(key),
     getEntry,
     get: (key, options) => Effect.map(getEntry(key, options), Option.map(({ value }) => value)),
-    set: (key, value, options) =>
-      checkOptions(options, optionNames.set).pipe(
-        Effect.flatMap(() => keys.encode(key, value)),
+    set: (key, value, given) => {
+      const options = capture(given)
+      return checkOptions(options, optionNames.set).pipe(
+        Effect.andThen(keys.encode(key, value)),
         Effect.flatMap((bytes) => kv.set(keys.toFull(key), bytes, options))
-      ),
-    update: ((key, f, options) => update(kv, keys, key, f, options)) as Collection<A, In>["update"],
-    delete: (key, options) =>
-      Effect.flatMap(checkOptions(options, optionNames.delete), () => kv.delete(keys.toFull(key), options)),
-    list: ((options) => list(kv, keys, options)) as Collection<A, In>["list"],
-    entries: (options) => entries(kv, keys, options),
-    watch: (options) => watch(kv, keys, options),
+      )
+    },
+    update: ((key, f, given) => {
+      const initial = copyValue(given?.initial)
+      return update(kv, keys, key, f, initial === undefined ? capture(given) : { ...capture(given), initial })
+    }) as Collection<A, In>["update"],
+    delete: capturing((key, options) =>
+      Effect.flatMap(checkOptions(options, optionNames.delete), () => kv.delete(keys.toFull(key), options))
+    ),
+    list: ((options) => list(kv, keys, capture(options))) as Collection<A, In>["list"],
+    entries: (options) => entries(kv, keys, capture(options)),
+    watch: (options) => watch(kv, keys, capture(options)),
     ...makeLiveParts(kv, keys),
     ...makeTxnParts(keys),
-    decode: (entry) => keys.decode(entry),
+    decode: (entry) => keys.decode({ ...entry, value: capture(entry.value) }),
     encode: (key, value) => keys.encode(key, value)
   }
 }

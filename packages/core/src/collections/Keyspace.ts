@@ -4,7 +4,7 @@ import type { InvalidRequest } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { keysWith } from "../domain/KeyInterval.ts"
 import { invalid } from "../requests/Checks.ts"
-import { type Codec, runCodec } from "./Codec.ts"
+import { type Codec, type Replaced, runCodec } from "./Codec.ts"
 import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
 import { DecodeFailed } from "./DecodeFailed.ts"
 
@@ -38,9 +38,18 @@ export class Keyspace<A, In> {
   }
 
   /** Returns an `Exit` if the codec does. */
-  encode(key: string, value: In): Effect.Effect<Uint8Array, InvalidRequest> {
+  encode(key: string, value: In, replaced?: Replaced<A>): Effect.Effect<Uint8Array, InvalidRequest> {
+    return this.nameKey(key, runCodec((given) => this.codec.encode(given, replaced), value))
+  }
+
+  /** Returns an `Exit` unless the codec has to wait. */
+  encodeNow(key: string, value: In): Effect.Effect<Uint8Array, InvalidRequest> {
+    return this.nameKey(key, runCodec(this.codec.encodeNow ?? this.codec.encode, value))
+  }
+
+  private nameKey(key: string, encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, InvalidRequest> {
     return Effect.mapErrorEager(
-      runCodec(this.codec.encode, value),
+      encoded,
       (reason) => invalid(`the value for ${JSON.stringify(this.toFull(key))} does not encode: ${reason}`)
     )
   }

@@ -59,7 +59,9 @@ export const electionOver = (queues: Queues) => (name: string, options?: HoldOpt
     ),
     observe: Stream.unwrap(Effect.map(checked, ([{ prefix }]) => followQueue(queues.kv, prefix))).pipe(
       Stream.map(leaderIn),
-      Stream.changesWith(isSameLeader)
+      Stream.changesWith(isSameLeader),
+      // The queue keeps its own bytes, to compare the next leader with.
+      Stream.map(Option.map((leader) => ({ ...leader, value: new Uint8Array(leader.value) })))
     ),
     // The latest campaign ends first, so that it is not elected in between.
     resign: Effect.uninterruptible(

@@ -91,6 +91,47 @@ withStore("a schema may wait and use services, and its updates are still atomic"
   assert.deepStrictEqual(yield* numbers.get("b"), Option.some(1))
 })
 
+const Author = Context.Reference<string>("test/Author", { defaultValue: () => "nobody" })
+const Signed = Schema.String.pipe(Schema.decodeTo(Schema.String, {
+  decode: SchemaGetter.passthrough(),
+  encode: SchemaGetter.transformEffect((text: string) => Author.useSync((author) => text + author))
+}))
+
+withStore("a schema sees the references of each caller, unless its collection was made with its own", function*(kv) {
+  const texts = yield* Collection.make("", Signed)
+  yield* Effect.provideService(texts.set("a", ""), Author, "a")
+  const sign = (author: string) => Effect.provideService(texts.update("a", (text) => text), Author, author)
+  yield* Effect.forEach(["b", "c", "d"], sign, { concurrency: "unbounded" })
+  assert.deepStrictEqual(yield* texts.get("a"), Option.some("abcd"))
+  const own = yield* Effect.provideService(Collection.make("", Signed), Author, "x")
+  yield* kv.txn({ then: [own.op.set("a", "")] })
+  yield* Effect.provideService(own.update("a", (text) => text), Author, "y")
+  assert.deepStrictEqual(yield* texts.get("a"), Option.some("xx"))
+})
+
+withStore("an update with a schema that waits also works on a user's own modify", function*(kv) {
+  const modify: typeof kv.modify = (key, f, options) =>
+    Effect.map(
+      kv.modify(key, (entry) => {
+        const [result, change] = f(entry)
+        return [{ result }, change]
+      }, options),
+      ({ result, revision }) => ({ ...result, revision })
+    )
+  const services = Context.add(Context.make(Factor, 10), DistKv, { ...kv, modify })
+  const numbers = yield* Effect.provideContext(Collection.make("n/", Scaled), services)
+  yield* numbers.update("a", (n) => n + 1, { initial: 0 })
+  assert.deepStrictEqual(yield* numbers.get("a"), Option.some(1))
+})
+
+withStore("what a schema lets through and JSON cannot hold is refused", function*() {
+  const values = yield* Collection.make("", Schema.Any)
+  assert.match(
+    yield* failure(values.set("a", { tags: new Set() })),
+    /^InvalidRequest: .*tags: JSON cannot hold this Set/
+  )
+})
+
 withStore("an update whose schema hangs ends at its deadline", function*() {
   const hang = SchemaGetter.transformEffect((_: number): Effect.Effect<number> => Effect.never)
   const numbers = yield* Collection.make(

@@ -65,8 +65,9 @@ export type CollectionMessage<A> =
   | { readonly type: "Started" | "Progress"; readonly revision: number }
 
 /**
- * The keys below a prefix. Writes take the schema's input `In`, check it, and store it as it is; an invalid value is
- * refused with `InvalidRequest`. Reads return the schema's output `A`, or fail with `DecodeFailed`.
+ * The keys below a prefix. Writes take the schema's input `In`, check it, and store it with its defaults and its
+ * unknown fields. A value that is invalid, or that JSON cannot hold, is refused with `InvalidRequest`. Reads return the
+ * schema's output `A`, or fail with `DecodeFailed`.
  */
 export interface Collection<A, In = A> {
   readonly prefix: string
@@ -83,7 +84,8 @@ export interface Collection<A, In = A> {
   ) => Promise<Omit<Keys.SetResult, "previous">>
   /**
    * Replaces a value atomically by a function of it, and returns what was written. `f` must be synchronous and pure,
-   * because it is called again if another process changes the value meanwhile.
+   * because it is called again if another process changes the value meanwhile. It must convert fields that the schema
+   * transforms back to their input: an update that would transform one again is refused.
    */
   readonly update: (
     key: string,

@@ -1,9 +1,11 @@
 /** The twin of `Collection`, with a Standard Schema as its codec. */
 import {
+  capture,
   type Codec,
   type CollectionEvent,
   type CollectionMessage,
   type Entry,
+  findUnknownName,
   InvalidRequest,
   makeCollection,
   plainCodec
@@ -16,8 +18,8 @@ import type { SetOp } from "../api/Txn.ts"
 import { type Failure, invalid, toError } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { iterate } from "../running/Streams.ts"
+import { makeStandardCodec } from "../schemas/StandardCodec.ts"
 import { toLiveMap, toLiveValue } from "./LiveCalls.ts"
-import { makeValidate } from "./Schemas.ts"
 import type { Service } from "./Service.ts"
 
 const orThrow = <A>(checked: A | InvalidRequest): A => {
@@ -25,22 +27,15 @@ const orThrow = <A>(checked: A | InvalidRequest): A => {
   return checked
 }
 
-/** A Standard Schema cannot encode. So a write stores its input, once the stored form has been found to decode. */
 const makeCodec = <In, A>(
   schema: StandardSchema<In, A> | undefined,
   options?: Plain.CollectionOptions
 ): Codec<A, In> => {
-  const { format, ...others } = options ?? {}
-  const [unknown] = Object.keys(others)
+  const { format, ...others } = capture(options) ?? {}
+  const unknown = findUnknownName(others, new Set())
   if (unknown !== undefined) throw toError(invalid(`unknown option ${JSON.stringify(unknown)}`))
   const plain = orThrow(plainCodec(format))
-  const validate = makeValidate(schema)
-  const decode = (bytes: Uint8Array) => Effect.flatMapEager(plain.decode(bytes), validate)
-  const check = (bytes: Uint8Array) => Effect.mapEager(decode(bytes), () => bytes)
-  return {
-    decode,
-    encode: schema === undefined ? plain.encode : (value) => Effect.flatMapEager(plain.encode(value), check)
-  }
+  return schema === undefined ? plain as Codec<A, In> : makeStandardCodec(schema, plain)
 }
 
 const toDecodeFailed = (failure: Failure): Plain.DecodeFailed => toError(failure) as Plain.DecodeFailed
@@ -85,7 +80,12 @@ export const makeCollectionCall = (kv: Service, runner: Runner): DistKv["collect
     getEntry: async (key, options) =>
       Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
     set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
-    update: (key, f, options) => runner.call("write", options, (rest) => values.update(key, f, rest)),
+    update: (key, f, options) =>
+      runner.call("write", options, (rest) => {
+        // The copy of the options has turned instances of classes into plain objects.
+        const initial = options?.initial
+        return values.update(key, f, initial === undefined ? rest : { ...rest, initial })
+      }),
     delete: (key, options) => runner.call("write", options, (rest) => values.delete(key, rest)),
     list: (options) => runner.call("read", options, (rest) => values.list(withReport(rest))),
     entries: (options) => iterate(runner, "finite", options, (rest) => values.entries(withReport(rest)), identity),

@@ -8,7 +8,7 @@ import { unwrap } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { iterate } from "../running/Streams.ts"
 import type { Task } from "../running/Task.ts"
-import { makeValidate } from "./Schemas.ts"
+import { makeValidate } from "../schemas/Validate.ts"
 import { type Service, streamWithoutOptions } from "./Service.ts"
 
 /** A Schema of Effect that only decodes, by asking the Standard Schema. */

@@ -2,6 +2,7 @@
 import { Effect, Predicate } from "effect"
 import type { StandardSchema, Validation } from "../api/StandardSchema.ts"
 import { invalid, toError } from "../running/Failures.ts"
+import type { Tree } from "./Trees.ts"
 
 /** Fails with the reason as text. The Effect is an `Exit` unless the schema is asynchronous. */
 export type Validate<A> = (value: unknown) => Effect.Effect<A, string>
@@ -37,3 +38,10 @@ export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined):
     }
   }
 }
+
+/** Gives the schema's output as a tree. */
+export type Read = Validate<Tree>
+
+/** For an input that is only tried out: null if the schema refuses it. */
+export const tryReading = (read: Read, input: unknown): Effect.Effect<{ readonly tree: Tree } | null> =>
+  Effect.matchEager(read(input), { onSuccess: (tree) => ({ tree }), onFailure: () => null })

@@ -1,0 +1,99 @@
+/**
+ * Makes a value read the same each time, by storing its defaults with it. A Standard Schema does not tell which of them
+ * are constant, and two readings of a clock or a coin may agree. So all are stored.
+ */
+import { describeJsonLoss, isPlainObject } from "@distkv/core/internal/contract"
+import { Effect } from "effect"
+import { compare, type Difference, findName, isSame, locate, patch, readAt, toTree, type Tree } from "./Trees.ts"
+import { type Read, tryReading } from "./Validate.ts"
+
+/**
+ * The fields that the schema looks for in the input, and adds if they are missing. Other new fields of the output are
+ * derived ones, such as a decrypted text, and must not be stored.
+ */
+const findDefaults = (
+  read: Read,
+  input: Tree,
+  added: ReadonlyArray<Difference>
+): Effect.Effect<ReadonlyArray<Difference>> => {
+  if (added.length === 0) return Effect.succeed([])
+  const sought = new Map<Tree, Set<string | symbol>>()
+  /** Objects that were enumerated first, as by a spread: the schema then looks for fields in a copy. */
+  const copied = new Set<Tree>()
+  const observe = (tree: Tree): unknown => {
+    if (Array.isArray(tree)) return tree.map(observe)
+    if (!isPlainObject(tree)) return tree
+    const names = new Set<string | symbol>()
+    sought.set(tree, names)
+    const note = <A>(trap: (target: object, name: string | symbol) => A) => (target: object, name: string | symbol) => {
+      names.add(name)
+      return trap(target, name)
+    }
+    return new Proxy(Object.fromEntries(Object.entries(tree).map(([name, part]) => [name, observe(part)])), {
+      get: note(Reflect.get),
+      has: note(Reflect.has),
+      getOwnPropertyDescriptor: note(Reflect.getOwnPropertyDescriptor),
+      ownKeys: (target) => {
+        if (!Object.keys(target).some((name) => names.has(name))) copied.add(tree)
+        return Reflect.ownKeys(target)
+      }
+    })
+  }
+  return Effect.mapEager(tryReading(read, observe(input)), () =>
+    added.filter(({ path }) => {
+      const parent = readAt(input, path.slice(0, -1))
+      return copied.has(parent) || sought.get(parent)?.has(findName(path)) === true
+    }))
+}
+
+/** Adds those parts of the output to the input that read back as they are. A default may also be transformed. */
+const fillIn = Effect.fnUntracedEager(function*(
+  read: Read,
+  input: Tree,
+  parts: ReadonlyArray<Difference>
+): Effect.fn.Return<Tree> {
+  const storable = parts.filter(({ path, to }) => path.length > 0 && describeJsonLoss(to) === undefined)
+  if (storable.length === 0) return input
+  const output = yield* tryReading(read, patch(input, storable))
+  if (output !== null) return patch(input, storable.filter(({ path, to }) => isSame(readAt(output.tree, path), to)))
+  // The output of some field is no valid input. The others are found by halving.
+  const fields = [...Map.groupBy(storable, ({ path }) => findName(path)).values()]
+  if (fields.length === 1) return input
+  const half = yield* fillIn(read, input, fields.splice(0, fields.length >> 1).flat())
+  return yield* fillIn(read, half, fields.flat())
+})
+
+/** The schemas whose transformations have given the same result in two different milliseconds. */
+const timeless = new WeakSet<object>()
+/** A program that makes a new schema for each write must not wait each time. */
+let clockChecksLeft = 100
+
+/** Blocks for a millisecond, so that a schema that reads the clock is refused at its first write, not now and then. */
+const letClockTick = (): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1.1)
+
+const unstable = "the schema gives another value at each read, and that value cannot be stored as its input; " +
+  "compute it before the write, or after the read"
+
+/** Returns the input to store, which is `input` itself if nothing is missing. `output` is its first reading. */
+export const fixDefaults = Effect.fnUntracedEager(function*(
+  schema: object,
+  read: Read,
+  input: Tree,
+  output: Tree
+): Effect.fn.Return<Tree, string> {
+  const changes = compare(input, output).filter(({ to }) => to !== undefined)
+  if (changes.length === 0) return input
+  const defaults = yield* findDefaults(read, input, changes.filter(({ from }) => from === undefined))
+  const filled = yield* fillIn(read, input, defaults)
+  if (changes.every(({ path, to }) => isSame(readAt(filled, path), to))) return filled
+  const checksClock = clockChecksLeft > 0 && !timeless.has(schema)
+  if (checksClock) letClockTick()
+  const varying = compare(yield* read(toTree(filled)), output)
+  // A schema may also draw a value in place of null, or of an invalid one.
+  const fixed = yield* fillIn(read, filled, varying)
+  const [left] = varying.length === 0 ? [] : compare(yield* read(toTree(fixed)), output)
+  if (left !== undefined) return yield* Effect.fail(locate(left.path, unstable))
+  if (checksClock && !timeless.has(schema)) clockChecksLeft--
+  timeless.add(schema)
+  return fixed
+})

@@ -3,7 +3,9 @@
  * results and failures over HTTP, and the parts of the client's connections.
  */
 export type { Channel } from "./calls/Channel.ts"
+export { onlyReads } from "./calls/Kinds.ts"
 export type { NodeRole } from "./calls/Link.ts"
+export { checkCall, checkEntries } from "./calls/Rows.ts"
 export { certificatesIn, decodeFileText, parseKeyPair, pemText } from "./connections/Certificates.ts"
 export type { InternalOptions, Renewed } from "./connections/ClientOptions.ts"
 export { readFileAgain } from "./connections/Credentials.ts"

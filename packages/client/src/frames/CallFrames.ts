@@ -13,6 +13,7 @@ import type { EntriesOptions, IdempotencyKey, WatchOptions, WatchRange } from "@
 import { Predicate } from "effect"
 import type { Call } from "../calls/Call.ts"
 import type { Attempt } from "../calls/Link.ts"
+import { callRows } from "../calls/Rows.ts"
 import type { FrameReader } from "./FrameReader.ts"
 import { MalformedFrame } from "./Frames.ts"
 import type { FrameWriter } from "./FrameWriter.ts"
@@ -26,38 +27,11 @@ export type StreamRequest =
 export type FrameRequest = Call | StreamRequest
 export type RequestName = FrameRequest["name"]
 
-const codes: Readonly<Record<RequestName, number>> = {
-  get: 0,
-  set: 1,
-  delete: 2,
-  txn: 3,
-  getMany: 4,
-  list: 5,
-  setMany: 6,
-  deleteRange: 7,
-  openSession: 8,
-  outcome: 9,
-  compact: 10,
-  grantLease: 11,
-  keepAlive: 12,
-  revokeLease: 13,
-  getLease: 14,
-  listLeases: 15,
-  status: 16,
-  metrics: 17,
-  join: 18,
-  addMember: 19,
-  removeMember: 20,
-  promoteMember: 21,
-  demoteMember: 22,
-  updateAddress: 23,
-  transferLeadership: 24,
-  watch: 25,
-  entries: 26,
-  snapshot: 27
-}
+const rows = { ...callRows, watch: { code: 25 }, entries: { code: 26 }, snapshot: { code: 27 } }
 
-export const requestNames = Object.keys(codes) as ReadonlyArray<RequestName>
+/** Each name is at the place of its code. */
+export const requestNames: ReadonlyArray<RequestName> = (Object.keys(rows) as Array<RequestName>)
+  .sort((a, b) => rows[a].code - rows[b].code)
 
 const Flag = { Numbered: 1, Traced: 2, Options: 4 } as const
 
@@ -90,7 +64,7 @@ export const writeCall = (out: FrameWriter, request: FrameRequest, head: CallHea
   const { idempotencyKey, timeoutMs, traceparent } = head
   const { options } = request
   const hasOptions = needsOptions(options)
-  out.u8(codes[request.name])
+  out.u8(rows[request.name].code)
   out.u8(
     (idempotencyKey === undefined ? 0 : Flag.Numbered) | (traceparent === undefined ? 0 : Flag.Traced) |
       (hasOptions ? Flag.Options : 0)

@@ -14,7 +14,6 @@ import {
   type LeaseOption,
   type ListOptions,
   type ListResult,
-  type Op,
   type ReadEntry,
   type ReadOptions,
   Requests,
@@ -26,6 +25,7 @@ import {
   type WriteOutcome
 } from "@distkv/core/internal/contract"
 import { Result, Schema } from "effect"
+import { onlyReads } from "../calls/Kinds.ts"
 import { toBase64 } from "../contract/Base64.ts"
 import { idempotencyHeaders } from "../contract/Idempotency.ts"
 import { toTxnResult, TxnResultJson, txnText } from "../contract/TxnWire.ts"
@@ -210,12 +210,10 @@ export const deleteRange = (
     decode: decodeDeleteRange
   }
 
-const isRead = (op: Op): boolean => "get" in op || "list" in op
-
 const decodeTxn = decodeJson(TxnResultJson)
 
 export const txn = (given: Txn, once: Once): Operation<TxnResult> => ({
-  kind: [...given.then ?? [], ...given.else ?? []].every(isRead) ? "read" : classifyWrite(once),
+  kind: onlyReads(given) ? "read" : classifyWrite(once),
   call: timed({
     method: "POST",
     target: "/v1/txn",

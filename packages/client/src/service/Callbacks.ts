@@ -3,19 +3,17 @@ import {
   type AtRevision,
   captureValue,
   type DistKv,
-  type InvalidRequest,
+  InvalidRequest,
   type LeaseOption,
   type ReadEntry,
   type ReadOptions,
-  Requests,
   type ServiceError,
   type SetOptions,
   type SetResult
 } from "@distkv/core/internal/contract"
 import { Exit } from "effect"
-import type { Call } from "../calls/Call.ts"
-import type { Failure } from "../calls/Link.ts"
-import { refuseGet, refuseSet, toGetError, toSetError } from "./EntryCalls.ts"
+import { callRows, checkCall, type CheckedCall } from "../calls/Rows.ts"
+import { anyBytes } from "./Checked.ts"
 import type { Remote } from "./Remote.ts"
 
 type Done<A> = (exit: Exit.Exit<A, ServiceError>) => void
@@ -37,30 +35,19 @@ export const findCallbacks = (service: DistKv["Service"]): Callbacks | undefined
 
 export const withCallbacks = (service: DistKv["Service"], { begin }: Remote): DistKv["Service"] => {
   if (begin === undefined) return service
-  const beginChecked = <A>(
-    call: Call,
-    refusal: InvalidRequest | undefined,
-    timeout: number | InvalidRequest,
-    toError: (failure: Failure) => ServiceError,
-    done: Done<A>
-  ): void => {
-    if (refusal !== undefined) return done(Exit.fail(refusal))
-    if (typeof timeout !== "number") return done(Exit.fail(timeout))
+  const beginChecked = <A>(call: CheckedCall | InvalidRequest, done: Done<A>): void => {
+    if (call instanceof InvalidRequest) return done(Exit.fail(call))
     begin(
       call,
-      timeout,
-      (failure, result) => done(failure === null ? Exit.succeed(result as A) : Exit.fail(toError(failure)))
+      call.timeoutMs,
+      (failure, result) =>
+        done(failure === null ? Exit.succeed(result as A) : Exit.fail(callRows[call.name].toError(failure)))
     )
   }
   registered.set(service, {
-    get: (key, options, done) => {
-      const call: Call = { name: "get", args: [key], options }
-      beginChecked(call, refuseGet(key, options), Requests.deadlineOf("read", options), toGetError, done)
-    },
-    set: (key, value, options, done) => {
-      const call: Call = { name: "set", args: [key, captureValue(value)], options }
-      beginChecked(call, refuseSet(key, value, options), Requests.deadlineOf("set", options), toSetError, done)
-    }
+    get: (key, options, done) => beginChecked(checkCall("get", [key], options, anyBytes), done),
+    set: (key, value, options, done) =>
+      beginChecked(checkCall("set", [key, captureValue(value)], options, anyBytes), done)
   })
   return service
 }

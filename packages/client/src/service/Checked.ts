@@ -9,36 +9,29 @@ import {
   type WatchRange
 } from "@distkv/core/internal/contract"
 import { Effect, Stream } from "effect"
-import type { Call, CallResult } from "../calls/Call.ts"
+import type { Call, CallName, CallResult } from "../calls/Call.ts"
 import type { Failure } from "../calls/Link.ts"
+import { type CallError, callRows, checkCall, checkEntries } from "../calls/Rows.ts"
 import type { Remote } from "./Remote.ts"
 
 /** The client does not know the node's limit for values. The node refuses values that are too large. */
 export const anyBytes: number = Number.MAX_SAFE_INTEGER
 
-/** The first of these results that is a refusal. */
-export const findRefusal = (...checks: ReadonlyArray<unknown>): InvalidRequest | undefined => {
-  for (const check of checks) if (check instanceof InvalidRequest) return check
-  return undefined
-}
-
-/** Makes the call, unless its arguments or its timeout were refused. */
-export const callChecked = <C extends Call, E>(
+/** Makes the call, unless its row refuses it. */
+export const callChecked = <Name extends CallName>(
   remote: Remote,
-  call: C,
-  refusal: InvalidRequest | undefined,
-  timeout: number | InvalidRequest,
-  toError: (failure: Failure) => E
-): Effect.Effect<CallResult<C["name"]>, E | InvalidRequest> => {
-  if (refusal !== undefined) return Effect.fail(refusal)
-  return typeof timeout === "number" ? remote.call(call, timeout, toError) : Effect.fail(timeout)
+  name: Name,
+  args: Call<Name>["args"],
+  options: Call<Name>["options"]
+): Effect.Effect<CallResult<Name>, CallError<Name> | InvalidRequest> => {
+  const call = checkCall<CallName>(name, args, options, anyBytes)
+  if (call instanceof InvalidRequest) return Effect.fail(call)
+  return remote.call(call, call.timeoutMs, callRows[name].toError as (failure: Failure) => CallError<Name>)
 }
 
 export const entriesChecked = (remote: Remote, options: EntriesOptions): Stream.Stream<Entry, Failure> => {
-  const timeout = Requests.deadlineOf("entries", options)
+  const timeout = checkEntries(options)
   if (typeof timeout !== "number") return Stream.fail(timeout)
-  const refusal = findRefusal(Requests.pageOf(options), Requests.demandOf(options), Requests.atOf(options))
-  if (refusal !== undefined) return Stream.fail(refusal)
   return remote.entries(options.timeout === undefined ? options : { ...options, timeout })
 }
 

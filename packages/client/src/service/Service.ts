@@ -8,11 +8,11 @@ import {
   withRecipes
 } from "@distkv/core/internal/contract"
 import { type Clock, Effect, Stream } from "effect"
+import { asReadError, orCompacted } from "../calls/Errors.ts"
 import { makeAdministration } from "./Administration.ts"
 import { withCallbacks } from "./Callbacks.ts"
 import { anyBytes, entriesChecked, watchChecked } from "./Checked.ts"
 import { makeReads, makeSessionCalls, makeWrites } from "./EntryCalls.ts"
-import { asReadError, orCompacted } from "./Errors.ts"
 import { makeLeases } from "./Leases.ts"
 import type { Remote } from "./Remote.ts"
 

@@ -3,12 +3,13 @@ import { Duration, Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
 import type { CallOptions, DistKv, Lease, WriteOptions } from "../DistKv.ts"
 import { InvalidRequest, LeaseExists, LeaseNotFound, Overloaded, type ReadError } from "../DistKvError.ts"
-import { type LeaseId, maxLeases, maxLeasesAtOnce } from "../domain/Lease.ts"
+import { type LeaseId, maxLeases } from "../domain/Lease.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { KeepAliveBatch, unanswered } from "../recipes/KeepAliveBatch.ts"
 import { answered, refusedOutcome } from "../requests/Answers.ts"
-import { type Checked, checkTimeout, invalid, leaseOf } from "../requests/Checks.ts"
+import { checkTimeout, leaseOf } from "../requests/Checks.ts"
 import { grantOf } from "../requests/GrantChecks.ts"
+import { checkKeepAlives } from "../requests/KeepAliveChecks.ts"
 import { checkLeaseList } from "../requests/LeaseListChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
@@ -42,16 +43,6 @@ export const makeLeaseQuestions = (node: RaftNode, renews: boolean): KeepAliveBa
         )
       )
   })
-
-/** Checks the arguments of a keep-alive for many leases, and returns its timeout. */
-export const checkKeepAlives = (ids: ReadonlyArray<LeaseId>, options: CallOptions | undefined): Checked<number> => {
-  if (ids.length > maxLeasesAtOnce) return invalid(`one call keeps at most ${maxLeasesAtOnce} leases alive`)
-  for (const id of ids) {
-    const checked = leaseOf(id)
-    if (checked instanceof InvalidRequest) return checked
-  }
-  return checkTimeout(writeOptions.call, options)
-}
 
 export const keepAllAlive = (node: RaftNode, renewals: KeepAliveBatch): DirectCalls["keepAlive"] => (ids, options) =>
   Effect.flatMap(awaitFeature(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))

@@ -34,8 +34,6 @@ interface Served {
 /** The limit for the number of streams allows for arguments of this many bytes. */
 const streamWeight = 1024
 
-const isRefusal = (checked: unknown): checked is InvalidRequest => checked instanceof InvalidRequest
-
 /** The layout of the frame has checked the types of these, if they have no options. */
 const isPlain = ({ hasOtherOptions, name }: ReceivedCall): boolean =>
   !hasOtherOptions && (name === "get" || name === "set" || name === "delete")
@@ -145,7 +143,8 @@ export class ServedCalls {
         return null
       }
     }
-    return row.check(call.args, call.options, maxValueBytes).find(isRefusal) ?? null
+    const checked = row.check(call.args, call.options, maxValueBytes)
+    return checked instanceof InvalidRequest ? checked : null
   }
 
   /** Waits until the node's tokens are recent enough. The time is taken off the call's timeout. */

@@ -13,10 +13,11 @@ import type { Rights } from "../../domain/Rights.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
 import { leaseOf } from "../../requests/Checks.ts"
+import { checkKeepAlives } from "../../requests/KeepAliveChecks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import { type Place, placeOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
-import { checkKeepAlives, makeLeaseCalls } from "../LeaseCalls.ts"
+import { makeLeaseCalls } from "../LeaseCalls.ts"
 import { denyKey, denyRole, forbidden } from "./Reach.ts"
 
 /** The work of checking one key of a lease, in bytes copied. */

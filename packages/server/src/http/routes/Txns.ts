@@ -1,14 +1,11 @@
 /** `/v1/txn`: transactions. It reads the request itself, because compare-and-set loops call it often. */
-import { parseTxn, txnResultText } from "@distkv/client/internal"
-import type { Txn, TxnResult } from "@distkv/core"
+import { onlyReads, parseTxn, txnResultText } from "@distkv/client/internal"
+import type { TxnResult } from "@distkv/core"
 import { Result } from "effect"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import { writeOptionsOf } from "../protocol/Parameters.ts"
 import { decodeText } from "../protocol/RequestBody.ts"
 import type { Rows, Serve } from "../serving/Route.ts"
-
-const onlyReads = (txn: Txn): boolean =>
-  [...txn.then ?? [], ...txn.else ?? []].every((op) => "get" in op || "list" in op)
 
 const serve: Serve = (exchange, _target, query) => {
   const { request, serving } = exchange

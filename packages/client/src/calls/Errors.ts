@@ -11,7 +11,7 @@ import {
   Shutdown,
   type WriteError
 } from "@distkv/core/internal/contract"
-import type { Unreachable } from "../calls/Unreachable.ts"
+import type { Unreachable } from "./Unreachable.ts"
 
 type Failure = ServiceError | Unreachable
 

@@ -78,6 +78,8 @@ export type { ElectedLeader, Leadership, Live, LiveMap, LiveValue, LiveValueStat
 export type { MemberStatus, NodeMetrics, Status } from "./DistKvStatus.ts"
 export type { ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 export { capture, captureValue, findUnknownName } from "./domain/calls/Capture.ts"
+export { findFootprint, type Footprint } from "./domain/calls/Footprint.ts"
+export { type Turn, WriteOrder } from "./domain/calls/WriteOrder.ts"
 export { type Command, maxTxnOperations } from "./domain/Command.ts"
 export { Entry, isKey, Key, keyRule } from "./domain/Entry.ts"
 export { type HostPort, parseEndpoint, parseHostPort } from "./domain/HostPort.ts"

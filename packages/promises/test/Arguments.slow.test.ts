@@ -69,6 +69,7 @@ forEachKind((store) => {
     assert.strictEqual((await careless(kv.delete)("d", { previous: true })).previous?.key, "d")
   })
 
+  // fails-with: arguments-are-not-copied
   it("reads the arguments of an iterable when it is made", async () => {
     const kv = store()
     await kv.set("lazy/1", "x")
@@ -116,6 +117,7 @@ forEachKind((store) => {
     await rejection("InvalidRequest", store().set("never", "x", throwing))
   })
 
+  // fails-with: entries-share-the-stored-bytes
   it("is not changed through its results", async () => {
     const kv = store()
     // These take more than one page.

@@ -13,6 +13,7 @@ import type {
   DeleteRangeOptions,
   DeleteRangeResult,
   DeleteResult,
+  Footprint,
   GrantOptions,
   Lease,
   LeaseId,
@@ -79,6 +80,8 @@ export type Call<Name extends CallName = CallName> = {
     readonly name: N
     readonly args: Readonly<Signatures[N][0]>
     readonly options: Signatures[N][1] | undefined
+    /** The keys of a write, which must not overtake an earlier write to them. */
+    readonly footprint?: Footprint | undefined
   }
 }[Name]
 

@@ -10,6 +10,7 @@ import {
   checkLeaseList,
   type Command,
   type EntriesOptions,
+  findFootprint,
   InvalidRequest,
   type ReadOptions,
   Requests,
@@ -187,7 +188,7 @@ export const checkCall = <Name extends CallName>(
   if (isRefusal(timeoutMs)) return timeoutMs
   const place = placeOf(options as WriteOptions | undefined)
   if (isRefusal(place)) return place
-  return { name, args, options, timeoutMs } as CheckedCall<Name>
+  return { name, args, options, timeoutMs, footprint: command && findFootprint(command) } as CheckedCall<Name>
 }
 
 /** Checks the options of the stream `entries`, and returns its timeout in milliseconds. */

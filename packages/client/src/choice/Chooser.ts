@@ -8,18 +8,19 @@
  * Invariants:
  *
  * - A call ends once, at the latest a second after its deadline.
- * - If a node can serve a call that may be repeated, the call is served.
+ * - If a node can serve a call that may be repeated, the call is served once its turn has come.
  * - A `write` is sent to a second node only if the first certainly did not execute it.
+ * - A write is sent only after earlier writes to its keys have ended, or behind them on a link that keeps the order.
  * - A failure says "not applied" only if no attempt can have taken effect, and "unknown" only if one was sent.
  */
-import { type IdempotencyKey, Shutdown } from "@distkv/core/internal/contract"
+import { type IdempotencyKey, Shutdown, WriteOrder } from "@distkv/core/internal/contract"
 import type { Failure } from "../calls/Link.ts"
-import { Unreachable } from "../calls/Unreachable.ts"
+import { noteExpiry } from "./Expiry.ts"
 import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
 import { Nodes, unfit } from "./Nodes.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
-import { findNext, hasGrace, isHopeful, isRefused, isWorthSending } from "./Rules.ts"
+import { couldOvertake, findNext, hasGrace, isHopeful, isRefused, isWorthSending } from "./Rules.ts"
 import { type OpenSession, Sessions } from "./Sessions.ts"
 import { isUnauthorized, judge, leavesDoubt, rejectsNumber } from "./Verdicts.ts"
 
@@ -42,6 +43,9 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   readonly #calls = new Set<Pending<L>>()
   /** The calls that wait for news of a node. */
   readonly #waiting = new Set<Pending<L>>()
+  readonly #order = new WriteOrder<Pending<L>>((call) => {
+    if (call.hasQueued && !this.#isClosed) this.#advance(call, this.#timers.now())
+  })
   #started = 0
   #startedAt = -Infinity
   #sweepDueAt: number | null = null
@@ -89,6 +93,8 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     }
     if (this.#started++ === 0) this.#nodes.begin(now)
     this.#calls.add(call)
+    call.generation = this.#credentials.generation
+    if (job.footprint !== undefined) call.turn = this.#order.enter(call, job.footprint)
     if (this.#sweepDueAt === null) this.#planSweep(now)
     if (key === "numbered") this.#sessions.number(call)
     else this.#advance(call, now)
@@ -101,9 +107,10 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     call.isOver = true
     this.#calls.delete(call)
     this.#waiting.delete(call)
-    for (const attempt of call.attempts.splice(0)) this.#abandon(attempt)
+    for (const attempt of call.attempts.splice(0)) attempt.giveUp()
     if (call.isHeld) this.#sessions.forget(call)
     call.session?.settle(call.key!.sequence as number)
+    if (call.turn !== null) this.#order.leave(call.turn)
   }
 
   /** A stream of this link has failed, so the next one should begin elsewhere. */
@@ -121,7 +128,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   succeeded(attempt: NodeAttempt<L>, result: unknown): void {
     const { call } = attempt
     this.#wasServed = true
-    this.#end(attempt)
+    attempt.end()
     for (const other of call.attempts) {
       if (other.startedAt >= attempt.startedAt) continue
       if (other.node !== attempt.node) other.node.avoid(this.#timers.now())
@@ -133,12 +140,13 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
 
   failed(attempt: NodeAttempt<L>, failure: Failure): void {
     const { call, node } = attempt
-    this.#end(attempt)
+    attempt.end()
     if (failure._tag === "Unreachable") {
       if (attempt.isSent) call.noteLoss(failure.message)
       node.markDown(failure)
     } else if (call.isWrite && leavesDoubt(failure)) call.doubt = failure
-    if (isUnauthorized(failure) && this.#credentials.reloadCredentials(attempt.generation)) {
+    if (isUnauthorized(failure) && attempt.generation !== this.#credentials.generation) {
+      call.generation = this.#credentials.generation
       return this.#advance(call, this.#timers.now())
     }
     const verdict = judge(failure, node.failure === failure)
@@ -155,14 +163,17 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     // The next node forwards to the same leader, so an immediate retry would only add to the overload.
     if (failure._tag === "Overloaded") call.pausedUntil = now + failure.retryAfterMs
     else if (failure._tag !== "Unreachable" && verdict !== "final") node.avoid(now)
-    if (call.kind === "write" && call.doubt !== null) this.#finish(call, failure, undefined)
+    // The node may have accepted the later write, which another attempt would undo.
+    const isOvertaken = call.isFollowed && verdict === "refused" && failure._tag !== "Forbidden" &&
+      call.attempts.length === 0
+    if (isOvertaken || (call.kind === "write" && call.doubt !== null)) this.#finish(call, failure, undefined)
     else this.#advance(call, now)
   }
 
   /** A write whose session has ended begins anew in another one, unless it may have been executed in the old one. */
   #renumber(call: Pending<L>, failure: Failure): void {
     this.#sessions.discard(call)
-    for (const attempt of call.attempts.splice(0)) this.#abandon(attempt)
+    for (const attempt of call.attempts.splice(0)) attempt.giveUp()
     if (call.doubt !== null || ++call.renumberings > maxRenumberings) return this.#finish(call, failure, undefined)
     this.#sessions.number(call)
   }
@@ -171,7 +182,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   #advance(call: Pending<L>, now: number): void {
     if (call.isOver) return
     call.dueAt = now
-    if (now >= call.deadline) return hasGrace(call, now) ? undefined : this.#expire(call)
+    if (now >= call.deadline) return hasGrace(call, now) ? undefined : this.#expire(call, now)
     if (call.isHeld) return
     const { all } = this.#nodes
     if (call.attempts.length > 0 && !this.#needsAnother(call, now)) return
@@ -220,9 +231,11 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   }
 
   #send(call: Pending<L>, node: KnownNode<L>, now: number): void {
+    if (couldOvertake(call, node)) return void (call.hasQueued = true)
+    if (call.turn?.before != null) { for (const { write } of call.turn.before) write.isFollowed = true }
     // An unsent write moves. Among many attempts, the first stays, since its answer may just take long.
-    if (call.kind === "write" && call.attempts.length > 0) this.#abandon(call.attempts.pop()!)
-    else if (call.attempts.length === maxOpenAttempts) this.#abandon(call.attempts.splice(1, 1)[0]!)
+    if (call.kind === "write" && call.attempts.length > 0) call.attempts.pop()!.giveUp()
+    else if (call.attempts.length === maxOpenAttempts) call.attempts.splice(1, 1)[0]!.giveUp()
     if (this.#waiting.size > 0) this.#waiting.delete(call)
     const attempt = new NodeAttempt(call, node, now, this)
     attempt.generation = this.#credentials.generation
@@ -232,37 +245,19 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     call.job.send(node.link, attempt, node)
   }
 
-  #end(attempt: NodeAttempt<L>): void {
-    const { attempts } = attempt.call
-    attempt.isOver = true
-    attempt.node.attempts--
-    if (attempts.length === 1) attempts.pop()
-    else attempts.splice(attempts.indexOf(attempt), 1)
-  }
-
-  #abandon(attempt: NodeAttempt<L>): void {
-    attempt.isOver = true
-    attempt.node.attempts--
-    attempt.abandon?.()
-    if (attempt.isSent) attempt.call.noteLoss(`${attempt.node.link.url} did not answer`)
-  }
-
-  #expire(call: Pending<L>): void {
-    for (const { isSent, node } of call.attempts) {
-      const message = `${node.link.url}: no ${isSent ? "reply" : "connection"} within ${call.job.timeoutMs} ms`
-      if (isSent) call.noteLoss(message)
-      call.note(new Unreachable({ message }))
-      node.avoid(this.#timers.now())
-    }
-    if (call.failure === null && call.attempts.length === 0 && !this.#wasServed) {
-      const urls = [...new Set(this.#nodes.all.map(({ link }) => link.url))].join(", ") || "the endpoints"
-      call.note(new Unreachable({ message: `${urls}: no connection within ${call.job.timeoutMs} ms` }))
-    }
+  #expire(call: Pending<L>, now: number): void {
+    noteExpiry(call, this.#nodes.all, { wasServed: this.#wasServed, hasFullSessions: this.#sessions.isFull }, now)
     this.#finish(call, call.failure, undefined, true)
   }
 
   #finish(call: Pending<L>, failure: Failure | null, result: unknown, isFailed = failure !== null): void {
     if (call.isOver) return
+    // A new token owns none of the old one's leases, so it is read only when no node takes the old one.
+    if (failure !== null && isUnauthorized(failure) && this.#credentials.reloadCredentials(call.generation)) {
+      call.generation = this.#credentials.generation
+      call.refused = call.failure = null
+      return this.#advance(call, this.#timers.now())
+    }
     this.cancel(call)
     call.job.done(isFailed ? call.conclude(failure) : null, result)
   }

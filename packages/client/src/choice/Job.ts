@@ -1,4 +1,5 @@
 /** A call as the choice of a node sees it, and the world in which that choice runs. */
+import type { Footprint } from "@distkv/core/internal/contract"
 import type { Attempt, Failure, NodeListener } from "../calls/Link.ts"
 
 /**
@@ -16,6 +17,8 @@ export interface Job<L> {
   readonly timeoutMs: number
   /** True if nodes may differ even in an answer that looks final, as in the history that they have. */
   readonly asksAll: boolean
+  /** The keys of a write. */
+  readonly footprint?: Footprint | undefined
   send(link: L, attempt: Attempt, node: StreamCounts): void
   /** Makes an attempt of another call that is needed for this one a part of its trace. */
   readonly trace?: ((name: string, link: L, attempt: Attempt) => Attempt) | undefined
@@ -35,6 +38,8 @@ export interface Probed {
   readonly url: string
   /** True if each call travels alone, so that a proxy may send two calls to different nodes. */
   readonly sendsSeparately: boolean
+  /** True if writes that are sent now reach one node in their order. */
+  readonly keepsOrder: boolean
   probe(): void
   close(): void
 }

@@ -3,7 +3,8 @@ import {
   DeadlineExceeded,
   type IdempotencyKey,
   OutcomeUnknown,
-  type ServiceError
+  type ServiceError,
+  type Turn
 } from "@distkv/core/internal/contract"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
@@ -22,6 +23,8 @@ export class NodeAttempt<L extends Probed> implements Attempt {
   readonly timeoutMs: number
   readonly idempotencyKey: IdempotencyKey | undefined
   readonly traceparent: undefined = undefined
+  /** True if later writes on the same link cannot overtake it. */
+  readonly keepsOrder: boolean
   /** The generation of the credentials at its start. */
   generation = 0
   isSent = false
@@ -33,9 +36,27 @@ export class NodeAttempt<L extends Probed> implements Attempt {
     this.call = call
     this.node = node
     this.startedAt = now
+    this.keepsOrder = node.link.keepsOrder
     this.timeoutMs = Math.max(1, Math.floor(call.deadline - now))
     this.idempotencyKey = call.key
     this.#events = events
+  }
+
+  /** The node has ended the attempt. */
+  end(): void {
+    const { attempts } = this.call
+    this.isOver = true
+    this.node.attempts--
+    if (attempts.length === 1) attempts.pop()
+    else attempts.splice(attempts.indexOf(this), 1)
+  }
+
+  /** The answer is no longer wanted. The attempt must have been taken from its call. */
+  giveUp(): void {
+    this.isOver = true
+    this.node.attempts--
+    this.abandon?.()
+    if (this.isSent) this.call.noteLoss(`${this.node.link.url} did not answer`)
   }
 
   succeed(result: unknown): void {
@@ -61,6 +82,14 @@ export class Pending<L extends Probed> {
   session: { settle(sequence: number): void } | null = null
   /** True while the write waits for a number. */
   isHeld = false
+  /** The place of a write among those to the same keys. */
+  turn: Turn<Pending<L>> | null = null
+  /** True once it has had to wait for one of them. */
+  hasQueued = false
+  /** True once a later write to its keys was sent behind it. */
+  isFollowed = false
+  /** The generation of the credentials at its start, or when it began anew with others. */
+  generation = 0
   isOver = false
   /** The open attempts, oldest first. */
   attempts: Array<NodeAttempt<L>> = []

@@ -74,6 +74,11 @@ export class Sessions<L extends Probed> {
     this.#host = host
   }
 
+  /** True if writes wait for room in a session, rather than for the first session. */
+  get isFull(): boolean {
+    return this.#sessions.length > 0 && !this.#sessions.some(({ hasRoom }) => hasRoom)
+  }
+
   /** Releases the write once it has a number. */
   number(call: Pending<L>): void {
     call.session = null

@@ -47,7 +47,8 @@ export const readFileAgain = (file: string): Uint8Array | undefined =>
   Result.getOrUndefined(Result.try(() => builtin("node:fs").statSync(file).isFile() ? readBytes(file) : undefined))
 
 const parseToken = (token: string | Redacted.Redacted): string | undefined => {
-  const text = (Redacted.isRedacted(token) ? Redacted.value(token) : token).trim()
+  const given: unknown = Redacted.isRedacted(token) ? Redacted.value(token) : token
+  const text = typeof given === "string" ? given.trim() : ""
   return /^[!-~]{1,4096}$/.test(text) ? text : undefined
 }
 
@@ -113,6 +114,21 @@ const makeTrust = (ca: Array<string> | undefined, pair: KeyPair["pem"] | undefin
     catch: (cause) => `the TLS certificates cannot be used: ${(cause as Error).message}`
   })
 
+/** Callers without types may pass anything. */
+const checkTypes = (
+  { ca, caFile, cert, certFile, key, keyFile, token, tokenFile }: Options
+): Result.Result<void, InvalidRequest> => {
+  const pair = (cert ?? certFile ?? key ?? keyFile) === undefined ? {} : { cert, certFile, key, keyFile }
+  for (const [name, value] of Object.entries<unknown>({ token, tokenFile, ca, caFile, ...pair })) {
+    if (value === null) return invalid(`${name} must not be null: leave it out, or pass undefined`)
+    const isPem = name === "ca" || name === "cert" || name === "key"
+    if (isPem && value !== undefined && typeof value !== "string" && !ArrayBuffer.isView(value)) {
+      return invalid(`${name} must be PEM, as a string or as bytes`)
+    }
+  }
+  return Result.void
+}
+
 export class Credentials {
   /** Rises with each change. */
   generation = 0
@@ -136,6 +152,7 @@ export class Credentials {
   /** Checks the options, and reads their files. */
   static load(options: Options): Result.Result<Credentials, InvalidRequest> {
     return Result.gen(function*() {
+      yield* checkTypes(options)
       const credentials = new Credentials(options, yield* loadToken(options))
       yield* Result.orElse(credentials.#useTls(yield* loadAuthorities(options), yield* loadPair(options)), invalid)
       return credentials
@@ -148,10 +165,10 @@ export class Credentials {
   }
 
   /** Reads the files again. One that is missing or invalid is probably being replaced, so its last content stays. */
-  reload(): void {
+  reload({ keepsToken = false } = {}): void {
     const before = this.#describe()
     const { endpoints, renew, tokenFile } = this.#options
-    const token = tokenFile === undefined ? undefined : readFileAgain(tokenFile)
+    const token = tokenFile === undefined || keepsToken ? undefined : readFileAgain(tokenFile)
     if (token !== undefined) this.#token = parseToken(decodeFileText(token)) ?? this.#token
     const renewed = renew?.()
     if (renewed?.token !== undefined) this.#token = parseToken(renewed.token) ?? this.#token

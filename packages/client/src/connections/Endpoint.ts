@@ -38,6 +38,8 @@ export interface Endpoint extends BareEndpoint {
    * call that began then is worth repeating. Default: the generation after this endpoint's last reload.
    */
   reloadCredentials(since?: number): boolean
+  /** The same without the token file. Leases belong to a token, so it is kept for as long as it is accepted. */
+  reloadAfterLoss(): void
   /** See `resolveEndpoint`. */
   resolve(): Promise<ReadonlyArray<Endpoint>>
 }
@@ -116,6 +118,7 @@ const makeEndpoint = (text: string, options: Options, credentials: Credentials, 
       seen = credentials.generation
       return since !== seen
     },
+    reloadAfterLoss: () => credentials.reload({ keepsToken: true }),
     resolve: async () => {
       const { node: { host }, proxy } = endpoint.route
       const { resolve = hasBuiltins ? lookUp : undefined } = options

@@ -46,7 +46,7 @@ const runCall = <L extends Link & Probed, A, E>(
   runRequest<L, A, E>(
     chooser,
     { name: call.name, send: (link, attempt) => link.send(call, attempt) },
-    { kind, needsLeader: needsLeader(call), timeoutMs },
+    { kind, needsLeader: needsLeader(call), timeoutMs, footprint: call.footprint },
     key,
     toError
   )
@@ -91,7 +91,8 @@ export const remoteOverChooser = <L extends Link & Probed>(chooser: Chooser<L>, 
       const kind = found === "numberable" ? "write" : found
       const key = found !== "numberable" ? readKey(call) : writes++ < unnumbered ? undefined : "numbered"
       const send = (link: L, attempt: Attempt) => link.send(call, attempt)
-      chooser.start({ kind, needsLeader: needsLeader(call), timeoutMs, asksAll: false, send, done }, key)
+      const { footprint } = call
+      chooser.start({ kind, needsLeader: needsLeader(call), timeoutMs, footprint, asksAll: false, send, done }, key)
     },
     watch: (range, options) => watchResumed(chooser, outage, range, options),
     entries: (options) => readResumed(chooser, options),

@@ -45,8 +45,8 @@ export class NodeLink implements Link, Probed {
     this.#listener = {
       ...listener,
       lost: (failure) => {
-        // The node may have come back with another certificate or token.
-        endpoint.reloadCredentials()
+        // The node may have come back with another certificate or address.
+        endpoint.reloadAfterLoss()
         listener.lost(failure)
       }
     }
@@ -58,6 +58,10 @@ export class NodeLink implements Link, Probed {
 
   get sendsSeparately(): boolean {
     return this.#frames === null && this.#usesHttp
+  }
+
+  get keepsOrder(): boolean {
+    return this.#frames !== null
   }
 
   /** For the calls that only HTTP has. */

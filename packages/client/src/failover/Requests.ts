@@ -1,5 +1,5 @@
 /** Runs calls and opens streams at the nodes that a chooser picks. */
-import { type IdempotencyKey, Spans } from "@distkv/core/internal/contract"
+import { type Footprint, type IdempotencyKey, Spans } from "@distkv/core/internal/contract"
 import { Cause, Context, Effect, Exit, Fiber, Option, Scope, Tracer } from "effect"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import type { Chooser } from "../choice/Chooser.ts"
@@ -17,13 +17,14 @@ export interface Demands {
   readonly kind: Kind
   readonly needsLeader: boolean
   readonly timeoutMs: number
+  readonly footprint?: Footprint | undefined
 }
 
 /** Runs one call. */
 export const runRequest = <L extends Probed, A, E>(
   chooser: Chooser<L>,
   request: Request<L>,
-  { kind, needsLeader, timeoutMs }: Demands,
+  { footprint, kind, needsLeader, timeoutMs }: Demands,
   key: IdempotencyKey | "numbered" | undefined,
   toError: (failure: Failure) => E
 ): Effect.Effect<A, E> =>
@@ -38,6 +39,7 @@ export const runRequest = <L extends Probed, A, E>(
       kind,
       needsLeader,
       timeoutMs,
+      footprint,
       asksAll: false,
       send: trace === undefined
         ? request.send

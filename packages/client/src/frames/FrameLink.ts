@@ -148,6 +148,7 @@ export class FrameLink implements Link {
     if (this.#isGreeted) this.#requests.write()
     this.#sender.flush()
     this.#isFlushDue = false
+    if (this.#requests.hasReleased) this.#wake()
     this.#updateHold()
   }
 

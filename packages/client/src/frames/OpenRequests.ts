@@ -1,5 +1,5 @@
 /** The calls and streams of one connection, from their beginning until the node has ended them. */
-import { InvalidRequest, type Revision, type ServiceError } from "@distkv/core/internal/contract"
+import { InvalidRequest, type Revision, type ServiceError, type Turn, WriteOrder } from "@distkv/core/internal/contract"
 import type { Call } from "../calls/Call.ts"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import { isError, readError, readResult } from "./AnswerFrames.ts"
@@ -8,7 +8,7 @@ import { type CallHead, type FrameRequest, SessionCache, type StreamRequest, wri
 import type { FrameReader } from "./FrameReader.ts"
 import { callWindowBytes, FrameKind, MalformedFrame } from "./Frames.ts"
 import { ReceivedStream } from "./ReceivedStream.ts"
-import type { LargeListener, Sender } from "./Sender.ts"
+import type { Sender } from "./Sender.ts"
 import { readValue } from "./Values.ts"
 
 /** Ids stay small integers. */
@@ -20,22 +20,20 @@ const maxAnswerBytes = 2 ** 30
 const nodeDefect = "the node has hit an unexpected error; its log has details"
 
 /** A stream is an attempt too, whose result is its end. */
-class Request implements LargeListener {
+class Request {
   readonly id: number
   readonly request: FrameRequest
   readonly attempt: Attempt
   readonly stream: ReceivedStream | null
   state: "queued" | "written" | "ended" = "queued"
+  /** Set for a write that goes in pieces, or comes while such a write does. */
+  turn: Turn<Request> | null = null
 
   constructor(id: number, request: FrameRequest, attempt: Attempt, stream: ReceivedStream | null) {
     this.id = id
     this.request = request
     this.attempt = attempt
     this.stream = stream
-  }
-
-  onBegin(): void {
-    this.attempt.isSent = true
   }
 }
 
@@ -47,6 +45,9 @@ export class OpenRequests {
   readonly #assembler = new Assembler()
   readonly #sessions = new SessionCache()
   #queue: Array<Request> = []
+  /** Other frames pass a large one, but writes to its keys wait here until its last piece has left. */
+  readonly #order = new WriteOrder<Request>((one) => this.#released.push(one))
+  readonly #released: Array<Request> = []
   #lastId = 0
 
   constructor(sender: Sender, onChange: () => void) {
@@ -56,6 +57,11 @@ export class OpenRequests {
 
   get size(): number {
     return this.#all.size
+  }
+
+  /** True if `write` can go on with writes that have waited for a large one. */
+  get hasReleased(): boolean {
+    return this.#released.length > 0 && this.#sender.callBytes < callWindowBytes
   }
 
   addCall(call: Call, attempt: Attempt): void {
@@ -87,14 +93,8 @@ export class OpenRequests {
 
   /** Writes the queued requests, as far as the window allows. */
   write(): void {
-    const sender = this.#sender
-    const queue = this.#queue
-    let next = 0
-    while (next < queue.length && sender.callBytes < callWindowBytes) {
-      const one = queue[next++]!
-      if (one.state === "queued") this.#write(one)
-    }
-    if (next > 0 && this.#queue === queue) queue.splice(0, next)
+    this.#writeFrom(this.#released)
+    this.#writeFrom(this.#queue)
   }
 
   /** Takes a frame about a call or a stream. */
@@ -152,6 +152,25 @@ export class OpenRequests {
     this.#onChange()
   }
 
+  #writeFrom(queue: Array<Request>): void {
+    let next = 0
+    while (next < queue.length && this.#sender.callBytes < callWindowBytes) {
+      const one = queue[next++]!
+      if (one.state === "queued" && (this.#order.isEmpty || this.#takeTurn(one))) this.#write(one)
+    }
+    if (next > 0) queue.splice(0, next)
+  }
+
+  /** Returns false if the request must wait. */
+  #takeTurn(one: Request): boolean {
+    const footprint = "footprint" in one.request ? one.request.footprint : undefined
+    return footprint === undefined || (one.turn ??= this.#order.enter(one, footprint)).before === null
+  }
+
+  #endTurn({ turn }: Request): void {
+    if (turn !== null) this.#order.leave(turn)
+  }
+
   #write(one: Request): void {
     const sender = this.#sender
     try {
@@ -162,8 +181,14 @@ export class OpenRequests {
       return one.attempt.fail(new InvalidRequest({ message: `the call cannot be encoded: ${String(thrown)}` }))
     }
     one.state = "written"
-    one.attempt.isSent = true
-    if (sender.end(one)) one.attempt.isSent = false
+    if (sender.isFrameLarge) {
+      this.#takeTurn(one)
+      sender.end({ onBegin: () => void (one.attempt.isSent = true), onSent: () => this.#endTurn(one) })
+    } else {
+      one.attempt.isSent = true
+      sender.end()
+      this.#endTurn(one)
+    }
   }
 
   #abandon(one: Request): void {
@@ -183,6 +208,7 @@ export class OpenRequests {
   #forget(one: Request): void {
     one.state = "ended"
     this.#all.delete(one.id)
+    this.#endTurn(one)
     if (!this.#assembler.isEmpty) this.#assembler.drop(one.id)
   }
 

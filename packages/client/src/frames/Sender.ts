@@ -86,6 +86,11 @@ export class Sender {
     return this.#out.at - this.#start - frameHeadBytes
   }
 
+  /** True if the open frame will go in pieces. */
+  get isFrameLarge(): boolean {
+    return this.#out.at - this.#start > pieceBytes
+  }
+
   /** Opens a frame. Write its body, and then call `end`, `endBulk` or `discard`. */
   begin(kind: number, id: number): FrameWriter {
     const out = this.#out
@@ -103,7 +108,7 @@ export class Sender {
     const start = this.#start
     out.setU32(start, this.frameBytes)
     this.#owner.wake()
-    if (out.at - start <= pieceBytes) {
+    if (!this.isFrameLarge) {
       if (out.at >= pieceBytes) this.#emit()
       this.#start = out.at
       return false

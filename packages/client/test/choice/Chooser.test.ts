@@ -150,6 +150,15 @@ it("a refused token is read again, and the call repeated only if it has changed"
   assert.strictEqual(read.failure, refusal)
 })
 
+it("a token is not read again while some node accepts it", () => {
+  const scene = new Scene({ a: "follower", b: "leader" })
+  scene.credentials.reloadCredentials = () => assert.fail("the token was read again")
+  const read = scene.start("read")
+  scene.link("a").attempts[0]!.fail(new Forbidden({ message: "unknown token", denied: "Unauthorized" }))
+  scene.link("b").attempts[0]!.succeed("served")
+  assert.strictEqual(read.result, "served")
+})
+
 it("a node that has used up the deadline of a write does not get the next one", () => {
   for (const error of [new NoLeader({ message: "cut off" }), new OutcomeUnknown({ message: "cut off" })]) {
     const scene = new Scene({ a: "follower", b: "follower" })

@@ -23,6 +23,10 @@ export class FakeLink implements Probed {
     this.role = scene.roles[url] ?? null
   }
 
+  get keepsOrder(): boolean {
+    return !this.sendsSeparately
+  }
+
   probe(): void {
     this.#scene.after(1, () => this.role !== null && this.listener.reported(this.role, this.#scene.clusterId))
   }
@@ -96,13 +100,14 @@ export class Scene {
     return counts
   }
 
-  start(kind: Kind | "numbered", { isSent = true, timeoutMs = 5000 } = {}): Ending {
+  start(kind: Kind | "numbered", { isSent = true, key = "", timeoutMs = 5000 } = {}): Ending {
     const ending: Ending = {}
     this.chooser.start({
       kind: kind === "numbered" ? "write" : kind,
       needsLeader: true,
       asksAll: false,
       timeoutMs,
+      footprint: key === "" ? undefined : { changed: [key], read: [], ranges: [] },
       send: (link, attempt) => {
         attempt.isSent = isSent
         link.attempts.push(attempt)

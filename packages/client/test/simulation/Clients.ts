@@ -51,7 +51,7 @@ const makeAddress = (world: ClientWorld, id: string, pick: () => string): Addres
       },
       onSent: (call) => {
         const key = findKey(call)
-        if (key !== undefined) world.ledger.noteSent(key)
+        if (key?.startsWith("k/") === true) world.ledger.noteSent(key)
       }
     }, listener)
 })
@@ -108,6 +108,18 @@ const callOnce = (world: ClientWorld, kv: Service, key: string, mustBeServed: (s
     })
   })
 
+/** Sets one key three times at once. Over frames, the order may change while a fault begins or ends. */
+const writeBurst = (world: ClientWorld, kv: Service, key: string): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    const { cluster, ledger } = world
+    const startedAt = cluster.now
+    const writes = ["1", "2", "3"].map((value) => Effect.result(kv.set(key, value, { timeout: timeoutMs })))
+    return Effect.map(Effect.all(writes, { concurrency: "unbounded" }), (outcomes) => {
+      const isCalm = world.hasOneFault && startedAt - world.changedAt > settleMs
+      if (isCalm || world.protocol === "http") ledger.noteBurst(key, outcomes)
+    })
+  })
+
 /** A fault has settled after this time: its node has noticed it, and the others have elected a leader. */
 const settleMs = 1500
 
@@ -126,6 +138,7 @@ export const startClients = (world: ClientWorld): void => {
     }))
   const [lasting] = makeClient(world, 0)
   for (const name of ["a", "b", "c"]) repeat(name, 100, (key) => callOnce(world, lasting, key, () => true))
+  repeat("burst", 700, (key) => writeBurst(world, lasting, `ordered/${key}`))
   start(Stream.runForEach(
     lasting.watch({ prefix: "k/" }, { sinceRevision: 1 }),
     (message) => Effect.sync(() => ledger.noteWatched(message))

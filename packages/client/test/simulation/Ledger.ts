@@ -53,6 +53,14 @@ export class Ledger {
     }
   }
 
+  /** The outcomes of writes to one key, in the order in which they were made. */
+  noteBurst(key: string, outcomes: ReadonlyArray<Outcome>): void {
+    const revisions = outcomes.flatMap((outcome) => Result.isSuccess(outcome) ? [outcome.success.revision] : [])
+    if (revisions.some((revision, i) => revision <= (revisions[i - 1] ?? 0))) {
+      this.#violate("I85", `the writes to ${key} took effect at the revisions ${revisions.join(", ")}`)
+    }
+  }
+
   noteRead(revision: number, acknowledged: number): void {
     if (revision < acknowledged) this.#violate("I72", `a read at ${revision} missed the write at ${acknowledged}`)
   }

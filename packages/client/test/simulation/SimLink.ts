@@ -64,6 +64,10 @@ export class SimLink implements Link, Probed {
     this.#listener = listener
   }
 
+  get keepsOrder(): boolean {
+    return !this.sendsSeparately
+  }
+
   probe(): void {
     const line = this.#findLine()
     line.connection.toServer((host, kv) => {

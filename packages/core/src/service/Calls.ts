@@ -16,6 +16,7 @@ import type { Command, Outcome } from "../domain/Command.ts"
 import type { Feature } from "../domain/Features.ts"
 import { refusalText } from "../domain/Identity.ts"
 import { maxCommandBytes } from "../domain/LogEntry.ts"
+import { hasFeature } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
@@ -26,10 +27,12 @@ import type { Checked } from "../requests/Checks.ts"
 import { demandOf, type ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, missingFeature } from "../store/Commands.ts"
+import { awaitFeature } from "./FeatureWait.ts"
 import { type CallCounters } from "./NodeStatus.ts"
 import { awaitsJoin, explained } from "./NotJoined.ts"
 import { Share } from "./Share.ts"
 import { ending, traceCall } from "./TracedCalls.ts"
+import { WriteTurns } from "./WriteTurns.ts"
 
 /**
  * Reads this node's state. Null if the read is not finished: it is called again in a later turn, so that a long read
@@ -44,12 +47,14 @@ export class Calls {
   readonly counters: CallCounters
   /** Undefined for the node's own process and for admins. */
   readonly share: Share | undefined
+  readonly turns: WriteTurns
   private readonly node: RaftNode
   private readonly admission: Admission
 
   constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
     this.counters = counters ?? { proposals: 0, proposalsFailed: 0, reads: 0, overloaded: 0 }
     this.share = share
+    this.turns = new WriteTurns(node)
     this.node = node
     this.admission = node.state.parts.admission
   }
@@ -63,14 +68,30 @@ export class Calls {
     return this.node.state.parts.clock()
   }
 
-  /** Proposes a command and waits for its outcome. */
+  /** Proposes a command and waits for its outcome. If it `needs` a feature, it first waits for that. */
   write<A, E = never>(
     command: Checked<Command>,
     timeout: Checked<number>,
     toResult: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
-    place: Checked<Place | null> = null
+    place: Checked<Place | null> = null,
+    needs?: Feature
   ): Effect.Effect<A, WriteError | E> {
-    return Effect.callback<A, WriteError | E>((resume) => this.beginWrite(command, timeout, toResult, place, resume))
+    return Effect.callback<A, WriteError | E>((resume) => {
+      const { node, turns } = this
+      const isSupported = needs === undefined || hasFeature(node.state.membership, needs)
+      if ((isSupported && turns.isIdle) || command instanceof InvalidRequest || timeout instanceof InvalidRequest) {
+        return this.beginWrite(command, timeout, toResult, place, resume)
+      }
+      const prepare = isSupported ? Effect.void : awaitFeature(node, needs, timeout)
+      resume(
+        turns.take<unknown, A, WriteError | E>(
+          command,
+          timeout,
+          prepare,
+          (_, left, next) => this.beginWrite(command, left, toResult, place, next)
+        )
+      )
+    })
   }
 
   /** Proposes a command; `answer` gets its outcome. */

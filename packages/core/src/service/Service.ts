@@ -41,6 +41,7 @@ const makeNodeCalls = (
   others: ServerCalls & Pick<NodeCalls, "txn" | "withShare">
 ): NodeCalls => ({
   ...others,
+  holdsWrites: () => !calls.turns.isIdle,
   get: makeDirectGet(node, calls),
   set: (key, value, options, done) =>
     calls.beginWrite(

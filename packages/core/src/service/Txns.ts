@@ -146,16 +146,20 @@ class TxnCall {
 
   /** Begins the call. Most txns that write need no preparation, and so no fiber. */
   begin(resume: Resume): void {
-    const { command, node: { state: { membership } } } = this
+    const { calls: { turns }, command, node: { state: { membership } } } = this
     const { otherwise, whenHeld } = command
     if (whenHeld.every(isRead) && otherwise.every(isRead)) return resume(this.read())
-    if (missingFeature(command, membership) === null && !whenHeld.some(readsPast) && !otherwise.some(readsPast)) {
-      return this.write(command, resume)
-    }
-    resume(Effect.flatMap(
-      this.prepare(),
-      (prepared) => Effect.callback<TxnResult, WriteError | Refused>((next) => this.write(prepared, next))
-    ))
+    const isReady = missingFeature(command, membership) === null && !whenHeld.some(readsPast) &&
+      !otherwise.some(readsPast)
+    if (isReady && turns.isIdle) return this.write(command, resume)
+    resume(
+      turns.take<Command, TxnResult, WriteError | Refused>(
+        command,
+        this.left,
+        this.prepare(),
+        (prepared, _, next) => this.write(prepared, next)
+      )
+    )
   }
 
   /** Executes a txn that only reads. */

@@ -17,7 +17,7 @@ import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { answered, futureRevision, owned, refusedOutcome, toWriteOutcome } from "../requests/Answers.ts"
 import { isAttaching } from "../requests/AttachChecks.ts"
-import { type Checked, checkTimeout, invalid } from "../requests/Checks.ts"
+import { checkTimeout, invalid } from "../requests/Checks.ts"
 import { keyPlaceOf, placeOf } from "../requests/SessionChecks.ts"
 import {
   compactCommand,
@@ -95,12 +95,14 @@ type Writes = Pick<
 
 /** The calls that become entries of the log. */
 export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Writes => ({
-  set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) => {
-    const timeout = checkTimeout(writeOptions.set, options)
-    const write = (left: Checked<number>) =>
-      calls.write(setCommand(key, value, options, valueBytes), left, toAttachedSetResult(options), placeOf(options))
-    return isAttaching(options) ? Effect.flatMap(awaitFeature(node, "leases", timeout), write) : write(timeout)
-  }) as DistKv["Service"]["set"],
+  set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) =>
+    calls.write(
+      setCommand(key, value, options, valueBytes),
+      checkTimeout(writeOptions.set, options),
+      toAttachedSetResult(options),
+      placeOf(options),
+      isAttaching(options) ? "leases" : undefined
+    )) as DistKv["Service"]["set"],
   setMany: (entries, options) =>
     calls.write(
       setManyCommand(entries, valueBytes),
@@ -109,12 +111,14 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
         outcome._tag === "Done" ? Exit.succeed({ revision: outcome.revision }) : refusedOutcome(outcome, record),
       placeOf(options)
     ),
-  delete: (key, options) => {
-    const timeout = checkTimeout(writeOptions.delete, options)
-    const write = (left: Checked<number>) =>
-      calls.write(deleteCommand(key, options), left, toDeleteResult(options), placeOf(options))
-    return options?.previous === true ? Effect.flatMap(awaitFeature(node, "past", timeout), write) : write(timeout)
-  },
+  delete: (key, options) =>
+    calls.write(
+      deleteCommand(key, options),
+      checkTimeout(writeOptions.delete, options),
+      toDeleteResult(options),
+      placeOf(options),
+      options?.previous === true ? "past" : undefined
+    ),
   deleteRange: (options) =>
     calls.write<DeleteRangeResult>(
       deleteRangeCommand(options),

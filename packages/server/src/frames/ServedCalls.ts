@@ -38,6 +38,8 @@ const streamWeight = 1024
 const isPlain = ({ hasOtherOptions, name }: ReceivedCall): boolean =>
   !hasOtherOptions && (name === "get" || name === "set" || name === "delete")
 
+const mayWrite = ({ call, row }: Served): boolean => row.isRead !== true && call.name !== "keepAlive"
+
 const findNeed = ({ call, row }: Served): Need => {
   if (row.pool === "localCalls") return "status"
   const { atRevision = 0, consistency, minRevision = 0 } = call.options as ReadOptions & { atRevision?: number }
@@ -57,6 +59,8 @@ export class ServedCalls {
   readonly #replies: Replies
   /** Most calls cannot be cancelled, and need no lookup. */
   readonly #cancellable = new Map<number, Served>()
+  /** Writes that wait for the tokens, in their order of arrival. One whose wait is over has its next step. */
+  readonly #waitingWrites = new Map<Served, (() => void) | null>()
   #started: Served | null = null
 
   constructor(serving: Serving, caller: Caller, ticket: Ticket, replies: Replies) {
@@ -98,7 +102,7 @@ export class ServedCalls {
     }
     this.open++
     try {
-      const isInDoubt = gate.isInDoubt(this.#caller)
+      const isInDoubt = gate.isInDoubt(this.#caller) || (this.#waitingWrites.size > 0 && mayWrite(served))
       const refusal = this.refusal ?? this.#admit(served, isInDoubt) ?? this.#check(served)
       if (refusal !== null) this.#fail(served, refusal)
       else if (isInDoubt) this.#catchUp(served)
@@ -165,9 +169,27 @@ export class ServedCalls {
         this.#settle(served, Exit.die(thrown))
       }
     }
+    if (mayWrite(served)) this.#waitingWrites.set(served, null)
+    const wait = gate.isInDoubt(this.#caller) ? gate.catchUp(findNeed(served), options.timeout!) : Effect.void
     // The node ends the wait in the middle of its turn.
-    run(gate.catchUp(findNeed(served), options.timeout!))
-      .addObserver((exit) => queueMicrotask(() => this.#caller.account.slices.run(() => goOn(exit))))
+    run(wait).addObserver((exit) =>
+      queueMicrotask(() =>
+        this.#caller.account.slices.run(() => {
+          if (Exit.isFailure(exit)) this.#waitingWrites.delete(served)
+          if (this.#waitingWrites.has(served)) this.#waitingWrites.set(served, () => goOn(exit))
+          else goOn(exit)
+          this.#startWaitingWrites()
+        })
+      )
+    )
+  }
+
+  #startWaitingWrites(): void {
+    for (const [served, goOn] of this.#waitingWrites) {
+      if (goOn === null) return
+      this.#waitingWrites.delete(served)
+      goOn()
+    }
   }
 
   #start(served: Served): void {

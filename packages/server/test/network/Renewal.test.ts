@@ -5,6 +5,7 @@ import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Context, Effect, Layer, Queue, Redacted, Result, Stream } from "effect"
 import * as fs from "node:fs"
+import type { Socket } from "node:net"
 import * as path from "node:path"
 import { clientOptions } from "../../src/cli/Connection.ts"
 import { defaultUrls, type EndpointFlags } from "../../src/cli/Flags.ts"
@@ -133,3 +134,27 @@ it.live.each([true, false])(
       }))
     )
 )
+
+// fails-with: lost-connection-changes-the-token
+it.live("a lease outlasts a new token file and a lost connection, while its token is valid", () =>
+  Effect.gen(function*() {
+    const { dataDir, listener } = yield* reachableNode("plain")
+    const sockets: Array<Socket> = []
+    listener.server.on("upgrade", ({ socket }) => sockets.push(socket))
+    const endpoints = [listener.url]
+    const { tokens } = yield* DistKvClient.make({ endpoints, tokenFile: path.join(dataDir, "operator.token") })
+    const tokenFile = path.join(yield* temporaryDirectory, "token")
+    const options = { timeout: "1 minute" } as const
+    const rotate = (name: string) =>
+      Effect.map(
+        tokens.create({ name, role: "write" }, options),
+        ({ token }) => fs.writeFileSync(tokenFile, Redacted.value(token))
+      )
+    yield* rotate("first")
+    const kv = Context.get(yield* Layer.build(RemoteDistKv.layer({ endpoints, tokenFile })), DistKv)
+    const { id, ttl } = yield* kv.leases.grant({ ttl: "1 hour" }, options)
+    yield* rotate("second")
+    assert.isNotEmpty(sockets)
+    for (const socket of sockets) socket.destroy()
+    assert.deepStrictEqual(yield* kv.leases.keepAlive(id, options), { ttl })
+  }))

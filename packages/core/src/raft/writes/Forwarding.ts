@@ -27,16 +27,19 @@ import type { CallTrace, WriteTraces } from "./WriteTraces.ts"
 /** A request is forwarded at most this many times. */
 export const maxHops = 2
 
-/** Forwards writes in order until the link takes no more. The others wait for another turn. */
+/** Forwards writes in order until one has to wait for another turn. No later write passes it, however small. */
 export const forwardParked = (node: NodeState, leader: NodeId): void => {
   const waits = !findSession(node) && openSession(node)
   let blocked = false
   for (const write of node.writes.takeParked()) {
     // The next sweep fails expired writes, and can still say that nothing was written.
     if (write.phase !== "Parked" || write.deadline <= node.now) continue
-    const stays = blocked || (waits && wantsNumber(write)) || !node.writes.forwarded.takes(write.record.length)
-    if (!stays) blocked = !forward(node, leader, write)
-    if (stays || blocked) node.writes.park(write)
+    // Writes that wait for this node's session must not hold up its opening.
+    const stays = (blocked && !isOpening(write)) || (waits && wantsNumber(write)) ||
+      !node.writes.forwarded.takes(write.record.length) || !forward(node, leader, write)
+    if (!stays) continue
+    blocked = true
+    node.writes.park(write)
   }
 }
 

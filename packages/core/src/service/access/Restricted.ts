@@ -123,6 +123,7 @@ const restrictNodeCalls = (
     accepts(options) ? denyWrite(rights, key) : forbidden("a direct call cannot check this session or lease")
   return {
     accepts,
+    holdsWrites: direct.holdsWrites,
     get: (key, options, done) => {
       const denial = denyKey(rights, key)
       return denial === null ? direct.get(key, options, done) : done(Exit.fail(denial))

@@ -7,7 +7,7 @@
  */
 import { type Effect, Exit } from "effect"
 import type { NodeSummary } from "../../DirectCalls.ts"
-import type { DistKv } from "../../DistKv.ts"
+import type { DeleteOptions, DistKv, SetOptions } from "../../DistKv.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import { isAttaching } from "../../requests/AttachChecks.ts"
 import { type Access, accessOf } from "../access/Access.ts"
@@ -83,7 +83,10 @@ const assemble = (
   return backend
 }
 
-/** A call needs a fiber if it may have to wait for the upgrade of a member, or for a check of its lease or session. */
+const mayWait = (own: NodeCalls, options: DeleteOptions | SetOptions | undefined): boolean =>
+  own.holdsWrites() || (options !== undefined && own.accepts?.(options) === false)
+
+/** A call needs a fiber if it may wait for the upgrade of a member, a check of its lease or session, or its turn. */
 const callDirectly = (own: NodeCalls, inFibers: Callbacks, run: Run): Callbacks => ({
   get: (key, options, done) => {
     if (options?.atRevision !== undefined) return inFibers.get(key, options, done)
@@ -91,14 +94,14 @@ const callDirectly = (own: NodeCalls, inFibers: Callbacks, run: Run): Callbacks 
     return null
   },
   set: (key, value, options, done) => {
-    if (isAttaching(options) || (options !== undefined && own.accepts?.(options) === false)) {
+    if (isAttaching(options) || mayWait(own, options)) {
       return inFibers.set(key, value, options, done)
     }
     own.set(key, value, options, done)
     return null
   },
   delete: (key, options, done) => {
-    if (options?.previous === true || (options !== undefined && own.accepts?.(options) === false)) {
+    if (options?.previous === true || mayWait(own, options)) {
       return inFibers.delete(key, options, done)
     }
     own.delete(key, options, done)

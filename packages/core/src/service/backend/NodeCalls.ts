@@ -14,6 +14,8 @@ export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "w
 }
 
 export interface NodeCalls extends DirectCalls, ServerCalls {
+  /** True while writes wait to be proposed. A direct `set` or `delete` could overtake them. */
+  readonly holdsWrites: () => boolean
   /** See `Backend`. A restricted service has none. */
   readonly compactRevision?: () => number
   /** Makes the same service for one credential, which gets only a share of the node's queues (`Share.ts`). */

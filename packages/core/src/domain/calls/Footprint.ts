@@ -1,0 +1,53 @@
+/** The keys that decide which writes must keep their order. */
+import type { Command, CommandOf, KeyRange } from "../Command.ts"
+import { type KeyInterval, keysWith } from "../KeyInterval.ts"
+
+/** Two writes overlap if they have a key in common, unless both only read it. */
+export interface Footprint {
+  readonly changed: ReadonlyArray<string>
+  readonly read: ReadonlyArray<string>
+  /** All their keys count as changed. */
+  readonly ranges: ReadonlyArray<KeyInterval>
+}
+
+const none: ReadonlyArray<never> = []
+
+const toInterval = (range: KeyRange): KeyInterval =>
+  range._tag === "Between"
+    ? { from: range.from ?? "", to: range.to }
+    : keysWith(range._tag === "All" ? "" : range.prefix)
+
+/** Lists are left out: each contender for a lock lists its queue, and they need not wait for each other. */
+const findTxnFootprint = ({ guards, otherwise, whenHeld }: CommandOf<"GuardedTxn">): Footprint | undefined => {
+  const changed: Array<string> = []
+  const read: Array<string> = []
+  const ranges: Array<KeyInterval> = []
+  for (const operation of [...whenHeld, ...otherwise]) {
+    if (operation._tag === "DeleteRange") ranges.push(toInterval(operation.range))
+    else if (operation._tag === "Get") read.push(operation.key)
+    else if (operation._tag !== "List") changed.push(operation.key)
+  }
+  if (changed.length === 0 && ranges.length === 0) return undefined
+  for (const guard of guards) {
+    if (guard._tag === "Empty") ranges.push(toInterval(guard.range))
+    else read.push(guard.key)
+  }
+  return { changed, read, ranges }
+}
+
+/** Undefined if the command names no key to change. */
+export const findFootprint = (command: Command): Footprint | undefined => {
+  switch (command._tag) {
+    case "Put":
+    case "Delete":
+      return { changed: [command.key], read: none, ranges: none }
+    case "Txn":
+      return { changed: command.puts.map(({ key }) => key), read: none, ranges: none }
+    case "DeleteRange":
+      return { changed: none, read: none, ranges: [toInterval(command.range)] }
+    case "GuardedTxn":
+      return findTxnFootprint(command)
+    default:
+      return undefined
+  }
+}

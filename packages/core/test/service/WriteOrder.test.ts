@@ -1,0 +1,29 @@
+/** Writes that the callers of one node make to one key take effect in their order. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { DistKv } from "../../src/DistKv.ts"
+import { SimCluster } from "../../src/testing/world/SimCluster.ts"
+import { followersOf, leaderOf, set } from "../simulation/calls.ts"
+
+const isInOrder = (cluster: SimCluster, id: string, writes: ReadonlyArray<ReturnType<typeof set>>): boolean => {
+  const revisions = cluster.call(id, Effect.all(writes, { concurrency: "unbounded" })).map(({ revision }) => revision)
+  return revisions.every((revision, i) => revision > (revisions[i - 1] ?? 0))
+}
+
+// fails-with: forwarded-write-overtakes
+it("a follower forwards no small write past a large one that waits for the window", () => {
+  const cluster = SimCluster.make({ nodes: 3, seed: 1, settings: { limits: { inflightBytes: 100_000 } } })
+  leaderOf(cluster)
+  const writes = [60_000, 60_000, 1, 60_000, 1].map((size) => set("k", "x".repeat(size)))
+  assert.isTrue(isInOrder(cluster, followersOf(cluster)[0], writes))
+})
+
+it("a write with an idempotency key stays behind one that waits for the follower's session", () => {
+  const cluster = SimCluster.make({ nodes: 3, seed: 1 })
+  const { session } = cluster.call(leaderOf(cluster), DistKv.use((kv) => kv.openSession()))
+  const writes = [
+    set("k", "1"),
+    set("k", "2", { idempotencyKey: { session, sequence: 1 } })
+  ]
+  assert.isTrue(isInOrder(cluster, followersOf(cluster)[0], writes))
+})

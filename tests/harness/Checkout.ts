@@ -9,7 +9,11 @@ import { atExit } from "./Cleanup.ts"
 export const repository: string = join(import.meta.dirname, "..", "..")
 
 /** The commit of each release, oldest first. */
-export const releases: ReadonlyMap<string, string> = new Map([["0.1.0", "12486c8"], ["0.2.0", "6eca871b"]])
+export const releases: ReadonlyMap<string, string> = new Map([
+  ["0.1.0", "12486c8"],
+  ["0.2.0", "6eca871b"],
+  ["0.3.0", "efcc8405"]
+])
 
 /** The path is the same in all releases. */
 export const programIn = (root: string): string => join(root, "packages", "server", "bin", "distkv.mjs")

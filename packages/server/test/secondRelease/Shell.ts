@@ -19,7 +19,7 @@ export const bundleProgram = (): () => void => {
 }
 
 /** The variable of each flag, by command. The global flags are those of the empty command. */
-const recorded: Record<string, Record<string, string | null>> = commands
+type Recorded = Record<string, Record<string, string | null>>
 
 export type Flags = Readonly<Record<string, string | number | true>>
 
@@ -50,19 +50,24 @@ export class Shell {
   readonly directory = mkdtempSync(join(tmpdir(), "distkv-second-"))
   private readonly used = new Set<string>()
   private readonly started: Array<Running> = []
+  private readonly recorded: Recorded
   private isClosed = false
+
+  constructor(recorded: Recorded = commands) {
+    this.recorded = recorded
+  }
 
   spawn(command: string, { args = [], env, flags = {}, variables = {} }: Call): Running {
     assert.isFalse(this.isClosed, "the test has ended")
     const inherited = Object.entries(process.env).filter(([name]) => !/^(DISTKV_|OTEL_|SSH_)|_proxy$/i.test(name))
     const named = Object.entries(variables).map(([flag, value]): [string, string] => {
-      const name = recorded[command]?.[flag] ?? recorded[""]?.[flag]
+      const name = this.recorded[command]?.[flag] ?? this.recorded[""]?.[flag]
       assert.isString(name, `${command} --${flag} had a variable`)
       this.used.add(name!)
       return [name!, String(value)]
     })
     const words = Object.entries(flags).flatMap(([flag, value]) => {
-      this.used.add(`${flag in recorded[""]! ? "" : command} --${flag}`)
+      this.used.add(`${flag in this.recorded[""]! ? "" : command} --${flag}`)
       return value === true ? [`--${flag}`] : [`--${flag}`, String(value)]
     })
     const own = { HOME: this.directory, NO_COLOR: "1", NODE_COMPILE_CACHE: join(bundle, "cache") }
@@ -99,7 +104,7 @@ export class Shell {
 
   /** The flags, by command, and the variables of the release that no process was given. */
   listUnused(): ReadonlyArray<string> {
-    const all = Object.entries(recorded).flatMap(([command, flags]) =>
+    const all = Object.entries(this.recorded).flatMap(([command, flags]) =>
       Object.entries(flags).flatMap((
         [flag, variable]
       ) => [`${command} --${flag}`, ...variable === null ? [] : [variable]])

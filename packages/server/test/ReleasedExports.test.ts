@@ -1,24 +1,28 @@
 /**
- * The exports of version 0.2.0, as recorded from it. None may be removed, and the programs of the two releases use each
- * of them. `ExportedTypes.ts` lists its types; `Commands.test.ts` and `Routes.test.ts` check their own coverage.
+ * The exports of 0.2.0, and those that 0.3.0 added, as recorded from these versions. None may be removed, and the
+ * programs of the releases use each of them. `ExportedTypes.ts` lists a release's types; the programs for commands and
+ * routes check their own coverage.
  *
- * These programs stand for those of users, and pass on 0.2.0. If one fails, mend distkv, not the program.
+ * These programs stand for those of users, and pass on their releases. If one fails, mend distkv, not the program.
  */
 import { assert, it } from "@effect/vitest"
 import { globSync, readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
-import recorded from "./secondRelease/recorded/values.json" with { type: "json" }
+import second from "./secondRelease/recorded/values.json" with { type: "json" }
+import third from "./thirdRelease/recorded/values.json" with { type: "json" }
 
 const packages = join(import.meta.dirname, "..", "..")
-const values = Object.entries(recorded).map(([entry, names]) => ({ entry, names: names.split(" ") }))
+const values = Object.entries({ second, third }).flatMap(([release, recorded]) =>
+  Object.entries(recorded).map(([entry, names]) => ({ release, entry, names: names.split(" ") }))
+)
 
 /** A package can import itself by its name, so this also finds those that the server does not depend on. */
 const load = (entry: string): Promise<object> =>
   import(createRequire(join(packages, entry.split("/")[1]!, "package.json")).resolve(entry))
 
-for (const { entry, names } of values) {
-  it(`${entry} exports what the second release did`, async () => {
+for (const { entry, names, release } of values) {
+  it(`${entry} exports what the ${release} release did`, async () => {
     const module = await load(entry)
     const isThere = (name: string) =>
       name.split(".").reduce<unknown>((outer, part) => Reflect.get(Object(outer), part), module) !== undefined
@@ -27,7 +31,7 @@ for (const { entry, names } of values) {
 }
 
 it("the programs use each value", () => {
-  const files = ["server/test/{first,second}Release/*.ts", "effect/test/SecondRelease.test.ts"]
+  const files = ["*/test/*Release/*.ts", "effect/test/SecondRelease.test.ts"]
   const code = globSync(files, { cwd: packages })
     .filter((file) => !file.endsWith("Types.ts"))
     .map((file) => readFileSync(join(packages, file), "utf8"))

@@ -13,7 +13,7 @@ export interface Name {
   readonly file: string
 }
 
-const options: ts.CompilerOptions = {
+const defaults: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
   allowImportingTsExtensions: true,
   noEmit: true,
@@ -21,17 +21,18 @@ const options: ts.CompilerOptions = {
   types: []
 }
 
-/** Loads only our own modules. Names need no types, and Effect's declarations take seconds to read. */
-const createProgram = (entries: ReadonlyArray<Entry>): ts.Program => {
+/** Follows only the imports that match `followed`, because Effect's declarations take seconds to read. */
+export const createProgram = (sources: ReadonlyArray<string>, followed: RegExp, overrides?: ts.CompilerOptions): ts.Program => {
+  const options = { ...defaults, ...overrides }
   const host = ts.createCompilerHost(options, true)
   const cache = ts.createModuleResolutionCache(dirname(dirname(import.meta.dirname)), (name) => name, options)
   host.resolveModuleNameLiterals = (literals, file) =>
     literals.map(({ text }) =>
-      /^(\.|@distkv\/)/.test(text)
+      followed.test(text)
         ? ts.resolveModuleName(text, file, options, host, cache, undefined, ts.ModuleKind.ESNext)
         : { resolvedModule: undefined }
     )
-  return ts.createProgram(entries.map(({ source }) => source), options, host)
+  return ts.createProgram(sources, options, host)
 }
 
 /** The symbol, each re-export behind it, and last its declaration. */
@@ -73,7 +74,7 @@ const listNames = (checker: ts.TypeChecker, module: ts.Symbol, outer?: Name): Re
 
 /** The exports of each entry point by its specifier, in alphabetical order. */
 export const readNames = (entries: ReadonlyArray<Entry>): ReadonlyMap<string, ReadonlyArray<Name>> => {
-  const program = createProgram(entries)
+  const program = createProgram(entries.map(({ source }) => source), /^(\.|@distkv\/)/)
   const checker = program.getTypeChecker()
   return new Map(entries.map(({ source, specifier }) => {
     const file = program.getSourceFile(source)

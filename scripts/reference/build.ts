@@ -1,9 +1,10 @@
-/** `npm run docs`: builds the API reference from the declarations that users get, into `scripts/reference/dist`. */
+/** `npm run docs`: builds a site from the manual and the declarations that users get, in `scripts/reference/dist`. */
 import { execFileSync } from "node:child_process"
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 import { Application, Converter, type ProjectReflection, ReflectionKind, TSConfigReader } from "typedoc"
 import { describeModule, showTypes } from "./Declarations.ts"
+import { stageDocuments } from "./Documents.ts"
 import { type Entry, readMainEntries } from "./Entries.ts"
 import { readNames } from "./Names.ts"
 
@@ -70,7 +71,11 @@ const app = await Application.bootstrap({
   name: "distkv",
   entryPoints: entries.map(({ source }) => source),
   tsconfig,
-  readme: "none",
+  ...stageDocuments(root, join(copy, "manual")),
+  searchInDocuments: true,
+  searchGroupBoosts: { Documents: 4 },
+  sort: ["documents-first", "kind", "instance-first", "alphabetical-ignoring-documents"],
+  highlightLanguages: ["typescript", "bash", "json", "yaml", "nginx"],
   disableSources: true,
   excludeExternals: true,
   excludePrivate: true

@@ -1,0 +1,128 @@
+/** The page of settings. It joins the options of `open`, the tables of settings and the flags of `distkv start`. */
+import { environmentName, type Setting } from "@distkv/core/internal"
+import { String as Text } from "effect"
+import type { HelpDoc } from "effect/cli"
+import ts from "typescript"
+import { splitHelp } from "./Cli.ts"
+import { listAlternatives, load, parse, type PromiseApi, readComment } from "./Definitions.ts"
+import { code, page, table, toOneLine } from "./Markdown.ts"
+
+/** The tables behind nested options. Those that are exported have variables, whose names begin with `group`. */
+const tables: ReadonlyArray<readonly [option: string, file: string, table: string, group?: string]> = [
+  ["settings", "core/src/DistKvSettings.ts", "nodeSettings"],
+  ["settings.limits", "core/src/DistKvSettings.ts", "limitSettings", "limits-"],
+  ["httpLimits", "server/src/HttpSettings.ts", "httpLimits"],
+  ["transport", "transport-ssh/src/SshSettings.ts", "sshSettings"],
+  ["transport", "transport-ssh/src/SshSettings.ts", "codeSettings"],
+  ["storage", "storage-lmdb/src/LmdbSettings.ts", "lmdbSettings"],
+  ["storage", "storage-lmdb/src/LmdbSettings.ts", "codeSettings"]
+]
+
+interface Defined {
+  readonly comment: string
+  /** The name of its flag and variable, if it has any. */
+  readonly name: string | undefined
+  readonly initial: string | undefined
+}
+
+const formatDefault = ({ default: value, text }: Setting.Setting<unknown>): string | undefined => {
+  if (typeof value !== "number") return undefined
+  return text.metavar === "bytes" ? `${value / 2 ** 20} MiB` : value.toLocaleString("en-US")
+}
+
+const readTables = async (): Promise<ReadonlyMap<string, Defined>> => {
+  const defined = new Map<string, Defined>()
+  for (const [option, file, name, group = ""] of tables) {
+    const literal = parse(file).statements.filter(ts.isVariableStatement)
+      .flatMap(({ declarationList }) => declarationList.declarations)
+      .find((declaration) => declaration.name.getText() === name)?.initializer
+    if (literal === undefined || !ts.isObjectLiteralExpression(literal)) throw new Error(`${file} has no table ${name}`)
+    const settings = (await load<Record<string, Setting.Table>>(file))[name]
+    for (const property of literal.properties) {
+      const key = property.name!.getText()
+      const setting = settings?.[key]
+      defined.set(`${option}.${key}`, {
+        comment: readComment(property),
+        name: setting && group + Text.kebabCase(setting.name ?? key),
+        initial: setting && formatDefault(setting)
+      })
+    }
+  }
+  return defined
+}
+
+/** The options of a type with their comments, and after each the options inside it. */
+const listOptions = (api: PromiseApi, type: ts.Type, prefix = ""): ReadonlyArray<readonly [string, string]> =>
+  type.getProperties().flatMap((option) => {
+    const isOurs = (one: ts.Type): boolean =>
+      one.getSymbol()?.declarations?.[0]?.getSourceFile().fileName.endsWith("api/Options.ts") ?? one.isIntersection()
+    const inner = listAlternatives(api.checker.getTypeOfSymbol(option)).filter(isOurs)
+    const path = prefix + option.name
+    return [[path, api.describe(option)] as const, ...inner.flatMap((one) => listOptions(api, one, `${path}.`))]
+  })
+
+const splitDefault = (comment: string): readonly [meaning: string, initial: string | undefined] => {
+  const pattern = /Default:? (.*?)\.(?= [A-Z]|$)/
+  return [toOneLine(comment).replace(pattern, ""), pattern.exec(toOneLine(comment))?.[1]]
+}
+
+const introduction = `\
+A node has the same settings whether you start it with \`open\`, with Effect's \`ServerLayer\`, or with \`distkv start\`.
+[Tuning](../operations/tuning.md) says which ones are worth changing. A dot stands for a nested object, so \`raft.port\` is
+\`{ raft: { port } }\`.
+
+\`open\` and \`connect\` do not read the \`DISTKV_\` environment variables. The \`distkv\` command does, and so do
+\`DistKvLayer.config\`, \`SshTransport.config\` and \`LmdbStorage.config\`. A flag wins over its variable, and an empty variable
+counts as unset. If a variable changes what a command writes or deletes, the command says so on standard error.
+
+Write durations as \`300ms\` or \`1s\`. In flags and variables, write sizes as \`268435456\` or \`256MiB\`; in code, they are
+numbers of bytes. To give a list, repeat the flag, or separate the items of the variable by commas.`
+
+export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<HelpDoc.FlagDoc>): Promise<string> => {
+  const defined = await readTables()
+  const shared = new Map(listOptions(api, api.findType("StartOptions")))
+  const listOwn = (type: string) => listOptions(api, api.findType(type)).filter(([path]) => !shared.has(path))
+  const tabulate = (options: Iterable<readonly [string, string]>): string =>
+    table(
+      ["option", "meaning", "default"],
+      Array.from(options, ([path, comment]) => [code(path), ...splitDefault(comment).map((cell) => cell ?? "")])
+    )
+  const unmatched = new Set(flags)
+  const rows = listOwn("NodeOptions").map(([path, comment]) => {
+    const setting = defined.get(path)
+    const name = setting?.name ?? Text.kebabCase(path.replaceAll(".", "-"))
+    const flag = flags.find((one) => [one.name, `${one.name}-file`, `${one.name}-bytes`].includes(name))
+    const help = flag && splitHelp(flag)
+    if (flag !== undefined) unmatched.delete(flag)
+    const [meaning, initial] = splitDefault(comment || setting?.comment || help?.meaning || "")
+    if (meaning === "" && initial === undefined) throw new Error(`the option ${path} needs a comment`)
+    const variable = setting?.name !== undefined || path === "secret" ? environmentName(name) : help?.variable
+    const shown = path === "dataDir" ? "required" : initial ?? setting?.initial ?? help?.initial ?? ""
+    return { path, cells: [code(path), meaning, shown, code(flag && `--${flag.name}`), code(variable)] }
+  })
+  const groups = Map.groupBy(rows, ({ path }) => tables.findLast(([option]) => path.startsWith(`${option}.`))?.[0])
+  return page("Configuration", [
+    introduction,
+    "## Options of `open`",
+    "The defaults are those of `open`. [`distkv start`](cli.md#distkv-start) has its own for the directory and the " +
+    "addresses. `open({ memory: true })` takes none of these options.",
+    ...[...groups].flatMap(([group, members]) => [
+      group === undefined ? "" : `### ${code(group)}`,
+      table(["option", "meaning", "default", "flag", "variable"], members.map(({ cells }) => cells))
+    ]),
+    "## Options of `connect`",
+    tabulate(listOwn("ConnectOptions")),
+    "## Options of both",
+    tabulate(shared),
+    "## Further settings of `distkv start`",
+    table(
+      ["flag", "meaning", "default", "variable"],
+      Array.from(unmatched, (flag) => {
+        const { initial = "", meaning, variable } = splitHelp(flag)
+        return [code(`--${flag.name}`), meaning, initial, code(variable)]
+      })
+    ),
+    "Without `--peers`, the variable `DISTKV_START` says what a new node does. It is `await` (the default), " +
+    "`bootstrap`, or the addresses of members to join."
+  ])
+}

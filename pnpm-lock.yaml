@@ -441,6 +441,18 @@ importers:
 
   scripts/reference:
     dependencies:
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@distkv/effect':
+        specifier: workspace:*
+        version: link:../../packages/effect
+      '@effect/platform-node':
+        specifier: 4.2.1
+        version: 4.2.1(effect@4.2.1)(redis@6.3.1)
+      effect:
+        specifier: 4.2.1
+        version: 4.2.1
       typedoc:
         specifier: 0.28.20
         version: 0.28.20(typescript@6.0.3)

@@ -41,6 +41,11 @@ const listRounds = (vitestArgs) => [
       finds: "files are not formatted: run `npm run fix`",
       command: ["dprint", "check", "--list-different"]
     },
+    {
+      name: "reference",
+      finds: "the reference is out of date: run `npm run reference`",
+      command: ["node", "scripts/reference/generate.ts", "--check"]
+    },
     { name: "unused", finds: "an export, dependency or file is unused", command: ["knip"] },
     {
       name: "scenarios",

@@ -14,7 +14,7 @@ const target = resolve(root, to)
 const onWindows = process.platform === "win32"
 
 /** The parts of a package that npm gets: no sources, and no links to dependencies. */
-const parts = /^(bin|dist|LICENSE|README\.md)$/
+const parts = /^(bin|dist|docs|LICENSE|(README|CHANGELOG|SECURITY)\.md)$/
 
 /** @param {string} name @param {string} path @param {import("./published.mjs").Manifest} manifest */
 const pack = (name, path, manifest) => {

@@ -5,7 +5,6 @@ import { ConfigProvider, Duration, Effect, Layer, Option } from "effect"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
-import { fileURLToPath } from "node:url"
 import { freePort } from "../workflow/Processes.ts"
 import { discoverWith } from "./discovery.ts"
 import { fruits } from "./keys.ts"
@@ -21,19 +20,7 @@ const temporaryDirectory = Effect.acquireRelease(
   (dir) => Effect.sync(() => fs.rmSync(dir, { recursive: true, force: true }))
 )
 
-const textOf = (file: string): string => fs.readFileSync(fileURLToPath(new URL(file, import.meta.url)), "utf8")
-
 describe("distkv inside a service", () => {
-  it.each([
-    ["docs/start/effect.md", "main.ts"],
-    ["docs/guides/collections.md", "keys.ts"],
-    ["docs/guides/collections.md", "users.ts"],
-    ["docs/start/effect.md", "server.ts"],
-    ["docs/operations/clustering.md", "discovery.ts"]
-  ])("%s shows %s as it is", (page, file) => {
-    assert.include(textOf(`../../${page}`), `\`\`\`ts\n${textOf(`./${file}`)}\`\`\`\n`)
-  })
-
   it.live("the fruits are listed in two pages, and then deleted", () =>
     Effect.gen(function*() {
       const { deleted, page, rest } = yield* fruits

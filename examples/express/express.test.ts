@@ -10,12 +10,7 @@ const read = (file: string): string => fs.readFileSync(path.join(import.meta.dir
 const run = (file: string, cwd?: string) =>
   promisify(execFile)(process.execPath, [path.join(import.meta.dirname, file)], { cwd, timeout: 170_000 })
 
-it("the page for users without Effect shows code of this folder, which imports no Effect", () => {
-  const blocks = [...read("../../docs/start/quickstart.md").matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = ""]) =>
-    code
-  )
-  assert.include(blocks, read("tour.ts"))
-  for (const block of blocks) assert.include(read("tour.ts") + read("main.ts"), block)
+it("the code of this folder imports no Effect", () => {
   assert.notMatch(read("tour.ts") + read("main.ts"), /from "(@?effect|distkv")/)
 })
 

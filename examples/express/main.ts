@@ -52,15 +52,11 @@ const reports = kv.collection("reports/", z.object({ by: z.number(), invoices: z
 
 void kv.whileLeader("reporter", async ({ signal }) => {
   while (true) {
-    try {
-      const { count = 0 } = await invoices.list({ limit: 1, count: true, signal })
-      await reports.set("latest", { by: process.pid, invoices: count }, { signal })
-    } catch (error) {
-      if (!signal.aborted) console.error("no report this time:", error)
-    }
+    const { count = 0 } = await invoices.list({ limit: 1, count: true, signal })
+    await reports.set("latest", { by: process.pid, invoices: count }, { signal })
     await sleep(500, null, { signal })
   }
-}, { ttl: "3s" })
+}, { ttl: "3s", onError: (error) => console.error("no report this time:", error) })
 
 app.get("/report", async (_, response) => response.json(await reports.get("latest")))
 

@@ -19,7 +19,9 @@ const findMissing = (pattern: RegExp, exists: (name: string, page: string) => bo
   )
 
 it("every source file that a document names exists", () => {
-  const exists = (name: string, page: string) => files.some((file) => `/${file}`.endsWith(`/${name}`)) || readBlocks(page).some(({ marks }) => marks.get("file") === name)
+  const exists = (name: string, page: string) =>
+    files.some((file) => `/${file}`.endsWith(`/${name}`)) ||
+    readBlocks(page).some(({ marks }) => marks.get("file") === name)
   assert.deepStrictEqual(findMissing(/`([\w/.-]+\.(?:tsx?|mjs))`/g, exists), [])
 })
 
@@ -49,7 +51,9 @@ it("a marked TypeScript example is tested elsewhere, or run by a command of its 
 
 it("every page is in the contents", () => {
   const isListed = (page: string) =>
-    ["docs", "docs/internals/decisions"].some((dir) => read(`${dir}/README.md`).includes(`(${path.relative(dir, page)})`))
+    ["docs", "docs/internals/decisions"].some((dir) =>
+      read(`${dir}/README.md`).includes(`(${path.relative(dir, page)})`)
+    )
   assert.deepStrictEqual(pages.filter((page) => !isListed(page)), ["docs/README.md"])
 })
 

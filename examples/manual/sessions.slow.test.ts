@@ -55,7 +55,10 @@ const runScript = async (script: string, cwd: string): Promise<string> => {
   return output
 }
 
-it.each(pages.filter((page) => readBlocks(page).some(isRun)))("%s: the commands work as it says", async (page) => {
+/** The commands of the internals are those of the repository, such as the one that runs this test. */
+const sessions = pages.filter((page) => !page.startsWith("docs/internals/") && readBlocks(page).some(isRun))
+
+it.each(sessions)("%s: the commands work as it says", async (page) => {
   const [folder, movePorts, blocks] = [makeFolder(), await choosePorts(), readBlocks(page)]
   fs.writeFileSync(path.join(folder, "distkv"), movePorts(command), { mode: 0o755 })
   for (const { code, marks } of blocks) {

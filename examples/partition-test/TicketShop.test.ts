@@ -1,6 +1,5 @@
 import { type Property, simulate, SimulationFailed } from "distkv/testing"
 import { Effect } from "effect"
-import * as fs from "node:fs"
 import { assert, it } from "vitest"
 import { TicketShop } from "./TicketShop.ts"
 
@@ -29,10 +28,4 @@ it("sells each seat once", () => {
 it("without its guard it does not, and the simulation names the seed", () => {
   const careless = () => simulate({ tag: TicketShop, service: TicketShop.layerCareless, property })
   assert.throws(careless, SimulationFailed, /seat \d+ was sold twice[^]*replay: simulate\(\{ only: \d+/)
-})
-
-it("the manual shows this file", () => {
-  const read = (file: string): string => fs.readFileSync(new URL(file, import.meta.url), "utf8")
-  const [, code = "no code"] = /^```ts\n(.*?)^```/ms.exec(read("../../docs/guides/testing.md")) ?? []
-  assert.include(read("./TicketShop.test.ts"), code)
 })

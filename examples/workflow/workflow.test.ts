@@ -1,18 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { execFile } from "node:child_process"
-import * as fs from "node:fs"
 import * as path from "node:path"
 
-const textOf = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), "utf8")
-
 describe("the shop with a durable workflow", () => {
-  it("is shown in the manual as it is", () => {
-    const text = textOf("../../docs/effect/workflows.md")
-    const parts = [...text.matchAll(/^```ts\n(.*?)^```/gms)].flatMap(([, code = ""]) => code.split("\n\n"))
-    assert.isNotEmpty(parts)
-    for (const part of parts) assert.include(textOf("main.ts") + textOf("Order.ts"), part)
-  })
-
   it("ships one order and refunds the other, each charged once, although a process is killed", async () => {
     const output = await new Promise<string>((resolve, reject) => {
       execFile(

@@ -22,7 +22,11 @@ const defaults: ts.CompilerOptions = {
 }
 
 /** Follows only the imports that match `followed`, because Effect's declarations take seconds to read. */
-export const createProgram = (sources: ReadonlyArray<string>, followed: RegExp, overrides?: ts.CompilerOptions): ts.Program => {
+export const createProgram = (
+  sources: ReadonlyArray<string>,
+  followed: RegExp,
+  overrides?: ts.CompilerOptions
+): ts.Program => {
   const options = { ...defaults, ...overrides }
   const host = ts.createCompilerHost(options, true)
   const cache = ts.createModuleResolutionCache(dirname(dirname(import.meta.dirname)), (name) => name, options)

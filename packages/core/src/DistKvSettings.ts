@@ -55,13 +55,13 @@ export const limitSettings = {
   inflightBytes: Setting.bytes(4 * MiB),
   /** The maximum size of entries kept in memory for followers that lack them, in bytes. */
   logWindowBytes: Setting.bytes(16 * MiB),
-  /** The history keeps at most this many revisions, … */
+  /** The history keeps at most this many revisions. */
   historyRevisions: Setting.count(1_000_000),
-  /** … and this many bytes. The last minute is kept beyond both, up to 2 GiB. */
+  /** The history keeps at most this many bytes. The last minute is kept beyond both limits, up to 2 GiB. */
   historyBytes: Setting.bytes(256 * MiB),
-  /** A compacted log keeps this many entries for followers that are a little behind, … */
+  /** A compacted log keeps at most this many entries for followers that are a little behind. */
   logEntries: Setting.count(100_000),
-  /** … and this many bytes of them, whichever is less. */
+  /** A compacted log keeps at most this many bytes of such entries. */
   logBytes: Setting.bytes(64 * MiB),
   /** The maximum rate at which a snapshot is sent to followers. */
   snapshotBytesPerSecond: Setting.bytes(256 * MiB),

@@ -50,7 +50,7 @@ const tarballs = (fits: RegExp) =>
   fs.readdirSync(packed).filter((name) => fits.test(name)).map((name) => path.join(packed, name))
 
 const guideExample = (): string => {
-  const blocks = fs.readFileSync(path.join(root, "docs/GUIDE.md"), "utf8").matchAll(/^```ts\n(.*?)^```/gms)
+  const blocks = fs.readFileSync(path.join(root, "docs/start/effect.md"), "utf8").matchAll(/^```ts\n(.*?)^```/gms)
   const example = [...blocks].map(([, code = ""]) => code).find((code) => code.includes("runMain"))
   assert.isDefined(example, "the guide has an example that runs")
   return example

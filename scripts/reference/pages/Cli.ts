@@ -72,7 +72,10 @@ export const renderCli = (commands: ReadonlyMap<string, HelpDoc.HelpDoc>): strin
       return [
         `${"#".repeat(name.split(" ").length)} ${name}`,
         `${markFlags(description)}.${connects ? " It takes the [connection flags](#connection-flags)." : ""}`,
-        fence("text", [usage, ...examples.map((one) => `# ${one.description ?? "Example"}\n${one.command}`)].join("\n\n")),
+        fence(
+          "text",
+          [usage, ...examples.map((one) => `# ${one.description ?? "Example"}\n${one.command}`)].join("\n\n")
+        ),
         table(
           ["argument", "meaning"],
           args.map((one) => [code(one.name), `${markFlags(Option.getOrThrow(one.description))}.`])

@@ -1,6 +1,6 @@
 /** The page of settings. It joins the options of `open`, the tables of settings and the flags of `distkv start`. */
 import { environmentName, type Setting } from "@distkv/core/internal"
-import { String as Text } from "effect"
+import { Duration, String as Text } from "effect"
 import type { HelpDoc } from "effect/cli"
 import ts from "typescript"
 import { splitHelp } from "./Cli.ts"
@@ -18,6 +18,9 @@ const tables: ReadonlyArray<readonly [option: string, file: string, table: strin
   ["storage", "storage-lmdb/src/LmdbSettings.ts", "codeSettings"]
 ]
 
+/** These options do not have the default of their flag. */
+const ownDefaults: Readonly<Record<string, string>> = { dataDir: "required", secretFile: "" }
+
 interface Defined {
   readonly comment: string
   /** The name of its flag and variable, if it has any. */
@@ -26,6 +29,7 @@ interface Defined {
 }
 
 const formatDefault = ({ default: value, text }: Setting.Setting<unknown>): string | undefined => {
+  if (Duration.isDuration(value)) return `${Duration.toSeconds(value)} s`
   if (typeof value !== "number") return undefined
   return text.metavar === "bytes" ? `${value / 2 ** 20} MiB` : value.toLocaleString("en-US")
 }
@@ -97,7 +101,7 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
     const [meaning, initial] = splitDefault(comment || setting?.comment || help?.meaning || "")
     if (meaning === "" && initial === undefined) throw new Error(`the option ${path} needs a comment`)
     const variable = setting?.name !== undefined || path === "secret" ? environmentName(name) : help?.variable
-    const shown = path === "dataDir" ? "required" : initial ?? setting?.initial ?? help?.initial ?? ""
+    const shown = ownDefaults[path] ?? initial ?? setting?.initial ?? help?.initial ?? ""
     return { path, cells: [code(path), meaning, shown, code(flag && `--${flag.name}`), code(variable)] }
   })
   const groups = Map.groupBy(rows, ({ path }) => tables.findLast(([option]) => path.startsWith(`${option}.`))?.[0])

@@ -51,6 +51,7 @@ export const renderHttp = async (): Promise<string> => {
     "`/openapi.json`. See also the [examples with curl](../guides/command-line.md#read-and-write), " +
     "[authentication](../operations/authentication.md) and the [error codes](errors.md).",
     info.description ?? "",
+"In the JSON of the `/v1` routes, stored values are Base64, and revisions and lease ids are returned as strings.",
     ...routes.flatMap(({ description = "", parameters, requestBody, responses, summary, title }) => [
       `## ${code(title)}`,
       summary === undefined ? description : `${summary}. ${description}`,
@@ -74,6 +75,9 @@ export const renderHttp = async (): Promise<string> => {
       `Statuses: ${Object.keys(responses).join(", ")}.`
     ]),
     "## Response headers",
-    table(["header", "meaning"], [...headers.keys()].sort().map((name) => [code(name), headers.get(name)?.description ?? ""]))
+    table(
+      ["header", "meaning"],
+      [...headers.keys()].sort().map((name) => [code(name), headers.get(name)?.description ?? ""])
+    )
   ])
 }

@@ -12,7 +12,9 @@ import { code, page, table } from "./Markdown.ts"
 const fill = (fields: object = {}): object => new Proxy(fields, { get: (known, name) => Reflect.get(known, name) ?? 1 })
 
 const scrapeNode = async (): Promise<string> => {
-  const { render } = await load<{ render: (...parts: Array<object>) => string }>("server/src/http/metrics/Prometheus.ts")
+  const { render } = await load<{ render: (...parts: Array<object>) => string }>(
+    "server/src/http/metrics/Prometheus.ts"
+  )
   const peers = [fill({ id: "n2" })]
   const replica = fill({ missing: [], otherClusters: [] })
   return render(

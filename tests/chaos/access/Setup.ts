@@ -1,4 +1,4 @@
-/** Keys, certificates and nodes, made with the commands that docs/NETWORK.md shows. */
+/** Keys, certificates and nodes, made with the commands that docs/operations/tls-and-ssh.md shows. */
 import { type Command, isAlive, launchNode, logFileFor, makeIdentity, programFile, until } from "@distkv/harness"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect } from "effect"

@@ -27,43 +27,104 @@ export interface CloseOptions {
 
 /**
  * A strongly consistent key-value store, as `open` and `connect` return it. Calls reject with a `DistKvError`. An
- * `AsyncIterable` starts when a loop reads it, and stops when the loop is left.
+ * `AsyncIterable` starts when a loop reads it, and stops when the loop is left. The manual is in the package, and
+ * begins at `docs/README.md`.
  */
 export interface DistKv extends AsyncDisposable {
-  /** The entry, or null if the key does not exist. */
+  /**
+   * The entry, or null if the key does not exist.
+   *
+   * @example
+   * ```ts
+   * await kv.set("greeting", "hello")
+   * console.log((await kv.get("greeting"))?.text()) // => hello
+   * ```
+   */
   readonly get: (key: string, options?: Keys.ReadOptions) => Promise<Keys.ReadEntry | null>
   /** Reads up to 128 keys at one revision. */
   readonly getMany: (keys: ReadonlyArray<string>, options?: Keys.ReadOptions) => Promise<Keys.ManyResult>
-  /** Sets a key. When it resolves, a majority of the cluster has the value on disk. */
+  /**
+   * Sets a key. When it resolves, a majority of the cluster has the value on disk.
+   *
+   * @example
+   * ```ts
+   * const { created } = await kv.set("codes/ann", "493817", { ttl: "5m" })
+   * console.log(created) // => true
+   * ```
+   */
   readonly set: (key: string, value: Keys.Value, options?: Keys.SetOptions) => Promise<Keys.SetResult>
   /** Sets up to 128 different keys atomically. */
   readonly setMany: (
     entries: ReadonlyArray<readonly [key: string, value: Keys.Value]>,
     options?: Keys.WriteOptions
   ) => Promise<{ readonly revision: number }>
-  /** Deletes a key. It is no error if the key does not exist. */
+  /**
+   * Deletes a key. It is no error if the key does not exist.
+   *
+   * @example
+   * ```ts
+   * const { deleted } = await kv.delete("no/such/key")
+   * console.log(deleted) // => false
+   * ```
+   */
   readonly delete: (key: string, options?: Keys.DeleteOptions) => Promise<Keys.DeleteResult>
   /** Deletes up to 10,000 entries atomically. */
   readonly deleteRange: (options: Keys.DeleteRangeOptions) => Promise<Keys.DeleteRangeResult>
   /**
    * Changes an entry depending on what it is, atomically. `f` returns `[result, change]`. It must be synchronous and
    * pure, because it is called again if another process changes the entry meanwhile.
+   *
+   * @example
+   * ```ts
+   * const { result } = await kv.modify("visits", (entry) => {
+   *   const count = Number(entry?.text() ?? 0) + 1
+   *   return [count, { value: String(count) }]
+   * })
+   * console.log(result) // => 1
+   * ```
    */
   readonly modify: <A>(
     key: string,
     f: (entry: Keys.Entry | null) => readonly [result: A, change: Keys.EntryChange],
     options?: Keys.CallOptions
   ) => Promise<Keys.ModifyResult<A>>
-  /** One page of a range, in key order. */
+  /**
+   * One page of a range, in key order.
+   *
+   * @example
+   * ```ts
+   * await kv.setMany([["fruit/apple", "3"], ["fruit/fig", "5"]])
+   * const { entries, more } = await kv.list({ prefix: "fruit/", limit: 1 })
+   * console.log(entries[0]?.key, more) // => fruit/apple true
+   * ```
+   */
   readonly list: (options?: Keys.ListOptions) => Promise<Keys.ListResult>
   /** All entries of a range of any size, at one revision. */
   readonly entries: (options?: Keys.EntriesOptions) => AsyncIterable<Keys.Entry>
   /**
    * The changes of a range, in order, without gaps or duplicates, also if the leader changes. It ends with `close`, and
    * fails with `Compacted` if a change that it has not delivered yet is no longer kept.
+   *
+   * @example
+   * ```ts
+   * const { revision } = await kv.set("flags/beta", "on")
+   * for await (const message of kv.watch({ prefix: "flags/" }, { sinceRevision: revision })) {
+   *   if (message.type !== "Changes") continue
+   *   console.log(message.events[0]?.key) // => flags/beta
+   *   break
+   * }
+   * ```
    */
   readonly watch: (range: WatchRange, options?: WatchOptions) => AsyncIterable<WatchMessage>
-  /** Executes one of two branches atomically: `then` if all guards hold, otherwise `else`. See `Guard` and `Op`. */
+  /**
+   * Executes one of two branches atomically: `then` if all guards hold, otherwise `else`. See `Guard` and `Op`.
+   *
+   * @example
+   * ```ts
+   * const { succeeded } = await kv.txn({ if: [Guard.absent("owner")], then: [Op.set("owner", "ann")] })
+   * console.log(succeeded) // => true
+   * ```
+   */
   readonly txn: <
     const If extends Guards = readonly [],
     const Then extends Ops = readonly [],
@@ -90,6 +151,14 @@ export interface DistKv extends AsyncDisposable {
    * Runs `body` with the lock, and releases the lock once the body has settled. If the lock is about to be lost, the
    * body's `signal` is aborted, and the call then rejects with `LockLost`. The caller's `signal` and `close` abort it
    * too. A body that does not stop may outlast its lock: only a check of the token or the guard stops its writes.
+   *
+   * @example
+   * ```ts
+   * await kv.withLock("stock", async ({ guard, signal }) => {
+   *   const { succeeded } = await kv.txn({ if: [guard], then: [Op.set("stock/7", "12")] }, { signal })
+   *   console.log(succeeded) // => true
+   * })
+   * ```
    */
   readonly withLock: <A>(
     name: string,
@@ -103,6 +172,14 @@ export interface DistKv extends AsyncDisposable {
    * campaigns again, and runs the body again once elected. It outlasts outages of the cluster. It ends when the body
    * ends by itself, or with undefined after `close`. If you do not await it, pass `onError`: otherwise an error of the
    * body is an unhandled rejection, which ends the process.
+   *
+   * @example
+   * ```ts
+   * await kv.whileLeader("cleaner", async ({ signal }) => {
+   *   const { deleted } = await kv.deleteRange({ prefix: "drafts/", signal })
+   *   console.log(deleted) // => 0
+   * }, { ttl: "10s", onError: console.error })
+   * ```
    */
   readonly whileLeader: <A>(
     name: string,
@@ -121,7 +198,16 @@ export interface DistKv extends AsyncDisposable {
     schema?: StandardSchema<unknown, A>,
     options?: LiveOptions
   ) => Promise<LiveMap<A>>
-  /** The keys below `prefix`, with values that the schema checks. Without a schema, any JSON is valid. */
+  /**
+   * The keys below `prefix`, with values that the schema checks. Without a schema, any JSON is valid.
+   *
+   * @example
+   * ```ts
+   * const users = kv.collection("users/", z.object({ name: z.string() }))
+   * await users.set("ann", { name: "Ann" })
+   * console.log((await users.get("ann"))?.name) // => Ann
+   * ```
+   */
   readonly collection: <In = unknown, A = In>(
     prefix: string,
     schema?: StandardSchema<In, A>,

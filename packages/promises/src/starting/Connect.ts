@@ -40,6 +40,12 @@ const build = (options: ConnectOptions): Build =>
 /**
  * A client of running nodes: `await connect({ endpoints: ["https://kv:11000"], token })`. It connects when a call needs
  * it, and fails over between the endpoints.
+ *
+ * @example
+ * ```ts
+ * await using kv = await connect({ endpoints: ["http://127.0.0.1:11000"] })
+ * console.log(await kv.get("no/such/key")) // => null
+ * ```
  */
 export const connect = async (given: ConnectOptions): Promise<DistKv> => {
   const options = capture(given)

@@ -22,7 +22,7 @@ import { burstsFor, flood, type Size } from "./Flood.ts"
 const MiB = 1024 * 1024
 const size: Size = isFull ? { connections: 32, pipelined: 40 } : { connections: 4, pipelined: 16 }
 const limitMiB = 32
-/** The bound of `docs/operations/tls-and-ssh.md`. */
+/** The bound of `docs/operations/tuning.md`. */
 const boundBytes = (512 + 2 * limitMiB + 4 * limitMiB) * MiB
 const flags = [
   ["--http-body-memory", `${limitMiB}MiB`, "--http-reply-memory", `${limitMiB}MiB`],

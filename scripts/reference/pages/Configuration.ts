@@ -107,18 +107,18 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
   const groups = Map.groupBy(rows, ({ path }) => tables.findLast(([option]) => path.startsWith(`${option}.`))?.[0])
   return page("Configuration", [
     introduction,
-    "## Options of `open`",
+    "## Options of open",
     "The defaults are those of `open`. [`distkv start`](cli.md#distkv-start) has its own for the directory and the " +
     "addresses. `open({ memory: true })` takes none of these options.",
     ...[...groups].flatMap(([group, members]) => [
-      group === undefined ? "" : `### ${code(group)}`,
+      group === undefined ? "" : `### ${group}`,
       table(["option", "meaning", "default", "flag", "variable"], members.map(({ cells }) => cells))
     ]),
-    "## Options of `connect`",
+    "## Options of connect",
     tabulate(listOwn("ConnectOptions")),
     "## Options of both",
     tabulate(shared),
-    "## Further settings of `distkv start`",
+    "## Further settings of distkv start",
     table(
       ["flag", "meaning", "default", "variable"],
       Array.from(unmatched, (flag) => {

@@ -51,9 +51,9 @@ export const renderHttp = async (): Promise<string> => {
     "`/openapi.json`. See also the [examples with curl](../guides/command-line.md#read-and-write), " +
     "[authentication](../operations/authentication.md) and the [error codes](errors.md).",
     info.description ?? "",
-"In the JSON of the `/v1` routes, stored values are Base64, and revisions and lease ids are returned as strings.",
+    "In the JSON of the `/v1` routes, stored values are Base64, and revisions and lease ids are returned as strings.",
     ...routes.flatMap(({ description = "", parameters, requestBody, responses, summary, title }) => [
-      `## ${code(title)}`,
+      `## ${title}`,
       summary === undefined ? description : `${summary}. ${description}`,
       table(
         ["parameter", "in", "type", "notes"],

@@ -61,9 +61,9 @@ export const renderMetrics = async (): Promise<string> => {
     "These are all Prometheus metrics of a node. Times are in seconds, and sizes in bytes. A metric that does not apply " +
     "is left out, such as those of TLS on a node without it. [Monitoring](../operations/monitoring.md) says how to " +
     "scrape them, and which matter most.",
-    "## `GET /metrics`",
+    "## GET /metrics",
     listMetrics(node),
-    "## `GET /metrics/workflows`",
+    "## GET /metrics/workflows",
     listMetrics(await scrapeWorkflows())
   ])
 }

@@ -110,7 +110,8 @@ export class Acceptor {
           })
         ))
       this.server.once("error", refused)
-      this.server.listen({ port, host: this.settings.host }, () => {
+      // Workers of `node:cluster` would share a port that is not exclusive.
+      this.server.listen({ exclusive: true, port, host: this.settings.host }, () => {
         this.server.off("error", refused)
         // A listening socket can fail later, for example without free file descriptors. Existing connections continue.
         this.server.on("error", (error) => this.log("error", `accepting connections failed: ${error.message}`))

@@ -257,7 +257,8 @@ const bind = (
         })
       ))
     server.once("error", onError)
-    server.listen({ host, port, backlog: 1024 }, () => {
+    // Workers of `node:cluster` would share a port that is not exclusive.
+    server.listen({ host, port, backlog: 1024, exclusive: true }, () => {
       server.off("error", onError)
       // Accepting can fail later, for example without free descriptors. This loses the connection, but not the server.
       server.on("error", onLater)

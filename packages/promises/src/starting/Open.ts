@@ -77,6 +77,14 @@ const toStarted = Effect.fnUntraced(function*(
   return { kv, direct: { get, set, sharesBytes: true }, url }
 })
 
+const aloneWithSecret =
+  "open has a secret but no peers, so a new directory becomes a cluster of one. If several replicas start like this, " +
+  "each has its own data, and all grant the same locks. Set peers (is a variable unset?), " +
+  "or bootstrap: true if this node is meant to start alone"
+
+const hasSecret = (options: object): boolean =>
+  ["secret", "secretFile"].some((name) => Reflect.get(options, name) !== undefined)
+
 const buildNode = (options: NodeOptions): Build =>
   Effect.gen(function*() {
     const flaw = findFlaw(options)
@@ -86,6 +94,10 @@ const buildNode = (options: NodeOptions): Build =>
     const { host, port } = raft ?? { port: isAlone ? 0 : undefined }
     // Unlike `raft`, the transport's options can set a port and leave the choice of the interface to the server.
     const transport = { ...own.transport, ...host !== undefined && { host }, ...port !== undefined && { port } }
+    const foundsUnasked = isAlone && own.bootstrap === undefined
+    if (foundsUnasked && (hasSecret(own) || hasSecret(transport))) {
+      yield* Effect.logWarning(aloneWithSecret)
+    }
     const node = { ...own, bootstrap: own.bootstrap ?? isAlone, transport }
     const { HttpServer, ServerLayer } = yield* Effect.promise(() => import("@distkv/server"))
     if (http === false) return yield* toStarted(yield* Layer.build(ServerLayer.layerWithoutHttp(node)), null)

@@ -21,6 +21,11 @@ const loadSqlite = (): typeof Sqlite => {
 const busy = 5
 const locked = 6
 
+/** Deno's errors have no result code. */
+const isConflict = (cause: unknown): boolean =>
+  isError(cause) &&
+  ("errcode" in cause ? cause.errcode === busy || cause.errcode === locked : cause.message === "database is locked")
+
 /** Opens the file and runs the statements. Null if they meet a lock. */
 const tryStatements = (path: string, statements: string): Sqlite.DatabaseSync | null => {
   const database = new (loadSqlite().DatabaseSync)(path)
@@ -29,7 +34,7 @@ const tryStatements = (path: string, statements: string): Sqlite.DatabaseSync | 
     return database
   } catch (cause) {
     database.close()
-    if (isError(cause) && "errcode" in cause && (cause.errcode === busy || cause.errcode === locked)) return null
+    if (isConflict(cause)) return null
     throw cause
   }
 }

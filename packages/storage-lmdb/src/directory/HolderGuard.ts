@@ -13,7 +13,8 @@ export type Guard = typeof Guard.Type
 
 /** The program shares the descriptor, so its lock stays after it has ended. Null if it is missing or fails. */
 const runFlock = (descriptor: number, mode: "-s" | "-x"): "done" | "conflict" | null => {
-  if (process.platform !== "linux") return null
+  // On Deno, the lock does not stay with the descriptor.
+  if (process.platform !== "linux" || "deno" in process.versions) return null
   const ended = Result.getOrNull(
     Result.try(() => spawnSync("flock", ["-n", mode, "0"], { stdio: [descriptor, "ignore", "pipe"], timeout: 10_000 }))
   )

@@ -1,6 +1,7 @@
 /** Checks the arguments of writes, and turns them into commands. */
 import type { DeleteOptions, DeleteRangeOptions, LeaseOption, SetOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
+import { isByteArray, toOwnRealm } from "../domain/calls/Realms.ts"
 import { type Command, type KeyRange, maxDeleteRange, maxTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
@@ -35,8 +36,9 @@ const encoder = new TextEncoder()
 export const checkValue = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> => {
   // Encoding would replace half a surrogate pair by U+FFFD, and so store a different value.
   if (typeof value === "string" && !value.isWellFormed()) return invalid("a text value must be a well-formed string")
-  const bytes = typeof value === "string" ? encoder.encode(value) : value
-  if (!(bytes instanceof Uint8Array)) return invalid("a value must be a Uint8Array or a string")
+  const given = typeof value === "string" ? encoder.encode(value) : value
+  if (!isByteArray(given)) return invalid("a value must be a Uint8Array or a string")
+  const bytes = toOwnRealm(given)
   return bytes.length <= maxBytes
     ? bytes
     : new InvalidRequest({

@@ -3,6 +3,7 @@
  * caller may reuse arrays, buffers and options at once.
  */
 import { Result } from "effect"
+import { isByteArray, readKind } from "./Realms.ts"
 
 /** Lists the fields of a copy that the original did not enumerate, such as the getters of its class. */
 const hidden = Symbol("hidden fields")
@@ -12,11 +13,6 @@ type Fields = Record<string, unknown> & { [hidden]?: ReadonlyArray<string> }
 /** No valid argument is as deep or as large. The rest is left uncopied, for the checks to refuse. */
 const maxDepth = 6
 const maxFields = 50_000
-
-const readKind = (value: unknown): string => Object.prototype.toString.call(value)
-
-const isByteArray = (value: unknown): value is Uint8Array =>
-  value instanceof Uint8Array || (ArrayBuffer.isView(value) && readKind(value) === "[object Uint8Array]")
 
 /** False for an error, a date, a signal, a `Duration`, a `Redacted` and the like, which work only as themselves. */
 const isData = (value: object): boolean =>

@@ -19,7 +19,7 @@ import { fileURLToPath } from "node:url"
 import { WatchAudit } from "../audit/WatchAudit.ts"
 import { makeNamespaces } from "../network/Namespaces.ts"
 import type { Network, NetworkKind } from "../network/Network.ts"
-import { makeProxies } from "../network/Proxies.ts"
+import { type Distance, makeProxies } from "../network/Proxies.ts"
 import type { Call, FromClients, Workload } from "../workloads/Protocol.ts"
 import { ChaosNode } from "./ChaosNode.ts"
 
@@ -37,6 +37,14 @@ export interface ClusterOptions {
   readonly flags?: ReadonlyArray<string> | undefined
   /** Settings that have no flags. If they are given, the nodes run `node.ts` instead of `distkv`. */
   readonly settings?: SettingsInput | undefined
+  /** So many of the last nodes are not started. Default: 0. */
+  readonly spares?: number | undefined
+  /** Needs the network `proxy`. */
+  readonly distance?: Distance | undefined
+  /** The first node's HTTP port, which the others follow. Default: a free port at each start. */
+  readonly firstHttpPort?: number | undefined
+  /** Further variables for the nodes. */
+  readonly env?: Readonly<Record<string, string>> | undefined
 }
 
 export interface Leader {
@@ -60,8 +68,9 @@ export class Cluster {
   /** Bundles the program, creates the network and the keys, starts all nodes, and waits until they are voters. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     bundleProgram()
-    const network =
-      await (options.network === "namespaces" ? makeNamespaces(options.nodes) : makeProxies(options.nodes))
+    const network = await (options.network === "namespaces"
+      ? makeNamespaces(options.nodes)
+      : makeProxies(options.nodes, options.distance))
     const cluster = new Cluster(options, network)
     for (let index = 0; index < options.nodes; index++) cluster.addNode(index)
     for (const { directory } of cluster.nodes) {
@@ -69,8 +78,9 @@ export class Cluster {
       await Effect.runPromise(Keys.init(directory))
     }
     shareKeys(cluster.nodes.map(({ directory }) => directory))
-    for (const node of cluster.nodes) await cluster.launch(node)
-    await cluster.waitForVoters(60_000)
+    const voters = options.nodes - (options.spares ?? 0)
+    for (const node of cluster.nodes.slice(0, voters)) await cluster.launch(node)
+    await cluster.waitForVoters(60_000, voters)
     return cluster
   }
 
@@ -103,7 +113,8 @@ export class Cluster {
 
   /** Starts a node without waiting. */
   spawn(node: ChaosNode): SpawnedNode {
-    const { directory, electionTimeoutMs, flags = [], heartbeatMs, settings } = this.options
+    const { directory, electionTimeoutMs, env, firstHttpPort, flags = [], heartbeatMs, settings } = this.options
+    const httpPort = firstHttpPort === undefined ? 0 : firstHttpPort + node.index
     const isNew = !existsSync(join(node.directory, "identity.json"))
     const firstAddress = this.network.raftFlags(0).at(-1) ?? ""
     const script = settings === undefined ? [programFile] : [programWithSettings, JSON.stringify(settings)]
@@ -111,12 +122,12 @@ export class Cluster {
       program: this.network.at(node.index, [process.execPath, ...nodeFlags, ...script]),
       dataDir: node.directory,
       flags: [
-        ...["--node-id", node.id, ...this.network.raftFlags(node.index), "--http", "127.0.0.1:0"],
+        ...["--node-id", node.id, ...this.network.raftFlags(node.index), "--http", `127.0.0.1:${httpPort}`],
         ...["--election-timeout", `${electionTimeoutMs}ms`, "--heartbeat", `${heartbeatMs}ms`, "--log-level", "info"],
         ...!isNew ? [] : node.index === 0 ? ["--bootstrap"] : ["--join", firstAddress],
         ...flags
       ],
-      env: { NODE_COMPILE_CACHE: join(directory, "compiled") }
+      env: { NODE_COMPILE_CACHE: join(directory, "compiled"), ...env }
     })
     node.process = spawned.child
     node.paused = false
@@ -156,13 +167,13 @@ export class Cluster {
     return until("a leader is elected", limitMs, () => this.leader(), 10)
   }
 
-  /** Waits until the leader reports every node as a healthy voter. */
-  async waitForVoters(limitMs: number): Promise<void> {
-    await until(`${this.nodes.length} nodes are healthy voters`, limitMs, async () => {
+  /** Waits until the leader reports so many healthy voters. */
+  async waitForVoters(limitMs: number, count: number = this.nodes.length): Promise<void> {
+    await until(`${count} nodes are healthy voters`, limitMs, async () => {
       const leader = await this.leader()
       const view = await leader?.node.status()
       const healthy = view?.members.filter((member) => member.voter && member.healthy !== false) ?? []
-      return healthy.length === this.nodes.length || undefined
+      return healthy.length === count || undefined
     })
   }
 

@@ -15,6 +15,7 @@ import { readFinalState } from "../audit/FinalState.ts"
 import { gapsBetweenWrites, isWrite } from "../audit/Gaps.ts"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import { Cluster } from "../cluster/Cluster.ts"
+import { readMetrics } from "../cluster/Metrics.ts"
 import { commonHelp, parsePositive, prepareRun, readOptions, UsageError } from "../run/Options.ts"
 import { atLeast, atMost, conclude, type Figure, info, percentile } from "../run/Report.ts"
 
@@ -36,18 +37,6 @@ const minSize = 96 * MiB
 const parseBytes = (text: string, name: string): number => {
   const [, digits = "", unit = ""] = /^(\d+)(B|KiB|MiB|GiB)$/.exec(text) ?? []
   return parsePositive(digits, name) * (units[unit] ?? 1)
-}
-
-/** A node's metrics by name, without the prefix `distkv_`. */
-const readMetrics = async (node: ChaosNode): Promise<ReadonlyMap<string, number>> => {
-  const { body, status } = await node.request("GET", "/metrics")
-  if (status !== 200) throw new Error(`${node.id} returned no metrics: ${status}`)
-  return new Map(
-    body.split("\n").flatMap((line) => {
-      const [, name, value] = /^distkv_(\S+) (\S+)$/.exec(line) ?? []
-      return name === undefined ? [] : [[name, Number(value)] as const]
-    })
-  )
 }
 
 /** Samples a node's metrics and memory. */

@@ -12,8 +12,8 @@ import { join } from "node:path"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import { trySystem } from "../run/Resources.ts"
 
-/** The affected calls: all syncs, or the writes to the log's files. */
-export type Calls = "syncs" | "log writes"
+/** The affected calls: all syncs, those of directories, or the writes to the log's files. */
+export type Calls = "syncs" | "directory syncs" | "log writes"
 
 export interface Injection {
   /** The number of calls that were delayed or failed so far. */
@@ -38,7 +38,11 @@ const logFiles = (directory: string): ReadonlyArray<string> => {
     .map((name) => join(log, name))
 }
 
-const listSyscalls = (calls: Calls): string => calls === "syncs" ? "fdatasync,fsync" : "pwrite64,pwritev,write"
+const syscalls: Readonly<Record<Calls, string>> = {
+  syncs: "fdatasync,fsync",
+  "directory syncs": "fsync",
+  "log writes": "pwrite64,pwritev,write"
+}
 
 /** Tries strace on a child process. */
 export const canTrace = (): boolean =>
@@ -61,8 +65,8 @@ export const inject = async (node: ChaosNode, calls: Calls, how: string): Promis
   const pid = pidOf(victim)
   const trace = `${node.directory}.trace`
   rmSync(trace, { force: true })
-  const paths = calls === "syncs" ? [] : logFiles(node.directory).flatMap((path) => ["-P", path])
-  const set = listSyscalls(calls)
+  const paths = calls !== "log writes" ? [] : logFiles(node.directory).flatMap((path) => ["-P", path])
+  const set = syscalls[calls]
   const args = ["-f", "-qq", "-s", "0", "-o", trace, ...paths, "-e", `trace=${set}`, "-e", `inject=${set}:${how}`]
   const tracer = spawn("strace", [...args, "-p", String(pid)], { stdio: "ignore" })
   // SIGKILL would leave the traced process stopped. On SIGTERM, strace detaches first.

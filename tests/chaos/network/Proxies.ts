@@ -38,7 +38,19 @@ const ownsSocket = (pid: number, inode: string): boolean => {
   }
 }
 
-export const makeProxies = async (nodes: number): Promise<Network> => {
+/** A node that is far from all others. */
+export interface Distance {
+  readonly node: number
+  readonly roundTripMs: number
+}
+
+/** Returns a function that runs actions in order, each after the time that this pipe takes one way. */
+const delayFor = ({ dialler, target }: Pipe, distance: Distance | undefined): (action: () => void) => void =>
+  distance?.node === dialler || distance?.node === target
+    ? (action) => void setTimeout(action, distance.roundTripMs / 2)
+    : (action) => action()
+
+export const makeProxies = async (nodes: number, distance?: Distance): Promise<Network> => {
   const pids = new Map<number, number>()
   const ports: Array<number> = []
   for (let node = 0; node < nodes; node++) ports.push(await drawPort())
@@ -67,19 +79,17 @@ export const makeProxies = async (nodes: number): Promise<Network> => {
     const far = connect({ host: "127.0.0.1", port, noDelay: true })
     const pipe = { dialler, target, near, far }
     pipes.add(pipe)
+    const later = delayFor(pipe, distance)
     const pass = (from: Socket, to: Socket): void => {
-      from.on("data", (chunk) => {
-        if (to.write(chunk)) return
-        from.pause()
-        to.once("drain", () => applySilence(pipe))
-      })
+      from.on("data", (chunk) => later(() => to.write(chunk) || from.pause()))
+      to.on("drain", () => applySilence(pipe))
       from.on("error", () => undefined)
       from.once("close", () => {
         pipes.delete(pipe)
         // A close does not cross a silenced link either.
-        if (!silent.has(`${dialler}-${target}`) && !silent.has(`${target}-${dialler}`)) to.destroy()
+        if (!silent.has(`${dialler}-${target}`) && !silent.has(`${target}-${dialler}`)) later(() => to.destroy())
       })
-      from.once("end", () => to.end())
+      from.once("end", () => later(() => to.end()))
     }
     pass(near, far)
     pass(far, near)

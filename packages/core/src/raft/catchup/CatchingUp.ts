@@ -103,15 +103,15 @@ export class CatchingUp {
     if (progress.lacksRoom) return void laggards.delete(id)
     const laggard = laggards.get(id)
     if (laggard === undefined) {
-      if (progress.keepsUp(node.now, electionTimeout) || !promotion.hasAnswered(id) || this.isNear(progress)) return
-      const burstBytes = Math.min(limits.logBytes, findLogRoom(node, 0) / 4)
+      if (!promotion.hasAnswered(id) || !this.isBehind(progress)) return
+      const burstBytes = limits.logBytes
       const budget = new WriteBudget({ electionTimeout, burstBytes }, progress.acknowledgedBytes, node.now)
       laggards.set(id, { id, budget, snapshotBytes: 0 })
       return
     }
     laggard.budget.refill(this.read(laggard, progress), node.now)
     // A learner has to keep up for long enough to be promoted.
-    const hasCaughtUp = progress.state === "Replicate" &&
+    const hasCaughtUp = progress.state === "Replicate" && !this.isBehind(progress) &&
       (node.now - progress.lateAt >= 2 * electionTimeout || (this.isNear(progress) && !promotion.isWatched(id)))
     if (hasCaughtUp || !(promotion.isLive(id) || laggard.budget.mayResume)) laggards.delete(id)
   }
@@ -129,6 +129,14 @@ export class CatchingUp {
       snapshotBytesLeft,
       spareBytes: findLogRoom(node, laggard.snapshotBytes) - lackedBytes
     }
+  }
+
+  /** On a disk that is nearly full, fast writers use up the log's room before the follower is late. */
+  private isBehind(progress: Progress): boolean {
+    const { node } = this
+    if (this.isNear(progress)) return false
+    return !progress.keepsUp(node.now, node.parts.electionTimeout) ||
+      (progress.state === "Replicate" && node.log.bytesAfter(progress.match) > findLogRoom(node, 0) / 4)
   }
 
   private isNear({ match, state }: Progress): boolean {

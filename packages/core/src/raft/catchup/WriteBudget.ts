@@ -19,7 +19,7 @@ const spareLasts = 10
 
 export interface BudgetLimits {
   readonly electionTimeout: number
-  /** What may be written beyond the writers' share before they are slowed. */
+  /** What may be written beyond the writers' share before they are slowed, if the log has plenty of room. */
   readonly burstBytes: number
 }
 
@@ -78,7 +78,7 @@ export class WriteBudget {
     const share = snapshotBytesLeft > 0 ? Math.min(writersShare, spareBytes / 2 / snapshotBytesLeft) : writersShare
     const rate = phase === "Waiting" ? spareBytes / (spareLasts * electionTimeout) : share * this.speed
     this.bytesPerMs = Math.max(minBytesPerMs, rate)
-    this.bytes = Math.min(this.bytes, burstBytes) + this.bytesPerMs * (now - this.filledAt)
+    this.bytes = Math.min(this.bytes, burstBytes, Math.max(0, spareBytes / 8)) + this.bytesPerMs * (now - this.filledAt)
     this.filledAt = now
   }
 

@@ -32,6 +32,12 @@ describe("the writers' budget", () => {
     assert.closeTo(startFollower()(60, 20, { snapshotBytesLeft: 500 * MB }).bytesPerMs, 2000, 1)
   })
 
+  it("saves up less when the log's room shrinks", () => {
+    const pass = startFollower()
+    pass(60, 20)
+    assert.closeTo(pass(0.1, 20, { spareBytes: 8 * MB }).bytes, 2 * MB, 100)
+  })
+
   it("does not shrink when the follower has little left to receive", () => {
     const pass = startFollower()
     pass(60, 20)

@@ -11,9 +11,12 @@ const value = "x".repeat(16 * KiB)
 const electionTimeoutMs = 300
 
 /** Three voters whose log no longer begins at its start. */
-const startCluster = (seed = 1) => {
+const startCluster = (seed = 1, electionTimeout = electionTimeoutMs) => {
   const limits = { logBytes: 128 * KiB, inflightBytes: 128 * KiB, historyBytes: 128 * KiB }
-  const cluster = SimCluster.make({ seed, settings: { checkpointInterval: 60, checkpointBytes: 256 * KiB, limits } })
+  const cluster = SimCluster.make({
+    seed,
+    settings: { electionTimeout, checkpointInterval: 60, checkpointBytes: 256 * KiB, limits }
+  })
   const leader = leaderOf(cluster)
   for (let i = 0; i < 128; i++) cluster.call(leader, set(`k${i}`, value))
   cluster.run(electionTimeoutMs)
@@ -96,6 +99,15 @@ describe("under writers that are faster than its link", () => {
     cluster.heal()
     cluster.run(electionTimeoutMs)
     assert.isAbove(measureKibPerSecond(cluster, ends), 2500)
+  })
+
+  it("a voter keeps its log although the writers could use up its room within an election timeout", () => {
+    const { cluster, follower, leader } = startCluster(1, 3000)
+    const snapshots = watchSnapshots(cluster)
+    startWriters(cluster, leader)
+    moveAway(cluster, follower, 1200)
+    cluster.run(5000)
+    assert.isEmpty(snapshots)
   })
 
   it("a voter that hangs frees the writers, and later goes on with the same snapshot", () => {

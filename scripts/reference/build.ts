@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process"
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
-import { Application, Converter, type ProjectReflection, ReflectionKind, TSConfigReader } from "typedoc"
+import { Application, Converter, IndexEvent, type ProjectReflection, ReflectionKind, TSConfigReader } from "typedoc"
 import { describeModule, showTypes } from "./Declarations.ts"
 import { stageDocuments } from "./Documents.ts"
 import { type Entry, readMainEntries } from "./Entries.ts"
@@ -67,13 +67,25 @@ const tsconfig = join(copy, "tsconfig.json")
 const compilerOptions = { module: "nodenext", target: "es2024", strict: true, skipLibCheck: true, types: ["node"] }
 writeFileSync(tsconfig, JSON.stringify({ compilerOptions, files: entries.map(({ source }) => source) }))
 
+// The search reads a leading dash as "without", which would hide a flag from those who look for it.
+const customJs = join(copy, "site.js")
+writeFileSync(
+  customJs,
+  `addEventListener("input", ({ target }) => {
+  if (target.id === "tsd-search-input") target.value = target.value.replace(/(^| )-+(?=\\w)/g, "$1")
+}, true)`
+)
+
 const app = await Application.bootstrap({
   name: "distkv",
   entryPoints: entries.map(({ source }) => source),
   tsconfig,
   ...stageDocuments(root, join(copy, "manual")),
   searchInDocuments: true,
-  searchGroupBoosts: { Documents: 4 },
+  // The index favours short texts, so the names of the API would hide every page.
+  searchGroupBoosts: { Documents: 100 },
+  customCss: join(import.meta.dirname, "site.css"),
+  customJs,
   sort: ["documents-first", "kind", "instance-first", "alphabetical-ignoring-documents"],
   highlightLanguages: ["typescript", "bash", "json", "yaml", "nginx"],
   disableSources: true,
@@ -83,6 +95,14 @@ const app = await Application.bootstrap({
 app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
   removeDeprecated(project)
   removeNoise(project)
+})
+
+app.renderer.on(IndexEvent.PREPARE_INDEX, ({ searchFields, searchFieldWeights, searchResults }) => {
+  Object.assign(searchFieldWeights, { name: 3, headings: 10 })
+  for (const [i, result] of searchResults.entries()) {
+    const text = result.isDocument() ? result.content.map((part) => part.text).join("") : ""
+    searchFields[i]!["headings"] = text.match(/^##+ .*/gm)?.join(" ") ?? ""
+  }
 })
 
 const project = await app.convert()

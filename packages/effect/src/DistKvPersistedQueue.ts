@@ -8,7 +8,7 @@ import { PersistedQueue } from "effect/persistence"
 import { type PrefixOption, segment } from "./internal/Keys.ts"
 import { makeProcessLease } from "./internal/ProcessLease.ts"
 import { cleanup } from "./internal/queue/Cleanup.ts"
-import { queueAt } from "./internal/queue/Layout.ts"
+import { defaultQueuePrefix, queueAt } from "./internal/queue/Layout.ts"
 import { offer } from "./internal/queue/Offer.ts"
 import { makeTake } from "./internal/queue/Take.ts"
 import { isTooLarge, makeSizeDefect } from "./internal/Refusals.ts"
@@ -35,7 +35,7 @@ const endRefusedOffer = <E>(name: string, error: E): Effect.Effect<never, E> =>
     : Effect.fail(error)
 
 const makeStore = Effect.fnUntraced(function*(
-  { leaseTtl = "30 seconds", prefix = "queue/" }: Options
+  { leaseTtl = "30 seconds", prefix = defaultQueuePrefix }: Options
 ): Effect.fn.Return<PersistedQueue.PersistedQueueStore["Service"], never, DistKv | Scope.Scope> {
   const kv = yield* DistKv
   const take = yield* makeTake(kv, yield* makeProcessLease(kv, leaseTtl))

@@ -11,12 +11,11 @@ import { millisOf } from "@distkv/core/internal"
 import { Clock, Duration, Effect, Layer } from "effect"
 import { layoutFor } from "./cluster/Options.ts"
 import { makeRecords } from "./cluster/Records.ts"
-import { escape } from "./internal/Keys.ts"
 import { makeProcessLease } from "./internal/ProcessLease.ts"
 import { cleanup } from "./internal/queue/Cleanup.ts"
+import { defaultQueuePrefix } from "./internal/queue/Layout.ts"
 import { serve } from "./retention/Duty.ts"
 import { sweep } from "./retention/Sweep.ts"
-import { durableQueuePrefix } from "./runs/Run.ts"
 
 /** The options of retention. */
 export interface Options {
@@ -28,7 +27,7 @@ export interface Options {
   readonly interval?: DurationInput | undefined
   /** The `prefix` of `DistKvCluster.layer`, or null to leave workflows and cron jobs alone. Default: `cluster/`. */
   readonly clusterPrefix?: string | null | undefined
-  /** The `prefix` of `DistKvPersistedQueue.layer`, or null to leave queues alone. Default: `queue/`. */
+  /** The `prefix` of `DistKvPersistedQueue.layer`, or null to leave plain queues alone. Default: `queue/`. */
   readonly queuePrefix?: string | null | undefined
 }
 
@@ -46,7 +45,7 @@ const checkMillis = (name: string, input: DurationInput, isValid: (ms: number) =
 
 const start = Effect.fnUntraced(function*(options: Options) {
   const { clusterPrefix = "cluster/", interval = "1 minute", keep, keepFailedElements = keep } = options
-  const { queuePrefix = "queue/" } = options
+  const { queuePrefix = defaultQueuePrefix } = options
   const keepMs = yield* checkMillis("keep", keep, (ms) => ms > 0)
   const keepFailedMs = yield* checkMillis("keepFailedElements", keepFailedElements, (ms) => ms > 0)
   const intervalMs = yield* checkMillis("interval", interval, (ms) => ms > 0 && ms < Infinity)
@@ -62,26 +61,32 @@ const start = Effect.fnUntraced(function*(options: Options) {
       work: (owned) =>
         Effect.flatMap(
           Clock.currentTimeMillis,
-          (now) => sweep({ records, queuePrefix, now, cutoff: now - Math.max(keepMs, leastKeepMs) }, owned)
+          (now) =>
+            sweep({
+              records,
+              queuePrefix,
+              now,
+              cutoff: now - Math.max(keepMs, leastKeepMs),
+              failedCutoff: now - keepFailedMs
+            }, owned)
         )
     }))
   }
   if (queuePrefix === null) return
   const times = { timeToLive: Duration.millis(keepMs), failedTimeToLive: Duration.millis(keepFailedMs) }
-  // The elements of a `DurableQueue` are deleted with their runs.
-  const isSkipped = (name: string) => keys !== null && name.startsWith(escape(durableQueuePrefix))
   yield* Effect.forkScoped(serve(kv, lease, {
     // No queue has this name: `%` is escaped, and a hash is longer.
     key: `${queuePrefix}%%retention`,
     intervalMs,
     purpose: "delete settled queue elements",
-    work: () => cleanup(kv, queuePrefix, times, isSkipped)
+    work: () => cleanup(kv, queuePrefix, times)
   }))
 })
 
 /**
  * Deletes in the background. Provide it in any number of processes, with the same options: one of them does the work.
- * A workflow is deleted as a whole, and only if it, its parents and its children have finished.
+ * A workflow is deleted as a whole, and only if it, its parents and its children have finished. Its elements of a
+ * `DurableQueue` are part of it: they stay with `clusterPrefix: null`, and go with it with `queuePrefix: null`.
  */
 export const layer = (options: Options): Layer.Layer<never, InvalidRequest, DistKv> =>
   Layer.effectDiscard(start(options))

@@ -3,20 +3,16 @@ import { type Entry, Guard, type Guards, type ListResult, Op, type Ops } from "@
 import { Array as Arr, Effect, Option, Predicate, Schema, Stream } from "effect"
 import { textOf } from "../cluster/Failures.ts"
 import { idOf } from "../cluster/Layout.ts"
-import { decodeRequest, decodeState, type Records } from "../cluster/Records.ts"
+import { decodeRequest, decodeState } from "../cluster/Records.ts"
 import { remove, type RequestState, type Step } from "../cluster/RequestState.ts"
-import { segment } from "../internal/Keys.ts"
-import { isStamp, queueAt } from "../internal/queue/Layout.ts"
 import { endsWithId, listPages } from "../runs/Indexes.ts"
 import { toLinkKeys, toNotePrefix } from "../runs/Notes.ts"
-import { decodeRunName, durableQueuePrefix, findParent, RunName, toClockEntity, toEntity } from "../runs/Run.ts"
+import { decodeRunName, findParent, RunName, toClockEntity, toEntity } from "../runs/Run.ts"
+import { type ElementPass, noElement, readElement } from "./Elements.ts"
 import { missingRecord, readEnd } from "./Progress.ts"
 
 /** One pass over a cluster's requests. */
-export interface Pass {
-  readonly records: Records
-  /** Null if the queues are left alone. */
-  readonly queuePrefix: string | null
+export interface Pass extends ElementPass {
   readonly now: number
   /** Requests that were done before this time are old. */
   readonly cutoff: number
@@ -40,24 +36,7 @@ const unchanged = ({ key, modRevision }: Entry): Guard => Guard.modRevision(key,
 const isSpent = ({ cutoff, now }: Pass, { done, due }: RequestState): boolean =>
   done === null ? due > now : done.at < cutoff
 
-const nothing = { guards: [], ops: [] }
-
-/**
- * A `DurableQueue` remembers the id of each element. It must do so exactly as long as the run exists: without the id a
- * replay would offer the element again, and with it a new run would wait for ever. Null if the element is not settled.
- */
-const readElement = Effect.fnUntraced(function*({ queuePrefix, records }: Pass, name: unknown, revision: number) {
-  if (queuePrefix === null || !Predicate.isString(name) || !name.startsWith(durableQueuePrefix)) return nothing
-  const end = name.lastIndexOf("/")
-  const queue = queueAt(records.kv, queuePrefix + segment(name.slice(0, end)))
-  const id = segment(name.slice(end + 1))
-  const { entries: [entry] } = yield* records.get([queue.element + id], revision)
-  if (entry == null) return nothing
-  const stamp = textOf(entry)
-  if (!isStamp(stamp)) return null
-  return { guards: [unchanged(entry)], ops: [Op.delete(entry.key), Op.delete(`${queue.settled}${stamp}/${id}`)] }
-})
-
+const decodeName = Schema.decodeOption(Schema.fromJsonString(Schema.String))
 const decodeParent = Schema.decodeUnknownOption(RunName)
 
 const readField = (payload: unknown, name: string): unknown =>
@@ -84,7 +63,9 @@ const judgeRequest = Effect.fnUntraced(function*(
   // These name the parents of runs that have no notes.
   const parent = tag === "parent" ? Option.getOrNull(decodeParent(payload)) : findParent(payload)
   if (parent !== null && (yield* readEnd(records, parent)) === null) return [null]
-  const element = tag === "deferred" ? yield* readElement(pass, readField(payload, "name"), revision) : nothing
+  const element = tag === "deferred"
+    ? yield* readElement(pass, readField(payload, "name"), "answer", revision)
+    : noElement
   if (element === null) return [null]
   const steps = [remove(id, () => true)]
   return [{ key: index.key, steps, guards: [unchanged(stored), ...element.guards], ops: element.ops } satisfies Part]
@@ -103,7 +84,8 @@ const judgeRequests = Effect.fnUntraced(function*(pass: Pass, run: RunName, { en
 })
 
 /** A parent that is replayed would start a deleted child again. A child's parent stays so that both can be seen. */
-const judgeNote = Effect.fnUntraced(function*({ records }: Pass, run: RunName, entry: Entry) {
+const judgeNote = Effect.fnUntraced(function*(pass: Pass, run: RunName, entry: Entry, revision: number) {
+  const { records } = pass
   const { keys } = records
   const part = (deleted: ReadonlyArray<string>): Part => ({
     key: entry.key,
@@ -111,6 +93,11 @@ const judgeNote = Effect.fnUntraced(function*({ records }: Pass, run: RunName, e
     guards: [unchanged(entry)],
     ops: Arr.dedupe([entry.key, ...deleted]).map((key) => Op.delete(key))
   })
+  if (entry.key.startsWith(toNotePrefix(keys, run, "awaits"))) {
+    const element = yield* readElement(pass, Option.getOrNull(decodeName(textOf(entry))), "note", revision)
+    const note = part([])
+    return element && { ...note, guards: [...note.guards, ...element.guards], ops: [...note.ops, ...element.ops] }
+  }
   const isParent = entry.key.startsWith(toNotePrefix(keys, run, "parent"))
   if (!isParent && !entry.key.startsWith(toNotePrefix(keys, run, "child"))) return part([])
   const relative = yield* decodeRunName(entry)
@@ -123,8 +110,9 @@ export const readParts = (pass: Pass, run: RunName) => {
   const { records } = pass
   const pages = (prefix: string) => listPages(records, { prefix, limit: partsPerTxn })
   const notes = pages(records.keys.notes(toEntity(run))).pipe(
-    Stream.flatMap(({ entries }) => Stream.fromIterable(entries)),
-    Stream.mapEffect((entry) => judgeNote(pass, run, entry))
+    Stream.flatMap(({ entries, revision }) =>
+      Stream.mapEffect(Stream.fromIterable(entries), (entry) => judgeNote(pass, run, entry, revision))
+    )
   )
   const requests = Stream.make(toEntity(run), toClockEntity(run)).pipe(
     Stream.flatMap((entity) => pages(records.keys.address(entity))),

@@ -57,7 +57,7 @@ const makeRuns = (count: number, state: Request["state"], name = "Job"): Array<R
   Arr.makeBy(count, (i) => ({ id: `${state}${i}`, state, name }))
 
 const sweepOnce = (records: Records, cutoff = began + hour) =>
-  sweep({ records, queuePrefix: null, now: cutoff, cutoff }, Guard.absent("owner"))
+  sweep({ records, queuePrefix: null, now: cutoff, cutoff, failedCutoff: cutoff }, Guard.absent("owner"))
 
 /** The number of keys that a call looks up. */
 const countReads = Effect.fnUntraced(

@@ -1,11 +1,11 @@
 import { DistKv } from "@distkv/core"
 import { SimCluster } from "@distkv/core/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, References, Schema } from "effect"
+import { Duration, Effect, Layer, References, Schema } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
 import { DistKvPersistedQueue, DistKvRetention } from "../../src/index.ts"
-import { begin, Job, keepMs, signal, start } from "./SimRetention.ts"
+import { begin, Job, keepMs, listRuns, signal, start } from "./SimRetention.ts"
 
 const listElements = DistKv.use((kv) =>
   Effect.map(
@@ -38,34 +38,82 @@ describe("retention of queue elements", () => {
     }
   })
 
-  // fails-with: retention-forgets-elements-of-running-workflows, retention-leaves-elements-of-deleted-workflows
-  it("keeps the element of a DurableQueue exactly as long as its run", () => {
-    const cluster = start()
-    cluster.call("n1", begin("job", { job: ["signal"] }))
-    // `DurableQueue.process` would hash this id in a promise, which never settles in a simulation.
-    const deferred = DurableDeferred.make("DurableQueue/mail/id")
-    const token = DurableDeferred.tokenFromExecutionId(deferred, { workflow: Job, executionId: "job" })
-    cluster.call(
-      "n1",
-      Effect.gen(function*() {
-        const queue = yield* PersistedQueue.make({ name: "DurableQueue/mail", schema: Schema.String })
-        yield* queue.offer("", { id: "id" })
-        yield* queue.take(() => DurableDeferred.succeed(deferred, { token, value: undefined }))
-      }).pipe(Effect.provide(DistKvPersistedQueue.layer()))
-    )
-    cluster.run(keepMs + 10_000)
-    assert.deepStrictEqual(cluster.call("n1", listElements), ["id"])
-    cluster.call("n1", signal("job"))
-    cluster.run(keepMs + 10_000)
-    assert.lengthOf(cluster.call("n1", DistKv.use((kv) => kv.list({ prefix: "queue/D" }))).entries, 0)
-  })
-
   it("refuses times that are no positive durations", () => {
     const cluster = SimCluster.make({ nodes: 1 })
     cluster.start()
     for (const options of [{ keep: 0 }, { keep: Number.NaN }, { keep: 1, interval: Infinity }]) {
       const error = cluster.call("n1", Effect.flip(Effect.scoped(Layer.build(DistKvRetention.layer(options)))))
       assert.match(error.message, /^(keep|interval) must be a positive duration/)
+    }
+  })
+})
+
+describe("the element of a DurableQueue", () => {
+  // `DurableQueue.process` would hash this id in a promise, which never settles in a simulation.
+  const id = "0123456789abcdef".repeat(2)
+
+  /** Begins a run that waits for its element or a signal, and then for the signal. */
+  const offer = (
+    retention: Partial<DistKvRetention.Options>,
+    { name = "DurableQueue/mail", prefix = "queue/" } = {}
+  ) => {
+    const cluster = start({ retention })
+    const deferred = DurableDeferred.make(`${name}/${id}`)
+    const token = DurableDeferred.tokenFromExecutionId(deferred, { workflow: Job, executionId: "job" })
+    const withQueues = Effect.provide(DistKvPersistedQueue.layer({ prefix }))
+    const queue = PersistedQueue.make({ name, schema: Schema.String, maxAttempts: 1 })
+    cluster.call("n1", withQueues(Effect.flatMap(queue, (made) => made.offer("", { id }))))
+    cluster.call("n1", begin("job", { job: [`race ${deferred.name}`, "signal"] }))
+    cluster.run(1000)
+    return {
+      work: ({ answers = true, fails = false } = {}) => {
+        const answer = answers ? DurableDeferred.succeed(deferred, { token, value: undefined }) : Effect.void
+        const handle = () => Effect.andThen(answer, fails ? Effect.fail("failed") : Effect.void)
+        cluster.call("n1", withQueues(Effect.flatMap(queue, (made) => Effect.exit(made.take(handle)))))
+      },
+      cleanUp: () => {
+        const times = { timeToLive: Duration.zero, failedTimeToLive: Duration.zero }
+        cluster.call("n1", withQueues(PersistedQueue.PersistedQueueStore.use((store) => store.cleanup(times))))
+      },
+      finish: () => cluster.call("n1", signal("job")),
+      /** Lets `keep` pass. Then the run and both keys of its element must be there, or none of them. */
+      expect: (state: "kept" | "deleted") => {
+        cluster.run(keepMs + 10_000)
+        const { entries } = cluster.call("n1", DistKv.use((kv) => kv.list({ prefix })))
+        const found = [cluster.call("n1", listRuns).length, entries.filter(({ key }) => key.endsWith(id)).length]
+        assert.deepStrictEqual(found, state === "kept" ? [1, 2] : [0, 0])
+      }
+    }
+  }
+
+  // fails-with: retention-forgets-elements-of-running-workflows, retention-leaves-elements-of-deleted-workflows
+  it("lives exactly as long as its run, whichever part of retention is switched off", () => {
+    const cases = [
+      [{}, {}, "deleted"],
+      [{}, { name: `DurableQueue/${"long".repeat(100)}` }, "deleted"],
+      [{ clusterPrefix: null }, {}, "kept"],
+      [{ queuePrefix: null }, {}, "deleted"],
+      [{ queuePrefix: null }, { prefix: "elsewhere/" }, "kept"]
+    ] as const
+    for (const [retention, queue, end] of cases) {
+      const run = offer(retention, queue)
+      run.work()
+      run.cleanUp()
+      run.expect("kept")
+      run.finish()
+      run.expect(end)
+    }
+  })
+
+  // fails-with: retention-leaves-failed-elements
+  it("keeps its run while it waits, and goes with it once its failure is old", () => {
+    for (const answers of [false, true]) {
+      const run = offer({ keepFailedElements: 2 * keepMs })
+      run.finish()
+      run.expect("kept")
+      run.work({ answers, fails: true })
+      run.expect("kept")
+      run.expect("deleted")
     }
   })
 })

@@ -16,7 +16,7 @@ import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workfl
 import { WorkflowEngine } from "effect/workflow/WorkflowEngine"
 import { DistKvCluster, DistKvRetention } from "../../src/index.ts"
 
-/** A step is `work`, `fail`, `signal`, `sleep MS`, `busy MS`, `timer MS`, `call ID` or `spawn ID`. */
+/** A step is `work`, `fail`, `signal`, `race DEFERRED`, `sleep MS`, `busy MS`, `timer MS`, `call ID` or `spawn ID`. */
 export type Plans = Record<string, ReadonlyArray<string>>
 
 export const Job = Workflow.make("Job", {
@@ -55,6 +55,13 @@ const runStep = (id: string, plans: Plans, step: string, index: number) => {
       return Effect.fail("failed" as const)
     case "signal":
       return DurableDeferred.await(Signal)
+    case "race":
+      return DurableDeferred.raceAll({
+        name: String(index),
+        success: Schema.Void,
+        error: Schema.Never,
+        effects: [DurableDeferred.await(DurableDeferred.make(argument)), DurableDeferred.await(Signal)]
+      })
     case "sleep":
       return DurableClock.sleep(clock)
     case "busy":
@@ -100,11 +107,12 @@ export interface Hooks {
   readonly wrap?: ((kv: DistKv["Service"], node: string) => DistKv["Service"]) | undefined
   /** Replaces the store that the runner uses. */
   readonly wrapRunner?: ((kv: DistKv["Service"]) => DistKv["Service"]) | undefined
+  readonly retention?: Partial<DistKvRetention.Options>
   /** Adds a cron job, which calls this. */
   readonly cron?: (time: number) => void
 }
 
-export const runner = ({ cron, wrap = (kv) => kv, wrapRunner = (kv) => kv }: Hooks = {}) =>
+export const runner = ({ cron, retention, wrap = (kv) => kv, wrapRunner = (kv) => kv }: Hooks = {}) =>
   Layer.unwrap(Effect.gen(function*() {
     const kv = yield* DistKv
     const { nodeId } = yield* kv.status
@@ -114,7 +122,7 @@ export const runner = ({ cron, wrap = (kv) => kv, wrapRunner = (kv) => kv }: Hoo
       shardLockExpiration: "6 seconds",
       refreshAssignmentsInterval: "2 seconds"
     })
-    const Retention = DistKvRetention.layer({ keep: 1, interval: 3000 })
+    const Retention = DistKvRetention.layer({ keep: 1, interval: 3000, ...retention })
     const Tick = cron === undefined ? Layer.empty : ClusterCron.make({
       name: "tick",
       cron: Cron.parseUnsafe("*/5 * * * * *", "UTC"),

@@ -1,6 +1,8 @@
 /** Forgetting settled elements. */
 import { type DistKv, Guard, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
 import { Clock, Duration, Effect } from "effect"
+import { durableQueuePrefix } from "../../runs/Run.ts"
+import { escape, isHash } from "../Keys.ts"
 import { idIn, type Outcome, queueAt, stampOf, type StoredQueue } from "./Layout.ts"
 
 /** Forgets the elements that were settled up to a time. The guards protect an id that is being offered again. */
@@ -21,12 +23,18 @@ const forget = Effect.fnUntraced(function*(
   }
 })
 
-/** Cleans up all queues below the prefix, including those that this process has never used. */
+/** True for a `DurableQueue`. If its name is so long that it was hashed, only the form of its ids shows that. */
+const isDurable = (name: string, id: string): boolean =>
+  isHash(name) ? /^[0-9a-f]{32}$/.test(id) : name.startsWith(escape(durableQueuePrefix))
+
+/**
+ * Cleans up all queues below the prefix, including those that this process has never used. The elements of a
+ * `DurableQueue` are deleted only with their runs (`retention/Elements.ts`).
+ */
 export const cleanup = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   prefix: string,
-  keep: { readonly timeToLive: Duration.Duration; readonly failedTimeToLive: Duration.Duration | undefined },
-  isSkipped: (escapedName: string) => boolean = () => false
+  keep: { readonly timeToLive: Duration.Duration; readonly failedTimeToLive: Duration.Duration | undefined }
 ): Effect.fn.Return<void, ServiceError> {
   const now = yield* Clock.currentTimeMillis
   let after: string | undefined
@@ -38,7 +46,7 @@ export const cleanup = Effect.fnUntraced(function*(
     if (kind !== "claim" && kind !== "element") continue
     // This sorts after all keys of the queue.
     after = `${prefix}${name}/~`
-    if (isSkipped(name)) continue
+    if (isDurable(name, idIn(first.key))) continue
     const queue = queueAt(kv, prefix + name)
     yield* forget(queue, "completed", now - Duration.toMillis(keep.timeToLive))
     if (keep.failedTimeToLive) yield* forget(queue, "failed", now - Duration.toMillis(keep.failedTimeToLive))

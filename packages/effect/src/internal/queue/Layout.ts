@@ -13,6 +13,8 @@ import type { DistKv, Entry } from "@distkv/core"
 import { Option, Schema } from "effect"
 import { sortable } from "../Keys.ts"
 
+export const defaultQueuePrefix = "queue/"
+
 export interface StoredQueue {
   readonly kv: DistKv["Service"]
   readonly element: string

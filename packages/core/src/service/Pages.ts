@@ -7,9 +7,8 @@ import type { Page } from "../requests/Page.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
-/** The work of reading a row of a page, and of passing a change that is in no checkpoint yet, in bytes copied. */
+/** The work of reading a row of a page, in bytes copied. */
 const rowWeight = 512
-const changeWeight = 16
 
 export const listPage = (node: ReadableNode, page: Page, consistency: Consistency): ListResult => {
   const { machine, reads } = node.state
@@ -17,6 +16,8 @@ export const listPage = (node: ReadableNode, page: Page, consistency: Consistenc
   const entries: Array<Entry> = []
   let bytes = 0
   let more = false
+  const { work } = machine
+  machine.order(Number.POSITIVE_INFINITY)
   for (const entry of machine.scan(narrowed(page))) {
     if (entry.key === page.after) continue
     const weight = utf8Length(entry.key) + entry.value.length
@@ -27,6 +28,6 @@ export const listPage = (node: ReadableNode, page: Page, consistency: Consistenc
     bytes += weight
     entries.push(owned(isTimed ? withTime(node, entry) : entry))
   }
-  reads.looked(bytes + rowWeight * entries.length + changeWeight * machine.changes)
+  reads.looked(Math.max(bytes + rowWeight * entries.length, machine.work - work))
   return { entries, more, revision: machine.revision, consistency }
 }

@@ -2,10 +2,11 @@
  * The changes of one layer in the order of their keys, so that the cost of a scan depends on its range, and not on
  * everything that changed since the last checkpoint.
  *
- * Only scans sort the changes, in runs of a fixed length: each change is sorted once, and writes cost the same with or
+ * Only scans sort the changes, in runs of a fixed length and a last one that grows, so writes cost the same with or
  * without scans. Scans of the present skip transient keys, such as the thousands that a busy lock creates and deletes.
  */
 import { compareKeys, type Key } from "../../domain/Entry.ts"
+import { partition } from "../../ports/SortedKeys.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 import type { EventList } from "./EventList.ts"
 
@@ -14,7 +15,7 @@ const runEvents = 1024
 
 /** Places of events within the bounds of a scan, in the order of their keys: from `from` on, and before `to`. */
 export interface Run {
-  readonly places: Uint32Array
+  readonly places: ArrayLike<number>
   readonly from: number
   readonly to: number
 }
@@ -24,6 +25,10 @@ export class KeyOrder {
   private readonly runs: Array<Uint32Array> = []
   /** The transient events, which `runs` lacks. */
   private readonly transientRuns: Array<Uint32Array> = []
+  /** The same two for the events after the last run, up to `tailEnd`. A scan may still use an older array. */
+  private tail: ReadonlyArray<number> = []
+  private transientTail: ReadonlyArray<number> = []
+  private tailEnd = 0
 
   constructor(events: EventList) {
     this.events = events
@@ -31,17 +36,16 @@ export class KeyOrder {
 
   /** The events within a scan's bounds that are the last of their keys, as runs; it may hold some that are not. */
   within(scan: Scan, withTransient: boolean): ReadonlyArray<Run> {
-    const { events, runs } = this
     while (this.sortNext());
+    if (this.tailEnd < this.events.length) this.extendTail()
     const found: Array<Run> = []
-    for (const places of withTransient ? [...runs, ...this.transientRuns] : runs) {
+    for (
+      const places of [...this.runs, this.tail, ...withTransient ? [...this.transientRuns, this.transientTail] : []]
+    ) {
       const from = this.firstBeyond(places, scan, -1)
       const to = this.firstBeyond(places, scan, 0)
       if (from < to) found.push({ places, from, to })
     }
-    const isWanted = (i: number) => (withTransient || !events.isTransient(i)) && sideOf(scan, events.keyAt(i)) === 0
-    const rest = this.sorted(runs.length * runEvents, events.length, isWanted)
-    if (rest.length > 0) found.push({ places: rest, from: 0, to: rest.length })
     return found
   }
 
@@ -54,7 +58,24 @@ export class KeyOrder {
     if (runs.length > 0) runs.push(runs.pop()!.filter((i) => events.isLast(i)))
     runs.push(this.sorted(from, from + runEvents, (i) => !events.isTransient(i)))
     this.transientRuns.push(this.sorted(from, from + runEvents, (i) => events.isTransient(i)))
+    this.tail = []
+    this.transientTail = []
+    this.tailEnd = from + runEvents
     return true
+  }
+
+  private extendTail(): void {
+    const { events } = this
+    const tail = this.tail.filter((i) => events.isLast(i))
+    const transientTail = this.transientTail.filter((i) => events.isLast(i))
+    for (let i = this.tailEnd; i < events.length; i++) {
+      if (!events.isLast(i)) continue
+      const [key, places] = [events.keyAt(i), events.isTransient(i) ? transientTail : tail]
+      places.splice(partition(places, (other) => compareKeys(events.keyAt(other), key) < 0), 0, i)
+    }
+    this.tail = tail
+    this.transientTail = transientTail
+    this.tailEnd = events.length
   }
 
   /** The wanted ones among these events that are the last of their keys, in order. */
@@ -68,9 +89,12 @@ export class KeyOrder {
   }
 
   /** The first place in a run whose key is beyond `side`. */
-  private firstBeyond(places: Uint32Array, scan: Scan, side: number): number {
+  private firstBeyond(places: ArrayLike<number>, scan: Scan, side: number): number {
     let low = 0
     let high = places.length
+    // Most runs lie on one side of a bound.
+    if (high === 0 || sideOf(scan, this.events.keyAt(places[high - 1]!)) <= side) return high
+    if (sideOf(scan, this.events.keyAt(places[0]!)) > side) return 0
     while (low < high) {
       const middle = (low + high) >> 1
       if (sideOf(scan, this.events.keyAt(places[middle]!)) > side) high = middle
@@ -97,7 +121,7 @@ export interface OrderedLayer {
 /** The position of a scan in one run. */
 interface Cursor<Layer> {
   readonly layer: Layer
-  readonly places: Uint32Array
+  readonly places: ArrayLike<number>
   at: number
   readonly end: number
   key: Key
@@ -122,25 +146,22 @@ export class ChangesInOrder<Layer extends OrderedLayer> {
     for (let i = (this.heap.length >> 1) - 1; i >= 0; i--) this.sink(i)
   }
 
-  /** Moves to the next change, which `key` and `layer` then describe; false if there is none. */
+  /** Moves to the next change, which `key` and `layer` then describe; false if there is none. Keys may repeat. */
   next(): boolean {
     const { heap, step } = this
-    for (let top = heap[0]; top !== undefined; top = heap[0]) {
-      const { key, layer, places } = top
-      const isLast = layer.events.isLast(places[top.at]!)
-      top.at += step
-      if (top.at !== top.end) top.key = layer.events.keyAt(places[top.at]!)
-      else {
-        const last = heap.pop()!
-        if (heap.length > 0) heap[0] = last
-      }
-      this.sink(0)
-      if (!isLast) continue
-      this.key = key
-      this.layer = layer
-      return true
+    const top = heap[0]
+    if (top === undefined) return false
+    const { key, layer, places } = top
+    top.at += step
+    if (top.at !== top.end) top.key = layer.events.keyAt(places[top.at]!)
+    else {
+      const last = heap.pop()!
+      if (heap.length > 0) heap[0] = last
     }
-    return false
+    this.sink(0)
+    this.key = key
+    this.layer = layer
+    return true
   }
 
   private sink(from: number): void {

@@ -14,6 +14,7 @@ import type { Revision } from "../../domain/Position.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateStore, StoredMetadata } from "../../ports/StateStore.ts"
 import { CacheAdmission } from "./CacheAdmission.ts"
 import { EventList } from "./EventList.ts"
+import { Gaps } from "./Gaps.ts"
 import { ChangesInOrder, KeyOrder } from "./KeyOrder.ts"
 import { ValueSlabs } from "./ValueSlabs.ts"
 import { eventWork, orderWork, rowWork } from "./Work.ts"
@@ -97,6 +98,7 @@ export class Overlay {
   private valueBytes = 0
   private slabs = new ValueSlabs()
   private readonly admission = new CacheAdmission()
+  private readonly gaps = new Gaps()
 
   constructor(store: Store) {
     this.store = store
@@ -105,11 +107,6 @@ export class Overlay {
   /** The bytes held, approximately. Each change counts its value, which an event shares with its log record. */
   get bytes(): number {
     return this.active.bytes + (this.frozen?.bytes ?? 0)
-  }
-
-  /** Events of both layers. */
-  get changes(): number {
-    return this.active.events.length + (this.frozen?.events.length ?? 0)
   }
 
   get isFrozen(): boolean {
@@ -161,6 +158,7 @@ export class Overlay {
       row.entry = null
     }
     active.events.add(event, row.isPresent ? 0 : row.modRevision)
+    if (entry !== null && !row.isPresent) this.gaps.fill(key)
     if (entry === null) {
       if (row.isNew) active.events.markTransient(row.event)
       row.isPresent = false
@@ -208,27 +206,31 @@ export class Overlay {
   }
 
   /** The keys that the layers change, deleted ones included, in the order of the scan. */
-  *changedKeys(scan: Scan): Generator<Key, void> {
-    const changes = new ChangesInOrder(this.layers(), scan, true)
-    for (let row = this.changedNext(changes); row !== undefined; row = this.changedNext(changes)) yield row.key
+  *changedKeys(scan: Scan, withTransient = true): Generator<Key, void> {
+    const changes = new ChangesInOrder(this.layers(), scan, withTransient)
+    for (let row = this.changedNext(changes); row !== undefined; row = this.changedNext(changes, row)) yield row.key
   }
 
-  /** The entries of the store, with the changes of the layers in their places. */
-  *scan(scan: Scan): Generator<Entry, void> {
+  scan(scan: Scan): Iterable<Entry> {
+    return this.gaps.scan(scan, (part) => this.merge(part))
+  }
+
+  /** The entries of the store, with the changes of the layers in their places. A deleted key is given as its name. */
+  private *merge(scan: Scan): Generator<Entry | Key, void> {
     const changes = new ChangesInOrder(this.layers(), scan, false)
     const direction = scan.reverse ? -1 : 1
     let row = this.changedNext(changes)
     for (const entry of this.store.scanUnsafe(scan)) {
       this.work += rowWork + entry.value.length
-      for (; row !== undefined && compareKeys(row.key, entry.key) * direction < 0; row = this.changedNext(changes)) {
-        if (row.isPresent) yield this.shown(row, scan)
+      let isChanged = false
+      while (row !== undefined && compareKeys(row.key, entry.key) * direction <= 0) {
+        isChanged = row.key === entry.key
+        yield this.shown(row, scan)
+        row = this.changedNext(changes, row)
       }
-      if (row !== undefined && row.key === entry.key) {
-        if (row.isPresent) yield this.shown(row, scan)
-        row = this.changedNext(changes)
-      } else yield entry
+      if (!isChanged) yield entry
     }
-    for (; row !== undefined; row = this.changedNext(changes)) if (row.isPresent) yield this.shown(row, scan)
+    for (; row !== undefined; row = this.changedNext(changes, row)) yield this.shown(row, scan)
   }
 
   /** Sorts the changes for the next scan, until `work` has reached `most`. Returns true if all are sorted. */
@@ -255,11 +257,13 @@ export class Overlay {
   thaw(): void {
     if (this.frozen !== null) this.saved = this.frozen.number
     this.frozen = null
+    this.gaps.clear()
   }
 
   /** The content of the store was replaced. */
   clear(): void {
     this.rows.clear()
+    this.gaps.clear()
     this.last = null
     this.valueBytes = 0
     this.slabs = new ValueSlabs()
@@ -313,7 +317,8 @@ export class Overlay {
     return layer === this.active.number ? this.active : layer <= this.saved ? null : this.frozen
   }
 
-  private shown(row: Row, { keysOnly }: Scan): Entry {
+  private shown(row: Row, { keysOnly }: Scan): Entry | Key {
+    if (!row.isPresent) return row.key
     const entry = this.layerOf(row)!.events.entryAt(row.event)!
     return keysOnly ? withoutValue(entry) : entry
   }
@@ -322,12 +327,12 @@ export class Overlay {
     return this.frozen === null ? [this.active] : [this.active, this.frozen]
   }
 
-  /** The next changed row. A row in both layers is returned with the newer one. */
-  private changedNext(changes: ChangesInOrder<Layer>): Row | undefined {
+  /** The changed row after `last`. A row in both layers is returned with the newer one. */
+  private changedNext(changes: ChangesInOrder<Layer>, last?: Row): Row | undefined {
     while (changes.next()) {
       this.work += rowWork
       const row = this.rows.get(changes.key)!
-      if (row.layer === changes.layer.number) return row
+      if (row !== last && row.layer === changes.layer.number) return row
     }
     return undefined
   }

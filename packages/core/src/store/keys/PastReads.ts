@@ -82,7 +82,9 @@ export class PastReads {
     const work = Math.min(partWork, Math.max(most - overlay.work, rowWork))
     // At any moment, the store may get the frozen layer.
     const isStoreLater = at + 1 < (overlay.events.at(-1)!.firstRevision ?? present + 1)
-    const changed = at >= (overlay.firstRevision ?? Number.POSITIVE_INFINITY) ? overlay.changedKeys(scan) : []
+    const changed = at >= (overlay.firstRevision ?? Number.POSITIVE_INFINITY)
+      ? overlay.changedKeys(scan, at < present)
+      : []
     const deleted = isStoreLater ? past.deletedUnsafe(scan) : []
     const others = takeFirst(merged(unknown(changed), deletions(deleted), false), Math.ceil(work / (4 * rowWork)))
     const weight = isStoreLater ? rowWork : keyWork

@@ -3,7 +3,16 @@ import { type Config, Duration, Effect, Layer, type Scope } from "effect"
 import { DistKv } from "./DistKv.ts"
 import { settingsConfig } from "./DistKvConfig.ts"
 import { InvalidRequest, type StartError } from "./DistKvError.ts"
-import { flawOfTiming, limitSettings, nodeSettings, type Settings, type SettingsInput } from "./DistKvSettings.ts"
+import {
+  flawOfTiming,
+  limitSettings,
+  nodeSettings,
+  replicaSettings,
+  type Settings,
+  type SettingsInput,
+  startSettings
+} from "./DistKvSettings.ts"
+import { capture } from "./domain/calls/Capture.ts"
 import * as RaftNode from "./node/RaftNode.ts"
 import { type LogStore } from "./ports/LogStore.ts"
 import * as MemoryLogStore from "./ports/MemoryLogStore.ts"
@@ -14,6 +23,7 @@ import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
 import * as Replica from "./replicas/Replica.ts"
 import { plainStart, resolveReplica } from "./replicas/ReplicaSettings.ts"
+import { warnOfUnknownOptions } from "./requests/Warnings.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
 import * as Service from "./service/Service.ts"
 import * as Setting from "./Setting.ts"
@@ -40,6 +50,9 @@ const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
   const settings = yield* checkSettings(input)
+  yield* warnOfUnknownOptions("settings", input, { ...nodeSettings, ...replicaSettings, limits: true })
+  yield* warnOfUnknownOptions("settings.limits", input.limits, limitSettings)
+  yield* warnOfUnknownOptions("settings.start", input.start, { ...startSettings, join: true })
   const { hasSecret = false } = yield* Transport
   const replica = yield* Effect.mapError(
     Effect.fromResult(resolveReplica(input, settings.electionTimeout, hasSecret)),
@@ -61,7 +74,7 @@ const make = Effect.fnUntraced(function*(
 /** A node with these settings, on top of a transport and stores. */
 const fromSettings = (
   settings: SettingsInput = {}
-): Layer.Layer<DistKv, StartError, Transport | LogStore | StateStore> => Layer.effect(DistKv, make(settings))
+): Layer.Layer<DistKv, StartError, Transport | LogStore | StateStore> => Layer.effect(DistKv, make(capture(settings)))
 
 /** A node whose settings come from Effect's `Config`; see `DistKvConfig.ts` for the names. */
 const config: Layer.Layer<DistKv, StartError | Config.ConfigError, Transport | LogStore | StateStore> = Layer.effect(

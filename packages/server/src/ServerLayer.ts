@@ -1,6 +1,7 @@
 /** One node as a server: the store over SSH and LMDB, and its HTTP interface. */
 import type { StartError } from "@distkv/core"
 import { Effect, Layer } from "effect"
+import { takeOptions } from "./GivenOptions.ts"
 import { assembleNode, assembleServer, type NodeServices, type Services } from "./ServerAssembly.ts"
 import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 import { planNode, planServer } from "./ServerPlan.ts"
@@ -14,15 +15,21 @@ const threadLayers = Effect.promise(() => import("./thread/ThreadLayers.ts"))
  * layer is closed, the node stops accepting calls, completes those in progress, hands over its vote and leadership, and
  * closes its stores.
  */
-export const layer = (options: ServerOptions): Layer.Layer<Services, StartError> =>
-  Layer.unwrap(Effect.gen(function*() {
-    const plan = yield* planServer(options)
-    return options.thread === true ? (yield* threadLayers).serverInThread(plan) : assembleServer(plan)
-  }))
+export const layer = (given: ServerOptions): Layer.Layer<Services, StartError> =>
+  Layer.unwrap(Effect.flatMap(
+    takeOptions(given),
+    Effect.fnUntraced(function*(options) {
+      const plan = yield* planServer(options)
+      return options.thread === true ? (yield* threadLayers).serverInThread(plan) : assembleServer(plan)
+    })
+  ))
 
 /** The same node without an HTTP interface: only its own service and other nodes reach it. */
-export const layerWithoutHttp = (options: NodeOptions): Layer.Layer<NodeServices, StartError> =>
-  Layer.unwrap(Effect.gen(function*() {
-    const plan = yield* planNode(options)
-    return options.thread === true ? (yield* threadLayers).nodeInThread(plan) : assembleNode(plan)
-  }))
+export const layerWithoutHttp = (given: NodeOptions): Layer.Layer<NodeServices, StartError> =>
+  Layer.unwrap(Effect.flatMap(
+    takeOptions(given),
+    Effect.fnUntraced(function*(options) {
+      const plan = yield* planNode(options)
+      return options.thread === true ? (yield* threadLayers).nodeInThread(plan) : assembleNode(plan)
+    })
+  ))

@@ -129,6 +129,10 @@ const checkTypes = (
   return Result.void
 }
 
+/** The process may change its working directory before the file is read again. */
+const anchor = (file: string | undefined): string | undefined =>
+  typeof file === "string" && hasBuiltins ? builtin("node:path").resolve(file) : file
+
 export class Credentials {
   /** Rises with each change. */
   generation = 0
@@ -144,7 +148,13 @@ export class Credentials {
   #contents: ReadonlyArray<Uint8Array | undefined> = [nothing, nothing, nothing]
 
   private constructor(options: Options, token: string | undefined) {
-    this.#options = options
+    this.#options = {
+      ...options,
+      tokenFile: anchor(options.tokenFile),
+      caFile: anchor(options.caFile),
+      certFile: anchor(options.certFile),
+      keyFile: anchor(options.keyFile)
+    }
     this.#token = token
     this.#tokenEndpoints = options.tokenEndpoints
   }

@@ -92,7 +92,11 @@ class Attempts {
       if (lease === null) return Effect.succeed(null)
       return revokeUntilStopped(kv, (timeout) => fence?.(lease.id, timeout) ?? kv.leases.revoke(lease.id, { timeout }))
     })
-    return awaitRevocation(this.lease, latest === null ? revocation : Effect.andThen(Fiber.await(latest), revocation))
+    return awaitRevocation(
+      kv,
+      this.lease,
+      latest === null ? revocation : Effect.andThen(Fiber.await(latest), revocation)
+    )
   }
 
   private send(timeout: number): Effect.Effect<Entered, EnterError> {

@@ -4,6 +4,7 @@ import type { DistKv, HoldLease, Lease } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { warnSparingly } from "../requests/Warnings.ts"
 import { revokeEventually, type Revoker } from "./Revocation.ts"
 
 type Calls = Pick<DistKv["Service"]["leases"], "grant" | "keepAlive" | "revoke">
@@ -26,7 +27,14 @@ export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease
       // Once the lease has ended, another caller may have chosen the same id.
       const isOwn = () => options.id === undefined || now() < renewed.at + ttl
       const mayRepeat = ({ applied }: ServiceError) => isOwn() && (options.id === undefined || applied === "no")
-      return isOwn() ? revokeEventually({ leases: calls, stopped }, id, { waitMs: revokeMs, mayRepeat }) : Effect.void
+      if (!isOwn()) return Effect.void
+      return Effect.flatMap(
+        revokeEventually({ leases: calls, stopped }, id, { waitMs: revokeMs, mayRepeat }),
+        (reason) =>
+          reason === null
+            ? Effect.void
+            : warnSparingly(calls, "revocation", `could not revoke lease ${id}, so its keys may stay: ${reason}`)
+      )
     }
     // The grant goes on if the caller is interrupted, so that its lease can be revoked.
     const granting = yield* Effect.acquireRelease(

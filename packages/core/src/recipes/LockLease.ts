@@ -7,6 +7,7 @@ import type { Lease } from "../DistKv.ts"
 import type { LeaseNotFound, ReadError } from "../DistKvError.ts"
 import type { LockError } from "../DistKvRecipes.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { warnSparingly } from "../requests/Warnings.ts"
 import { limitWait, type Revocation, revokeUntilStopped } from "./Revocation.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
@@ -33,18 +34,21 @@ export const grantLease = (
       Effect.catchTags({ LeaseExists: () => attempt(timeout), CompareFailed: Effect.die })
     )
   const revoke = (lease: LockLease) =>
-    awaitRevocation(lease, revokeUntilStopped(kv, (timeout) => kv.leases.revoke(lease.id, { timeout })))
+    awaitRevocation(kv, lease, revokeUntilStopped(kv, (timeout) => kv.leases.revoke(lease.id, { timeout })))
   return Effect.acquireRelease(retryUntil(kv, deadline, attempt), revoke, { interruptible: true })
 }
 
 /** Waits for a limited time, and warns if the lease may still exist. */
 export const awaitRevocation = Effect.fnUntraced(function*(
+  kv: Store,
   { id, renewedAt, ttl }: LockLease,
   revocation: Revocation
 ): Effect.fn.Return<void> {
   const waitMs = Math.max(leastReleaseMs, Math.min(mostReleaseMs, renewedAt + ttl - (yield* now)))
   const reason = yield* limitWait(revocation, waitMs)
-  if (reason !== null) yield* Effect.logWarning(`could not revoke lease ${id}, so its lock may stay: ${reason}`)
+  if (reason !== null) {
+    yield* warnSparingly(kv, "revocation", `could not revoke lease ${id}, so its lock may stay: ${reason}`)
+  }
 })
 
 /** Renews the lease once, however many attempts that takes. */

@@ -2,8 +2,10 @@
  * The outermost layer of a node's and a client's `DistKv`: each call gets copies of its arguments. Each member is
  * written out, so that a new call does not compile without its line.
  */
+import { Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import { capture, captureValue } from "../domain/calls/Capture.ts"
+import { deletesUnbounded, isUnbounded, warnOfUnboundedDelete } from "./Warnings.ts"
 
 type Service = DistKv["Service"]
 
@@ -20,8 +22,12 @@ export const withCapturedArguments = (kv: Service): Service => ({
   set: (key, value, options) => kv.set(key, captureValue(value), capture(options)),
   setMany: capturing(kv.setMany),
   delete: capturing(kv.delete),
-  deleteRange: capturing(kv.deleteRange),
-  txn: capturing(kv.txn),
+  deleteRange: capturing<Service["deleteRange"]>((options) =>
+    isUnbounded(options) ? Effect.andThen(warnOfUnboundedDelete(kv), kv.deleteRange(options)) : kv.deleteRange(options)
+  ),
+  txn: capturing<Service["txn"]>((txn, options) =>
+    deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), kv.txn(txn, options)) : kv.txn(txn, options)
+  ),
   modify: capturing(kv.modify),
   openSession: capturing(kv.openSession),
   outcome: capturing(kv.outcome),

@@ -1,5 +1,6 @@
 /** The log of a store: plain lines on standard error, or entries for the caller's function. */
-import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, References } from "effect"
+import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, Predicate, References } from "effect"
+import { AsyncResource } from "node:async_hooks"
 import type { LogEntry, LogLevel, StartOptions } from "../api/Options.ts"
 import { invalid, toError } from "../running/Failures.ts"
 
@@ -24,7 +25,7 @@ const toText = (part: unknown): string =>
 const toEntry = ({ cause, fiber, logLevel, message }: Logger.Options<unknown>): LogEntry => ({
   level: levels[logLevel] ?? "debug",
   message: [message, cause.reasons.length === 0 ? [] : Cause.pretty(cause)].flat().map(toText).join(" "),
-  fields: fiber.getRef(References.CurrentLogAnnotations)
+  fields: { ...fiber.getRef(References.CurrentLogAnnotations) }
 })
 
 const plain = Logger.withConsoleError(Logger.make((options) => {
@@ -32,14 +33,18 @@ const plain = Logger.withConsoleError(Logger.make((options) => {
   return `distkv ${level}: ${message}`
 }))
 
-/** An error of the caller's function must not stop the node. */
-const passTo = (log: (entry: LogEntry) => void): Logger.Logger<unknown, void> =>
+/** An error of the caller's function, thrown or rejected, must not stop the node. */
+const passTo = (log: (entry: LogEntry) => unknown): Logger.Logger<unknown, void> =>
   Logger.make((options) => {
-    try {
-      log(toEntry(options))
-    } catch (error) {
+    const report = (error: unknown): void => {
       plain.log(options)
       plain.log({ ...options, logLevel: "Error", cause: Cause.empty, message: ["the function log has failed:", error] })
+    }
+    try {
+      const result = log(toEntry(options))
+      if (Predicate.isPromiseLike(result)) void result.then(undefined, report)
+    } catch (error) {
+      report(error)
     }
   })
 
@@ -52,7 +57,8 @@ export const makeLogContext = (
   if (!Object.hasOwn(minimums, logLevel)) {
     throw toError(invalid(`logLevel must be one of: ${Object.keys(minimums).join(", ")}`))
   }
-  return Context.make(Logger.CurrentLoggers, new Set([log === undefined ? plain : passTo(log)])).pipe(
-    Context.add(References.MinimumLogLevel, minimums[logLevel])
-  )
+  return Context.make(Logger.CurrentLoggers, new Set([log === undefined ? plain : passTo(AsyncResource.bind(log))]))
+    .pipe(
+      Context.add(References.MinimumLogLevel, minimums[logLevel])
+    )
 }

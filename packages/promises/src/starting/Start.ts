@@ -5,11 +5,12 @@ import {
   DistKv as ServiceKey,
   findUnknownName,
   LockHolder,
-  readMillis
+  readMillis,
+  warnOfUnknownOptions
 } from "@distkv/core/internal/contract"
 import { Context, Effect, type Exit, type Scope } from "effect"
 import type { CloseOptions, DistKv } from "../api/DistKv.ts"
-import type { StartOptions } from "../api/Options.ts"
+import type { Listen, SshOptions, StartOptions } from "../api/Options.ts"
 import { makeClusterCalls } from "../calls/ClusterCalls.ts"
 import { makeCollectionCall } from "../calls/CollectionCalls.ts"
 import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
@@ -52,6 +53,17 @@ export const checkNames = (call: string, options: unknown, names: object): void 
   const unknown = findUnknownName(options, new Set(Object.keys(names)))
   if (unknown !== undefined) throw toError(invalid(`${call} has no option ${JSON.stringify(unknown)}`))
 }
+
+const listenNames: Names<Listen> = { host: true, port: true }
+const sshNames: Names<SshOptions> = { keyFile: true, agent: true, hostKeys: true, knownHostsFile: true }
+
+/** The server looks at the other nested options. */
+const warnOfNested = (options: object): Effect.Effect<void> =>
+  Effect.forEach(
+    Object.entries({ raft: listenNames, http: listenNames, ssh: sshNames }),
+    ([name, known]) => warnOfUnknownOptions(name, Reflect.get(options, name), known),
+    { discard: true }
+  )
 
 const readCloseTimeout = (options: CloseOptions = {}): number => {
   checkNames("close", options, { timeout: true } satisfies Names<CloseOptions>)
@@ -96,5 +108,9 @@ export const start = async (options: StartOptions, waitsByDefault: boolean, buil
   const service = new Task(runner.fork, splitSignal(options)[0])
   const ready = ({ kv }: Started) =>
     waits ? Effect.provideService(awaitReady({ timeout }), ServiceKey, kv) : Effect.void
-  return makeTwin(unwrap(await service.acquire(Effect.tap(build, ready))), runner, service)
+  return makeTwin(
+    unwrap(await service.acquire(Effect.tap(Effect.andThen(warnOfNested(options), build), ready))),
+    runner,
+    service
+  )
 }

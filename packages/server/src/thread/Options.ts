@@ -1,5 +1,6 @@
 /** Carries options to another thread. A structured clone would lose the value of a `Redacted` and of a `Duration`. */
 import { InvalidRequest } from "@distkv/core"
+import { wasHidden } from "@distkv/core/internal"
 import { Duration, Effect, Predicate, Redacted } from "effect"
 
 /** Each packed object is a pair, so that no given value can be mistaken for another kind. */
@@ -10,6 +11,11 @@ type Pair =
   | readonly ["duration", Duration.Input]
 
 const isPlain = (value: object): boolean => [Object.prototype, null].includes(Object.getPrototypeOf(value))
+
+/** True for a method, or for the result of a getter that can be no option. */
+const isClassMember = (value: unknown): boolean =>
+  Predicate.isObjectKeyword(value) && !isPlain(value) && !Array.isArray(value) && !Duration.isDuration(value) &&
+  !Redacted.isRedacted(value)
 
 const pack = (value: unknown, path: ReadonlyArray<string>, outer: ReadonlyArray<object>): unknown => {
   const refuse = (flaw: string) =>
@@ -30,7 +36,8 @@ const pack = (value: unknown, path: ReadonlyArray<string>, outer: ReadonlyArray<
   }
   if (Array.isArray(value)) return ["list", value.map((one, index) => inner(index, one))] satisfies Pair
   if (!isPlain(value)) throw refuse("is an instance of a class")
-  return ["record", Object.entries(value).map(([name, one]) => [name, inner(name, one)] as const)] satisfies Pair
+  const fields = Object.entries(value).filter(([name, one]) => !wasHidden(value, name) || !isClassMember(one))
+  return ["record", fields.map(([name, one]) => [name, inner(name, one)] as const)] satisfies Pair
 }
 
 /** Packs each part of a plan. An error names an option by its path within `options`, which comes first. */

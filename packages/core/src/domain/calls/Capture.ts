@@ -83,18 +83,24 @@ export const captureValue = (value: Uint8Array | string): Uint8Array | string =>
 }
 
 /**
- * The first field that is not among `names`. A class may have getters and methods besides its options: those are no
+ * The fields that are not among `names`. A class may have getters and methods besides its options: those are no
  * mistake, and are removed from the copy that `capture` has made.
  */
-export const findUnknownName = (
-  given: object | undefined,
-  names: Pick<ReadonlySet<string>, "has">
-): string | undefined => {
-  let unknown: string | undefined
+export const findUnknownNames = (given: object, names: ReadonlySet<string>): ReadonlyArray<string> => {
+  const unknown: Array<string> = []
   for (const name in given) {
     if (names.has(name)) continue
-    if ((given as Fields)[hidden]?.includes(name) === true) Reflect.deleteProperty(given, name)
-    else unknown ??= name
+    if (wasHidden(given, name)) Reflect.deleteProperty(given, name)
+    else unknown.push(name)
   }
   return unknown
 }
+
+/** The first of those. */
+export const findUnknownName = (given: object | undefined, names: ReadonlySet<string>): string | undefined => {
+  for (const name in given) if (!names.has(name)) return findUnknownNames(given, names)[0]
+  return undefined
+}
+
+/** True for a field of a copy that the original did not enumerate. */
+export const wasHidden = (copied: object, name: string): boolean => (copied as Fields)[hidden]?.includes(name) === true

@@ -1,0 +1,82 @@
+/** Mistakes and crowds get a clear word, and no flood. */
+import { getEventListeners } from "node:events"
+import { assert, it, onTestFinished, vi } from "vitest"
+import { connect, type LogEntry, Op } from "../src/index.ts"
+import { closeAtEnd, makeDirectory, openForTest, rejection } from "./Stores.ts"
+
+const logInto = (lines: Array<string>) =>
+  ({ logLevel: "warn", log: ({ message }: LogEntry) => void lines.push(message) }) as const
+
+it.each([false, true])("each misspelt nested option is named once (thread: %s)", async (thread) => {
+  const lines: Array<string> = []
+  const nested = {
+    raft: { port: 0, hots: "x" },
+    http: { port: 0 },
+    httpLimits: { maxConnections: 99, maxConections: 1 },
+    settings: { checkpointByte: 1, limits: { valueBytes: 999, valuBytes: 1, historyByte: 1 } },
+    storage: { segmentBytes: 2 ** 24, lag: "lmdb" },
+    transport: { maxClients: 9, maxClient: 1 }
+  }
+  await (await openForTest({ dataDir: makeDirectory(), thread, ...nested, ...logInto(lines) })).close()
+  assert.sameMembers(lines.flatMap((line) => /unknown option (\S+)/.exec(line)?.[1] ?? []), [
+    "raft.hots",
+    "httpLimits.maxConections",
+    "settings.checkpointByte",
+    "settings.limits.valuBytes",
+    "settings.limits.historyByte",
+    "storage.lag",
+    "transport.maxClient"
+  ])
+}, 120_000)
+
+it("a range delete from an empty key warns, and still deletes", async () => {
+  const lines: Array<string> = []
+  const kv = await openForTest({ memory: true, ...logInto(lines) })
+  await kv.deleteRange({ all: true })
+  await kv.deleteRange({ from: "", to: "m" })
+  await kv.set("k", "v")
+  assert.strictEqual((await kv.deleteRange({ from: "" })).deleted, 1)
+  await kv.txn({ then: [Op.deleteRange({ from: "" })] })
+  assert.lengthOf(lines.filter((line) => line.includes("all: true")), 2)
+})
+
+it("a log function that rejects is reported on standard error", async () => {
+  const printed = vi.spyOn(console, "error").mockImplementation(() => undefined)
+  onTestFinished(() => printed.mockRestore())
+  const log = (): unknown => Promise.reject(new Error("no collector"))
+  await (await openForTest({ memory: true, log })).deleteRange({ from: "" })
+  assert.include(printed.mock.calls.join(), "no collector")
+})
+
+it("credentials of the wrong type are refused by their name", async () => {
+  const { url } = await openForTest({ dataDir: makeDirectory(), http: { port: 0 }, logLevel: "none" })
+  for (const [name, value] of [["token", null], ["token", 7], ["tokenFile", null], ["ca", null], ["ca", 7]] as const) {
+    assert.include((await rejection("InvalidRequest", connect({ endpoints: [url!], [name]: value }))).message, name)
+  }
+})
+
+it("calls that share a signal share one listener, and all are aborted", async () => {
+  const kv = await openForTest()
+  const controller = new AbortController()
+  const { signal } = controller
+  await using _held = await kv.lock("l", { signal })
+  assert.isEmpty(getEventListeners(signal, "abort"))
+  const calls = Array.from(
+    { length: 20 },
+    (_, i) => rejection("Aborted", i % 2 === 0 ? kv.lock("l", { signal }) : kv.get("k", { signal, minRevision: 9999 }))
+  )
+  assert.lengthOf(getEventListeners(signal, "abort"), 1)
+  controller.abort()
+  await Promise.all(calls)
+  assert.isEmpty(getEventListeners(signal, "abort"))
+})
+
+it("locks that cannot be released log a few warnings", async () => {
+  const lines: Array<string> = []
+  const node = await openForTest({ dataDir: makeDirectory(), http: { port: 0 }, logLevel: "none" })
+  const kv = closeAtEnd(await connect({ endpoints: [node.url!], ...logInto(lines) }))
+  await Promise.all(Array.from({ length: 100 }, (_, i) => kv.lock(`l${i}`, { timeout: "60s" })))
+  await node.close()
+  await kv.close()
+  assert.lengthOf(lines.filter((line) => line.includes("could not revoke")), 3)
+}, 120_000)

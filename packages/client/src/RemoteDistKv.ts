@@ -8,6 +8,7 @@ import { Clock, Deferred, Effect, Layer, type Scope } from "effect"
 import type { ClientOptions } from "./connections/ClientOptions.ts"
 import { remoteOverChooser } from "./failover/Cluster.ts"
 import { connectScoped } from "./failover/Connect.ts"
+import { withCurrentValues } from "./service/CurrentValues.ts"
 import { makeService } from "./service/Service.ts"
 
 /** After its scope is closed, every call fails with `Shutdown`. */
@@ -17,7 +18,8 @@ const make = Effect.fnUntraced(function*(
   const chooser = yield* connectScoped(options, 0)
   const closed = yield* Deferred.make<void>()
   yield* Effect.addFinalizer(() => Deferred.succeed(closed, undefined))
-  return makeService(remoteOverChooser(chooser, 0), yield* Clock.Clock, Deferred.await(closed))
+  const remote = withCurrentValues(remoteOverChooser(chooser, 0), yield* Effect.context())
+  return makeService(remote, yield* Clock.Clock, Deferred.await(closed))
 })
 
 /**

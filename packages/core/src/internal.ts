@@ -3,6 +3,7 @@ export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type W
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
 export { flawOfTiming, limitSettings, nodeSettings, replicaSettings, startSettings } from "./DistKvSettings.ts"
 export { capture, wasHidden } from "./domain/calls/Capture.ts"
+export { describeThrown, isByteArray, isError } from "./domain/calls/Realms.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
 export { isBound, keyRule, maxBoundBytes } from "./domain/Entry.ts"
 export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"

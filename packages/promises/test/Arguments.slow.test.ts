@@ -117,6 +117,14 @@ forEachKind((store) => {
     await rejection("InvalidRequest", store().set("never", "x", throwing))
   })
 
+  it.each([0, 70_000])("a failed compare has the current value of %i bytes", async (size) => {
+    const kv = store()
+    const { revision } = await kv.set("cas", "c".repeat(size))
+    const guard = { ifRevision: revision + 1, timeout } as const
+    assert.lengthOf((await rejection("CompareFailed", kv.set("cas", "", guard))).current!.value, size)
+    assert.lengthOf((await rejection("CompareFailed", kv.delete("cas", guard))).current!.value, size)
+  })
+
   // fails-with: entries-share-the-stored-bytes
   it("is not changed through its results", async () => {
     const kv = store()

@@ -32,8 +32,8 @@ export const noteExpiry = <L extends Probed>(
     node.avoid(now)
   }
   if (call.failure !== null || call.attempts.length > 0) return
-  if ((call.isHeld ? client.hasFullSessions : call.hasQueued) && nodes.some(isServing)) {
-    call.note(describeWait(timeoutMs, call.isHeld ? "other writes" : "earlier writes to the same keys"))
+  if ((call.hasQueued || (call.isHeld && client.hasFullSessions)) && nodes.some(isServing)) {
+    call.note(describeWait(timeoutMs, "earlier writes"))
   } else if (!client.wasServed) {
     const urls = [...new Set(nodes.map(({ link }) => link.url))].join(", ") || "the endpoints"
     call.note(new Unreachable({ message: `${urls}: no connection within ${timeoutMs} ms` }))

@@ -84,7 +84,7 @@ export class Pending<L extends Probed> {
   isHeld = false
   /** The place of a write among those to the same keys. */
   turn: Turn<Pending<L>> | null = null
-  /** True once it has had to wait for one of them. */
+  /** True once it has had to wait for one of them, or for room in a session. */
   hasQueued = false
   /** True once a later write to its keys was sent behind it. */
   isFollowed = false

@@ -86,6 +86,7 @@ export class Sessions<L extends Probed> {
     call.kind = "write"
     if (this.#held.size === 0 && this.#assign(call)) return this.#host.release(call)
     call.isHeld = true
+    call.hasQueued ||= this.isFull
     call.dueAt = call.deadline
     this.#held.add(call)
     this.#releaseHeld()

@@ -70,7 +70,10 @@ const runLeaseCall = <L extends Link & Probed, A>(
   })
 
 /** The first `unnumbered` writes have no session, which would cost a client that makes only one a second commit. */
-export const remoteOverChooser = <L extends Link & Probed>(chooser: Chooser<L>, unnumbered: number): Remote => {
+export const remoteOverChooser = <L extends Link & Probed>(
+  chooser: Chooser<L>,
+  unnumbered: number
+): Required<Remote> => {
   const outage = new Outage()
   let writes = 0
   return {
@@ -92,7 +95,9 @@ export const remoteOverChooser = <L extends Link & Probed>(chooser: Chooser<L>, 
       const key = found !== "numberable" ? readKey(call) : writes++ < unnumbered ? undefined : "numbered"
       const send = (link: L, attempt: Attempt) => link.send(call, attempt)
       const { footprint } = call
-      chooser.start({ kind, needsLeader: needsLeader(call), timeoutMs, footprint, asksAll: false, send, done }, key)
+      const job = { kind, needsLeader: needsLeader(call), timeoutMs, footprint, asksAll: false, send, done }
+      const pending = chooser.start(job, key)
+      return () => chooser.cancel(pending)
     },
     watch: (range, options) => watchResumed(chooser, outage, range, options),
     entries: (options) => readResumed(chooser, options),

@@ -18,15 +18,18 @@ import type { Remote } from "./Remote.ts"
 
 type Done<A> = (exit: Exit.Exit<A, ServiceError>) => void
 
+/** Gives a call up; `done` may or may not be called after that. Null if there is nothing to give up. */
+type Cancel = (() => void) | null
+
 /** These take the same options and give the same results as the calls of `DistKv`. The options must be a copy. */
 export interface Callbacks {
-  readonly get: (key: string, options: ReadOptions & AtRevision | undefined, done: Done<ReadEntry>) => void
+  readonly get: (key: string, options: ReadOptions & AtRevision | undefined, done: Done<ReadEntry>) => Cancel
   readonly set: (
     key: string,
     value: Uint8Array | string,
     options: SetOptions & LeaseOption | undefined,
     done: Done<SetResult>
-  ) => void
+  ) => Cancel
 }
 
 const registered = new WeakMap<DistKv["Service"], Callbacks>()
@@ -35,9 +38,12 @@ export const findCallbacks = (service: DistKv["Service"]): Callbacks | undefined
 
 export const withCallbacks = (service: DistKv["Service"], { begin }: Remote): DistKv["Service"] => {
   if (begin === undefined) return service
-  const beginChecked = <A>(call: CheckedCall | InvalidRequest, done: Done<A>): void => {
-    if (call instanceof InvalidRequest) return done(Exit.fail(call))
-    begin(
+  const beginChecked = <A>(call: CheckedCall | InvalidRequest, done: Done<A>): Cancel => {
+    if (call instanceof InvalidRequest) {
+      done(Exit.fail(call))
+      return null
+    }
+    return begin(
       call,
       call.timeoutMs,
       (failure, result) =>

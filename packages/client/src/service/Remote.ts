@@ -11,8 +11,12 @@ export interface Remote {
     timeoutMs: number,
     toError: (failure: Failure) => E
   ): Effect.Effect<CallResult<C["name"]>, E>
-  /** The same without a fiber, and so without a span or a way to cancel. Only for `get` and `set`. */
-  readonly begin?: (call: Call, timeoutMs: number, done: (failure: Failure | null, result: unknown) => void) => void
+  /** The same without a fiber, and so without a span. Only for `get` and `set`. The result cancels it. */
+  readonly begin?: (
+    call: Call,
+    timeoutMs: number,
+    done: (failure: Failure | null, result: unknown) => void
+  ) => () => void
   watch(range: WatchRange, options: WatchOptions): Stream.Stream<WatchMessage, Failure>
   entries(options: EntriesOptions): Stream.Stream<Entry, Failure>
   snapshot(timeoutMs: number): Stream.Stream<Uint8Array, Failure>

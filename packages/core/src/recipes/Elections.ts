@@ -2,6 +2,7 @@
 import { Effect, Exit, Option, Result, Scope, Stream } from "effect"
 import type { ElectedLeader, Election, HoldOptions, Leadership, LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { isSameBytes } from "../requests/Values.ts"
+import { warnSparingly } from "../requests/Warnings.ts"
 import { checkOptions, checkQueueName, checkTerms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
 import { followQueue, type QueueView } from "./Follow.ts"
@@ -90,7 +91,7 @@ export const whileLeaderOver = (queues: Queues): Recipes["whileLeader"] => (name
       const result = yield* Effect.result(term)
       if (Result.isSuccess(result)) return yield* Effect.fromResult(result.success)
       const error = result.failure
-      if (error._tag === "LockLost") yield* Effect.logWarning(`${error.message}; campaigning again`)
+      if (error._tag === "LockLost") yield* warnSparingly(queues.kv, "campaign", `${error.message}; campaigning again`)
       else if (error._tag === "StorageFull") yield* Effect.sleep(fullPauseMs)
       else if (error._tag !== "LockTimeout") yield* pauseAfter(queues.kv, error)
     }

@@ -3,6 +3,7 @@ import { Cause, Clock, Effect, Result } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { maxTimerMs, monotonicMs } from "../domain/Milliseconds.ts"
+import { warnSparingly } from "../requests/Warnings.ts"
 
 export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
 
@@ -86,7 +87,7 @@ export const keepFollowing = Effect.fnUntraced(function*<E extends ServiceError,
     if (Result.isSuccess(result)) return
     const error = result.failure
     if (failures++ === 0) {
-      yield* Effect.logWarning(`${title} is out of date until the store serves it again: ${error.message}`)
+      yield* warnSparingly(kv, "outdated", `${title} is out of date until the store serves it again: ${error.message}`)
     }
     yield* sleepUnlessStopped(kv, error, Math.min(pauseMs * 2 ** failures, maxRestartMs))
   }

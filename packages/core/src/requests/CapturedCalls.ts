@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
-import { capture, captureValue } from "../domain/calls/Capture.ts"
+import { capture, captureBatch, captureValue } from "../domain/calls/Capture.ts"
 import { deletesUnbounded, isUnbounded, warnOfUnboundedDelete } from "./Warnings.ts"
 
 type Service = DistKv["Service"]
@@ -20,14 +20,16 @@ export const withCapturedArguments = (kv: Service): Service => ({
   entries: capturing(kv.entries),
   watch: capturing(kv.watch),
   set: (key, value, options) => kv.set(key, captureValue(value), capture(options)),
-  setMany: capturing(kv.setMany),
+  setMany: (entries, options) => kv.setMany(captureBatch(entries), capture(options)),
   delete: capturing(kv.delete),
   deleteRange: capturing<Service["deleteRange"]>((options) =>
     isUnbounded(options) ? Effect.andThen(warnOfUnboundedDelete(kv), kv.deleteRange(options)) : kv.deleteRange(options)
   ),
-  txn: capturing<Service["txn"]>((txn, options) =>
-    deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), kv.txn(txn, options)) : kv.txn(txn, options)
-  ),
+  txn: (given, options) => {
+    const txn = captureBatch(given)
+    const call = kv.txn(txn, capture(options))
+    return deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), call) : call
+  },
   modify: capturing(kv.modify),
   openSession: capturing(kv.openSession),
   outcome: capturing(kv.outcome),

@@ -8,14 +8,14 @@ import {
   type WatchEvent,
   type WatchMessage
 } from "@distkv/core/internal/contract"
+import type { Exit } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { WriteOutcome } from "../api/Keys.ts"
 import type { Txn, TxnResult } from "../api/Txn.ts"
 import type * as Watch from "../api/Watch.ts"
 import { FoundEntry, toEntry, toEntryOrNull, withEntries, withPrevious } from "../running/Entries.ts"
-import { findFailure, unwrap } from "../running/Failures.ts"
+import { type Failure, findFailure, unwrap } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
-import { hasSignal } from "../running/Signals.ts"
 import { iterate } from "../running/Streams.ts"
 import type { Direct, Service } from "./Service.ts"
 
@@ -46,13 +46,12 @@ type Reads = Pick<DistKv, "get" | "getMany" | "list" | "entries" | "watch">
 
 export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): Reads => ({
   get: async (key, options) => {
-    const isDirect = direct !== null && !hasSignal(options)
-    const exit = isDirect
-      ? await runner.submit<ReadEntry>((done) => direct.get(key, capture(options), done))
+    const exit: Exit.Exit<ReadEntry, Failure> = direct !== null
+      ? await runner.submit("read", options, (rest, done) => direct.get(key, rest, done))
       : await runner.run("read", options, (rest) => kv.get(key, rest))
     if (findFailure(exit)?._tag === "KeyNotFound") return null
     const entry = unwrap(exit)
-    return new FoundEntry(entry, isDirect && direct.sharesBytes === true ? new Uint8Array(entry.value) : entry.value)
+    return new FoundEntry(entry, direct?.sharesBytes === true ? new Uint8Array(entry.value) : entry.value)
   },
   getMany: async (keys, options) => {
     const result = await runner.call("read", options, (rest) => kv.getMany(keys, rest))
@@ -73,8 +72,8 @@ type Writes = Pick<
 
 export const makeWrites = (kv: Service, runner: Runner, direct: Direct | null): Writes => ({
   set: async (key, value, options) => {
-    const exit = direct !== null && !hasSignal(options)
-      ? await runner.submit<SetResult>((done) => direct.set(key, value, capture(options), done))
+    const exit: Exit.Exit<SetResult, Failure> = direct !== null
+      ? await runner.submit("write", options, (rest, done) => direct.set(key, value, rest, done))
       : await runner.run("write", options, (rest) => kv.set(key, value, rest))
     return withPrevious(unwrap(exit))
   },

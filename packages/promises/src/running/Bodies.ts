@@ -3,6 +3,7 @@
  * interruption aborts the function's signal and then waits for it. The service releases the lock only after that.
  * The signal is also aborted when the function ends by itself, for the tasks that it leaves behind.
  */
+import { isError, warnSparingly } from "@distkv/core/internal/contract"
 import { Deferred, Effect, Exit } from "effect"
 import type { DistKvError } from "../api/DistKvError.ts"
 import { type Failure, toError } from "./Failures.ts"
@@ -19,7 +20,7 @@ export interface Thrown {
 
 /** `fetch` rejects with the signal's reason, and Node's own functions with an error that has it as its cause. */
 const isCausedBy = (reason: DistKvError, error: unknown): boolean =>
-  error === reason || (error instanceof Error && error.cause === reason)
+  error === reason || (isError(error) && error.cause === reason)
 
 export class Body<A> {
   private settled: Promise<Thrown | null> = Promise.resolve(null)
@@ -71,7 +72,10 @@ export class Body<A> {
       return Effect.suspend(() => {
         controller.abort(toError(this.task.reason ?? this.describeEnd("may be lost")))
         const warning = "a body did not stop in time for close, so its lock stays until its ttl ends"
-        const abandoned = Effect.andThen(Deferred.await(this.runner.abandoned), Effect.logWarning(warning))
+        const abandoned = Effect.andThen(
+          Deferred.await(this.runner.abandoned),
+          warnSparingly(this.runner, "abandoned", warning)
+        )
         return Effect.asVoid(Effect.raceFirst(Effect.promise(() => settled), abandoned))
       })
     })

@@ -38,9 +38,32 @@ export class Runner {
       : this.count((done) => this.fork(make(capture(options))).addObserver(done))
   }
 
-  /** Runs a call that needs no fiber, and cannot be aborted. */
-  submit<A>(begin: (done: (exit: Exit.Exit<A, Failure>) => void) => unknown): Promise<Exit.Exit<A, Failure>> {
-    return this.takesCalls ? this.count(begin) : Promise.resolve(Exit.fail(closedBefore))
+  /** The same for a call that needs no fiber. `begin` may return a function that cancels it. */
+  submit<Options extends Abortable, A>(
+    kind: Kind,
+    options: Options | undefined,
+    begin: (options: Rest<Options>, done: (exit: Exit.Exit<A, Failure>) => void) => (() => void) | null
+  ): Promise<Exit.Exit<A, Failure>> {
+    if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
+    if (!hasSignal(options)) return this.count((done) => begin(capture(options), done))
+    const [signal, rest] = splitSignal(options)
+    if (signal === undefined) return this.count((done) => begin(rest, done))
+    if (signal.aborted) return Promise.resolve(Exit.fail(abortedBy(signal, kind === "write" ? "no" : null)))
+    return this.count((done) => {
+      let isOver = false
+      const end = (exit: Exit.Exit<A, Failure>): void => {
+        if (isOver) return
+        isOver = true
+        removeAbortListener(signal, abort)
+        done(exit)
+      }
+      const abort = (): void => {
+        end(Exit.fail(abortedBy(signal, kind === "write" ? "unknown" : null)))
+        cancel?.()
+      }
+      const cancel = begin(rest, end)
+      if (!isOver) addAbortListener(signal, abort)
+    })
   }
 
   /** Like `run`, but returns the value or throws. */

@@ -1,4 +1,5 @@
 /** The log of a store: plain lines on standard error, or entries for the caller's function. */
+import { isError } from "@distkv/core/internal/contract"
 import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, Predicate, References } from "effect"
 import { AsyncResource } from "node:async_hooks"
 import type { LogEntry, LogLevel, StartOptions } from "../api/Options.ts"
@@ -20,7 +21,7 @@ const levels: Partial<Record<EffectLevel.LogLevel, LogLevel>> = {
 }
 
 const toText = (part: unknown): string =>
-  typeof part === "string" ? part : part instanceof Error ? part.stack ?? String(part) : Formatter.format(part)
+  typeof part === "string" ? part : isError(part) ? part.stack ?? String(part) : Formatter.format(part)
 
 const toEntry = ({ cause, fiber, logLevel, message }: Logger.Options<unknown>): LogEntry => ({
   level: levels[logLevel] ?? "debug",

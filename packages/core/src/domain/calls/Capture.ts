@@ -14,6 +14,12 @@ type Fields = Record<string, unknown> & { [hidden]?: ReadonlyArray<string> }
 const maxDepth = 6
 const maxFields = 50_000
 
+interface Work {
+  left: number
+  /** Small values may share a buffer. */
+  readonly isPooled: boolean
+}
+
 /** False for an error, a date, a signal, a `Duration`, a `Redacted` and the like, which work only as themselves. */
 const isData = (value: object): boolean =>
   readKind(value) === "[object Object]" && !("pipe" in value) && !("addEventListener" in value) &&
@@ -31,11 +37,11 @@ const readHidden = (original: object, name: string): unknown =>
     catch: (cause) => new Error(`the getter ${name} has thrown`, { cause })
   }))
 
-const copyFields = (original: object, depth: number, budget: { left: number }): Fields => {
+const copyFields = (original: object, depth: number, work: Work): Fields => {
   const fields: Fields = { ...original }
   for (let owner: object | null = original; owner !== null && !isRoot(owner); owner = Object.getPrototypeOf(owner)) {
     for (const name of Object.getOwnPropertyNames(owner)) {
-      budget.left--
+      work.left--
       if (name in fields) continue
       fields[name] = readHidden(original, name)
       const isListed = Object.prototype.propertyIsEnumerable.call(owner, name) && typeof fields[name] !== "function"
@@ -43,16 +49,32 @@ const copyFields = (original: object, depth: number, budget: { left: number }): 
     }
   }
   for (const name of Object.keys(fields)) {
-    if (typeof fields[name] === "object") fields[name] = copy(fields[name], depth + 1, budget)
+    if (typeof fields[name] === "object") fields[name] = copy(fields[name], depth + 1, work)
   }
   return fields
 }
 
-const copy = (value: unknown, depth: number, budget: { left: number }): unknown => {
-  if (typeof value !== "object" || value === null || depth > maxDepth || --budget.left < 0) return value
-  if (isByteArray(value)) return new Uint8Array(value)
-  if (!Array.isArray(value)) return isData(value) ? copyFields(value, depth, budget) : value
-  return value.length > maxFields ? value : value.map((element) => copy(element, depth + 1, budget))
+/** The fast way for an object literal. Null if it is anything else. */
+const copyLiteral = (original: object, depth: number, work: Work): Fields | null => {
+  if (Object.getPrototypeOf(original) !== Object.prototype) return null
+  const names = Object.keys(original)
+  if (names.length !== Object.getOwnPropertyNames(original).length || names.includes("addEventListener")) return null
+  const fields: Fields = { ...original }
+  work.left -= names.length
+  for (const name of names) {
+    const field = fields[name]
+    if (typeof field === "object") fields[name] = copy(field, depth + 1, work)
+  }
+  return fields
+}
+
+const copy = (value: unknown, depth: number, work: Work): unknown => {
+  if (typeof value !== "object" || value === null || depth > maxDepth || --work.left < 0) return value
+  if (isByteArray(value)) return work.isPooled ? captureValue(value) : new Uint8Array(value)
+  if (!Array.isArray(value)) {
+    return copyLiteral(value, depth, work) ?? (isData(value) ? copyFields(value, depth, work) : value)
+  }
+  return value.length > maxFields ? value : value.map((element) => copy(element, depth + 1, work))
 }
 
 /**
@@ -60,7 +82,10 @@ const copy = (value: unknown, depth: number, budget: { left: number }): unknown 
  * fields, so that a spread keeps them. Check the names of a copy with `findUnknownName`.
  */
 export const capture = <A>(argument: A): A =>
-  typeof argument === "object" ? copy(argument, 0, { left: maxFields }) as A : argument
+  typeof argument === "object" ? copy(argument, 0, { left: maxFields, isPooled: false }) as A : argument
+
+/** `capture` for the entries or operations of a write. The copy must not be handed to a caller. */
+export const captureBatch = <A>(batch: A): A => copy(batch, 0, { left: maxFields, isPooled: true }) as A
 
 /** Small values share a buffer, since a buffer for each would cost several times as much as the copy. */
 const slabBytes = 16 * 1024

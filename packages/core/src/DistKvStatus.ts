@@ -165,6 +165,10 @@ export interface NodeMetrics {
   readonly diskAvailableBytes?: number | null | undefined
   /** The size of the state on disk, without the log; null or absent if it is not known. */
   readonly stateBytes?: number | null | undefined
+  /** The same without free pages, which `distkv defrag` would give back. */
+  readonly stateUsedBytes?: number | null | undefined
+  /** The limit of `stateUsedBytes`; null or absent if there is none. */
+  readonly quotaBytes?: number | null | undefined
   /** Absent if a remote node runs the first release. */
   readonly store?: StoreMetrics | undefined
   readonly peers: ReadonlyArray<{

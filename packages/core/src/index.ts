@@ -234,6 +234,7 @@ export {
   type SnapshotContent,
   SnapshotUnwritten,
   type StateMeta,
+  type StateSpace,
   StateStore,
   type StoredMetadata,
   type StoredSnapshot,

@@ -7,6 +7,9 @@ import type { DirectoryLock } from "./directory/DirectoryLock.ts"
 
 const MiB = 1024 * 1024
 
+/** An emptied state may still hold half as much: the events just below a cut of the history (`Links.ts`). */
+const leastQuotaBytes = 32 * MiB
+
 /** Settings that `distkv start` has too, as flags and as environment variables. */
 export const lmdbSettings = {
   /**
@@ -25,6 +28,18 @@ export const lmdbSettings = {
     minimum: 0,
     name: "diskReserve",
     flag: "Accept only deletes when less disk space than this is free (default: 256MiB)"
+  }),
+  /**
+   * Accept only deletes while entries and history take more than this on disk, in bytes; at least 32 MiB. Free pages
+   * and the log do not count. Default: no quota.
+   */
+  quotaBytes: Setting.define({
+    value: Schema.NullOr(Schema.Int.check(Schema.isGreaterThanOrEqualTo(leastQuotaBytes))),
+    default: null,
+    text: SettingText.restricted(SettingText.bytes, "a size of at least 32MiB", (bytes) => bytes >= leastQuotaBytes),
+    expected: `a whole number of at least ${leastQuotaBytes}`,
+    name: "diskQuota",
+    flag: "Accept only deletes when the data takes more disk space than this (default: no quota)"
   })
 }
 
@@ -86,7 +101,7 @@ export interface Resolved extends Setting.InMilliseconds<Setting.Values<typeof s
 }
 
 /** Checkpoints and the log need this much once new writes are refused. With less, the node could fill the disk. */
-const leastReserveBytes = 64 * MiB
+export const leastReserveBytes: number = 64 * MiB
 
 export const resolveSettings = Effect.fnUntraced(
   function*(given: LmdbSettings): Effect.fn.Return<Resolved, InvalidRequest> {

@@ -8,24 +8,17 @@
 import type {
   Checkpoint,
   ClusterId,
-  Entry,
-  EventPage,
-  HistoryEvent,
-  HistoryPlace,
   IncomingSnapshot,
-  Key,
   LogId,
   PastStore,
   Revision,
-  Scan,
   SnapshotContent,
   StateMeta,
-  StoredMetadata,
   StoredSnapshot
 } from "@distkv/core"
 import { metaOfSnapshot, type SnapshotUnwritten, StorageFailed } from "@distkv/core"
 import type { Effect, Scope } from "effect"
-import type { RangeOptions, Transaction } from "lmdb"
+import type { Transaction } from "lmdb"
 import { buildIndex } from "./expiry/IndexBuild.ts"
 import { IndexReader } from "./expiry/IndexReader.ts"
 import type { FailStop } from "./io/Failure.ts"
@@ -33,23 +26,21 @@ import { reading, Repeated, Sequence } from "./io/Failure.ts"
 import type { Environment } from "./lmdb/Environment.ts"
 import { Batch } from "./lmdb/Environment.ts"
 import type { MetaRows, Owner, PastMeta } from "./lmdb/MetaRows.ts"
-import { formats, generationRow, installedRow, ownerRow, pastRow, stateMetaRow } from "./lmdb/MetaRows.ts"
-import { OutgoingFiles, type StateView } from "./snapshots/OutgoingFiles.ts"
-import { startAfter } from "./snapshots/SnapshotBuild.ts"
+import { discardedRow, formats, generationRow, installedRow, ownerRow, pastRow, stateMetaRow } from "./lmdb/MetaRows.ts"
+import { Outgoing } from "./snapshots/Outgoing.ts"
 import { removeSnapshotFiles } from "./snapshots/SnapshotFile.ts"
 import { type Prepared, receiveSnapshot } from "./snapshots/SnapshotReceipt.ts"
+import { StateViews, type View } from "./snapshots/StateViews.ts"
+import type { Volume } from "./space/Volume.ts"
 import { CheckpointBatch } from "./tables/CheckpointBatch.ts"
 import { sweepAlone } from "./tables/HistorySweep.ts"
-import type { FindValue } from "./tables/LargeValues.ts"
 import { PastRows } from "./tables/PastRows.ts"
-import { countCreated, countKeys, scanRows } from "./tables/RowScans.ts"
-import { sessionRowUnsafe } from "./tables/SessionRows.ts"
-import { decodeRowUnsafe, valueLengthOfRow } from "./tables/StateRows.ts"
+import { countCreated, countKeys } from "./tables/RowScans.ts"
+import { putSessionRow } from "./tables/SessionRows.ts"
+import { StateReads, wasDiscarded } from "./tables/StateReads.ts"
 import { otherGeneration, StateTables } from "./tables/StateTables.ts"
 
 const doing = "the state cannot be read"
-
-const sessionRowsAtOnce = 64
 
 const none = 0 as Revision
 const noPast: PastMeta = { since: none, lastRebirth: none, bytes: 0, swept: none }
@@ -57,48 +48,45 @@ const noPast: PastMeta = { since: none, lastRebirth: none, bytes: 0, swept: none
 export class LmdbState {
   /** Set by `openExpiry`, unless the disk has no room for the index. */
   expiry: IndexReader | undefined
+  readonly reads: StateReads = new StateReads(this)
+  /** The snapshot for which the tables were emptied, until one is installed. */
+  discardedFor: LogId | null
   private readonly environment: Environment
   private readonly meta: MetaRows
   private readonly failStop: FailStop
-  private readonly directory: string
+  private readonly volume: Volume
   private readonly writes = new Sequence()
-  private tables: StateTables
+  tables: StateTables
   /** The position of the last successful checkpoint. */
-  private position: StateMeta | null
+  position: StateMeta | null
   /** The readable past as of that checkpoint; null if it has none. */
   private pastMeta: PastMeta | null
-  private pastRows: PastRows
+  pastRows: PastRows
   private lastInstalled: LogId | null
   /** True if the environment has an owner. */
   private owned: boolean
   /** Set during a checkpoint or an install. */
-  private view: { readonly transaction: Transaction } | undefined
-  private readonly outgoing: OutgoingFiles
+  view: { readonly transaction: Transaction } | undefined
+  private readonly views: StateViews
+  private readonly outgoing: Outgoing
   private readonly sweeping: Repeated
 
-  /**
-   * Snapshot files are written to `directory`; `spaceLeft` returns its free bytes above the reserve. Throws
-   * `StorageFailed` if the position is damaged.
-   */
-  constructor(
-    environment: Environment,
-    meta: MetaRows,
-    failStop: FailStop,
-    directory: string,
-    spaceLeft: () => Promise<number>
-  ) {
+  /** Throws `StorageFailed` if the position is damaged. */
+  constructor(environment: Environment, meta: MetaRows, failStop: FailStop, volume: Volume) {
     this.environment = environment
     this.meta = meta
     this.failStop = failStop
-    this.directory = directory
+    this.volume = volume
+    this.views = new StateViews(volume, () => this.openView())
     // Queued with the writes, so that none of them is partly visible.
-    this.outgoing = new OutgoingFiles(directory, () => this.writes.run(async () => this.openView()), spaceLeft)
+    this.outgoing = new Outgoing(volume, (reader) => this.writes.run(async () => this.views.open(reader)))
     this.sweeping = new Repeated(() => this.writes.run(() => this.sweep()))
     this.tables = new StateTables(environment, meta.getUnsafe(generationRow) ?? 0)
     this.position = meta.getUnsafe(stateMetaRow)
     this.pastMeta = meta.getUnsafe(pastRow)
     this.pastRows = new PastRows(this.tables, () => this.view)
     this.lastInstalled = meta.getUnsafe(installedRow)
+    this.discardedFor = meta.getUnsafe(discardedRow)
     this.owned = meta.getUnsafe(ownerRow) !== null
   }
 
@@ -154,7 +142,7 @@ export class LmdbState {
 
   /** Removes the remains of snapshots after a crash. */
   async removeLeftovers(): Promise<void> {
-    await removeSnapshotFiles(this.directory)
+    await removeSnapshotFiles(this.volume.directory)
     if (this.owned) await this.writes.run(() => this.clearOther())
     this.sweeping.begin()
   }
@@ -166,7 +154,7 @@ export class LmdbState {
       const build = {
         tables,
         spaceLeft,
-        rows: this.sessionsUnsafe(),
+        rows: this.reads.sessionsUnsafe(),
         commit: (batch: Batch) => this.environment.commit(batch)
       }
       if (position !== null && !await buildIndex({ ...build, applied: position.applied.index })) return
@@ -202,79 +190,42 @@ export class LmdbState {
   /** Starts receiving a snapshot. */
   get receive(): Effect.Effect<IncomingSnapshot, SnapshotUnwritten, Scope.Scope> {
     return receiveSnapshot({
-      directory: this.directory,
       clear: () => this.writes.run(() => this.clearOther()),
       clearSoon: () => this.clearSoon(),
-      commit: (batch) => this.writes.run(() => this.environment.commit(batch)),
+      commit: (batch) =>
+        this.writes.run(async () => {
+          await this.volume.admitSnapshot(batch)
+          await this.environment.commit(batch)
+        }),
       install: (prepared) => this.install(prepared)
     })
   }
 
-  getUnsafe(key: Key): Entry | undefined {
-    return this.rowUnsafe(key, this.findValue)
-  }
-
-  metadataUnsafe(key: Key): StoredMetadata | undefined {
-    const keyBytes = Buffer.from(key)
-    return reading(doing, () => {
-      const found = this.tables.kv.getBinaryFast(keyBytes, this.view)
-      if (found === undefined) return undefined
-      const row = decodeRowUnsafe(key, keyBytes, found, found.length, null)
-      return { ...row, valueBytes: valueLengthOfRow(found, found.length) }
+  /** Empties the tables, except for these rows of `sessions`. */
+  discard(last: LogId, rows: ReadonlyArray<Uint8Array>): Promise<void> {
+    return this.writes.run(async () => {
+      this.views.releaseAll(wasDiscarded)
+      const batch = new Batch()
+      this.tables.clear(batch)
+      for (const row of rows) putSessionRow(batch, this.tables.sessions, row)
+      this.meta.raiseFormat(batch, formats.discarded)
+      this.meta.put(batch, discardedRow, last)
+      this.discardedFor = last
+      await this.environment.commit(batch)
+      // LMDB reuses pages from the second commit after the one that freed them.
+      const again = new Batch()
+      this.meta.put(again, discardedRow, last)
+      await this.environment.commit(again)
     })
-  }
-
-  scanUnsafe(scan: Scan): Iterable<Entry> {
-    return scanRows(this.tables, this.view, scan)
-  }
-
-  eventAtUnsafe(revision: Revision, key?: Key): HistoryEvent | undefined {
-    const compactRevision = this.position?.compactRevision ?? 0
-    const { history } = this.pastRows
-    return reading(doing, () =>
-      key === undefined
-        ? history.firstFrom(Math.max(revision, compactRevision + 1) as Revision)
-        : revision <= compactRevision
-        ? undefined
-        : history.findEvent(revision, Buffer.from(key)))
-  }
-
-  eventsUnsafe(place: HistoryPlace, most: number, wanted: (key: Key) => boolean): EventPage {
-    const first = ((this.position?.compactRevision ?? 0) + 1) as Revision
-    const from = place.revision < first ? { revision: first, position: 0 } : place
-    return reading(doing, () => this.pastRows.history.page(from, most, wanted))
-  }
-
-  /** An LMDB iterator must not outlive a turn of the event loop, so each one reads only a few rows, as copies. */
-  *sessionsUnsafe(): Generator<Uint8Array, void, undefined> {
-    let after: Buffer | null = null
-    while (true) {
-      const range: RangeOptions = { ...startAfter(after), limit: sessionRowsAtOnce, ...this.view }
-      const rows = reading(doing, () => [...this.tables.sessions.getRange(range)])
-      for (const { key, value } of rows) yield sessionRowUnsafe(key, value)
-      if (rows.length < sessionRowsAtOnce) return
-      after = rows.at(-1)!.key
-    }
   }
 
   /** Waits for pending work, except after a failure, when it may never settle. */
   async close(): Promise<void> {
     this.sweeping.stop()
-    const ended = this.outgoing.close()
+    this.views.close()
     if (this.failStop.failure !== null) return
-    await ended
     await this.writes.idle()
   }
-
-  private rowUnsafe(key: Key, findValue: FindValue | null): Entry | undefined {
-    const keyBytes = Buffer.from(key)
-    return reading(doing, () => {
-      const found = this.tables.kv.getBinaryFast(keyBytes, this.view)
-      return found === undefined ? undefined : decodeRowUnsafe(key, keyBytes, found, found.length, findValue)
-    })
-  }
-
-  private readonly findValue: FindValue = (keyBytes, revision) => this.tables.finder(this.view)(keyBytes, revision)
 
   private putPosition(batch: Batch, position: StateMeta, past: PastMeta | null): void {
     this.meta.put(batch, stateMetaRow, position)
@@ -286,7 +237,8 @@ export class LmdbState {
     }
   }
 
-  private openView(): StateView {
+  private openView(): View {
+    if (this.discardedFor !== null) throw new Error(`${wasDiscarded}; ask another member`)
     const transaction = reading(doing, () => this.environment.snapshot())
     const view = { transaction }
     const generation = this.meta.getUnsafe(generationRow, view) ?? 0
@@ -314,7 +266,7 @@ export class LmdbState {
   /** Removes the next batch of rows that a cut of the history has made obsolete. Returns true if none are left. */
   private async sweep(): Promise<boolean> {
     const { pastMeta: past, position, tables } = this
-    if (past === null || position === null) return true
+    if (past === null || position === null || this.discardedFor !== null) return true
     const batch = new Batch()
     const { isDone, isWithinReach, swept } = await sweepAlone(tables, batch, past, position.compactRevision)
     if (batch.size === 0) return isDone
@@ -335,10 +287,12 @@ export class LmdbState {
       this.meta.raiseFormat(batch, tables.hasLarge ? formats.largeValues : formats.installed)
       this.meta.put(batch, generationRow, tables.generation)
       this.meta.put(batch, installedRow, header.last)
+      this.meta.remove(batch, discardedRow)
       this.putPosition(batch, position, past)
       await this.commitHidden(batch, () => {
         this.position = position
         this.lastInstalled = header.last
+        this.discardedFor = null
         this.tables = tables
         this.pastMeta = past
         this.pastRows = new PastRows(tables, () => this.view)

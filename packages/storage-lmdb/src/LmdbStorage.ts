@@ -31,10 +31,13 @@ import { NodeLog } from "./log/NodeLog.ts"
 import { SegmentBackend, type SegmentOptions } from "./log/segments/SegmentBackend.ts"
 import { filesIn } from "./log/segments/SegmentFiles.ts"
 import { SegmentLog } from "./log/segments/SegmentLog.ts"
+import { type Defragmented, defragmentState } from "./space/Defragment.ts"
+import { Volume } from "./space/Volume.ts"
 
 export { lockDirectory } from "./directory/DirectoryLock.ts"
 export { replace } from "./directory/Replacement.ts"
 export type { LmdbSettings } from "./LmdbSettings.ts"
+export type { Defragmented } from "./space/Defragment.ts"
 
 /**
  * The log store and the state store of one data directory.
@@ -48,11 +51,35 @@ export const layer = (settings: LmdbSettings): Layer.Layer<LogStore | StateStore
 
 /**
  * The same layer, with settings from Effect's `Config` under the names that `distkv start` uses: `DISTKV_DATA_DIR`
- * (default `./raft`), `DISTKV_MARK_FILE`, `DISTKV_DISK_RESERVE` and `DISTKV_COMMIT_TIMEOUT`.
+ * (default `./raft`), `DISTKV_MARK_FILE`, `DISTKV_DISK_RESERVE`, `DISTKV_DISK_QUOTA` and `DISTKV_COMMIT_TIMEOUT`.
  */
 export const config: Layer.Layer<LogStore | StateStore, StartError | Config.ConfigError> = Layer.effectContext(
   Effect.flatMap(settingsConfig, (settings) => Effect.flatMap(resolveSettings(settings), openStores))
 )
+
+/**
+ * Gives the free pages in the state's file back to the file system, as `distkv defrag` does. The node must be stopped.
+ *
+ * Needs room for a copy of the pages in use, and otherwise fails with `StorageFailed`. It also fails where `layer`
+ * would. After a crash at any step, the directory opens with the same state.
+ */
+export const defragment = (given: LmdbSettings): Effect.Effect<Defragmented, StartError> =>
+  Effect.scoped(Effect.gen(function*() {
+    const settings = yield* resolveSettings(given)
+    const { directory } = settings
+    if (!existsSync(join(directory, "state.mdb"))) {
+      return yield* new InvalidRequest({ message: `${directory} does not contain a node's data` })
+    }
+    const lock = settings.lock ?? (yield* takeDirectory(directory))
+    const { usedBytes } = yield* Effect.scoped(
+      Effect.flatMap(openStores({ ...settings, lock }), (stores) => Context.get(stores, StateStore).space!)
+    )
+    const disk = yield* Disk
+    return yield* Effect.uninterruptible(started(
+      `the state in ${directory} cannot be defragmented`,
+      async () => defragmentState({ ...settings, usedBytes, freeBytes: await disk.freeBytes(directory) })
+    ))
+  }))
 
 const openStores = Effect.fnUntraced(
   function*(settings: Resolved): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
@@ -82,13 +109,14 @@ const openStores = Effect.fnUntraced(
       inLmdb ? [stateFile, logFile] : [stateFile],
       [known?.stateBytes ?? 0, known?.logBytes ?? 0]
     )
-    const backend = inLmdb ? yield* openLmdbLog(logFile) : yield* openSegments(settings, shared)
     const stateEnvironment = yield* openEnvironment(stateFile)
+    const volume = yield* attempt("the state cannot be read", () => new Volume(stateEnvironment, settings, disk))
+    const backend = inLmdb ? yield* openLmdbLog(logFile) : yield* openSegments(settings, shared, volume)
 
-    const spaceLeft = async () => await disk.freeBytes(settings.directory) - settings.reserveBytes
+    const spaceLeft = () => volume.measure()
     const stores = yield* attempt(`the directory ${settings.directory} cannot be read`, () => {
       const stateMeta = MetaRows.openUnsafe(stateEnvironment, "state")
-      const state = new LmdbState(stateEnvironment, stateMeta, failStop, settings.directory, spaceLeft)
+      const state = new LmdbState(stateEnvironment, stateMeta, failStop, volume)
       const log = new NodeLog({
         backend,
         mark,
@@ -116,7 +144,7 @@ const openStores = Effect.fnUntraced(
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep("1 second"), raiseMark)))
     return Context.mergeAll(
       Context.make(LogStore, logStore(stores.log, settings, spaceLeft)),
-      Context.make(StateStore, stateStore(stores.state, () => stateEnvironment.fileBytes))
+      Context.make(StateStore, stateStore(stores.state, volume, () => stateEnvironment.fileBytes))
     )
   }
 )
@@ -149,12 +177,14 @@ const openLmdbLog = (options: EnvironmentOptions): Effect.Effect<LogBackend, Sto
 
 const openSegments = (
   { directory, segmentBytes }: Resolved,
-  options: SegmentOptions
+  options: SegmentOptions,
+  volume: Volume
 ): Effect.Effect<LogBackend, StorageFailed, Scope.Scope> =>
   Effect.acquireRelease(
     started(`the log in ${directory} cannot be read`, async () => {
       const files = await filesIn(join(directory, "log"))
-      return new SegmentBackend(await SegmentLog.open(files, segmentBytes), options)
+      const create = (name: string, bytes: number) => volume.admitSegment(bytes).then(() => files.create(name, bytes))
+      return new SegmentBackend(await SegmentLog.open({ ...files, create }, segmentBytes), options)
     }),
     // A failed close loses nothing: everything acknowledged is durable.
     (backend) => Effect.ignore(started("closing the log", () => backend.close()))
@@ -174,21 +204,24 @@ const logStore = (
     spaceLeft: started(`the free space of ${directory} cannot be read`, spaceLeft)
   })
 
-const stateStore = (state: LmdbState, sizeUnsafe: () => number): StateStore["Service"] =>
+const stateStore = (state: LmdbState, volume: Volume, sizeUnsafe: () => number): StateStore["Service"] =>
   StateStore.of({
     recover: started("the state cannot be read", () => state.recover()),
     checkpoint: (checkpoint) => started("the state cannot be written", () => state.checkpoint(checkpoint)),
-    getUnsafe: (key) => state.getUnsafe(key),
-    metadataUnsafe: (key) => state.metadataUnsafe(key),
-    scanUnsafe: (scan) => state.scanUnsafe(scan),
-    eventAtUnsafe: (revision, key) => state.eventAtUnsafe(revision, key),
-    eventsUnsafe: (place, most, wanted) => state.eventsUnsafe(place, most, wanted),
-    sessionsUnsafe: () => state.sessionsUnsafe(),
+    getUnsafe: (key) => state.reads.getUnsafe(key),
+    metadataUnsafe: (key) => state.reads.metadataUnsafe(key),
+    scanUnsafe: (scan) => state.reads.scanUnsafe(scan),
+    eventAtUnsafe: (revision, key) => state.reads.eventAtUnsafe(revision, key),
+    eventsUnsafe: (place, most, wanted) => state.reads.eventsUnsafe(place, most, wanted),
+    sessionsUnsafe: () => state.reads.sessionsUnsafe(),
     installed: Effect.sync(() => state.installed),
     snapshot: (clusterId, content) => state.snapshot(clusterId, content),
     receive: state.receive,
     past: state.past,
     expiry: state.expiry,
+    space: attempt("the state cannot be read", () => volume.space),
+    discard: (last, rows) => started("the state cannot be discarded", () => state.discard(last, rows)),
+    discardedFor: () => state.discardedFor,
     sizeUnsafe
   })
 

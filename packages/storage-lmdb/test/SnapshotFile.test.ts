@@ -1,23 +1,30 @@
+import { fileSystem, type ThreadFile } from "@distkv/files/internal"
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { readdirSync } from "node:fs"
-import { type FileHandle, open } from "node:fs/promises"
 import { SnapshotFile } from "../src/snapshots/SnapshotFile.ts"
+import type { Volume } from "../src/space/Volume.ts"
 import { temporaryDirectory } from "./directories.ts"
 
 const MiB = 1024 * 1024
 const piece = new Uint8Array(MiB)
 
 /** Observes a method of all files, until the scope closes. */
-const spyOnFiles = (method: "datasync" | "truncate") =>
+const spyOnFiles = (method: "datasync" | "truncate" | "close") =>
   Effect.acquireRelease(
     Effect.promise(async () => {
-      const file = await open(import.meta.filename)
+      const file = await fileSystem.open(import.meta.filename, "r")
       await file.close()
-      return vi.spyOn(Object.getPrototypeOf(file) as FileHandle, method)
+      return vi.spyOn(Object.getPrototypeOf(file) as ThreadFile, method)
     }),
     (spy) => Effect.sync(() => spy.mockRestore())
   )
+
+/** A volume without a limit. */
+const makeVolume = (directory: string): Volume => {
+  const used: Partial<Volume> = { directory, lend: () => () => {}, admitFile: async () => {} }
+  return used as Volume
+}
 
 const fill = async (file: SnapshotFile, mebibytes: number): Promise<void> => {
   while (file.bytes < mebibytes * MiB) await file.appendAll([piece, piece])
@@ -28,22 +35,22 @@ describe("a snapshot's file", () => {
     Effect.gen(function*() {
       const directory = yield* temporaryDirectory
       const [syncs, cuts] = [yield* spyOnFiles("datasync"), yield* spyOnFiles("truncate")]
+      const closes = yield* spyOnFiles("close")
       yield* Effect.scoped(Effect.gen(function*() {
-        const file = yield* SnapshotFile.make(directory, "a")
+        const file = yield* SnapshotFile.make(makeVolume(directory))
         yield* Effect.promise(() => fill(file, 14))
         assert.lengthOf(syncs.mock.calls, 0)
         yield* Effect.promise(() => fill(file, 26))
         assert.lengthOf(syncs.mock.calls, 3)
       }))
       assert.deepStrictEqual(readdirSync(directory), [])
-      const handle = cuts.mock.contexts[0] as FileHandle
-      yield* Effect.promise(() => vi.waitUntil(() => handle.fd === -1, 30_000))
+      yield* Effect.promise(() => vi.waitUntil(() => closes.mock.calls.length > 0, 30_000))
       assert.deepStrictEqual(cuts.mock.calls, [[18 * MiB], [10 * MiB], [2 * MiB]])
     }))
 
   it.live("can be neither continued nor read after a step has failed", () =>
     Effect.gen(function*() {
-      const file = yield* SnapshotFile.make(yield* temporaryDirectory, "a")
+      const file = yield* SnapshotFile.make(makeVolume(yield* temporaryDirectory))
       const syncs = yield* spyOnFiles("datasync")
       syncs.mockRejectedValueOnce(new Error("no space left"))
       yield* Effect.promise(async () => {

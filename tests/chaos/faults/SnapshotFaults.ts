@@ -5,8 +5,6 @@
  */
 import type { SettingsInput } from "@distkv/core"
 import { until } from "@distkv/harness"
-import { existsSync, statSync } from "node:fs"
-import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import type { Cluster } from "../cluster/Cluster.ts"
@@ -63,10 +61,9 @@ const readLogRange = async (node: ChaosNode): Promise<{ readonly committed: numb
   return { committed, begins: committed - parseMetric(body, "distkv_raft_log_entries") }
 }
 
-const isReceiving = (node: ChaosNode): boolean => {
-  const file = join(node.directory, "incoming.snapshot")
-  return existsSync(file) && (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0
-}
+/** False for a node that does not answer yet. */
+const isReceiving = (node: ChaosNode): Promise<boolean> =>
+  node.request("GET", "/metrics").then(({ body }) => parseMetric(body, "distkv_snapshot_receiving") === 1, () => false)
 
 /** The counter of nodes that were killed while they received or installed a snapshot. */
 const killed = "nodes killed while installing a snapshot"
@@ -91,10 +88,15 @@ export const killAtInstall: Fault = {
     const isBehind = await needsOne.catch(() => false)
     await cluster.launch(victim)
     if (!isBehind) return
-    const begins = until("the snapshot transfer begins", 10_000, () => isReceiving(victim) ? true : undefined, 2)
+    const begins = until(
+      "the snapshot transfer begins",
+      10_000,
+      async () => await isReceiving(victim) ? true : undefined,
+      10
+    )
     if (!await begins.catch(() => false)) return
     await sleep(random.between(0, 1200))
-    const wasReceiving = isReceiving(victim)
+    const wasReceiving = await isReceiving(victim)
     await kill(context, victim, false)
     if (wasReceiving) tally.add(killed)
     await cluster.launch(victim)

@@ -57,7 +57,9 @@ export const feature = {
   /** A txn can grant a lease (`grant` in its record). */
   txnGrants: 1_048_576,
   /** A follower takes a larger window of a snapshot's pieces (`raft/rules/SnapshotWindow.ts`). */
-  wideSnapshots: 2_097_152
+  wideSnapshots: 2_097_152,
+  /** Followers tell their disk space (`space` in `LinkReport`), and the leader acts on it (`raft/space`). */
+  space: 4_194_304
 } as const
 
 /**

@@ -25,6 +25,18 @@ export const maxCallMs = 60_000
 export const Link = Schema.Struct({ id: NodeId, accepts: Schema.Boolean, connected: Schema.Boolean })
 export type Link = typeof Link.Type
 
+/** A follower's disk space. */
+const SpaceReport = Schema.Struct({
+  /** The bytes for more data, after the checkpoint at `checkpointed`. */
+  room: count,
+  checkpointed: LogIndex,
+  /** The size of its state, if it has no room for the next entry or for the snapshot. */
+  stalledWith: Schema.optionalKey(count),
+  /** It has discarded its state for a snapshot that ends here, and takes no entries until it has one. */
+  discardedFor: Schema.optionalKey(LogId)
+})
+export type SpaceReport = typeof SpaceReport.Type
+
 /** A change of the cluster, or a question about it, that any node passes on to its leader. */
 export const AdminCommand = Schema.TaggedUnion({
   /** A node asks to become a member itself. */
@@ -114,7 +126,8 @@ const fields = {
     full: Schema.Boolean,
     withholdsMs: Schema.optionalKey(count),
     watches: Schema.optionalKey(Schema.Literal(true)),
-    leaving: Schema.optionalKey(Schema.Literal(true))
+    leaving: Schema.optionalKey(Schema.Literal(true)),
+    space: Schema.optionalKey(SpaceReport)
   },
   /**
    * A digest of the state after the entry at `index` (`store/StateDigest.ts`). A leader sends its own, and each

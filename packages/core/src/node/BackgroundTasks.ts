@@ -7,6 +7,7 @@ import type { StorageFailed } from "../DistKvError.ts"
 import type { ClusterId, Identity, Pledge, Refusal } from "../domain/Identity.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { LogStore } from "../ports/LogStore.ts"
+import type { StateStore } from "../ports/StateStore.ts"
 import type { OpenTransport } from "../ports/Transport.ts"
 import type { NodeMessage, Persisted } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -32,6 +33,7 @@ export interface BackgroundTasks {
   readonly persisted: (message: Persisted, bytes: number) => void
   /** Called when a request begins to wait. Deadlines are swept until none waits. */
   readonly watchDeadlines: () => void
+  readonly measureSpace: SpaceWatch.SpaceWatch["measure"]
   /** The loops for a node. */
   readonly loops: (
     state: NodeState,
@@ -51,7 +53,7 @@ const withNews = (identity: Identity, news: News): Identity => {
 
 export const make = Effect.fnUntraced(function*(
   offer: (message: NodeMessage) => void
-): Effect.fn.Return<BackgroundTasks, never, LogStore> {
+): Effect.fn.Return<BackgroundTasks, never, LogStore | StateStore> {
   const store = yield* LogStore
   const reads = yield* Queue.sliding<readonly [LogIndex, LogIndex]>(1)
   const news = yield* Queue.unbounded<readonly [change: News, done?: () => void]>()
@@ -105,6 +107,7 @@ export const make = Effect.fnUntraced(function*(
       space.written(bytes)
       offer(message)
     },
+    measureSpace: space.measure,
     watchDeadlines: () => {
       if (sweeping) return
       sweeping = true

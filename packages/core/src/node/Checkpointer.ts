@@ -14,10 +14,11 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Watches } from "../raft/watches/Watches.ts"
 
 export interface CheckpointerOptions {
-  readonly node: Pick<NodeState, "conditions" | "durable" | "machine">
+  readonly node: Pick<NodeState, "conditions" | "durable" | "machine" | "space">
   readonly watches: Pick<Watches, "needsDroppedEvents">
   readonly interval: Duration.Duration
   readonly bytes: number
+  readonly measureSpace: Effect.Effect<unknown, StorageFailed>
   /** Called after each successful checkpoint. */
   readonly succeeded: () => void
 }
@@ -49,7 +50,7 @@ const maxStretchedEntries = 4000
 export const make = Effect.fnUntraced(function*(
   options: CheckpointerOptions
 ): Effect.fn.Return<Checkpointer, never, StateStore | Scope.Scope> {
-  const { bytes, interval, node, succeeded, watches } = options
+  const { bytes, interval, measureSpace, node, succeeded, watches } = options
   const { conditions, machine } = node
   const store = yield* StateStore
   const clock = yield* Clock.Clock
@@ -59,7 +60,7 @@ export const make = Effect.fnUntraced(function*(
   const pause = clock.sleep(Duration.millis(pauseMs))
 
   // Installing a snapshot also makes a checkpoint.
-  const mayBegin = () => machine.isDirty && !machine.isFrozen && !machine.isReplacing
+  const mayBegin = () => machine.isDirty && !machine.isFrozen && !machine.isReplacing && node.space.fitsCheckpoint
   const follows = (index: LogIndex) => node.durable.index >= index
   // Writes are refused only at several times this size.
   const isDelayedByWatches = () => machine.dirtyBytes < 2 * bytes && watches.needsDroppedEvents
@@ -87,12 +88,14 @@ export const make = Effect.fnUntraced(function*(
       for (let i = 0; i < checks && (!mayBegin() || machine.dirtyBytes < bytes); i++) {
         const { applied } = machine
         yield* pause
-        if (hurried && mayBegin()) break
+        if ((hurried || node.space.wantsCheckpoint) && mayBegin()) break
         const isBusy = machine.applied - applied >= busyEntries && machine.applied - first < maxStretchedEntries
         checks = Math.max(checksPerInterval, isBusy ? busyIntervalMs / pauseMs : 0)
       }
       for (let i = 0; i < checksPerInterval && isDelayedByWatches(); i++) yield* pause
-      if (mayBegin()) yield* write
+      // Another program may have filled the disk. The role fiber takes the result in its next turn.
+      if (store.space !== undefined) yield* Effect.andThen(measureSpace, Effect.yieldNow)
+      if (mayBegin()) yield* Effect.andThen(write, measureSpace)
     }
   })
 

@@ -62,6 +62,14 @@ const rowsPerTurn = 2048
 /** The maximum number of problems to report. A damaged store can have thousands. */
 const problemsMost = 20
 
+const checkNotDiscarded: Effect.Effect<void, StorageFailed, StateStore> = Effect.gen(function*() {
+  if (((yield* StateStore).discardedFor?.() ?? null) === null) return
+  return yield* new StorageFailed({
+    message: "this node has discarded its outdated state to make room for a snapshot, and has not installed one yet: " +
+      "start it in its cluster, or use the directory of another member"
+  })
+})
+
 /** The recovered log, without a check of its records. */
 export const foundLog: Effect.Effect<{ readonly found: RecoveredLog }, StorageFailed, LogStore> = Effect.gen(
   function*() {
@@ -111,6 +119,7 @@ export const checkLog: Effect.Effect<LogFindings, StorageFailed, LogStore> = Eff
 /** Reads every row of the state, and compares the totals with those that the state has recorded. */
 export const checkState: Effect.Effect<StateFindings, StorageFailed, StateStore> = Effect.gen(function*() {
   const store = yield* StateStore
+  yield* checkNotDiscarded
   const meta = yield* store.recover
   const problems: Array<string> = []
   const note = (problem: string) => {
@@ -209,6 +218,7 @@ export interface Remains {
  */
 export const remains: Effect.Effect<Remains, StorageFailed, LogStore | StateStore> = Effect.gen(function*() {
   const logStore = yield* LogStore
+  yield* checkNotDiscarded
   const found = yield* logStore.recover
   const { machine, memberships } = yield* recoverState(found, 1)
   while (machine.applied < found.last) {

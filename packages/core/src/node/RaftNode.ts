@@ -107,6 +107,7 @@ export const make = Effect.fnUntraced(function*(
     watches,
     interval: settings.checkpointInterval,
     bytes: settings.checkpointBytes,
+    measureSpace: tasks.measureSpace(state),
     succeeded: () => offer({ _tag: "Checkpointed" })
   })
   const { fail } = yield* start({ state, watches }, checkpointer, [

@@ -2,6 +2,7 @@
 import { Deferred, Effect, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import { snapshotText } from "../domain/MemberReport.ts"
+import type { LogId } from "../domain/Position.ts"
 import type { MalformedSnapshot, SnapshotId } from "../domain/Snapshot.ts"
 import type { IncomingSnapshot, SnapshotUnwritten, StateStore } from "../ports/StateStore.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
@@ -15,6 +16,7 @@ const logEvery = 10
 
 type Step =
   | { readonly _tag: "Receive"; readonly id: SnapshotId }
+  | { readonly _tag: "Discard"; readonly last: LogId; readonly rows: ReadonlyArray<Uint8Array> }
   | { readonly _tag: "Append"; readonly bytes: Uint8Array }
   | { readonly _tag: "LacksRoom"; readonly id: SnapshotId; readonly left: number }
   | { readonly _tag: "Prepare" | "Install" | "Abandon" }
@@ -58,7 +60,8 @@ class SnapshotReceiver {
       yield* this.take(step).pipe(
         Effect.catchTag(
           "SnapshotUnwritten",
-          (error: SnapshotUnwritten) => Effect.andThen(Effect.logWarning(error.message), this.refuse(false))
+          (error: SnapshotUnwritten) =>
+            Effect.andThen(Effect.logWarning(error.message), this.refuse(false, error.lacksRoom))
         ),
         Effect.catchTag(
           "MalformedSnapshot",
@@ -71,6 +74,7 @@ class SnapshotReceiver {
   private take(step: Step): Effect.Effect<void, SnapshotUnwritten | MalformedSnapshot | StorageFailed> {
     if (step._tag === "Receive") return this.begin(step.id)
     if (step._tag === "LacksRoom") return this.logNoRoom(step.id, step.left)
+    if (step._tag === "Discard") return this.discard(step.last, step.rows)
     const { held, id } = this
     const { current } = held
     if (id === null || current === null) return Effect.void
@@ -104,11 +108,21 @@ class SnapshotReceiver {
     Deferred.doneUnsafe(this.abandoned, Effect.void)
   }
 
+  private discard(last: LogId, rows: ReadonlyArray<Uint8Array>): Effect.Effect<void, StorageFailed> {
+    return Effect.andThen(
+      Effect.logWarning(
+        "the disk has no room for a snapshot beside this node's outdated state, so that is discarded first. The node " +
+          "still votes, but serves no reads until the snapshot is installed"
+      ),
+      Effect.uninterruptible(this.store.discard!(last, rows))
+    )
+  }
+
   private logNoRoom({ bytes }: SnapshotId, left: number): Effect.Effect<void> {
     this.counters.failed++
     return Effect.logWarning(
-      `refused a snapshot of ${bytes} bytes: the disk has only ${left} bytes above its reserve, and installing the ` +
-        "snapshot may take twice its size. This node cannot catch up until there is more space"
+      `refused a snapshot of ${bytes} bytes: the disk has only ${left} bytes above its reserve. This node ` +
+        "cannot catch up until its volume is larger or the cluster has less data"
     )
   }
 
@@ -149,13 +163,16 @@ class SnapshotReceiver {
     yield* this.held.release
   })
 
-  private readonly refuse = Effect.fnUntraced({ self: this }, function*(malformed: boolean) {
-    const { id } = this
-    this.counters.failed++
-    this.counters.receiving = false
-    yield* this.held.release
-    if (id !== null) this.offer({ _tag: "SnapshotRefused", id, malformed })
-  })
+  private readonly refuse = Effect.fnUntraced(
+    { self: this },
+    function*(malformed: boolean, lacksRoom: boolean = false) {
+      const { id } = this
+      this.counters.failed++
+      this.counters.receiving = false
+      yield* this.held.release
+      if (id !== null) this.offer({ _tag: "SnapshotRefused", id, malformed, lacksRoom })
+    }
+  )
 }
 
 /** Received bytes are deleted when the scope closes. */
@@ -166,7 +183,7 @@ export const receiveSnapshots = Effect.fnUntraced(function*(
   seconds: () => number
 ): Effect.fn.Return<
   {
-    readonly tasks: Pick<SnapshotTasks, "receive" | "append" | "prepare" | "install" | "abandon" | "lacksRoom">
+    readonly tasks: Omit<SnapshotTasks, "current" | "build" | "drop" | "read">
     readonly loops: ReadonlyArray<Effect.Effect<never, StorageFailed>>
   },
   never,
@@ -186,7 +203,9 @@ export const receiveSnapshots = Effect.fnUntraced(function*(
         receiver.stop()
         post({ _tag: "Abandon" })
       },
-      lacksRoom: (id: SnapshotId, left: number) => post({ _tag: "LacksRoom", id, left })
+      lacksRoom: (id: SnapshotId, left: number) => post({ _tag: "LacksRoom", id, left }),
+      discard: store.discard && ((last, rows) => post({ _tag: "Discard", last, rows })),
+      discardedFor: store.discardedFor?.()
     },
     loops: [receiver.run]
   }

@@ -2,10 +2,10 @@
  * The fibers that work on snapshots for the role fiber, and post their results to the inbox. This file builds and reads
  * snapshots; `SnapshotReceiver.ts` receives them.
  *
- * If a file cannot be written, the unfinished snapshot is discarded and tried again later. A damaged state stops the
+ * If the disk has no room for it, an unfinished snapshot is discarded and tried again later. A damaged state stops the
  * node.
  */
-import { Clock, Duration, Effect, Option, Queue, type Scope } from "effect"
+import { Clock, Deferred, Duration, Effect, Option, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import type { ClusterId, NodeId } from "../domain/Identity.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
@@ -62,14 +62,17 @@ const countBuilt = (counters: SnapshotCounters, { last }: SnapshotId): void => {
 
 const makeSender = Effect.fnUntraced(function*(
   store: StateStore["Service"],
-  { bytesPerSecond, clusterId, offer }: SnapshotsOptions,
+  options: SnapshotsOptions,
   counters: SnapshotCounters,
   seconds: () => number
 ) {
+  const { clusterId, offer } = options
   const held = new ReplaceableScope<StoredSnapshot | null>()
   yield* Effect.addFinalizer(() => held.release)
   const builds = yield* Queue.sliding<"build" | "drop">(1)
   const reads = yield* Queue.unbounded<ReadRequest>()
+  /** Completed when the snapshot that is being built is no longer needed. */
+  let dropped = Deferred.makeUnsafe<null>()
   const build = Effect.gen(function*() {
     while (true) {
       if ((yield* Queue.take(builds)) === "drop") {
@@ -78,7 +81,11 @@ const makeSender = Effect.fnUntraced(function*(
       }
       const began = seconds()
       counters.building = true
-      const built = yield* Effect.result(held.replace(store.snapshot(clusterId())))
+      dropped = Deferred.makeUnsafe()
+      const built = yield* Effect.result(
+        held.replace(Effect.raceFirst(store.snapshot(clusterId()), Deferred.await(dropped)))
+      )
+      if (held.current === null) yield* held.release
       counters.building = false
       counters.buildSeconds += seconds() - began
       if (built._tag === "Success") {
@@ -95,43 +102,53 @@ const makeSender = Effect.fnUntraced(function*(
       offer({ _tag: "SnapshotBuilt" })
     }
   })
-  const read = Effect.gen(function*() {
-    /** When the bytes that were read so far are paid for, in seconds. */
-    let paidAt = 0
-    while (true) {
-      const { id, length, offset, to } = yield* Queue.take(reads)
-      const { current } = held
-      // Without an answer, the request would wait forever, because the next snapshot may have the same id.
-      const reportGone = () => offer({ _tag: "SnapshotRead", to, id, offset, data: new Uint8Array(0) })
-      if (current === null || !isSameSnapshot(current.id, id)) {
-        reportGone()
-        continue
-      }
-      const data = yield* Effect.result(current.read(offset, length))
-      if (data._tag === "Failure") {
-        // If another snapshot has replaced it, its file is gone. If not, it is damaged, and a new one is built.
-        if (held.current === current) {
-          counters.failed++
-          yield* Effect.logWarning(data.failure.message)
-          yield* held.release
-        }
-        reportGone()
-        continue
-      }
-      counters.sentBytes += data.success.length
-      offer({ _tag: "SnapshotRead", to, id, offset, data: data.success })
-      paidAt = Math.max(paidAt, seconds() - creditSeconds) + data.success.length / bytesPerSecond
-      if (paidAt > seconds()) yield* Effect.sleep(Duration.seconds(paidAt - seconds()))
-    }
-  })
   return {
     tasks: {
       current: () => held.current?.id ?? null,
       build: () => void Queue.offerUnsafe(builds, "build"),
-      drop: () => void Queue.offerUnsafe(builds, "drop"),
+      drop: () => {
+        Queue.offerUnsafe(builds, "drop")
+        Deferred.doneUnsafe(dropped, Effect.succeed(null))
+      },
       read: (to: NodeId, id: SnapshotId, offset: number, length: number) =>
         void Queue.offerUnsafe(reads, { to, id, offset, length })
     },
-    loops: [build, read]
+    loops: [build, serveReads(held, reads, options, counters, seconds)]
+  }
+})
+
+const serveReads = Effect.fnUntraced(function*(
+  held: ReplaceableScope<StoredSnapshot | null>,
+  reads: Queue.Queue<ReadRequest>,
+  { bytesPerSecond, offer }: SnapshotsOptions,
+  counters: SnapshotCounters,
+  seconds: () => number
+): Effect.fn.Return<never> {
+  /** When the bytes that were read so far are paid for, in seconds. */
+  let paidAt = 0
+  while (true) {
+    const { id, length, offset, to } = yield* Queue.take(reads)
+    const { current } = held
+    // Without an answer, the request would wait forever, because the next snapshot may have the same id.
+    const reportGone = () => offer({ _tag: "SnapshotRead", to, id, offset, data: new Uint8Array(0) })
+    if (current === null || !isSameSnapshot(current.id, id)) {
+      reportGone()
+      continue
+    }
+    const data = yield* Effect.result(current.read(offset, length))
+    if (data._tag === "Failure") {
+      // If another snapshot has replaced it, it is gone. If not, it is damaged or gave way, and a new one is built.
+      if (held.current === current) {
+        counters.failed++
+        yield* Effect.logWarning(data.failure.message)
+        yield* held.release
+      }
+      reportGone()
+      continue
+    }
+    counters.sentBytes += data.success.length
+    offer({ _tag: "SnapshotRead", to, id, offset, data: data.success })
+    paidAt = Math.max(paidAt, seconds() - creditSeconds) + data.success.length / bytesPerSecond
+    if (paidAt > seconds()) yield* Effect.sleep(Duration.seconds(paidAt - seconds()))
   }
 })

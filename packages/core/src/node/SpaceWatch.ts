@@ -1,13 +1,15 @@
-/** Checks the disk's free space every second, and earlier if much may have been written since. */
-import { Duration, Effect, Queue } from "effect"
+/** Checks the disk's free space every second, around each checkpoint, and earlier if much was written. */
+import { Duration, Effect, Equal, Queue } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import { LogStore } from "../ports/LogStore.ts"
+import { StateStore } from "../ports/StateStore.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import { countBelowQuota } from "../raft/space/OwnSpace.ts"
 
-/** How often free space is checked. A snapshot fills the disk faster than writes. */
+/** How often free space is checked. A snapshot fills the disk faster than writes, and writes may wait for space. */
 const spaceEvery = Duration.seconds(1)
-const spaceEveryWhileReceiving = Duration.millis(100)
+const spaceEveryWhileTight = Duration.millis(100)
 /**
  * Free space is also checked once an eighth of it has been written to the log. The state needs as much again, and a
  * disk can fill within a second.
@@ -15,22 +17,39 @@ const spaceEveryWhileReceiving = Duration.millis(100)
 const partsOfSpace = 8
 
 const pause = ({ receiving }: NodeState): Duration.Duration =>
-  receiving.incoming === null ? spaceEvery : spaceEveryWhileReceiving
+  receiving.incoming === null ? spaceEvery : spaceEveryWhileTight
 
 export interface SpaceWatch {
   /** The log has grown by this many bytes. */
   readonly written: (bytes: number) => void
+  /** Measures now, and tells the node. Returns the bytes above the reserve; null without a limit. */
+  readonly measure: (state: NodeState) => Effect.Effect<number | null, StorageFailed>
   /** Runs forever. Reports how much space is left above its disk reserve. */
   readonly run: (state: NodeState) => Effect.Effect<never, StorageFailed>
 }
 
 export const make = Effect.fnUntraced(function*(
   offer: (message: NodeMessage) => void
-): Effect.fn.Return<SpaceWatch, never, LogStore> {
+): Effect.fn.Return<SpaceWatch, never, LogStore | StateStore> {
   const store = yield* LogStore
   const checks = yield* Queue.sliding<true>(1)
   let checkAfter = Number.POSITIVE_INFINITY
+  const { space = Effect.succeed(null) } = yield* StateStore
+  const measure = Effect.fnUntraced(function*(node: NodeState) {
+    const { checkpointed } = node.machine
+    const left = yield* store.spaceLeft
+    if (left === null) return null
+    const state = yield* space
+    const full = Math.min(left, countBelowQuota(state)) <= 0
+    // The amount matters even if it suffices for writes, because a snapshot may need more.
+    const known = node.diskSpace
+    if (left !== known.left || checkpointed !== known.checkpointed || !Equal.equals(state, known.state)) {
+      offer({ _tag: "SpaceChanged", full, bytes: left, state, checkpointed })
+    }
+    return left
+  })
   return {
+    measure,
     written: (bytes) => {
       checkAfter -= bytes
       if (checkAfter <= 0) Queue.offerUnsafe(checks, true)
@@ -38,15 +57,10 @@ export const make = Effect.fnUntraced(function*(
     run: (state) =>
       Effect.gen(function*() {
         while (true) {
-          const left = yield* store.spaceLeft
+          const left = yield* measure(state)
           if (left === null) return yield* Effect.never
-          const full = left <= 0
-          // The amount matters even if it suffices for writes, because a snapshot may need more.
-          if (full !== state.diskSpace.isFull || left !== state.diskSpace.left) {
-            offer({ _tag: "SpaceChanged", full, bytes: left })
-          }
-          if (full) {
-            yield* Effect.sleep(spaceEvery)
+          if (left <= 0) {
+            yield* Effect.sleep(spaceEveryWhileTight)
             continue
           }
           checkAfter = left / partsOfSpace

@@ -87,10 +87,12 @@ export interface Scan {
  */
 export class SnapshotUnwritten extends Schema.TaggedError<SnapshotUnwritten>()("SnapshotUnwritten", {
   message: Schema.String,
+  /** True if an incoming snapshot does not fit, so that the same attempt would fail again. */
+  lacksRoom: Schema.optionalKey(Schema.Boolean),
   cause: Schema.optionalKey(Schema.Defect())
 }) {}
 
-/** A complete snapshot. Its bytes can be read at any offset until its scope closes. */
+/** A complete snapshot. It can be read at any offset until its scope closes, or its store needs the space. */
 export interface StoredSnapshot {
   readonly id: SnapshotId
   readonly header: SnapshotHeader
@@ -217,6 +219,23 @@ export interface PastStore {
   readonly countUnsafe?: ((scan: Scan, most: number, createdBy: Revision | null) => KeyCount) | undefined
 }
 
+/** The disk space of a state, in bytes. */
+export interface StateSpace {
+  /** Free on the volume, the reserve included. */
+  readonly freeBytes: number
+  /** Taken by entries, history and tables. */
+  readonly usedBytes: number
+  /** Free within the state's file, and usable for later checkpoints. */
+  readonly reusableBytes: number
+  /** Kept for readers of snapshots and copies until they end. */
+  readonly lentBytes: number
+  readonly reserveBytes: number
+  /** The limit of `usedBytes`; null if there is none. */
+  readonly quotaBytes: number | null
+  /** The least that a checkpoint writes for a changed row. */
+  readonly pageBytes: number
+}
+
 /** The port to a node's checkpointed state. `stateStoreLaws` tests an implementation. */
 export class StateStore extends Context.Service<StateStore, {
   /** Reads the position of the state; null if there has been no checkpoint. */
@@ -275,4 +294,13 @@ export class StateStore extends Context.Service<StateStore, {
   readonly expiry?: ExpiryIndex | undefined
   /** The size of the state on disk, in bytes. A store in memory does not have it. */
   readonly sizeUnsafe?: (() => number) | undefined
+  /** Details of what `LogStore.spaceLeft` has measured. A store with this refuses snapshots that do not fit. */
+  readonly space?: Effect.Effect<StateSpace, StorageFailed> | undefined
+  /**
+   * Empties the state in one durable step, to make room for the snapshot that ends at `last`. The position stays, and
+   * `rows` replace those of `sessionsUnsafe`. Until a snapshot is installed, reads of entries and copies fail.
+   */
+  readonly discard?: ((last: LogId, rows: ReadonlyArray<Uint8Array>) => Effect.Effect<void, StorageFailed>) | undefined
+  /** The `last` of `discard` until a snapshot is installed, also after a restart; otherwise null. */
+  readonly discardedFor?: (() => LogId | null) | undefined
 }>()("@distkv/core/StateStore") {}

@@ -22,7 +22,8 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
   return {
     leader: node.role === "Leader" ||
       (node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout),
-    applied: node.receiving.progress === null && backlog.isWithin(parts.electionTimeout, commit, applied, now),
+    applied: node.receiving.progress === null && node.receiving.room.discardedFor === null &&
+      backlog.isWithin(parts.electionTimeout, commit, applied, now),
     storage: !failed && !node.diskSpace.isFull,
     open: !closing,
     member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id),
@@ -151,6 +152,8 @@ export const readMetrics = (
   keys: node.machine.counters.keys,
   diskAvailableBytes: node.diskSpace.left,
   stateBytes: stateStore.sizeUnsafe?.() ?? null,
+  stateUsedBytes: node.diskSpace.state?.usedBytes ?? null,
+  quotaBytes: node.diskSpace.state?.quotaBytes ?? null,
   store: readStoreMetrics(node, watches.count),
   peers: node.parts.transport.traffic()
 })

@@ -148,6 +148,7 @@ const rareFaults: ReadonlyArray<string> = [
 ]
 const rareHappenings: ReadonlyArray<string> = [
   "install ended with its process",
+  "state discarded",
   "damaged row read",
   "start refused",
   "voter>learner",

@@ -125,6 +125,8 @@ export interface NodeMetrics {
   readonly keys: number
   readonly diskAvailableBytes?: number | null | undefined
   readonly stateBytes?: number | null | undefined
+  readonly stateUsedBytes?: number | null | undefined
+  readonly quotaBytes?: number | null | undefined
   readonly store?: {
     readonly watches: number
     readonly leases: number

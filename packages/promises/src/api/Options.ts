@@ -179,7 +179,12 @@ export interface NodeOptions extends StartOptions, HttpOptions {
     >
     | undefined
   /** Other settings of the stores. */
-  readonly storage?: { readonly log?: "segments" | "lmdb" | undefined; readonly segmentBytes?: number } | undefined
+  readonly storage?: {
+    readonly log?: "segments" | "lmdb" | undefined
+    readonly segmentBytes?: number
+    /** Accept only deletes while the data takes more disk space than this, in bytes; at least 32 MiB. */
+    readonly quotaBytes?: number | undefined
+  } | undefined
 }
 
 /** Settings that few nodes need. */

@@ -10,7 +10,13 @@ import { leaseCommand } from "./commands/LeaseCommands.ts"
 import { electCommand, lockCommand } from "./commands/LockCommands.ts"
 import { locksCommand } from "./commands/LocksCommand.ts"
 import { demoCommand, startCommand } from "./commands/NodeCommands.ts"
-import { backupCommand, recoverCommand, restoreCommand, verifyCommand } from "./commands/OfflineCommands.ts"
+import {
+  backupCommand,
+  defragCommand,
+  recoverCommand,
+  restoreCommand,
+  verifyCommand
+} from "./commands/OfflineCommands.ts"
 import { compactCommand, deleteCommand, getCommand, listCommand, setCommand } from "./commands/StoreCommands.ts"
 import { tokenCommand } from "./commands/TokenCommands.ts"
 import { txnCommand } from "./commands/TxnCommand.ts"
@@ -55,6 +61,7 @@ export const command = Command.make("distkv").pipe(
     backupCommand,
     restoreCommand,
     verifyCommand,
+    defragCommand,
     recoverCommand,
     benchCommand
   ]),

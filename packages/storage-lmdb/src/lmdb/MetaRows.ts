@@ -48,6 +48,9 @@ export const baseRow: SmallRow<LogId> = smallRow("base", LogId)
 /** The last entry of the snapshot that was installed last. */
 export const installedRow: SmallRow<LogId> = smallRow("installed", LogId)
 
+/** The last entry of the snapshot for which entries and history were discarded, until one is installed. */
+export const discardedRow: SmallRow<LogId> = smallRow("discarded", LogId)
+
 /** The recent events that new events may link to (`Links.ts`). */
 export interface LinkWindow {
   /** Links of earlier events may span any number of bytes: they came from a snapshot, or an older program. */
@@ -99,11 +102,13 @@ export const formats = {
   /** The past can be read: the history has blocks of version 2. */
   past: 4,
   /** Cut events were removed because they are too many bytes away for a link. Format 4 would still refer to them. */
-  nearLinks: 5
+  nearLinks: 5,
+  /** Entries and history may have been discarded (`discardedRow`). Format 5 would take the state for empty. */
+  discarded: 6
 } as const
 
 /** The highest format that this version knows. */
-const newest = formats.nearLinks
+const newest = formats.discarded
 
 export class MetaRows {
   private readonly rows: Rows

@@ -18,59 +18,23 @@ import { Turns } from "../io/Turns.ts"
 import { PastRows } from "../tables/PastRows.ts"
 import { scanRows } from "../tables/RowScans.ts"
 import { decodeRowUnsafe, encodeRow, sizeOfRowInline } from "../tables/StateRows.ts"
-import type { View } from "./SnapshotBuild.ts"
 import type { SnapshotFile } from "./SnapshotFile.ts"
+import type { HeldView, View } from "./StateViews.ts"
 
 const lengthBytes = 8
 /** The maximum size of a piece of the file, without its last entry. */
 const pieceBytes = 256 * 1024
 
-/** Free space is checked again once this fraction of it may have been used. */
-const partsOfSpace = 8
-
-/** The disk budget of all copies. With separate budgets, they could fill the disk between two checks. */
-export class CopySpace {
-  private readonly spaceLeft: () => Promise<number>
-  /** The bytes that may be written before free space is checked again. */
-  private allowance = 0
-
-  /** `spaceLeft` returns the free bytes above the disk's reserve. */
-  constructor(spaceLeft: () => Promise<number>) {
-    this.spaceLeft = spaceLeft
-  }
-
-  /** Checks free space again before the next write, because other files may have grown. */
-  renew(): void {
-    this.allowance = 0
-  }
-
-  /** Rejects if the disk has no room for more. */
-  async take(bytes: number): Promise<void> {
-    if (this.allowance <= 0) {
-      const left = await this.spaceLeft()
-      if (left <= 0) throw new Error("free disk space is below the reserve")
-      this.allowance = left / partsOfSpace
-    }
-    this.allowance -= bytes
-  }
-}
-
 export interface CopyOptions {
   readonly scan: Scan
   /** An earlier revision that can be read in the view; null for the view's own. */
   readonly at: Revision | null
-  readonly space: CopySpace
   /** Copies that share it take turns, piece by piece. */
   readonly steps: Sequence
-  /** True if the store is closing. The copy then fails, so that a partial copy does not appear complete. */
-  readonly isClosing: () => boolean
-  /** Called when the view is no longer needed. */
-  readonly release: () => void
 }
 
 export class EntryCopyFile {
   private readonly file: SnapshotFile
-  private readonly space: CopySpace
   /** The offset of each piece that was written, and the end of the last one. */
   private readonly offsets: Array<number> = [0]
   private isOver = false
@@ -79,17 +43,15 @@ export class EntryCopyFile {
   /** Resolves with the next piece, or at the end. */
   private progress = Promise.withResolvers<void>()
   /** Resolves when the writer has ended and released the view. */
-  readonly written: Promise<void>
+  private readonly written: Promise<void>
 
   /** Starts to write the entries of the scan. */
-  constructor(file: SnapshotFile, view: View, options: CopyOptions) {
+  constructor(file: SnapshotFile, view: HeldView, options: CopyOptions) {
     this.file = file
-    this.space = options.space
-    this.space.renew()
     this.written = this.write(view, options).catch((cause: unknown) => {
       this.failure = cause
     }).finally(() => {
-      options.release()
+      view.release()
       this.isOver = true
       this.wake()
     })
@@ -119,12 +81,13 @@ export class EntryCopyFile {
     return this.written
   }
 
-  private async write(view: View, { at, isClosing, scan, steps }: CopyOptions): Promise<void> {
-    const take = readView(view, scan, at)
+  private async write(view: HeldView, { at, scan, steps }: CopyOptions): Promise<void> {
+    const take = readView(view.use(), scan, at)
     /** Writes one piece. Returns true at the end of the range. */
     const step = async (): Promise<boolean> => {
       if (this.isCancelled) return true
-      if (isClosing()) throw new Error("the store is closing")
+      // Without its view the copy fails, so that a part does not appear complete.
+      view.use()
       const turns = new Turns()
       const entries: Array<Entry> = []
       let bytes = 0
@@ -143,8 +106,7 @@ export class EntryCopyFile {
 
   private async append(piece: Buffer): Promise<void> {
     if (piece.length === 0) return
-    await this.space.take(piece.length)
-    await this.file.append(piece)
+    await this.file.appendAll([piece])
     this.offsets.push(this.offsets.at(-1)! + piece.length)
     this.wake()
   }

@@ -1,64 +1,69 @@
 /**
- * A snapshot that is being received. Its rows are written to the inactive tables while the rest arrives. The file is
- * the buffer between both, so that a slow commit does not hold up the leader.
+ * A snapshot that is being received. Its rows are written to the inactive tables while the rest arrives, so the disk
+ * needs room for the new state alone. A bounded buffer lies between both, so that a commit does not hold up the leader.
  */
-import type { SnapshotFile } from "./SnapshotFile.ts"
+import { SnapshotUnwritten } from "@distkv/core"
 
 /** Returns the next bytes of a snapshot, or null at its end. */
 export type NextBytes = () => Promise<Uint8Array | null>
 
-/** Number of bytes read from the file at a time. */
+/** Number of bytes that are decoded at a time. */
 const pieceBytes = 128 * 1024
+const bufferBytes = 16 * 1024 * 1024
 
 export class SnapshotArrival<Result> {
-  readonly #file: SnapshotFile
-  readonly #fill: (next: NextBytes) => Promise<Result>
-  #filled: Promise<Result> | null = null
-  #read = 0
+  readonly #filled: Promise<Result>
+  readonly #pieces: Array<Uint8Array> = []
+  #bytes = 0
+  #failure: { readonly cause: unknown } | null = null
   #isComplete = false
   #isCancelled: () => boolean = () => false
-  #wake: (() => void) | null = null
+  #change = Promise.withResolvers<void>()
 
-  constructor(file: SnapshotFile, fill: (next: NextBytes) => Promise<Result>) {
-    this.#file = file
-    this.#fill = fill
+  constructor(fill: (next: NextBytes) => Promise<Result>) {
+    this.#filled = fill(() => this.#next())
+    this.#filled.catch((cause: unknown) => {
+      this.#failure = { cause }
+      this.#wake()
+    })
   }
 
+  /** Rejects if the disk has no room. Other failures of the filling are reported by `complete`. */
   async append(bytes: Uint8Array): Promise<void> {
-    await this.#file.append(bytes)
-    this.#goOn()
+    while (this.#failure === null && this.#bytes >= bufferBytes) await this.#change.promise
+    if (this.#failure?.cause instanceof SnapshotUnwritten) throw this.#failure.cause
+    if (this.#failure !== null) return
+    for (let at = 0; at < bytes.length; at += pieceBytes) {
+      this.#pieces.push(new Uint8Array(bytes.subarray(at, at + pieceBytes)))
+    }
+    this.#bytes += bytes.length
+    this.#wake()
   }
 
-  /** All bytes were appended. Only now is a failure of the filling reported. */
+  /** All bytes were appended. */
   complete(isCancelled: () => boolean): Promise<Result> {
     this.#isComplete = true
     this.#isCancelled = isCancelled
-    this.#goOn()
-    return this.#filled!
+    this.#wake()
+    return this.#filled
   }
 
-  /** Resolves when the file and the tables are no longer used. */
+  /** Resolves when the tables are no longer used. */
   async cancel(): Promise<void> {
-    this.#isCancelled = () => true
-    this.#isComplete = true
-    this.#wake?.()
-    await Promise.allSettled([this.#filled])
+    await Promise.allSettled([this.complete(() => true)])
   }
 
-  #goOn(): void {
-    this.#wake?.()
-    if (this.#filled !== null) return
-    this.#filled = this.#fill(this.#next)
-    void Promise.allSettled([this.#filled])
+  #wake(): void {
+    this.#change.resolve()
+    this.#change = Promise.withResolvers()
   }
 
-  readonly #next: NextBytes = async () => {
-    while (!this.#isComplete && this.#file.bytes - this.#read < pieceBytes) {
-      await new Promise<void>((resolve) => this.#wake = resolve)
-    }
+  async #next(): Promise<Uint8Array | null> {
+    while (!this.#isComplete && this.#pieces.length === 0) await this.#change.promise
     if (this.#isCancelled()) throw new Error("it is no longer needed")
-    const piece = await this.#file.read(this.#read, pieceBytes)
-    this.#read += piece.length
-    return piece.length === 0 ? null : piece
+    const piece = this.#pieces.shift() ?? null
+    this.#bytes -= piece?.length ?? 0
+    this.#wake()
+    return piece
   }
 }

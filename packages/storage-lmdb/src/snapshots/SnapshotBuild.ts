@@ -1,7 +1,6 @@
 /**
- * Writes a snapshot of the state to a file, from a single view of the environment that is released after the last row
- * is read. Works in short turns with pauses in between, because the event loop also serves the cluster: a leader that
- * blocks for as long as 256 values of a megabyte take would lose its leadership.
+ * Encodes a snapshot from a view of the state. Works in short turns, because the event loop also serves the cluster: a
+ * leader that blocks for as long as 256 values of a megabyte take would lose its leadership.
  */
 import {
   type ClusterId,
@@ -15,65 +14,63 @@ import {
   withoutHistory
 } from "@distkv/core"
 import { carriesReplaced, pastSnapshotVersion, snapshotVersion } from "@distkv/core/internal"
-import type { Transaction } from "lmdb"
 import { Turns } from "../io/Turns.ts"
-import type { PastMeta } from "../lmdb/MetaRows.ts"
 import { HistoryBlock } from "../tables/HistoryBlock.ts"
 import { PastRows } from "../tables/PastRows.ts"
 import { sessionRowUnsafe } from "../tables/SessionRows.ts"
 import { decodeRowUnsafe } from "../tables/StateRows.ts"
-import type { StateTables } from "../tables/StateTables.ts"
-import type { SnapshotFile } from "./SnapshotFile.ts"
-
-/** The tables of a state as seen in one read transaction. */
-export interface View {
-  readonly tables: StateTables
-  readonly transaction: Transaction
-  /** Null without a readable past. */
-  readonly past: PastMeta | null
-}
+import type { HeldView, View } from "./StateViews.ts"
 
 /** The snapshot to build. `meta` is the state's position. */
 export interface Build {
   readonly meta: StateMeta
   readonly clusterId: ClusterId | null
   readonly content: SnapshotContent
-  readonly isCancelled: () => boolean
 }
 
-/** Writes the snapshot of a view to a file. Rejects with `StorageFailed` if a row is damaged. */
-export const buildSnapshot = async (
-  view: View,
-  { clusterId, content, isCancelled, meta }: Build,
-  file: SnapshotFile
-): Promise<{ readonly id: SnapshotId; readonly header: SnapshotHeader }> => {
-  const isWhole = content === "whole"
-  const past = isWhole ? view.past : null
-  const since = past !== null && past.since > meta.compactRevision ? { pastSince: past.since } : {}
-  const header = { ...headerOfState(isWhole ? meta : withoutHistory(meta), clusterId), ...since }
-  let chunks: Array<Uint8Array> = []
-  const writer = new SnapshotWriter(
-    header,
-    (chunk) => chunks.push(chunk),
-    past === null ? snapshotVersion : pastSnapshotVersion
-  )
-  const work: Work = { view, writer, turns: new Turns(), header, past: past === null ? null : openPastRows(view) }
-  const write = async () => {
-    if (isCancelled()) throw new Error("it is no longer needed")
-    const full = chunks
-    chunks = []
-    await work.turns.rest(() => file.appendAll(full))
+/** Adds the rows after a key until the turn is over. Returns the last key, or null if no rows are left. */
+type AddRows = (work: Work, after: Buffer | null) => Buffer | null
+
+export class SnapshotEncoder {
+  readonly header: SnapshotHeader
+  /** Null until the last chunk is encoded. */
+  id: SnapshotId | null = null
+  private readonly held: HeldView
+  private readonly work: Work
+  private readonly sections: Array<AddRows>
+  private readonly chunks: Array<Uint8Array> = []
+  private after: Buffer | null = null
+
+  constructor(held: HeldView, { clusterId, content, meta }: Build) {
+    const view = held.use()
+    const isWhole = content === "whole"
+    const past = isWhole ? view.past : null
+    const since = past !== null && past.since > meta.compactRevision ? { pastSince: past.since } : {}
+    const header = { ...headerOfState(isWhole ? meta : withoutHistory(meta), clusterId), ...since }
+    const version = past === null ? snapshotVersion : pastSnapshotVersion
+    const writer = new SnapshotWriter(header, (chunk) => this.chunks.push(chunk), version)
+    this.held = held
+    this.header = header
+    this.work = { view, writer, turns: new Turns(), header, past: past === null ? null : openPastRows(view) }
+    this.sections = [addEntriesUnsafe, ...(isWhole ? [addEventsUnsafe] : []), addSessionsUnsafe]
   }
-  for (const add of [addEntriesUnsafe, ...(isWhole ? [addEventsUnsafe] : []), addSessionsUnsafe]) {
-    for (let after: Buffer | null = null;;) {
-      after = add(work, after)
-      await write()
-      if (after === null) break
-    }
+
+  /** Works for one turn, and returns the chunks that became full. Throws if a row is damaged or the view is gone. */
+  encodeUnsafe(): ReadonlyArray<Uint8Array> {
+    const { sections, work } = this
+    this.held.use()
+    const [add] = sections
+    if (add === undefined) throw new Error("it has ended before its known length")
+    this.after = add(work, this.after)
+    if (this.after === null) sections.shift()
+    if (sections.length === 0) this.id = work.writer.end()
+    return this.chunks.splice(0)
   }
-  const id = writer.end()
-  await write()
-  return { id, header }
+
+  /** Lets other work run. */
+  pause(): Promise<void> {
+    return this.work.turns.next()
+  }
 }
 
 interface Work {
@@ -90,7 +87,6 @@ const openPastRows = ({ tables, transaction }: View): PastRows => {
   return new PastRows(tables, () => view)
 }
 
-/** Adds the rows after a key until the turn is over. Returns the last key, or null if no rows are left. */
 const addEntriesUnsafe = ({ turns, view: { tables, transaction }, writer }: Work, after: Buffer | null) => {
   const findValue = tables.finder({ transaction })
   for (const { key, value } of tables.kv.getRange({ ...startAfter(after), transaction })) {

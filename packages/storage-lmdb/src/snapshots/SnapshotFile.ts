@@ -1,13 +1,15 @@
 /**
- * Snapshot files in the data directory: outgoing ones are written from the state and sent, incoming ones are received.
- * Each is removed with its scope, or at the next start after a crash.
+ * Temporary files in the data directory, for slow readers of a snapshot or of a range. Each is a loan from the volume:
+ * it never grows into the reserve, and is emptied if writes need its space. After a crash, the next start removes it.
  */
 import { SnapshotUnwritten } from "@distkv/core"
+import { fileSystem, type ThreadFile } from "@distkv/files/internal"
 import { Effect, type Scope } from "effect"
-import { type FileHandle, open, readdir, unlink } from "node:fs/promises"
+import { randomUUID } from "node:crypto"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { describeCause } from "../io/Failure.ts"
+import { belowReserve, type Pressure, type Volume } from "../space/Volume.ts"
 
 const suffix = ".snapshot"
 const ownerOnly = 0o600
@@ -23,67 +25,85 @@ const shrinkBytes = 8 * 1024 * 1024
 /** The pause after a step, as a multiple of its time. */
 const shrinkPauses = 4
 
-/** Removes the files of snapshots that a crash has left. */
+/** Removes the files of snapshots that a crash has left, and those of `Defragment.ts`. */
 export const removeSnapshotFiles = async (directory: string): Promise<void> => {
-  for (const name of await readdir(directory)) if (name.endsWith(suffix)) await unlink(join(directory, name))
+  for (const name of await fileSystem.readdir(directory)) {
+    if (name.endsWith(suffix) || name.endsWith(`${suffix}-lock`)) await fileSystem.unlink(join(directory, name))
+  }
 }
 
 /** Runs an operation on a snapshot file. Its errors do not stop the node. */
 export const onFile = <A>(doing: string, run: () => Promise<A>): Effect.Effect<A, SnapshotUnwritten> =>
   Effect.tryPromise({
     try: run,
-    catch: (cause) => new SnapshotUnwritten({ message: `${doing}: ${describeCause(cause)}`, cause })
+    catch: (cause) =>
+      cause instanceof SnapshotUnwritten
+        ? cause
+        : new SnapshotUnwritten({ message: `${doing}: ${describeCause(cause)}`, cause })
   })
 
 export class SnapshotFile {
-  private readonly handle: FileHandle
+  private readonly handle: ThreadFile
   private readonly path: string
+  private readonly volume: Volume
+  private readonly endLoan: () => void
   private written = 0
   private syncAt = unsyncedBytes
   private failure: { readonly cause: unknown } | null = null
   private syncing: Promise<void> = Promise.resolve()
 
-  private constructor(handle: FileHandle, path: string) {
+  private constructor(handle: ThreadFile, path: string, volume: Volume) {
     this.handle = handle
     this.path = path
+    this.volume = volume
+    this.endLoan = volume.lend(this)
+  }
+
+  static async create(volume: Volume): Promise<SnapshotFile> {
+    const path = join(volume.directory, `outgoing-${randomUUID()}${suffix}`)
+    return new SnapshotFile(await fileSystem.open(path, "w+", ownerOnly), path, volume)
   }
 
   /** Creates a file that is removed with the scope. */
-  static readonly make = (
-    directory: string,
-    name: string
-  ): Effect.Effect<SnapshotFile, SnapshotUnwritten, Scope.Scope> =>
+  static readonly make = (volume: Volume): Effect.Effect<SnapshotFile, SnapshotUnwritten, Scope.Scope> =>
     Effect.acquireRelease(
-      onFile("the file of a snapshot cannot be created", async () => {
-        const path = join(directory, name + suffix)
-        return new SnapshotFile(await open(path, "w+", ownerOnly), path)
-      }),
+      onFile("a temporary file cannot be created", () => SnapshotFile.create(volume)),
       (file) => Effect.ignore(Effect.tryPromise(() => file.remove()))
     )
+
+  /** Gives the file's space back if the disk is short of it. Its readers then fail. */
+  review(pressure: Pressure): Promise<void> | undefined {
+    if (pressure === "none" || this.written === 0) return undefined
+    this.endLoan()
+    this.written = 0
+    this.failure = { cause: new Error(`${belowReserve}, and writes needed the space of this copy; read it faster`) }
+    return this.handle.truncate(0).catch((cause: unknown) => void (this.failure = { cause }))
+  }
 
   get bytes(): number {
     return this.written
   }
 
-  /** Appends bytes, which must not change until this settles. */
-  async append(bytes: Uint8Array): Promise<void> {
+  private async append(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length;) {
       const { bytesWritten } = await this.handle.write(bytes, at, bytes.length - at, this.written)
       this.written += bytesWritten
       at += bytesWritten
     }
-    await this.sync()
   }
 
-  /** The same for several pieces, in one call if the system takes them all. */
+  /** Appends pieces, which must not change until this settles. Rejects if the disk has no room above its reserve. */
   async appendAll(pieces: ReadonlyArray<Uint8Array>): Promise<void> {
     if (pieces.length === 0) return
+    await this.volume.admitFile(pieces.reduce((sum, { length }) => sum + length, 0))
+    this.check()
     let { bytesWritten } = await this.handle.writev([...pieces], this.written)
     this.written += bytesWritten
     for (const piece of pieces) {
       if (bytesWritten < piece.length) await this.append(piece.subarray(bytesWritten))
       bytesWritten = Math.max(0, bytesWritten - piece.length)
     }
+    this.check()
     await this.sync()
   }
 
@@ -98,29 +118,35 @@ export class SnapshotFile {
 
   /** Reads bytes at an offset; fewer than requested only at the end of the file. */
   async read(offset: number, length: number): Promise<Uint8Array> {
-    if (this.failure !== null) throw this.failure.cause
-    const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, this.written - offset)))
-    const { bytesRead } = await this.handle.read(bytes, 0, bytes.length, offset)
-    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytesRead)
+    const bytes = await this.handle.readAt(offset, Math.max(0, Math.min(length, this.written - offset)))
+    this.check()
+    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
   }
 
-  private async remove(): Promise<void> {
+  private check(): void {
+    if (this.failure !== null) throw this.failure.cause
+  }
+
+  async remove(): Promise<void> {
     if (this.written <= unsyncedBytes) {
+      this.endLoan()
       await this.handle.close()
-      return await unlink(this.path)
+      return await fileSystem.unlink(this.path)
     }
-    await unlink(this.path).finally(() => void Promise.allSettled([this.shrink()]))
+    await fileSystem.unlink(this.path).finally(() => void Promise.allSettled([this.shrink()]))
   }
 
   /** Frees the space in steps too, since a disk may discard it at once. If a step fails, closing frees the rest. */
   private async shrink(): Promise<void> {
     try {
-      for (let bytes = this.written - shrinkBytes; bytes > 0; bytes -= shrinkBytes) {
+      while (this.written > shrinkBytes) {
+        this.written -= shrinkBytes
         const began = performance.now()
-        await this.handle.truncate(bytes)
+        await this.handle.truncate(this.written)
         await sleep((performance.now() - began) * shrinkPauses, undefined, { ref: false })
       }
     } finally {
+      this.endLoan()
       await this.handle.close()
     }
   }

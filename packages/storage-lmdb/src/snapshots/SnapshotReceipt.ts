@@ -11,7 +11,7 @@ import { cancellable, describeCause, started } from "../io/Failure.ts"
 import type { Batch } from "../lmdb/Environment.ts"
 import type { StateTables } from "../tables/StateTables.ts"
 import { SnapshotArrival } from "./SnapshotArrival.ts"
-import { onFile, SnapshotFile } from "./SnapshotFile.ts"
+import { onFile } from "./SnapshotFile.ts"
 import { type Filled, fillTables } from "./SnapshotInstall.ts"
 
 /** A snapshot that is ready to be installed. */
@@ -19,25 +19,25 @@ export type Prepared = Filled & { readonly tables: StateTables }
 
 /** The state that receives. */
 export interface Receiver {
-  readonly directory: string
   /** Empties the inactive tables, and returns them. */
   readonly clear: () => Promise<StateTables>
   readonly clearSoon: () => void
+  /** Rejects with `SnapshotUnwritten` if the disk has no room. */
   readonly commit: (batch: Batch) => Promise<void>
   readonly install: (prepared: Prepared | null) => Promise<StateMeta>
 }
 
 const toFailure = (cause: unknown): MalformedSnapshot | StorageFailed | SnapshotUnwritten =>
-  cause instanceof MalformedSnapshot || cause instanceof StorageFailed
+  cause instanceof MalformedSnapshot || cause instanceof StorageFailed || cause instanceof SnapshotUnwritten
     ? cause
     : new SnapshotUnwritten({ message: `a snapshot cannot be prepared: ${describeCause(cause)}`, cause })
 
 export const receiveSnapshot = Effect.fnUntraced(function*(
-  { clear, clearSoon, commit, directory, install }: Receiver
+  { clear, clearSoon, commit, install }: Receiver
 ): Effect.fn.Return<IncomingSnapshot, SnapshotUnwritten, Scope.Scope> {
   // A snapshot that was not installed takes up space.
   yield* Effect.addFinalizer(() => Effect.sync(clearSoon))
-  const arrival = new SnapshotArrival(yield* SnapshotFile.make(directory, "incoming"), async (next) => {
+  const arrival = new SnapshotArrival(async (next) => {
     const tables = await clear()
     return { tables, ...await fillTables(next, tables, commit) }
   })

@@ -13,6 +13,7 @@ import { encodeCommand, freesSpace } from "../../store/Commands.ts"
 import { historyToCut } from "../../store/keys/HistoryLimits.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
+import type { ClusterSpace } from "../space/ClusterSpace.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 
@@ -20,6 +21,7 @@ export class LeaderLog {
   uncommittedBytes = 0
   private readonly node: NodeState
   private readonly traces: WriteTraces
+  private readonly space: ClusterSpace
   private readonly firstIndex: LogIndex
   /** The entry that last cut the history. The next cut waits until this one is applied. */
   private cutIndex = 0 as LogIndex
@@ -27,7 +29,8 @@ export class LeaderLog {
   private fresh: Array<LogEntry> = []
 
   /** Begins with an entry of the leader's own term, without which it can commit nothing (§5.4.2, thesis §6.4). */
-  constructor(node: NodeState, traces: WriteTraces) {
+  constructor(node: NodeState, traces: WriteTraces, space: ClusterSpace) {
+    this.space = space
     this.node = node
     this.traces = traces
     this.firstIndex = this.add({ _tag: "NoOp" })
@@ -48,22 +51,24 @@ export class LeaderLog {
     return this.append(encodeCommand(command)).index
   }
 
-  /** Cuts the history of the keys if it has outgrown its limits. */
+  /** Cuts the history of the keys if it has outgrown its limits, or the disks need its space. */
   cutHistory(): void {
     const { machine, now, parts, recent } = this.node
     if (!this.isSettled || machine.applied < this.cutIndex) return
     const { bytes, ms } = parts.historyFloor
     const old = ms === 0 ? machine.revision : recent.at(now - ms) ?? machine.counters.compactRevision
-    const revision = historyToCut(machine.counters, parts.limits, machine.historyBytesAfter, old, bytes)
+    const most = this.space.historyBytes
+    const limits = { ...parts.limits, historyBytes: Math.min(parts.limits.historyBytes, most) }
+    const revision = historyToCut(machine.counters, limits, machine.historyBytesAfter, old, Math.min(bytes, most))
     if (revision !== null) this.cutIndex = this.add({ _tag: "CutHistory", revision })
   }
 
   /** Adds a write to the log or refuses it. Returns true if it was added. */
   take(write: PendingWrite): boolean {
     const { machine, parts, term, writes } = this.node
-    if (this.node.diskSpace.isFull && !freesSpace(write.record)) {
-      const message = "free disk space is below the reserve: only deletes are accepted until there is more space"
-      writes.refuse(write, new StorageFull({ message }))
+    const { isOverrun, refusal } = this.space
+    if (refusal !== null && !freesSpace(write.record)) {
+      writes.refuse(write, new StorageFull({ message: refusal }))
       return false
     }
     // A single write is always accepted, however small the limit is.
@@ -71,7 +76,7 @@ export class LeaderLog {
       this.uncommittedBytes + write.record.length > parts.limits.uncommittedBytes
     // If the state's disk is slower than the writes, the changes would fill the memory. If applying is slower than
     // committing, callers would give up before their writes are applied.
-    if (exceeds || machine.dirtyBytes > parts.maxDirtyBytes || this.node.applying.isBehind()) {
+    if (exceeds || isOverrun || machine.dirtyBytes > parts.maxDirtyBytes || this.node.applying.isBehind()) {
       this.refuse(write)
       return false
     }

@@ -63,6 +63,11 @@ export class RaftLog {
     return this.windowStart
   }
 
+  /** Grows with each new entry, and does not fall when old ones are dropped. */
+  get totalBytes(): number {
+    return this.total
+  }
+
   get windowBytes(): number {
     return this.bytes
   }

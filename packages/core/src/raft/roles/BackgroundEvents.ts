@@ -10,10 +10,14 @@ export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): vo
   switch (event._tag) {
     case "GoOn":
       return node.turn.wentOn()
-    case "SpaceChanged":
-      node.diskSpace = { isFull: event.full, left: event.bytes }
-      if (event.full) node.receiving.giveUp()
+    case "SpaceChanged": {
+      const { bytes: left, checkpointed = node.machine.checkpointed, full: isFull, state = null } = event
+      node.space.measured({ isFull, left, state, checkpointed })
+      if (isFull && state === null) node.receiving.giveUp()
+      // The log gives way, and a full node makes no checkpoint that would cause this.
+      if (isFull) compact(node)
       return
+    }
     case "Checkpointed":
       node.receiving.tryInstall()
       return compact(node)

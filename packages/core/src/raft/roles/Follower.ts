@@ -90,7 +90,7 @@ export class Follower implements RoleBehaviour {
     if (this.preVotes.length > 0) this.answerPreVotes()
     this.acknowledge()
     // Before the entries are durable here, because the other nodes may commit them first.
-    if (this.watched.isUrgent) this.reportLinks()
+    if (this.watched.isUrgent || this.node.space.isNews) this.reportLinks()
     passOn(this.node)
     this.node.dispatch()
     this.node.apply()
@@ -161,6 +161,7 @@ export class Follower implements RoleBehaviour {
     this.acknowledged = 0 as LogIndex
     this.reportAt = 0
     this.watched.reset()
+    this.node.space.forgetDeclined()
   }
 
   private append(envelope: Envelope, request: PeerMessageOf<"AppendRequest">): void {
@@ -175,20 +176,23 @@ export class Follower implements RoleBehaviour {
     }
     node.heardCommit(request.committed)
     if (request.clock !== undefined) this.storeClock.hear({ term: request.term, ms: request.clock }, node.now)
-    const { entries, previous } = request
-    const match = matchAppend(node.log, previous, entries)
+    const { previous } = request
+    const match = matchAppend(node.log, previous, request.entries)
     if (match._tag === "Rejected") {
       this.rejection = { index: previous.index, hint: match.hint }
       return
     }
+    node.receiving.room.forgetRefusal()
+    const entries = node.space.takeFitting(request.entries, match.skip)
+    const end = (match.end - request.entries.length + entries.length) as LogIndex
     // New entries are acknowledged once they are durable. Until then, only a new round needs an answer.
-    if (match.skip === entries.length || this.round > this.answered) this.owesReply = true
-    if (match.truncate) node.truncateFrom(entries[match.skip]!.index)
+    if (match.skip === request.entries.length || this.round > this.answered) this.owesReply = true
+    if (match.truncate && match.skip < entries.length) node.truncateFrom(entries[match.skip]!.index)
     for (let i = match.skip; i < entries.length; i++) node.append(entries[i]!)
     if (match.skip < entries.length) node.observeAppended(match.skip === 0 ? entries : entries.slice(match.skip))
-    if (match.end > this.matched) this.matched = match.end
+    if (end > this.matched) this.matched = end
     // Entries beyond this append were not compared with the leader's log (§5.3).
-    node.commitTo(Math.min(request.committed, match.end) as LogIndex)
+    node.commitTo(Math.min(request.committed, end) as LogIndex)
     this.watched.appended(entries)
   }
 
@@ -209,6 +213,8 @@ export class Follower implements RoleBehaviour {
         { _tag: "AppendReply", term: node.term, matched: false, index, hint, round: this.round },
         claim
       )
+      // It may wait for a snapshot that it has no room for.
+      if (node.diskSpace.state !== null && node.now >= this.reportAt) this.reportLinks()
       return
     }
     const durable = Math.min(this.matched, node.durable.index) as LogIndex
@@ -238,6 +244,8 @@ export class Follower implements RoleBehaviour {
       replica.told = { term: node.term, at: node.now }
     }
     const leaving = replica?.isLeaving === true && (features & feature.upkeep) !== 0
+    const space = (features & feature.space) === 0 ? undefined : node.space.report()
+    node.space.isNews = false
     this.reportAt = node.now + node.parts.electionTimeout / 2
     node.send(node.leader, {
       _tag: "LinkReport",
@@ -248,7 +256,8 @@ export class Follower implements RoleBehaviour {
       full: node.diskSpace.isFull || node.applying.isBehind(1),
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
       ...(watches ? { watches } : {}),
-      ...(leaving ? { leaving } : {})
+      ...(leaving ? { leaving } : {}),
+      ...(space === undefined ? {} : { space })
     })
   }
 

@@ -18,6 +18,7 @@ import { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import { MembershipChanges } from "../membership/MembershipChanges.ts"
 import { Reporting } from "../membership/Reporting.ts"
 import { LeaderReads } from "../reads/LeaderReads.ts"
+import { ClusterSpace } from "../space/ClusterSpace.ts"
 import { peerRequest, takeAnswer } from "../writes/ForwardedRequests.ts"
 import { admitForwarded, refuseShed } from "../writes/Forwarding.ts"
 import { answerInquiry } from "../writes/LateAnswers.ts"
@@ -46,6 +47,7 @@ export class Leader implements Leadership, RoleBehaviour {
   private readonly transfer: LeadershipTransfer
   private readonly health: LeaderHealth
   private readonly catchingUp: CatchingUp
+  private readonly space: ClusterSpace
   private readonly digestCheck: StateDigestCheck
   private readonly reads: LeaderReads
   private readonly reporting: Reporting
@@ -64,7 +66,8 @@ export class Leader implements Leadership, RoleBehaviour {
     this.digestCheck = new StateDigestCheck(node)
     this.reporting = new Reporting(node, this.replication, this.changes.promotion)
     node.leadership = this
-    this.log = new LeaderLog(node, traces)
+    this.space = new ClusterSpace(node, this.replication, () => this.takeParked())
+    this.log = new LeaderLog(node, traces, this.space)
     this.replication.beginRound()
     this.reads = new LeaderReads(node, this.replication)
     this.leases = new LeaseKeeper(node, storeClock, this.log, this.replication)
@@ -109,6 +112,9 @@ export class Leader implements Leadership, RoleBehaviour {
       case "SnapshotBuilt":
       case "SnapshotRead":
         return this.replication.snapshots.take(message)
+      case "SpaceChanged":
+        takeBackgroundEvent(node, message)
+        return this.space.update()
       case "ElectionDue":
       case "Welcomed":
       case "Enter":
@@ -205,6 +211,7 @@ export class Leader implements Leadership, RoleBehaviour {
       case "LinkReport":
         if (message.term !== node.term) return
         this.replication.reported(from, message.watches === true)
+        this.space.reported(from, message.space)
         return void this.changes.promotion.reports.set(from, message)
       case "StateDigest":
         if (message.term === node.term) this.digestCheck.receive(from, message)
@@ -291,9 +298,10 @@ export class Leader implements Leadership, RoleBehaviour {
     }
   }
 
-  /** True if new writes must wait: for a successor, for a follower, or because this node is leaving the cluster. */
+  /** True if new writes must wait: for a successor, a follower or space, or because this node is leaving. */
   private get holdsWrites(): boolean {
-    return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null
+    return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null ||
+      this.space.holdsWrites
   }
 
   /** This node has lost its vote by a committed change. */
@@ -312,6 +320,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.takeParked()
     this.pace()
+    this.space.update()
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
     if (!this.transfer.isUnderWay) this.log.cutHistory()

@@ -97,7 +97,10 @@ export class LeaderHealth {
     if (node.applying.isBehind() && !isNew) {
       return { text: "it is slow to apply committed entries", isBetterOff: everyone }
     }
-    if (node.diskSpace.isFull) return { text: "free disk space is below the reserve", isBetterOff: everyone }
+    // Space that a snapshot holds comes back. A successor would have to begin that snapshot anew.
+    if (node.diskSpace.isFull && node.space.room <= 0) {
+      return { text: "free disk space is below the reserve", isBetterOff: everyone }
+    }
     if (pauses.areMany(node.now)) return { text: "its process keeps stalling", isBetterOff: everyone }
     if (!this.isLate && !node.diskIsStuckFor(electionTimeout / 2)) return null
     // Such a node has kept up for a while, and already holds entries that this disk lacks.

@@ -3,8 +3,9 @@ import type { ClusterId, NodeId } from "../../domain/Identity.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { Member } from "../../domain/Membership.ts"
 import type { AdminCommand, AdminResult, Envelope } from "../../domain/PeerMessage.ts"
-import type { LogId } from "../../domain/Position.ts"
+import type { LogId, LogIndex } from "../../domain/Position.ts"
 import type { HardState } from "../../ports/LogStore.ts"
+import type { StateSpace } from "../../ports/StateStore.ts"
 import type { PendingRead } from "../reads/PendingReads.ts"
 import type { SnapshotEvent } from "../snapshots/SnapshotTasks.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
@@ -63,6 +64,12 @@ export type NodeMessage =
   /** The cluster id that a leader sent is durable now. */
   | { readonly _tag: "Adopted"; readonly clusterId: ClusterId }
   /** The disk has reached its reserve, or has free space again. */
-  | { readonly _tag: "SpaceChanged"; readonly full: boolean; readonly bytes: number | null }
+  | {
+    readonly _tag: "SpaceChanged"
+    readonly full: boolean
+    readonly bytes: number | null
+    readonly state?: StateSpace | null
+    readonly checkpointed?: LogIndex
+  }
   /** The node closes: it hands over leadership and takes no more work. */
   | { readonly _tag: "Close"; readonly done: () => void }

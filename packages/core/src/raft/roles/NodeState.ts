@@ -34,6 +34,7 @@ import type { ReplicaState } from "../membership/ReplicaState.ts"
 import { PendingReads } from "../reads/PendingReads.ts"
 import { SnapshotReceiving } from "../snapshots/SnapshotReceiving.ts"
 import type { SnapshotTasks } from "../snapshots/SnapshotTasks.ts"
+import { type DiskSpace, OwnSpace, unmeasured } from "../space/OwnSpace.ts"
 import { ForwardFilter } from "../writes/ForwardFilter.ts"
 import { MemberSession } from "../writes/MemberSession.ts"
 import { PendingWrites } from "../writes/PendingWrites.ts"
@@ -94,13 +95,6 @@ export interface NodeParts extends OwnMembershipParts, TurnParts, ElectionTimeou
   readonly observer: NodeObserver | null
 }
 
-export interface DiskSpace {
-  /** True once the reserve is reached. */
-  readonly isFull: boolean
-  /** Bytes above the reserve; null without a limit. */
-  readonly left: number | null
-}
-
 export class NodeState {
   readonly parts: NodeParts
   readonly id: NodeId
@@ -130,12 +124,13 @@ export class NodeState {
   readonly recent = new RecentRevisions()
   readonly disk: Durability
   closing = false
-  diskSpace: DiskSpace = { isFull: false, left: null }
+  diskSpace: DiskSpace = unmeasured
+  readonly space = new OwnSpace(this)
   /** Null unless this node leads. */
   leadership: Leadership | null = null
 
   readonly applying = new Applying(this)
-  readonly receiving = new SnapshotReceiving(this)
+  readonly receiving: SnapshotReceiving
   readonly election: ElectionTimeout
   readonly view: NodeView
   private readonly listener: RaftListener
@@ -158,6 +153,7 @@ export class NodeState {
     this.forwardFilter = new ForwardFilter(parts.hardState.term)
     this.disk = new Durability({ ...parts.hardState, index: parts.log.last })
     this.commit = parts.machine.applied
+    this.receiving = new SnapshotReceiving(this)
     this.turn = new Turn(parts)
     this.session = new MemberSession(Math.floor(parts.random() * 2 ** 52))
     this.writes = new PendingWrites(this.session, parts.limits.inflightBytes)

@@ -15,15 +15,11 @@ import type { RowTables } from "../../store/tables/RowTables.ts"
 import type { WriteSessions } from "../../store/tables/WriteSessions.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { maxWindowBytes } from "../rules/SnapshotWindow.ts"
+import { SnapshotRoom } from "../space/SnapshotRoom.ts"
 import type { Incoming, SnapshotEvent } from "./SnapshotTasks.ts"
 
 /** Bytes that may wait to be stored. A leader has fewer in flight. */
 const waitingMost = 2 * maxWindowBytes
-/**
- * The disk space that a snapshot needs, as a multiple of its size: one part for the received file, one for the state
- * made from it. Some sizes of values need more; then the snapshot is given up once the disk reserve is reached.
- */
-const roomNeeded = 2
 
 type Piece = PeerMessageOf<"SnapshotPiece">
 type IncomingEvent = Extract<SnapshotEvent, { _tag: "SnapshotKept" | "SnapshotPrepared" | "SnapshotRefused" }>
@@ -33,11 +29,11 @@ export class SnapshotReceiving {
   /** The snapshot that is being received or installed. */
   incoming: Incoming | null = null
   private readonly node: NodeState
-  /** The last snapshot that the disk had no room for, until another one is accepted. */
-  private withoutRoom: SnapshotId | null = null
+  readonly room: SnapshotRoom
 
   constructor(node: NodeState) {
     this.node = node
+    this.room = new SnapshotRoom(node)
   }
 
   /** True if this node can follow its leader only after this snapshot is installed. */
@@ -99,6 +95,7 @@ export class SnapshotReceiving {
         return this.tryInstall()
       }
       case "SnapshotRefused":
+        if (event.lacksRoom === true) this.room.fail(incoming.id)
         this.report(incoming.id, 0, event.malformed ? "damaged" : "receiving")
         return this.drop()
     }
@@ -126,6 +123,7 @@ export class SnapshotReceiving {
     const { applied, membership } = meta
     this.incoming = null
     machine.replaced(meta, tables)
+    this.room.installed()
     const keepsLog = log.termAt(applied.index) === applied.term
     if (!keepsLog) {
       log.reset(applied)
@@ -147,13 +145,13 @@ export class SnapshotReceiving {
     const { incoming } = this
     if (incoming?.phase !== "Receiving" && incoming?.phase !== "Preparing") return
     this.drop()
-    this.sayNoRoom(incoming.id)
+    this.room.fail(incoming.id)
   }
 
   /** Returns the snapshot that a piece belongs to, or null to ignore the piece. The first piece begins a new one. */
   private begin(from: NodeId, { data, id, offset, term }: Piece): Incoming | null {
     const { incoming, node } = this
-    const { diskSpace, now, parts } = node
+    const { now, parts } = node
     if (incoming !== null) {
       if (isSameSnapshot(incoming.id, id)) return incoming
       // A complete snapshot is installed first. The log continues from there, or the newer snapshot follows.
@@ -161,17 +159,13 @@ export class SnapshotReceiving {
       const isNewer = term > incoming.term || id.last.index > incoming.id.last.index
       if (!isNewer && now - incoming.at < 2 * parts.electionTimeout) return null
     }
-    if (diskSpace.left !== null && (diskSpace.isFull || roomNeeded * id.bytes > diskSpace.left)) {
-      if (this.withoutRoom === null || !isSameSnapshot(this.withoutRoom, id)) this.sayNoRoom(id)
-      return null
-    }
+    if (!this.room.make(from, id)) return null
     if (offset !== 0 || data.length === 0) {
       this.answer(from, id, 0, "receiving")
       return null
     }
     const since = incoming?.since ?? now
     this.incoming = { id, from, term, taken: 0, kept: 0, since, at: now, phase: "Receiving" }
-    this.withoutRoom = null
     parts.snapshots.receive(id)
     return this.incoming
   }
@@ -185,11 +179,6 @@ export class SnapshotReceiving {
   private drop(): void {
     this.incoming = null
     this.node.parts.snapshots.abandon()
-  }
-
-  private sayNoRoom(id: SnapshotId): void {
-    this.withoutRoom = id
-    this.node.parts.snapshots.lacksRoom(id, Math.max(0, this.node.diskSpace.left ?? 0))
   }
 
   private answer(to: NodeId, id: SnapshotId, offset: number, progress: Progress): void {

@@ -1,6 +1,6 @@
 /** Snapshot work that the owner of the Raft state leaves to background fibers, and the events by which they answer. */
 import type { NodeId } from "../../domain/Identity.ts"
-import type { Term } from "../../domain/Position.ts"
+import type { LogId, Term } from "../../domain/Position.ts"
 import type { SnapshotHeader, SnapshotId } from "../../domain/Snapshot.ts"
 import type { StateMeta } from "../../ports/StateStore.ts"
 import type { RowTables } from "../../store/tables/RowTables.ts"
@@ -28,6 +28,10 @@ export interface SnapshotTasks {
   readonly abandon: () => void
   /** Reports that the disk has no room for this snapshot: only `left` bytes above its reserve. */
   readonly lacksRoom: (id: SnapshotId, left: number) => void
+  /** Discards the state except for these rows, before any later task. Absent if the store cannot. */
+  readonly discard?: ((last: LogId, rows: ReadonlyArray<Uint8Array>) => void) | undefined
+  /** The snapshot for which an earlier process has discarded the state, if it installed none. */
+  readonly discardedFor?: LogId | null | undefined
 }
 
 /** A snapshot that is being received or installed. */
@@ -63,5 +67,10 @@ export type SnapshotEvent =
   | { readonly _tag: "SnapshotKept"; readonly id: SnapshotId; readonly bytes: number }
   | { readonly _tag: "SnapshotPrepared"; readonly id: SnapshotId; readonly header: SnapshotHeader }
   /** It cannot be stored, or is `malformed`. */
-  | { readonly _tag: "SnapshotRefused"; readonly id: SnapshotId; readonly malformed: boolean }
+  | {
+    readonly _tag: "SnapshotRefused"
+    readonly id: SnapshotId
+    readonly malformed: boolean
+    readonly lacksRoom?: boolean
+  }
   | { readonly _tag: "SnapshotInstalled"; readonly meta: StateMeta; readonly tables: RowTables }

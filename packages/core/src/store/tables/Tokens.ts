@@ -67,6 +67,11 @@ export class Tokens implements RowTable {
     return true
   }
 
+  /** All rows, which stay when the rest of the state is discarded. */
+  rows(): ReadonlyArray<Uint8Array> {
+    return Array.from(this.byName.values(), ({ index, token }) => encode(index, token))
+  }
+
   takeRows(): ReadonlyArray<SessionRow> {
     const rows = Array.from(this.changed, ([index, bytes]) => ({ session: index as SessionId, block, bytes }))
     this.changed.clear()

@@ -51,6 +51,12 @@ export class Adversary<App = never> {
       this.setDiskFaults(node)
       hooks.onStart(node)
     })
+    if (!plan.classes.has("fullDisk")) return
+    // A node that finds no limit at its start never looks again.
+    for (const { disk, id } of cluster.nodes.values()) {
+      disk.spaceLeft = 1_000_000_000
+      if (cluster.world.random.fork(`volume of ${id}`).chance(0.6)) disk.volume.size = "cramped"
+    }
   }
 
   /** Applies the plan's settings to the network and the disks, and starts the faults. */

@@ -3,6 +3,7 @@ import { boundedSlowdown } from "./BoundedSlowdown.ts"
 import { commitKnown } from "./CommitKnown.ts"
 import { commitOnDurableQuorum } from "./CommitOnDurableQuorum.ts"
 import { committedImmutable } from "./CommittedImmutable.ts"
+import { discardedState } from "./DiscardedState.ts"
 import { durableBeforeSend } from "./DurableBeforeSend.ts"
 import { electionSafety } from "./ElectionSafety.ts"
 import { exactlyOnce } from "./ExactlyOnce.ts"
@@ -64,6 +65,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   promptQuorum,
   shortTurns,
   keptPast,
+  discardedState,
   pastReads,
   leaseTimes,
   leasesEnd,

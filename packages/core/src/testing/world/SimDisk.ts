@@ -26,6 +26,7 @@ import { decodeCommand } from "../../store/Commands.ts"
 import { SimDevice } from "./SimDevice.ts"
 import type { SimHost } from "./SimHost.ts"
 import { SimState, type StateCopy } from "./SimState.ts"
+import { SimVolume } from "./SimVolume.ts"
 import type { SimWorld } from "./SimWorld.ts"
 import type { SnapshotLedger } from "./SnapshotLedger.ts"
 
@@ -55,6 +56,7 @@ export class SimDisk {
   readonly logDevice: SimDevice
   readonly stateDevice: SimDevice
   readonly state: SimState
+  readonly volume: SimVolume
   identity: Identity | null = null
   hardState: HardState | null = null
   /** True if the disk was wiped or damaged. Its node takes no further part in the run, and may stop itself. */
@@ -88,6 +90,11 @@ export class SimDisk {
     this.logDevice = new SimDevice(world, `${node} log`, random.fork("log"), observer)
     this.stateDevice = new SimDevice(world, `${node} state`, random.fork("state"), observer)
     this.state = new SimState(world, node, this.stateDevice, (index) => this.termAt(index), observer)
+    this.volume = new SimVolume(this, observer)
+  }
+
+  get logBytes(): number {
+    return this.entries.reduce((sum, { record }) => sum + record.length, 0)
   }
 
   /** The last durable index; 0 if the log is empty. */
@@ -130,7 +137,7 @@ export class SimDisk {
     this.stateDevice.attach(host)
     this.state.attach()
     this.issuedLast = this.last
-    return { log: this.logStore(), state: this.state.store() }
+    return { log: this.logStore(), state: this.volume.extend(this.state.store()) }
   }
 
   crash(): void {
@@ -220,7 +227,7 @@ export class SimDisk {
       },
       compact: (to) => this.logDevice.write("log", () => this.compact(to), "compaction"),
       read: (from, to, maxBytes) => this.logDevice.read(() => this.readEntries(from, to, maxBytes)),
-      spaceLeft: Effect.sync(() => this.spaceLeft)
+      spaceLeft: Effect.sync(() => this.volume.left)
     })
   }
 

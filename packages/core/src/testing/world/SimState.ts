@@ -36,6 +36,7 @@ import type { SimWorld } from "./SimWorld.ts"
 export interface StateCopy {
   readonly meta: StateMeta | null
   readonly installed: LogId | null
+  readonly discardedFor?: LogId | null
   readonly rows: ReadonlyMap<Key, Entry>
   readonly history: ReadonlyArray<HistoryEvent>
   readonly sessions: ReadonlyArray<Uint8Array>
@@ -60,6 +61,8 @@ export class SimState {
   meta: StateMeta | null = null
   /** The last entry in the latest installed snapshot. */
   installed: LogId | null = null
+  /** The snapshot for which entries and history were discarded, until one is installed. */
+  discardedFor: LogId | null = null
   /** Number of successive snapshot installs behind this state. */
   private generation = 0
   /** True while a snapshot is being received. */
@@ -127,11 +130,29 @@ export class SimState {
     this.rotten = null
     this.meta = null
     this.installed = null
+    this.discardedFor = null
     this.rows = new Map()
     this.history = []
     this.past = new MemoryPast()
     this.sessions = new SessionRowMap()
     this.sorted = null
+  }
+
+  /** The size of all values, each counted once. */
+  get bytes(): number {
+    if (this.discardedFor !== null) return 0
+    const past = this.history.filter(({ key, revision }) => this.rows.get(key)?.modRevision !== revision)
+    return [...this.rows.values(), ...past.map(({ entry }) => entry)].reduce(
+      (sum, one) => sum + (one?.value.length ?? 0),
+      0
+    )
+  }
+
+  /** The entries stay, so that a read of one is noticed. */
+  discard(last: LogId, rows: ReadonlyArray<Uint8Array>): void {
+    this.sessions = new SessionRowMap(rows)
+    this.discardedFor = last
+    this.observer?.happened("state discarded")
   }
 
   /** Connects a new process. */
@@ -141,14 +162,16 @@ export class SimState {
   }
 
   copy(): StateCopy {
-    const { history, installed, meta, past, rows, sessions } = this
-    return { meta, installed, rows: new Map(rows), history: [...history], sessions: sessions.all(), past: past.clone() }
+    const { discardedFor, history, installed, meta, past, rows, sessions } = this
+    const data = { rows: new Map(rows), history: [...history], sessions: sessions.all(), past: past.clone() }
+    return { meta, installed, discardedFor, ...data }
   }
 
   restore(copy: StateCopy): void {
     this.rotten = null
     this.meta = copy.meta
     this.installed = copy.installed
+    this.discardedFor = copy.discardedFor ?? null
     this.rows = new Map(copy.rows)
     this.history = [...copy.history]
     this.past = copy.past.clone()
@@ -259,6 +282,7 @@ export class SimState {
 
   /** Reads the row of this key. Throws if it is damaged. */
   get(key: Key): Entry | undefined {
+    if (this.discardedFor !== null) this.observer?.broken("I76", `${this.node} reads ${key} from a discarded state`)
     if (key !== this.rotten) return this.rows.get(key)
     this.observer?.happened("damaged row read")
     this.device.mustEnd("a damaged row")
@@ -274,6 +298,7 @@ export class SimState {
     this.generation = this.observer?.snapshots.installed(header.last) ?? 1
     this.isReceiving = false
     this.installed = header.last
+    this.discardedFor = null
     this.rows = new Map(rows.flatMap((row) => row._tag === "Entry" ? [[row.entry.key, row.entry]] : []))
     this.history = rows.flatMap((row) => row._tag === "Event" ? [row.event] : [])
     this.past = MemoryPast.installed(snapshot)

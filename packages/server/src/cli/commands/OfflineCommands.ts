@@ -1,4 +1,4 @@
-/** `backup`, `restore`, `verify` and `recover`: commands for data outside a running cluster. */
+/** `backup`, `restore`, `verify`, `defrag` and `recover`: commands for data outside a running cluster. */
 import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
@@ -74,6 +74,12 @@ export const verifyCommand = Command.make("verify", { dataDir, markFile }, (flag
     const { verify } = yield* Effect.promise(() => import("../offline/verify.ts"))
     yield* unlessStopped(verify({ ...flags, json: yield* Json }))
   })).pipe(Command.withDescription("Check every record in the data directory of a stopped node"))
+
+export const defragCommand = Command.make("defrag", { dataDir, markFile }, (flags) =>
+  Effect.gen(function*() {
+    const { defrag } = yield* Effect.promise(() => import("../offline/defrag.ts"))
+    yield* unlessStopped(defrag({ ...flags, json: yield* Json }))
+  })).pipe(Command.withDescription("Give the space of deleted data back to the file system; the node must be stopped"))
 
 export const recoverCommand = Command.make("recover", {
   dataDir,

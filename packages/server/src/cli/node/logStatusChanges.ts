@@ -42,7 +42,8 @@ export const logStatusChanges: Effect.Effect<never, Shutdown, DistKv> = Effect.g
     if (now !== null && now !== leadership) yield* Effect.logInfo(now)
     if (hasSpace && !status.ready.storage) {
       yield* Effect.logWarning(
-        "free disk space is below the reserve: this node hands over leadership if it can, else it accepts only deletes"
+        "free disk space is below the reserve, or the quota is reached: this node hands over leadership if it can, " +
+          "else it accepts only deletes"
       )
     }
     if (!hasSpace && status.ready.storage) yield* Effect.logInfo("free disk space is above the reserve again")

@@ -3,6 +3,7 @@ import { tokenJson } from "@distkv/client/internal"
 import type { Address, NodeId } from "@distkv/core"
 import { Offline } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
+import { leastReserveBytes } from "@distkv/storage-lmdb/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { tokenTable } from "../commands/TokenCommands.ts"
@@ -45,7 +46,8 @@ export const fillDirectory = Effect.fnUntraced(function*(
   const identity = { nodeId, incarnation, clusterId, founding: false, raftPort }
   const header = yield* Offline.beginFrom(identity, self, next, { dropTokens })
     .pipe(
-      Effect.provide(Layer.fresh(LmdbStorage.layer({ directory }))),
+      // The reserve with which the node will run is not known here.
+      Effect.provide(Layer.fresh(LmdbStorage.layer({ directory, reserveBytes: leastReserveBytes }))),
       Effect.scoped,
       Effect.mapError((error) => {
         if (error._tag !== "MalformedSnapshot") return asFailure(error)

@@ -12,9 +12,12 @@ import { etcdVersion } from "./Version.ts"
 type Alarm = "NOSPACE" | "CORRUPT"
 
 /** An alarm is not stored. It lasts as long as its cause. */
-const findAlarm = ({ ready }: NodeStatus, { diskAvailableBytes }: NodeMetrics): Alarm | null => {
+const findAlarm = (
+  { ready }: NodeStatus,
+  { diskAvailableBytes, quotaBytes, stateUsedBytes }: NodeMetrics
+): Alarm | null => {
   if (ready.storage) return null
-  return (diskAvailableBytes ?? 1) <= 0 ? "NOSPACE" : "CORRUPT"
+  return (diskAvailableBytes ?? 1) <= 0 || (stateUsedBytes ?? 0) >= (quotaBytes ?? Infinity) ? "NOSPACE" : "CORRUPT"
 }
 
 const readStatus = Effect.fnUntraced(function*({ backend: { kv }, node }: Call<"StatusResponse">) {
@@ -98,7 +101,7 @@ export const maintenanceMethods: ReadonlyArray<Method> = [
     response: "HeaderResponse",
     role: "admin",
     pool: "localCalls",
-    // The store reuses free pages, so there is nothing to do.
+    // The store reuses free pages, and only `distkv defrag` on a stopped node shrinks its file.
     serve: (call) => call.reply({})
   })
 ]

@@ -160,7 +160,10 @@ const storage = (out: Exposition, node: NodeMetrics): void => {
   out.counter("storage_checkpoints_total", "Checkpoints of the state.", node.checkpoints)
   out.counter("storage_checkpoint_seconds_total", "Time spent writing checkpoints.", node.checkpointSeconds)
   out.counter("storage_log_written_bytes_total", "Bytes written to the log.", node.logBytes)
-  out.gauge("storage_available_bytes", "Free disk space above the reserve.", node.diskAvailableBytes)
+  out.gauge("storage_available_bytes", "Free disk space above the reserve, with free pages.", node.diskAvailableBytes)
+  out.gauge("storage_state_file_bytes", "Size of the state's file, with its free pages.", node.stateBytes)
+  out.gauge("storage_state_used_bytes", "Disk space that entries and history take.", node.stateUsedBytes)
+  out.gauge("storage_quota_bytes", "The limit of distkv_storage_state_used_bytes.", node.quotaBytes)
   out.gauge("storage_log_bytes", "Deprecated: use distkv_storage_log_written_bytes_total.", node.logBytes)
   out.gauge("storage_overlay_bytes", "Bytes applied and not yet checkpointed.", node.overlayBytes)
 }

@@ -1,0 +1,101 @@
+/**
+ * A leader's view of the disk space of all members. As room runs out, the history gives way first, then writes wait for
+ * checkpoints, and at last only deletes are accepted.
+ *
+ * Invariant: data is accepted only if the leader and a quorum had room at their last report. An entry that no quorum
+ * can store would block the deletes behind it.
+ */
+import type { NodeId } from "../../domain/Identity.ts"
+import { voterIds } from "../../domain/Membership.ts"
+import type { SpaceReport } from "../../domain/PeerMessage.ts"
+import type { Replication } from "../log/Replication.ts"
+import type { NodeState } from "../roles/NodeState.ts"
+import { majority } from "../rules/Quorum.ts"
+import { countBelowQuota, limitBacklog } from "./OwnSpace.ts"
+import { StalledFollowers } from "./StalledFollowers.ts"
+
+/** This much history stays on a full disk, so that watches which keep up do not fail. */
+const leastHistoryBytes = 1024 * 1024
+/** How long writes wait for a cut of the history to free space, in milliseconds. */
+const reliefMs = 1500
+
+const remedy = "only deletes are accepted until there is more space"
+
+export class ClusterSpace {
+  /** Why data is refused; null if it is not. */
+  refusal: string | null = null
+  /** The history may take as much as the fullest voter has left. */
+  historyBytes = Number.POSITIVE_INFINITY
+  private readonly node: NodeState
+  private readonly replication: Replication
+  private readonly resume: () => void
+  private readonly stalled: StalledFollowers
+  private readonly reports = new Map<NodeId, SpaceReport>()
+  /** Writes wait while the log's total size is above this. */
+  private logLimit = Number.POSITIVE_INFINITY
+  private hadRoomAt = Number.NEGATIVE_INFINITY
+  private awaitsCut = false
+  private cutAt = Number.NEGATIVE_INFINITY
+
+  /** `resume` takes the writes that have waited, before any new ones. */
+  constructor(node: NodeState, replication: Replication, resume: () => void) {
+    this.resume = resume
+    this.node = node
+    this.replication = replication
+    this.stalled = new StalledFollowers(node, replication.progress)
+    this.update()
+  }
+
+  /** True if writes must wait until a checkpoint shows whether there is room for them. */
+  get holdsWrites(): boolean {
+    return this.refusal === null ? this.node.log.totalBytes > this.logLimit : this.awaitsCut
+  }
+
+  /** True if even deletes come faster than checkpoints. */
+  get isOverrun(): boolean {
+    return this.refusal !== null && this.node.log.totalBytes > this.logLimit + limitBacklog(0)
+  }
+
+  reported(from: NodeId, report: SpaceReport | undefined): void {
+    if (report === undefined) return void this.reports.delete(from)
+    this.reports.set(from, report)
+    this.stalled.reported(from, report)
+    this.update()
+  }
+
+  /** Called with every heartbeat, report and measurement. */
+  update(): void {
+    const { node, replication, reports } = this
+    const { diskSpace, log, machine, membership, now, parts, space } = node
+    const wasHolding = this.holdsWrites
+    for (const id of reports.keys()) if (!replication.progress.has(id)) reports.delete(id)
+    const own = { room: space.room, checkpointed: diskSpace.checkpointed }
+    // A member that tells nothing has no limit, or runs an older version.
+    const collect = (ids: ReadonlyArray<NodeId>): ReadonlyArray<SpaceReport> =>
+      ids.filter((id) => replication.isLive(id, parts.electionTimeout))
+        .map((id) => id === node.id ? own : reports.get(id) ?? { ...own, room: Number.POSITIVE_INFINITY })
+    const voters = voterIds(membership)
+    const findInQuorum = (measure: (report: SpaceReport) => number): number =>
+      Math.min(measure(own), ...collect(voters).map(measure).sort((a, b) => b - a).slice(0, majority(voters.length)))
+    this.logLimit = log.totalBytes +
+      findInQuorum(({ checkpointed, room }) => limitBacklog(room) - log.bytesAfter(checkpointed))
+    this.refusal = this.explain(findInQuorum(({ room }) => room) > 0)
+    if (this.refusal === null) this.hadRoomAt = now
+    const keepers = collect(membership.members.filter(({ standing }) => standing !== "learner").map(({ id }) => id))
+    this.historyBytes = Math.max(leastHistoryBytes, Math.min(own.room, ...keepers.map(({ room }) => room)))
+    const { historyBytes, historyCutBytes } = machine.counters
+    if (historyBytes - historyCutBytes > this.historyBytes) this.cutAt = now
+    this.awaitsCut = now - Math.min(this.hadRoomAt, this.cutAt) < reliefMs
+    if (wasHolding && !this.holdsWrites) this.resume()
+  }
+
+  private explain(quorumHasRoom: boolean): string | null {
+    const { diskSpace: { isFull, state }, space } = this.node
+    if (countBelowQuota(state) <= 0) return `the data has reached its quota of ${state!.quotaBytes} bytes: ${remedy}`
+    if (isFull && space.room > 0) return `free disk space is below the reserve while a snapshot is sent: ${remedy}`
+    if (isFull) return `free disk space is below the reserve: ${remedy}`
+    if (quorumHasRoom) return null
+    const full = [...this.reports].filter(([, { room }]) => room === 0).map(([id]) => id).join(", ")
+    return `the disk reserve or the quota is reached on ${full}, and the other voters are no quorum: ${remedy}`
+  }
+}

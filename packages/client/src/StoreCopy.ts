@@ -1,5 +1,5 @@
 /** Requests a copy of the store or of a range, and waits for it as long as the node is alive. */
-import { Forbidden, type ServiceError } from "@distkv/core/internal/contract"
+import { Forbidden, isError, type ServiceError } from "@distkv/core/internal/contract"
 import { Duration, Effect, type Scope } from "effect"
 import type * as http from "node:http"
 import { Unreachable } from "./calls/Unreachable.ts"
@@ -27,10 +27,12 @@ const text = (message: http.IncomingMessage): Promise<string> => builtin("node:s
 const keepAliveMs = 30_000
 
 export const reasonOf = (cause: unknown): string => {
-  const inner = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause
+  const inner = isError(cause) && isError(cause.cause) ? cause.cause : cause
   // If connecting to several addresses fails, only the errors inside have messages.
-  if (inner instanceof AggregateError && inner.errors.length > 0) return reasonOf(inner.errors[0])
-  return inner instanceof Error ? tlsFailureOf(inner) ?? inner.message : String(inner)
+  if (isError(inner) && "errors" in inner && Array.isArray(inner.errors) && inner.errors.length > 0) {
+    return reasonOf(inner.errors[0])
+  }
+  return isError(inner) ? tlsFailureOf(inner) ?? inner.message : String(inner)
 }
 
 const unreachable = (endpoint: BareEndpoint) => (cause: unknown) =>
@@ -100,7 +102,7 @@ export const askForStream = Effect.fnUntraced(function*(
     } else {
       const { status = 0, text: body } = reply.success
       const verdict = judgeRefusal(endpoint.url, status, body)
-      if (verdict instanceof Error) refusal = verdict
+      if (isError(verdict)) refusal = verdict
       else failure = new Unreachable({ message: verdict.detail })
       if (status === 408 && line.length < endpoints.length + maxResends) line.push(endpoint)
     }

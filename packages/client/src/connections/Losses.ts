@@ -1,12 +1,12 @@
 /** Explains why a connection has failed. */
-import { Forbidden } from "@distkv/core/internal/contract"
+import { Forbidden, isError } from "@distkv/core/internal/contract"
 import { Unreachable } from "../calls/Unreachable.ts"
 import type { Endpoint } from "./Endpoint.ts"
 import { tlsFailureOf } from "./TlsFailures.ts"
 
 /** The innermost cause. The errors around it only say that something failed. */
 export const describeCause = (thrown: unknown): string => {
-  if (!(thrown instanceof Error)) return String(thrown)
+  if (!isError(thrown)) return String(thrown)
   if (thrown.cause !== undefined) return describeCause(thrown.cause)
   // The system's codes are clearer than its messages.
   return tlsFailureOf(thrown) ?? ("code" in thrown && typeof thrown.code === "string" ? thrown.code : thrown.message)

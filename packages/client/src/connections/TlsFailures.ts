@@ -1,4 +1,5 @@
 /** Explains why a TLS handshake failed. After these errors, no request was sent. */
+import { isError } from "@distkv/core/internal/contract"
 
 const trustIt = "give the certificate of its authority with --ca-file (caFile in code)"
 const unknownIssuer = `its certificate has an unknown issuer: ${trustIt}, and check that the node's --tls-cert file ` +
@@ -27,7 +28,7 @@ interface TlsError extends Error {
 
 /** The cause and its remedy; undefined for other errors. */
 export const tlsFailureOf = (thrown: unknown): string | undefined => {
-  if (!(thrown instanceof Error)) return undefined
+  if (!isError(thrown)) return undefined
   const { cert, code, host, message }: TlsError = thrown
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
     // Node escapes control characters in these names.

@@ -9,6 +9,7 @@
  *
  * A `Duration` or a bigint of nanoseconds is written as milliseconds. Fields that are undefined are left out.
  */
+import { isByteArray } from "@distkv/core/internal/contract"
 import { Duration } from "effect"
 import type { FrameReader } from "./FrameReader.ts"
 import { MalformedFrame } from "./Frames.ts"
@@ -58,7 +59,7 @@ export const writeFields = (
 
 const writeObject = (out: FrameWriter, object: object, depth: number): void => {
   if (depth > maxDepth) throw new MalformedFrame(`a value is nested deeper than ${maxDepth} levels`)
-  if (object instanceof Uint8Array) {
+  if (isByteArray(object)) {
     out.u8(Tag.Bytes)
     out.u32(object.length)
     out.raw(object)

@@ -1,6 +1,7 @@
 /** Converts the values of a collection to bytes and back. */
 import { Context, Effect, Exit, References, Result, Schema, Tracer } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
+import { isByteArray } from "../domain/calls/Realms.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 import { copyValue } from "./Copy.ts"
@@ -56,7 +57,7 @@ const plainCodecs: Readonly<Record<ValueFormat, Codec<unknown>>> = {
   },
   bytes: {
     encode: (value) =>
-      value instanceof Uint8Array
+      isByteArray(value)
         ? Effect.succeed(new Uint8Array(value))
         : Effect.fail('the format "bytes" needs a Uint8Array'),
     decode: Effect.succeed

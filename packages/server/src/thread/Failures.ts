@@ -1,5 +1,6 @@
 /** Carries failures to another thread. A structured clone would lose the class and the fields of an error. */
 import { AlreadyOpened, InvalidRequest, type StartError, StorageFailed } from "@distkv/core"
+import { isError } from "@distkv/core/internal"
 import { Cause, Formatter, Schema } from "effect"
 
 const Expected = Schema.Union([AlreadyOpened, InvalidRequest, StorageFailed])
@@ -8,7 +9,7 @@ export type PackedFailure = { readonly expected: typeof Expected.Encoded } | { r
 
 /** An error with the same message and stack, which can be cloned. */
 export const copyError = (error: unknown): Error =>
-  error instanceof Error
+  isError(error)
     ? Object.assign(new Error(error.message), { stack: error.stack })
     : new Error(Formatter.format(error))
 

@@ -2,6 +2,7 @@
  * The logger and the tracer of the node's thread. Both report to the service's thread (`Replay.ts`). While that is
  * blocked, only a limited number of reports wait for it.
  */
+import { isError } from "@distkv/core/internal"
 import { Cause, Exit, Formatter, Logger, Option, Predicate, Record, References, Tracer } from "effect"
 import { copyError, packFailure } from "./Failures.ts"
 import { type Report, reportBatch, type SpanStart } from "./Messages.ts"
@@ -9,7 +10,7 @@ import { type Report, reportBatch, type SpanStart } from "./Messages.ts"
 export const maxWaitingReports = 10_000
 
 const copyValue = (value: unknown): unknown => {
-  if (value instanceof Error) return copyError(value)
+  if (isError(value)) return copyError(value)
   return Predicate.isObjectKeyword(value) || typeof value === "symbol" ? Formatter.format(value) : value
 }
 

@@ -1,10 +1,10 @@
 /** This package's errors are all `StorageFailed`. After the first failed commit, every further write fails. */
 import { isToBeReplaced, StorageFailed } from "@distkv/core"
-import { untrustedData } from "@distkv/core/internal"
+import { describeThrown, untrustedData } from "@distkv/core/internal"
 import { Effect } from "effect"
 
 /** The message of a thrown value. */
-export const describeCause = (cause: unknown): string => cause instanceof Error ? cause.message : String(cause)
+export const describeCause = (cause: unknown): string => describeThrown(cause)
 
 /** LMDB's errors for pages that contradict each other. */
 const damaged = /^MDB_(?:CORRUPTED|PAGE_NOTFOUND|INVALID)\b/

@@ -10,6 +10,7 @@
  * bytes: magic u32, version u32, …, page size u32 at 48, root of the free list u64 at 88, root of the main tree u64 at
  * 136, last page u64 at 144, transaction u64 at 152.
  */
+import { isError } from "@distkv/core/internal"
 import { closeSync, fstatSync, fsyncSync, ftruncateSync, openSync, readSync } from "node:fs"
 import { describeCause } from "../io/Failure.ts"
 
@@ -38,7 +39,7 @@ export const prepareLmdbFile = (path: string, leastBytes: number): string | null
   try {
     file = openSync(path, "r+")
   } catch (cause) {
-    return cause instanceof Error && "code" in cause && cause.code === "ENOENT" ? null : describeCause(cause)
+    return isError(cause) && "code" in cause && cause.code === "ENOENT" ? null : describeCause(cause)
   }
   try {
     const flaw = findFlaw(file, leastBytes)

@@ -6,6 +6,7 @@
  * would widen it. For the same reason, nothing is read more leniently than by sshd.
  */
 import type { PublicKey } from "@distkv/core"
+import { isError } from "@distkv/core/internal"
 import { createHash, timingSafeEqual } from "node:crypto"
 import ssh2 from "ssh2"
 import { decodeText, splitLines, unreadableEncoding } from "./KeyText.ts"
@@ -96,7 +97,7 @@ const parseKeyLine = (text: string, line: number): AuthorizedKey | string => {
   const blob = Buffer.from(base64, "base64")
   if (blob.toString("base64").replace(/=+$/, "") !== base64.replace(/=+$/, "")) return "the key is not valid base64"
   const parsed = ssh2.utils.parseKey(`${type} ${base64}`)
-  if (parsed instanceof Error || Array.isArray(parsed)) return "the key cannot be read"
+  if (isError(parsed) || Array.isArray(parsed)) return "the key cannot be read"
   if (parsed.isPrivateKey() || parsed.type !== type || !parsed.getPublicSSH().equals(blob)) {
     return "the key is not in its canonical form"
   }

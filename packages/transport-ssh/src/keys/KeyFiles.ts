@@ -4,6 +4,7 @@
  * All of it is synchronous, except waiting for a lock that another process holds, so that `Effect.runSync` runs it.
  */
 import { StorageFailed } from "@distkv/core"
+import { describeThrown, isError } from "@distkv/core/internal"
 import * as files from "@distkv/files"
 import { makeDataDirectorySync } from "@distkv/files/internal"
 import { Effect } from "effect"
@@ -11,11 +12,11 @@ import * as fs from "node:fs"
 
 const failed = (what: string, file: string) => (cause: unknown): StorageFailed =>
   new StorageFailed({
-    message: `cannot ${what} ${file}: ${cause instanceof Error ? cause.message : String(cause)}`,
+    message: `cannot ${what} ${file}: ${describeThrown(cause)}`,
     cause
   })
 
-const isMissing = (cause: unknown): boolean => cause instanceof Error && "code" in cause && cause.code === "ENOENT"
+const isMissing = (cause: unknown): boolean => isError(cause) && "code" in cause && cause.code === "ENOENT"
 
 const orNull = <A>(what: string, file: string, look: () => A): Effect.Effect<A | null, StorageFailed> =>
   Effect.suspend(() => {

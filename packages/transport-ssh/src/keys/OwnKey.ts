@@ -1,5 +1,6 @@
 /** A node's own key pair: `id_ed25519` or `id_rsa` in its data directory, readable by its owner only. */
 import { InvalidRequest, type PublicKey, type StorageFailed } from "@distkv/core"
+import { isError } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { Stats } from "node:fs"
 import * as path from "node:path"
@@ -48,8 +49,8 @@ const parsePrivate = (file: string, content: Buffer, comment: string, ifEncrypte
   if (content.length === 0) return "it is empty; remove it and run distkv init to create a new one"
   const text = fromPkcs8(cleanPem(content.toString("latin1")))
   const parsed = ssh2.utils.parseKey(text)
-  if (parsed instanceof Error || Array.isArray(parsed)) {
-    return parsed instanceof Error && /passphrase/i.test(parsed.message)
+  if (isError(parsed) || Array.isArray(parsed)) {
+    return isError(parsed) && /passphrase/i.test(parsed.message)
       ? `it is encrypted with a passphrase; ${ifEncrypted}`
       : unreadablePrivateKey(text, file)
   }

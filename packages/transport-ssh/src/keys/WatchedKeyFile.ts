@@ -1,4 +1,5 @@
 /** The keys in one file. An empty or missing file has none; an unreadable one keeps its previous keys. */
+import { describeThrown } from "@distkv/core/internal"
 import * as fs from "node:fs"
 import type { Log } from "../SshLog.ts"
 import type { AuthorizedKey, ParsedKeys } from "./AuthorizedKeys.ts"
@@ -41,7 +42,7 @@ export class WatchedKeyFile<Key extends AuthorizedKey> {
     } catch (cause) {
       // If the file was just removed, the next check will find it missing.
       if (this.readable) {
-        const why = cause instanceof Error ? cause.message : String(cause)
+        const why = describeThrown(cause)
         this.log("error", `${this.path} cannot be read; the keys read from it earlier remain trusted: ${why}`)
       }
       this.readable = false

@@ -15,6 +15,7 @@ import {
   type PeerStanding,
   removedNotice
 } from "@distkv/core"
+import { describeThrown } from "@distkv/core/internal"
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import { sourceAddress } from "../accepting/LoginLimiter.ts"
@@ -301,7 +302,7 @@ export class PeerConnection {
     try {
       return decodeMessage(body)
     } catch (cause) {
-      return cause instanceof Error ? cause.message : String(cause)
+      return describeThrown(cause)
     }
   }
 }

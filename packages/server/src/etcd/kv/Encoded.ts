@@ -17,7 +17,7 @@ export const smallBytes: number = 64 * 1024
 
 export const join = (all: ReadonlyArray<Encoded | Uint8Array>): Encoded => ({
   length: all.reduce((sum, { length }) => sum + length, 0),
-  parts: all.flatMap((one) => one instanceof Uint8Array ? [one] : one.parts)
+  parts: all.flatMap((one) => ArrayBuffer.isView(one) ? [one] : one.parts)
 })
 
 /** A message as a field of another one. The number must be below 16. */
@@ -36,11 +36,11 @@ const cut = (bytes: Uint8Array): Stream.Stream<Uint8Array> =>
   )
 
 export const sendEncoded = (call: Call<MessageName>, { length, parts }: Encoded): Effect.Effect<void, Failure> => {
-  if (length <= smallBytes && parts.every((part) => part instanceof Uint8Array)) {
+  if (length <= smallBytes && parts.every((part) => ArrayBuffer.isView(part))) {
     return Effect.sync(() => {
       call.sendFramed(writePrefix(Buffer.concat([new Uint8Array(prefixBytes), ...parts]), length))
     })
   }
-  const pieces = Stream.flatMap(Stream.fromArray(parts), (part) => part instanceof Uint8Array ? cut(part) : part)
+  const pieces = Stream.flatMap(Stream.fromArray(parts), (part) => ArrayBuffer.isView(part) ? cut(part) : part)
   return call.sendPieces(length, pieces)
 }

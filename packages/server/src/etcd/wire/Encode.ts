@@ -4,6 +4,7 @@
  * The bytes of two messages, one after the other, are one message with the elements of both. So a large message can be
  * encoded in pieces.
  */
+import { isByteArray } from "@distkv/core/internal"
 import { type Field, type Layout, layouts } from "./Layout.ts"
 import type { MessageName } from "./Messages.ts"
 import type { Int64, Sent } from "./MessageTypes.ts"
@@ -48,7 +49,7 @@ const isLeftOut = (field: Field, value: unknown): boolean => {
 const measureValue = (field: Field, value: unknown): number => {
   const tag = field.number < 16 ? 1 : 2
   if (!field.isDelimited) return tag + (typeof value === "boolean" ? 1 : measureVarint(value as Int64))
-  if (value instanceof Uint8Array) return tag + measureVarint(value.length) + value.length
+  if (isByteArray(value)) return tag + measureVarint(value.length) + value.length
   const place = next++
   // The place is filled before later ones, so that the array has no holes.
   lengths[place] = 0
@@ -70,7 +71,7 @@ const measureMessage = (layout: Layout, message: Message): number => {
 const writeValue = (field: Field, value: unknown): void => {
   writeVarint(field.number * 8 + (field.isDelimited ? 2 : 0))
   if (!field.isDelimited) return writeVarint(typeof value === "boolean" ? Number(value) : value as Int64)
-  if (value instanceof Uint8Array) {
+  if (isByteArray(value)) {
     writeVarint(value.length)
     out.set(value, at)
     at += value.length

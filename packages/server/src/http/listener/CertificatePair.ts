@@ -1,5 +1,6 @@
 /** Checks a certificate chain and its private key for the usual mistakes, which OpenSSL reports obscurely or never. */
 import { certificatesIn, parseKeyPair } from "@distkv/client/internal"
+import { describeThrown } from "@distkv/core/internal"
 import { Result } from "effect"
 import { constants, type X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
@@ -60,7 +61,7 @@ export const pairOf = (
     }
     yield* Result.try({
       try: () => createSecureContext(context),
-      catch: (cause) => about(`cannot be used: ${cause instanceof Error ? cause.message : String(cause)}`)
+      catch: (cause) => about(`cannot be used: ${describeThrown(cause)}`)
     })
     return { leaf, issuers, authorities: new Set(authorities.map((one) => one.fingerprint256)), context }
   })

@@ -409,3 +409,33 @@ tests:
       - { series: 'distkv_peer_match_lag_entries{job="good",instance="n1",peer="n3"}', values: 0x4 60000+60000x10 stale }
     promql_expr_test:
       - { expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_storage_state_used_bytes{job="bad",instance="n1"}', values: 100x30 }
+      - { series: 'distkv_storage_state_used_bytes{job="good",instance="n1"}', values: 100x30 }
+      - { series: 'distkv_storage_available_bytes{job="bad",instance="n1"}', values: 24x30 }
+      - { series: 'distkv_storage_available_bytes{job="good",instance="n1"}', values: 26x30 }
+    alert_rule_test:
+      - alertname: DistkvDiskNearlyFull
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, instance: n1 }
+            exp_annotations:
+              summary: "n1 has used four fifths of its room on disk."
+              description: "The history may be cut short, and writes will soon be refused. Delete keys, or enlarge the disk."
+
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_storage_state_used_bytes{job="bad",instance="n1"}', values: 100x30 }
+      - { series: 'distkv_storage_state_used_bytes{job="good",instance="n1"}', values: 100x30 }
+      - { series: 'distkv_storage_quota_bytes{job="bad",instance="n1"}', values: 120x30 }
+      - { series: 'distkv_storage_quota_bytes{job="good",instance="n1"}', values: 130x30 }
+    alert_rule_test:
+      - alertname: DistkvQuotaNearlyReached
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, instance: n1 }
+            exp_annotations:
+              summary: "n1 has used four fifths of its disk quota."
+              description: "Delete keys, or raise --disk-quota."

@@ -145,6 +145,22 @@ groups:
           summary: "{{ $labels.instance }} will reach its disk reserve within four hours."
           description: "Free disk space, or enlarge the disk."
 
+      - alert: DistkvDiskNearlyFull
+        expr: distkv_storage_available_bytes < distkv_storage_state_used_bytes / 4
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has used four fifths of its room on disk."
+          description: "The history may be cut short, and writes will soon be refused. Delete keys, or enlarge the disk."
+
+      - alert: DistkvQuotaNearlyReached
+        expr: distkv_storage_state_used_bytes / distkv_storage_quota_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has used four fifths of its disk quota."
+          description: "Delete keys, or raise --disk-quota."
+
       - alert: DistkvSlowDisk
         expr: rate(distkv_storage_log_commit_seconds_total[5m]) / rate(distkv_storage_log_commits_total[5m]) > 0.1
         for: 10m

@@ -99,7 +99,7 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
     const help = flag && splitHelp(flag)
     if (flag !== undefined) unmatched.delete(flag)
     const [meaning, initial] = splitDefault(comment || setting?.comment || help?.meaning || "")
-    if (meaning === "" && initial === undefined) throw new Error(`the option ${path} needs a comment`)
+    if (meaning.trim() === "") throw new Error(`the option ${path} needs a comment`)
     const variable = setting?.name !== undefined || path === "secret" ? environmentName(name) : help?.variable
     const shown = ownDefaults[path] ?? initial ?? setting?.initial ?? help?.initial ?? ""
     return { path, cells: [code(path), meaning, shown, code(flag && `--${flag.name}`), code(variable)] }
@@ -108,8 +108,8 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
   return page("Configuration", [
     introduction,
     "## Options of open",
-    "The defaults are those of `open`. [`distkv start`](cli.md#distkv-start) has its own for the directory and the " +
-    "addresses. `open({ memory: true })` takes none of these options.",
+    "The defaults are those of `open`. [`distkv start`](cli.md#distkv-start) has its own for the directory, the " +
+    "addresses and `--bootstrap`. `open({ memory: true })` takes none of these options.",
     ...[...groups].flatMap(([group, members]) => [
       group === undefined ? "" : `### ${group}`,
       table(["option", "meaning", "default", "flag", "variable"], members.map(({ cells }) => cells))

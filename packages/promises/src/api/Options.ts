@@ -1,4 +1,4 @@
-/** The options of `open` and `connect`. `docs/operations/tuning.md` has the details of a node's settings. */
+/** The options of `open` and `connect`. `docs/reference/configuration.md` lists them with their flags. */
 import type { Duration } from "./Keys.ts"
 
 /** The severity of a log entry. */
@@ -21,7 +21,12 @@ export interface StartOptions {
   /** The limit of that wait, after which the start fails with `NoLeader` and the reason. Default: no limit. */
   readonly timeout?: Duration | undefined
   /** The holder that the entries of locks name, for `distkv locks` and the dashboard. Default: this process. */
-  readonly holder?: { readonly host?: string | undefined; readonly pid?: number | undefined } | undefined
+  readonly holder?: {
+    /** The name of its machine. */
+    readonly host?: string | undefined
+    /** The id of its process. */
+    readonly pid?: number | undefined
+  } | undefined
   /** Receives the log. Default: each message is a line on standard error. */
   readonly log?: ((entry: LogEntry) => void) | undefined
   /** The least severity that is logged. Default: `warn`; with `log`, `info`. */
@@ -62,7 +67,7 @@ export interface SshOptions {
   readonly agent?: string | undefined
   /** The fingerprints of the nodes' keys, as `distkv keys show` prints them. They replace `knownHostsFile`. */
   readonly hostKeys?: ReadonlyArray<string> | undefined
-  /** Default: `~/.ssh/known_hosts`. */
+  /** The file with the keys of the nodes. Default: `~/.ssh/known_hosts`. */
   readonly knownHostsFile?: string | undefined
 }
 
@@ -73,9 +78,9 @@ export interface MemoryOptions extends StartOptions {
 
 /** An address to listen on. */
 export interface Listen {
-  /** Default: loopback; for `raft`, all interfaces if there is a secret and the peers are on other machines. */
+  /** The interface. Default: loopback; for `raft`, all of them if there is a secret and the peers are remote. */
   readonly host?: string | undefined
-  /** 0 chooses a free port. */
+  /** The port, or 0 for any free one. */
   readonly port: number
 }
 
@@ -125,7 +130,7 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   /** The directory of the node's keys, log and state. It is created at the first start. */
   readonly dataDir: string
   /**
-   * The `host:port` of identical replicas, which found a cluster or join theirs, and keep it whole. A name stands for
+   * The `host:port` of identical replicas, which bootstrap or join a cluster by themselves. A name stands for
    * all its addresses. Needs `secret` or `secretFile`.
    */
   readonly peers?: ReadonlyArray<string> | undefined
@@ -135,9 +140,12 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly secret?: string | ReadonlyArray<string> | undefined
   /** A file with the secrets, one in each line. */
   readonly secretFile?: string | undefined
-  /** The `host:port` of members of an existing cluster, to join it. The node then never founds a cluster. */
+  /** The `host:port` of members of an existing cluster, to join it. The node then never bootstraps one. */
   readonly join?: ReadonlyArray<string> | undefined
-  /** With false, a new node without `peers` or `join` founds no cluster. Set `awaitReady: false` to call `join`. */
+  /**
+   * Create a cluster of one at the first start. With false, set `awaitReady: false` and call `join`. Default: true
+   * without `peers` and `join`.
+   */
   readonly bootstrap?: boolean | undefined
   /** The address to listen on for other nodes. Default: a free port; with `peers` or `join`, port 12000. */
   readonly raft?: Listen | undefined

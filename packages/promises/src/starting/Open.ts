@@ -117,6 +117,13 @@ const buildInMemory: Build = Effect.gen(function*() {
  * - `open({ dataDir })` is a cluster of one.
  * - `open({ dataDir, peers, secret })` is one of several identical replicas. It waits for the others.
  * - `open({ memory: true })` keeps nothing on disk.
+ *
+ * @example
+ * ```ts
+ * await using kv = await open({ dataDir: "./data" })
+ * await kv.set("greeting", "hello")
+ * console.log((await kv.get("greeting"))?.text()) // => hello
+ * ```
  */
 export const open = async (given: OpenOptions): Promise<DistKv> => {
   const options = capture(given)

@@ -49,7 +49,7 @@ beforeAll(() =>
     const { certFile, keyFile } = writePair(dir, pair)
     const tls = ["--tls-cert", certFile, "--tls-key", keyFile]
     const peers = (yield* drawPorts("127.0.0.1", 2))!.map((port) => `127.0.0.1:${port}`)
-    const flags = ["--peers", peers.join(), "--expect", "2", ...tls]
+    const flags = ["--peers", peers.join(), "--expect", "2", "--disk-quota", "1024MiB", ...tls]
     const env = { DISTKV_SECRET: "s".repeat(32) }
     const nodes = yield* Effect.forEach(
       peers,

@@ -167,7 +167,7 @@ export class HttpLink implements Link {
         this.#hear(reply)
         return succeed(reply)
       }
-      const refusal = judgeRefusal(this.url, reply.status, decoder.decode(reply.body))
+      const refusal = judgeRefusal(this.url, reply.status, decoder.decode(reply.body), reply.headers)
       if (refusal instanceof Error) {
         this.#hear(reply)
         return attempt.fail(refusal)

@@ -1,4 +1,5 @@
 /** `@distkv/core/internal`: for distkv's own packages, and closed to users. */
+export { writeJson } from "./collections/Json.ts"
 export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
 export { flawOfTiming, limitSettings, nodeSettings, replicaSettings, startSettings } from "./DistKvSettings.ts"
@@ -86,7 +87,7 @@ export { type DescribedContender, findLocks, type ListedLock, locksPrefix } from
 export { modifyOver } from "./recipes/Modify.ts"
 export { withRecipes } from "./recipes/Recipes.ts"
 export { revokeEventually } from "./recipes/Revocation.ts"
-export { now as monotonicNow, pauseAfter } from "./recipes/Store.ts"
+export { keepFollowing, now as monotonicNow, pauseAfter } from "./recipes/Store.ts"
 export { describeChange, describeOtherCluster } from "./replicas/Report.ts"
 export { readMillis } from "./requests/Checks.ts"
 export { defaultLeasePage } from "./requests/LeaseListChecks.ts"

@@ -11,7 +11,7 @@ import { cleanup } from "./internal/queue/Cleanup.ts"
 import { defaultQueuePrefix, queueAt } from "./internal/queue/Layout.ts"
 import { offer } from "./internal/queue/Offer.ts"
 import { makeTake } from "./internal/queue/Take.ts"
-import { isTooLarge, makeSizeDefect } from "./internal/Refusals.ts"
+import { isUnstorable, makeUnstorableDefect } from "./internal/Refusals.ts"
 import { makeSharedTxn } from "./internal/SharedTxns.ts"
 
 /** The options of the queues' store. */
@@ -30,8 +30,8 @@ const failsTo = (action: string, name: string) =>
 
 /** A `DurableQueue` repeats a failed offer without end, so one that can never succeed is a defect of its workflow. */
 const endRefusedOffer = <E>(name: string, error: E): Effect.Effect<never, E> =>
-  name.startsWith("DurableQueue/") && isTooLarge(error)
-    ? Effect.die(makeSizeDefect(`the payload for ${name}`, error))
+  name.startsWith("DurableQueue/") && isUnstorable(error)
+    ? Effect.die(makeUnstorableDefect(`the payload for ${name}`, error))
     : Effect.fail(error)
 
 const makeStore = Effect.fnUntraced(function*(

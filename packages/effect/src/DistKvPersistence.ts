@@ -5,6 +5,7 @@ import { Persistence } from "effect/persistence"
 import { deletePrefix } from "./internal/DeletePrefix.ts"
 import { expiringCodec } from "./internal/Expiring.ts"
 import { type PrefixOption, segment } from "./internal/Keys.ts"
+import { toJson } from "./internal/Refusals.ts"
 
 type Item = readonly [key: string, value: object, ttl: Duration.Duration | undefined]
 
@@ -55,7 +56,7 @@ const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): P
   const objectOf = (entry: Entry | null) =>
     Result.map(codec.decode(entry, clock.currentTimeMillisUnsafe()), (stored) => stored?.value)
   const encode = ([key, value, ttl]: Item) =>
-    Effect.suspend(() => {
+    Effect.flatMap(toJson(value), () => {
       const now = clock.currentTimeMillisUnsafe()
       const encoded = codec.encode({ expires: now + Duration.toMillis(ttl ?? Duration.infinity), value }, now)
       return Effect.map(Effect.fromResult(encoded), ({ ttl, value }) => Op.set(keyOf(key), value, { ttl }))

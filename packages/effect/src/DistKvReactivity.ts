@@ -1,5 +1,6 @@
 /** Effect's `Reactivity` across processes: a query reruns when its data changes, whichever process changed it. */
 import { DistKv, type ServiceError, type WatchEvent, type WatchMessage, type WatchRange } from "@distkv/core"
+import { keepFollowing } from "@distkv/core/internal"
 import { Context, Deferred, Effect, Layer, type Scope, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { randomUUID } from "node:crypto"
@@ -23,9 +24,14 @@ const subscribe = Effect.fnUntraced(function*(
       Effect.catchDefect((defect) => Effect.logError("a reactivity handler has thrown an error", defect)),
       Effect.andThen(Deferred.succeed(started, undefined))
     )
+  const followAgain = keepFollowing(
+    kv,
+    "the reactivity of queries",
+    (recovered) => keepWatching(kv, range, (message) => Effect.andThen(deliver(message), recovered))
+  )
   yield* Stream.runForEach(kv.watch(range), deliver).pipe(
     Effect.catch((error) =>
-      Deferred.isDoneUnsafe(started) ? keepWatching(kv, range, deliver) : Effect.asVoid(Deferred.fail(started, error))
+      Deferred.isDoneUnsafe(started) ? followAgain : Effect.asVoid(Deferred.fail(started, error))
     ),
     Effect.catch(({ message }) => Effect.logError(`queries no longer follow changes in distkv: ${message}`)),
     Effect.forkScoped

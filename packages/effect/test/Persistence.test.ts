@@ -139,5 +139,6 @@ describe("persistence", () => {
       const { store } = yield* open
       assert.instanceOf((yield* Effect.flip(store.set("a", ["x".repeat(2 ** 20)], second))).cause, InvalidRequest)
       assert.deepStrictEqual((yield* Effect.flip(store.set("a", [1n], second)))._tag, "PersistenceError")
+      assert.include((yield* Effect.flip(store.set("a", { ids: new Set() }, second))).message, "ids: JSON cannot hold")
     }))
 })

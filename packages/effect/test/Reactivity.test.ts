@@ -1,6 +1,6 @@
-import { NoLeader } from "@distkv/core"
+import { InvalidRequest, NoLeader } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Array as Arr, Effect, Latch, Layer, Queue, type Scope } from "effect"
+import { Array as Arr, Effect, Latch, Layer, Queue, type Scope, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { DistKvReactivity } from "../src/index.ts"
 import { build, connect, keysBelow, type Kv, over, start, withGap } from "./Processes.ts"
@@ -129,6 +129,18 @@ describe("Reactivity during faults", () => {
       assert.deepStrictEqual(yield* Effect.andThen(kv.set(`${prefix}invalidated`, "?"), nextRun), 2)
       yield* (yield* openOn(kv, prefix)).invalidate(Arr.makeBy(1100, (n) => `${n}`.padEnd(1000)))
       assert.deepStrictEqual(yield* nextRun, 3)
+    }))
+
+  it.live("follows again after its credentials were refused for a while", () =>
+    Effect.gen(function*() {
+      const [kv] = yield* connect(all[0])
+      const denied = new InvalidRequest({ message: "the token was revoked", denied: "Unauthorized" })
+      let watches = 0
+      const watch: Kv["watch"] = (range) => [2, 3].includes(++watches) ? Stream.fail(denied) : kv.watch(range)
+      const gap = withGap({ ...kv, watch })
+      const reader = yield* openOn(gap.kv, freshPrefix())
+      const nextRun = Queue.take(yield* reader.query(["k"], Effect.sync(() => watches)))
+      assert.deepStrictEqual([yield* nextRun, yield* Effect.andThen(gap.miss(Effect.void), nextRun)], [1, 4])
     }))
 
   it.live("sends an invalidation after an outage, and before the process ends", () =>

@@ -2,9 +2,10 @@
  * Each change of a request is one txn, guarded by the `modRevision` of its state. The index entries are derived from
  * the state, and change in the same txn. A reply is also guarded by the lock of its shard.
  */
-import { type Entry, Guard, type Guards, Op, type Ops } from "@distkv/core"
+import { type Entry, Guard, type Guards, type InvalidRequest, Op, type Ops } from "@distkv/core"
 import { Array as Arr, Effect, Schedule } from "effect"
 import { sortable } from "../internal/Keys.ts"
+import { toJson } from "../internal/Refusals.ts"
 import { ClusterRefused } from "./Failures.ts"
 import { checksumEntity, type Layout } from "./Layout.ts"
 import { decodeState, type Records } from "./Records.ts"
@@ -34,7 +35,7 @@ const changeOf = Effect.fnUntraced(function*(
   id: string,
   stored: Entry | StoredState | null,
   steps: ReadonlyArray<Step>
-): Effect.fn.Return<Change, ClusterRefused> {
+): Effect.fn.Return<Change, ClusterRefused | InvalidRequest> {
   const isDecoded = stored !== null && "state" in stored
   const before = isDecoded ? stored.state : stored && (yield* decodeState(stored))
   const sets: Array<Op> = []
@@ -44,11 +45,11 @@ const changeOf = Effect.fnUntraced(function*(
     const next = apply(after)
     if (next instanceof ClusterRefused) return yield* next
     if (next !== after && next !== null && request !== undefined) {
-      sets.push(Op.set(keys.request(id), JSON.stringify(request)))
+      sets.push(Op.set(keys.request(id), yield* toJson(request)))
       sets.push(Op.set(keys.address(next) + id, JSON.stringify(request.tag)))
       if (next.primary !== null) sets.push(Op.set(keys.primary(next.primary), id))
     }
-    if (next !== after && next !== null && reply !== undefined) replies.set(next.next - 1, JSON.stringify(reply))
+    if (next !== after && next !== null && reply !== undefined) replies.set(next.next - 1, yield* toJson(reply))
     after = next
   }
   for (const [index, text] of replies) {

@@ -2,7 +2,7 @@
 import type { Entry, ServiceError } from "@distkv/core"
 import { Cause, Effect, Schema } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
-import { isTooLarge, shorten } from "../internal/Refusals.ts"
+import { isUnstorable, shorten } from "../internal/Refusals.ts"
 
 /** The storage refused a call, and changed nothing. It is the `cause` of a `PersistenceError`, or a defect. */
 export class ClusterRefused extends Schema.TaggedError<ClusterRefused>()("ClusterRefused", {
@@ -19,7 +19,7 @@ type MessageError = ServiceError | ClusterRefused | Cause.TimeoutError
 const needsOperator = (error: MessageError): boolean =>
   error._tag === "ClusterRefused"
     ? error.reason === "Unreadable"
-    : error._tag === "StorageFull" || (error._tag === "InvalidRequest" && !isTooLarge(error))
+    : error._tag === "StorageFull" || (error._tag === "InvalidRequest" && !isUnstorable(error))
 
 export type MessageCall = <A>(effect: Effect.Effect<A, MessageError>) => Effect.Effect<A, PersistenceError>
 

@@ -9,7 +9,7 @@ import type * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Reply from "effect/cluster/Reply"
 import type * as Snowflake from "effect/cluster/Snowflake"
 import type * as Rpc from "effect/rpc/Rpc"
-import { isFinalRefusal, isTooLarge, makeSizeDefect, shorten } from "../internal/Refusals.ts"
+import { isFinalRefusal, isUnstorable, makeUnstorableDefect, shorten } from "../internal/Refusals.ts"
 import type { Batch } from "./Commit.ts"
 import * as State from "./RequestState.ts"
 
@@ -21,14 +21,14 @@ const isWorkflow = (entityType: string): boolean => entityType.startsWith("Workf
 const encodeDefect = ({ message, name }: Error) =>
   ({ _tag: "Failure", cause: [{ _tag: "Die", defect: { name, message } }] }) as const
 
-/** Completes a deferred with a defect if its result is too large. Otherwise its waiter would never learn of it. */
+/** Completes a deferred with a defect if its result is unstorable. Otherwise its waiter would never learn of it. */
 export const replaceLargeDeferred = (save: MessageStorage.Encoded["saveEnvelope"]): typeof save => (options) =>
   Effect.catch(save(options), (error) => {
     const { envelope } = options
     const isDeferred = envelope._tag === "Request" && envelope.tag === "deferred"
-    if (!isDeferred || !isWorkflow(envelope.address.entityType) || !isTooLarge(error.cause)) return Effect.fail(error)
+    if (!isDeferred || !isWorkflow(envelope.address.entityType) || !isUnstorable(error.cause)) return Effect.fail(error)
     const { name } = envelope.payload as { readonly name: string }
-    const defect = makeSizeDefect(`the result of ${JSON.stringify(shorten(name, 200))}`, error.cause)
+    const defect = makeUnstorableDefect(`the result of ${JSON.stringify(shorten(name, 200))}`, error.cause)
     const replaced = { ...envelope, payload: { name, exit: encodeDefect(defect) } }
     return Effect.tap(save({ ...options, envelope: replaced }), Effect.logWarning(defect.message))
   })
@@ -48,7 +48,7 @@ export const commitOrSaveDefect = (commit: CommitNow): CommitNow => (batch) =>
   })
 
 const makeReplyDefect = <R extends Rpc.Any>({ reply }: Reply.ReplyWithContext<R>, cause: InvalidRequest): Error =>
-  makeSizeDefect(
+  makeUnstorableDefect(
     reply._tag === "Chunk"
       ? "a chunk of the stream"
       : reply.exit._tag === "Failure"
@@ -59,7 +59,7 @@ const makeReplyDefect = <R extends Rpc.Any>({ reply }: Reply.ReplyWithContext<R>
 
 /** The callers of other entities than workflows get the `PersistenceError`, and decide themselves. */
 export const endRefusedMessages = (storage: Storage, commit: CommitNow): Storage => {
-  /** The streams with a chunk that was too large. Their handlers are interrupted, and end with this defect. */
+  /** The streams with a chunk that was refused. Their handlers are interrupted, and end with this defect. */
   const refusedStreams = new Map<Snowflake.Snowflake, Error>()
 
   const saveDefect = <R extends Rpc.Any>({ reply: { id, requestId } }: Reply.ReplyWithContext<R>, defect: Error) =>
@@ -73,8 +73,8 @@ export const endRefusedMessages = (storage: Storage, commit: CommitNow): Storage
     saveRequest: (message) =>
       Effect.catchTag(storage.saveRequest(message), "PersistenceError", (error) => {
         const { address: { entityType }, tag } = message.envelope
-        return isWorkflow(entityType) && isTooLarge(error.cause)
-          ? Effect.die(makeSizeDefect(`the request "${tag}" to ${shorten(entityType, 200)}`, error.cause))
+        return isWorkflow(entityType) && isUnstorable(error.cause)
+          ? Effect.die(makeUnstorableDefect(`the request "${tag}" to ${shorten(entityType, 200)}`, error.cause))
           : Effect.fail(error)
       }),
     saveReply: (outgoing) => {
@@ -82,7 +82,7 @@ export const endRefusedMessages = (storage: Storage, commit: CommitNow): Storage
       const earlier = refusedStreams.get(requestId)
       if (earlier !== undefined) return _tag === "Chunk" ? Effect.void : saveDefect(outgoing, earlier)
       return Effect.catchTag(storage.saveReply(outgoing), "PersistenceError", (error) => {
-        if (!isTooLarge(error.cause)) return Effect.fail(error)
+        if (!isUnstorable(error.cause)) return Effect.fail(error)
         const defect = makeReplyDefect(outgoing, error.cause)
         if (_tag === "WithExit") return saveDefect(outgoing, defect)
         refusedStreams.set(requestId, defect)

@@ -17,6 +17,8 @@ const Render = DurableQueue.make({
   success: Schema.String,
   idempotencyKey: () => ""
 })
+const Loose = Workflow.make("Loose", { payload: { ids: Schema.Any }, idempotencyKey: () => "" })
+const LooseQueue = DurableQueue.make({ name: "Loose", payload: { ids: Schema.Any }, idempotencyKey: () => "" })
 const Signal = DurableDeferred.make("Signal", { error: Schema.String })
 
 const inTransaction = (execute: Effect.Effect<string>) =>
@@ -34,6 +36,12 @@ const write = (keys: ReadonlyArray<string>) =>
 const cases = {
   "a child's payload": [Child.execute({ text: large }), /"run" to Workflow\/Child is too large.*1048576/],
   "a queue's payload": [DurableQueue.process(Render, { text: large }), /payload for DurableQueue\/Render is too large/],
+  "a Set in a child's payload": [Loose.execute({ ids: new Set() }), /cannot be stored.*ids: JSON cannot hold/],
+  "a Set in a queue's payload": [DurableQueue.process(LooseQueue, { ids: new Set() }), /ids: JSON cannot hold/],
+  "a Set in an activity's result": [
+    Effect.asVoid(Activity.make({ name: "a", success: Schema.Any, execute: Effect.succeed({ ids: new Set() }) })),
+    /JSON/
+  ],
   "a queue's result": [DurableQueue.process(Render, { text: "" }), /result of "DurableQueue\/Render.*is too large/],
   "a deferred's error": [
     Effect.andThen(
@@ -64,6 +72,7 @@ const Files = Entity.make("Files", [
 
 const application = Layer.mergeAll(
   Child.toLayer(() => Effect.void),
+  Loose.toLayer(() => Effect.void),
   Case.toLayer(({ name }) =>
     Effect.gen(function*() {
       yield* Effect.orDie<unknown, unknown, Effect.Services<typeof cases[typeof name][0]>>(cases[name][0])

@@ -3,6 +3,7 @@ import { Guard, Op, type ServiceError } from "@distkv/core"
 import { Clock, Duration, Effect, type Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { segment } from "../Keys.ts"
+import { toJson } from "../Refusals.ts"
 import type { SharedTxn } from "../SharedTxns.ts"
 import { encodeElement, isStamp, readyKey, readyValue, type StoredQueue, textOf } from "./Layout.ts"
 
@@ -15,6 +16,7 @@ export const offer = Effect.fnUntraced(function*(
   turn: number,
   sharedTxn: SharedTxn
 ): Effect.fn.Return<void, ServiceError | Schema.SchemaError> {
+  yield* toJson({ element })
   const value = yield* encodeElement({ id, isCustomId, element })
   const visibleAt = Math.floor(yield* Clock.currentTimeMillis) + Duration.toMillis(delay)
   const ready = { id: segment(id), visibleAt, turn, attempts: 0, bytes: Buffer.byteLength(value) }

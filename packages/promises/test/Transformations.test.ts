@@ -21,6 +21,10 @@ it.each<[string, z.ZodType, unknown]>([
   ["a longer array", z.array(z.string()).transform((tags) => [...tags, "all"]), ["a"]],
   ["a reversed array", z.array(z.int()).transform((all) => all.toReversed()), [1, 2]],
   ["a shifted date", z.coerce.date().transform((at) => new Date(at.getTime() + 1)), new Date(0)],
+  ["a codec", z.codec(z.number(), z.number(), { decode: toMs, encode: (ms) => ms / 1000 }), 5],
+  ["one side of a union", z.union([z.string().transform(Number), Ms]), "5"],
+  ["swapped fields", z.object({ a: z.int(), b: z.int() }).transform(({ a, b }) => ({ a: b, b: a })), { a: 1, b: 2 }],
+  ["a fallback", z.stringbool().catch(false), "yes"],
   ["a record", z.record(z.string(), Ms), { a: 1 }],
   ["a renamed field", z.object({ s: z.number().default(1) }).transform(({ s }) => ({ ms: toMs(s) })), { s: 5 }]
 ])("an update that would apply %s again is refused", async (_, field, given) => {
@@ -51,6 +55,18 @@ it("so is one that moves the field, takes it from initial, or converts only othe
     await mixed.update(key, ({ pause }) => ({ pause: pause / 1000 + 1, port: "81" }), { initial })
     assert.deepStrictEqual(await mixed.get(key), { pause: 6000, port: 81 })
   }
+})
+
+it("an output that is no input is refused, and a value without its defaults is protected too", async () => {
+  const kv = await openForTest()
+  await kv.set("a", '{"on":"yes","first_name":"Ann"}')
+  const schemas: ReadonlyArray<StandardSchema> = [
+    z.object({ on: z.stringbool() }),
+    z.object({ first_name: z.string() }).transform(({ first_name }) => ({ firstName: first_name })),
+    z.object({ first_name: z.string().optional() }).transform(({ first_name }) => ({ firstName: first_name })),
+    z.object({ pause: Ms.default(5000) })
+  ]
+  for (const schema of schemas) await rejection("InvalidRequest", kv.collection("", schema).update("a", (same) => same))
 })
 
 it("an update may hand back fields that are tidied, coerced, sorted or derived", async () => {
@@ -173,7 +189,7 @@ it("what JSON would lose is refused with its path, by every kind of write", asyn
 
 it("toJSON, the fields of instances, shared parts and objects of other realms are stored", async () => {
   const values = (await openForTest()).collection("")
-  const shared = Object.assign(new Hidden(), { x: 1, absent: undefined })
+  const shared = Object.assign(new Hidden(), { x: 1, absent: undefined, method: () => 1 })
   await values.set("a", [new URL("a:b"), shared, shared, Object.create(null), runInNewContext("({})")])
   assert.deepStrictEqual(await values.get("a"), ["a:b", { x: 1 }, { x: 1 }, {}, {}])
 })

@@ -16,7 +16,8 @@ const readTag = (value: unknown): string => Object.prototype.toString.call(value
 export const isPlainObject = (value: unknown): value is Record<string, unknown> => {
   if (typeof value !== "object" || value === null) return false
   const prototype: object | null = Object.getPrototypeOf(value)
-  return prototype === null || (Object.getPrototypeOf(prototype) === null && readTag(value) === "Object")
+  if (prototype === Object.prototype || prototype === null) return true
+  return Object.getPrototypeOf(prototype) === null && readTag(value) === "Object"
 }
 
 /** An instance of a class is stored as its own fields, unless its content evidently lies elsewhere. */
@@ -24,7 +25,9 @@ const checkInstance = (value: object): Loss | null => {
   if (Predicate.isPromiseLike(value)) return lose("a Promise", "await it first")
   const tag = readTag(value)
   if (tag === "String" || tag === "Number" || tag === "Boolean") return checkPrimitive(value.valueOf())
-  if (tag !== "Error" && !(Symbol.iterator in value) && Object.keys(value).length > 0) return null
+  const hasFields = Object.values(value).some((part) => typeof part !== "function")
+  // A user's own class may be iterable over one of its fields.
+  if (hasFields && (tag === "Object" || (tag !== "Error" && !(Symbol.iterator in value)))) return null
   const name = tag === "Object" ? value.constructor.name : tag
   return lose(`this ${name}`, "convert it to a plain object, an array or a string")
 }
@@ -48,11 +51,15 @@ const findLoss = (given: unknown, step: string | number, parents: Array<object>)
   if (typeof value !== "object" || value === null) return checkPrimitive(value)
   if (parents.includes(value)) return lose("an object that contains itself", "refer to it by an id")
   const isArray = Array.isArray(value)
-  const hidden = isArray || isPlainObject(value) ? null : checkInstance(value)
+  const isInstance = !isArray && !isPlainObject(value)
+  const hidden = isInstance ? checkInstance(value) : null
   if (hidden !== null) return hidden
   parents.push(value)
   for (const name of isArray ? value.keys() : Object.keys(value)) {
-    const loss = findLoss((value as Record<string, unknown>)[name], name, parents)
+    const part = (value as Record<string, unknown>)[name]
+    // A function in a field of an instance is a method, not data.
+    if (typeof part === "string" || (isInstance && typeof part === "function")) continue
+    const loss = findLoss(part, name, parents)
     if (loss === null) continue
     loss.path.unshift(name)
     return loss

@@ -1,5 +1,5 @@
 /** One call of `modify`, between its caller and the fiber that serves its key. */
-import { Deferred, Effect, Latch } from "effect"
+import { Deferred, Effect, type Exit } from "effect"
 import type { ModifyResult } from "../DistKv.ts"
 import { type CompareFailed, DeadlineExceeded, type LeaseNotFound, type WriteError } from "../DistKvError.ts"
 import type { Modifier, Pending } from "./SharedChange.ts"
@@ -17,13 +17,14 @@ export class ModifyCall {
   readonly f: Modifier
   /** On the monotonic clock, in milliseconds. */
   readonly deadline: number
-  readonly answer: Deferred.Deferred<ModifyResult<unknown>, ModifyError> = Deferred.makeUnsafe()
   /** The call is being worked on. */
   isTaken = false
   /** The call was answered, or its caller is gone. */
   isOver = false
   private pending: Pending | null = null
-  private readonly hasWork = Latch.makeUnsafe()
+  private answer: Exit.Exit<ModifyResult<unknown>, ModifyError> | null = null
+  /** Completed when there is an answer, or new work. */
+  private news = Deferred.makeUnsafe<void>()
 
   /** Call it in the caller's fiber. */
   constructor(f: Modifier, deadline: number) {
@@ -35,7 +36,14 @@ export class ModifyCall {
   prepare(pending: Pending): void {
     if (pending === this.pending) return
     this.pending = pending
-    this.hasWork.openUnsafe()
+    Deferred.doneUnsafe(this.news, Effect.void)
+  }
+
+  /** Only the first answer counts. */
+  settle(answer: Exit.Exit<ModifyResult<unknown>, ModifyError>): void {
+    this.isOver = true
+    this.answer ??= answer
+    Deferred.doneUnsafe(this.news, Effect.void)
   }
 
   /** The caller's part. Pending work runs here, so that it has the caller's services, and ends with the call. */
@@ -47,12 +55,17 @@ export class ModifyCall {
       this.isOver = true
       return Effect.fail(unserved())
     })
-    const work = Effect.flatMap(this.hasWork.await, () => {
+    return Effect.raceFirst(this.workUntilAnswered(), untilLate)
+  }
+
+  private workUntilAnswered(): Effect.Effect<ModifyResult<unknown>, ModifyError> {
+    return Effect.flatMap(Deferred.await(this.news), () => {
+      if (this.answer !== null) return this.answer
       const { ended, work } = this.pending!
-      this.hasWork.closeUnsafe()
-      return Effect.forkChild(Effect.andThen(work, Effect.sync(() => ended.openUnsafe())), { startImmediately: true })
+      this.news = Deferred.makeUnsafe()
+      const working = Effect.andThen(work, Effect.sync(() => ended.openUnsafe()))
+      return Effect.flatMap(Effect.forkChild(working, { startImmediately: true }), () => this.workUntilAnswered())
     })
-    return Effect.raceAllFirst([Deferred.await(this.answer), untilLate, Effect.forever(work)])
   }
 
   /** The caller is gone, so the calls behind it need not wait for its work. */

@@ -1,6 +1,6 @@
 /** Serves all `modify` calls of this process for one key. */
 import { Cause, type Clock, Deferred, Effect, Exit, Random, Result } from "effect"
-import type { DistKv, ModifyResult } from "../DistKv.ts"
+import type { DistKv } from "../DistKv.ts"
 import type { LeaseNotFound, WriteError } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { withTtl } from "../domain/Lease.ts"
@@ -248,7 +248,7 @@ export class ModifyQueue {
   }
 
   private succeed(decisions: ReadonlyArray<Decision<ModifyCall>>, revision: Revision): void {
-    for (const { call, exit } of decisions) this.settle(call, Exit.map(exit, (result) => ({ result, revision })))
+    for (const { call, exit } of decisions) call.settle(Exit.map(exit, (result) => ({ result, revision })))
   }
 
   /**
@@ -264,11 +264,6 @@ export class ModifyQueue {
   }
 
   private fail(cause: Cause.Cause<ModifyError>, calls: ReadonlyArray<ModifyCall>): void {
-    for (const call of calls) this.settle(call, Exit.failCause(cause))
-  }
-
-  private settle(call: ModifyCall, exit: Exit.Exit<ModifyResult<unknown>, ModifyError>): void {
-    call.isOver = true
-    Deferred.doneUnsafe(call.answer, exit)
+    for (const call of calls) call.settle(Exit.failCause(cause))
   }
 }

@@ -18,6 +18,7 @@ import type { SetOp } from "../api/Txn.ts"
 import { type Failure, invalid, toError } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { iterate } from "../running/Streams.ts"
+import { ClockChecks } from "../schemas/ClockChecks.ts"
 import { makeStandardCodec } from "../schemas/StandardCodec.ts"
 import { toLiveMap, toLiveValue } from "./LiveCalls.ts"
 import type { Service } from "./Service.ts"
@@ -29,13 +30,14 @@ const orThrow = <A>(checked: A | InvalidRequest): A => {
 
 const makeCodec = <In, A>(
   schema: StandardSchema<In, A> | undefined,
+  clockChecks: ClockChecks,
   options?: Plain.CollectionOptions
 ): Codec<A, In> => {
   const { format, ...others } = capture(options) ?? {}
   const unknown = findUnknownName(others, new Set())
   if (unknown !== undefined) throw toError(invalid(`unknown option ${JSON.stringify(unknown)}`))
   const plain = orThrow(plainCodec(format))
-  return schema === undefined ? plain as Codec<A, In> : makeStandardCodec(schema, plain)
+  return schema === undefined ? plain as Codec<A, In> : makeStandardCodec(schema, plain, clockChecks)
 }
 
 const toDecodeFailed = (failure: Failure): Plain.DecodeFailed => toError(failure) as Plain.DecodeFailed
@@ -65,39 +67,41 @@ const withReport = <Options extends Pick<Plain.CollectionEntriesOptions, "onInva
   return { ...options, onInvalid: report }
 }
 
-export const makeCollectionCall = (kv: Service, runner: Runner): DistKv["collection"] =>
-<In, A>(
-  prefix: string,
-  schema?: StandardSchema<In, A>,
-  settings?: Plain.CollectionOptions
-): Plain.Collection<A, In> => {
-  const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, settings)))
-  const { absent, key, op, present } = values
-  return {
-    prefix,
-    key,
-    get: async (key, options) => Option.getOrNull(await runner.call("read", options, (rest) => values.get(key, rest))),
-    getEntry: async (key, options) =>
-      Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
-    set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
-    update: (key, f, options) =>
-      runner.call("write", options, (rest) => {
-        // The copy of the options has turned instances of classes into plain objects.
-        const initial = options?.initial
-        return values.update(key, f, initial === undefined ? rest : { ...rest, initial })
-      }),
-    delete: (key, options) => runner.call("write", options, (rest) => values.delete(key, rest)),
-    list: (options) => runner.call("read", options, (rest) => values.list(withReport(rest))),
-    entries: (options) => iterate(runner, "finite", options, (rest) => values.entries(withReport(rest)), identity),
-    watch: (options) => iterate(runner, "endless", options, (rest) => values.watch(rest), toMessage),
-    live: async (key, options) =>
-      toLiveValue(runner, ...await runner.acquire(options, (rest) => values.live(key, rest))),
-    liveMap: async (options) => toLiveMap(runner, ...await runner.acquire(options, (rest) => values.liveMap(rest))),
-    absent,
-    present,
-    unchanged: (entry) => values.unchanged(entry as Pick<Entry, "key" | "modRevision">),
-    op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
-    decode: (entry) => runner.observe(undefined, () => values.decode(entry as Entry & typeof entry)),
-    encode: (key, value) => runner.observe(undefined, () => values.encode(key, value))
+export const makeCollectionCall =
+  (kv: Service, runner: Runner, clockChecks: ClockChecks = new ClockChecks()): DistKv["collection"] =>
+  <In, A>(
+    prefix: string,
+    schema?: StandardSchema<In, A>,
+    settings?: Plain.CollectionOptions
+  ): Plain.Collection<A, In> => {
+    const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings)))
+    const { absent, key, op, present } = values
+    return {
+      prefix,
+      key,
+      get: async (key, options) =>
+        Option.getOrNull(await runner.call("read", options, (rest) => values.get(key, rest))),
+      getEntry: async (key, options) =>
+        Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
+      set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
+      update: (key, f, options) =>
+        runner.call("write", options, (rest) => {
+          // The copy of the options has turned instances of classes into plain objects.
+          const initial = options?.initial
+          return values.update(key, f, initial === undefined ? rest : { ...rest, initial })
+        }),
+      delete: (key, options) => runner.call("write", options, (rest) => values.delete(key, rest)),
+      list: (options) => runner.call("read", options, (rest) => values.list(withReport(rest))),
+      entries: (options) => iterate(runner, "finite", options, (rest) => values.entries(withReport(rest)), identity),
+      watch: (options) => iterate(runner, "endless", options, (rest) => values.watch(rest), toMessage),
+      live: async (key, options) =>
+        toLiveValue(runner, ...await runner.acquire(options, (rest) => values.live(key, rest))),
+      liveMap: async (options) => toLiveMap(runner, ...await runner.acquire(options, (rest) => values.liveMap(rest))),
+      absent,
+      present,
+      unchanged: (entry) => values.unchanged(entry as Pick<Entry, "key" | "modRevision">),
+      op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
+      decode: (entry) => runner.observe(undefined, () => values.decode(entry as Entry & typeof entry)),
+      encode: (key, value) => runner.observe(undefined, () => values.encode(key, value))
+    }
   }
-}

@@ -4,6 +4,7 @@
  */
 import { describeJsonLoss, isPlainObject } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
+import type { ClockChecks } from "./ClockChecks.ts"
 import { compare, type Difference, findName, isSame, locate, patch, readAt, toTree, type Tree } from "./Trees.ts"
 import { type Read, tryReading } from "./Validate.ts"
 
@@ -63,20 +64,13 @@ const fillIn = Effect.fnUntracedEager(function*(
   return yield* fillIn(read, half, fields.flat())
 })
 
-/** The schemas whose transformations have given the same result in two different milliseconds. */
-const timeless = new WeakSet<object>()
-/** A program that makes a new schema for each write must not wait each time. */
-let clockChecksLeft = 100
-
-/** Blocks for a millisecond, so that a schema that reads the clock is refused at its first write, not now and then. */
-const letClockTick = (): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1.1)
-
 const unstable = "the schema gives another value at each read, and that value cannot be stored as its input; " +
   "compute it before the write, or after the read"
 
 /** Returns the input to store, which is `input` itself if nothing is missing. `output` is its first reading. */
 export const fixDefaults = Effect.fnUntracedEager(function*(
   schema: object,
+  clockChecks: ClockChecks,
   read: Read,
   input: Tree,
   output: Tree
@@ -86,14 +80,12 @@ export const fixDefaults = Effect.fnUntracedEager(function*(
   const defaults = yield* findDefaults(read, input, changes.filter(({ from }) => from === undefined))
   const filled = yield* fillIn(read, input, defaults)
   if (changes.every(({ path, to }) => isSame(readAt(filled, path), to))) return filled
-  const checksClock = clockChecksLeft > 0 && !timeless.has(schema)
-  if (checksClock) letClockTick()
+  clockChecks.letClockTick(schema)
   const varying = compare(yield* read(toTree(filled)), output)
   // A schema may also draw a value in place of null, or of an invalid one.
   const fixed = yield* fillIn(read, filled, varying)
   const [left] = varying.length === 0 ? [] : compare(yield* read(toTree(fixed)), output)
   if (left !== undefined) return yield* Effect.fail(locate(left.path, unstable))
-  if (checksClock && !timeless.has(schema)) clockChecksLeft--
-  timeless.add(schema)
+  clockChecks.pass(schema)
   return fixed
 })

@@ -1,10 +1,11 @@
 /** A Standard Schema cannot encode. So a write stores its input, once the stored form has been found to read well. */
 import type { Codec, Replaced } from "@distkv/core/internal/contract"
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { types } from "node:util"
 import type { StandardSchema } from "../api/StandardSchema.ts"
+import type { ClockChecks } from "./ClockChecks.ts"
 import { fixDefaults } from "./Defaults.ts"
-import { toTree } from "./Trees.ts"
+import { isSame, toTree } from "./Trees.ts"
 import { checkUntouched, type Reading, readInitial } from "./Untouched.ts"
 import { makeValidate, type Read } from "./Validate.ts"
 
@@ -15,32 +16,44 @@ const hasDate = (value: unknown): boolean =>
   typeof value === "object" && value !== null &&
   ("toJSON" in value ? types.isDate(value) : Object.values(value).some(hasDate))
 
-export const makeStandardCodec = <In, A>(schema: StandardSchema<In, A>, plain: Codec<unknown>): Codec<A, In> => {
+export const makeStandardCodec = <In, A>(
+  schema: StandardSchema<In, A>,
+  plain: Codec<unknown>,
+  clockChecks: ClockChecks
+): Codec<A, In> => {
   const validate = makeValidate(schema)
   // A schema may change its input in place, so each reading gets its own.
-  const read: Read = (input) =>
-    Effect.mapEager(validate(types.isUint8Array(input) ? new Uint8Array(input) : input), (output) => toTree(output))
+  const check = (input: unknown) => validate(types.isUint8Array(input) ? new Uint8Array(input) : input)
+  const read: Read = (input) => Effect.mapEager(check(input), (output) => toTree(output))
   const readBytes = (bytes: Uint8Array): Effect.Effect<Reading, string> =>
     Effect.flatMapEager(
       plain.decode(bytes),
       (input) => Effect.mapEager(read(toTree(input)), (output) => ({ input, output }))
     )
+  const settle = Effect.fnUntracedEager(function*(bytes: Uint8Array, output: A, replaced: Replaced<A> | undefined) {
+    const reading = { input: yield* plain.decode(bytes), output: toTree(output) }
+    if (replaced !== undefined) {
+      const readBefore = () =>
+        "bytes" in replaced ? readBytes(replaced.bytes) : readInitial(read, toTree(replaced.initial), reading)
+      yield* checkUntouched(read, readBefore, reading)
+    }
+    const fixed = yield* fixDefaults(schema, clockChecks, read, reading.input, reading.output)
+    return fixed === reading.input ? bytes : yield* plain.encode(fixed)
+  })
   return {
     decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validate),
-    encode: Effect.fnUntracedEager(function*(value: In, replaced?: Replaced<A>) {
-      const bytes = yield* plain.encode(value)
-      const remedy = hasDate(value) ? dateRemedy : ""
-      const reading = yield* Effect.mapErrorEager(
-        readBytes(bytes),
-        (reason) => /\bdate\b/i.test(reason) ? reason + remedy : reason
-      )
-      if (replaced !== undefined) {
-        const readBefore = () =>
-          "bytes" in replaced ? readBytes(replaced.bytes) : readInitial(read, toTree(replaced.initial), reading)
-        yield* checkUntouched(read, readBefore, reading)
-      }
-      const fixed = yield* fixDefaults(schema, read, reading.input, reading.output)
-      return fixed === reading.input ? bytes : yield* plain.encode(fixed)
-    })
+    encode: (value, replaced) =>
+      Effect.flatMapEager(plain.encode(value), (bytes) => {
+        const checked = Effect.mapErrorEager(
+          Effect.flatMapEager(plain.decode(bytes), check),
+          (reason) => /\bdate\b/i.test(reason) && hasDate(value) ? reason + dateRemedy : reason
+        )
+        // Most values read as they were given. After a wait, the caller may have changed its own.
+        return Effect.flatMapEager(
+          checked,
+          (output) =>
+            Exit.isExit(checked) && isSame(value, output) ? Effect.succeed(bytes) : settle(bytes, output, replaced)
+        )
+      })
   }
 }

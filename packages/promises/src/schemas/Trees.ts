@@ -49,20 +49,28 @@ export const compare = (first: Tree, second: Tree): ReadonlyArray<Difference> =>
     path.pop()
   }
   const visit = (from: Tree, to: Tree): void => {
-    if (isSameLeaf(from, to)) return
+    if (from === to) return
     if (Array.isArray(from) && Array.isArray(to)) {
       for (let index = 0; index < Math.min(from.length, to.length); index++) descend(from, to, index)
       if (from.length !== to.length) found.push({ path: [...path], from, to })
     } else if (isPlainObject(from) && isPlainObject(to)) {
       for (const name of Object.keys(from)) descend(from, to, name)
       for (const name of Object.keys(to)) if (!Object.hasOwn(from, name)) descend(from, to, name)
-    } else found.push({ path: [...path], from, to })
+    } else if (!isSameLeaf(from, to)) found.push({ path: [...path], from, to })
   }
   visit(first, second)
   return found
 }
 
-export const isSame = (a: Tree, b: Tree): boolean => compare(a, b).length === 0
+/** True if `compare` would find nothing. Every write asks this, so it notes no paths. */
+export const isSame = (a: Tree, b: Tree): boolean => {
+  if (a === b) return true
+  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((part, i) => isSame(part, b[i]))
+  if (!isPlainObject(a) || !isPlainObject(b)) return isSameLeaf(a, b)
+  for (const name in a) if (!isSame(a[name], b[name])) return false
+  for (const name in b) if (!Object.hasOwn(a, name) && b[name] !== undefined) return false
+  return true
+}
 
 /** A copy of the tree with the `to` of each difference, wherever the tree has the branch for it. */
 export const patch = (tree: Tree, differences: ReadonlyArray<Difference>): Tree => {

@@ -16,7 +16,9 @@ export const forEachKind = (declare: (store: () => DistKv) => void): void =>
       const onDisk = { dataDir, thread: kind === "thread", http: isRemote && { port: 0 } }
       const node = await open({ ...kind === "memory" ? { memory: true } : onDisk, logLevel: "none" })
       stores.push(node)
-      if (isRemote) stores.unshift(await connect({ endpoints: [node.url!], webSocket: kind === "frames" }))
+      if (isRemote) {
+        stores.unshift(await connect({ endpoints: [node.url!], webSocket: kind === "frames", logLevel: "none" }))
+      }
     }, 120_000)
     afterAll(async () => {
       for (const store of stores) await store.close()

@@ -27,3 +27,14 @@ it("a write with an idempotency key stays behind one that waits for the follower
   ]
   assert.isTrue(isInOrder(cluster, followersOf(cluster)[0], writes))
 })
+
+// fails-with: write-overtakes-a-parked-one
+it("a write stays behind one with a ttl, for which a new leader must first learn the time", () => {
+  const cluster = SimCluster.make({ nodes: 1, seed: 1 })
+  const id = leaderOf(cluster)
+  cluster.call(id, set("k", "0", { ttl: "1h" }))
+  cluster.node(id).crash()
+  cluster.node(id).start()
+  cluster.until("the start", () => cluster.node(id).services !== null)
+  assert.isTrue(isInOrder(cluster, id, [set("k", "1", { ttl: "1h" }), set("k", "2")]))
+})

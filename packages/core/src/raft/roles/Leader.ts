@@ -250,7 +250,9 @@ export class Leader implements Leadership, RoleBehaviour {
     if (write.deadline <= node.now) return
     // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
     if (node.diskSpace.isFull) this.health.offer()
-    if (this.holdsWrites || (needsClock(write.record) && !this.leases.tellTime())) return node.writes.park(write)
+    // No write passes a parked one, which may have the same key.
+    const waits = this.holdsWrites || node.writes.parkedCount > 0
+    if (waits || (needsClock(write.record) && !this.leases.tellTime())) return node.writes.park(write)
     if (!this.log.take(write)) return
     this.catchingUp.spend(write.record.length)
     if (write.origin !== null) this.replication.awaited(write.origin.from, write.index)

@@ -7,7 +7,7 @@ import { Overloaded, StorageFull } from "../../DistKvError.ts"
 import type { Command } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { LogIndex } from "../../domain/Position.ts"
+import type { LogIndex, Revision } from "../../domain/Position.ts"
 import { stamp } from "../../formats/RecordCodec.ts"
 import { encodeCommand, freesSpace } from "../../store/Commands.ts"
 import { historyToCut } from "../../store/keys/HistoryLimits.ts"
@@ -58,17 +58,23 @@ export class LeaderLog {
     const { bytes, ms } = parts.historyFloor
     const old = ms === 0 ? machine.revision : recent.at(now - ms) ?? machine.counters.compactRevision
     const most = this.space.historyBytes
-    const limits = { ...parts.limits, historyBytes: Math.min(parts.limits.historyBytes, most) }
-    const revision = historyToCut(machine.counters, limits, machine.historyBytesAfter, old, Math.min(bytes, most))
-    if (revision !== null) this.cutIndex = this.add({ _tag: "CutHistory", revision })
+    const findCut = (limit: number): number => {
+      const limits = { ...parts.limits, historyBytes: Math.min(parts.limits.historyBytes, limit) }
+      return historyToCut(machine.counters, limits, machine.historyBytesAfter, old, Math.min(bytes, limit)) ?? 0
+    }
+    let revision = findCut(most)
+    if (revision === machine.revision && findCut(Infinity) < revision && this.space.spareNewest()) revision--
+    if (revision <= machine.counters.compactRevision) return
+    this.cutIndex = this.add({ _tag: "CutHistory", revision: revision as Revision })
   }
 
-  /** Adds a write to the log or refuses it. Returns true if it was added. */
+  /** Adds a write to the log, refuses it, or lets it wait for space. Returns true if it was added. */
   take(write: PendingWrite): boolean {
     const { machine, parts, term, writes } = this.node
     const { isOverrun, refusal } = this.space
     if (refusal !== null && !freesSpace(write.record)) {
-      writes.refuse(write, new StorageFull({ message: refusal }))
+      if (this.space.giveUpNewest()) writes.park(write)
+      else writes.refuse(write, new StorageFull({ message: refusal }))
       return false
     }
     // A single write is always accepted, however small the limit is.

@@ -18,6 +18,8 @@ import { StalledFollowers } from "./StalledFollowers.ts"
 const leastHistoryBytes = 1024 * 1024
 /** How long writes wait for a cut of the history to free space, in milliseconds. */
 const reliefMs = 1500
+/** How long the newest revision is kept if no write needs its space, in milliseconds. */
+const sparedMs = 10_000
 
 const remedy = "only deletes are accepted until there is more space"
 
@@ -34,6 +36,7 @@ export class ClusterSpace {
   /** Writes wait while the log's total size is above this. */
   private logLimit = Number.POSITIVE_INFINITY
   private hadRoomAt = Number.NEGATIVE_INFINITY
+  private spared = { revision: -1, until: 0 }
   private awaitsCut = false
   private cutAt = Number.NEGATIVE_INFINITY
 
@@ -54,6 +57,27 @@ export class ClusterSpace {
   /** True if even deletes come faster than checkpoints. */
   get isOverrun(): boolean {
     return this.refusal !== null && this.node.log.totalBytes > this.logLimit + limitBacklog(0)
+  }
+
+  /**
+   * Returns true if the newest revision stays for now, although it is too large. So watches see a large range delete,
+   * and its caller can still compact up to it.
+   */
+  spareNewest(): boolean {
+    const { machine: { revision }, now } = this.node
+    if (this.spared.revision !== revision) this.spared = { revision, until: now + sparedMs }
+    return now < this.spared.until
+  }
+
+  /** A write is about to be refused. Returns true if it should wait instead, until the newest revision is cut. */
+  giveUpNewest(): boolean {
+    const { machine: { revision }, now } = this.node
+    if (this.spared.revision !== revision || now >= this.spared.until) return false
+    this.spared.until = now
+    this.hadRoomAt = now
+    this.cutAt = now
+    this.awaitsCut = true
+    return true
   }
 
   reported(from: NodeId, report: SpaceReport | undefined): void {

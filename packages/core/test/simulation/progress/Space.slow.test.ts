@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../../src/DistKv.ts"
 import { SimCluster } from "../../../src/testing/world/SimCluster.ts"
+import { Op } from "../../../src/Txn.ts"
 import { followersOf, get, leaderOf, record, set, status, tagOf } from "../calls.ts"
 
 const MiB = 1024 * 1024
@@ -45,6 +46,27 @@ describe("a cluster on small disks", () => {
     cluster.run(1500)
     write(50, () => "k")
     assert.isBelow(cluster.node(leader).disk.state.bytes, 16 * MiB)
+  })
+
+  // fails-with: cuts-the-newest-revision-at-once
+  it("keeps a newest revision that is too large, until a write needs its space or ten seconds have passed", () => {
+    for (const isNeeded of [true, false]) {
+      const { cluster, leader, resize } = begin()
+      const { revision } = cluster.call(
+        leader,
+        Effect.flatMap(
+          DistKv,
+          (kv) => kv.txn({ then: [Op.set("a", value + value), Op.set("b", value.slice(0, 50_000))] })
+        )
+      )
+      const findCut = () => cluster.node(cluster.leader()!).disk.state.meta!.compactRevision
+      resize(cluster.ids, 1)
+      cluster.run(4000)
+      assert.strictEqual(findCut(), revision - 1)
+      if (isNeeded) assert.strictEqual(tagOf(cluster.exit(leader, set("k", ""))), "StorageFull")
+      else cluster.run(10_000)
+      assert.strictEqual(findCut(), revision)
+    }
   })
 
   // fails-with: ignores-full-followers

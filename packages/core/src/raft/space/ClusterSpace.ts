@@ -22,6 +22,8 @@ const reliefMs = 1500
 const sparedMs = 10_000
 
 const remedy = "only deletes are accepted until there is more space"
+/** Free pages may be too scattered for large values. */
+const lastRemedy = "if deleting does not help, run `distkv defrag`"
 
 export class ClusterSpace {
   /** Why data is refused; null if it is not. */
@@ -117,7 +119,7 @@ export class ClusterSpace {
     const { diskSpace: { isFull, state }, space } = this.node
     if (countBelowQuota(state) <= 0) return `the data has reached its quota of ${state!.quotaBytes} bytes: ${remedy}`
     if (isFull && space.room > 0) return `free disk space is below the reserve while a snapshot is sent: ${remedy}`
-    if (isFull) return `free disk space is below the reserve: ${remedy}`
+    if (isFull) return `free disk space is below the reserve: ${remedy}; ${lastRemedy}`
     if (quorumHasRoom) return null
     const full = [...this.reports].filter(([, { room }]) => room === 0).map(([id]) => id).join(", ")
     return `the disk reserve or the quota is reached on ${full}, and the other voters are no quorum: ${remedy}`

@@ -35,6 +35,11 @@ export interface Committer {
 
 /** The number of checks within the time limit. A commit that is still unfinished after all of them is stuck. */
 const looks = 10
+/**
+ * While a commit is late, the time between two checks passes in this many sleeps. Each takes a turn of the event loop,
+ * so a commit gets the turns that it needs even if the host blocks every one of them.
+ */
+const sleepsPerLook = 10
 
 /**
  * A commit takes a turn of the event loop, and in a turn a busy leader accepts more than a step. It would fall behind
@@ -70,7 +75,8 @@ export const make = Effect.fnUntraced(function*(
     let seen = 0
     let last = counters.commits
     while (seen <= looks) {
-      yield* Effect.sleep(Duration.millis(limitMs / looks))
+      const sleeps = seen === 0 ? 1 : sleepsPerLook
+      for (let i = 0; i < sleeps; i++) yield* Effect.sleep(Duration.millis(limitMs / looks / sleeps))
       seen = busySince === null || counters.commits !== last ? 0 : seen + 1
       last = counters.commits
     }

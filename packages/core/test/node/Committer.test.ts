@@ -80,11 +80,21 @@ describe("Committer", () => {
       const { committer, hand, watch } = yield* make
       committer.submit(1, noHardState)
       yield* settled
-      for (let look = 0; look < 10; look++) yield* hand.pass(1000)
-      assert.isUndefined(watch.pollUnsafe())
       yield* hand.pass(1000)
+      for (let turn = 0; turn < 99; turn++) yield* hand.pass(100)
+      assert.isUndefined(watch.pollUnsafe())
+      yield* hand.pass(100)
       const error = yield* Effect.flip(Fiber.join(watch))
       assert.match(error.message, /a log commit has taken more than 10000 ms/)
+    }))
+
+  it.effect("gives a commit many turns of an event loop that is blocked in each", () =>
+    Effect.gen(function*() {
+      const { committer, hand, watch } = yield* make
+      committer.submit(1, noHardState)
+      yield* settled
+      for (let turn = 0; turn < 50; turn++) yield* hand.pass(2000)
+      assert.isUndefined(watch.pollUnsafe())
     }))
 
   it.effect("goes on after the process was stopped in the middle of a commit, however long", () =>
@@ -102,7 +112,7 @@ describe("Committer", () => {
         hardState: noHardState.hardState,
         last: null
       }])
-      for (let look = 0; look < 30; look++) yield* hand.pass(1000)
+      for (let look = 0; look < 120; look++) yield* hand.pass(1000)
       assert.isUndefined(watch.pollUnsafe())
     }))
 

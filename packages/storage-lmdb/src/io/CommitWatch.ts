@@ -5,9 +5,10 @@ import { describeCause } from "./Failure.ts"
 
 /**
  * Number of checks within a commit's timeout. A single timer would fire immediately after the process had been
- * suspended for that long, before the event loop could deliver the completed commit.
+ * suspended for that long, before the event loop could deliver the completed commit. Each check takes a turn of that
+ * loop, and there are more of them than any commit needs turns, so a host that blocks every turn stops no node either.
  */
-const checksPerTimeout = 10
+const checksPerTimeout = 100
 
 /** Resolves when the commit does; rejects with `StorageFailed`. `name` is the environment's name in messages. */
 export const watched = async (
@@ -17,12 +18,13 @@ export const watched = async (
   failStop: FailStop
 ): Promise<void> => {
   let timer: NodeJS.Timeout | undefined
+  const checkMs = Math.ceil(commitTimeoutMs / checksPerTimeout)
   let checks = 0
   const stuck = new Promise<never>((_, reject) => {
     timer = setInterval(() => {
-      if (++checks < checksPerTimeout) return
+      if (++checks * checkMs < commitTimeoutMs) return
       reject(failStop.fail(`a commit to the ${name} has taken more than ${commitTimeoutMs} ms: the disk is stuck`))
-    }, commitTimeoutMs / checksPerTimeout)
+    }, checkMs)
   })
   try {
     await Promise.race([committed, stuck])

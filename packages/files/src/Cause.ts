@@ -12,3 +12,6 @@ export const codeOf = (cause: unknown): string | undefined =>
 const unsupported: ReadonlySet<string | undefined> = new Set(["EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"])
 
 export const isUnsupported = (cause: unknown): boolean => unsupported.has(codeOf(cause))
+
+/** True if the process or the system has too many open files. That says nothing about the disk, and usually passes. */
+export const lacksDescriptors = (cause: unknown): boolean => codeOf(cause) === "EMFILE" || codeOf(cause) === "ENFILE"

@@ -13,20 +13,39 @@ import { fileSystem } from "./threads/fileSystem.ts"
  * been made by then, so none of these cases is an error.
  */
 export function* syncing(directory: string): Steps<void> {
-  if (process.platform === "win32") return
-  let file
+  const file = yield* openForSync(directory)
+  if (file === null) return
   try {
-    file = yield* OpenFile.open(directory, "r")
+    yield* syncIfSupported(file)
+  } finally {
+    yield* file.close()
+  }
+}
+
+function* openForSync(directory: string): Steps<OpenFile | null> {
+  if (process.platform === "win32") return null
+  try {
+    return yield* OpenFile.open(directory, "r")
   } catch (cause) {
-    if (codeOf(cause) === "EACCES") return
+    if (codeOf(cause) === "EACCES") return null
     throw cause
   }
+}
+
+function* syncIfSupported(file: OpenFile): Steps<void> {
   try {
     yield* file.sync()
   } catch (cause) {
     if (!isUnsupported(cause)) throw cause
-  } finally {
-    yield* file.close()
+  }
+}
+
+/** Keeps a directory open, so that it can be synced even when the process has no descriptor left. */
+export const holdDirectory = async (directory: string): Promise<Record<"sync" | "close", () => Promise<void>>> => {
+  const file = await run(openForSync(directory))
+  return {
+    sync: () => file === null ? Promise.resolve() : run(syncIfSupported(file)),
+    close: () => file === null ? Promise.resolve() : run(file.close())
   }
 }
 

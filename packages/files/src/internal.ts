@@ -1,5 +1,8 @@
 /** `@distkv/files/internal`: for the other packages, and closed to users. */
+export { codeOf, lacksDescriptors } from "./Cause.ts"
 export { ignoreFile, makeDataDirectory, makeDataDirectorySync } from "./DataDirectory.ts"
+export { holdDirectory } from "./Directories.ts"
+export { hideFromChildren } from "./hideFromChildren.ts"
 export { lockDescriptor } from "./locks/DescriptorLocks.ts"
 export { takeLock } from "./locks/FileLock.ts"
 export { fileSystem, readFileStart } from "./threads/fileSystem.ts"

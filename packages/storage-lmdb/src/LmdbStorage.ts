@@ -121,7 +121,7 @@ const openStores = Effect.fnUntraced(
         backend,
         mark,
         identityFile,
-        failStop,
+        ...shared,
         identity,
         claimState: (owner) => state.claim(owner),
         stateBytes: () => stateEnvironment.fileBytes

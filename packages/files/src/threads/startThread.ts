@@ -15,6 +15,9 @@ export const startThread = async (name: string, source: string, workerData: unkn
     // Options such as `--import`, also in NODE_OPTIONS, would run the service's own code again.
     execArgv: [],
     env: {},
+    // Otherwise Node opens the standard streams of the process, which makes pipes non-blocking for its children too.
+    stdout: true,
+    stderr: true,
     // Otherwise the files that a thread has opened are closed when it ends.
     trackUnmanagedFds: false,
     resourceLimits: { maxYoungGenerationSizeMb: 8 },

@@ -67,7 +67,9 @@ export class NodeThread {
   #terminate(): Effect.Effect<void> {
     const leave = Effect.suspend(() => {
       this.#worker.unref()
-      return Effect.logWarning("the node's thread has not ended, probably because its disk is stuck")
+      return Effect.logWarning(
+        "the node's thread has not ended, probably because its disk is stuck or libuv's pool is full"
+      )
     })
     return Effect.suspend(() => {
       this.#port.close()

@@ -123,17 +123,23 @@ export class MarkFile {
     await this.close()
     await replaceFile(this.path, Buffer.concat([encode(2, mark), encode(1, mark)]), { mode: 0o600 })
     this.latest = { sequence: 2, mark }
+    await this.open()
+  }
+
+  /** The file stays open: at the next election, the process may have no descriptor left. */
+  async open(): Promise<ThreadFile> {
+    return this.file ??= await fileSystem.open(this.path, "r+")
   }
 
   /** Resolves when the mark is durable. Calls must not overlap. */
   async write(mark: Mark): Promise<void> {
     const sequence = (this.latest?.sequence ?? 0) + 1
-    this.file ??= await fileSystem.open(this.path, "r+")
-    const { bytesWritten } = await this.file.write(encode(sequence, mark), 0, slotBytes, (sequence % 2) * slotBytes)
+    const file = await this.open()
+    const { bytesWritten } = await file.write(encode(sequence, mark), 0, slotBytes, (sequence % 2) * slotBytes)
     if (bytesWritten !== slotBytes) {
       throw new StorageFailed({ message: `the mark ${this.path} was only partly written` })
     }
-    await this.file.datasync()
+    await file.datasync()
     this.latest = { sequence, mark }
   }
 

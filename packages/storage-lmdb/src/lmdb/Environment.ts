@@ -6,7 +6,7 @@
  */
 import type { StorageFailed } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
-import { fileSystem } from "@distkv/files/internal"
+import { fileSystem, hideFromChildren, type ThreadFile } from "@distkv/files/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
 import type { Database, Transaction } from "lmdb"
@@ -97,16 +97,6 @@ export class Batch {
   }
 }
 
-/** LMDB completes a commit by writing its meta page synchronously; this flushes that page from the drive's cache. */
-const flush = async (path: string): Promise<void> => {
-  const file = await fileSystem.open(path, "r")
-  try {
-    await file.datasync()
-  } finally {
-    await file.close()
-  }
-}
-
 /** Extra time for each page of a commit on a slow disk, in milliseconds: a large commit must not count as stuck. */
 const slowestPageMs = 1
 
@@ -137,6 +127,9 @@ export class Environment {
   /** When to try again to start it. */
   private retryAt = Infinity
   private hasWarned = false
+  private isClosed = false
+  /** Stays open, because the process may have no descriptor left later. */
+  private flushed: ThreadFile | undefined
   private readonly options: EnvironmentOptions
   private durableBytes: number
   private readonly unlockReaderTable: () => void
@@ -146,6 +139,7 @@ export class Environment {
     this.root = root
     this.options = options
     this.durableBytes = statSync(options.path).size
+    hideFromChildren(options.path)
     this.snapshot().done()
     this.unlockReaderTable = lockReaderTable(options.path)
   }
@@ -182,13 +176,15 @@ export class Environment {
     const { commitTimeoutMs, disk, failStop, name, path } = this.options
     failStop.check()
     if (batch.size === 0) return
+    // A new thread would open the file again, perhaps after the directory was unlocked.
+    if (this.isClosed) throw storageFailed(`the ${name} cannot be written`, "it is closed")
     const ended = this.observer?.(batch)
     const write = await this.prepareForThread(batch)
     const committed = disk.commit(async () => {
       await (write?.() ?? this.root.batch(() => {
         batch.record()
       }))
-      if (!synchronousWritesFlush()) await flush(path)
+      if (!synchronousWritesFlush()) await this.flush()
     }).then(() => {
       this.durableBytes = statSync(path).size
     })
@@ -198,13 +194,20 @@ export class Environment {
 
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
+    this.isClosed = true
     const closed = Promise.resolve(this.thread).then((thread) => thread?.close()).then(() => this.root.close())
-      .finally(this.unlockReaderTable)
+      .finally(this.unlockReaderTable).finally(() => this.flushed?.close())
     if (failStop.failure === null) {
       await closed
     } else if (!await settlesSoon(closed)) {
       abandoned()
     }
+  }
+
+  /** LMDB completes a commit by writing its meta page synchronously; this flushes that page from the drive's cache. */
+  private async flush(): Promise<void> {
+    this.flushed ??= await fileSystem.open(this.options.path, "r")
+    await this.flushed.datasync()
   }
 
   /** Returns the function that commits the batch, or null if there is no thread. */

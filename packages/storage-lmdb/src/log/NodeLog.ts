@@ -18,6 +18,8 @@ import type {
 import { after, flawOfWrite, initialHardState, StorageFailed } from "@distkv/core"
 import { writeIdentity } from "../directory/IdentityFile.ts"
 import type { Mark, MarkFile } from "../directory/MarkFile.ts"
+import { awaitDescriptors } from "../io/awaitDescriptors.ts"
+import { settlesSoon, watched } from "../io/CommitWatch.ts"
 import type { FailStop } from "../io/Failure.ts"
 import { describeCause, Sequence } from "../io/Failure.ts"
 import type { LogBackend, LogStep } from "./LogBackend.ts"
@@ -27,6 +29,9 @@ export interface LogParts {
   readonly mark: MarkFile
   readonly identityFile: string
   readonly failStop: FailStop
+  readonly commitTimeoutMs: number
+  /** Called if a write may still be in progress when the log is closed. */
+  readonly abandoned: () => void
   /** The identity found in the identity file. */
   readonly identity: Identity | null
   /** Records the owner of the state. */
@@ -35,11 +40,16 @@ export interface LogParts {
   readonly stateBytes: () => number
 }
 
+/** Extra time for a small file, in milliseconds: replacing one takes a dozen calls and two syncs. */
+const replacingMs = 2000
+
 export class NodeLog {
   private readonly parts: LogParts
   private readonly backend: LogBackend
   private readonly writes = new Sequence()
   private readonly marks = new Sequence()
+  /** Writes of the mark and the identity that have not ended, even if they were given up. */
+  private readonly running = new Set<Promise<void>>()
   private identity: Identity | null
 
   constructor(parts: LogParts) {
@@ -81,7 +91,7 @@ export class NodeLog {
       if (this.identity === null) await this.initialise(identity)
       else this.checkSameNode(this.identity, identity)
       await this.runOrStop(
-        "the identity file cannot be written",
+        "identity file",
         () => writeIdentity(this.parts.identityFile, identity)
       )
       this.identity = identity
@@ -133,17 +143,23 @@ export class NodeLog {
       if (hardState === null || before === null || failStop.failure !== null) return
       const exact = before.floor === last && isSame(before.hardState, hardState) &&
         before.logBytes === backend.bytes && before.stateBytes === stateBytes()
-      if (!exact) await this.writeMark(hardState, last)
+      await (exact ? mark.open() : this.writeMark(hardState, last))
     })
   }
 
   /** Waits for pending writes and leaves an exact mark. */
   async close(): Promise<void> {
-    if (this.parts.failStop.failure === null) {
-      await this.writes.idle()
-      await this.raiseMark()
+    const { abandoned, failStop, mark } = this.parts
+    try {
+      if (failStop.failure === null) {
+        await this.writes.idle()
+        await this.raiseMark()
+      }
+    } finally {
+      const closed = Promise.allSettled(this.running).then(() => mark.close())
+      if (failStop.failure === null) await closed
+      else if (!await settlesSoon(closed)) abandoned()
     }
-    await this.parts.mark.close()
   }
 
   /**
@@ -156,7 +172,7 @@ export class NodeLog {
     await backend.claim(identity, initialHardState)
     await this.marks.run(() =>
       this.runOrStop(
-        `the mark ${mark.path} cannot be written`,
+        `mark ${mark.path}`,
         () => mark.create(this.makeMark(identity.incarnation, initialHardState, 0 as LogIndex))
       )
     )
@@ -174,7 +190,7 @@ export class NodeLog {
     const before = mark.mark
     if (before === null) throw this.parts.failStop.fail(`the mark ${mark.path} is missing`)
     await this.runOrStop(
-      `the mark ${mark.path} cannot be written`,
+      `mark ${mark.path}`,
       () => mark.write(this.makeMark(before.incarnation, hardState, floor))
     )
   }
@@ -184,13 +200,15 @@ export class NodeLog {
     return { incarnation, hardState, floor, logBytes: backend.bytes, stateBytes: stateBytes() }
   }
 
-  /** Runs an operation whose failure stops all further writes. */
-  private async runOrStop<A>(message: string, run: () => Promise<A>): Promise<A> {
-    try {
-      return await run()
-    } catch (cause) {
-      throw this.parts.failStop.fail(`${message}: ${describeCause(cause)}`, cause)
-    }
+  /** Writes one of the small files. If that fails or hangs, all further writes stop. */
+  private async runOrStop(name: string, run: () => Promise<void>): Promise<void> {
+    const { commitTimeoutMs, failStop } = this.parts
+    failStop.check()
+    const written: Promise<void> = awaitDescriptors(run, commitTimeoutMs / 2).catch((cause: unknown) => {
+      throw failStop.fail(`the ${name} cannot be written: ${describeCause(cause)}`, cause)
+    }).finally(() => this.running.delete(written))
+    this.running.add(written)
+    await watched(name, written, commitTimeoutMs + replacingMs, failStop)
   }
 
   private checkSameNode(before: Identity, next: Identity): void {

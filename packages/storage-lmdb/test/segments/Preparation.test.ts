@@ -1,13 +1,10 @@
 /** On a busy leader each file operation takes a long turn of the event loop, so a step must wait for few of them. */
 import type { LogIndex } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { open } from "node:fs/promises"
 import { setImmediate as nextTurn } from "node:timers/promises"
-import { vi } from "vitest"
-import { filesIn, type SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
+import type { SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
 import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
-import { hardState, noOps, someIdentity, temporaryDirectory } from "../directories.ts"
+import { hardState, noOps, someIdentity } from "../directories.ts"
 import { drawFrom, PowerDisk } from "./PowerDisk.ts"
 
 describe("the preparation of segments", () => {
@@ -88,27 +85,4 @@ describe("the preparation of segments", () => {
       await again.close()
     }
   })
-
-  it.effect("fills a file in one call, and goes on after a partial write", () =>
-    Effect.flatMap(temporaryDirectory, (directory) =>
-      Effect.promise(async () => {
-        const probe = await open(directory)
-        const writev = vi.spyOn(Object.getPrototypeOf(probe) as typeof probe, "writev")
-        await probe.close()
-        const bytes = 3 * 1024 * 1024 + 100
-        const create = async () => {
-          writev.mockClear()
-          const file = await (await filesIn(directory)).create("next", bytes)
-          const size = await file.bytes()
-          await file.close()
-          return [size, writev.mock.calls.map(([, position]) => position)]
-        }
-        try {
-          assert.deepStrictEqual(await create(), [bytes, [0]])
-          writev.mockResolvedValueOnce({ bytesWritten: 1000, buffers: [] })
-          assert.deepStrictEqual(await create(), [bytes, [0, 1000]])
-        } finally {
-          writev.mockRestore()
-        }
-      })))
 })

@@ -55,8 +55,12 @@ export class CommitThread {
       this.#failure ??= error
       this.#settle?.({ failure: error.message })
     }
-    worker.on("message", (answer: Committed) => this.#settle?.(answer)).on("error", fail)
-    this.#ended = new Promise((resolve) => worker.once("exit", resolve)).then(() => {
+    this.#ended = new Promise((resolve) => {
+      worker.on("message", (answer: Committed | "closed") => answer === "closed" ? resolve(0) : this.#settle?.(answer))
+      worker.on("error", fail).once("exit", resolve)
+    }).then(() => {
+      void worker.terminate()
+      worker.unref()
       removeRunning(busy)
       fail(new Error("the commit thread has ended"))
     })
@@ -117,7 +121,10 @@ export class CommitThread {
     if (answer.memory.byteLength <= keptBytes) this.#memory = answer.memory
   }
 
-  /** Resolves when the thread has ended, after its commit. */
+  /**
+   * Resolves when the thread has closed the environment, after its commit. It may end much later: loading lmdb leaves
+   * a call in libuv's pool, which it waits for.
+   */
   async close(): Promise<void> {
     this.#worker.ref()
     this.#worker.postMessage(null)

@@ -79,7 +79,7 @@ const answer = (message, transferred) => {
 }
 
 parentPort.on("message", (batch) => {
-  if (batch === null) return void root.close().then(() => parentPort.close())
+  if (batch === null) return void root.close().then(() => parentPort.postMessage("closed"))
   try {
     const changes = readChanges(batch)
     if (batch.isScattered) commitInParts(changes)

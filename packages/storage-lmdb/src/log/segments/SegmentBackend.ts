@@ -93,8 +93,10 @@ export class SegmentBackend implements LogBackend {
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
     // A stuck write would block the close forever. Its file descriptors are closed when the process ends.
-    if (failStop.failure === null || await settlesSoon(this.pending)) await this.log.close()
-    else abandoned()
+    const close = (): Promise<void> => this.log.close()
+    const closed = this.pending.then(close, close)
+    if (failStop.failure === null) await closed
+    else if (!await settlesSoon(closed)) abandoned()
   }
 
   private async write(step: Step): Promise<void> {

@@ -1,6 +1,6 @@
 /** The file operations that the segments need, so that tests can replace them with a disk that loses power. */
-import { makeDirectory, syncDirectory } from "@distkv/files"
-import { fileSystem, type ThreadFile } from "@distkv/files/internal"
+import { makeDirectory } from "@distkv/files"
+import { fileSystem, holdDirectory, type ThreadFile } from "@distkv/files/internal"
 import { constants } from "node:fs"
 import { join } from "node:path"
 import { synchronousWritesFlush } from "../../io/Disk.ts"
@@ -23,6 +23,8 @@ export interface SegmentFiles {
   readonly open: (name: string) => Promise<SegmentFile>
   readonly rename: (from: string, to: string) => Promise<void>
   readonly remove: (name: string) => Promise<void>
+  /** Releases the directory. No call may be in progress, or follow. */
+  readonly close?: () => Promise<void>
 }
 
 const ownerOnly = 0o600
@@ -36,8 +38,10 @@ const ownerOnly = 0o600
  */
 export const filesIn = async (directory: string): Promise<SegmentFiles> => {
   await makeDirectory(directory)
+  const held = await holdDirectory(directory)
   const at = (name: string) => join(directory, name)
   return {
+    close: held.close,
     list: () => fileSystem.readdir(directory),
     create: async (name, bytes) => {
       const file = await fileSystem.open(at(name), "w", ownerOnly)
@@ -47,17 +51,17 @@ export const filesIn = async (directory: string): Promise<SegmentFiles> => {
       } finally {
         await file.close()
       }
-      await syncDirectory(directory)
+      await held.sync()
       return await openFile(at(name))
     },
     open: (name) => openFile(at(name)),
     rename: async (from, to) => {
       await fileSystem.rename(at(from), at(to))
-      await syncDirectory(directory)
+      await held.sync()
     },
     remove: async (name) => {
       await fileSystem.rm(at(name), { force: true })
-      await syncDirectory(directory)
+      await held.sync()
     }
   }
 }

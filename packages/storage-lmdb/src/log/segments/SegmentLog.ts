@@ -24,6 +24,7 @@ import type { OpenSegment } from "./OpenSegment.ts"
 import { encodeHead, newHead, segmentHeadBytes, segmentName } from "./Segment.ts"
 import type { SegmentFiles } from "./SegmentFiles.ts"
 import { type Recovered, recoverSegments } from "./SegmentRecovery.ts"
+import { ignoreShortage, markShortage, mayOutgrow } from "./Shortage.ts"
 import type { Spans } from "./Spans.ts"
 
 /** The name of a segment that is being prepared. It gets its final name once its header is durable. */
@@ -75,10 +76,15 @@ export class SegmentLog {
 
   /** Opens the log and reads all segments. Rejects with `StorageFailed` if one is damaged or has a newer format. */
   static async open(files: SegmentFiles, segmentBytes: number): Promise<SegmentLog> {
-    await files.remove(unfinished)
-    const log = new SegmentLog(files, segmentBytes, await recoverSegments(files))
-    log.free()
-    return log
+    try {
+      await files.remove(unfinished)
+      const log = new SegmentLog(files, segmentBytes, await recoverSegments(files))
+      log.free()
+      return log
+    } catch (cause) {
+      await files.close?.()
+      throw cause
+    }
   }
 
   /** The durable hard state; null before the first step. */
@@ -163,6 +169,7 @@ export class SegmentLog {
   async close(): Promise<void> {
     await this.making?.catch(ignore)
     await Promise.all([...this.segments, ...this.freed].map(({ file }) => file.close()))
+    await this.files.close?.()
   }
 
   private get hasNext(): boolean {
@@ -178,9 +185,14 @@ export class SegmentLog {
     if (!this.hasNext) {
       this.isAwaited = true
       this.prepare()
-      // If the segment could not be prepared, this step fails.
-      await this.making
-      this.isAwaited = false
+      try {
+        await this.making
+      } catch (cause) {
+        if (present !== undefined && mayOutgrow(this.at, cause)) return present
+        throw cause
+      } finally {
+        this.isAwaited = false
+      }
     }
     this.current++
     this.at = segmentHeadBytes
@@ -231,7 +243,7 @@ export class SegmentLog {
   /** Prepares the next segment if there is none, and removes surplus files unless the log needs that time. */
   private prepare(): void {
     if (this.making !== null && this.hasNext && this.freed.length <= keptSpares) return
-    const before = this.making?.catch(ignoreNoSpace) ?? Promise.resolve()
+    const before = this.making?.catch(ignoreShortage) ?? Promise.resolve()
     this.preparations++
     this.making = before.then(async () => {
       if (!this.hasNext) this.segments.push(await this.make())
@@ -258,7 +270,7 @@ export class SegmentLog {
       return { head, name, file: used.file, bytes: used.bytes }
     }
     if (used !== undefined) await this.discard(used)
-    const file = await this.files.create(unfinished, wanted).catch(markNoSpace)
+    const file = await this.files.create(unfinished, wanted).catch(markShortage)
     await file.write(encodeHead(head), 0)
     await this.files.rename(unfinished, name)
     return { head, name, file, bytes: wanted }
@@ -271,20 +283,5 @@ export class SegmentLog {
 }
 
 const ignore = () => {}
-
-/**
- * The disk had no space for a new file. Nothing was acknowledged for that file, so it is created later, when it is
- * needed. Any other failure stops the log.
- */
-class NoSpace extends Error {}
-
-const markNoSpace = (cause: unknown): never => {
-  const isFull = cause instanceof Error && "code" in cause && (cause.code === "ENOSPC" || cause.code === "EDQUOT")
-  throw isFull ? new NoSpace(cause.message, { cause }) : cause
-}
-
-const ignoreNoSpace = (cause: unknown): void => {
-  if (!(cause instanceof NoSpace)) throw cause
-}
 
 const damaged = (why: string) => untrustedData(`the log is damaged: ${why}`)

@@ -1,0 +1,68 @@
+import { fileSystem, readFileStart } from "@distkv/files/internal"
+import { randomBytes } from "node:crypto"
+import * as fs from "node:fs"
+import { join } from "node:path"
+import { assert, expect, it, onTestFinished, vi } from "vitest"
+import { FileThread } from "../src/threads/FileThread.ts"
+import { FileThreads } from "../src/threads/FileThreads.ts"
+import { temporaryFolder } from "./folders.ts"
+
+it.each([
+  ["on a thread", () => FileThread.start()],
+  ["if no thread can start", () => Promise.reject(new Error("no thread"))]
+])("writes, reads and reports errors %s", async (_, start) => {
+  const [threads, path] = [new FileThreads(start), join(await temporaryFolder(), "a")]
+  const call = (name: string, ...args: ReadonlyArray<unknown>) => threads.run({ name, args })
+  await expect(call("open", path, "r")).rejects.toMatchObject({ code: "ENOENT", path })
+  const descriptor = await call("open", path, "w+") as number
+  const pieces = [Buffer.from("-ab").subarray(1), Buffer.alloc(0), Buffer.from("cde")]
+  assert.strictEqual(await threads.run({ descriptor, pieces, position: null }), 5)
+  assert.strictEqual(await threads.run({ descriptor, pieces, position: 3 }), 5)
+  assert.strictEqual(String(Buffer.from(await call("read", descriptor, 99, 1) as Uint8Array)), "bcabcde")
+  await call("close", descriptor)
+})
+
+it("passes a call that hangs on another thread, whose files stay open after it has ended", async () => {
+  const started: Array<FileThread> = []
+  const threads = new FileThreads(async () => {
+    started.push(await FileThread.start())
+    return started.at(-1)!
+  }, 10)
+  const path = join(await temporaryFolder(), "a")
+  await threads.run({ name: "writeFile", args: [path, "text"] })
+  vi.spyOn(started[0]!, "isIdle", "get").mockReturnValue(false)
+  const descriptor = await threads.run({ name: "open", args: [path, "r"] }) as number
+  onTestFinished(() => fs.closeSync(descriptor))
+  await vi.waitUntil(() => started[1]!.hasEnded, { timeout: 30_000 })
+  assert.strictEqual(await threads.run({ name: "readFile", args: [descriptor, "utf8"] }), "text")
+  assert.lengthOf(started, 3)
+})
+
+it("tells how much of a very large write was written", async () => {
+  const path = join(await temporaryFolder(), "a")
+  const [file, bytes] = [await fileSystem.open(path, "w"), randomBytes(17 * 1024 * 1024)]
+  for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at, bytes.length - at, at)).bytesWritten
+  await file.close()
+  assert.isTrue(fs.readFileSync(path).equals(bytes))
+  assert.deepStrictEqual(await readFileStart(path, 10), bytes.subarray(0, 10))
+})
+
+it("closes a file after its calls, and never writes to the next owner of its descriptor", async () => {
+  const path = join(await temporaryFolder(), "a")
+  const file = await fileSystem.open(path, "w")
+  await Promise.all([file.fill(1_000_001), file.datasync(), file.close(), file.close()])
+  const next = await fileSystem.open(path, "r+")
+  await expect(file.truncate(0)).rejects.toThrow("file closed")
+  assert.strictEqual((await next.stat()).size, 1_000_001)
+  await next.close()
+})
+
+it("fills a file in one call, and goes on after a partial write", async () => {
+  const [file, bytes] = [await fileSystem.open(join(await temporaryFolder(), "a"), "w"), 3 * 1024 * 1024 + 100]
+  const run = vi.spyOn(FileThreads.prototype, "run").mockResolvedValueOnce(1000)
+  onTestFinished(() => run.mockRestore())
+  await file.fill(bytes)
+  assert.deepStrictEqual(run.mock.calls.map(([request]) => "args" in request && request.args[2]), [0, 1000])
+  assert.strictEqual((await file.stat()).size, bytes)
+  await file.close()
+})

@@ -4,6 +4,7 @@ import { isWildcard } from "@distkv/core/internal"
 import type { SshTransportOptions } from "@distkv/transport-ssh"
 import { chooseHost, defaultPort, readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
+import { resolve } from "node:path"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 import { etcdValueBytes } from "./HttpSettings.ts"
 import { chooseOperatorToken } from "./OperatorFiles.ts"
@@ -66,9 +67,17 @@ const findReplicaSetting = ({ forgetAfter, replaceAfter, start }: SettingsInput)
 const listPeers = ({ start }: SettingsInput): ReadonlyArray<string> =>
   typeof start !== "object" ? [] : "peers" in start ? start.peers : start.join
 
+/** All parts of a node must use one directory, even if the process changes its working directory during the start. */
+const fixPaths = <Options extends NodeOptions>(options: Options): Options => ({
+  ...options,
+  ...(Boolean(options.dataDir) && { dataDir: resolve(options.dataDir) }),
+  ...(Boolean(options.markFile) && { markFile: resolve(options.markFile!) })
+})
+
 export const planNode = Effect.fnUntraced(function*(
-  options: NodeOptions
+  asked: NodeOptions
 ): Effect.fn.Return<NodePlan & { readonly secrets: ReadonlyArray<Redacted.Redacted> }, InvalidRequest> {
+  const options = fixPaths(asked)
   if (typeof (options.thread ?? false) !== "boolean") {
     return yield* new InvalidRequest({ message: "thread must be true or false" })
   }
@@ -103,8 +112,9 @@ export const planNode = Effect.fnUntraced(function*(
 })
 
 export const planServer = Effect.fnUntraced(function*(
-  options: ServerOptions
+  asked: ServerOptions
 ): Effect.fn.Return<ServerPlan, InvalidRequest> {
+  const options = fixPaths(asked)
   const { secrets, transport } = yield* planNode(options)
   const operatorToken = yield* chooseOperatorToken(options.operatorTokenFile, secrets)
   return { options, http: yield* httpOptionsOf(options), transport, operatorToken }

@@ -4,6 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
+import { TrustedKeys } from "../src/keys/TrustedKeys.ts"
 import { connected, makeConnected } from "./support/connected.ts"
 import { makeAlone } from "./support/nodes.ts"
 import { authenticate, makeKey, portOf } from "./support/raw.ts"
@@ -11,6 +12,10 @@ import { authenticate, makeKey, portOf } from "./support/raw.ts"
 const { clusterA, identityOf, start, until } = TransportStation
 
 describe("the files of trusted keys", () => {
+  it("stay the same when the process changes its working directory", () => {
+    assert.strictEqual(path.dirname(new TrustedKeys("data", () => undefined).path), path.resolve("data"))
+  })
+
   // fails-with: revoked-connections-stay
   it.live("a revoked key is refused and its connections are closed, until it is authorised again (A12)", () =>
     Effect.gen(function*() {

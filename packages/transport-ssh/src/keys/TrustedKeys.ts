@@ -22,7 +22,7 @@ export class TrustedKeys {
   private readonly verdicts = new Map<string, boolean>()
 
   constructor(dataDir: string, log: Log) {
-    this.files = trustFiles.map((name) => new WatchedKeyFile(path.join(dataDir, name), parseAuthorizedKeys, log))
+    this.files = trustFiles.map((name) => new WatchedKeyFile(path.resolve(dataDir, name), parseAuthorizedKeys, log))
   }
 
   /** The file to which a trusted key is added, for messages. */

@@ -7,6 +7,7 @@
 import { InvalidRequest } from "@distkv/core"
 import { fileSystem } from "@distkv/files/internal"
 import { Clock, Effect, Result, Semaphore } from "effect"
+import { resolve } from "node:path"
 import type { TlsFiles } from "../../ServerConfig.ts"
 import { type CertificatePair, doubtsAbout, pairOf, type TlsContents } from "./CertificatePair.ts"
 import { CertifiedClients } from "./CertifiedClients.ts"
@@ -27,6 +28,13 @@ const contentsOf = ({ certFile, clientCaFile, keyFile }: TlsFiles): Effect.Effec
     read("key", keyFile),
     clientCaFile === undefined ? Effect.undefined : read("client CA", clientCaFile)
   ])
+
+/** The process may change its working directory before the files are read again. */
+const resolveFiles = ({ certFile, clientCaFile, keyFile }: TlsFiles): TlsFiles => ({
+  certFile: resolve(certFile),
+  keyFile: resolve(keyFile),
+  clientCaFile: clientCaFile === undefined ? undefined : resolve(clientCaFile)
+})
 
 const stampOf = (found: Result.Result<TlsContents, string>): string =>
   Result.isFailure(found) ? found.failure : found.success.map((content) => content?.toString("base64")).join(" ")
@@ -50,8 +58,9 @@ export class ServedCertificate {
     this.#used = this.#seen = stamp
   }
 
-  static load(files: TlsFiles): Effect.Effect<ServedCertificate, InvalidRequest> {
+  static load(given: TlsFiles): Effect.Effect<ServedCertificate, InvalidRequest> {
     return Effect.gen(function*() {
+      const files = resolveFiles(given)
       const contents = yield* contentsOf(files)
       const pair = yield* Effect.fromResult(pairOf(files, contents, yield* Clock.currentTimeMillis))
       return new ServedCertificate(files, pair, stampOf(Result.succeed(contents)))

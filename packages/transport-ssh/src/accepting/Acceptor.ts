@@ -12,6 +12,7 @@ import type { Carrier } from "../clients/Carrier.ts"
 import type { ClientGateway } from "../clients/ClientGateway.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import { Refusals } from "../links/Refusals.ts"
+import { findListenAddress } from "../names/Names.ts"
 import type { Introduction } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
 import { filterBeforeLogin, filterMessages, isAllowedFromClient, kexInit } from "../wire/MessageFilter.ts"
@@ -100,25 +101,28 @@ export class Acceptor {
   /** Listens on the first free one of these ports and returns it. */
   listen(ports: ReadonlyArray<number>): Effect.Effect<number, InvalidRequest | StorageFailed> {
     const [port = 0, ...others] = ports
-    return Effect.callback<number, InvalidRequest>((resume) => {
-      const refused = (error: NodeJS.ErrnoException) =>
-        resume(Effect.fail(
-          new InvalidRequest({
-            message: error.code === "EADDRINUSE"
-              ? `port ${port} on ${this.settings.host} is in use`
-              : `cannot listen on ${this.settings.host}:${port}: ${error.message}`
-          })
-        ))
-      this.server.once("error", refused)
-      // Workers of `node:cluster` would share a port that is not exclusive.
-      this.server.listen({ exclusive: true, port, host: this.settings.host }, () => {
-        this.server.off("error", refused)
-        // A listening socket can fail later, for example without free file descriptors. Existing connections continue.
-        this.server.on("error", (error) => this.log("error", `accepting connections failed: ${error.message}`))
-        const address = this.server.address()
-        resume(Effect.succeed(typeof address === "object" && address !== null ? address.port : port))
+    const bind = (host: string) =>
+      Effect.callback<number, InvalidRequest>((resume) => {
+        const refused = (error: NodeJS.ErrnoException) =>
+          resume(Effect.fail(
+            new InvalidRequest({
+              message: error.code === "EADDRINUSE"
+                ? `port ${port} on ${this.settings.host} is in use`
+                : `cannot listen on ${this.settings.host}:${port}: ${error.message}`
+            })
+          ))
+        this.server.once("error", refused)
+        // Workers of `node:cluster` would share a port that is not exclusive.
+        this.server.listen({ exclusive: true, port, host }, () => {
+          this.server.off("error", refused)
+          // A listening socket can fail later, for example without free descriptors. Existing connections continue.
+          this.server.on("error", (error) => this.log("error", `accepting connections failed: ${error.message}`))
+          const address = this.server.address()
+          resume(Effect.succeed(typeof address === "object" && address !== null ? address.port : port))
+        })
       })
-    }).pipe(Effect.catch((error) => {
+    const found = Effect.promise(() => findListenAddress(this.settings.host))
+    return Effect.flatMap(found, bind).pipe(Effect.catch((error) => {
       if (others.length === 0) return Effect.fail(error)
       return Effect.suspend(() => {
         this.log("warn", `${error.message}; choosing another port`)

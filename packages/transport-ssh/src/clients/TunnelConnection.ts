@@ -2,6 +2,7 @@
 import { Forbidden, type HostPort } from "@distkv/core"
 import { connect, type Socket } from "node:net"
 import ssh2, { type AnyAuthMethod, type ClientChannel } from "ssh2"
+import { lookUpForSocket } from "../names/Names.ts"
 import { filterMessages } from "../wire/MessageFilter.ts"
 import { useFastCipher } from "../wire/PacketCipher.ts"
 import { algorithms, httpLane, sshIdent } from "../wire/SshWire.ts"
@@ -32,7 +33,10 @@ export class TunnelConnection {
   /** The host key is checked for the name in `node`, whichever of its addresses is used. */
   constructor(node: HostPort, { checkHost, keys }: Login, address: string = node.host) {
     const { client } = this
-    this.socket = connect({ host: address, port: node.port, noDelay: true }).on("error", (error) => this.fail(error))
+    this.socket = connect({ host: address, port: node.port, noDelay: true, lookup: lookUpForSocket }).on(
+      "error",
+      (error) => this.fail(error)
+    )
     this.carrier = new Carrier(this.socket)
     let agentFailure = ""
     client.on("error", (error) => {

@@ -4,6 +4,7 @@ import { connect, type Socket } from "node:net"
 import ssh2, { type ClientErrorExtensions } from "ssh2"
 import { maxUnauthenticatedBytes, sourceAddress } from "../accepting/LoginLimiter.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
+import { lookUpForSocket } from "../names/Names.ts"
 import type { Introduction } from "../secrets/Introduction.ts"
 import type { Purpose } from "../wire/Hello.ts"
 import { filterMessages } from "../wire/MessageFilter.ts"
@@ -73,7 +74,12 @@ const openLanes = (client: ssh2.Client, connection: PeerConnection, purpose: Pur
  */
 export const logIn = (request: LoginRequest, ready: Ready): () => void => {
   const client = new ssh2.Client()
-  const socket = connect({ host: request.target.host, port: request.target.port, noDelay: true })
+  const socket = connect({
+    host: request.target.host,
+    port: request.target.port,
+    noDelay: true,
+    lookup: lookUpForSocket
+  })
   const login = new Login(request)
   let done = false
   let failLater: ReturnType<Ready> | null = null

@@ -3,8 +3,8 @@ import type { Address } from "@distkv/core"
 import { formatHostPort, parseReachable } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { LookupAddress } from "node:dns"
-import { lookup } from "node:dns/promises"
 import { isIP } from "node:net"
+import { names } from "../names/Names.ts"
 
 /**
  * Replicas listen alike. If this one listens on one IP version only, the others' addresses of the other version would
@@ -17,8 +17,6 @@ export const selectAddresses = (found: ReadonlyArray<LookupAddress>, listening: 
 
 export class Resolver {
   private readonly listening: string
-  /** A lookup cannot be cancelled and takes a thread of the pool, so there is one at a time for each name. */
-  private readonly pending = new Map<string, Promise<ReadonlyArray<LookupAddress>>>()
 
   /** `listening` is the IP address that this node's listener is bound to. */
   constructor(listening: string) {
@@ -30,18 +28,12 @@ export class Resolver {
     if (target === undefined) return Effect.fail("it is not of the form HOST:PORT")
     const { host, port } = target
     return Effect.tryPromise({
-      try: () => this.lookUp(host),
+      try: () => names.lookUp(host),
       catch: (cause) => `the name cannot be resolved (${(cause as NodeJS.ErrnoException).code})`
     }).pipe(
       Effect.map((found) =>
         selectAddresses(found, this.listening).map((address) => formatHostPort({ host: address, port }) as Address)
       )
     )
-  }
-
-  private lookUp(host: string): Promise<ReadonlyArray<LookupAddress>> {
-    const running = this.pending.get(host) ?? lookup(host, { all: true }).finally(() => this.pending.delete(host))
-    this.pending.set(host, running)
-    return running
   }
 }

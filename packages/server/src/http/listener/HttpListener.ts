@@ -4,6 +4,7 @@
  */
 import { framesPath, problemOf } from "@distkv/client/internal"
 import { InvalidRequest, NoLeader } from "@distkv/core"
+import { findListenAddress } from "@distkv/transport-ssh/internal"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { createServer, IncomingMessage, type Server, type ServerResponse } from "node:http"
 import type { Socket } from "node:net"
@@ -247,24 +248,25 @@ const bind = (
   port: number,
   onLater: (error: Error) => void
 ): Effect.Effect<void, InvalidRequest> =>
-  Effect.callback((resume) => {
-    const onError = (error: NodeJS.ErrnoException) =>
-      resume(Effect.fail(
-        new InvalidRequest({
-          message: error.code === "EADDRINUSE"
-            ? `cannot serve HTTP on ${host}:${port}: the port is in use by another program`
-            : `cannot serve HTTP on ${host}:${port}: ${error.message}`
-        })
-      ))
-    server.once("error", onError)
-    // Workers of `node:cluster` would share a port that is not exclusive.
-    server.listen({ host, port, backlog: 1024, exclusive: true }, () => {
-      server.off("error", onError)
-      // Accepting can fail later, for example without free descriptors. This loses the connection, but not the server.
-      server.on("error", onLater)
-      resume(Effect.void)
-    })
-  })
+  Effect.flatMap(Effect.promise(() => findListenAddress(host)), (address) =>
+    Effect.callback((resume) => {
+      const onError = (error: NodeJS.ErrnoException) =>
+        resume(Effect.fail(
+          new InvalidRequest({
+            message: error.code === "EADDRINUSE"
+              ? `cannot serve HTTP on ${host}:${port}: the port is in use by another program`
+              : `cannot serve HTTP on ${host}:${port}: ${error.message}`
+          })
+        ))
+      server.once("error", onError)
+      // Workers of `node:cluster` would share a port that is not exclusive.
+      server.listen({ host: address, port, backlog: 1024, exclusive: true }, () => {
+        server.off("error", onError)
+        // Accepting can fail later, for example without free descriptors. This loses only the connection.
+        server.on("error", onLater)
+        resume(Effect.void)
+      })
+    }))
 
 const close = (server: Server, connections: Connections): Effect.Effect<void> =>
   Effect.callback((resume) => {

@@ -11,6 +11,8 @@ import { locks } from "./commands/locks.ts"
 import { mixed } from "./commands/mixed.ts"
 import { stability } from "./commands/stability.ts"
 import { transfer } from "./commands/transfer.ts"
+import { disks } from "./disks/disks.ts"
+import { host } from "./host/host.ts"
 import { replicas } from "./replicas/replicas.ts"
 import { UsageError } from "./run/Options.ts"
 import { shop } from "./shop/shop.ts"
@@ -23,7 +25,9 @@ const commands = new Map([
   ["install", install],
   ["locks", locks],
   ["replicas", replicas],
+  ["host", host],
   ["client", client],
+  ["disks", disks],
   ["shop", shop],
   ["access", access],
   ["limits", limits],

@@ -89,8 +89,9 @@ export class Hosts {
   /** Like a headless service, the name also has the addresses of replicas that are not ready. */
   private publish(): void {
     const service = [...this.present].filter((host) => !this.callers.has(host)).map(({ ip }) => `${ip} ${serviceName}`)
-    for (const { ip, name } of this.present) {
-      const text = ["127.0.0.1 localhost", `${ip} ${name}`, ...service].join("\n")
+    const own = [...this.present].map(({ ip, name }) => `${ip} ${name}`)
+    for (const { name } of this.present) {
+      const text = ["127.0.0.1 localhost", ...own, ...service].join("\n")
       writeFileSync(join(this.directory, name), text.padEnd(hostsFileBytes, "\n"), { flag: "r+" })
     }
   }

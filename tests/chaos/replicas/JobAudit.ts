@@ -6,7 +6,7 @@ export type JobEvent =
   /** `halted`: the host's process has exited or is suspended, so a body in it does not run. */
   | { readonly type: "ended" | "halted"; readonly host: string }
 
-export const recordJobEvent = (file: string, event: JobEvent): void =>
+export const recordJobEvent = (file: string | number, event: JobEvent): void =>
   appendFileSync(file, `${JSON.stringify({ ...event, at: new Date() })}\n`)
 
 export const readJobEvents = (file: string): ReadonlyArray<JobEvent> =>

@@ -29,7 +29,18 @@ const toEntry = ({ cause, fiber, logLevel, message }: Logger.Options<unknown>): 
   fields: { ...fiber.getRef(References.CurrentLogAnnotations) }
 })
 
+const ignore = (): void => undefined
+
+/** If standard error has lost its reader, Node reports a line as an error of the stream, which ends the process. */
+const allowLostLine = (): void => {
+  const stream = (globalThis.process as Partial<NodeJS.Process> | undefined)?.stderr
+  if (stream?.listeners === undefined || stream.listeners("error").includes(ignore)) return
+  stream.on("error", ignore)
+  setTimeout(() => stream.off("error", ignore), 0)
+}
+
 const plain = Logger.withConsoleError(Logger.make((options) => {
+  allowLostLine()
   const { level, message } = toEntry(options)
   return `distkv ${level}: ${message}`
 }))

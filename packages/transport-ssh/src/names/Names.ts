@@ -1,8 +1,8 @@
 /**
  * Finds the addresses of names, also while the host keeps libuv's pool full.
  *
- * The system's resolver decides whenever it gets its turn. If a lookup is late, and one of `localhost` is too, they wait
- * in the pool and not for a server. Then the name is looked up directly; if that finds nothing, its last addresses count.
+ * The system's resolver decides whenever it gets its turn. If a lookup is late, and one of `localhost` is too, they
+ * wait in the pool and not for a server. Then the name is looked up directly; failing that, its last addresses count.
  */
 import type { LookupAddress } from "node:dns"
 import { lookup } from "node:dns/promises"

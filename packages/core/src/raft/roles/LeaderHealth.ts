@@ -118,6 +118,8 @@ export class LeaderHealth {
   /** A leader with a hanging disk must not keep its followers from electing another one. */
   private diskIsStuck(): boolean {
     const { node, replication } = this
+    // After a pause of the process, the end of the write may still be unread.
+    if (node.now < this.graceUntil) return false
     return replication.progress.size > 0 && node.diskIsStuckFor(1.5 * node.parts.electionTimeout)
   }
 }

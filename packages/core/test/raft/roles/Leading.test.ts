@@ -211,6 +211,13 @@ describe("a leader", () => {
     assert.strictEqual(harness.node.role, "Follower")
   })
 
+  it("does not take a pause of its process for a stuck disk", () => {
+    const harness = new NodeHarness().lead([2])
+    harness.busySince = harness.now
+    harness.elapse(2 * electionTimeout).deliver(beat)
+    assert.strictEqual(harness.node.role, "Leader")
+  })
+
   it("steps down when its disk is stuck (D04)", () => {
     const harness = new NodeHarness().lead([2])
     harness.busySince = harness.now

@@ -56,6 +56,14 @@ const save = (overlay: Overlay, state: MemoryState, revision: number) => {
 }
 
 describe("an overlay", () => {
+  it("remembers fewer long keys than short ones", () => {
+    for (const [length, expected] of [[10, 5000], [1000, 5001]] as const) {
+      const { overlay, reads } = counted()
+      for (let i = 0; i <= 5000; i++) overlay.metadata(String(i % 5000).padEnd(length) as Key)
+      assert.strictEqual(reads.count, expected)
+    }
+  })
+
   it("scans without the work for keys that came and went, but lists them for reads of the past", () => {
     const { changes, overlay, state } = counted()
     const change = (key: string, value: Uint8Array | null) => {

@@ -34,8 +34,8 @@ export const readExpiringUnsafe = (
 }
 
 export class IndexReader implements ExpiryIndex {
-  /** About 35,000 short keys. */
-  readonly cacheBytes: number = 8 * 1024 * 1024
+  /** About 18,000 short keys. */
+  readonly cacheBytes: number = 4 * 1024 * 1024
   private readonly getTables: () => StateTables
   private readonly getView: () => ViewOptions
 

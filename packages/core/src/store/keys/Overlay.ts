@@ -21,8 +21,9 @@ import { eventWork, orderWork, rowWork } from "./Work.ts"
 
 /** The bytes that a change takes beside its key and value: its event, and the place of its key. */
 const changeOverhead = 256
-/** The most keys that are cached without being in a layer. */
+/** The most keys that are cached without being in a layer. A long key counts as several. */
 const rememberedMost = 32_768
+const countKey = (key: Key): number => 1 + (key.length >> 7)
 /** The most bytes of cached entries with values, the bytes that each takes beside its value, … */
 const valuesMost = 16 * 1024 * 1024
 const valueOverhead = 256
@@ -34,7 +35,7 @@ class Layer {
   readonly number: number
   readonly events = new EventList()
   readonly order = new KeyOrder(this.events)
-  /** The number of keys that it changes. */
+  /** The number of keys that it changes, by `countKey`. */
   keys = 0
   bytes = 0
 
@@ -88,6 +89,8 @@ export class Overlay {
   work = 0
   private readonly store: Store
   private readonly rows = new Map<Key, Row>()
+  /** Their number, by `countKey`. */
+  private keys = 0
   private active = new Layer(1)
   private frozen: Layer | null = null
   /** The number of the last layer that the store contains. */
@@ -150,7 +153,7 @@ export class Overlay {
     else {
       row.isNew = known !== undefined && !row.isPresent && row.layer <= this.saved
       row.layer = active.number
-      active.keys++
+      active.keys += countKey(key)
     }
     row.event = active.events.length
     if (row.entry !== null) {
@@ -263,6 +266,7 @@ export class Overlay {
   /** The content of the store was replaced. */
   clear(): void {
     this.rows.clear()
+    this.keys = 0
     this.gaps.clear()
     this.last = null
     this.valueBytes = 0
@@ -299,16 +303,21 @@ export class Overlay {
   /** Empties the cache of keys that are in no layer. */
   private forget(): void {
     this.admission.noteFull()
-    for (const row of this.rows.values()) if (row.layer <= this.saved) this.rows.delete(row.key)
+    for (const { key, layer } of this.rows.values()) {
+      if (layer > this.saved) continue
+      this.rows.delete(key)
+      this.keys -= countKey(key)
+    }
     this.last = null
     this.valueBytes = 0
     this.slabs = new ValueSlabs()
   }
 
   private place(key: Key): Row {
-    if (this.rows.size - this.active.keys - (this.frozen?.keys ?? 0) >= rememberedMost) this.forget()
+    if (this.keys - this.active.keys - (this.frozen?.keys ?? 0) >= rememberedMost) this.forget()
     const row = new Row(key)
     this.rows.set(key, row)
+    this.keys += countKey(key)
     return row
   }
 

@@ -50,7 +50,7 @@ export class HeldView {
     this.transaction = view.transaction
     this.reader = reader
     this.pin = volume.pages.pin()
-    this.endLoan = volume.lend({ review: (pressure) => void this.review(pressure) })
+    this.endLoan = volume.lend({ review: (pressure) => this.review(pressure) })
   }
 
   get isHeld(): boolean {
@@ -83,9 +83,9 @@ export class HeldView {
     this.transaction.done()
   }
 
-  private review(pressure: Pressure): void {
-    if (pressure === "none") return this.onReview?.()
-    if (this.pinnedBytes < harmlessBytes) return
+  private review(pressure: Pressure): undefined {
+    if (pressure === "none") this.onReview?.()
+    if (pressure === "none" || this.pinnedBytes < harmlessBytes) return
     if (this.reader === "follower" && pressure === "short" && !this.isIdle) return
     this.release(
       `${belowReserve}, because the old version of all that changes is kept while it is read; read faster, try again ` +

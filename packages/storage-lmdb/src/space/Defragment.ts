@@ -62,7 +62,11 @@ const copyState = async (path: string, copy: string): Promise<void> => {
   if ((await stat(copy)).uid !== uid) await chown(copy, uid, gid)
   if (await withRoot(copy, sumRows) !== sum) throw new Error("its copy differs from it; check the disk")
   const file = await open(copy, "r+")
-  await file.sync().finally(() => file.close())
+  try {
+    await file.sync()
+  } finally {
+    await file.close()
+  }
 }
 
 /** Writes both slots, since the older one counts if the newer one is damaged. */

@@ -30,7 +30,11 @@ const installing = Effect.gen(function*() {
     yield* say(`receiving ${n}`)
     yield* Effect.scoped(Effect.gen(function*() {
       const incoming = yield* state.receive
-      for (let at = 0; at < bytes.length; at += pieceBytes) yield* incoming.append(bytes.subarray(at, at + pieceBytes))
+      for (let at = 0; at < bytes.length; at += pieceBytes) {
+        yield* incoming.append(bytes.subarray(at, at + pieceBytes))
+        // An append only fills a buffer, so without a pause no kill would fall between two pieces.
+        yield* Effect.sleep("2 millis")
+      }
       yield* say(`preparing ${n}`)
       yield* incoming.prepare
       yield* say(`installing ${n}`)

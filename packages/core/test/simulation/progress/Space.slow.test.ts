@@ -125,9 +125,11 @@ describe("a returning follower without room for a snapshot beside its state", ()
     resize([behind], 12)
     write(14)
     cluster.run(3000)
-    cluster.crash(behind)
-    // It will know of no commit after a restart.
+    // A crash may complete the checkpoint that hangs, so that one must be early too.
     cluster.node(other).disk.stateDevice.hang()
+    cluster.call(leader, set("early", ""))
+    cluster.run(1500)
+    cluster.crash(behind)
     for (let i = 0; i < 2 * logEntries; i++) cluster.call(leader, set("late", `${i}`))
     cluster.run(2500)
     record(cluster, ({ message }) => message._tag === "SnapshotPiece" && message.offset > 0)
@@ -152,6 +154,7 @@ describe("a returning follower without room for a snapshot beside its state", ()
   // fails-with: appends-without-a-state, forgets-what-a-snapshot-committed
   it("heals with the other follower alone, whose checkpoint is older than the snapshot", () => {
     const { behind, cluster, leader, other } = discard(2)
+    assert.isAtMost(cluster.node(other).disk.state.meta!.applied.index, cluster.node(behind).disk.last)
     cluster.crash(leader)
     cluster.network.filter = null
     cluster.restart(other)

@@ -146,6 +146,11 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     return this.overlay.bytes + this.ends.dirtyBytes
   }
 
+  /** The number of changes that are in no checkpoint yet. */
+  get changes(): number {
+    return this.overlay.changes
+  }
+
   get isFrozen(): boolean {
     return this.overlay.isFrozen
   }

@@ -112,6 +112,11 @@ export class Overlay {
     return this.active.bytes + (this.frozen?.bytes ?? 0)
   }
 
+  /** Events of both layers. */
+  get changes(): number {
+    return this.active.events.length + (this.frozen?.events.length ?? 0)
+  }
+
   get isFrozen(): boolean {
     return this.frozen !== null
   }

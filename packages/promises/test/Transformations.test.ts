@@ -67,6 +67,7 @@ it("an output that is no input is refused, and a value without its defaults is p
     z.object({ pause: Ms.default(5000) })
   ]
   for (const schema of schemas) await rejection("InvalidRequest", kv.collection("", schema).update("a", (same) => same))
+  assert.strictEqual((await kv.get("a"))?.version, 1)
 })
 
 it("an update may hand back fields that are tidied, coerced, sorted or derived", async () => {

@@ -136,7 +136,7 @@ async <A>(
 ) => {
   checkBody("whileLeader", f)
   const [signal, given = {}] = splitSignal(options)
-  if (!Predicate.isObject(given as unknown)) throw toError(invalid("options must be an object"))
+  if (!Predicate.isObject(given)) throw toError(invalid("options must be an object"))
   const { onError, ...rest } = given
   if (onError !== undefined && typeof onError !== "function") throw toError(invalid("onError must be a function"))
   const task = runner.begin(signal)

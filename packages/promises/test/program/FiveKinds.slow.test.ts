@@ -3,7 +3,7 @@
  * one gets in memory. `DISTKV_SEEDS` is the number of seeds, and `-t "seed 7:"` then picks one.
  */
 import { isFull, listSeeds } from "@distkv/harness"
-import { assert, beforeAll, describe, expect, it } from "vitest"
+import { assert, describe, it } from "vitest"
 import { open } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
 import { Caller } from "./Caller.ts"
@@ -12,21 +12,23 @@ import { takeAll } from "./Step.ts"
 
 describe.each(listSeeds(isFull ? 10 : 1))("seed %i:", (seed) => {
   const careful = new Caller("careful")
-  let expected: ReadonlyArray<Seen> = []
-  beforeAll(async () => {
+  const playCarefully = async (): Promise<ReadonlyArray<Seen>> => {
     await using store = await open({ memory: true, logLevel: "none" })
-    expected = await takeAll(play(seed, store, careful))
-  })
+    return await takeAll(play(seed, store, careful))
+  }
+  let reference: Promise<ReadonlyArray<Seen>> | undefined
 
-  it("the program makes every call of the API", () => {
+  it("a careful caller passes all steps, which make every call of the API", async () => {
+    await (reference ??= playCarefully())
     assert.deepStrictEqual(careful.listUnusedCalls(), [])
   })
 
   forEachKind((store) =>
     it("a careless caller gets the same results", { timeout: 300_000 }, async () => {
+      const expected = await (reference ??= playCarefully())
       let index = 0
       for await (const { lines, step } of play(seed, store(), new Caller("careless"))) {
-        expect(lines, step).toEqual(expected[index++]?.lines)
+        assert.deepStrictEqual<unknown>(lines, expected[index++]?.lines, step)
       }
     })
   )

@@ -16,6 +16,12 @@ const acknowledged = (lines: ReadonlyArray<string>, what: string, before: number
     return found === what ? Math.max(highest, Number(n)) : highest
   }, before)
 
+/** The lines since both writers have run. The first commit to LMDB waits for the start of a thread. */
+const countSinceBoth = (lines: ReadonlyArray<string>): number => {
+  const firsts = ["step", "checkpoint"].map((what) => lines.findIndex((line) => line.startsWith(what)))
+  return firsts.includes(-1) ? 0 : lines.length - Math.max(...firsts)
+}
+
 /** The directory's content, read as a node reads it at its start. */
 const found = (directory: string, kind: "lmdb" | "segments") =>
   Effect.scoped(
@@ -48,7 +54,7 @@ describe.each(["lmdb", "segments"] as const)("a node with its log in %s that is 
           "write.ts",
           [directory, String(model.step), String(checkpoint), kind],
           // Killed after a different number of acknowledgements each time.
-          (sofar) => sofar.length >= 1 + (cycle * 7) % 40
+          (sofar) => countSinceBoth(sofar) >= 1 + (cycle * 7) % 40
         )
         const acked = acknowledged(lines, "step", model.step)
         const ackedCheckpoint = acknowledged(lines, "checkpoint", checkpoint)

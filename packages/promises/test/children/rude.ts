@@ -6,10 +6,11 @@ import { resolve } from "node:path"
 import { open } from "../../src/index.ts"
 
 const pipe = resolve("pipe")
-execFileSync("mkfifo", [pipe])
+execFileSync("mkfifo", [pipe], { stdio: "pipe" })
 for (let i = 0; i < 8; i++) fs.open(pipe, "r", () => undefined)
 let isFull = true
 fs.stat(pipe, () => isFull = false)
+process.on("uncaughtExceptionMonitor", (error) => fs.writeSync(1, String(error.stack)))
 // Node waits for its pool before it exits.
 process.on("exit", () => fs.openSync(pipe, "r+"))
 
@@ -26,7 +27,9 @@ try {
     storage: { segmentBytes: 65_536 }
   })
   for (let i = 0; i < 50; i++) await kv.set(`key ${i}`, new Uint8Array(20_000))
-  if (process.platform === "linux") assert.doesNotMatch(String(execFileSync("ls", ["-l", "/proc/self/fd/"])), /\.mdb/)
+  if (process.platform === "linux") {
+    assert.doesNotMatch(String(execFileSync("ls", ["-l", "/proc/self/fd/"], { stdio: "pipe" })), /\.mdb/)
+  }
   await kv.close()
   assert(fs.statSync("data/state.mdb").size > 500_000 && isFull)
   process.stdout.write("ok\n")

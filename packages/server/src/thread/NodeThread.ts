@@ -1,6 +1,6 @@
 /** A node's thread, as the service's thread sees it: from its start to its end, whether that is graceful or not. */
 import { Discovery, type StartError, StorageFailed } from "@distkv/core"
-import { Spans } from "@distkv/core/internal"
+import { describeThrown, Spans } from "@distkv/core/internal"
 import { Cause, Context, Deferred, Effect, Exit, References, type Scope } from "effect"
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from "node:worker_threads"
 import type { NodePlan } from "../ServerPlan.ts"
@@ -115,7 +115,7 @@ export class NodeThread {
       this.#receive(next.message)
     }
     if (!this.isRunning) return
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = describeThrown(cause)
     const message = `the node's thread has died (${reason}): start the node again`
     if (Deferred.isDoneUnsafe(this.started)) this.#run(Effect.logError(message, Cause.die(cause)))
     this.#end(message, Effect.fail(new StorageFailed({ message, replaceNode: false, cause })), Effect.void)

@@ -1,5 +1,7 @@
 /** Watches commits: the first one that fails or hangs stops the store permanently. */
 import { StorageFailed } from "@distkv/core"
+import { isError } from "@distkv/core/internal"
+import { isPromise } from "node:util/types"
 import type { FailStop } from "./Failure.ts"
 import { describeCause } from "./Failure.ts"
 
@@ -42,7 +44,7 @@ export const watched = async (
  * promise may never settle, so it gets one turn of the event loop.
  */
 const reasonOfCommit = async (cause: unknown): Promise<unknown> => {
-  if (!(cause instanceof Error) || !("commitError" in cause) || !(cause.commitError instanceof Promise)) return cause
+  if (!isError(cause) || !("commitError" in cause) || !isPromise(cause.commitError)) return cause
   const reason = cause.commitError.then(() => cause, (error: unknown) => error)
   const turn = new Promise((resolve) => {
     setImmediate(() => resolve(cause))

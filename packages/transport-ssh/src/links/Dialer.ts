@@ -1,5 +1,6 @@
 /** Connects to another node: TCP, then SSH with a check of the host key, then the lanes. */
 import type { HostPort } from "@distkv/core"
+import { describeThrown } from "@distkv/core/internal"
 import { connect, type Socket } from "node:net"
 import ssh2, { type ClientErrorExtensions } from "ssh2"
 import { maxUnauthenticatedBytes, sourceAddress } from "../accepting/LoginLimiter.ts"
@@ -64,7 +65,7 @@ const openLanes = (client: ssh2.Client, connection: PeerConnection, purpose: Pur
     client.subsys(controlSubsystem, opened("control"))
   } catch (cause) {
     // ssh2 throws if the connection has just been lost.
-    connection.close(cause instanceof Error ? cause.message : String(cause))
+    connection.close(describeThrown(cause))
   }
 }
 

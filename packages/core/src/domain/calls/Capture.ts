@@ -114,7 +114,8 @@ export const captureValue = (value: Uint8Array | string): Uint8Array | string =>
 export const findUnknownNames = (given: object, names: ReadonlySet<string>): ReadonlyArray<string> => {
   const unknown: Array<string> = []
   for (const name in given) {
-    if (names.has(name)) continue
+    // The host may have added to `Object.prototype`.
+    if (names.has(name) || (name in Object.prototype && !Object.hasOwn(given, name))) continue
     if (wasHidden(given, name)) Reflect.deleteProperty(given, name)
     else unknown.push(name)
   }

@@ -5,6 +5,7 @@
  * once two polls agree and the pair is valid. Until then the previous pair stays, so a renewal needs no atomic write.
  */
 import { InvalidRequest } from "@distkv/core"
+import { describeThrown } from "@distkv/core/internal"
 import { fileSystem } from "@distkv/files/internal"
 import { Clock, Effect, Result, Semaphore } from "effect"
 import { resolve } from "node:path"
@@ -18,8 +19,7 @@ const dayMs = 86_400_000
 const read = (what: string, file: string): Effect.Effect<Buffer, string> =>
   Effect.tryPromise({
     try: () => fileSystem.readFile(file),
-    catch: (cause) =>
-      `the TLS ${what} ${file} cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`
+    catch: (cause) => `the TLS ${what} ${file} cannot be read: ${describeThrown(cause)}`
   })
 
 const contentsOf = ({ certFile, clientCaFile, keyFile }: TlsFiles): Effect.Effect<TlsContents, string> =>

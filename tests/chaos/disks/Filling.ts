@@ -21,11 +21,11 @@ export const fillUp = async ({ writers }: Trial, prefix: string, drawBytes: () =
   )
 }
 
-/** Deleting so many scattered keys at once makes a checkpoint that the commit thread writes in parts. */
+/** Two of these rows fill a page, so deleting them makes a checkpoint that the commit thread writes in parts. */
 const writeScattered = async ({ writers }: Trial, prefix: string): Promise<void> => {
   await Promise.all(Array.from({ length: 78 }, (_, batch) => {
     const keys = Array.from({ length: 128 }, (__, i) => prefix + hash("md5", `${batch} ${i}`))
-    return writers.insist(keys, 200)
+    return writers.insist(keys, 1400)
   }))
 }
 
@@ -50,7 +50,9 @@ const playRound = async (trial: Trial, round: number, random: Prng): Promise<voi
     await fault?.stop()
   })
   await trial.step(`round ${round}: a backup and a kill when full`, async () => {
-    await Promise.all([trial.backUp(), writers.deleteAll(`${round}/small/`)])
+    // Without room, a backup gives way to the changes that are made meanwhile.
+    await until("a backup is taken", patienceMs, () => trial.backUp().then(() => true), 1000)
+    await writers.deleteAll(`${round}/small/`)
     await restartOne(trial, random)
   })
   await trial.step(`round ${round}: emptying`, async () => {

@@ -3,7 +3,7 @@
  * half of its speed, or less if the log would otherwise outgrow its room before the snapshot has arrived.
  *
  * Invariant: the budget grows by at least `minBytesPerMs`. It does not apply while the follower makes no progress,
- * or once it has long been too slow to catch up even with that minimum.
+ * or for a while after writers have long been slowed in vain.
  */
 
 /** Writers are never slowed below 512 KiB a second. */
@@ -12,8 +12,10 @@ const minBytesPerMs = 512 * 1024 / 1000
 const writersShare = 0.5
 /** A follower counts as hung after so long without progress. The largest append takes that long at the minimum. */
 const hungMs = 2000
-/** Writers are slowed in vain for at most this many election timeouts. */
+/** Writers are slowed in vain for at most this many election timeouts at a time. */
 const giveUpAfter = 30
+/** The next attempt follows after this many, since it may be the writers who keep the follower slow. */
+const tryAgainAfter = 300
 /** While a snapshot is built or installed, the log's spare room has to last for this many election timeouts. */
 const spareLasts = 10
 
@@ -48,20 +50,24 @@ export class WriteBudget {
   private filledAt: number
   /** When it last made progress, or had a reason not to; null before that. */
   private movedAt: number | null = null
-  /** When it was last faster than the writers' minimum, or else when it fell behind. */
-  private gainedAt: number
+  private readonly since: number
+  private wasWaiting = false
+  /** For how long writers have been slowed since it was last faster than their minimum, and when they last were. */
+  private vainMs = 0
+  private slowedAt: number
 
   constructor(limits: BudgetLimits, acknowledgedBytes: number, now: number) {
     this.limits = limits
     this.bytes = limits.burstBytes
     this.acknowledgedBytes = acknowledgedBytes
     this.filledAt = now
-    this.gainedAt = now
+    this.since = now
+    this.slowedAt = now
   }
 
   /** True if slowing the writers helps the follower. */
   get applies(): boolean {
-    return this.hasMovedWithin(hungMs) && this.filledAt - this.gainedAt < this.giveUpMs
+    return this.hasMovedWithin(hungMs) && this.vainMs < this.giveUpMs
   }
 
   /** True if the follower may still go on where it is, for example after a broken connection. */
@@ -73,6 +79,7 @@ export class WriteBudget {
   refill(reading: Reading, now: number): void {
     const { burstBytes, electionTimeout } = this.limits
     const { phase, snapshotBytesLeft, spareBytes } = reading
+    this.countSlowing(reading, now)
     this.measure(reading, now)
     // The other half of the spare room is for the time that installing takes.
     const share = snapshotBytesLeft > 0 ? Math.min(writersShare, spareBytes / 2 / snapshotBytesLeft) : writersShare
@@ -82,16 +89,28 @@ export class WriteBudget {
     this.filledAt = now
   }
 
+  private countSlowing({ acknowledgedBytes, phase }: Reading, now: number): void {
+    if (this.applies && this.bytes < 0) {
+      this.vainMs += now - this.filledAt
+      this.slowedAt = now
+    }
+    const hasRested = now - this.slowedAt >= tryAgainAfter * this.limits.electionTimeout
+    // A long wait for its snapshot says nothing about how fast it receives.
+    const hasBegun = this.wasWaiting && acknowledgedBytes > this.acknowledgedBytes
+    if (hasRested || hasBegun) this.vainMs = 0
+    this.wasWaiting = phase === "Waiting" || (this.wasWaiting && !hasBegun)
+  }
+
   private measure({ acknowledgedBytes, phase }: Reading, now: number): void {
     const { electionTimeout } = this.limits
     const bytes = acknowledgedBytes - this.acknowledgedBytes
-    const ms = now - (this.movedAt ?? this.gainedAt)
+    const ms = now - (this.movedAt ?? this.since)
     if (bytes === 0 && phase !== "Waiting") return
     this.acknowledgedBytes = acknowledgedBytes
     this.movedAt = now
     if (bytes === 0 || phase === "Near") return
     this.speed = (this.speed * electionTimeout + bytes) / (electionTimeout + ms)
-    if (this.speed > minBytesPerMs) this.gainedAt = now
+    if (this.speed > minBytesPerMs) this.vainMs = 0
   }
 
   private get giveUpMs(): number {

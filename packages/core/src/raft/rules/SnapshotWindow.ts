@@ -27,8 +27,7 @@ interface SentPiece {
 
 interface Period {
   readonly since: number
-  pieces: number
-  leastMs: number
+  readonly roundTrips: Array<number>
   /** The widest window that one of its pieces has justified. */
   widest: number
   /** True if all its pieces were sent with the narrowest window. */
@@ -37,16 +36,16 @@ interface Period {
 
 const beginPeriod = (since: number): Period => ({
   since,
-  pieces: 0,
-  leastMs: Number.POSITIVE_INFINITY,
+  roundTrips: [],
   widest: minWindowBytes,
   isNarrow: true
 })
 
 export class SnapshotWindow {
   bytes: number = minWindowBytes
-  /** The least round trip; null before the first. */
-  leastMs: number | null = null
+  /** The least median round trip of a period, so that one lucky piece sets no standard. Null before the first piece. */
+  private leastMs: number | null = null
+  private quickestMs = Number.POSITIVE_INFINITY
   private readonly underWay: Array<SentPiece> = []
   private lastAcknowledged: SentPiece | null = null
   private period: Period
@@ -58,6 +57,12 @@ export class SnapshotWindow {
   /** It changes only in steps, since pieces of mixed sizes leave gaps in the window that look like a faster link. */
   get pieceBytes(): number {
     return Math.floor(this.bytes / minWindowBytes) * minWindowBytes / piecesPerWindow
+  }
+
+  /** The usual round trip; 0 if it is not known. Losses lengthen the median, so the quickest piece bounds it. */
+  estimateRoundTrip(lostMs: number): number {
+    const { leastMs, quickestMs } = this
+    return leastMs !== null && quickestMs < lostMs ? Math.min(leastMs, piecesPerWindow * quickestMs) : 0
   }
 
   /** A piece up to `end` was sent. A repeated one keeps its first time, since the answer may be to either copy. */
@@ -75,9 +80,10 @@ export class SnapshotWindow {
       this.measure(this.lastAcknowledged, now, mayWiden ? maxWindowBytes : minWindowBytes)
     }
     const { period } = this
-    if (now - period.since < periodMs || period.pieces < piecesPerWindow) return
+    if (now - period.since < periodMs || period.roundTrips.length < piecesPerWindow) return
+    const medianMs = period.roundTrips.sort((a, b) => a - b)[period.roundTrips.length >> 1]!
     // A delay that remains with the narrowest window has another cause, such as a new route or a busy node.
-    if (period.isNarrow) this.leastMs = period.leastMs
+    if (period.isNarrow || medianMs < this.leastMs!) this.leastMs = medianMs
     this.bytes = period.widest
     this.period = beginPeriod(now)
   }
@@ -85,11 +91,11 @@ export class SnapshotWindow {
   private measure({ at, triedBytes, windowBytes }: SentPiece, now: number, most: number): void {
     const { period } = this
     const ms = now - at
-    this.leastMs = Math.min(this.leastMs ?? ms, ms)
+    this.leastMs ??= ms
+    this.quickestMs = Math.min(this.quickestMs, ms)
     const justified = Math.min(most, Math.floor(triedBytes * Math.min(2, (this.leastMs + queueMs) / ms)))
-    period.pieces++
+    period.roundTrips.push(ms)
     period.isNarrow &&= windowBytes === minWindowBytes
-    period.leastMs = Math.min(period.leastMs, ms)
     period.widest = Math.max(period.widest, justified)
     if (justified > triedBytes) this.bytes = Math.max(this.bytes, justified)
   }

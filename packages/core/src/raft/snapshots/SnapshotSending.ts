@@ -95,9 +95,8 @@ export class SnapshotSending {
       transfer.held = false
       const quiet = node.now - transfer.movedAt
       if (quiet < 2 * node.parts.heartbeat) continue
-      // No piece is lost only because its follower is far away. A very long round trip tells of a loss, though.
-      const { leastMs } = transfer.window
-      const roundTripMs = leastMs !== null && leastMs < node.parts.electionTimeout ? leastMs : 0
+      // No piece is lost only because its follower is far away, or its link is slow.
+      const roundTripMs = transfer.window.estimateRoundTrip(node.parts.electionTimeout)
       if (quiet >= backOff(transfer.repeats + 1, 2 * Math.max(node.parts.heartbeat, roundTripMs))) {
         transfer.repeats++
         transfer.sent = transfer.acknowledged

@@ -4,13 +4,14 @@ import { type Reading, WriteBudget } from "../../../src/raft/catchup/WriteBudget
 const MB = 1_000_000
 
 /** Returns a function that lets seconds pass, in which the follower acknowledges so many megabytes each. */
-const startFollower = () => {
+const startFollower = ({ isSpent = false } = {}) => {
   const budget = new WriteBudget({ electionTimeout: 1000, burstBytes: 8 * MB }, 0, 0)
   let [now, acknowledgedBytes] = [0, 0]
   return (seconds: number, speed: number, reading: Partial<Reading> = {}): WriteBudget => {
     for (let beat = 0; beat < 10 * seconds; beat++) {
       acknowledgedBytes += speed * MB / 10
       now += 100
+      if (isSpent) budget.bytes = -1
       budget.refill(
         { phase: "Receiving", snapshotBytesLeft: 0, spareBytes: 100 * MB, acknowledgedBytes, ...reading },
         now
@@ -45,12 +46,18 @@ describe("the writers' budget", () => {
   })
 
   it("spreads the spare room while a snapshot is installed, but not for ever", () => {
-    const pass = startFollower()
+    const pass = startFollower({ isSpent: true })
     pass(60, 20)
     const budget = pass(29, 0, { phase: "Waiting", spareBytes: 30 * MB })
     assert.deepStrictEqual([budget.applies, budget.bytesPerMs], [true, 3000])
     assert.isFalse(pass(1, 0, { phase: "Waiting" }).applies)
-    assert.isTrue(pass(1, 20).applies)
+    assert.isTrue(pass(1, 0.1).applies, "even a slow follower gets its chance afterwards")
+  })
+
+  it("gives up on a crawling follower only after writers were slowed, and tries again later", () => {
+    assert.isTrue(startFollower()(100, 0.1).applies)
+    const pass = startFollower({ isSpent: true })
+    assert.deepStrictEqual([29, 2, 298, 2].map((seconds) => pass(seconds, 0.1).applies), [true, false, false, true])
   })
 
   it("does not apply to a follower that has never moved", () => {

@@ -281,6 +281,7 @@ describe("the window of a snapshot", () => {
   it("opens for a busy follower, and on a busy leader", () => {
     assert.isAbove(send({ roundTripMs: (ms) => 120 - ms % 120 }).kibPerMs, 0.5 * 2048 / 120)
     assert.isAbove(send({ roundTripMs: () => 40, readMs: 60 }).kibPerMs, 0.9 * 512 / 60)
+    assert.isAbove(send({ roundTripMs: (ms) => 80 + ms * ms % 701, readMs: 200 }).kibPerMs, 0.5 * 512 / 200)
   })
 
   it("opens again after the route has become longer", () => {

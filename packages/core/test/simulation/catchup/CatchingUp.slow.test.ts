@@ -124,8 +124,8 @@ describe("under writers that are faster than its link", () => {
   it("a voter that answers, but whose disk hangs, frees the writers", () => {
     const { cluster, ends, follower } = startReturning(1200)
     cluster.node(follower).disk.stateDevice.hang()
-    cluster.run(35 * electionTimeoutMs)
-    assert.isAbove(measureKibPerSecond(cluster, ends), 2500)
+    cluster.run(40 * electionTimeoutMs)
+    assert.isAbove(measureKibPerSecond(cluster, ends, 4000), 2500)
   })
 
   it("a voter that crawls leaves the writers their minimum, and in the end their full speed", () => {

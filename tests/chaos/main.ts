@@ -2,6 +2,7 @@
 import { access } from "./access/access.ts"
 import { limits } from "./access/limits.ts"
 import { client } from "./client/client.ts"
+import { expiry } from "./commands/expiry.ts"
 import { failover } from "./commands/failover.ts"
 import { flood } from "./commands/flood.ts"
 import { frames } from "./commands/frames.ts"
@@ -23,6 +24,7 @@ const commands = new Map([
   ["transfer", transfer],
   ["stability", stability],
   ["install", install],
+  ["expiry", expiry],
   ["locks", locks],
   ["replicas", replicas],
   ["host", host],

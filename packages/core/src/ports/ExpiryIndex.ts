@@ -25,18 +25,6 @@ export interface ExpiringKey extends ExpiryPlace {
   readonly ttl: number
 }
 
-export const firstPlace: ExpiryPlace = { until: 0, revision: 0 as Revision, position: 0 }
-
-export const comparePlaces = (a: ExpiryPlace, b: ExpiryPlace): number =>
-  a.until - b.until || a.revision - b.revision || a.position - b.position
-
-/** The lowest place after this one. */
-export const stepPast = ({ position, revision, until }: ExpiryPlace): ExpiryPlace => ({
-  until,
-  revision,
-  position: position + 1
-})
-
 /** All reads are as of the last checkpoint, and throw `StorageFailed`. The lease null stands for times to live. */
 export interface ExpiryIndex {
   /** The memory that a node may use for keys that it could read here. */

@@ -10,10 +10,11 @@ import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { compareKeys, withoutValue, withOwnValue } from "../domain/Entry.ts"
 import { hasFeature } from "../domain/Membership.ts"
+import { partition } from "../domain/order/Partition.ts"
 import type { Revision } from "../domain/Position.ts"
 import { pastOf, type SnapshotRow, snapshotVersion } from "../domain/Snapshot.ts"
 import type { ReadSnapshot } from "./MemorySnapshot.ts"
-import { partition, scanSorted } from "./SortedKeys.ts"
+import { scanSorted } from "./SortedKeys.ts"
 import type {
   Checkpoint,
   DeletedKey,

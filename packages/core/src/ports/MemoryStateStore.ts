@@ -10,12 +10,13 @@ import { compareKeys, withoutValue } from "../domain/Entry.ts"
 import { type EventPage, type HistoryPlace, placeAfter } from "../domain/HistoryEvent.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { hasFeature } from "../domain/Membership.ts"
+import { partition } from "../domain/order/Partition.ts"
 import type { LogId, Revision } from "../domain/Position.ts"
 import { SessionRowMap } from "../domain/SessionRow.ts"
 import { HistoryFloor } from "./HistoryFloor.ts"
 import { MemoryPast, metadataOf, pastStore } from "./MemoryPast.ts"
 import { MemoryReceiver, type ReadSnapshot, snapshotOf } from "./MemorySnapshot.ts"
-import { partition, scanSorted } from "./SortedKeys.ts"
+import { scanSorted } from "./SortedKeys.ts"
 import type {
   Checkpoint,
   HistoryEvent,

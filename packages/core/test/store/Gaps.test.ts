@@ -70,7 +70,7 @@ describe.each(cases)("the first of $age keys, reverse: $reverse", ({ age, revers
     for (const prefix of ["q/11", reverse ? "q/12" : "q/10"] as Array<Key>) {
       queue.apply({ _tag: "DeleteRange", range: { _tag: "Prefix", prefix } })
     }
-    queue.read(1, { reverse })
+    assert.deepStrictEqual(queue.read(1, { reverse }), [nameKey(place(2000))])
     for (let i = 0; i < 2000; i += 37) {
       queue.expectCheapHead(reverse, [nameKey(place(2000))])
       queue.put(place(i))

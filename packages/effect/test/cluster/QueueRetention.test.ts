@@ -77,11 +77,11 @@ describe("the element of a DurableQueue", () => {
       },
       finish: () => cluster.call("n1", signal("job")),
       /** Lets `keep` pass. Then the run and both keys of its element must be there, or none of them. */
-      expect: (state: "kept" | "deleted") => {
+      wait: (): string => {
         cluster.run(keepMs + 10_000)
         const { entries } = cluster.call("n1", DistKv.use((kv) => kv.list({ prefix })))
         const found = [cluster.call("n1", listRuns).length, entries.filter(({ key }) => key.endsWith(id)).length]
-        assert.deepStrictEqual(found, state === "kept" ? [1, 2] : [0, 0])
+        return { "1,2": "kept", "0,0": "deleted" }[found.join()] ?? `${found[0]} runs with ${found[1]} keys`
       }
     }
   }
@@ -99,9 +99,9 @@ describe("the element of a DurableQueue", () => {
       const run = offer(retention, queue)
       run.work()
       run.cleanUp()
-      run.expect("kept")
+      assert.strictEqual(run.wait(), "kept")
       run.finish()
-      run.expect(end)
+      assert.strictEqual(run.wait(), end)
     }
   })
 
@@ -110,10 +110,10 @@ describe("the element of a DurableQueue", () => {
     for (const answers of [false, true]) {
       const run = offer({ keepFailedElements: 2 * keepMs })
       run.finish()
-      run.expect("kept")
+      assert.strictEqual(run.wait(), "kept")
       run.work({ answers, fails: true })
-      run.expect("kept")
-      run.expect("deleted")
+      assert.strictEqual(run.wait(), "kept")
+      assert.strictEqual(run.wait(), "deleted")
     }
   })
 })

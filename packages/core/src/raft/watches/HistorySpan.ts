@@ -5,7 +5,7 @@
  */
 import { compareKeys, type Key } from "../../domain/Entry.ts"
 import type { HistoryPlace } from "../../domain/HistoryEvent.ts"
-import { partition } from "../../ports/SortedKeys.ts"
+import { partition } from "../../domain/order/Partition.ts"
 import { comparePlaces, type SharedEvent } from "./SharedEvent.ts"
 import type { Watch } from "./Watches.ts"
 

@@ -10,8 +10,8 @@
  */
 import type { Entry, Key } from "../../domain/Entry.ts"
 import type { HistoryEvent, HistoryPlace } from "../../domain/HistoryEvent.ts"
+import { partition } from "../../domain/order/Partition.ts"
 import type { Revision } from "../../domain/Position.ts"
-import { partition } from "../../ports/SortedKeys.ts"
 import { rowWork } from "../../store/keys/Work.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import { HistorySpan, maxParts, type Part } from "./HistorySpan.ts"

@@ -1,7 +1,8 @@
 /** Compares an index of expiring keys with the rows that it was derived from, without keeping them in memory. */
 import type { LeaseId } from "../../domain/Lease.ts"
-import { comparePlaces, type ExpiryIndex, firstPlace, stepPast } from "../../ports/ExpiryIndex.ts"
+import type { ExpiryIndex } from "../../ports/ExpiryIndex.ts"
 import { decodeExpiryRow } from "./ExpiryRows.ts"
+import { comparePlaces, firstPlace, stepPast } from "./Places.ts"
 
 const countListed = (index: ExpiryIndex, lease: LeaseId | null): number => {
   let count = 0

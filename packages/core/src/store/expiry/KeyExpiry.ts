@@ -16,7 +16,6 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { SessionRow } from "../../domain/SessionRow.ts"
 import type { ExpiringKey, ExpiryIndex, ExpiryPlace } from "../../ports/ExpiryIndex.ts"
-import { comparePlaces, firstPlace, stepPast } from "../../ports/ExpiryIndex.ts"
 import type { Change } from "../commands/KeyValue.ts"
 import { expiryWork } from "../keys/Work.ts"
 import type { Fingerprint } from "../tables/Fingerprint.ts"
@@ -24,6 +23,7 @@ import type { RowTable } from "../tables/TableRow.ts"
 import { ExpiryChanges } from "./ExpiryChanges.ts"
 import { decodeExpiryRow } from "./ExpiryRows.ts"
 import { type HeldKey, HeldKeys, toHeld } from "./HeldKeys.ts"
+import { comparePlaces, firstPlace, stepPast } from "./Places.ts"
 
 /** A time to live as it was set, and when it ends by the store's clock; both in milliseconds. */
 export interface KeyTime {

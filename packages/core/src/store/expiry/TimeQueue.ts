@@ -2,7 +2,8 @@
  * The keys with a time to live, the next one to end first: a binary heap whose elements know their places, so that a
  * key that is set again leaves nothing behind.
  */
-import { comparePlaces, type ExpiryPlace } from "../../ports/ExpiryIndex.ts"
+import type { ExpiryPlace } from "../../ports/ExpiryIndex.ts"
+import { comparePlaces } from "./Places.ts"
 
 export interface Timed extends ExpiryPlace {
   /** Its place in the queue; -1 if it is in none. */

@@ -5,7 +5,7 @@
  * Invariant: no present key lies in a gap.
  */
 import { compareKeys, type Entry, type Key } from "../../domain/Entry.ts"
-import { partition } from "../../ports/SortedKeys.ts"
+import { partition } from "../../domain/order/Partition.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 
 /** `from` is inclusive, and `to` exclusive. */

@@ -6,7 +6,7 @@
  * without scans. Scans of the present skip transient keys, such as the thousands that a busy lock creates and deletes.
  */
 import { compareKeys, type Key } from "../../domain/Entry.ts"
-import { partition } from "../../ports/SortedKeys.ts"
+import { partition } from "../../domain/order/Partition.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 import type { EventList } from "./EventList.ts"
 

@@ -1,6 +1,7 @@
 /** An index of expiring keys that searches all rows. Its pages and cache are tiny, so that a few keys exercise them. */
-import { comparePlaces, type ExpiringKey, type ExpiryIndex } from "../../ports/ExpiryIndex.ts"
+import type { ExpiringKey, ExpiryIndex } from "../../ports/ExpiryIndex.ts"
 import { decodeExpiryRow } from "../../store/expiry/ExpiryRows.ts"
+import { comparePlaces } from "../../store/expiry/Places.ts"
 
 const pageKeys = 2
 

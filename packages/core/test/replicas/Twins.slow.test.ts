@@ -86,6 +86,12 @@ it("an old copy stops if it meets a member that is ahead of it, although the ori
 it.for([0, 6 * T])("a sole voter waits while another cluster, %i ms older, is among its peers", (ms) => {
   const worlds = makeRivals(1, 2)
   const [first, second] = [worlds[0]!, worlds[1]!]
+  for (const { network } of worlds) {
+    // Both listen before either asks, and each answer comes before the other can lead.
+    const { resolve } = network
+    network.resolve = (...args) => Effect.delay(resolve(...args), T / 2)
+    network.faults.minDelayMs = 20
+  }
   start(first)
   run(worlds, ms)
   start(second)

@@ -4,6 +4,7 @@
  */
 import { Clock, Effect, Result, type Scope } from "effect"
 import { isStorageFailed, StorageFailed } from "../DistKvError.ts"
+import { describeThrown } from "../domain/calls/Realms.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { ownFeatures } from "../domain/Features.ts"
 import type { HistoryEvent } from "../domain/HistoryEvent.ts"
@@ -171,7 +172,7 @@ const scanFrom = (from: Key | null) => ({ from, to: null, prefix: null, reverse:
 const attempt = (look: () => void): string | null => {
   const looked = Result.try(look)
   if (Result.isSuccess(looked)) return null
-  return looked.failure instanceof Error ? looked.failure.message : String(looked.failure)
+  return describeThrown(looked.failure)
 }
 
 /**

@@ -469,6 +469,13 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../packages/core
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:harness
+    devDependencies:
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
 
   tests/chaos:
     dependencies:

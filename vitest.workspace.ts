@@ -2,6 +2,8 @@
  * The definition of the tests. Vitest 5 does not look for this file by itself: `vitest.config.ts` leads here, and the
  * commands name it with `--config vitest.workspace.ts`.
  *
+ * Files named `*.slow.test.ts` are the second tier. `scripts/check.mjs` selects a tier; vitest alone runs both.
+ *
  * The projects run in two groups, sized for two cores. Each project sets its group and `maxWorkers`: they are not
  * inherited.
  *
@@ -19,7 +21,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node"
 // Tests start hundreds of processes from the sources, and each would strip their types and compile them again.
 process.env["NODE_COMPILE_CACHE"] ??= fileURLToPath(new URL("node_modules/.cache/node", import.meta.url))
 
-const longFiles = /[\\/](Seeds|Installed)\.test\.ts$/
+const longFiles = /[\\/](Seeds|Installed)(\.slow)?\.test\.ts$/
 
 /** Starts the longest files first in their group. In a clean clone, vitest can only guess from their sizes. */
 class LongFilesFirst extends BaseSequencer {
@@ -31,7 +33,7 @@ class LongFilesFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
-    projects: ["packages/*", "examples", "tests/chaos", "tests/harness", "scripts/reference", "scripts"],
+    projects: ["packages/*", "examples", "tests", "tests/chaos", "tests/harness", "scripts/reference", "scripts"],
     sequence: { sequencer: LongFilesFirst }
   }
 })

@@ -1,8 +1,9 @@
-// `npm test`: runs all required checks in rounds, and stops after the first round with a failure.
+// `npm test`: runs the static checks and the first tier of tests in rounds, and stops after a round with a failure.
 //
-//   node scripts/check.mjs [--full | --only a,b | --no-tests] [arguments for vitest …]
+//   node scripts/check.mjs [--slow | --full | --only a,b | --no-tests] [arguments for vitest …]
 //
-// `--full` sets DISTKV_TESTS=full, with which the longest tests run whole instead of a sample.
+// `--slow` runs only the second tier, the files named *.slow.test.ts. `--only tests` chooses from both tiers. `--full`
+// runs both with DISTKV_TESTS=full, with which the longest tests run whole instead of a sample.
 // If DISTKV_TEST_REPORT names a file, vitest also writes its results there as JSON.
 import { spawn, spawnSync } from "node:child_process"
 import { dirname, join } from "node:path"
@@ -23,8 +24,9 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 /** @param {ReadonlyArray<string>} args */
 const vitest = (args) => {
   const report = process.env["DISTKV_TEST_REPORT"]
-  const json = report === undefined ? [] : ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]
-  return ["vitest", "run", "--config", "vitest.workspace.ts", ...json, ...args]
+  const json = report === undefined ? [] : ["--reporter=json", `--outputFile.json=${report}`]
+  const reporters = ["--reporter=default", "--reporter=./scripts/slowest.mjs", ...json]
+  return ["vitest", "run", "--config", "vitest.workspace.ts", ...reporters, ...args]
 }
 
 /**
@@ -104,19 +106,19 @@ const passes = async ({ command, finds, live = false, name }) => {
 }
 
 /** This script's options come first. The rest is passed to vitest unchanged. */
-const [first, second, ...others] = process.argv.slice(2)
-const only = first === "--only" ? (second ?? "").split(",") : undefined
-const vitestArgs = only === undefined
-  ? process.argv.slice(first === "--no-tests" || first === "--full" ? 3 : 2)
-  : others
-if (first === "--full") process.env["DISTKV_TESTS"] = "full"
-const rounds = listRounds(vitestArgs)
+const [first = "", second = ""] = process.argv.slice(2)
+const mode = ["--slow", "--full", "--only", "--no-tests"].includes(first) ? first : null
+const only = mode === "--only" ? second.split(",") : mode === "--slow" ? ["bundle", "tests"] : undefined
+const vitestArgs = process.argv.slice(mode === null ? 2 : mode === "--only" ? 4 : 3)
+const otherTier = mode === null ? "**/*.slow.test.*" : mode === "--slow" ? "**/!(*.slow).test.*" : null
+if (mode === "--full") process.env["DISTKV_TESTS"] = "full"
+const rounds = listRounds([...otherTier === null ? [] : [`--exclude=${otherTier}`], ...vitestArgs])
 const all = rounds.flat()
 const chosen = only === undefined
-  ? all.filter(({ name }) => first !== "--no-tests" || !["scenarios", "bundle", "tests"].includes(name))
+  ? all.filter(({ name }) => mode !== "--no-tests" || !["scenarios", "bundle", "tests"].includes(name))
   : all.filter(({ name }) => only.includes(name))
-const usage =
-  "npm test -- [--only a,b | --no-tests] [arguments of vitest …], or one of npm run test:full, verify, types, lint, format"
+const usage = "npm test -- [--full | --only a,b | --no-tests] [arguments of vitest …], " +
+  "or one of npm run test:slow, test:full, verify, types, lint, format"
 if (process.argv.includes("--help")) endWithUsage(usage)
 if (only !== undefined && chosen.length !== only.length) {
   endWithUsage(usage, `the stages are ${all.map(({ name }) => name).join(", ")}`)

@@ -6,9 +6,9 @@ on:
 permissions:
   contents: read
 jobs:
-  check:
+  fast:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 20
     strategy:
       fail-fast: false
       matrix:
@@ -18,4 +18,17 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
-      - run: bash .ci/run # installs Chromium if the runner has none
+      - run: bash .ci/run test
+  slow:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: bash .ci/run test:slow --shard ${{ matrix.shard }}/3

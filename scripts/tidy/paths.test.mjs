@@ -16,7 +16,7 @@ describe("the check of patterns", () => {
 
 describe("the check of mentioned paths", () => {
   it("accepts full, shortened and relative paths", () => {
-    const text = "`packages/core/src/raft/`, `rules/Quorum.ts`, `Quorum.ts` and `../scripts/check.mjs`"
+    const text = "`packages/core/src/raft/`, `rules/Quorum.ts`, `Quorum.ts` and `../../scripts/check.mjs`"
     assert.deepStrictEqual(findMissing("docs/start/effect.md", text), [])
   })
 

@@ -39,6 +39,10 @@ const commands = new Map([
 ])
 
 const [first = "", ...rest] = process.argv.slice(2)
+if (first === "--list") {
+  console.log([...commands.keys()].join("\n"))
+  process.exit()
+}
 const usage = `npm run chaos -- [NAME] [options], where NAME is one of: ${[...commands.keys()].join(", ")}`
 const isNamed = !first.startsWith("-") && first !== ""
 const command = isNamed ? commands.get(first) : mixed

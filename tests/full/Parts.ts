@@ -1,0 +1,30 @@
+/** The parts of the third tier of tests. */
+import { releases, system } from "@distkv/harness"
+import { join } from "node:path"
+
+export interface Part {
+  readonly name: string
+  /** The npm script, and its arguments. */
+  readonly script: readonly [name: string, ...args: ReadonlyArray<string>]
+  /** It takes `--results FILE`, and continues from there after an interruption. */
+  readonly keepsResults?: true
+  /** It takes `--from SEED`, and gets fresh seeds unless it continues. */
+  readonly drawsSeeds?: true
+}
+
+const chaosCommands = system(process.execPath, join(import.meta.dirname, "..", "chaos", "main.ts"), "--list").trim().split("\n")
+
+/** In the order in which they run. */
+export const parts: ReadonlyArray<Part> = [
+  { name: "long-forms", script: ["test", "--full"] },
+  { name: "sim-nodes", script: ["sim", "--seeds", "1000"], drawsSeeds: true, keepsResults: true },
+  { name: "sim-replicas", script: ["sim", "--replicas", "--seeds", "100"], drawsSeeds: true },
+  { name: "sim-clients", script: ["sim", "--clients", "--seeds", "100"], drawsSeeds: true },
+  { name: "mutants", script: ["mutants"], keepsResults: true },
+  { name: "scenarios", script: ["scenarios", "--prove"] },
+  ...[...releases.keys()].map((old): Part => ({ name: `upgrade-${old}`, script: ["mixed", "--old", old] })),
+  ...chaosCommands.map((name): Part => ({ name: `chaos-${name}`, script: ["chaos", name] })),
+  { name: "judges", script: ["judges"] },
+  { name: "runtimes", script: ["runtimes"] },
+  { name: "deploy", script: ["deploy:check"] }
+]

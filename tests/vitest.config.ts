@@ -1,0 +1,9 @@
+import { defineConfig } from "vitest/config"
+
+export default defineConfig({
+  test: {
+    name: "full",
+    include: ["full/*.test.ts"],
+    maxWorkers: 3
+  }
+})

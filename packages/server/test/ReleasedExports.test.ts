@@ -31,7 +31,7 @@ for (const { entry, names, release } of values) {
 }
 
 it("the programs use each value", () => {
-  const files = ["*/test/*Release/*.ts", "effect/test/SecondRelease.test.ts"]
+  const files = ["*/test/*Release/*.ts", "effect/test/SecondRelease.slow.test.ts"]
   const code = globSync(files, { cwd: packages })
     .filter((file) => !file.endsWith("Types.ts"))
     .map((file) => readFileSync(join(packages, file), "utf8"))

@@ -1,4 +1,4 @@
-/** `Installed.test.ts` checks the same of the built packages. */
+/** `Installed.slow.test.ts` checks the same of the built packages. */
 import { assert, it } from "vitest"
 import { listLoadedNodeParts } from "./ClientModules.ts"
 

@@ -154,9 +154,7 @@ export class Trial {
 
   private async check(name: string, endpoint: string, since: number): Promise<void> {
     const kv = await connect({ endpoints: [endpoint] })
-    // A node that is below its reserve for a moment ends its copies.
-    const read = () => this.writers.ledger.check(kv.entries({ timeout: 60_000 }), since)
-    const problems = await until(`${name} can be read`, 60_000, read, 1000)
+    const problems = await this.writers.ledger.check(kv.entries({ timeout: 60_000 }), since)
     this.problems.push(...problems.slice(0, 10).map((problem) => `${name}: ${problem}`))
     await kv.close()
   }

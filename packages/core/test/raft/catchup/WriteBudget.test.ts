@@ -45,12 +45,11 @@ describe("the writers' budget", () => {
     assert.closeTo(pass(5, 1, { phase: "Near" }).bytesPerMs, 10_000, 1)
   })
 
-  it("spreads the spare room while a snapshot is installed, but not for ever", () => {
+  it("spreads the spare room while a snapshot is built, but not for ever", () => {
     const pass = startFollower({ isSpent: true })
-    pass(60, 20)
     const budget = pass(29, 0, { phase: "Waiting", spareBytes: 30 * MB })
     assert.deepStrictEqual([budget.applies, budget.bytesPerMs], [true, 3000])
-    assert.isFalse(pass(1, 0, { phase: "Waiting" }).applies)
+    assert.isFalse(pass(2, 0, { phase: "Waiting" }).applies)
     assert.isTrue(pass(1, 0.1).applies, "even a slow follower gets its chance afterwards")
   })
 

@@ -12,7 +12,8 @@ export interface Part {
   readonly drawsSeeds?: true
 }
 
-const chaosCommands = system(process.execPath, join(import.meta.dirname, "..", "chaos", "main.ts"), "--list").trim().split("\n")
+const chaosCommands = system(process.execPath, join(import.meta.dirname, "..", "chaos", "main.ts"), "--list").trim()
+  .split("\n")
 
 /** In the order in which they run. */
 export const parts: ReadonlyArray<Part> = [

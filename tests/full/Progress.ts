@@ -1,6 +1,6 @@
 /** Runs parts in turn, and remembers in a folder which have passed. */
 import { randomInt } from "node:crypto"
-import { existsSync, mkdirSync, rmSync, writeFileSync, readFileSync } from "node:fs"
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Part } from "./Parts.ts"
 
@@ -32,7 +32,7 @@ export const runParts = async (
 ): Promise<ReadonlyArray<Verdict>> => {
   const verdicts: Array<Verdict> = []
   for (const part of parts) {
-const { name } = part
+    const { name } = part
     const mark = join(folder, name, "passed")
     if (existsSync(mark)) {
       verdicts.push({ name, result: "passed before", seconds: 0 })

@@ -64,7 +64,7 @@ export const isWorthSending = <L extends Probed>(
   return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes.all.length, now)
 }
 
-/** True if a write could overtake an earlier one to its keys: it may follow that only on a link that keeps the order. */
+/** True if a write could overtake an earlier one to its keys: it may follow that only on a link that keeps order. */
 export const couldOvertake = <L extends Probed>({ turn }: Pending<L>, node: KnownNode<L>): boolean => {
   if (turn?.before == null) return false
   for (const { write } of turn.before) {

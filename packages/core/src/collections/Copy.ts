@@ -12,8 +12,12 @@ export const copyValue = <A>(value: A, parents: ReadonlyArray<unknown> = []): A 
     return Object.setPrototypeOf(fields, Object.getPrototypeOf(value))
   }
   const kind: unknown = Object.getPrototypeOf(value).constructor?.name
-  if (kind === "Map" && Symbol.toStringTag in value) return new Map(Array.from(value as unknown as Map<unknown, unknown>, copy)) as A
-  if (kind === "Set" && Symbol.toStringTag in value) return new Set(Array.from(value as unknown as Set<unknown>, copy)) as A
+  if (kind === "Map" && Symbol.toStringTag in value) {
+    return new Map(Array.from(value as unknown as Map<unknown, unknown>, copy)) as A
+  }
+  if (kind === "Set" && Symbol.toStringTag in value) {
+    return new Set(Array.from(value as unknown as Set<unknown>, copy)) as A
+  }
   if (kind === "Date") return Reflect.construct(value.constructor, [value])
   // The `slice` of a Buffer would not copy it.
   return ArrayBuffer.isView(value) && "slice" in value ? Uint8Array.prototype.slice.call(value) as A : value

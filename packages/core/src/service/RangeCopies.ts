@@ -23,7 +23,7 @@ export type ReadPage = (
 
 /**
  * A range that fits on one page is read like a page. A larger one is copied from a checkpoint, so that neither writes
- * nor a cut of the history affect a slow reader. If the past cannot be copied, it is read in pages, which a cut ends.
+ * nor a cut of the history affect a slow reader. If it cannot be copied, it is read in pages, which a cut ends.
  */
 export const copyPages = Effect.fnUntraced(function*(
   node: RaftNode,
@@ -53,10 +53,10 @@ export const copyPages = Effect.fnUntraced(function*(
   if (past === undefined) return yield* copyFromSnapshot(node, scanAfter(page))
   const copy = yield* runCopyStep(node, past.copy(scanAfter(page)))
   if (copy === null) return yield* noCheckpoint()
-  return { revision: copy.revision, entries: streamCopy(node, copy, streamPages(page, copy.revision, readPage)) }
+  return { revision: copy.revision, entries: streamCopyOrPages(node, copy, page, readPage) }
 })
 
-/** Pages need no disk space and no checkpoint, so they take over if the copy cannot begin or go on. */
+/** Pages need no disk space and no checkpoint, so they take over if the copy cannot begin. */
 const copyPast = Effect.fnUntraced(function*(
   node: RaftNode,
   page: Page,
@@ -69,9 +69,13 @@ const copyPast = Effect.fnUntraced(function*(
     Effect.andThen(runCopyStep(node, past.copyAt(scanAfter(page), at))),
     Effect.catchTag(["Overloaded", "DeadlineExceeded"], () => Effect.succeed(null))
   )
-  const pages = streamPages(page, at, readPage)
-  if (copy === null) return pages
-  const copied = streamCopy(node, copy, pages)
+  return copy === null ? streamPages(page, at, readPage) : streamCopyOrPages(node, copy, page, readPage)
+})
+
+/** If the disk has no room for the whole copy, pages continue after its last entry. */
+const streamCopyOrPages = (node: RaftNode, copy: EntryCopy, page: Page, readPage: ReadPage): RangeCopy["entries"] => {
+  const at = copy.revision
+  const copied = streamCopy(node, copy, streamPages(page, at, readPage))
   return Stream.suspend(() => {
     let { after } = page
     const noteEnd = (entries: Arr.NonEmptyReadonlyArray<Entry>) => {
@@ -81,7 +85,7 @@ const copyPast = Effect.fnUntraced(function*(
     const readRest = () => streamPages({ ...page, after }, at, readPage)
     return Stream.catchTag(Stream.mapArray(copied, noteEnd), "Overloaded", readRest)
   })
-})
+}
 
 const streamPages = (page: Page, at: Revision, readPage: ReadPage): RangeCopy["entries"] =>
   Stream.paginate(page.after, (after) =>

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
 import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "../../src/index.ts"
 import { EntriesPage } from "../../src/node/EntriesPage.ts"
-import { type PastStore, SnapshotUnwritten, StateStore } from "../../src/ports/StateStore.ts"
+import { type EntryCopy, type PastStore, SnapshotUnwritten, StateStore } from "../../src/ports/StateStore.ts"
 import type { RangeCopy } from "../../src/RangeCopy.ts"
 import { copyRange } from "../../src/service/backend/PublicParts.ts"
 
@@ -26,6 +26,11 @@ const filled = Effect.fnUntraced(function*(change: (past: PastStore) => PastStor
 
 const readKeys = ({ entries }: RangeCopy) => Stream.runCollect(Stream.map(entries, ({ key }): string => key))
 
+const failAfter = (pieces: number) => (copy: EntryCopy | null): EntryCopy | null => {
+  let calls = 0
+  return copy && { revision: copy.revision, next: Effect.suspend(() => calls++ < pieces ? copy.next : noSpace) }
+}
+
 const stores: Record<string, (past: PastStore) => PastStore | undefined> = {
   "has everything": (past) => past,
   "was written for 0.1.0": () => undefined,
@@ -35,14 +40,12 @@ const stores: Record<string, (past: PastStore) => PastStore | undefined> = {
     copy: (scan) => Effect.map(past.copy(scan), (copy) => copy && { ...copy, reread: undefined })
   }),
   "has no space to copy the past": (past) => ({ ...past, copyAt: () => noSpace }),
-  "runs out of space within a copy of the past": (past) => ({
+  "runs out of space within a copy": (past) => ({
     ...past,
-    copyAt: (scan, at) =>
-      Effect.map(past.copyAt!(scan, at), (copy) => {
-        let calls = 0
-        return copy && { revision: at, next: Effect.suspend(() => calls++ === 0 ? copy.next : noSpace) }
-      })
-  })
+    copy: (scan) => Effect.map(past.copy(scan), failAfter(1)),
+    copyAt: (scan, at) => Effect.map(past.copyAt!(scan, at), failAfter(1))
+  }),
+  "is full": (past) => ({ ...past, copy: (scan) => Effect.map(past.copy(scan), failAfter(0)) })
 }
 
 describe("a copy of a range", () => {

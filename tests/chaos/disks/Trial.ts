@@ -1,6 +1,6 @@
 /** Three nodes and a spare one on small volumes, with a client. A node that ends by itself fails the trial at once. */
 import { end, launchNode, programFile, readOutput, system, until, Violation } from "@distkv/harness"
-import { connect, type DistKv, type Entry } from "distkv/promises"
+import { connect, type DistKv } from "distkv/promises"
 import { readFileSync, rmSync } from "node:fs"
 import { writeFile } from "node:fs/promises"
 import { join } from "node:path"
@@ -29,16 +29,6 @@ export interface TrialSetup {
 const firstHttpPort = 11_001
 const indexes = [0, 1, 2, 3]
 export const patienceMs = 240_000
-
-/** Unlike `entries`, pages need no room on the node's disk. */
-const readPages = async function*(kv: DistKv): AsyncIterable<Entry> {
-  let after: string | undefined
-  do {
-    const { entries, more } = await kv.list({ after, limit: 10_000, timeout: 60_000 })
-    yield* entries
-    after = more ? entries.at(-1)?.key : undefined
-  } while (after !== undefined)
-}
 
 export class Trial {
   readonly figures: Array<Figure> = []
@@ -164,7 +154,7 @@ export class Trial {
 
   private async check(name: string, endpoint: string, since: number): Promise<void> {
     const kv = await connect({ endpoints: [endpoint] })
-    const problems = await this.writers.ledger.check(readPages(kv), since)
+    const problems = await this.writers.ledger.check(kv.entries({ timeout: 60_000 }), since)
     this.problems.push(...problems.slice(0, 10).map((problem) => `${name}: ${problem}`))
     await kv.close()
   }

@@ -1,4 +1,5 @@
 /** Causes faults in a simulated cluster, at random times and places derived from the seed. */
+import { feature } from "../../domain/Features.ts"
 import { majority } from "../invariants/GlobalView.ts"
 import { votersOf } from "../invariants/Voters.ts"
 import { type FaultClass, isQuiet, type SimPlan } from "../SimPlan.ts"
@@ -52,10 +53,12 @@ export class Adversary<App = never> {
       hooks.onStart(node)
     })
     if (!plan.classes.has("fullDisk")) return
+    // Under an older leader no state is discarded, so a follower needs room for a snapshot beside its own.
+    const mayDiscard = (plan.features & feature.space) !== 0
     // A node that finds no limit at its start never looks again.
     for (const { disk, id } of cluster.nodes.values()) {
       disk.spaceLeft = 1_000_000_000
-      if (cluster.world.random.fork(`volume of ${id}`).chance(0.6)) disk.volume.size = "cramped"
+      if (mayDiscard && cluster.world.random.fork(`volume of ${id}`).chance(0.6)) disk.volume.size = "cramped"
     }
   }
 

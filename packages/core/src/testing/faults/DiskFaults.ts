@@ -43,7 +43,7 @@ class DiskFaults<App> extends FaultMaker<App> {
     const node = this.adversary.anyNode()
     node.disk.spaceLeft = -1
     this.adversary.note(`the disk of ${node.id} is full`)
-    this.adversary.later(this.adversary.lasting() * 2, () => void (node.disk.spaceLeft = 1_000_000))
+    this.adversary.later(this.adversary.lasting() * 2, () => void (node.disk.spaceLeft = 1_000_000_000))
     return node.isRunning
   }
 

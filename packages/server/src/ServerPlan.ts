@@ -67,11 +67,14 @@ const findReplicaSetting = ({ forgetAfter, replaceAfter, start }: SettingsInput)
 const listPeers = ({ start }: SettingsInput): ReadonlyArray<string> =>
   typeof start !== "object" ? [] : "peers" in start ? start.peers : start.join
 
+/** Any other value is left for the checks to refuse. */
+const isPath = (value: unknown): value is string => typeof value === "string" && value !== ""
+
 /** All parts of a node must use one directory, even if the process changes its working directory during the start. */
 const fixPaths = <Options extends NodeOptions>(options: Options): Options => ({
   ...options,
-  ...(Boolean(options.dataDir) && { dataDir: resolve(options.dataDir) }),
-  ...(Boolean(options.markFile) && { markFile: resolve(options.markFile!) })
+  ...(isPath(options.dataDir) && { dataDir: resolve(options.dataDir) }),
+  ...(isPath(options.markFile) && { markFile: resolve(options.markFile) })
 })
 
 export const planNode = Effect.fnUntraced(function*(

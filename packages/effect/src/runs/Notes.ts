@@ -47,8 +47,8 @@ export const noteParent = (records: Records, envelope: Envelope.PartialRequestEn
 
 /**
  * The engine's `deferredResult`, which also notes the deferreds that a run has to wait for. The notes are shown, and
- * lead retention to failed elements of a `DurableQueue`. A failure does not affect the run. A sleep needs no note, since
- * its request is stored.
+ * lead retention to failed elements of a `DurableQueue`. A failure does not affect the run. A sleep needs no note,
+ * since its request is stored.
  */
 export const noteAwaits =
   (records: Records, engine: WorkflowEngine["Service"]): WorkflowEngine["Service"]["deferredResult"] => (deferred) => {

@@ -195,12 +195,21 @@ export class Environment {
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
     this.isClosed = true
-    const closed = Promise.resolve(this.thread).then((thread) => thread?.close()).then(() => this.root.close())
-      .finally(this.unlockReaderTable).finally(() => this.flushed?.close())
+    const closed = this.closeFiles()
     if (failStop.failure === null) {
       await closed
     } else if (!await settlesSoon(closed)) {
       abandoned()
+    }
+  }
+
+  private async closeFiles(): Promise<void> {
+    try {
+      await (await this.thread)?.close()
+      await this.root.close()
+    } finally {
+      this.unlockReaderTable()
+      await this.flushed?.close()
     }
   }
 

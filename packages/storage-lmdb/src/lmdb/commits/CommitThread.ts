@@ -38,7 +38,7 @@ const removeRunning = (busy: Int32Array): void => {
 }
 
 /** A bundle in CommonJS has no `import.meta.url`. */
-const findLmdb = (): string => createRequire((import.meta.url as string | undefined) ?? __filename).resolve("lmdb")
+const findLmdb = (): string => createRequire(import.meta.url || __filename).resolve("lmdb")
 
 export class CommitThread {
   readonly #worker: Worker

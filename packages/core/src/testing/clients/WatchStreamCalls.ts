@@ -30,13 +30,23 @@ class WatchedStream {
   private carried = 0
   /** The node's revision at the oldest request without an answer. */
   private least: number | null = null
+  /** The node's revision at the latest request. */
+  private lastAsked = 0
+  private isCatchingUp = false
 
   constructor(parts: ClientParts, applied: AppliedHistory, random: Prng, run: Run) {
     this.parts = parts
     this.calls = findNodeCalls(parts.kv)!
     this.applied = applied
     this.random = random
-    this.progress = new StreamProgress(run, (revision) => this.checkAnswer(revision))
+    const runCatchUp: Run = (effect) => {
+      this.least ??= this.lastAsked
+      this.isCatchingUp = true
+      const fiber = run(effect)
+      fiber.addObserver(() => void (this.isCatchingUp = false))
+      return fiber
+    }
+    this.progress = new StreamProgress(runCatchUp, (revision) => this.checkAnswer(revision))
   }
 
   /** Begins a watch of the past, the present or the near future. It may be refused. */
@@ -58,7 +68,8 @@ class WatchedStream {
   }
 
   request(): void {
-    if (this.members.size > 0) this.least ??= this.calls.summary().revision
+    this.lastAsked = this.calls.summary().revision
+    if (this.members.size > 0) this.least ??= this.lastAsked
     this.progress.request()
   }
 
@@ -111,7 +122,8 @@ class WatchedStream {
       }
     }
     this.carried = revision
-    this.least = null
+    // A request that came meanwhile gets an answer of its own, which is not that of a later request.
+    this.least = this.isCatchingUp ? this.lastAsked : null
     watches.happened("progress of a stream answered")
   }
 }

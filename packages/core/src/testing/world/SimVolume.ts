@@ -77,8 +77,9 @@ export class SimVolume {
   private measure(size: Size | "cramped"): StateSpace {
     const { disk } = this
     if (size === "cramped") {
+      const usedBytes = (disk.state.meta?.applied.index ?? 0) === 0 ? 0 : 256 * MiB
       return (disk.spaceLeft ?? 1) > 0
-        ? { ...nothing, freeBytes: 256 * MiB, reserveBytes: 256 * MiB, usedBytes: 256 * MiB }
+        ? { ...nothing, freeBytes: 512 * MiB - usedBytes, reserveBytes: 256 * MiB, usedBytes }
         : { ...nothing, reusableBytes: 256 * MiB, reserveBytes: 4096 }
     }
     const usedBytes = disk.state.bytes + this.incomingBytes

@@ -1,0 +1,161 @@
+/**
+ * Begins a new epoch on an empty node: it replays the chain, and makes the result the state of a new cluster with this
+ * node as its sole voter. The other replicas join it.
+ *
+ * Invariants: the new state is installed only after its own snapshot has become the chain's next record, so of all who
+ * try, one succeeds, and none while the old cluster writes. Its revisions begin above all that the old one can have
+ * had. A node that belongs to a cluster installs nothing.
+ */
+import { Effect, type Scope, Stream } from "effect"
+import type { StartError, StorageFailed } from "../DistKvError.ts"
+import { ownFeatures } from "../domain/Features.ts"
+import { foundedClusterId, type Membership } from "../domain/Membership.ts"
+import { stepsPerMs } from "../domain/order/FirstRevision.ts"
+import type { MalformedSnapshot } from "../domain/Snapshot.ts"
+import { drawChance } from "../node/Identify.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import { loadTables } from "../node/TableLoading.ts"
+import type { IncomingSnapshot, StateStore } from "../ports/StateStore.ts"
+import { type Permit, takeoverLease } from "../raft/leases/Permit.ts"
+import { founding } from "../raft/rules/Reconfiguration.ts"
+import { SnapshotRenewal } from "../store/SnapshotRenewal.ts"
+import type { Chain, ChainError } from "./chain/Chain.ts"
+import { uploadParts } from "./chain/Parts.ts"
+import { type Base, ChainUnusable, type Head, headOfEpoch, type Link, withBase } from "./chain/Record.ts"
+import { readWallClock } from "./Marks.ts"
+import { replay, type Replayed, type ReplayError } from "./Replay.ts"
+import { spanOfAll } from "./Restoring.ts"
+import { streamSnapshot } from "./SnapshotUpload.ts"
+
+/** An empty state store that is deleted with the scope. */
+export type Scratch = Effect.Effect<StateStore["Service"], StartError, Scope.Scope>
+
+export interface EpochParts {
+  readonly node: RaftNode
+  /** A chain whose requests are tried again. */
+  readonly patient: Chain
+  readonly scratch: Scratch
+  readonly permit: Permit
+  readonly takeoverMs: number | null
+  readonly isEphemeral: boolean
+}
+
+export interface EpochPlan {
+  readonly tail: Link & { readonly base: Base }
+  readonly expect: number | null
+  /** True if the old cluster may have served after its last record. */
+  readonly isLossy: boolean
+}
+
+/** The least time for which revisions are skipped after a loss, in case this clock is behind the old cluster's. */
+const leastLossMs = 60_000
+
+export const soleMembership = ({ state }: RaftNode, expect: number | null): Membership => {
+  const { address, id, parts: { http, incarnation, publicKey } } = state
+  return {
+    ...founding({ id, incarnation, publicKey, address, http }),
+    features: ownFeatures,
+    ...(expect !== null && { upkeep: { expect, changeCount: 0, changes: [] } })
+  }
+}
+
+/** A revision above all that the chain's cluster can have given to writes that it never uploaded. */
+export const aboveLostWrites = ({ reached, takeoverMs }: Link): number =>
+  reached + 1 + stepsPerMs * Math.max(leastLossMs, takeoverMs ?? 0)
+
+export const isEmpty = ({ state }: RaftNode): boolean => state.clusterId === null && state.log.last === 0
+
+/** Any lease may have ended in the lost writes, and others may have begun. One lease stands for all of them. */
+const awaitLostLeases = (replayed: Replayed, { leaseMs }: Link): Effect.Effect<void, StorageFailed> => {
+  const leases = [...replayed.machine.leases.values()]
+  const ttl = leases.reduce((longest, lease) => Math.max(longest, lease.ttl), leaseMs)
+  return replayed.execute([
+    ...leases.map(({ id }) => ({ _tag: "EndLease", lease: id, expired: true }) as const),
+    ...(ttl === 0 ? [] : [{ _tag: "GrantLease", lease: takeoverLease.id, owner: takeoverLease.owner, ttl } as const])
+  ])
+}
+
+/** Writes the new cluster's first state to `incoming` and to the bucket. Returns the record that would begin it. */
+const prepare = Effect.fnUntraced(function*(
+  { isEphemeral, node, patient, scratch, takeoverMs }: EpochParts,
+  { expect, isLossy, tail }: EpochPlan,
+  incoming: IncomingSnapshot
+): Effect.fn.Return<Head, ReplayError | StartError | MalformedSnapshot> {
+  const membership = soleMembership(node, expect)
+  const clusterId = foundedClusterId(membership)
+  const { leaseMs, nowMs, parts } = yield* Effect.scoped(Effect.gen(function*() {
+    const replayed = yield* replay(patient, spanOfAll(tail, tail.base), yield* scratch)
+    if (isLossy) yield* awaitLostLeases(replayed, tail)
+    const nowMs = Math.max(readWallClock(node.clock), tail.moment.at)
+    const minRevision = isLossy ? aboveLostWrites(tail) : tail.reached + 1
+    const beginning = { nowMs, minRevision, chance: yield* drawChance }
+    const renewal = new SnapshotRenewal({ ...beginning, clusterId, membership, keepsLeases: true })
+    const convert = (step: () => ReadonlyArray<Uint8Array>) =>
+      Stream.fromIterableEffect(Effect.try({ try: step, catch: (cause) => cause as MalformedSnapshot }))
+    const pieces = streamSnapshot(yield* replayed.snapshot).pipe(
+      Stream.flatMap((piece) => convert(() => renewal.push(piece))),
+      Stream.concat(convert(() => renewal.end().rest)),
+      Stream.tap(incoming.append)
+    )
+    const leaseMs = [...replayed.machine.leases.values()].reduce((longest, { ttl }) => Math.max(longest, ttl), 0)
+    return { leaseMs, nowMs, parts: yield* uploadParts(patient, tail.number + 1, pieces) }
+  }))
+  const { last: { index }, revision } = yield* incoming.prepare
+  const head = withBase(headOfEpoch(tail, clusterId, takeoverMs), { ...parts, index }, { at: nowMs, index, revision })
+  return { ...head, standing: isEphemeral ? "claimed" : "open", reached: revision, leaseMs }
+})
+
+export const hasMoved: ChainUnusable = new ChainUnusable({
+  message: "another node has written to the bucket meanwhile"
+})
+
+/** Fails once the chain has another last record. */
+const watchTail = ({ patient }: EpochParts, tail: Link): Effect.Effect<never, ChainUnusable> =>
+  Effect.forever(Effect.andThen(
+    Effect.sleep("2 seconds"),
+    // The restore's own requests report a bucket that is away.
+    Effect.flatMap(
+      Effect.orElseSucceed(patient.findLast(tail.number), () => tail.number),
+      (last) => last === tail.number ? Effect.void : hasMoved
+    )
+  ))
+
+const claim = Effect.fnUntraced(function*({ patient }: EpochParts, head: Head): Effect.fn.Return<void, ChainError> {
+  const tail = (yield* patient.append(head)) ?? (yield* patient.readTail)
+  if (tail?.number !== head.number || tail.base?.folder !== head.base?.folder) return yield* hasMoved
+})
+
+const install = Effect.fnUntraced(function*(
+  { isEphemeral, node, permit }: EpochParts,
+  incoming: IncomingSnapshot,
+  { clusterId }: Head
+): Effect.fn.Return<void, StorageFailed | ChainUnusable> {
+  const { state, stateStore } = node
+  if (!isEmpty(node)) return yield* new ChainUnusable({ message: "this node has entered a cluster meanwhile" })
+  permit.mayCampaign = !isEphemeral
+  state.machine.replace()
+  const meta = yield* incoming.install
+  node.offer({ _tag: "SnapshotInstalled", meta, tables: yield* loadTables(stateStore) })
+  node.offer({ _tag: "Enter", clusterId, founding: null })
+})
+
+export const beginEpoch = Effect.fnUntraced(function*(
+  parts: EpochParts,
+  plan: EpochPlan
+): Effect.fn.Return<void, ReplayError | StartError | MalformedSnapshot, Scope.Scope> {
+  const { node, patient: { bucket: { url } } } = parts
+  const { isLossy, tail } = plan
+  yield* Effect.logInfo(`restoring cluster ${tail.clusterId} from ${url}`)
+  const incoming = yield* node.stateStore.receive
+  const head = yield* Effect.raceFirst(prepare(parts, plan, incoming), watchTail(parts, tail))
+  const failNode = (error: StorageFailed) => Effect.sync(() => node.fail(error))
+  yield* claim(parts, head)
+  yield* Effect.uninterruptible(Effect.tapErrorTag(install(parts, incoming, head), "StorageFailed", failNode))
+  const news = `cluster ${head.clusterId} continues ${url} at revision ${head.reached}`
+  if (!isLossy) return yield* Effect.logInfo(`${news}, with all its data`)
+  const locks = head.leaseMs === 0 ? "" : ` No lock or lease is granted for ${Math.ceil(head.leaseMs / 1000)} s.`
+  yield* Effect.logError(
+    `${news}. Cluster ${tail.clusterId} ended without sealing it, so its writes after revision ` +
+      `${tail.moment.revision} may be lost, and its leases have ended.${locks}`
+  )
+}, Effect.scoped)

@@ -1,0 +1,45 @@
+/** Uploads a node's state as a snapshot, beside the records that go on meanwhile. */
+import { Effect, Stream } from "effect"
+import type { StorageFailed } from "../DistKvError.ts"
+import type { RaftNode } from "../node/RaftNode.ts"
+import type { BucketFailed } from "../ports/ObjectStore.ts"
+import { SnapshotUnwritten, type StoredSnapshot } from "../ports/StateStore.ts"
+import type { Chain } from "./chain/Chain.ts"
+import { uploadParts } from "./chain/Parts.ts"
+import type { Base, Link, Mark } from "./chain/Record.ts"
+import { readWallClock } from "./Marks.ts"
+
+const pieceBytes = 256 * 1024
+
+export const streamSnapshot = ({ id, read }: StoredSnapshot): Stream.Stream<Uint8Array, SnapshotUnwritten> =>
+  Stream.unfold(0, (offset) =>
+    offset >= id.bytes
+      ? Effect.succeed(undefined)
+      : Effect.map(read(offset, pieceBytes), (bytes) => [bytes, offset + bytes.length] as const))
+
+/** A snapshot that is in the bucket, and that no record names yet. */
+export interface Uploaded {
+  readonly base: Omit<Base, "record">
+  readonly mark: Mark
+}
+
+/**
+ * The last checkpoint must include all that `tail` has. The snapshot has the history too, because the outcome of later
+ * entries can depend on it. `opened` gets its last index.
+ */
+export const uploadSnapshot = Effect.fnUntraced(function*(
+  { clock, state, stateStore }: RaftNode,
+  chain: Chain,
+  tail: Link,
+  opened: (index: number) => void = () => undefined
+): Effect.fn.Return<Uploaded, BucketFailed | SnapshotUnwritten | StorageFailed> {
+  opened(state.machine.checkpointed)
+  const at = readWallClock(clock)
+  return yield* Effect.scoped(Effect.gen(function*() {
+    const snapshot = yield* stateStore.snapshot(state.clusterId)
+    if (snapshot === null) return yield* new SnapshotUnwritten({ message: "the node has no checkpoint yet" })
+    const { last: { index }, revision } = snapshot.header
+    const parts = yield* uploadParts(chain, tail.number + 1, streamSnapshot(snapshot))
+    return { base: { ...parts, index }, mark: { at, index, revision } }
+  }))
+})

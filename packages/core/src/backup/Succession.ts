@@ -1,0 +1,149 @@
+/**
+ * What a node without a cluster may do, given the chain in its bucket.
+ *
+ * Invariants: a bucket that does not answer never counts as empty. No empty store is founded over a chain with data. An
+ * open chain is taken over only after the silence that its cluster has promised to respect.
+ */
+import { Effect } from "effect"
+import type { ClusterId } from "../domain/Identity.ts"
+import { foundedClusterId } from "../domain/Membership.ts"
+import type { LogIndex, Term } from "../domain/Position.ts"
+import { stamp } from "../formats/RecordCodec.ts"
+import type { BucketFounder, Verdict } from "../node/BackupHook.ts"
+import { encodeCommand } from "../store/Commands.ts"
+import type { Chain, ChainError } from "./chain/Chain.ts"
+import { headOfEpoch, type Link } from "./chain/Record.ts"
+import { aboveLostWrites, beginEpoch, type EpochParts, hasMoved, isEmpty, soleMembership } from "./Epoch.ts"
+import { Problem } from "./Problem.ts"
+import { findTakeoverMs, howToDeclareDead, lookEveryMs, Silence } from "./Silence.ts"
+
+/** In election timeouts: the time for a restored cluster to begin, and for the first replica to restore. */
+const yieldsFor = { claim: 5, first: 30 }
+const afterFailureMs = 2000
+
+interface Finding {
+  readonly tail: Link | null
+  /** Null if the chain is free. */
+  readonly obstacle: string | null
+}
+
+export class Succession implements BucketFounder {
+  private readonly parts: EpochParts
+  private readonly chain: Chain
+  private readonly problem: Problem
+  private readonly failures: Problem
+  private readonly silence = new Silence()
+  private silentMs = 0
+  private last: { readonly verdict: Verdict; readonly until: number } | null = null
+  private freeSince: number | null = null
+  leastOrigin = 0
+
+  constructor(parts: EpochParts, chain: Chain, problem: Problem) {
+    this.parts = parts
+    this.chain = chain
+    this.problem = problem
+    this.failures = new Problem(parts.node.state.parts.clock)
+  }
+
+  /** True for a record with which this node began a cluster that it then did not enter. */
+  private isOwnClaim({ clusterId, term }: Link): boolean {
+    return term === 0 && clusterId === foundedClusterId(soleMembership(this.parts.node, null))
+  }
+
+  private findObstacle(tail: Link): string | null {
+    const { node, takeoverMs } = this.parts
+    const { url } = this.chain.bucket
+    if (tail.standing === "sealed" || tail.standing === "dead" || this.isOwnClaim(tail)) return null
+    const isQuiet = this.silentMs >= yieldsFor.claim * node.state.parts.electionTimeout
+    if (tail.standing === "claimed") return isQuiet ? null : `another replica has just restored ${url}`
+    const alive = `cluster ${tail.clusterId} has not sealed its backup in ${url}, so it may be alive`
+    const agreedMs = findTakeoverMs(tail, takeoverMs)
+    // A cluster that has just written, as at its founding, must not be proposed for replacement.
+    if (agreedMs === null) return isQuiet ? `${alive}. ${howToDeclareDead(url)}` : alive
+    // Without data, no state can carry the wait for its leases.
+    const waitMs = agreedMs + (tail.base === null ? tail.leaseMs : 0)
+    return this.silentMs >= waitMs ? null : `${alive}; it is replaced after ${waitMs / 1000} s of silence`
+  }
+
+  private readonly look: Effect.Effect<Finding, ChainError> = Effect.gen({ self: this }, function*() {
+    const { clock } = this.parts.node.state.parts
+    yield* this.chain.probe
+    const before = clock()
+    const tail = yield* this.chain.readTail
+    if (tail === null) return { tail, obstacle: null }
+    // A cluster can serve, and end, before its first snapshot.
+    if (tail.reached > 0) this.leastOrigin = aboveLostWrites(tail)
+    this.silentMs = this.silence.note(tail, before, clock())
+    return { tail, obstacle: this.findObstacle(tail) }
+  })
+
+  private readonly decide = Effect.fnUntraced({ self: this }, function*(
+    this: Succession,
+    expect: number | null,
+    isFirst: boolean
+  ) {
+    const { clock, electionTimeout } = this.parts.node.state.parts
+    const { obstacle, tail } = yield* this.look
+    this.freeSince = obstacle === null ? this.freeSince ?? clock() : null
+    if (tail?.base == null || this.freeSince === null) return { mayFound: tail?.base == null, waiting: obstacle }
+    const restoring = `the backup in ${this.chain.bucket.url} is being restored`
+    if (isFirst || clock() >= this.freeSince + yieldsFor.first * electionTimeout) {
+      const isLossy = tail.standing === "dead" || (tail.standing === "open" && !this.isOwnClaim(tail))
+      this.problem.text = restoring
+      yield* beginEpoch(this.parts, { tail: { ...tail, base: tail.base }, expect, isLossy })
+    }
+    return { mayFound: false, waiting: restoring }
+  })
+
+  readonly consult = Effect.fnUntraced({ self: this }, function*(
+    this: Succession,
+    expect: number | null,
+    isFirst: boolean
+  ): Effect.fn.Return<Verdict> {
+    const { parts: { node }, problem } = this
+    const { clock } = node.state.parts
+    if (this.last !== null && (clock() < this.last.until || !isEmpty(node))) return this.last.verdict
+    const decided = yield* Effect.result(this.decide(expect, isFirst))
+    const verdict = decided._tag === "Success"
+      ? decided.success
+      : { mayFound: false, waiting: `no cluster is founded without its backup: ${decided.failure.message}` }
+    if (decided._tag === "Failure" && decided.failure._tag !== "BucketFailed" && decided.failure !== hasMoved) {
+      yield* this.failures.note("the backup has not been restored", decided.failure)
+    }
+    problem.text = verdict.waiting
+    this.last = { verdict, until: clock() + (decided._tag === "Success" ? lookEveryMs : afterFailureMs) }
+    return verdict
+  })
+
+  readonly claim = (clusterId: ClusterId, origin?: number): Effect.Effect<void, string> =>
+    Effect.gen({ self: this }, function*() {
+      const { obstacle, tail } = yield* this.look
+      if (tail?.clusterId === clusterId && tail.standing === "open") return null
+      if (tail?.base != null || obstacle !== null) return obstacle ?? "the bucket has data"
+      if (origin !== undefined && origin < this.leastOrigin) return "an earlier cluster has had higher revisions"
+      const head = headOfEpoch(tail, clusterId, this.parts.takeoverMs)
+      const last = (yield* this.chain.append(head)) ?? (yield* this.chain.readTail)
+      return last?.clusterId === clusterId ? null : "another cluster has claimed the bucket"
+    }).pipe(
+      Effect.mapError(({ message }) => message),
+      Effect.flatMap((refusal) => refusal === null ? Effect.void : Effect.fail(refusal))
+    )
+
+  readonly bootstrap: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
+    const { node } = this.parts
+    while (isEmpty(node)) {
+      const membership = soleMembership(node, null)
+      const clusterId = foundedClusterId(membership)
+      const { mayFound } = yield* this.consult(null, true)
+      const refusal = mayFound
+        ? yield* Effect.match(this.claim(clusterId), { onFailure: String, onSuccess: () => null })
+        : ""
+      if (refusal === null) {
+        const founding = stamp(encodeCommand({ _tag: "Configure", membership }), 1 as Term, 1 as LogIndex)
+        return node.offer({ _tag: "Enter", clusterId, founding })
+      }
+      if (mayFound) this.problem.text = refusal
+      yield* Effect.sleep(lookEveryMs)
+    }
+  })
+}

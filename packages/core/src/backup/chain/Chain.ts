@@ -1,0 +1,154 @@
+/**
+ * The numbered records in a bucket, below `chain/`. Each number is created once, so of two writers that continue
+ * from the same record, one wins.
+ *
+ * Invariant: `append` succeeds only for a record that follows the one that was last. A paused writer, or a late
+ * request, can create a number again after it was pruned. The last record is never pruned, so such a writer finds a
+ * higher number. Readers begin at the floor that the last record names, and never see what it wrote.
+ */
+import { Effect } from "effect"
+import { getU32 } from "../../domain/Bytes.ts"
+import type { LogEntry } from "../../domain/LogEntry.ts"
+import { type Bucket, BucketFailed } from "../../ports/ObjectStore.ts"
+import { type ChainRecord, ChainUnusable, decodeRecord, encodeRecord, type Head, type Link } from "./Record.ts"
+
+export type ChainError = BucketFailed | ChainUnusable
+
+export const recordsPrefix = "chain/"
+
+/** Numbers of this length have the order of their text. */
+export const padded = (number: number): string => String(number).padStart(16, "0")
+
+/** A folder has a thousand records, because each append lists, and a file system can only list whole folders. */
+export const recordKey = (number: number): string => recordsPrefix + padded(number).replace(/\d{3}$/, "/$&")
+
+export const numberOf = (key: string): number | null =>
+  /^chain\/\d{13}\/\d{3}$/.test(key) ? Number(key.replaceAll(/\D/g, "")) : null
+
+export class Chain {
+  readonly bucket: Bucket
+  /** The last record that was seen. */
+  private known: Link | null = null
+  private isProbed = false
+
+  constructor(bucket: Bucket) {
+    this.bucket = bucket
+  }
+
+  unusable(key: string, flaw: string): ChainUnusable {
+    return new ChainUnusable({ message: `${this.bucket.url}/${key} ${flaw}` })
+  }
+
+  read(number: number): Effect.Effect<ChainRecord, ChainError> {
+    const key = recordKey(number)
+    return Effect.flatMap(this.bucket.read(key), (bytes) => {
+      const record = bytes === null ? "is missing" : decodeRecord(bytes)
+      if (typeof record === "string") return Effect.fail(this.unusable(key, record))
+      return record.link.number === number
+        ? Effect.succeed(record)
+        : Effect.fail(this.unusable(key, `is damaged: it holds record ${record.link.number}`))
+    })
+  }
+
+  /** The highest number, or `known` if none is higher. It leaps, since a week has hundreds of pages. */
+  readonly findLast = Effect.fnUntraced({ self: this }, function*(
+    this: Chain,
+    known: number = 0
+  ): Effect.fn.Return<number, ChainError> {
+    let [last, leap] = [known, 0]
+    while (true) {
+      const { keys, more } = yield* this.bucket.list(recordsPrefix, recordKey(last + leap))
+      const key = keys.at(-1)
+      if (key === undefined) {
+        if (leap === 0) return last
+        leap = Math.floor(leap / 2)
+        continue
+      }
+      const number = numberOf(key)
+      if (number === null) return yield* this.unusable(key, "is no record: give the backup a prefix of its own")
+      last = number
+      if (!more) return last
+      leap = Math.max(2 * leap, keys.length)
+    }
+  })
+
+  /** The last record; null if there is none. */
+  readonly readTail: Effect.Effect<Link | null, ChainError> = Effect.gen({ self: this }, function*() {
+    const { known } = this
+    // The list begins before the known record, to notice a bucket that was emptied.
+    const before = Math.max(0, (known?.number ?? 0) - 1)
+    let number = yield* this.findLast(before)
+    if (number === before && before > 0) number = yield* this.findLast()
+    if (number !== known?.number) this.known = number === 0 ? null : (yield* this.read(number)).link
+    return this.known
+  })
+
+  /**
+   * Returns the new last record, or null if another one is last. After null or a failure, the record may be in the
+   * chain all the same, so the caller reads the tail back.
+   */
+  readonly append = Effect.fnUntraced({ self: this }, function*(
+    this: Chain,
+    head: Head,
+    entries: ReadonlyArray<LogEntry> = []
+  ): Effect.fn.Return<Link | null, ChainError> {
+    yield* this.probe
+    const bytes = encodeRecord(head, entries)
+    if (!(yield* this.bucket.create(recordKey(head.number), bytes))) return null
+    if ((yield* this.findLast(head.number)) !== head.number) return null
+    return this.known = { ...head, checksum: getU32(bytes, 0) }
+  })
+
+  /** Fails if the server overwrites objects, so that two writers could both win. */
+  readonly probe: Effect.Effect<void, BucketFailed> = Effect.gen({ self: this }, function*() {
+    if (this.isProbed) return
+    const create = this.bucket.create("probe", new TextEncoder().encode("distkv checks conditional writes here\n"))
+    if ((yield* create) && (yield* create)) {
+      return yield* new BucketFailed({
+        message: `the server of ${this.bucket.url} ignores If-None-Match, so two clusters could overwrite each ` +
+          "other's backup: use one with conditional writes, such as S3, MinIO or SeaweedFS",
+        isTransient: false
+      })
+    }
+    this.isProbed = true
+  })
+
+  /**
+   * The last sound record from `first` to `last` for which `holds` is true; null if there is none. It must be true up
+   * to some record, and false from there on.
+   */
+  readonly search = Effect.fnUntraced({ self: this }, function*(
+    this: Chain,
+    first: number,
+    last: number,
+    holds: (link: Link) => boolean
+  ): Effect.fn.Return<Link | null, BucketFailed> {
+    let [low, high] = [first, last]
+    let found: Link | null = null
+    while (low <= high) {
+      const middle = Math.floor((low + high) / 2)
+      const link = yield* this.findSound(middle, high)
+      if (link !== null && holds(link)) [found, low] = [link, link.number + 1]
+      else high = middle - 1
+    }
+    return found
+  })
+
+  /** The first sound record from `first` towards `last`, which may be lower. It gives up after a long stretch. */
+  readonly findSound = Effect.fnUntraced({ self: this }, function*(
+    this: Chain,
+    first: number,
+    last: number
+  ): Effect.fn.Return<Link | null, BucketFailed> {
+    const step = last < first ? -1 : 1
+    for (let passed = 0; passed <= Math.min(100, Math.abs(last - first)); passed++) {
+      const record = yield* Effect.catchTag(
+        this.read(first + step * passed),
+        "ChainUnusable",
+        () => Effect.succeed(null)
+      )
+      if (record !== null) return record.link
+    }
+    return null
+  })
+}

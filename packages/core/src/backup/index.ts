@@ -1,0 +1,3 @@
+/** The continuous backup, for the server. It is loaded only if there is a bucket. */
+export { backupTo, openChain } from "./Backup.ts"
+export { declareDead, restoreMoment, verifyChain } from "./Restoring.ts"

@@ -1,0 +1,159 @@
+/**
+ * One random run of ephemeral replicas with a bucket, through deployments, scaling to zero and faults. In the end it
+ * must serve again (I100): by itself if all stops were orderly or it has `takeoverAfter`, and otherwise after an
+ * operator has declared it dead.
+ */
+import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
+import { makePrng, type Prng } from "../world/Prng.ts"
+import { BucketWorld } from "./BucketWorld.ts"
+import { EpochClients } from "./EpochClients.ts"
+import { calmBucket, roughBucket } from "./SimBucket.ts"
+
+export interface BucketStormReport {
+  readonly kind: StormKind
+  readonly epochs: number
+  readonly acknowledged: number
+  readonly lost: number
+  readonly locks: number
+  readonly simulatedMs: number
+  readonly counts: ReadonlyMap<string, number>
+  readonly hash: string
+}
+
+type StormKind = "orderly" | "takeover" | "operator"
+
+const takeoverAfter = 8 * T
+
+/** What a platform does on purpose. */
+const deployments = {
+  recreate: (world: BucketWorld, random: Prng) => {
+    world.stop()
+    world.replicas.run(random.pick([0, 3 * T]))
+    world.add(random.int(1, 4))
+  },
+  startAllThenStopAll: (world: BucketWorld, random: Prng) => {
+    const old = world.replicas.all
+    world.add(random.int(1, 3))
+    world.replicas.run(random.pick([0, T / 2, 4 * T]))
+    world.stop(old)
+  },
+  evictOne: (world: BucketWorld, random: Prng) => {
+    world.stop([random.pick(world.replicas.all)])
+    world.add()
+  },
+  /** The containers restart, and their directories happen to stay. */
+  restartAll: (world: BucketWorld) => {
+    const { all } = world.replicas
+    world.close(all)
+    for (const node of all) node.start()
+  }
+}
+
+const forAWhile = (replicas: ReplicaWorld, random: Prng, end: () => void): void =>
+  void replicas.world.after(random.pick([T, 4 * T, 2 * takeoverAfter, 4 * takeoverAfter]), end)
+
+const faults = {
+  killSome: (world: BucketWorld, random: Prng) => {
+    const victims = world.replicas.all.filter(() => random.chance(0.7))
+    world.kill(victims)
+    world.add(victims.length)
+  },
+  /** The next replica that changes the bucket is killed or closed before it hears of it. */
+  endAtRequest: (world: BucketWorld, random: Prng) => {
+    const { bucket: { onChange }, replicas } = world
+    let left = random.int(1, 6)
+    onChange.push(({ client }) => {
+      const node = replicas.replicas.get(client)
+      if (--left !== 0 || node === undefined) return
+      if (random.chance(0.5)) node.crash()
+      else node.close()
+      replicas.world.after(random.pick([T, 30 * T]), () => node.keepUp())
+    })
+  },
+  pauseLeader: ({ replicas }: BucketWorld, random: Prng) => {
+    const nodes = random.chance(0.5) ? replicas.all : replicas.all.filter(({ id }) => id === replicas.leader?.id)
+    for (const node of nodes) node.pause()
+    forAWhile(replicas, random, () => nodes.forEach((node) => node.resume()))
+  },
+  cutFromBucket: ({ bucket, replicas }: BucketWorld, random: Prng) => {
+    if (random.chance(0.5)) bucket.isAway = true
+    else bucket.cut(replicas.leader?.id ?? "")
+    forAWhile(replicas, random, () => bucket.heal())
+  },
+  /** New replicas find neither the old ones, nor do those find the bucket, perhaps. Clients reach both. */
+  strand: (world: BucketWorld, random: Prng) => {
+    const { bucket, replicas } = world
+    const old = replicas.all.map(({ id }) => id)
+    if (old.length > 6) return
+    world.hidden = new Set(old)
+    if (random.chance(0.7)) { for (const id of old) bucket.cut(id) }
+    world.add(random.int(1, 3))
+    forAWhile(replicas, random, () => {
+      world.hidden = new Set()
+      bucket.heal()
+    })
+  },
+  partition: ({ replicas }: BucketWorld, random: Prng) => {
+    const side = replicas.all.filter(() => random.chance(0.5)).map(({ id }): string => id)
+    replicas.network.partition(side, replicas.all.map(({ id }) => id).filter((id) => !side.includes(id)))
+    forAWhile(replicas, random, () => replicas.network.heal())
+  }
+}
+
+const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number | undefined): BucketWorld =>
+  new BucketWorld({
+    seed,
+    events,
+    fuzz: random.chance(0.3),
+    freshMs: T + 1,
+    settings: {
+      replaceAfter: 5 * T,
+      backupKeep: random.pick([5 * T, 30 * T, 1000 * T]),
+      limits: random.chance(0.5) ? { logEntries: 8, historyRevisions: 32 } : {},
+      clockDrift: random.pick([undefined, 0.06]),
+      ...(kind === "takeover" && { takeoverAfter })
+    },
+    clocks: () => ({ rate: random.between(0.975, 1.025), wallOffsetMs: 3_600_000 + random.between(-20 * T, 20 * T) }),
+    replay: `npm run sim -- --bucket --replay ${seed}`
+  })
+
+/** Throws `SimulationFailed` at the first violation. */
+export const simulateBucket = (seed: number, events?: number): BucketStormReport => {
+  const random = makePrng(seed).fork("plan")
+  const kind = random.pick(["orderly", "takeover", "takeover", "operator"] as const)
+  const world = makeWorld(seed, kind, random, events)
+  const { bucket, replicas } = world
+  const clients = new EpochClients(world, T / 6)
+  const counts = new Map<string, number>()
+  // A seal waits only so long for its bucket.
+  if (random.chance(0.7)) {
+    bucket.faults = kind === "orderly"
+      ? { ...roughBucket, silent: 0, lateMs: 3 * T }
+      : roughBucket
+  }
+  world.add(3)
+  if (kind === "orderly" || random.chance(0.7)) world.awaitServing(200 * T)
+  const steps = Object.entries(kind === "orderly" ? deployments : { ...deployments, ...faults })
+  for (let left = random.int(3, 8); left > 0; left--) {
+    const [name, step] = random.pick(steps)
+    counts.set(name, (counts.get(name) ?? 0) + 1)
+    replicas.world.timeline.record(replicas.now, null, name)
+    step(world, random)
+    replicas.run(random.exponential(random.pick([T, 5 * T, 15 * T])))
+  }
+  bucket.faults = calmBucket
+  bucket.onChange.length = 1
+  replicas.run(4 * takeoverAfter)
+  world.add(Math.max(0, 3 - replicas.all.length))
+  for (const node of replicas.all) node.keepUp()
+  replicas.run(30 * T)
+  // Only here is it certain that no part of the cluster serves.
+  if (kind === "operator" && replicas.leader === undefined && world.tail?.standing === "open") world.declareDead()
+  world.awaitServing(100 * T)
+  const lost = clients.verify().length
+  if (kind === "orderly" && lost > 0) replicas.world.violate("I98", `orderly stops have lost ${lost} writes`)
+  replicas.check()
+  const { locks, writes: { length: acknowledged } } = clients
+  const { hash } = replicas.world.timeline
+  return { kind, epochs: world.epochs.length, acknowledged, lost, locks, simulatedMs: replicas.now, counts, hash }
+}

@@ -1,0 +1,161 @@
+/**
+ * Clients that outlive every replica, and check what must hold from one epoch to the next.
+ *
+ * - I96: no call is served by one cluster if it began after a later cluster had answered one.
+ * - I97: revisions never fall, and no two hold the lock, each by its own clock.
+ * - I98: what an epoch loses is the end of its writes, and nothing if it was sealed.
+ * - I99: a restore gives exactly the state at one revision.
+ */
+import { Effect, Exit, Stream } from "effect"
+import { DistKv } from "../../DistKv.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import { T } from "../replicas/ReplicaWorld.ts"
+import type { Prng } from "../world/Prng.ts"
+import type { BucketWorld } from "./BucketWorld.ts"
+
+interface Write {
+  readonly key: string
+  readonly revision: number
+  readonly clusterId: string
+  /** The world's time of the answer. */
+  readonly at: number
+}
+
+/** Holders allow for clocks that run faster than theirs by this much. */
+const trustedShare = 0.9
+
+export class EpochClients {
+  readonly writes: Array<Write> = []
+  locks = 0
+  failures = 0
+  private readonly world: BucketWorld
+  private readonly random: Prng
+  private sent = 0
+  private highest = 0
+  /** The latest epoch that has answered a call. */
+  private latestEpoch = -1
+  private holder: { readonly lease: LeaseId; readonly ttl: number; until: number } | null = null
+  private isOver = false
+
+  constructor(world: BucketWorld, everyMs: number) {
+    this.world = world
+    this.random = world.replicas.world.random.fork("clients")
+    const calls = [this.write, this.write, this.read, this.lock, this.keepAlive]
+    const repeat = () =>
+      world.replicas.world.after(this.random.exponential(everyMs), () => {
+        if (this.isOver) return
+        this.random.pick(calls)()
+        repeat()
+      })
+    repeat()
+  }
+
+  private violate(invariant: string, message: string): void {
+    this.world.replicas.world.violate(invariant, message)
+  }
+
+  private call<A, E>(
+    run: (kv: DistKv["Service"]) => Effect.Effect<A, E>,
+    done: (value: A, clusterId: string) => void
+  ): void {
+    const { replicas } = this.world
+    const serving = replicas.all.filter(({ isPaused, services }) => services !== null && !isPaused)
+    if (serving.length === 0) return
+    const node = this.random.pick(serving)
+    const [{ host }, { latestEpoch }] = [node, this]
+    node.fork(DistKv.use((kv) => Effect.all([run(kv), kv.status])))?.addObserver((exit) => {
+      if (!Exit.isSuccess(exit) || host?.isDead !== false) return void this.failures++
+      const [value, { clusterId }] = exit.value
+      const epoch = this.world.epochs.indexOf(clusterId ?? "")
+      if (epoch < Math.max(0, latestEpoch)) {
+        this.violate("I96", `${node.id} has served for epoch ${epoch} after ${latestEpoch}`)
+      }
+      this.latestEpoch = Math.max(this.latestEpoch, epoch)
+      done(value, clusterId!)
+    })
+  }
+
+  private readonly write = (): void => {
+    const [key, { highest }] = [`w/${++this.sent}`, this]
+    this.call((kv) => kv.set(key, key), ({ revision }, clusterId) => {
+      if (revision <= highest) this.violate("I97", `${key} has got revision ${revision} after ${highest}`)
+      this.highest = Math.max(this.highest, revision)
+      this.writes.push({ key, revision, clusterId, at: this.world.replicas.now })
+    })
+  }
+
+  private readonly read = (): void => {
+    const consistency = this.random.pick(["linearizable", "lease"] as const)
+    this.call((kv) => kv.getMany(["lock"], { consistency }), () => undefined)
+  }
+
+  private readonly lock = (): void => {
+    const { replicas } = this.world
+    const [began, ttl] = [replicas.now, this.random.pick([2 * T, 5 * T, 25 * T])]
+    const acquire = (kv: DistKv["Service"]) =>
+      Effect.flatMap(
+        kv.leases.grant({ ttl }),
+        ({ id }) => Effect.map(kv.set("lock", "", { lease: id, ifRevision: 0 }), () => id)
+      )
+    this.call((kv) => Effect.catchTag(acquire(kv), "CompareFailed", () => Effect.succeed(null)), (lease) => {
+      const until = began + trustedShare * ttl
+      if (lease === null || until <= replicas.now) return
+      if (replicas.now < (this.holder?.until ?? 0)) this.violate("I97", `lease ${lease} has got a lock that is held`)
+      this.holder = { lease, ttl, until }
+      this.locks++
+    })
+  }
+
+  private readonly keepAlive = (): void => {
+    const [{ holder }, began] = [this, this.world.replicas.now]
+    if (holder === null || began >= holder.until || this.random.chance(0.7)) return
+    this.call((kv) => kv.leases.keepAlive(holder.lease), () => {
+      holder.until = Math.max(holder.until, began + trustedShare * holder.ttl)
+    })
+  }
+
+  /** Ends the calls, checks the data and some restores, and returns the acknowledged writes that are lost. */
+  verify(): ReadonlyArray<Write> {
+    const { random, world, world: { replicas } } = this
+    this.isOver = true
+    replicas.run(12 * T)
+    const stored = replicas.call(
+      replicas.all[0]!.id,
+      (kv) => Stream.runCollect(kv.entries({ prefix: "w/", keysOnly: true, timeout: "30 seconds" }))
+    )
+    const keys = new Set(stored.map(({ key }): string => key))
+    const lost = this.writes.filter(({ key }) => !keys.has(key))
+    for (const { clusterId, key, revision } of lost) {
+      const { moment, standing } = world.links.findLast((link) => link.clusterId === clusterId)!
+      const isEnd = revision > moment.revision && clusterId !== world.tail!.clusterId
+      if (standing === "sealed" || !isEnd) this.violate("I98", `${key} is lost from a chain that is ${standing}`)
+    }
+    // The first check runs beside the leader's pruning. The moments to restore must then stay.
+    world.verify()
+    for (const node of replicas.all) node.pause()
+    replicas.run(T)
+    const { latest, oldest } = world.verify()
+    const kept = stored.filter(({ modRevision }) => modRevision >= oldest.revision)
+    const marks = world.links.flatMap(({ marks }) => marks).filter(({ at }) => at >= oldest.at)
+    const check = ({ entries, revision }: ReturnType<BucketWorld["restore"]>, least: number): void => {
+      const expected = stored.filter(({ modRevision }) => modRevision <= revision).map(({ key }) => key)
+      const found = entries.filter(({ key }) => key.startsWith("w/")).map(({ key }) => key)
+      if (revision < least || found.join() !== expected.join()) {
+        this.violate("I99", `revision ${revision} is restored wrongly`)
+      }
+    }
+    check(world.restore(), Math.max(latest.revision, ...stored.map(({ modRevision }) => modRevision)))
+    const mark = marks.length === 0 ? oldest : random.pick(marks)
+    check(world.restore({ at: mark.at }), mark.revision)
+    // What happens while the bucket is away may be in a snapshot only.
+    const logged = kept.filter(({ modRevision }) => world.hasLogged(modRevision))
+    if (logged.length > 0) {
+      const { modRevision: revision } = random.pick(logged)
+      const restored = world.restore({ revision })
+      if (restored.revision !== revision) this.violate("I99", `${restored.revision} is restored for ${revision}`)
+      check(restored, revision)
+    }
+    replicas.check()
+    return lost
+  }
+}

@@ -1,0 +1,37 @@
+/** Simulated replicas with a bucket, in the states from which tests begin. */
+import { Exit } from "effect"
+import type { SettingsInput } from "../../src/DistKvSettings.ts"
+import type { BackupStatus } from "../../src/DistKvStatus.ts"
+import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
+import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
+
+/** A whole cluster whose bucket has the key `a`. */
+export const backedUp = (settings: SettingsInput = {}, count = 3): BucketWorld => {
+  const world = new BucketWorld({ settings, expect: count })
+  world.add(count)
+  world.replicas.awaitWhole()
+  write(world, "a")
+  world.replicas.run(2 * T)
+  return world
+}
+
+export const leaderOf = ({ replicas }: BucketWorld): string => replicas.leader!.id
+
+/** Returns the revision. */
+export const write = (world: BucketWorld, key: string, value = ""): number =>
+  world.replicas.call(leaderOf(world), (kv) => kv.set(key, value)).revision
+
+export const keysOf = (world: BucketWorld): ReadonlyArray<string> =>
+  world.replicas.call(leaderOf(world), (kv) => kv.list()).entries.map(({ key }) => key)
+
+export const restoredKeys = (
+  world: BucketWorld,
+  ...moment: Parameters<BucketWorld["restore"]>
+): ReadonlyArray<string> => world.restore(...moment).entries.map(({ key }) => key)
+
+export const backupOf = (world: BucketWorld, id = leaderOf(world)): BackupStatus => world.replicas.status(id)!.backup!
+
+export const wallClock = ({ replicas }: BucketWorld): number => replicas.world.root.clock.currentTimeMillisUnsafe()
+
+export const isServed = ({ replicas }: BucketWorld, ...call: Parameters<BucketWorld["replicas"]["exit"]>): boolean =>
+  Exit.isSuccess(replicas.exit(...call))

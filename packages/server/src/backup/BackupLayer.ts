@@ -1,0 +1,17 @@
+/** Gives a node its continuous backup. Only a node with the option loads this. */
+import type { StartError } from "@distkv/core"
+import { loadBackup, MakeBackup } from "@distkv/core/internal"
+import { Effect, Layer } from "effect"
+import type { BucketOptions } from "../bucket/BucketOptions.ts"
+import { openBucket } from "../bucket/openBucket.ts"
+import { openScratch } from "./Scratch.ts"
+
+export const backupLayer = (backup: string | BucketOptions, dataDir: string): Layer.Layer<never, StartError> =>
+  Layer.effect(
+    MakeBackup,
+    Effect.gen(function*() {
+      const bucket = yield* openBucket(typeof backup === "string" ? { url: backup } : backup)
+      const { backupTo } = yield* Effect.promise(loadBackup)
+      return backupTo({ bucket, scratch: openScratch(dataDir) })
+    })
+  )

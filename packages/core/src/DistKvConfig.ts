@@ -7,7 +7,14 @@
  * be given, and `expect`, as the flags of `distkv start`.
  */
 import { Config, ConfigProvider, Effect } from "effect"
-import { limitSettings, nodeSettings, replicaSettings, type SettingsInput, startSettings } from "./DistKvSettings.ts"
+import {
+  limitSettings,
+  nodeSettings,
+  platformSettings,
+  replicaSettings,
+  type SettingsInput,
+  startSettings
+} from "./DistKvSettings.ts"
 import * as SettingText from "./domain/SettingText.ts"
 import { environmentName, readSettings } from "./NamedSettings.ts"
 
@@ -39,7 +46,7 @@ const readStart = Effect.fnUntraced(function*(
 
 /** The settings of one node. Those that are not configured are missing, so that they have their defaults. */
 export const settingsConfig: Effect.Effect<SettingsInput, Config.ConfigError> = Effect.gen(function*() {
-  const settings = yield* readSettings({ ...nodeSettings, ...replicaSettings })
+  const settings = yield* readSettings({ ...nodeSettings, ...replicaSettings, ...platformSettings })
   const start = yield* readStart(settings.start)
   const limits = yield* readSettings(limitSettings, "limits")
   return { ...settings, ...(start === undefined ? {} : { start }), limits }

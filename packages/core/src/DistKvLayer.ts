@@ -2,17 +2,18 @@
 import { type Config, Duration, Effect, Layer, type Scope } from "effect"
 import { DistKv } from "./DistKv.ts"
 import { settingsConfig } from "./DistKvConfig.ts"
-import { InvalidRequest, type StartError } from "./DistKvError.ts"
+import { type StartError } from "./DistKvError.ts"
 import {
-  flawOfTiming,
+  backupSettings,
   limitSettings,
   nodeSettings,
+  platformSettings,
   replicaSettings,
-  type Settings,
   type SettingsInput,
   startSettings
 } from "./DistKvSettings.ts"
 import { capture } from "./domain/calls/Capture.ts"
+import { MakeBackup } from "./node/BackupHook.ts"
 import * as RaftNode from "./node/RaftNode.ts"
 import { type LogStore } from "./ports/LogStore.ts"
 import * as MemoryLogStore from "./ports/MemoryLogStore.ts"
@@ -21,46 +22,36 @@ import * as MemoryTransport from "./ports/MemoryTransport.ts"
 import type { StateStore } from "./ports/StateStore.ts"
 import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
+import { checkSettings, invalid } from "./replicas/CheckSettings.ts"
 import * as Replica from "./replicas/Replica.ts"
-import { plainStart, resolveReplica } from "./replicas/ReplicaSettings.ts"
+import { resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { warnOfUnknownOptions } from "./requests/Warnings.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
 import * as Service from "./service/Service.ts"
-import * as Setting from "./Setting.ts"
-
-const invalid = (flaw: string) => new InvalidRequest({ message: `invalid settings: ${flaw}` })
-
-/** Checks settings and fills in the defaults. */
-export const checkSettings = Effect.fnUntraced(function*(
-  input: SettingsInput
-): Effect.fn.Return<Settings, InvalidRequest> {
-  const plain = { ...input, start: plainStart(input.start) }
-  const node = yield* Effect.mapError(Effect.fromResult(Setting.resolve(nodeSettings, plain)), invalid)
-  const limits = yield* Effect.mapError(
-    Effect.fromResult(Setting.resolve(limitSettings, input.limits, "limits.")),
-    invalid
-  )
-  const flaw = flawOfTiming(node)
-  if (flaw !== undefined) return yield* invalid(flaw)
-  yield* Effect.mapError(Effect.fromResult(resolveReplica(input, node.electionTimeout, true)), invalid)
-  return { ...node, limits }
-})
 
 const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
   const settings = yield* checkSettings(input)
-  yield* warnOfUnknownOptions("settings", input, { ...nodeSettings, ...replicaSettings, limits: true })
+  const known = { ...nodeSettings, ...replicaSettings, ...platformSettings, ...backupSettings, limits: true }
+  yield* warnOfUnknownOptions("settings", input, known)
   yield* warnOfUnknownOptions("settings.limits", input.limits, limitSettings)
   yield* warnOfUnknownOptions("settings.start", input.start, { ...startSettings, join: true })
+  const makeBackup = yield* MakeBackup
   const { hasSecret = false } = yield* Transport
   const replica = yield* Effect.mapError(
-    Effect.fromResult(resolveReplica(input, settings.electionTimeout, hasSecret)),
+    Effect.fromResult(resolveReplica(input, settings.electionTimeout, hasSecret, makeBackup !== null)),
     invalid
   )
-  const node = yield* RaftNode.make(settings, replica)
+  if (makeBackup === null && input.takeoverAfter !== undefined) return yield* invalid("takeoverAfter needs a backup")
+  const backup = makeBackup === null ? null : yield* makeBackup(input)
+  // With a bucket, a new node bootstraps only once it knows that there is nothing to restore.
+  const isDeferred = backup !== null && settings.start === "bootstrap"
+  const node = yield* RaftNode.make(isDeferred ? { ...settings, start: "await" } : settings, replica, backup?.permit)
+  const bucket = backup === null ? null : yield* backup.start(node)
+  if (isDeferred) yield* Effect.forkScoped(Effect.annotateLogs(bucket!.bootstrap, "node", node.state.id))
   const service = Service.make(node)
-  if (node.state.replica !== null) yield* Replica.start(node, node.state.replica)
+  if (node.state.replica !== null) yield* Replica.start(node, node.state.replica, bucket)
   else if (typeof settings.start === "object") {
     // Its outcome is logged, and `status` shows whether the node is a member.
     yield* Effect.forkScoped(Effect.ignore(joinOneOf(service, settings.start.join, settings.electionTimeout)))

@@ -165,6 +165,47 @@ export const replicaSettings = {
   forgetAfter: silence("Drop a learner that is silent for this long (default: 10m)")
 }
 
+/** A name, such as that of a zone, with the rules of a node's id. By default there is none. */
+export const labelSetting = (flag: string): Setting.Setting<string, Schema.NullOr<Schema.Codec<string>>> =>
+  Setting.define({ value: Schema.NullOr<Schema.Codec<string>>(NodeId), default: null, text: nodeIdText, flag })
+
+/** What a replica knows about its platform. */
+export const platformSettings = {
+  /** The data directory does not outlast the replica, so a voter that closes gives up its vote. Default: false. */
+  ephemeral: Setting.define({
+    value: Schema.Boolean,
+    default: false,
+    text: SettingText.toggle,
+    flag: "The data directory does not outlast this replica, so it gives up its vote whenever it closes"
+  }),
+  /** The availability zone or rack of this replica. The voters are spread over the zones. */
+  zone: labelSetting("The availability zone or rack of this replica; the voters are spread over the zones")
+}
+
+const takeoverTime = Setting.duration({ minimum: "1 second", maximum: "1 day", default: "30 seconds" })
+
+/** The settings of a node that has a bucket for its continuous backup. */
+export const backupSettings = {
+  /** Every moment of this long a past can be restored. Default: 7 days. */
+  backupKeep: Setting.duration({
+    minimum: "1 second",
+    maximum: "3650 days",
+    default: "7 days",
+    flag: "Keep what is needed to restore any moment of this long a past"
+  }),
+  /**
+   * Empty replicas restore the backup once its cluster has written nothing there for this long. The cluster then stops
+   * serving while it cannot reach the bucket. Default: they wait for an operator.
+   */
+  takeoverAfter: {
+    ...takeoverTime,
+    value: Schema.NullOr(takeoverTime.value),
+    default: null,
+    flag: "Let empty replicas restore the backup of a cluster that is silent for this long; the cluster then stops " +
+      "serving while it cannot reach the bucket (default: wait for an operator)"
+  } satisfies Setting.Setting<DurationInput>
+}
+
 /** The settings inside `start`. */
 export const startSettings = {
   peers: Setting.define({
@@ -231,7 +272,11 @@ export const defaultSettings: Settings = { ...Setting.defaultsOf(nodeSettings), 
 
 /** The settings that a caller may set; see `Settings`. A duration can be any `DurationInput`. */
 export interface SettingsInput
-  extends Omit<Setting.Inputs<typeof nodeSettings>, "start">, Setting.Inputs<typeof replicaSettings>
+  extends
+    Omit<Setting.Inputs<typeof nodeSettings>, "start">,
+    Setting.Inputs<typeof replicaSettings>,
+    Setting.Inputs<typeof platformSettings>,
+    Setting.Inputs<typeof backupSettings>
 {
   /** How the node finds its cluster: `{ peers }` for identical replicas, or one of `Start`. Default: `"await"`. */
   readonly start?: "bootstrap" | "await" | JoinStart | PeersStart | undefined

@@ -59,6 +59,19 @@ export interface Status {
   readonly snapshot?: SnapshotProgress | null | undefined
   /** Absent unless the node is a replica: one with `peers` or with a secret. */
   readonly replica?: ReplicaStatus | undefined
+  /** Absent unless the node has the option `backup`. */
+  readonly backup?: BackupStatus | undefined
+}
+
+/** How far the continuous backup has come. The leader writes it, so only the leader knows its age. */
+export interface BackupStatus {
+  readonly url: string
+  /** For how long the oldest change that the bucket lacks has been waiting; 0 if it has all. Null on other nodes. */
+  readonly ageMs: number | null
+  /** The latest revision that can be restored; null if that is not known, or there is none. */
+  readonly revision: Revision | null
+  /** Why this node cannot write the backup, or what it waits for there, and the remedy; null if all is well. */
+  readonly problem: string | null
 }
 
 /** What a replica waits for, and what its cluster has changed by itself. */
@@ -71,6 +84,8 @@ export interface ReplicaStatus {
   readonly missing: ReadonlyArray<{ readonly address: string; readonly reason: string }>
   /** Members of other clusters that this member has met. Clusters never merge. */
   readonly otherClusters: ReadonlyArray<{ readonly clusterId: ClusterId; readonly address: string }>
+  /** The zones whose loss would end the quorum. Absent unless a voter has a zone. */
+  readonly criticalZones?: ReadonlyArray<string> | undefined
   /** The latest changes that leaders have made by themselves, the oldest first. */
   readonly changes: ReadonlyArray<MemberChange>
   /** The number of all such changes. */

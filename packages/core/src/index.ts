@@ -81,7 +81,7 @@ export {
   Unauthorized,
   type WriteError
 } from "./DistKvError.ts"
-export { checkSettings, DistKvLayer } from "./DistKvLayer.ts"
+export { DistKvLayer } from "./DistKvLayer.ts"
 export type { GrantOptions, HeldLease, HoldLease, Lease, LeaseListOptions, Leases, LeaseState } from "./DistKvLeases.ts"
 export type {
   Contender,
@@ -251,6 +251,7 @@ export {
 } from "./ports/Transport.ts"
 export { LockHolder } from "./recipes/Holder.ts"
 export { awaitReady, type ReadyOptions } from "./recipes/Ready.ts"
+export { checkSettings } from "./replicas/CheckSettings.ts"
 export {
   type DeleteOp,
   type DeleteRangeOp,

@@ -1,8 +1,21 @@
 /** `@distkv/core/internal`: for distkv's own packages, and closed to users. */
+import type * as Backup from "./backup/index.ts"
+
+export const loadBackup = (): Promise<typeof Backup> => import("./backup/index.ts")
+
 export { writeJson } from "./collections/Json.ts"
 export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
-export { flawOfTiming, limitSettings, nodeSettings, replicaSettings, startSettings } from "./DistKvSettings.ts"
+export {
+  backupSettings,
+  flawOfTiming,
+  labelSetting,
+  limitSettings,
+  nodeSettings,
+  platformSettings,
+  replicaSettings,
+  startSettings
+} from "./DistKvSettings.ts"
 export { capture, wasHidden } from "./domain/calls/Capture.ts"
 export { describeThrown, isByteArray, isError } from "./domain/calls/Realms.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
@@ -33,7 +46,9 @@ export {
 } from "./domain/LogEntry.ts"
 export { snapshotText } from "./domain/MemberReport.ts"
 export { findMember, hasFeature, voterIds } from "./domain/Membership.ts"
+export { needsLink } from "./domain/Membership.ts"
 export { defaultTimeoutMs, maxTimerMs, millisOf, monotonicMs } from "./domain/Milliseconds.ts"
+export { maxFirstRevision } from "./domain/order/FirstRevision.ts"
 export { maxCallMs, PeerMessageFields } from "./domain/PeerMessage.ts"
 export { flawOfRights, hasRole } from "./domain/Rights.ts"
 export type { Role } from "./domain/Role.ts"
@@ -74,8 +89,11 @@ export {
   unstamped
 } from "./formats/RecordCodec.ts"
 export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
+export { MakeBackup } from "./node/BackupHook.ts"
 export * as Offline from "./node/Offline.ts"
+export { isOutdated } from "./node/OutdatedData.ts"
 export type { ExpiringKey, ExpiryIndex, ExpiryPlace } from "./ports/ExpiryIndex.ts"
+export { type Bucket, BucketFailed, type KeyPage, ObjectStore } from "./ports/ObjectStore.ts"
 export { answerProofs, isAnswerRight, type Mac, offerProofs } from "./ports/SecretProofs.ts"
 export { type FollowerView, type NodeObserver, type NodeView, Observer } from "./raft/roles/Observer.ts"
 export { type RangeCopy } from "./RangeCopy.ts"
@@ -88,7 +106,9 @@ export { modifyOver } from "./recipes/Modify.ts"
 export { withRecipes } from "./recipes/Recipes.ts"
 export { revokeEventually } from "./recipes/Revocation.ts"
 export { keepFollowing, now as monotonicNow, pauseAfter } from "./recipes/Store.ts"
+export { SetsAside } from "./replicas/Outdated.ts"
 export { describeChange, describeOtherCluster } from "./replicas/Report.ts"
+export { unreadyHint } from "./replicas/Survey.ts"
 export { readMillis } from "./requests/Checks.ts"
 export { defaultLeasePage } from "./requests/LeaseListChecks.ts"
 export * as Requests from "./requests/Requests.ts"
@@ -99,8 +119,12 @@ export type { Need } from "./service/access/KnownTokens.ts"
 export { denyRange, denyRole } from "./service/access/Reach.ts"
 export { restrict } from "./service/access/Restricted.ts"
 export { type Backend, backendFor } from "./service/backend/Backend.ts"
+export { followCalls } from "./service/backend/Backend.ts"
 export { type Cancel, inFiber, type Run } from "./service/backend/Callbacks.ts"
+export { follow } from "./service/backend/Following.ts"
+export { findNodeCalls } from "./service/backend/NodeCalls.ts"
 export { clusterStatus, copyRange, directCalls } from "./service/backend/PublicParts.ts"
+export { bucketBounds, type CallDurations, Durations } from "./service/Durations.ts"
 export { findReached, type ProgressMember, StreamProgress } from "./service/StreamProgress.ts"
 export * as Setting from "./Setting.ts"
 export { Spans } from "./Spans.ts"

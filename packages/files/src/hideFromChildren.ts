@@ -1,5 +1,6 @@
 import type Koffi from "koffi"
 import { readdirSync, statSync } from "node:fs"
+import { loadInstalled } from "./installed/Installed.ts"
 
 const descriptors = "/proc/self/fd"
 /** `F_SETFD` and `FD_CLOEXEC`. */
@@ -15,7 +16,7 @@ export const hideFromChildren = (path: string): boolean => {
   if (process.platform !== "linux") return true
   const { dev, ino } = statSync(path, { bigint: true })
   try {
-    const koffi: typeof Koffi = process.getBuiltinModule("node:module").createRequire(import.meta.url)("koffi")
+    const koffi = loadInstalled("koffi") as typeof Koffi
     const fcntl = koffi.load(null).func("fcntl", "int", ["int", "int", "..."])
     return readdirSync(descriptors).every((name) => {
       const found = statSync(`${descriptors}/${name}`, { bigint: true, throwIfNoEntry: false })

@@ -38,6 +38,21 @@ it("passes a call that hangs on another thread, whose files stay open after it h
   assert.lengthOf(started, 3)
 })
 
+it("ends its thread after the last holder, and starts another for a later call", async () => {
+  const started: Array<FileThread> = []
+  const threads = new FileThreads(async () => started[started.push(await FileThread.start()) - 1]!)
+  const stat = { name: "stat", args: [import.meta.dirname] }
+  const [releaseFirst, releaseLast] = [threads.hold(), threads.hold()]
+  await threads.run(stat)
+  releaseFirst()
+  releaseLast()
+  await vi.waitUntil(() => started[0]!.hasEnded, { timeout: 30_000 })
+  const release = threads.hold()
+  await threads.run(stat)
+  release()
+  assert.lengthOf(started, 2)
+})
+
 it("tells how much of a very large write was written", async () => {
   const path = join(await temporaryFolder(), "a")
   const [file, bytes] = [await fileSystem.open(path, "w"), randomBytes(17 * 1024 * 1024)]

@@ -8,7 +8,7 @@
 import type { StartError, StorageFailed } from "@distkv/core"
 import { InvalidRequest, LogStore, StateStore } from "@distkv/core"
 import { checkDirectory, removeLeftovers } from "@distkv/files"
-import { makeDataDirectory } from "@distkv/files/internal"
+import { holdFileThreads, makeDataDirectory } from "@distkv/files/internal"
 import type { Config, Scope } from "effect"
 import { Context, Effect, Layer } from "effect"
 import { existsSync } from "node:fs"
@@ -21,6 +21,7 @@ import { noRoomForIndex } from "./expiry/IndexBuild.ts"
 import { Disk } from "./io/Disk.ts"
 import { FailStop, started, storageFailed } from "./io/Failure.ts"
 import { type EnvironmentOptions, openEnvironment, prepareFiles } from "./lmdb/Environment.ts"
+import { requireLmdb } from "./lmdb/Library.ts"
 import { MetaRows } from "./lmdb/MetaRows.ts"
 import type { LmdbSettings, Resolved } from "./LmdbSettings.ts"
 import { resolveSettings, settingsConfig } from "./LmdbSettings.ts"
@@ -84,6 +85,8 @@ export const defragment = (given: LmdbSettings): Effect.Effect<Defragmented, Sta
 const openStores = Effect.fnUntraced(
   function*(settings: Resolved): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
     const disk = yield* Disk
+    yield* requireLmdb
+    yield* Effect.acquireRelease(Effect.sync(holdFileThreads), (release) => Effect.sync(release))
     yield* started(
       `the directory ${settings.directory} cannot be used`,
       () => settings.existing ? checkDirectory(settings.directory) : makeDataDirectory(settings.directory)

@@ -1,3 +1,5 @@
 /** `@distkv/storage-lmdb/internal`: for the server, and closed to users. It does not load LMDB. */
+export { readHolder } from "./directory/HolderFile.ts"
+export { isPartlyAside, setAside } from "./directory/SettingAside.ts"
 export { Disk, realDisk } from "./io/Disk.ts"
 export { leastReserveBytes, lmdbSettings } from "./LmdbSettings.ts"

@@ -5,6 +5,7 @@ import {
   flawOfTiming,
   isLoopback,
   isWildcard,
+  labelSetting,
   maxTimerMs,
   nodeSettings,
   parseHostPort,
@@ -31,6 +32,8 @@ export const sshSettings = {
     flag: "Which keys to accept: only those in authorized.keys, or also those of cluster members (default: file; " +
       "with a secret always members)"
   }),
+  /** With a secret: only replicas with the same name meet, even if others have the secret too. Default: no name. */
+  cluster: labelSetting("The cluster's name; only replicas with the same name and secret meet (default: none)"),
   /** The maximum number of SSH connections of keys in `authorized.clients`. Default: 256. */
   maxClients: Setting.count(256, {
     name: "sshMaxClients",
@@ -82,6 +85,11 @@ export interface SshTransportOptions extends Setting.Inputs<typeof settingsTable
   readonly dataDir: string
   /** The interface to listen on. Default: `127.0.0.1`. A wildcard address requires `advertise` or a secret. */
   readonly host?: string | undefined
+  /**
+   * With the host `0.0.0.0`, also listen on IPv6 if the machine has it. Peers are still sought at their IPv4 addresses
+   * if they have any. Default: false, but true for a replica whose host is not set.
+   */
+  readonly dualStack?: boolean | undefined
   /** The port to listen on. Default: 0, which chooses a free port at the first start and keeps it. */
   readonly port?: number | undefined
   /** The `host:port` at which other nodes reach this one, if it differs. Port 0 means the port it listens on. */
@@ -101,11 +109,19 @@ export interface SshTransportOptions extends Setting.Inputs<typeof settingsTable
 export const defaultPort = 12000
 
 /** The interface on which a replica with a secret listens by default: all, unless its peers are on this machine. */
-export const chooseHost = (peers: ReadonlyArray<string>): string => {
+const chooseHost = (peers: ReadonlyArray<string>): string => {
   const hosts = peers.map((peer) => parseHostPort(peer)?.host ?? "localhost")
   const ipv6 = hosts.filter((host) => host.includes(":"))
   if (hosts.every(isLoopback)) return hosts.length > 0 && ipv6.length === hosts.length ? "::1" : "127.0.0.1"
   return ipv6.length > 0 ? "::" : "0.0.0.0"
+}
+
+/** A name may have addresses of either IP version. */
+export const chooseListener = (
+  peers: ReadonlyArray<string>
+): Pick<SshTransportOptions, "host" | "port" | "dualStack"> => {
+  const host = chooseHost(peers)
+  return { host, port: defaultPort, ...(host === "0.0.0.0" && { dualStack: true }) }
 }
 
 /** The options that are configured, under the names that `distkv start` uses. */
@@ -132,7 +148,7 @@ export const optionsConfig: Effect.Effect<SshTransportOptions, Config.ConfigErro
     return yield* Effect.fail(new Config.ConfigError(new ConfigProvider.SourceError({ message })))
   }
   const others = secrets === null ? undefined : peers ?? join ?? (typeof start === "object" ? start.join : undefined)
-  const listen = raft ?? (others === undefined ? {} : { host: chooseHost(others), port: defaultPort })
+  const listen = raft ?? (others === undefined ? {} : chooseListener(others))
   return { ...options, ...listen, ...secrets, dataDir }
 })
 
@@ -140,6 +156,7 @@ export const optionsConfig: Effect.Effect<SshTransportOptions, Config.ConfigErro
 export interface SshSettings extends Setting.InMilliseconds<Setting.Values<typeof settingsTable>> {
   readonly dataDir: string
   readonly host: string
+  readonly dualStack: boolean
   readonly port: number
   readonly advertise: HostPort | null
   readonly onTunnel: SshTransportOptions["onTunnel"]
@@ -153,6 +170,7 @@ const findFlaw = (settings: SshSettings, hasSecret: boolean): string | undefined
   if (isWildcard(host) && advertise === null && !hasSecret) {
     return `to listen on all interfaces (${host}), set advertise to the address that other nodes connect to`
   }
+  if (settings.cluster !== null && !hasSecret) return "cluster needs a secret: make one with distkv secret"
   if (advertise !== null && isWildcard(advertise.host)) {
     return "advertise must be an address at which other nodes reach this one, not a wildcard"
   }
@@ -177,6 +195,7 @@ export const resolveSettings = Effect.fnUntraced(function*(
     ...(hasSecret && { trust: "members" }),
     dataDir: options.dataDir,
     host: options.host ?? "127.0.0.1",
+    dualStack: options.dualStack === true && options.host === "0.0.0.0",
     port: options.port ?? 0,
     advertise,
     onTunnel: options.onTunnel

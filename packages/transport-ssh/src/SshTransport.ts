@@ -88,7 +88,7 @@ const make = Effect.fnUntraced(function*(
   const settings = yield* resolveSettings(options)
   const run = Effect.runForkWith(yield* Effect.context())
   const log: Log = (level, message) => void run(writers[level](message))
-  const macs = yield* Effect.forEach(yield* readSecrets(options), deriveMac)
+  const macs = yield* Effect.forEach(yield* readSecrets(options), (secret) => deriveMac(secret, settings.cluster))
   const { created, key } = yield* prepare(settings.dataDir, options)
   const introduction = macs.length === 0 ? undefined : new Introduction(macs, key.publicKey)
   const trusted = new TrustedKeys(settings.dataDir, log)

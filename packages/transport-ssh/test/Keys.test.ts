@@ -60,12 +60,13 @@ describe("creating keys", () => {
       assert.isFalse(fs.existsSync(path.join(dir, "id_ed25519")))
     }))
 
-  it.effect("refuses a private key that other users can read, and says what to do", () =>
+  it.effect("takes its private key back from other users, as after Kubernetes' fsGroup", () =>
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory
       yield* Keys.init(dir)
       fs.chmodSync(path.join(dir, "id_ed25519"), 0o644)
-      assert.include(failure(yield* Effect.exit(Keys.init(dir))), "chmod 600")
+      assert.isFalse((yield* Keys.init(dir)).created)
+      assert.strictEqual(fs.statSync(path.join(dir, "id_ed25519")).mode & 0o777, 0o600)
     }))
 
   it.effect("accepts another user's private key that this process's group may read, such as a mounted secret", ({ skip }) =>

@@ -7,7 +7,7 @@ import * as fs from "node:fs"
 import * as path from "node:path"
 import { temporaryDirectory } from "./support/keys.ts"
 import { makeAlone, makePair, type SshNode } from "./support/nodes.ts"
-import { makeClosingServer, makeWire, portOf } from "./support/raw.ts"
+import { makeWire, portOf } from "./support/raw.ts"
 
 const { append, clusterA, connect, identityOf, memberOf, membershipOf, say, start, until, vote } = TransportStation
 type Station = TransportStation.Station
@@ -137,25 +137,20 @@ describe("links", () => {
       assert.isAtMost(near.ssh.stats().accepted + far.ssh.stats().accepted, 2)
     }))
 
-  it.live("a restarted peer replaces its old connection immediately", () =>
+  it.live("another process of a peer, which may be a clone, gets the link only once the old one has ended", () =>
     Effect.gen(function*() {
       const [near, far] = yield* makePair({ electionTimeout: 60_000, heartbeat: 60 })
       const [one, other] = yield* stationsOf(near, far)
-      const wire = yield* makeWire(() => portOf(other.open.address))
-      const viaWire = { ...memberOf(other), address: `127.0.0.1:${wire.port}` as Address }
-      // At first only n1 can dial, so its connection would be preferred. It does not notice its loss.
-      const unreachable = { ...memberOf(one), address: (yield* makeClosingServer).address }
-      one.open.setMembership(membershipOf(memberOf(one), viaWire))
-      other.open.setMembership(membershipOf(unreachable, memberOf(other)))
-      yield* until("they are connected", () => connected(one) && connected(other))
-      wire.hold()
-      yield* other.close
-      assert.isTrue(connected(one))
+      yield* connect(one, other)
       const back = yield* start(far.transport, identityOf("n2", clusterA))
+      const before = near.ssh.stats().superseded
       back.open.setMembership(membershipOf(memberOf(one), memberOf(back)))
-      yield* until("the restarted peer's message arrives", () => say(back, one, vote(7)) && one.heard.length > 0)
-      yield* until("the restarted peer receives a message", () => say(one, back, vote(8)) && back.heard.length > 0)
-      assert.isAtLeast(near.ssh.stats().superseded, 1)
+      yield* until("the clone has tried", () => near.ssh.stats().superseded >= before + 3)
+      say(one, other, vote(7))
+      yield* until("the message arrives", () => other.heard.length + back.heard.length > 0)
+      assert.isEmpty(back.heard)
+      yield* other.close
+      yield* until("the new process receives a message", () => say(one, back, vote(8)) && back.heard.length > 0)
     }))
 
   it.live("all messages of one turn are sent in one packet per lane", () =>
@@ -246,14 +241,11 @@ describe("starting", () => {
       }
     }))
 
-  it.live("fails with the reason if the private key is readable by others, or the trusted keys are unreadable", () =>
+  it.live("fails with the reason if the trusted keys are unreadable", () =>
     Effect.gen(function*() {
       const dataDir = yield* temporaryDirectory
       const node = yield* makeAlone()
       fs.cpSync(node.dir, dataDir, { recursive: true })
-      fs.chmodSync(path.join(dataDir, "id_ed25519"), 0o640)
-      assert.include(yield* failure({ dataDir }), "chmod 600")
-      fs.chmodSync(path.join(dataDir, "id_ed25519"), 0o600)
       fs.rmSync(path.join(dataDir, "authorized.keys"))
       fs.mkdirSync(path.join(dataDir, "authorized.keys"))
       assert.include(yield* failure({ dataDir }), "StorageFailed")

@@ -59,7 +59,11 @@ export const feature = {
   /** A follower takes a larger window of a snapshot's pieces (`raft/rules/SnapshotWindow.ts`). */
   wideSnapshots: 2_097_152,
   /** Followers tell their disk space (`space` in `LinkReport`), and the leader acts on it (`raft/space`). */
-  space: 4_194_304
+  space: 4_194_304,
+  /** Members tell their `zone` and that they are `ephemeral`; leaders keep `zones`, and send `LeavingReply`. */
+  placement: 8_388_608,
+  /** Replicas found a cluster at a revision from the clock (`origin` in a membership). */
+  origin: 67_108_864
 } as const
 
 /**

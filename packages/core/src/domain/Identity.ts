@@ -23,6 +23,10 @@ export const refusalText: Readonly<Record<Refusal, string>> = {
     "ignores the node. Remove it from the cluster, then join as a new node with an empty directory"
 }
 
+/** What a rolled-back replica waits for if it needs no operator. */
+export const awaitsSettingAside = "this data directory is an older copy. Once the cluster has a leader without it, " +
+  "this replica sets its data aside and joins as a new one"
+
 /** One attempt to found a cluster. A replica never uses a round twice. */
 export const Ballot = Schema.Struct({ round: Schema.Int, by: Incarnation })
 export type Ballot = typeof Ballot.Type

@@ -2,6 +2,7 @@
 import { Schema } from "effect"
 import { type Feature, feature } from "./Features.ts"
 import { Address, type ClusterId, Incarnation, NodeId, PublicKey } from "./Ids.ts"
+import { type LogIndex, Revision } from "./Position.ts"
 
 /**
  * How a member takes part.
@@ -39,7 +40,13 @@ export const MemberChange = Schema.Struct({
 export type MemberChange = typeof MemberChange.Type
 
 /** The number of voters that leaders keep, the number of changes that they have made for it, and the latest ones. */
-const Upkeep = Schema.Struct({ expect: Schema.Int, changeCount: Schema.Int, changes: Schema.Array(MemberChange) })
+const Upkeep = Schema.Struct({
+  expect: Schema.Int,
+  changeCount: Schema.Int,
+  changes: Schema.Array(MemberChange),
+  /** The zones that members have told a leader. */
+  zones: Schema.optionalKey(Schema.Array(Schema.Struct({ id: NodeId, zone: Schema.String })))
+})
 
 /**
  * The whole membership, in force from the moment its entry is appended (thesis §4.1).
@@ -47,13 +54,15 @@ const Upkeep = Schema.Struct({ expect: Schema.Int, changeCount: Schema.Int, chan
  * `members` is sorted by id, each id and each key once. `outgoing` is room for the outgoing voters of a joint
  * configuration; it is null, since voters change one at a time. `features` are the bits of `Features.ts` that all
  * members have announced; only an empty membership has none. `upkeep` is absent in a cluster that is managed by hand.
+ * `origin` is the revision at which replicas founded the cluster; it is absent in other clusters, and never changes.
  */
 export const Membership = Schema.Struct({
   members: Schema.Array(Member),
   tombstones: Schema.Array(Tombstone),
   outgoing: Schema.NullOr(Schema.Array(NodeId)),
   features: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2 ** 30 - 1 }))),
-  upkeep: Schema.optionalKey(Upkeep)
+  upkeep: Schema.optionalKey(Upkeep),
+  origin: Schema.optionalKey(Revision)
 })
 export type Membership = typeof Membership.Type
 
@@ -71,6 +80,20 @@ export const hasFeature = (membership: Membership, name: Feature): boolean =>
 /** The ids of the voters, in order of id. */
 export const voterIds = (membership: Membership): ReadonlyArray<NodeId> =>
   membership.members.filter((member) => member.standing === "voter").map((member) => member.id)
+
+/**
+ * False for two learners among replicas, which have nothing to tell each other. So links grow with the number of
+ * replicas, not with its square. Leaders from before `origin` would report such a pair as lacking keys.
+ */
+export const needsLink = (membership: Membership, one: NodeId, other: NodeId): boolean =>
+  membership.upkeep === undefined || !hasFeature(membership, "origin") ||
+  [one, other].some((id) => (findMember(membership, id)?.standing ?? "voter") === "voter")
+
+/**
+ * The number of a session that the entry at `index` opens. Like revisions, these numbers rise from one cluster to the
+ * next, so that the session of an earlier cluster is never taken for that of another client.
+ */
+export const sessionNumber = ({ origin }: Membership, index: LogIndex): number => (origin ?? 0) + index
 
 /** The id of the cluster that replicas found with this membership. It is as random as their incarnations. */
 export const foundedClusterId = ({ members }: Membership): ClusterId =>

@@ -117,7 +117,7 @@ const fields = {
    * program, and `full` means that its disk reserve is reached. `withholdsMs`: for so many milliseconds of its own
    * clock it grants no vote after contact with a leader, and after its own start, as leases need; absent if it does not
    * promise this. `watches`: its watches wait for entries, so it wants to be told of each commit at once.
-   * `leaving`: it is closing, and wants to lose its vote first.
+   * `leaving`: it is closing, and wants to lose its vote first. `ephemeral`: once closed, it does not come back.
    */
   LinkReport: {
     term: Term,
@@ -127,8 +127,15 @@ const fields = {
     withholdsMs: Schema.optionalKey(count),
     watches: Schema.optionalKey(Schema.Literal(true)),
     leaving: Schema.optionalKey(Schema.Literal(true)),
-    space: Schema.optionalKey(SpaceReport)
+    space: Schema.optionalKey(SpaceReport),
+    ephemeral: Schema.optionalKey(Schema.Literal(true)),
+    zone: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(255)))
   },
+  /**
+   * The leader's reply to a report with `leaving`. It names all members that close. `released`: the receiver has no
+   * vote, and gets none.
+   */
+  LeavingReply: { term: Term, closing: Schema.Array(NodeId), released: Schema.Boolean },
   /**
    * A digest of the state after the entry at `index` (`store/StateDigest.ts`). A leader sends its own, and each
    * follower answers with its own. `majority` means that most voters have this digest, so a node with another one has

@@ -21,8 +21,8 @@ export const Revision = position.pipe(Schema.brand("Revision"))
 export type Revision = typeof Revision.Type
 
 /**
- * A session, issued by the store. Its id is twice the index of the entry that opened it, plus 1 for a member's own
- * session, so that a client cannot use a member's session as its own. 0 means no session.
+ * A session, issued by the store. Its id is twice its `sessionNumber`, plus 1 for a member's own session, so that a
+ * client cannot use a member's session as its own. 0 means no session.
  */
 export const SessionId = position.pipe(Schema.brand("SessionId"))
 export type SessionId = typeof SessionId.Type

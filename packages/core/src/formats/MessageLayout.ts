@@ -27,7 +27,8 @@ export const messageKind: Readonly<Record<PeerMessage["_tag"], number>> = {
   SnapshotPiece: 14,
   SnapshotReply: 15,
   StateDigest: 16,
-  ForwardInquiry: 17
+  ForwardInquiry: 17,
+  LeavingReply: 18
 }
 
 /** Bytes of an append without entries, … */
@@ -68,3 +69,4 @@ export const errorText = jsonText(DistKvError)
 export const adminCommandText = jsonText(AdminCommand)
 export const adminResultText = jsonText(AdminResult)
 export const linkReportText = jsonText(PeerMessageFields.cases.LinkReport)
+export const leavingReplyText = jsonText(PeerMessageFields.cases.LeavingReply)

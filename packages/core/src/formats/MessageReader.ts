@@ -16,6 +16,7 @@ import {
   appendOverheadBytes,
   digestOfMajority,
   forwardTraced,
+  leavingReplyText,
   linkReportText,
   maxMessageBytes,
   messageKind,
@@ -220,6 +221,11 @@ const readText = (reader: ByteReader, kind: number): PeerMessage => {
     case messageKind.LinkReport: {
       const report = linkReportText.decode(reader.text(reader.left))
       if (report !== null) return report
+      break
+    }
+    case messageKind.LeavingReply: {
+      const reply = leavingReplyText.decode(reader.text(reader.left))
+      if (reply !== null) return reply
       break
     }
     case messageKind.AdminRequest: {

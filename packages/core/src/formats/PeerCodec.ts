@@ -11,7 +11,7 @@
  * | AppendRequest | flags u8 (1 clock), u8 0, count u32, u64s: term, previous, committed, round, [clock]; entries |
  * | AppendReply | flags u8 (1 matched), u8 0, term u64, index u64, hint term u64, hint index u64, round u64 |
  * | TimeoutNow | u16 0, term u64 |
- * | LinkReport | u16 0, JSON of the message |
+ * | LinkReport, LeavingReply | u16 0, JSON of the message |
  * | ForwardRequest | flags u8 (1 trace), u8 0, u64s: run, id, leader term, hops, remaining; [48 hex digits], record |
  * | ForwardReply | result u8, flags u8, id u64, then as `ResultCodec.ts` says |
  * | ForwardInquiry | u16 0, run u64, leader term u64, ids u64 each |
@@ -44,6 +44,7 @@ import {
   appendOverheadBytes,
   digestOfMajority,
   forwardTraced,
+  leavingReplyText,
   linkReportText,
   messageKind,
   messageVersion,
@@ -137,6 +138,8 @@ const encodeBody = (message: PeerMessage): Uint8Array => {
       return start(12, 0, message.term)
     case "LinkReport":
       return withText([], linkReportText.encode(message))
+    case "LeavingReply":
+      return withText([], leavingReplyText.encode(message))
     case "ForwardRequest":
       return encodeForward(message)
     case "ForwardReply": {

@@ -25,7 +25,7 @@ import {
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { decodeCommand } from "../store/Commands.ts"
 import { checkExpiryIndex, countRows } from "../store/expiry/IndexCheck.ts"
-import { isAheadOfClock, isForNewCluster, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
+import { chooseStart, isForNewCluster, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import { applyRowChanges } from "../store/tables/ChangedRows.ts"
 import { RowTables } from "../store/tables/RowTables.ts"
 import { isOfToken } from "../store/tables/Tokens.ts"
@@ -275,7 +275,7 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   identity: Identity & { readonly clusterId: NonNullable<Identity["clusterId"]> },
   self: Omit<Member, "standing">,
   pieces: Effect.Effect<Uint8Array | null, E, R>,
-  options: { readonly dropTokens?: boolean | undefined } = {}
+  options: { readonly dropTokens?: boolean | undefined; readonly minRevision?: number | undefined } = {}
 ): Effect.fn.Return<
   SnapshotHeader & { readonly newRevision: Revision; readonly tokens: ReadonlyArray<Token> },
   E | MalformedSnapshot | SnapshotUnwritten | StorageFailed,
@@ -285,15 +285,8 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const stateStore = yield* StateStore
   yield* logStore.saveIdentity(identity)
   const membership = { ...founding(self), features: ownFeatures }
-  // Only the wall clock orders restores that do not know of each other.
-  const nowMs = yield* Clock.currentTimeMillis
-  const renewal = new SnapshotRenewal({
-    ...options,
-    clusterId: identity.clusterId,
-    membership,
-    nowMs,
-    chance: yield* drawChance
-  })
+  const beginning = { ...options, nowMs: yield* Clock.currentTimeMillis, chance: yield* drawChance }
+  const renewal = new SnapshotRenewal({ ...beginning, clusterId: identity.clusterId, membership })
   const incoming = yield* stateStore.receive
   const malformed = (cause: unknown) => cause as MalformedSnapshot
   while (true) {
@@ -308,10 +301,10 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const { last, revision } = yield* incoming.prepare
   yield* incoming.install
   yield* logStore.write({ hardState: { term: last.term, votedFor: null }, reset: last, entries: [] })
-  if (isAheadOfClock(header, nowMs)) {
+  if (chooseStart(header, beginning).isClockBehind) {
     yield* Effect.logWarning(
-      `revision ${header.revision} is ahead of this machine's clock in microseconds, so the new cluster may start ` +
-        "below another one that was made from the same data: check the clock, and reset resources that keep fencing tokens"
+      `revision ${header.revision} is ahead of this machine's clock, so clusters that are made from the same ` +
+        "data may not begin in order: check the clock, and reset resources that keep fencing tokens"
     )
   }
   return { ...header, newRevision: revision, tokens: renewal.tokens }

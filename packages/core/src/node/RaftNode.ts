@@ -14,6 +14,7 @@ import { HistoryFloor } from "../ports/HistoryFloor.ts"
 import { type HardState, LogStore, type RecoveredLog } from "../ports/LogStore.ts"
 import { StateStore } from "../ports/StateStore.ts"
 import { type OpenTransport, Transport } from "../ports/Transport.ts"
+import type { Permit } from "../raft/leases/Permit.ts"
 import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import { Admission } from "../raft/roles/Admission.ts"
 import { Observer } from "../raft/roles/Observer.ts"
@@ -21,6 +22,7 @@ import { play } from "../raft/roles/play.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { Spans } from "../Spans.ts"
 import { encodeCommand } from "../store/Commands.ts"
+import { TimeSkips } from "../TimeSkips.ts"
 import { assemble, type Assembly } from "./Assembly.ts"
 import * as BackgroundTasks from "./BackgroundTasks.ts"
 import * as Checkpointer from "./Checkpointer.ts"
@@ -30,6 +32,7 @@ import { drawClusterId, identify } from "./Identify.ts"
 import * as Lifecycle from "./Lifecycle.ts"
 import { recoverState } from "./Recovery.ts"
 import { beginPledge, introduce, makeReplicaState } from "./ReplicaStart.ts"
+import { makeSkipping } from "./Skipping.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
@@ -54,7 +57,8 @@ export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecy
 /** Builds and starts a node. It closes with the scope. */
 export const make = Effect.fnUntraced(function*(
   settings: Settings,
-  replica: ReplicaSettings | null = null
+  replica: ReplicaSettings | null = null,
+  permit?: Permit
 ): Effect.fn.Return<RaftNode, StartError, Scope.Scope | Transport | LogStore | StateStore> {
   const transportPort = yield* Transport
   const clock = yield* Clock.Clock
@@ -75,14 +79,12 @@ export const make = Effect.fnUntraced(function*(
   const bytesPerSecond = settings.limits.snapshotBytesPerSecond
   const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({
-    id: identity.nodeId,
-    incarnation: identity.incarnation,
+    ...describeIdentity(identity),
     publicKey: transportPort.publicKey,
-    clusterId: identity.clusterId,
     address,
     http: settings.http,
-    refused: identity.refused ?? null,
     replica: replica === null ? undefined : makeReplicaState(replica, clock),
+    permit,
     ...timing,
     admission,
     version,
@@ -118,10 +120,23 @@ export const make = Effect.fnUntraced(function*(
     ...snapshots.loops,
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
+  yield* offerSkipping(state, storeClock, checkpointer.soon)
   const own = { identity, offer, savePledge: tasks.savePledge }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })
+
+const describeIdentity = ({ clusterId, incarnation, nodeId, refused }: RaftNode["identity"]) => ({
+  id: nodeId,
+  incarnation,
+  clusterId,
+  refused: refused ?? null
+})
+
+const offerSkipping = (...parts: Parameters<typeof makeSkipping>): Effect.Effect<void> =>
+  Effect.map(TimeSkips, (skips) => {
+    if (skips !== null) skips.node = makeSkipping(...parts)
+  })
 
 const spans = Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber)))
 

@@ -44,7 +44,10 @@ export const makeReplicaState = (settings: ReplicaSettings, clock: Clock.Clock):
   ...settings,
   wallClock: () => clock.currentTimeMillisUnsafe(),
   isLeaving: false,
+  reasonsToLeave: 0,
   told: null,
+  reply: null,
+  isLast: false,
   hasPlace: false,
   hasSurveyed: settings.peers.length === 0,
   report: { waiting: null, missing: [], otherClusters: [] }

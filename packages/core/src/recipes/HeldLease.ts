@@ -5,6 +5,7 @@ import type { ServiceError } from "../DistKvError.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import { warnSparingly } from "../requests/Warnings.ts"
+import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
 import { revokeEventually, type Revoker } from "./Revocation.ts"
 
 type Calls = Pick<DistKv["Service"]["leases"], "grant" | "keepAlive" | "revoke">
@@ -19,7 +20,8 @@ const revokeMs = 2000
 /** `stopped` is that of the service. */
 export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease =>
   Effect.fnUntraced(function*(options, callOptions) {
-    const clock = yield* Clock.Clock
+    const skips = yield* TimeSkips
+    const clock = skips?.steady ?? (yield* Clock.Clock)
     const now = () => monotonicMs(clock)
     const renewed = { at: now() }
     const lost = yield* Deferred.make<void>()
@@ -46,7 +48,9 @@ export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease
         )
     )
     const lease = yield* Fiber.join(granting)
-    yield* Effect.forkScoped(Effect.flatMap(keepAlive(calls, lease, renewed, now), () => {
+    if (skips !== null) yield* keepThroughSkips(skips, lease)
+    const keeping = Effect.provideService(keepAlive(calls, lease, renewed, now), Clock.Clock, clock)
+    yield* Effect.forkScoped(Effect.flatMap(keeping, () => {
       renewed.at = Number.NEGATIVE_INFINITY
       return Deferred.succeed(lost, undefined)
     }))

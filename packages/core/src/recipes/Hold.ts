@@ -7,6 +7,7 @@
 import { Deferred, Effect, Exit, Scope } from "effect"
 import type { LeaseNotFound, LockLost, LockTimeout, ReadError } from "../DistKvError.ts"
 import type { Lock, LockError } from "../DistKvRecipes.ts"
+import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
@@ -86,6 +87,10 @@ export const hold = Effect.fnUntraced(function*(
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, end))
   const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
+  const skips = yield* TimeSkips
+  if (skips !== null) {
+    yield* Scope.provide(keepThroughSkips(skips, { id: lease.id, onSkip: (ms) => lease.renewedAt += ms }), scope)
+  }
   // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   const enteredAt = yield* now

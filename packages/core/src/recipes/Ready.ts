@@ -3,7 +3,7 @@ import { Effect, Result } from "effect"
 import { DistKv } from "../DistKv.ts"
 import { InvalidRequest, NoLeader, type ReadError, type Shutdown } from "../DistKvError.ts"
 import type { Readiness, Status } from "../DistKvStatus.ts"
-import { refusalText } from "../domain/Identity.ts"
+import { awaitsSettingAside, refusalText } from "../domain/Identity.ts"
 import type { DurationInput } from "../domain/Milliseconds.ts"
 import { checkMillis, checkOptions } from "./Arguments.ts"
 import { now, pauseAfter, type Store } from "./Store.ts"
@@ -32,11 +32,15 @@ const lacks: Readonly<Record<keyof Readiness, string>> = {
 }
 
 /** Null if the node is ready. */
-const describeLack = ({ ready, replica }: Status): string | null => {
+const describeLack = ({ backup, ready, replica }: Status): string | null => {
   const failed = Object.entries(lacks).find(([name]) => ready[name as keyof Readiness] === false)
   if (failed === undefined) return null
-  return replica?.waiting == null ? failed[1] : `${failed[1]} (${replica.waiting})`
+  const reason = replica?.waiting ?? backup?.problem
+  return reason == null ? failed[1] : `${failed[1]} (${reason})`
 }
+
+/** True for a refused replica that is about to start again with an empty directory. */
+const isReplaced = ({ replica }: Status): boolean => replica?.waiting === awaitsSettingAside
 
 const unanswered = (): Effect.Effect<never, NoLeader> =>
   Effect.fail(new NoLeader({ message: "the node has not answered" }))
@@ -67,7 +71,7 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
   while (true) {
     const left = Math.max(answerMs, began + limit - (yield* now))
     const status = yield* Effect.result(Effect.timeoutOrElse(kv.status, { duration: left, orElse: unanswered }))
-    if (Result.isSuccess(status) && status.success.refused !== null) {
+    if (Result.isSuccess(status) && status.success.refused !== null && !isReplaced(status.success)) {
       return yield* new NoLeader({ message: refusalText[status.success.refused] })
     }
     if (Result.isFailure(status) && status.failure._tag === "Shutdown") yield* failIfDenied(kv, status.failure)

@@ -11,6 +11,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { encodeCommand } from "../store/Commands.ts"
 import type { Question, Reply, Request } from "./Meeting.ts"
 import { readClusterId, readPresence } from "./Presence.ts"
+import { isIncomplete } from "./Proposal.ts"
 
 /** Starts the cluster's log on this replica, if it is one of the first members. All write the same entry. */
 export const enterFounded = (node: RaftNode, membership: Membership): void => {
@@ -49,7 +50,9 @@ export class Answering {
   answer(publicKey: PublicKey, { from, question }: Request, send: (reply: Reply) => void): void {
     const { node } = this
     const reply = () => send(this.describe(publicKey, from))
-    if (readClusterId(node.state) !== null) return reply()
+    if (readClusterId(node.state) !== null || ("membership" in question && isIncomplete(question.membership))) {
+      return reply()
+    }
     if (question._tag === "Founded") enterFounded(node, question.membership)
     const pledge = this.latest === null ? null : pledgeAfter(this.latest, question)
     if (pledge === null || pledge === this.latest) return reply()

@@ -9,13 +9,17 @@
  * Invariant: if any two sets of discovered addresses have one replica in common that keeps its disk, only one
  * membership is ever accepted by a whole set. A member of a cluster promises and accepts nothing.
  */
-import { Effect, Random } from "effect"
+import { Clock, Effect, Random } from "effect"
 import { type Address, type Ballot, compareBallots, type Pledge } from "../domain/Identity.ts"
-import { findMember, type Member, type Membership } from "../domain/Membership.ts"
+import { findMember, foundedClusterId, type Membership } from "../domain/Membership.ts"
+import { chooseFirstRevision } from "../domain/order/FirstRevision.ts"
+import type { Revision } from "../domain/Position.ts"
+import type { BucketFounder } from "../node/BackupHook.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Answering } from "./Answering.ts"
 import type { Question } from "./Meeting.ts"
 import { readPresence } from "./Presence.ts"
+import { findAccepted, findObstacle, propose } from "./Proposal.ts"
 import type { Answer, Survey } from "./Survey.ts"
 
 /**
@@ -24,50 +28,19 @@ import type { Answer, Survey } from "./Survey.ts"
  */
 const yieldsFor = 3
 
-/** One answer of each replica. A replica may have several addresses. */
-const distinct = (
-  answers: ReadonlyArray<Answer>
-): ReadonlyArray<Answer> => [...new Map(answers.map((answer) => [answer.from.incarnation, answer])).values()]
+const withoutOrigin = "some replicas run version 0.3.0, so this cluster begins at revision 1: if it replaces another " +
+  "one, reset resources that keep fencing tokens"
 
-/** Why these empty replicas, among them this one, cannot found a cluster; null if they can. */
-const findObstacle = (answers: ReadonlyArray<Answer>, expect: number): string | null => {
-  const other = answers.find(({ from }) => from.expect !== expect)
-  if (other !== undefined) {
-    return other.from.expect === null
-      ? `${other.address} was started without peers, so it founds no cluster`
-      : `${other.address} expects ${other.from.expect} voters, but this replica expects ${expect}`
+const chooseOrigin = Effect.fnUntraced(function*(least: number) {
+  const first = chooseFirstRevision({ nowMs: yield* Clock.currentTimeMillis, chance: yield* Random.next })
+  if (first.isClockBehind) {
+    yield* Effect.logWarning(
+      "this machine's clock is before 2026, so a new cluster may begin below the revisions of an earlier one: set the " +
+        "clock, and reset resources that keep fencing tokens"
+    )
   }
-  const replicas = distinct(answers)
-  const twin = replicas.find((one) => replicas.some((more) => more !== one && more.from.id === one.from.id))
-  if (twin !== undefined) return `several replicas have the id ${twin.from.id}: empty their directories, and set no id`
-  if (new Set(replicas.map(({ publicKey }) => publicKey)).size < replicas.length) return "several replicas have one key"
-  return replicas.length < expect ? `only ${replicas.length} of ${expect} replicas are known` : null
-}
-
-/** The first `expect` replicas are the voters. The others join later. */
-const propose = (answers: ReadonlyArray<Answer>, expect: number): Membership => {
-  const voters = distinct(answers).slice(0, expect)
-  const members = voters.map(({ address, from, publicKey }): Member => ({
-    id: from.id,
-    incarnation: from.incarnation,
-    publicKey,
-    address: from.address ?? address,
-    http: from.http,
-    standing: "voter"
-  }))
-  return {
-    members: members.sort((a, b) => a.id < b.id ? -1 : 1),
-    tombstones: [],
-    outgoing: null,
-    features: answers.reduce((common, { from }) => common & from.features, -1),
-    upkeep: { expect, changeCount: 0, changes: [] }
-  }
-}
-
-/** The membership of the highest ballot that any of them has accepted. */
-const findAccepted = (answers: ReadonlyArray<Answer>): Membership | undefined =>
-  answers.flatMap(({ pledge }) => pledge?.accepted ?? []).sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1)
-    ?.membership
+  return Math.max(first.revision, least) as Revision
+})
 
 const isBallot = (given: Ballot | undefined, ballot: Ballot): boolean =>
   given !== undefined && compareBallots(given, ballot) === 0
@@ -76,6 +49,7 @@ export class Founding {
   private readonly node: NodeState
   private readonly survey: Survey
   private readonly answering: Answering
+  private readonly bucket: BucketFounder | null
   /** The time of the next attempt (milliseconds, monotonic); null while there is an obstacle. */
   private dueAt: number | null = null
   /** This replica's own pledge at the last step. */
@@ -83,14 +57,30 @@ export class Founding {
   /** The first membership, if this replica has seen all accept it. */
   private founded: Membership | null = null
 
-  constructor(node: NodeState, survey: Survey, answering: Answering) {
+  constructor(node: NodeState, survey: Survey, answering: Answering, bucket: BucketFounder | null) {
+    this.bucket = bucket
     this.node = node
     this.survey = survey
     this.answering = answering
   }
 
-  /** Tries to found a cluster if the time has come. Returns what this replica waits for. */
-  readonly step = Effect.fnUntraced(
+  /** Founds or restores a cluster if the time has come. Returns what this replica waits for. */
+  step(expect: number): Effect.Effect<string> {
+    const { bucket, node: { introduction, parts }, survey } = this
+    if (bucket === null) return this.found(expect)
+    if (!survey.hasTriedAll) return Effect.succeed("this replica is looking for its peers")
+    const isFirst = survey.present.every(({ from }) => from.expect === null || from.incarnation >= parts.incarnation)
+    if (introduction === null) {
+      const missing = survey.missing(true).map(({ address, reason }) => `; ${address}: ${reason}`).join("")
+      return Effect.succeed(`this replica has not found its own address among its peers${missing}`)
+    }
+    return Effect.flatMap(
+      bucket.consult(expect, isFirst),
+      ({ mayFound, waiting }) => Effect.map(mayFound ? this.found(expect) : Effect.succeed(""), (own) => waiting ?? own)
+    )
+  }
+
+  private readonly found = Effect.fnUntraced(
     { self: this },
     function*(this: Founding, expect: number): Effect.fn.Return<string> {
       const { node, survey } = this
@@ -146,14 +136,20 @@ export class Founding {
     }
     const obstacle = findObstacle(promises, expect)
     if (obstacle !== null) return yield* Effect.fail(obstacle)
-    const membership = findAccepted(promises) ?? propose(promises, expect)
+    const [accepted, least] = [findAccepted(promises), this.bucket?.leastOrigin ?? 0]
+    // The bucket never takes a proposal that begins too low, so another may replace it.
+    const membership = accepted !== undefined && (accepted.origin ?? least) >= least
+      ? accepted
+      : propose(promises, expect, yield* chooseOrigin(least))
     const votes = yield* this.askAll(addresses, { _tag: "Accept", ballot, membership })
     // An address may belong to another replica by now.
     const hasAccepted = ({ from, pledge }: Answer, place: number) =>
       isBallot(pledge?.accepted?.ballot, ballot) && from.incarnation === promises[place]?.from.incarnation
     if (!votes.every(hasAccepted)) return yield* Effect.fail("not all accepted")
+    if (this.bucket !== null) yield* this.bucket.claim(foundedClusterId(membership), membership.origin)
     if (this.founded === null) {
       yield* Effect.logInfo(`founding a cluster with the voters ${membership.members.map(({ id }) => id).join(", ")}`)
+      if (membership.origin === undefined) yield* Effect.logWarning(withoutOrigin)
     }
     this.founded = membership
     yield* this.askAll(addresses, { _tag: "Founded", membership })

@@ -1,53 +1,170 @@
 /**
  * The first part of a replica's close, during which it still serves. It tells the leader, so that it is not promoted,
- * and is replaced without delay. A voter waits until a learner has its vote, if one stands by.
+ * and is replaced without delay. A voter waits until a learner has its vote, if one stands by. An ephemeral voter waits
+ * until it has no vote, or the only one.
+ *
+ * Invariant: a member that closes counts neither as a successor nor as a voter that stays.
  */
 import { Duration, Effect } from "effect"
-import { findMember, voterIds } from "../domain/Membership.ts"
+import { feature } from "../domain/Features.ts"
+import type { NodeId } from "../domain/Identity.ts"
+import { voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
+import { mayVote } from "../raft/membership/Announcing.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
 
-/** In election timeouts: the longest wait for the next change, and for all of them or if the quorum is at stake. */
-const patience = 4
-const longest = 16
+/** The longest waits, in election timeouts. */
+const waits = {
+  /** For the next change of the membership, or for a leader's reply. */
+  change: 4,
+  /** For all changes, or if the quorum is at stake. */
+  handOver: 16,
+  /** Of an ephemeral voter. Kubernetes and ECS kill a process 30 s after its signal. */
+  grace: 25,
+  /** Of the last holder of the data, while a newcomer copies it. */
+  copying: 120,
+  /** Of the last voter, for the other members that close. They need its replies, and may have locks to release. */
+  others: 2,
+  /** For the close that a signal has announced. */
+  close: 60
+}
 
-const mustWait = (node: NodeState, { told }: ReplicaState, expect: number): boolean => {
-  const { id, membership, memberships, parts } = node
-  const connected = listConnected(node)
-  if (!isQuorum(membership, (voter) => connected.has(voter))) return false
+/** The times since the close began, and since the last change of the membership, in election timeouts. */
+interface Elapsed {
+  readonly inAll: number
+  readonly sinceChange: number
+}
+
+/** The members that this node reaches, and that do not close as far as it knows. */
+const listStaying = (node: NodeState, { reply }: ReplicaState): ReadonlySet<NodeId> => {
+  const closing = node.leadership?.departures.closing ?? reply?.closing ?? []
+  return new Set([...listConnected(node)].filter((id) => id !== node.id && !closing.includes(id)))
+}
+
+/** True for a leader of 0.3.0 or older. It sends no replies, and takes no vote without a successor. */
+const hasOldLeader = ({ id, leader, parts }: NodeState): boolean =>
+  leader !== null && leader !== id && ((parts.transport.features(leader) ?? 0) & feature.placement) === 0
+
+/** True once the leader knows of the close. Until then, it may promote this node. */
+const isTold = (node: NodeState, { reply, told }: ReplicaState): boolean => {
+  const { parts, term } = node
+  if (hasOldLeader(node)) return told?.term === term && parts.clock() - told.at >= 2 * parts.heartbeat
+  return reply !== null && (reply.released || (reply.term === term && mayVote(node, node.id)))
+}
+
+/** The wait of a replica that keeps its disk. It can give its vote only to a successor. */
+const awaitsSuccessor = (node: NodeState, replica: ReplicaState, { inAll, sinceChange }: Elapsed): boolean => {
+  const { id, membership, memberships } = node
+  const [connected, staying] = [listConnected(node), listStaying(node, replica)]
+  if (inAll >= waits.handOver || !isQuorum(membership, (voter) => connected.has(voter))) return false
+  if (sinceChange >= waits.change && isQuorum(membership, (voter) => staying.has(voter))) return false
   const voters = voterIds(membership)
-  // The leader may have promoted this node just before it was told.
-  const isTold = told?.term === node.term && parts.clock() - told.at >= 2 * parts.heartbeat
-  if (!isTold && voters.some((voter) => voter !== id)) return true
-  if (!memberships.possible.some((one) => findMember(one, id)?.standing === "voter")) return false
-  return memberships.isChanging || voters.length > expect ||
-    membership.members.some((member) => member.standing === "joining" && connected.has(member.id))
+  // A leader first hands over, or learns that all other voters close too.
+  const isKnown = node.leadership === null ? isTold(node, replica) : !voters.some((voter) => staying.has(voter))
+  if (!isKnown && !node.ownMembership.isSoleVoter) return true
+  if (!mayVote(node, id)) return false
+  return memberships.isChanging || voters.length > (membership.upkeep?.expect ?? 0) ||
+    membership.members.some((member) => member.standing === "joining" && staying.has(member.id))
 }
 
-/** True if the other voters that this node reaches are no quorum. */
-const isNeeded = (node: NodeState): boolean => {
+const isLast = (node: NodeState): boolean =>
+  node.leadership !== null && node.ownMembership.isSoleVoter && !node.memberships.isChanging
+
+/** The wait of a replica that does not come back. A vote that it took along would be lost for good. */
+const awaitsRelease = (node: NodeState, replica: ReplicaState, elapsed: Elapsed, hasBucket: boolean): boolean => {
+  const { inAll, sinceChange } = elapsed
+  if (hasOldLeader(node)) return awaitsSuccessor(node, replica, elapsed)
+  if (inAll >= waits.copying) return false
+  if (!mayVote(node, node.id)) return replica.reply?.released !== true && sinceChange < waits.change
+  const departures = node.leadership?.departures
+  if (departures === undefined || !isLast(node)) return inAll < waits.grace || sinceChange < waits.change
+  if (!hasBucket) return inAll < waits.grace || departures.hasNewcomer
   const connected = listConnected(node)
-  return !isQuorum(node.membership, (voter) => voter !== node.id && connected.has(voter))
+  return (departures.hasNewcomer && inAll < waits.handOver) ||
+    (sinceChange < waits.others && departures.closing.some((id) => id !== node.id && connected.has(id)))
 }
 
-export const leave = Effect.fnUntraced(function*(node: RaftNode, replica: ReplicaState): Effect.fn.Return<void> {
+const beginLeaving = (replica: ReplicaState): void => {
+  replica.reasonsToLeave++
+  replica.isLeaving = true
+}
+
+const waitForOthers = Effect.fnUntraced(function*(
+  node: RaftNode,
+  replica: ReplicaState,
+  hasBucket: boolean
+): Effect.fn.Return<Elapsed> {
   const { state } = node
   const { clock, electionTimeout, heartbeat } = state.parts
-  const expect = state.membership.upkeep?.expect
-  if (expect === undefined || state.ownMembership.refused !== null) return
-  replica.isLeaving = true
-  const end = clock() + longest * electionTimeout
-  let changed = { index: state.memberships.index, at: clock() }
-  while (node.refusal() === null && mustWait(state, replica, expect)) {
+  const began = clock()
+  let changed = { index: state.memberships.index, at: began }
+  let owesWarning = replica.ephemeral && !hasBucket
+  while (true) {
     if (state.memberships.index !== changed.index) changed = { index: state.memberships.index, at: clock() }
-    if (clock() >= end || (clock() >= changed.at + patience * electionTimeout && !isNeeded(state))) {
-      return state.isVoter
-        ? yield* Effect.logWarning("closing as a voter: no learner has taken over in time")
-        : undefined
+    const elapsed = {
+      inAll: (clock() - began) / electionTimeout,
+      sinceChange: (clock() - changed.at) / electionTimeout
+    }
+    const mustWait = replica.ephemeral
+      ? awaitsRelease(state, replica, elapsed, hasBucket)
+      : awaitsSuccessor(state, replica, elapsed)
+    if (!mustWait || node.refusal() !== null || state.ownMembership.refused !== null) return elapsed
+    if (owesWarning && isLast(state) && state.leadership?.departures.hasNewcomer === false) {
+      owesWarning = false
+      const seconds = Math.ceil((waits.grace - elapsed.inAll) * electionTimeout / 1000)
+      yield* Effect.logWarning(
+        `this is the last voter, and its data ends with it: it waits up to ${seconds} s for a new replica to take over`
+      )
     }
     yield* node.clock.sleep(Duration.millis(heartbeat / 2))
   }
 })
+
+const dataEnds = "the data ends here: this was the last voter of an ephemeral cluster, and no new replica has taken " +
+  "over. Set backup to keep the data in a bucket, or start new replicas before the old ones stop"
+
+const voteIsLost = "closing as a voter, although this replica does not come back: no leader has taken its vote in " +
+  "time. The cluster needs most of its other voters to replace it"
+
+/**
+ * Begins the close. The node still serves when this ends. The last voter of an ephemeral cluster is then the sole
+ * voter, and stays so. `hasBucket` is true if a bucket keeps the data after it.
+ */
+export const leave = Effect.fnUntraced(function*(
+  node: RaftNode,
+  replica: ReplicaState,
+  hasBucket: boolean
+): Effect.fn.Return<void> {
+  const { state } = node
+  beginLeaving(replica)
+  if (state.membership.upkeep === undefined) return
+  const { sinceChange } = yield* waitForOthers(node, replica, hasBucket)
+  if (!mayVote(state, state.id) || node.refusal() !== null || state.ownMembership.refused !== null) return
+  if (!replica.ephemeral) {
+    if (sinceChange >= waits.change) yield* Effect.logWarning("closing as a voter: no learner has taken over in time")
+    return
+  }
+  replica.isLast = isLast(state)
+  if (!replica.isLast) yield* Effect.logError(voteIsLost)
+  else if (!hasBucket) yield* Effect.logError(dataEnds)
+})
+
+/** Hands over the vote and the leadership ahead of a close. If none comes, the replica stands for a vote again. */
+export const expectClose = (node: RaftNode): Effect.Effect<void> => {
+  const { parts, replica } = node.state
+  if (replica === null) return Effect.void
+  const standAgain = Effect.suspend(() => {
+    if (--replica.reasonsToLeave > 0) return Effect.void
+    Object.assign(replica, { isLeaving: false, told: null, reply: null })
+    return Effect.logWarning("no close has followed the signal, so this replica stands for a vote again")
+  })
+  return Effect.sync(() => beginLeaving(replica)).pipe(
+    Effect.andThen(node.clock.sleep(Duration.millis(waits.close * parts.electionTimeout))),
+    Effect.andThen(standAgain),
+    Effect.raceFirst(Effect.ignore(node.stopped)),
+    Effect.annotateLogs("node", node.state.id)
+  )
+}

@@ -21,7 +21,9 @@ export const Presence = Schema.Struct({
   /** Its commit index. Versions up to 0.3.0 send neither this nor the next field. */
   commit: Schema.optionalKey(Schema.Int),
   /** True if it needs no other vote to lead. */
-  isSoleVoter: Schema.optionalKey(Schema.Boolean)
+  isSoleVoter: Schema.optionalKey(Schema.Boolean),
+  /** Absent if it has none. */
+  zone: Schema.optionalKey(Schema.String)
 })
 export type Presence = typeof Presence.Type
 

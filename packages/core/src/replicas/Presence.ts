@@ -32,5 +32,6 @@ export const readPresence = (node: NodeState): Presence => ({
   hasLeader: node.ownMembership.refused === null && hasLeader(node),
   expect: node.replica?.mayFound === true ? node.replica.expect : null,
   commit: node.commit,
-  isSoleVoter: node.ownMembership.isSoleVoter
+  isSoleVoter: node.ownMembership.isSoleVoter,
+  ...(node.replica?.zone != null && { zone: node.replica.zone })
 })

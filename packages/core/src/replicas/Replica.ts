@@ -6,7 +6,8 @@ import { Cause, Duration, Effect, Latch, Option, type Scope } from "effect"
 import type { ReplicaStatus } from "../DistKvStatus.ts"
 import { isWildcardAddress } from "../domain/HostPort.ts"
 import type { Address, ClusterId, PublicKey } from "../domain/Identity.ts"
-import { findMember } from "../domain/Membership.ts"
+import { findMember, needsLink } from "../domain/Membership.ts"
+import type { BucketFounder } from "../node/BackupHook.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { Discovery } from "../ports/Discovery.ts"
 import type { Meetings } from "../ports/Transport.ts"
@@ -17,6 +18,7 @@ import { Founding } from "./Founding.ts"
 import { Joining } from "./Joining.ts"
 import { leave } from "./Leaving.ts"
 import { type Presence, replyText, requestText } from "./Meeting.ts"
+import { Outdated, SetsAside } from "./Outdated.ts"
 import { chooseOwnAddress } from "./OwnAddress.ts"
 import { hasPlace } from "./Place.ts"
 import { hasLeader, readClusterId } from "./Presence.ts"
@@ -32,6 +34,8 @@ const lasts = {
   settled: 5,
   /** The answer of this replica itself, or of a member that it is connected to. */
   known: 60,
+  /** A learner's answer from another learner. A new replica at that address finds the voters by itself. */
+  unlinked: 600,
   /** An empty replica founds nothing for this long after it has met a member, even if discovery drops its address. */
   member: 10,
   /** A member of another cluster that has come to this replica. It comes again after `settled`. */
@@ -40,6 +44,11 @@ const lasts = {
   leader: 3
 }
 
+const describeVisitor = ({ address, from }: Answer): string =>
+  `${from.id} at ${address}, of cluster ${from.clusterId}, has this replica among its peers, but is not among this ` +
+  "replica's. This replica neither joins that cluster nor founds one while that lasts: correct the peers, or give " +
+  "each cluster its own secret or name"
+
 class Replica {
   private readonly node: RaftNode
   private readonly replica: ReplicaState
@@ -47,6 +56,8 @@ class Replica {
   private readonly answering: Answering
   private readonly wake = Latch.makeUnsafe(false)
   private readonly visitors = new Map<ClusterId, { readonly address: string; readonly until: number }>()
+  /** The clusters that this replica has found through its own peers while it was empty. It joins no other (I88). */
+  private readonly found = new Set<ClusterId>()
 
   constructor(node: RaftNode, replica: ReplicaState, meetings: Meetings) {
     this.node = node
@@ -57,10 +68,12 @@ class Replica {
 
   readonly start = Effect.fnUntraced(
     { self: this },
-    function*(this: Replica): Effect.fn.Return<void, never, Scope.Scope> {
+    function*(this: Replica, bucket: BucketFounder | null): Effect.fn.Return<void, never, Scope.Scope> {
       const { answering, meetings, node, replica, wake } = this
       const { state } = node
       const soleVoter = new SoleVoter(node, replica)
+      replica.setsAside = yield* SetsAside
+      const outdated = new Outdated(node, replica.setsAside)
       const met = (from: Presence, address: Address | null): void => {
         if (soleVoter.meet(from, address)) wake.openUnsafe()
       }
@@ -81,12 +94,13 @@ class Replica {
         answering.answer(publicKey, request, (answer) => reply(replyText.encode(answer)))
         met(request.from, request.from.address)
       })
-      const steps = { founding: new Founding(state, survey, answering), joining: new Joining(node, survey) }
+      const steps = { founding: new Founding(state, survey, answering, bucket), joining: new Joining(node, survey) }
       const log = makeReportLog(state)
       const round = Effect.gen({ self: this }, function*() {
         wake.closeUnsafe()
         yield* this.refresh(survey)
         this.findOwnAddress(survey)
+        yield* outdated.step(survey)
         const waiting = (yield* soleVoter.step(survey)) ?? (yield* this.step(survey, steps))
         replica.report = { waiting, missing: survey.missing(false), otherClusters: this.listOtherClusters(survey) }
         hasPlace(state, replica)
@@ -101,7 +115,10 @@ class Replica {
         )))
       yield* Effect.forkScoped(Effect.raceFirst(rounds, Effect.exit(node.stopped)))
       yield* Effect.addFinalizer(() =>
-        Effect.andThen(leave(node, replica), () => log(readReplicaStatus(state, replica)))
+        Effect.andThen(
+          leave(node, replica, state.parts.permit !== undefined),
+          () => log(readReplicaStatus(state, replica))
+        )
       )
     }
   )
@@ -114,6 +131,7 @@ class Replica {
     const own = readClusterId(state)
     if (findMember(state.membership, from.id)?.publicKey === key) this.meetings.locate(from.id, address)
     if (from.clusterId === null) return
+    if (own === null && wasAsked && survey.isDiscovered(address)) this.found.add(from.clusterId)
     if (own !== null && own !== from.clusterId) {
       if (!wasAsked) this.visitors.set(from.clusterId, { address, until: clock() + lasts.visitor * electionTimeout })
     } else if (own === null || (!wasAsked && !hasLeader(state))) {
@@ -136,7 +154,11 @@ class Replica {
     const usual = electionTimeout * (isWhole ? lasts.settled : lasts.searching)
     const isKnown = (answer: Answer) =>
       answer.publicKey === publicKey || (isLed && answer.from.id !== state.id && connected.has(answer.from.id))
-    return survey.refresh(usual, (answer) => answer !== null && isKnown(answer) ? lasts.known * electionTimeout : usual)
+    return survey.refresh(usual, (answer) => {
+      if (answer === null) return usual
+      if (isKnown(answer)) return lasts.known * electionTimeout
+      return isLed && !needsLink(state.membership, state.id, answer.from.id) ? lasts.unlinked * electionTimeout : usual
+    })
   }
 
   private findOwnAddress(survey: Survey): void {
@@ -157,8 +179,9 @@ class Replica {
     const { replica } = this
     const { state } = this.node
     const own = readClusterId(state)
-    const [member, ...more] = survey.answers.filter(({ from }) =>
-      from.id !== state.id && from.clusterId !== null && (own === null || (from.clusterId === own && from.hasLeader))
+    const members = survey.answers.filter(({ from }) => from.id !== state.id && from.clusterId !== null)
+    const [member, ...more] = members.filter(({ from, standing }) =>
+      own === null ? standing !== null || this.found.has(from.clusterId!) : from.clusterId === own && from.hasLeader
     )
     if (own !== null) {
       const silentMs = state.parts.clock() - state.election.leaderContactAt
@@ -170,6 +193,7 @@ class Replica {
     }
     if (replica.peers.length === 0) return Effect.succeed("this node has neither peers nor an address to join")
     if (member !== undefined) return joining.step([member, ...more])
+    if (members[0] !== undefined) return Effect.succeed(describeVisitor(members[0]))
     if (replica.mayFound && replica.expect !== null) return founding.step(replica.expect)
     const missing = survey.missing(false).map(({ address, reason }) => `; ${address}: ${reason}`).join("")
     return Effect.succeed(`no member of a cluster has answered at ${replica.peers.join(", ")}${missing}`)
@@ -188,9 +212,13 @@ class Replica {
 }
 
 /** Runs the replica until the scope closes. It then gives up its vote, before its node closes. */
-export const start = (node: RaftNode, replica: ReplicaState): Effect.Effect<void, never, Scope.Scope> => {
+export const start = (
+  node: RaftNode,
+  replica: ReplicaState,
+  bucket: BucketFounder | null
+): Effect.Effect<void, never, Scope.Scope> => {
   const { meetings } = node.transport
   return meetings === undefined
     ? Effect.die("a replica was started on a transport without meetings")
-    : new Replica(node, replica, meetings).start().pipe(Effect.annotateLogs("node", node.state.id))
+    : new Replica(node, replica, meetings).start(bucket).pipe(Effect.annotateLogs("node", node.state.id))
 }

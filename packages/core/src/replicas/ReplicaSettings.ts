@@ -1,6 +1,6 @@
 /** Decides from a node's settings and its transport if it is a replica, and with which settings. */
 import { Duration, Result } from "effect"
-import { replicaSettings, type SettingsInput, type Start, startSettings } from "../DistKvSettings.ts"
+import { platformSettings, replicaSettings, type SettingsInput, type Start, startSettings } from "../DistKvSettings.ts"
 import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import * as Setting from "../Setting.ts"
 
@@ -19,7 +19,8 @@ export const plainStart = (start: SettingsInput["start"]): SettingsInput["start"
 export const resolveReplica = (
   input: SettingsInput,
   electionTimeout: Duration.Duration,
-  hasSecret: boolean
+  hasSecret: boolean,
+  hasBucket = false
 ): Result.Result<ReplicaSettings | null, string> =>
   Result.gen(function*() {
     const start = typeof input.start === "object" && input.start !== null ? input.start : { join: [] }
@@ -27,6 +28,7 @@ export const resolveReplica = (
     const given = "peers" in start ? { ...start, peers: start.peers ?? [] } : { expect: start.expect }
     const { expect, peers } = yield* Setting.resolve(startSettings, given, "start.")
     const times = yield* Setting.resolve(replicaSettings, input)
+    const platform = yield* Setting.resolve(platformSettings, input)
     const timeoutMs = Duration.toMillis(electionTimeout)
     for (const [name, time] of Object.entries(times)) {
       if (time !== null && Duration.toMillis(time) < shortestSilence * timeoutMs) {
@@ -35,10 +37,14 @@ export const resolveReplica = (
     }
     if (peers === null && !hasSecret) {
       if (expect !== null) return yield* Result.fail("expect needs peers, or join and a secret for the transport")
-      const [unused] = Object.entries(times).find(([, time]) => time !== null) ?? []
+      const [unused] =
+        Object.entries({ ...times, ...platform, ...(hasBucket && { ephemeral: false }) }).find(([, one]) =>
+          one !== null && one !== false
+        ) ?? []
       return unused === undefined ? null : yield* Result.fail(`${unused} needs peers, or a secret for the transport`)
     }
     return {
+      ...platform,
       peers: "peers" in start ? start.peers : start.join,
       mayFound: peers !== null,
       expect: expect ?? (peers === null ? null : defaultExpect),

@@ -1,11 +1,13 @@
 /** The texts and the status with which a replica says what it waits for. */
 import type { ReplicaStatus } from "../DistKvStatus.ts"
-import { refusalText } from "../domain/Identity.ts"
+import { awaitsSettingAside, refusalText } from "../domain/Identity.ts"
 import { hasFeature, type MemberChange } from "../domain/Membership.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
+import { findZone } from "../raft/membership/Zones.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
+import { listCriticalZones } from "../raft/rules/Spread.ts"
 import { hasLeader } from "./Presence.ts"
 
 /** In election timeouts. Recovery can lose writes, so it is not suggested during an ordinary start or election. */
@@ -23,7 +25,11 @@ export const describeRemedy = ({ election, parts }: NodeState): string => {
 /** What a member or its cluster lacks; null if they lack nothing. */
 export const describeLack = (node: NodeState, replica: ReplicaState): string | null => {
   const { membership, ownMembership: { refused } } = node
-  if (refused !== null) return refusalText[refused]
+  if (refused !== null) {
+    return refused === "rolledBack" && replica.setsAside === true
+      ? awaitsSettingAside
+      : refusalText[refused]
+  }
   const connected = listConnected(node)
   const voters = membership.members.filter(({ standing }) => standing === "voter")
   const away = voters.filter(({ id }) => !connected.has(id)).map(({ id }) => id).join(", ")
@@ -43,7 +49,8 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
   if (away !== "") {
     return `no contact with ${away}, of ${voters.length} voters. Unless that is only a restart, ${next}`
   }
-  return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters: ${next}` : null
+  const risk = voters.length === 1 ? `, and ends if ${voters[0]?.id} is lost` : ""
+  return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters${risk}: ${next}` : null
 }
 
 const verbs = { promoted: "is now a voter", demoted: "is now a learner", forgotten: "is no longer a member" } as const
@@ -59,6 +66,10 @@ export const readReplicaStatus = (node: NodeState, replica: ReplicaState): Repli
   const { changeCount = 0, changes = [], expect = replica.expect } = node.memberships.lastCommitted.upkeep ?? {}
   const { report } = replica
   // A member's own state is newer than the report.
-  const waiting = hasLeader(node) ? describeLack(node, replica) : report.waiting
-  return { ...report, expect, waiting, changes, changeCount }
+  const waiting = hasLeader(node) || node.ownMembership.refused !== null ? describeLack(node, replica) : report.waiting
+  const { membership } = node
+  const voters = membership.members.filter(({ standing }) => standing === "voter")
+    .map((voter) => ({ ...voter, zone: findZone(membership, voter.id) }))
+  const zones = voters.some(({ zone }) => zone !== null) && { criticalZones: listCriticalZones(voters) }
+  return { ...report, expect, waiting, changes, changeCount, ...zones }
 }

@@ -49,6 +49,9 @@ export interface SurveyParts {
   readonly changed: (answer: Answer | null) => void
 }
 
+/** Replicas get ready only after they have met, and a Service lists only ready pods by default. */
+export const unreadyHint = "; in Kubernetes, its Service needs publishNotReadyAddresses: true"
+
 const pending = "no answer yet"
 
 /** The time limit of a meeting or a lookup, in milliseconds. A connection needs several round trips. */
@@ -111,6 +114,11 @@ export class Survey {
     return [...names, ...addresses].flatMap(({ address, reason }) =>
       reason === null || (reason === undefined && !untried) ? [] : [{ address, reason: reason ?? pending }]
     )
+  }
+
+  /** True if the peers give this address now. */
+  isDiscovered(address: Address): boolean {
+    return [...this.names.values()].some(({ addresses }) => addresses.includes(address))
   }
 
   /** Treats an address as discovered for this long. */
@@ -201,7 +209,7 @@ export class Survey {
 }
 
 const checkAddresses = (addresses: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Address>, string> => {
-  if (addresses.length === 0) return Effect.fail("the name has no address")
+  if (addresses.length === 0) return Effect.fail(`the name has no address${unreadyHint}`)
   const wrong = addresses.find((address) => parseReachable(address) === undefined)
   return wrong === undefined
     ? Effect.succeed(addresses as ReadonlyArray<Address>)

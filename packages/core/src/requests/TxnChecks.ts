@@ -1,6 +1,7 @@
 /** Checks the arguments of `txn`, and makes its command. */
 import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
+import { isError } from "../domain/calls/Realms.ts"
 import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
@@ -126,8 +127,11 @@ const checkKeyOperation = (
   const previous = checkFlag("previous", "set" in op ? op.set.previous : op.delete.previous)
   if (previous instanceof InvalidRequest) return previous
   if ("delete" in op) return { _tag: "Delete", key, previous }
-  // The `op.set` of a collection carries the error of a value that does not encode.
-  if (op.set.value instanceof InvalidRequest) return op.set.value
+  // The `op.set` of a collection carries the error of a value that does not encode. It may come from another copy of
+  // this module, as the bundle of the Promise API is.
+  const carried: unknown = op.set.value
+  if (carried instanceof InvalidRequest) return carried
+  if (isError(carried) && "_tag" in carried && carried._tag === "InvalidRequest") return invalid(carried.message)
   const value = checkValue(op.set.value, maxValueBytes)
   if (value instanceof InvalidRequest) return value
   const set = { _tag: "Set", key, value, previous, leaseId: null } as const

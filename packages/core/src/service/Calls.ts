@@ -27,6 +27,7 @@ import type { Checked } from "../requests/Checks.ts"
 import { demandOf, type ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, missingFeature } from "../store/Commands.ts"
+import { Durations } from "./Durations.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { type CallCounters } from "./NodeStatus.ts"
 import { awaitsJoin, explained } from "./NotJoined.ts"
@@ -52,7 +53,14 @@ export class Calls {
   private readonly admission: Admission
 
   constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
-    this.counters = counters ?? { proposals: 0, proposalsFailed: 0, reads: 0, overloaded: 0 }
+    this.counters = counters ??
+      {
+        durations: { read: new Durations(), write: new Durations() },
+        proposals: 0,
+        proposalsFailed: 0,
+        reads: 0,
+        overloaded: 0
+      }
     this.share = share
     this.turns = new WriteTurns(node)
     this.node = node
@@ -66,6 +74,11 @@ export class Calls {
 
   private now(): number {
     return this.node.state.parts.clock()
+  }
+
+  /** Until the present turn began. That is exact enough, and reading the clock again would slow every call. */
+  private secondsSince(began: number): number {
+    return Math.max(0, this.node.state.now - began) / 1000
   }
 
   /** Proposes a command and waits for its outcome. If it `needs` a feature, it first waits for that. */
@@ -118,7 +131,9 @@ export class Calls {
     }
     this.countWrite(1, record.length)
     this.counters.proposals++
+    const began = this.now()
     const settle = (settlement: WriteSettlement) => {
+      this.counters.durations.write.add(this.secondsSince(began))
       this.countWrite(-1, -record.length)
       const exit = settlement._tag === "Applied"
         ? toResult(settlement.outcome, record)
@@ -126,7 +141,7 @@ export class Calls {
       if (Exit.isFailure(exit)) this.counters.proposalsFailed++
       done(exit)
     }
-    const write = pendingWrite({ record, deadline: this.now() + timeout, origin: null, hops: 0, settle }, trace)
+    const write = pendingWrite({ record, deadline: began + timeout, origin: null, hops: 0, settle }, trace)
     this.node.offer({ _tag: "Propose", write })
   }
 
@@ -166,10 +181,11 @@ export class Calls {
       !state.machine.isReplacing && (stale || onLease)
     ) {
       const exit = this.lookNow(() => look(consistency))
-      if (exit !== null) return done(exit)
+      if (exit !== null) return this.endRead(0, exit, done)
     }
     this.countRead(1)
-    const deadline = this.now() + timeout
+    const began = this.now()
+    const deadline = began + timeout
     let begun = false
     const read: PendingRead = {
       deadline,
@@ -180,14 +196,16 @@ export class Calls {
       local: stale || onLease,
       settle: (settlement: ReadSettlement) => {
         this.countRead(-1)
-        if (settlement !== null) return done(Exit.fail(explained(state, settlement)))
+        if (settlement !== null) {
+          return this.endRead(this.secondsSince(began), Exit.fail(explained(state, settlement)), done)
+        }
         // The read has waited for its turn, and the lease may have ended.
         if (onLease && !begun && !holdsLease(state, this.now())) {
           const left = Math.max(1, deadline - this.now())
           return this.beginRead({ ...demand, consistency: "linearizable" }, left, look, done)
         }
         const exit = this.lookNow(() => look(stale || onLease ? consistency : "linearizable"))
-        if (exit !== null) return done(exit)
+        if (exit !== null) return this.endRead(this.secondsSince(began), exit, done)
         begun = true
         this.countRead(1)
         state.reads.again(read, settle)
@@ -200,6 +218,11 @@ export class Calls {
   /** The index up to which this node has applied at least what was acknowledged before the call. */
   applied(timeout: Checked<number>): Effect.Effect<LogIndex, ReadError> {
     return this.read(demandOf({}), timeout, () => Exit.succeed(this.node.state.machine.applied))
+  }
+
+  private endRead<A, E>(seconds: number, exit: Exit.Exit<A, E>, done: Done<A, E>): void {
+    this.counters.durations.read.add(seconds)
+    done(exit)
   }
 
   private lookNow<A, E>(look: () => Exit.Exit<A, E> | null): Exit.Exit<A, E | StorageFailed> | null {

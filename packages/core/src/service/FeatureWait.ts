@@ -5,7 +5,7 @@
 import { Duration, Effect } from "effect"
 import { DeadlineExceeded, InvalidRequest, NoLeader, type ReadError } from "../DistKvError.ts"
 import { type Feature, feature } from "../domain/Features.ts"
-import { hasFeature } from "../domain/Membership.ts"
+import { hasFeature, needsLink } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Checked } from "../requests/Checks.ts"
@@ -48,7 +48,7 @@ const explainWait = (state: NodeState, name: Feature): DeadlineExceeded | NoLead
   const connected = new Set(transport.links().filter((link) => link.connected).map((link) => link.id))
   const others = state.membership.members.map(({ id }) => id).filter((id) => id !== state.id)
   const old = others.filter((id) => connected.has(id) && ((transport.features(id) ?? 0) & feature[name]) === 0)
-  const away = others.filter((id) => !connected.has(id))
+  const away = others.filter((id) => !connected.has(id) && needsLink(state.membership, state.id, id))
   const reason = old.length > 0
     ? `${old.join(", ")} must be upgraded first`
     : away.length > 0

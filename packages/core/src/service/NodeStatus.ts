@@ -2,12 +2,13 @@
 import type { Effect } from "effect"
 import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
 import type { StoreMetrics } from "../DistKvStatus.ts"
-import { findMember } from "../domain/Membership.ts"
+import { findMember, needsLink } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { hasPlace } from "../replicas/Place.ts"
 import { readReplicaStatus } from "../replicas/Report.ts"
+import type { CallDurations } from "./Durations.ts"
 
 const roleName = (node: NodeState): RoleName => {
   if (node.role === "Leader") return "leader"
@@ -20,8 +21,9 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
   const { backlog, commit, machine: { applied }, parts } = node
   const now = parts.clock()
   return {
-    leader: node.role === "Leader" ||
-      (node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout),
+    leader: node.role === "Leader"
+      ? now < (parts.permit?.endIn(node.term) ?? Number.POSITIVE_INFINITY)
+      : node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout,
     applied: node.receiving.progress === null && node.receiving.room.discardedFor === null &&
       backlog.isWithin(parts.electionTimeout, commit, applied, now),
     storage: !failed && !node.diskSpace.isFull,
@@ -42,11 +44,12 @@ export const memberStatuses = (
   return node.membership.members.map((member) => {
     const isOwn = member.id === node.id
     const connected = isOwn || reached.has(member.id)
+    const isMissed = !connected && needsLink(node.membership, node.id, member.id)
     const known = reports.get(member.id)
     return {
       ...member,
-      connected,
-      healthy: known !== undefined ? known.healthy : node.leader === null && !connected ? false : null,
+      ...((connected || isMissed) && { connected }),
+      healthy: known !== undefined ? known.healthy : node.leader === null && isMissed ? false : null,
       lastContactMs: known?.lastContactMs ?? null,
       match: known?.match ?? null,
       lag: known?.lag ?? null,
@@ -79,7 +82,8 @@ export const readStatus = (
   ready: readiness(node, failed, closing),
   refused: node.ownMembership.refused,
   snapshot: node.receiving.progress,
-  ...(node.replica !== null && { replica: readReplicaStatus(node, node.replica) })
+  ...(node.replica !== null && { replica: readReplicaStatus(node, node.replica) }),
+  ...(node.parts.permit !== undefined && { backup: node.parts.permit.readStatus() })
 })
 
 /** See `DirectCalls.nextChange`. */
@@ -93,6 +97,7 @@ export const nextChange = (node: NodeState): Effect.Effect<void> => {
 
 /** Counters that the node's callers keep. */
 export interface CallCounters {
+  readonly durations: CallDurations
   proposals: number
   proposalsFailed: number
   reads: number

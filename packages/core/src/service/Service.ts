@@ -8,6 +8,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { leaseOver } from "../recipes/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
+import { expectClose } from "../replicas/Leaving.ts"
 import { withCapturedArguments } from "../requests/CapturedCalls.ts"
 import { deadlineOf } from "../requests/Requests.ts"
 import { placeOf } from "../requests/SessionChecks.ts"
@@ -64,7 +65,9 @@ const makeNodeCalls = (
     return { nodeId: id, clusterId, term, leader, revision: machine.revision }
   },
   compactRevision: () => node.state.machine.counters.compactRevision,
-  nextChange: () => nextChange(node.state)
+  durations: calls.counters.durations,
+  nextChange: () => nextChange(node.state),
+  expectClose: expectClose(node)
 })
 
 /** The parts that the services of all credentials have in common. */

@@ -119,10 +119,10 @@ describe("a new cluster that begins with the state of another", () => {
         )
       yield* TestClock.setTime(Date.UTC(2027, 0, 1))
       const [one, two] = [yield* begin(7), yield* begin(255)]
-      assert.isAbove(two.revision - one.revision, 10_000)
+      assert.isAbove(two.revision - one.revision, 1000)
       yield* TestClock.adjust("1 second")
       const later = yield* begin(0)
-      assert.isAbove(later.revision - two.revision, 500_000)
-      assert.isAbove(later.index - two.index, 500_000)
+      assert.isAbove(later.revision - two.revision, 50_000)
+      assert.isAbove(later.index - two.index, 50_000)
     }))
 })

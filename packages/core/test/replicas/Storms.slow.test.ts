@@ -1,5 +1,6 @@
 /** Random runs of replicas. `npm run sim -- --replicas` runs more. */
 import { assert, it } from "@effect/vitest"
+import { simulateDeployments } from "../../src/testing/replicas/Deployments.ts"
 import { simulateReplicas } from "../../src/testing/replicas/Storm.ts"
 
 it("replicas found one cluster under faults, and it serves within 20 T", () => {
@@ -11,6 +12,10 @@ it("their cluster becomes whole after faults, with all acknowledged writes", () 
   const reports = [1, 2].map((seed) => simulateReplicas(seed))
   assert.isTrue(reports.every(({ acknowledged }) => acknowledged > 20))
   assert.isTrue(reports.some(({ counts }) => counts.has("promoted")))
+})
+
+it("orderly stops in any order lose neither the quorum nor a write", () => {
+  for (const seed of [1, 2, 3]) assert.isAbove(simulateDeployments(seed).acknowledged, 5)
 })
 
 it("a seed always gives the same run", () => {

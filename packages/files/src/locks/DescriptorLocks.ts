@@ -7,6 +7,7 @@
 import type Koffi from "koffi"
 import { constants } from "node:os"
 import { describeCause } from "../Cause.ts"
+import { loadInstalled } from "../installed/Installed.ts"
 
 const fcntlModes = { shared: 0, exclusive: 1, unlocked: 2 }
 const flockModes = { shared: 1, exclusive: 2, unlocked: 8 }
@@ -46,8 +47,7 @@ const bindFlock = (koffi: typeof Koffi): SystemCall => {
 const load = (): SystemCall | string => {
   if (process.platform === "win32") return "Windows has no such locks"
   try {
-    // Bundlers do not follow this form of import. They would fail at the package's binary.
-    const koffi: typeof Koffi = process.getBuiltinModule("node:module").createRequire(import.meta.url)("koffi")
+    const koffi = loadInstalled("koffi") as typeof Koffi
     return process.platform === "linux" || process.platform === "android" ? bindFcntl(koffi) : bindFlock(koffi)
   } catch (cause) {
     return `the optional package koffi cannot be loaded (${describeCause(cause).split("\n")[0]})`

@@ -12,6 +12,9 @@ const sharesDescriptors = process.versions["deno"] === undefined
 const send = (request: Request): Promise<unknown> =>
   sharesDescriptors ? (threads ??= new FileThreads()).run(request) : runInSharedPool(request)
 
+/** Keeps the threads until the result is called. */
+export const holdFileThreads = (): () => void => (threads ??= new FileThreads()).hold()
+
 /** Calls the function of `node:fs` that has this name. */
 export const callOnThread = <A = void>(name: string, ...args: ReadonlyArray<unknown>): Promise<A> =>
   send({ name, args }) as Promise<A>

@@ -37,6 +37,10 @@ const answerCall = ({ args, name }) => {
     const value = into.subarray(0, fs.readSync(descriptor, into, 0, length, position))
     return parentPort.postMessage({ value }, [into.buffer])
   }
+  if (name === "listFolder") {
+    const entries = fs.readdirSync(args[0], { withFileTypes: true })
+    return parentPort.postMessage({ value: entries.map((entry) => entry.name + (entry.isDirectory() ? "/" : "")) })
+  }
   const value = name === "realpath" ? fs.realpathSync.native(...args) : fs[name + "Sync"](...args)
   parentPort.postMessage({ value: name.includes("stat") ? copyNumbers(value) : value })
 }

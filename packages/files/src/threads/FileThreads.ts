@@ -24,6 +24,8 @@ const crowdedMs = 10_000
 const maxBusyThreads = 4
 /** The pause after a thread could not start, as when the process has no descriptors left. */
 const retryMs = 5000
+/** The threads outlast their last holder for this long, since a node is often opened again at once. */
+const lingerMs = 1000
 
 export class FileThreads {
   /** Calls take the first idle one, so that the last one is unused if it is not needed. */
@@ -34,6 +36,7 @@ export class FileThreads {
   readonly #unusedMs: number
   #isStarting = false
   #isWatching = false
+  #holders = 0
   #retryAt = 0
   #queues = { count: 0, since: 0 }
 
@@ -50,6 +53,25 @@ export class FileThreads {
       this.#dispatch()
       if (this.#queue.length === 1) this.#countQueue()
     })
+  }
+
+  /**
+   * All threads end soon after the last holder has called the result. Jest and hot reloads load this module again and
+   * again, and each copy would otherwise keep a thread.
+   */
+  hold(): () => void {
+    this.#holders++
+    return () => {
+      if (--this.#holders === 0) this.#endIfUnheld()
+    }
+  }
+
+  #endIfUnheld(): void {
+    setTimeout(() => {
+      if (this.#holders > 0) return
+      for (const thread of this.#threads) if (thread.isIdle && !thread.hasEnded) thread.end()
+      if (this.#countThreads() > 0 || this.#isStarting) this.#endIfUnheld()
+    }, lingerMs).unref()
   }
 
   #dispatch(): void {

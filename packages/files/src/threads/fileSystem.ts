@@ -5,6 +5,8 @@ import { ThreadFile } from "./ThreadFile.ts"
 /** The functions of `node:fs/promises` that a node needs. They do not wait in libuv's pool, which its host can fill. */
 export const fileSystem = {
   link: (from: string, to: string): Promise<void> => callOnThread("link", from, to),
+  /** The names in a folder. Those of folders end in a slash. */
+  listFolder: (path: string): Promise<Array<string>> => callOnThread("listFolder", path),
   lstat: (path: string): Promise<FileStats> => statOnThread("lstat", path),
   mkdir: (path: string, options: { readonly mode: number }): Promise<void> => callOnThread("mkdir", path, options),
   open: async (path: string, flags: string | number, mode = 0o666): Promise<ThreadFile> =>
@@ -15,6 +17,7 @@ export const fileSystem = {
   realpath: (path: string): Promise<string> => callOnThread("realpath", path),
   rename: (from: string, to: string): Promise<void> => callOnThread("rename", from, to),
   rm: (path: string, options: RmOptions = {}): Promise<void> => callOnThread("rm", path, options),
+  rmdir: (path: string): Promise<void> => callOnThread("rmdir", path),
   stat: (path: string): Promise<FileStats> => statOnThread("stat", path),
   statfs: (path: string): Promise<StatsFs> => callOnThread("statfs", path),
   unlink: (path: string): Promise<void> => callOnThread("unlink", path)

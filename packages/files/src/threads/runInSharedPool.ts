@@ -20,6 +20,10 @@ export const runInSharedPool = async (request: Request): Promise<unknown> => {
   }
   const { args, name } = request
   if (name === "realpath") return await promisify(fs.realpath.native)(args[0] as string)
+  if (name === "listFolder") {
+    const entries = await fs.promises.readdir(args[0] as string, { withFileTypes: true })
+    return entries.map((entry) => entry.name + (entry.isDirectory() ? "/" : ""))
+  }
   if (name !== "read") return await call(name, ...args)
   const [descriptor, length, position] = args
   const into = Buffer.allocUnsafeSlow(length as number)

@@ -39,6 +39,8 @@ const describe = ({ host, namespace, pid, since }: Content): string => {
 
 export interface Holder {
   readonly name: string
+  /** Differs for each time that the directory is taken. */
+  readonly id: string
   /** False if this system cannot tell whether the file is still open. */
   readonly isCertain: boolean
 }
@@ -51,7 +53,8 @@ export const readHolder = (directory: string): Holder | null =>
       // The holder locks before it writes, so the test below is never in its way.
       const content = Schema.decodeSync(Content)(readFileSync(descriptor, "utf8"))
       const state = testGuard(descriptor, content)
-      return state === "free" ? null : { name: describe(content), isCertain: state === "held" }
+      if (state === "free") return null
+      return { name: describe(content), id: `${content.pid} ${content.since}`, isCertain: state === "held" }
     } finally {
       closeSync(descriptor)
     }

@@ -73,7 +73,7 @@ export const takeDirectory = Effect.fnUntraced(function*(
 })
 
 /** Fails if an entry of the directory is a mount point, which cannot be renamed. */
-const checkMovable = async (home: string, names: ReadonlyArray<string>): Promise<void> => {
+export const checkMovable = async (home: string, names: ReadonlyArray<string>): Promise<void> => {
   const { dev } = await fileSystem.stat(home)
   for (const place of names.map((name) => join(home, name))) {
     if (await exists(place) && (await fileSystem.stat(place)).dev !== dev) {
@@ -87,7 +87,7 @@ const checkMovable = async (home: string, names: ReadonlyArray<string>): Promise
 type Move = (from: string, to: string) => Promise<void>
 
 /** Renames durably. */
-const move: Move = async (from, to) => {
+export const move: Move = async (from, to) => {
   await fileSystem.rename(from, to)
   await syncDirectory(dirname(to))
   await syncDirectory(dirname(from))
@@ -117,6 +117,6 @@ export const finish = async (directory: string, moving: Move = move): Promise<st
   return keptAs
 }
 
-const unusedName = async (wanted: string): Promise<string> => {
+export const unusedName = async (wanted: string): Promise<string> => {
   for (let i = 1, name = wanted;; name = `${wanted}-${++i}`) if (!await exists(name)) return name
 }

@@ -1,5 +1,6 @@
 /** How an environment is opened. All threads must agree on it. */
-import { type Database, open, type RootDatabase } from "lmdb"
+import type { Database, RootDatabase } from "lmdb"
+import { loadLmdb } from "./Library.ts"
 
 export type Root = RootDatabase<Buffer, Buffer>
 
@@ -21,7 +22,7 @@ export const rootOptions = {
   permissionsMode: 0o600
 } as const
 
-export const openRoot = (path: string): Root => open<Buffer, Buffer>({ path, ...rootOptions })
+export const openRoot = (path: string): Root => loadLmdb().open<Buffer, Buffer>({ path, ...rootOptions })
 
 export const openTable = (root: Root, name: string): Database<Buffer, Buffer> => root.openDB({ name, ...binary })
 

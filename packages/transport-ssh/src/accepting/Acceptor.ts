@@ -33,6 +33,7 @@ import { LoginLimiter, type LoginLimiterEvents, type LoginLimits, sourceAddress 
 
 export interface AcceptorSettings extends LoginLimits {
   readonly host: string
+  readonly dualStack?: boolean
   readonly privateKey: string
   readonly maxAuthTries: number
 }
@@ -103,7 +104,8 @@ export class Acceptor {
     const [port = 0, ...others] = ports
     const bind = (host: string) =>
       Effect.callback<number, InvalidRequest>((resume) => {
-        const refused = (error: NodeJS.ErrnoException) =>
+        const refused = (error: NodeJS.ErrnoException) => {
+          this.server.off("listening", listening)
           resume(Effect.fail(
             new InvalidRequest({
               message: error.code === "EADDRINUSE"
@@ -111,18 +113,24 @@ export class Acceptor {
                 : `cannot listen on ${this.settings.host}:${port}: ${error.message}`
             })
           ))
-        this.server.once("error", refused)
-        // Workers of `node:cluster` would share a port that is not exclusive.
-        this.server.listen({ exclusive: true, port, host }, () => {
+        }
+        const listening = () => {
           this.server.off("error", refused)
           // A listening socket can fail later, for example without free descriptors. Existing connections continue.
           this.server.on("error", (error) => this.log("error", `accepting connections failed: ${error.message}`))
           const address = this.server.address()
           resume(Effect.succeed(typeof address === "object" && address !== null ? address.port : port))
-        })
+        }
+        this.server.once("error", refused)
+        // Workers of `node:cluster` would share a port that is not exclusive.
+        this.server.listen({ exclusive: true, port, host }, listening)
       })
     const found = Effect.promise(() => findListenAddress(this.settings.host))
-    return Effect.flatMap(found, bind).pipe(Effect.catch((error) => {
+    // Without IPv6, the first attempt fails. Any other obstacle stops the second too.
+    const bound = this.settings.dualStack === true
+      ? Effect.catch(bind("::"), () => bind("0.0.0.0"))
+      : Effect.flatMap(found, bind)
+    return bound.pipe(Effect.catch((error) => {
       if (others.length === 0) return Effect.fail(error)
       return Effect.suspend(() => {
         this.log("warn", `${error.message}; choosing another port`)

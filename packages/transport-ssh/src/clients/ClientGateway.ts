@@ -98,7 +98,8 @@ export class ClientGateway {
     const who = `the client ${key.fingerprint} at ${sourceAddress(socket)}`
     if (this.clients.size >= this.settings.maxClients) {
       this.counters.turnedAway++
-      this.log("warn", `refused ${who}: ${this.clients.size} clients are connected (--ssh-max-clients)`)
+      const limit = "--ssh-max-clients, or transport.maxClients in code"
+      this.log("warn", `refused ${who}: ${this.clients.size} clients are connected (${limit})`)
       close()
       return carrier
     }

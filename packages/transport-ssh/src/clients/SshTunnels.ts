@@ -37,7 +37,7 @@ const inHome = (name: string): string => path.join(homedir(), ".ssh", name)
 
 /** The key in a file, or none if there is no such file. */
 const keyAt = (file: string): Effect.Effect<Login["keys"], InvalidRequest> =>
-  Effect.mapBoth(readKey(file, "add it to the SSH agent with ssh-add, and omit --ssh-key"), {
+  Effect.mapBoth(readKey(file, "add it to the SSH agent with ssh-add, and omit --ssh-key (keyFile in code)"), {
     onFailure: ({ message }) => invalid(message),
     onSuccess: (key): Login["keys"] =>
       key === null ? [] : [{ name: `the key ${file}`, method: { type: "publickey", username, key: key.privateKey } }]

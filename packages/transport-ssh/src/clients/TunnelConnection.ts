@@ -63,7 +63,9 @@ export class TunnelConnection {
     })
     filterMessages(client, () => true)
     this.socket.once("data", (first: Buffer) => {
-      if (first.includes("HTTP/1.")) this.fail(new Error("this is its HTTP port: ssh:// needs the port of --raft"))
+      if (first.includes("HTTP/1.")) {
+        this.fail(new Error("this is its HTTP port: ssh:// needs the port of --raft (raft in code)"))
+      }
     })
   }
 

@@ -38,6 +38,9 @@ export const rightsOf = (file: string): Effect.Effect<fs.Stats | null, StorageFa
 const attempt = <A>(what: string, file: string, change: () => A): Effect.Effect<A, StorageFailed> =>
   Effect.try({ try: change, catch: failed(what, file) })
 
+export const setMode = (file: string, mode: number): Effect.Effect<void, StorageFailed> =>
+  attempt("change the mode of", file, () => fs.chmodSync(file, mode))
+
 export const makeDirectory = (directory: string): Effect.Effect<void, StorageFailed> =>
   attempt("create", directory, () => makeDataDirectorySync(directory, 0o777))
 

@@ -7,7 +7,7 @@ import * as path from "node:path"
 import ssh2 from "ssh2"
 import { encodePublicKey, type KeyType, keyTypes, parseAuthorizedKeys } from "./AuthorizedKeys.ts"
 import { cleanPem, fromPkcs8, unreadablePrivateKey } from "./ForeignKeys.ts"
-import { createFile, makeDirectory, readFile, rightsOf } from "./KeyFiles.ts"
+import { createFile, makeDirectory, readFile, rightsOf, setMode } from "./KeyFiles.ts"
 import { unreadableEncoding } from "./KeyText.ts"
 import { makeEd25519, makeRsa } from "./OpenSshKey.ts"
 
@@ -35,13 +35,30 @@ const invalid = (message: string) => new InvalidRequest({ message })
  * Checks permissions as OpenSSH does: only those of the user's own keys. Another user's key is readable on purpose,
  * such as a mounted secret that the process's group may read. Windows has no permission bits to check.
  */
-const checkMode = (file: string, { mode, uid }: Stats): Effect.Effect<void, InvalidRequest> =>
-  uid === process.getuid?.() && (mode & 0o077) !== 0
+const isExposed = ({ mode, uid }: Stats): boolean => uid === process.getuid?.() && (mode & 0o077) !== 0
+
+const formatMode = ({ mode }: Stats): string => (mode & 0o777).toString(8).padStart(4, "0")
+
+const checkMode = (file: string, rights: Stats): Effect.Effect<void, InvalidRequest> =>
+  isExposed(rights)
     ? Effect.fail(invalid(
-      `the private key ${file} is accessible to other users (mode ${(mode & 0o777).toString(8).padStart(4, "0")}): ` +
-        `run chmod 600 ${file}. In Kubernetes, also set fsGroupChangePolicy: OnRootMismatch`
+      `the private key ${file} is accessible to other users (mode ${formatMode(rights)}): ` +
+        `run chmod 600 ${file}`
     ))
     : Effect.void
+
+/**
+ * Kubernetes opens a volume's files to the pod's `fsGroup` at each mount. If this fails, `checkMode` refuses the key.
+ */
+const tightenMode = Effect.fnUntraced(function*(file: string): Effect.fn.Return<void, StorageFailed> {
+  const rights = yield* rightsOf(file)
+  if (rights === null || !rights.isFile() || !isExposed(rights)) return
+  yield* Effect.matchEffect(setMode(file, rights.mode & 0o700), {
+    onFailure: ({ message }) => Effect.logWarning(message),
+    onSuccess: () =>
+      Effect.logWarning(`the private key ${file} had mode ${formatMode(rights)}; now only its owner can read it`)
+  })
+})
 
 const parsePrivate = (file: string, content: Buffer, comment: string, ifEncrypted: string): OwnKey | string => {
   const unreadable = unreadableEncoding(content)
@@ -109,6 +126,7 @@ export const ensureOwnKey = Effect.fnUntraced(function*(dataDir: string, options
   readonly comment: string
 }): Effect.fn.Return<{ readonly key: OwnKey; readonly created: boolean }, InvalidRequest | StorageFailed> {
   yield* makeDirectory(dataDir)
+  for (const name of privateKeyFiles) yield* tightenMode(path.join(dataDir, name))
   const found = yield* findOwnKey(dataDir)
   let created = false
   if (found === null) {

@@ -1,9 +1,11 @@
 /**
  * A node's connections, and which of them is the link to which member.
  *
- * Each pair of members has one link, which carries traffic in both directions. Both sides may dial. If that creates two
- * connections, the one dialled by the smaller node id stays. Of two dialled by the same side, the newer one stays.
- * After a restart of the peer the newer one also stays, because the older one cannot be alive.
+ * Each pair of members that needs one (`needsLink`) has one link, which carries traffic in both directions. Both sides
+ * may dial. If that creates two connections, the one dialled by the smaller node id stays. Of two dialled by the same
+ * side, the newer one stays.
+ * Another process of the peer gets a link only once the old one has ended, because it may run on a copy of the
+ * directory.
  */
 import {
   type ClusterId,
@@ -26,7 +28,7 @@ import {
   type PeerTraffic,
   SharedEncoding
 } from "@distkv/core"
-import { findMember } from "@distkv/core/internal"
+import { findMember, needsLink } from "@distkv/core/internal"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
 import { isIntroduced } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
@@ -36,23 +38,15 @@ import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts
 import { maxFrameBytes } from "../wire/SshWire.ts"
 import { MemberAddresses } from "./MemberAddresses.ts"
 import { MemberDialer } from "./MemberDialer.ts"
+import { Peer } from "./Peer.ts"
 import { PendingCalls } from "./PendingCalls.ts"
 import { Refusals } from "./Refusals.ts"
 
 /** Tries to connect to a member and reports whether that succeeded. The returned function cancels the attempt. */
 export type ReachMember = (id: NodeId, done: (reached: boolean) => void) => () => void
 
-interface Peer {
-  readonly id: NodeId
-  link: PeerConnection | null
-  dialer: MemberDialer | null
-  /** As announced on the last connection. */
-  features: number | null
-  sentBytes: number
-  receivedBytes: number
-  droppedMessages: number
-}
-
+/** In election timeouts: a link that is not needed is closed after this long without a message. */
+const unusedFor = 3
 /** Maximum number of simultaneous connections per key: a link, its successor, and calls. */
 const maxPerKey = 16
 /** Maximum duration of a call's connection; a call takes at most a minute. */
@@ -256,6 +250,9 @@ export class Links {
       }
       connection.rekeyIfDue(rekeyAfterMs, rekeyBytes)
     }
+    for (const peer of this.peers.values()) {
+      peer.closeIfUnused(peer.link !== null && this.needs(peer), now, unusedFor * electionTimeoutMs)
+    }
   }
 
   close(): void {
@@ -286,17 +283,13 @@ export class Links {
   private ensurePeer(id: NodeId): Peer {
     const known = this.peers.get(id)
     if (known !== undefined) return known
-    const peer: Peer = {
-      id,
-      link: null,
-      dialer: null,
-      features: null,
-      sentBytes: 0,
-      receivedBytes: 0,
-      droppedMessages: 0
-    }
+    const peer = new Peer(id)
     this.peers.set(id, peer)
     return peer
+  }
+
+  private needs({ id }: Peer): boolean {
+    return needsLink(this.membership, this.identity.nodeId, id)
   }
 
   private makeDialer(peer: Peer): MemberDialer {
@@ -304,7 +297,8 @@ export class Links {
     // The smaller id dials first, because its connection would be preferred anyway.
     const firstMs = this.identity.nodeId < peer.id ? 1 : 2 * heartbeatMs
     const limits = { firstMs, baseMs: heartbeatMs, maxMs: Math.max(250, electionTimeoutMs) }
-    return new MemberDialer(limits, () => peer.link !== null || this.closing, (done) => {
+    const isIdle = () => peer.link !== null || this.closing || !this.needs(peer)
+    return new MemberDialer(limits, isIdle, (done) => {
       this.counters.dials++
       return this.reach(peer.id, done)
     })
@@ -330,8 +324,7 @@ export class Links {
   }
 
   private replaces(fresh: PeerConnection, old: PeerConnection): boolean {
-    if (fresh.key.publicKey !== old.key.publicKey) return false
-    if (fresh.hello?.run !== old.hello?.run) return true
+    if (fresh.key.publicKey !== old.key.publicKey || fresh.hello?.run !== old.hello?.run) return false
     const preferred = (one: PeerConnection) =>
       one.peer !== null && one.dialled === (this.identity.nodeId < one.peer.nodeId)
     return preferred(fresh) || !preferred(old)

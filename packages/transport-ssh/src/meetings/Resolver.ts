@@ -1,6 +1,6 @@
 /** Finds the addresses of a name with the system's resolver. */
 import type { Address } from "@distkv/core"
-import { formatHostPort, parseReachable } from "@distkv/core/internal"
+import { formatHostPort, parseReachable, unreadyHint } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { LookupAddress } from "node:dns"
 import { isIP } from "node:net"
@@ -29,7 +29,10 @@ export class Resolver {
     const { host, port } = target
     return Effect.tryPromise({
       try: () => names.lookUp(host),
-      catch: (cause) => `the name cannot be resolved (${(cause as NodeJS.ErrnoException).code})`
+      catch: (cause) => {
+        const { code } = cause as NodeJS.ErrnoException
+        return `the name cannot be resolved (${code})${code === "ENOTFOUND" || code === "ENODATA" ? unreadyHint : ""}`
+      }
     }).pipe(
       Effect.map((found) =>
         selectAddresses(found, this.listening).map((address) => formatHostPort({ host: address, port }) as Address)

@@ -48,7 +48,7 @@ export class SshMeetings implements Meetings {
     this.parts = parts
     this.links = links
     this.listening = listening
-    this.resolve = new Resolver(listening.host).resolve
+    this.resolve = new Resolver(parts.settings.dualStack ? parts.settings.host : listening.host).resolve
   }
 
   readonly answer: Meetings["answer"] = (handler) => void (this.handler = handler)

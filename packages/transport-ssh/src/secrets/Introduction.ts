@@ -51,7 +51,7 @@ export class Introduction {
     const proof = methods.map((method) => proofMethod.exec(method)?.[1]).find((one) => one !== undefined)
     if (proof !== undefined && isAnswerRight(this.macs, { dialer: this.ownKey, acceptor: hostKey }, proof)) return null
     return proof !== undefined || methods.includes(wrongSecretMethod)
-      ? "wrong secret: it has none of this node's secrets. Give all replicas the same"
+      ? "wrong secret: it has none of this node's secrets, or another cluster name. Give all replicas the same"
       : "it has no secret, or runs a version before 0.3.0"
   }
 

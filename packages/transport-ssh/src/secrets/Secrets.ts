@@ -85,10 +85,15 @@ export const readSecrets = Effect.fnUntraced(function*(
 
 /**
  * scrypt makes it expensive to guess a weak secret from a proof, which any host that this node dials is sent. It runs
- * once, at the start, and blocks: its asynchronous form would wait in libuv's pool.
+ * once, at the start, and blocks: its asynchronous form would wait in libuv's pool. Clusters with different names
+ * get different keys from one secret.
  */
-export const deriveMac = (secret: Redacted.Redacted): Effect.Effect<Mac> =>
+export const deriveMac = (secret: Redacted.Redacted, cluster: string | null = null): Effect.Effect<Mac> =>
   Effect.sync(() => {
-    const key = scryptSync(Redacted.value(secret), "distkv cluster secret", 32)
+    const key = scryptSync(
+      Redacted.value(secret),
+      `distkv cluster secret${cluster === null ? "" : ` of ${cluster}`}`,
+      32
+    )
     return (text) => createHmac("sha256", key).update(text).digest("hex")
   })

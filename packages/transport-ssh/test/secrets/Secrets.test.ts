@@ -5,7 +5,7 @@ import * as fs from "node:fs"
 import { join } from "node:path"
 import { inspect } from "node:util"
 import { readSecrets, type SecretOptions } from "../../src/secrets/Secrets.ts"
-import { chooseHost, optionsConfig } from "../../src/SshSettings.ts"
+import { chooseListener, optionsConfig } from "../../src/SshSettings.ts"
 import { temporaryDirectory } from "../support/keys.ts"
 import { otherSecret, secret } from "../support/replicas.ts"
 
@@ -126,6 +126,13 @@ describe("the variables of a replica", () => {
 
   it("choose an interface on which the peers can be reached", () => {
     const cases = [[], ["localhost:1", "127.0.0.1:2"], ["[::1]:1"], ["localhost:1", "kv:1"], ["kv:1", "[fd00::1]:1"]]
-    assert.deepStrictEqual(cases.map(chooseHost), ["127.0.0.1", "127.0.0.1", "::1", "0.0.0.0", "::"])
+    assert.deepStrictEqual(cases.map((peers) => chooseListener(peers).host), [
+      "127.0.0.1",
+      "127.0.0.1",
+      "::1",
+      "0.0.0.0",
+      "::"
+    ])
+    assert.isTrue(chooseListener(["kv:12000"]).dualStack)
   })
 })

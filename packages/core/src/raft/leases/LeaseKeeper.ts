@@ -18,11 +18,13 @@ import { clockGrainMs } from "../../store/tables/Attachment.ts"
 import type { Lease } from "../../store/tables/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
+import { slotMs } from "../roles/Deadlines.ts"
 import type { Administer } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 import { ReadQueue } from "../rules/ReadIndex.ts"
 import { LeaseEnds } from "./LeaseEnds.ts"
+import { mayServe } from "./Permit.ts"
 import { revocationsIn } from "./Revocations.ts"
 import { allowanceFor, type StoreClock } from "./StoreClock.ts"
 
@@ -125,7 +127,9 @@ export class LeaseKeeper {
     }
     if (!this.hasBeat) return
     this.hasBeat = false
-    const wasPaused = now - this.lastBeatAt > parts.electionTimeout / 2
+    // No round ends these requests while this leader lacks its permit.
+    if (!mayServe(this.node)) this.sweep()
+    const wasPaused = now - this.lastBeatAt > parts.electionTimeout / 2 && !this.storeClock.isSkipping
     this.lastBeatAt = now
     if (this.inherited !== null) this.inherit(this.inherited)
     if (!mayEnd || wasPaused) {
@@ -143,6 +147,7 @@ export class LeaseKeeper {
 
   /** Answers the requests whose round was answered by a quorum. */
   confirm(): void {
+    if (!mayServe(this.node)) return
     const round = this.asked.pendingRound
     if (round !== null && this.isAnswered(round)) this.answer(round)
     if (this.held.length > 0) this.answerHeld()
@@ -183,7 +188,7 @@ export class LeaseKeeper {
         continue
       }
       // The end of a short lease may have been decided while the quorum answered.
-      const isOver = (place: number) => this.ends.left(request.command.leases[place]!, this.node.now) === null
+      const isOver = (place: number) => this.ends.left(request.command.leases[place]!, this.leaseTime) === null
       request.done({ _tag: "LeaseTimes", times: times.map((time, place) => isOver(place) ? null : time) })
     }
   }
@@ -197,7 +202,7 @@ export class LeaseKeeper {
   }
 
   private timesOf({ command: { leases, renews } }: LeaseRequest): Asked["times"] {
-    const { machine, now } = this.node
+    const { leaseTime: now, node: { machine } } = this
     return leases.map((id) => {
       const lease = machine.leases.find(id)
       if (lease === undefined) return null
@@ -207,6 +212,10 @@ export class LeaseKeeper {
 
   private get clock(): number {
     return Math.floor(this.storeClock.time(this.node.now))
+  }
+
+  private get leaseTime(): number {
+    return this.storeClock.leaseTime(this.node.now)
   }
 
   private isAnswered(round: number): boolean {
@@ -221,7 +230,7 @@ export class LeaseKeeper {
     this.beganMs = this.clock
     this.inherited = leases.values()
     leases.observer = {
-      granted: (lease) => void this.ends.renew(lease, this.node.now),
+      granted: (lease) => void this.ends.renew(lease, this.leaseTime),
       ended: (id) => this.ends.forget(id)
     }
     const { early } = this
@@ -240,7 +249,7 @@ export class LeaseKeeper {
         this.inherited = null
         return
       }
-      if (!this.ends.has(value.id)) this.ends.renew(value, this.node.now)
+      if (!this.ends.has(value.id)) this.ends.renew(value, this.leaseTime)
     }
   }
 
@@ -255,7 +264,7 @@ export class LeaseKeeper {
       this.due = this.due.slice(leasesAtOnce)
     }
     if (this.due.length > 0) return
-    this.due = this.ends.takeDue(this.node.now)
+    this.due = this.ends.takeDue(this.leaseTime + (this.storeClock.isSkipping ? slotMs : 0))
     if (this.due.length > 0) this.round = this.replication.beginRound()
   }
 

@@ -19,11 +19,14 @@ const leastDrift = 0.01
 export const allowanceFor = (clockDrift: number | null): number => 1 + Math.max(clockDrift ?? 0, leastDrift)
 
 export class StoreClock {
+  /** True while the node catches up with a skip. */
+  isSkipping = false
   private readonly allowance: number
   private term = 0 as Term
   private ms = 0
   /** When the clock showed `ms`, in milliseconds of this node's monotonic clock. */
   private at: number
+  private skippedMs = 0
 
   constructor(clockDrift: number | null, now: number) {
     this.allowance = allowanceFor(clockDrift)
@@ -33,6 +36,18 @@ export class StoreClock {
   /** The time at `now`, in milliseconds. Only a leader knows it exactly. */
   time(now: number): number {
     return this.ms + (now - this.at) / this.allowance
+  }
+
+  /** The time at `now` by which leases end: this node's monotonic time, with all skips. */
+  leaseTime(now: number): number {
+    return now + this.skippedMs * this.allowance
+  }
+
+  /** For a sole node in a test (`TimeSkips.ts`). Returns the new time in whole milliseconds. */
+  skip(ms: number, now: number): number {
+    this.ms += ms
+    this.skippedMs += ms
+    return Math.floor(this.time(now))
   }
 
   /** The clock showed this time before `now`. */

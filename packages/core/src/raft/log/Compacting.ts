@@ -19,7 +19,7 @@ export const compact = (node: NodeState): void => {
     lowestWithin: (bytes) => log.lowestWithin(bytes),
     // After a snapshot was installed, the state may be ahead of the log on disk.
     checkpointed: Math.min(machine.checkpointed, node.durable.index) as LogIndex,
-    needed: after,
+    needed: Math.min(after, parts.permit?.neededAfter ?? after),
     roomBytes: findLogRoom(node, snapshotBytes ?? 0),
     isAwaited: snapshotBytes !== null
   }, parts.limits)

@@ -11,6 +11,7 @@ import type { LogIndex, Revision } from "../../domain/Position.ts"
 import { stamp } from "../../formats/RecordCodec.ts"
 import { encodeCommand, freesSpace } from "../../store/Commands.ts"
 import { historyToCut } from "../../store/keys/HistoryLimits.ts"
+import { awaitsLostLeases, grantedTtl, mayServe, type Permit } from "../leases/Permit.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
 import type { ClusterSpace } from "../space/ClusterSpace.ts"
@@ -72,6 +73,7 @@ export class LeaderLog {
   take(write: PendingWrite): boolean {
     const { machine, parts, term, writes } = this.node
     const { isOverrun, refusal } = this.space
+    if (parts.permit !== undefined && !this.isPermitted(parts.permit, write)) return false
     if (refusal !== null && !freesSpace(write.record)) {
       if (this.space.giveUpNewest()) writes.park(write)
       else writes.refuse(write, new StorageFull({ message: refusal }))
@@ -90,6 +92,21 @@ export class LeaderLog {
     writes.log(write, index, term)
     if (write.trace !== null) this.traces.logged(write.trace, { index, term })
     return true
+  }
+
+  /** Otherwise the write waits for the next record in the bucket, or is refused. */
+  private isPermitted(permit: Permit, write: PendingWrite): boolean {
+    const { machine, writes } = this.node
+    const ttl = grantedTtl(write.record)
+    if (ttl > 0 && awaitsLostLeases(machine)) {
+      const message = "this cluster has taken over from one that may have granted locks and leases, and grants none " +
+        "until those are over; try again later"
+      writes.refuse(write, new Overloaded({ message, retryAfterMs: 500 }))
+      return false
+    }
+    if (permit.allowsLease(ttl) && mayServe(this.node)) return true
+    writes.park(write)
+    return false
   }
 
   /** Refuses a write because the leader is overloaded. */

@@ -81,8 +81,8 @@ export class LeadershipTransfer {
   }
 
   /** The node closes. `closed` is called once leadership was handed over, or cannot be. */
-  close(closed: () => void): void {
-    const target = this.attempt?.to ?? this.best()
+  close(closed: () => void, prefers: (id: NodeId) => boolean): void {
+    const target = this.attempt?.to ?? this.best(prefers) ?? this.best()
     if (target === null) closed()
     else this.begin(target, true).closed.push(closed)
   }

@@ -16,6 +16,7 @@ import type { Replication } from "../log/Replication.ts"
 import type { Administer } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { admit, bind, type Change, demote, promote, relocate, remove } from "../rules/Reconfiguration.ts"
+import { Departures } from "./Departures.ts"
 import type { LeadershipTransfer } from "./LeadershipTransfer.ts"
 import { PromotionCheck } from "./PromotionCheck.ts"
 import { expectedVoters, Upkeep } from "./Upkeep.ts"
@@ -27,7 +28,8 @@ type Request = Administer & { readonly command: ChangeCommand }
 
 export class MembershipChanges {
   readonly promotion: PromotionCheck
-  readonly upkeep: Upkeep
+  readonly departures: Departures
+  private readonly upkeep: Upkeep
   private readonly node: NodeState
   private readonly replication: Replication
   private readonly propose: (membership: Membership) => LogIndex
@@ -45,7 +47,8 @@ export class MembershipChanges {
     this.replication = replication
     this.propose = propose
     this.promotion = new PromotionCheck(node, replication)
-    this.upkeep = new Upkeep(node, replication, this.promotion)
+    this.departures = new Departures(node, replication, this.promotion)
+    this.upkeep = new Upkeep(node, replication, this.promotion, this.departures)
     this.wasChanging = node.memberships.isChanging
   }
 
@@ -137,6 +140,8 @@ export class MembershipChanges {
     if (mayBegin && !isChanging) {
       while (this.queue.length > 0 && this.underWay === null && !this.awaitsVoters(this.queue[0]!)) this.next()
       if (this.underWay === null) this.bindNext()
+      const urgent = this.underWay === null ? this.upkeep.hurry() : null
+      if (urgent !== null) this.append(urgent, null)
     }
     this.wasChanging = this.node.memberships.isChanging
     return false

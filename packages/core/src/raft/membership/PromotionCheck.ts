@@ -6,7 +6,7 @@
  * entries. Entries that were sent a moment ago do not count, since their number grows with the distance.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import { voterIds } from "../../domain/Membership.ts"
+import { needsLink, voterIds } from "../../domain/Membership.ts"
 import type { Link, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { Replication } from "../log/Replication.ts"
@@ -88,7 +88,8 @@ export class PromotionCheck {
       .filter((other) =>
         other !== id &&
         (refuses(links, other) ||
-          (!reaches(links, other) && this.isLive(other) && !refuses(this.linksOf(other), id)))
+          (needsLink(this.node.membership, id, other) && !reaches(links, other) && this.isLive(other) &&
+            !refuses(this.linksOf(other), id)))
       )
   }
 

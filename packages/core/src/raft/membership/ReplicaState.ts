@@ -1,5 +1,6 @@
 /** What the roles share with the fibers of a replica (`replicas/`), which find its cluster and close it. */
 import type { ReplicaStatus } from "../../DistKvStatus.ts"
+import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { Term } from "../../domain/Position.ts"
 
 export interface ReplicaSettings {
@@ -10,19 +11,29 @@ export interface ReplicaSettings {
   readonly expect: number | null
   readonly replaceAfterMs: number
   readonly forgetAfterMs: number
+  readonly ephemeral: boolean
+  readonly zone: string | null
 }
 
 export interface ReplicaState extends ReplicaSettings {
   /** Milliseconds since 1970, only to show when a change was made. */
   readonly wallClock: () => number
-  /** True once the node closes. */
+  /** True while the node closes, or expects to. */
   isLeaving: boolean
-  /** The last leader that was told of that: its term, and the time (milliseconds, monotonic). */
-  told: { readonly term: Term; readonly at: number } | null
+  /** The number of closes and signals that `isLeaving` stands for. */
+  reasonsToLeave: number
+  /** The last leader that was told of that: its term, and the first and last time (milliseconds, monotonic). */
+  told: { readonly term: Term; readonly at: number; readonly lastAt: number } | null
+  /** The latest reply to that. */
+  reply: PeerMessageOf<"LeavingReply"> | null
+  /** True once the node closes as the last voter of an ephemeral cluster. The membership is then final. */
+  isLast: boolean
   /** True once this run has passed the readiness check of the voters. */
   hasPlace: boolean
   /** False until a sole voter may campaign: it first looks for rivals among its peers. */
   hasSurveyed: boolean
+  /** See `SetsAside` in `replicas/Outdated.ts`. */
+  setsAside?: boolean
   /** The latest findings about the other replicas. */
   report: Pick<ReplicaStatus, "waiting" | "missing" | "otherClusters">
 }

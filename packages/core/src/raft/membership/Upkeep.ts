@@ -10,7 +10,9 @@ import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { type Change, forget, promote, standBy } from "../rules/Reconfiguration.ts"
 import { type Condition, planUpkeep, type Step } from "../rules/Upkeep.ts"
+import type { Departures } from "./Departures.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
+import { findNewZones, findZone } from "./Zones.ts"
 
 /** The number of changes that the membership remembers. */
 const keptChanges = 10
@@ -32,21 +34,21 @@ export class Upkeep {
   private readonly node: NodeState
   private readonly replication: Replication
   private readonly promotion: PromotionCheck
+  private readonly departures: Departures
   private silences = new Map<NodeId, Silence>()
   private countedAt: number
   /** The step that waits for answers, and the first round that counts for it. */
   private planned: { readonly step: Step; readonly from: Membership; readonly round: number } | null = null
+  /** Until then, the step is made as soon as the answers are there, because a member that closes waits for it. */
+  private hurriesUntil = Number.NEGATIVE_INFINITY
 
-  constructor(node: NodeState, replication: Replication, promotion: PromotionCheck) {
+  constructor(node: NodeState, replication: Replication, promotion: PromotionCheck, departures: Departures) {
     this.node = node
     this.replication = replication
     this.promotion = promotion
+    this.departures = departures
     this.countedAt = node.now
   }
-
-  /** True if `id` has said that it closes. */
-  readonly isLeaving = (id: NodeId): boolean =>
-    id === this.node.id ? this.node.replica?.isLeaving === true : this.promotion.reports.get(id)?.leaving === true
 
   /** Called with every heartbeat. A pause of this process counts as two heartbeats, however long it was. */
   count(): void {
@@ -55,25 +57,58 @@ export class Upkeep {
     const elapsed = Math.min(now - this.countedAt, 2 * parts.heartbeat)
     this.countedAt = now
     const counted = new Map<NodeId, Silence>()
+    const gone = this.silences.size === 0 ? this.listGoneLearners() : []
     for (const [id, { contactAt }] of this.replication.progress) {
       const before = this.silences.get(id)
-      counted.set(id, { contactAt, ms: before?.contactAt === contactAt ? before.ms + elapsed : 0 })
+      const first = gone.includes(id) ? parts.electionTimeout : 0
+      counted.set(id, { contactAt, ms: before?.contactAt === contactAt ? before.ms + elapsed : first })
     }
     this.silences = counted
+    this.departures.count()
+  }
+
+  /** They are late from the start of a term. In a quick update, no leader stays long enough to find that out. */
+  private listGoneLearners(): ReadonlyArray<NodeId> {
+    const connected = listConnected(this.node)
+    return this.node.membership.members.filter(({ id, standing }) => standing !== "voter" && !connected.has(id))
+      .map(({ id }) => id)
   }
 
   /** The change to make now, if any. Called with a heartbeat whose round has begun, but has not been sent yet. */
   next(expect: number): Change | null {
     const { membership } = this.node
-    const { changeCount = 0, changes = [] } = membership.upkeep ?? {}
-    if (membership.upkeep?.expect !== expect) {
-      return { _tag: "Change", membership: { ...membership, upkeep: { expect, changeCount, changes } } }
+    const before = membership.upkeep ?? { expect, changeCount: 0, changes: [] }
+    const zones = findNewZones(this.node, this.promotion)
+    if (membership.upkeep?.expect !== expect || zones !== null) {
+      return { _tag: "Change", membership: { ...membership, upkeep: { ...before, expect, ...(zones && { zones }) } } }
     }
     const step = this.plan(expect)
-    const change = step === null ? null : this.confirm(step)
-    if (step === null || change?._tag !== "Change") return null
-    const made = { at: Math.floor(this.node.replica?.wallClock() ?? 0), ...step }
-    const upkeep = { expect, changeCount: changeCount + 1, changes: [...changes, made].slice(-keptChanges) }
+    if (step === null) return null
+    if (step.action === "forgotten" || this.isPlanned(step)) return this.make(step)
+    this.planned = { step, from: membership, round: this.replication.round }
+    if (this.departures.closing.length > 0) this.hurriesUntil = this.node.now + this.node.parts.heartbeat
+    return null
+  }
+
+  /** The planned change, if it is urgent and can be made before the next heartbeat. Called with every turn. */
+  hurry(): Change | null {
+    const { membership, now } = this.node
+    if (now >= this.hurriesUntil || this.planned?.from !== membership || membership.upkeep === undefined) return null
+    const step = this.plan(membership.upkeep.expect)
+    return step !== null && this.isPlanned(step) ? this.make(step) : null
+  }
+
+  private isPlanned({ action, member }: Step): boolean {
+    const { node, planned } = this
+    return planned?.from === node.membership && planned.step.action === action && planned.step.member === member
+  }
+
+  private make(step: Step): Change | null {
+    const { membership: { upkeep: before }, replica } = this.node
+    const change = this.confirm(step)
+    if (before === undefined || change?._tag !== "Change") return null
+    const changes = [...before.changes, { at: Math.floor(replica?.wallClock() ?? 0), ...step }].slice(-keptChanges)
+    const upkeep = { ...before, changeCount: before.changeCount + 1, changes }
     return { _tag: "Change", membership: { ...change.membership, upkeep } }
   }
 
@@ -84,7 +119,9 @@ export class Upkeep {
     const conditionOf = (id: NodeId): Condition => ({
       silentMs: this.silences.get(id)?.ms ?? 0,
       isConnected: connected.has(id),
-      isLeaving: this.isLeaving(id),
+      isLeaving: this.departures.isLeaving(id),
+      goingMs: this.departures.goingMs(id),
+      zone: findZone(membership, id),
       isFit: connected.has(id) && this.promotion.reports.get(id)?.full === false &&
         this.promotion.isReady(id, connected)
     })
@@ -100,11 +137,7 @@ export class Upkeep {
     const { node, planned, replication } = this
     const { membership } = node
     if (step.action === "forgotten") return forget(membership, step.member)
-    const plan = { step, from: membership, round: replication.round }
-    if (planned?.from !== membership || planned.step.action !== step.action || planned.step.member !== step.member) {
-      this.planned = plan
-      return null
-    }
+    if (planned === null) return null
     const { electionTimeout } = node.parts
     const isLive = (id: NodeId): boolean =>
       id === node.id || (replication.answered(id, planned.round) && replication.isLive(id, electionTimeout) &&

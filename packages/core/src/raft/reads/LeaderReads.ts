@@ -3,6 +3,7 @@
  * (thesis §6.4.1).
  */
 import type { NodeId } from "../../domain/Identity.ts"
+import { mayServe } from "../leases/Permit.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { isQuorum } from "../rules/Quorum.ts"
@@ -54,7 +55,7 @@ export class LeaderReads {
     const { node, replication } = this
     const round = this.queue.pendingRound
     if (round === null || !isQuorum(node.membership, (id) => replication.answered(id, round))) return
-    const confirmed = this.queue.confirm(round)
+    const confirmed = mayServe(node) ? this.queue.confirm(round) : null
     if (confirmed === null) return
     node.counters.readRounds++
     const { questions, readIndex, reads } = confirmed
@@ -77,6 +78,8 @@ export class LeaderReads {
         return promisedUntil({ heardAt, withholdsMs: withholdsMs(id) }, drift)
       })
       : Number.NEGATIVE_INFINITY
+    const { permit } = node.parts
+    if (permit !== undefined) this.leaseUntil = Math.min(this.leaseUntil, permit.endIn(node.term))
   }
 
   /** Another node may lead from now on. */

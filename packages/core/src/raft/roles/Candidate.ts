@@ -94,6 +94,7 @@ export class Candidate implements RoleBehaviour {
       case "SnapshotPiece":
       case "SnapshotReply":
       case "LinkReport":
+      case "LeavingReply":
       case "ForwardInquiry":
       case "StateDigest":
         return

@@ -3,7 +3,7 @@
  *
  * Deadlines are rounded up to 32 ms, so a request may live that much longer.
  */
-const slotMs = 32
+export const slotMs = 32
 
 export class Deadlines<A extends { readonly deadline: number }> {
   private readonly slots = new Map<number, Set<A>>()

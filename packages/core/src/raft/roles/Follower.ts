@@ -11,6 +11,7 @@ import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
+import { announce, mustAnnounce, takeLeavingReply } from "../membership/Announcing.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
 import { matchAppend } from "../rules/LogMatching.ts"
 import { answerUnled, passOn, takeAnswer } from "../writes/ForwardedRequests.ts"
@@ -133,6 +134,8 @@ export class Follower implements RoleBehaviour {
       case "StateDigest":
         if (message.term === node.term && from === node.leader) this.testimony.receive(message)
         return
+      case "LeavingReply":
+        return from === node.leader ? takeLeavingReply(node, message) : undefined
       case "Refused":
         return takeRefusal(node, message)
       case "VoteReply":
@@ -214,7 +217,7 @@ export class Follower implements RoleBehaviour {
         claim
       )
       // It may wait for a snapshot that it has no room for.
-      if (node.diskSpace.state !== null && node.now >= this.reportAt) this.reportLinks()
+      if ((node.diskSpace.state !== null && node.now >= this.reportAt) || mustAnnounce(node)) this.reportLinks()
       return
     }
     const durable = Math.min(this.matched, node.durable.index) as LogIndex
@@ -227,10 +230,7 @@ export class Follower implements RoleBehaviour {
       { _tag: "AppendReply", term: node.term, matched: true, index: durable, hint: logStart, round: this.round },
       { ...claim, index: durable }
     )
-    const { replica } = node
-    if (node.now >= this.reportAt || (replica?.isLeaving === true && replica.told?.term !== node.term)) {
-      this.reportLinks()
-    }
+    if (node.now >= this.reportAt || mustAnnounce(node)) this.reportLinks()
   }
 
   /** Reports which members this node can reach. A leader promotes only learners that every live voter reaches. */
@@ -239,11 +239,6 @@ export class Follower implements RoleBehaviour {
     if (node.leader === null || node.leader === node.id || !node.hardStateIsDurable) return
     const features = node.parts.transport.features(node.leader) ?? 0
     const watches = this.watched.report() && (features & feature.watches) !== 0
-    const { replica } = node
-    if (replica?.isLeaving === true && replica.told?.term !== node.term) {
-      replica.told = { term: node.term, at: node.now }
-    }
-    const leaving = replica?.isLeaving === true && (features & feature.upkeep) !== 0
     const space = (features & feature.space) === 0 ? undefined : node.space.report()
     node.space.isNews = false
     this.reportAt = node.now + node.parts.electionTimeout / 2
@@ -256,7 +251,7 @@ export class Follower implements RoleBehaviour {
       full: node.diskSpace.isFull || node.applying.isBehind(1),
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
       ...(watches ? { watches } : {}),
-      ...(leaving ? { leaving } : {}),
+      ...announce(node, features),
       ...(space === undefined ? {} : { space })
     })
   }
@@ -273,7 +268,7 @@ export class Follower implements RoleBehaviour {
 
   private electionDue(): void {
     const { node } = this
-    if (!node.election.isOver) return
+    if (!node.election.isOver || node.parts.permit?.mayCampaign === false) return
     node.election.restart()
     // Requests sent to a dead leader would be lost, and their outcome unknown.
     node.setLeader(null)

@@ -14,6 +14,7 @@ import { LeaseKeeper, type LeaseRequest } from "../leases/LeaseKeeper.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"
 import { Replication } from "../log/Replication.ts"
+import type { Departures } from "../membership/Departures.ts"
 import { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import { MembershipChanges } from "../membership/MembershipChanges.ts"
 import { Reporting } from "../membership/Reporting.ts"
@@ -40,6 +41,7 @@ import type { RoleBehaviour } from "./Turn.ts"
 export type ReadForPeer = (id: NodeId, from: LogIndex) => void
 
 export class Leader implements Leadership, RoleBehaviour {
+  readonly departures: Departures
   private readonly node: NodeState
   private readonly log: LeaderLog
   private readonly replication: Replication
@@ -60,6 +62,7 @@ export class Leader implements Leadership, RoleBehaviour {
     node.setLeader(node.id)
     this.replication = new Replication(node, readForPeer)
     this.changes = new MembershipChanges(node, this.replication, (membership) => this.configure(membership))
+    this.departures = this.changes.departures
     this.transfer = new LeadershipTransfer(node, this.replication)
     this.health = new LeaderHealth(node, this.replication, this.transfer, this.changes.promotion)
     this.catchingUp = new CatchingUp(node, this.replication, this.changes.promotion)
@@ -108,7 +111,7 @@ export class Leader implements Leadership, RoleBehaviour {
         node.closing = true
         // A target that was told to campaign must not fall behind this log. It has heard the time in heartbeats.
         if (!this.transfer.isUnderWay) this.leases.close()
-        return this.transfer.close(message.done)
+        return this.transfer.close(message.done, this.departures.isStaying)
       case "SnapshotBuilt":
       case "SnapshotRead":
         return this.replication.snapshots.take(message)
@@ -182,7 +185,7 @@ export class Leader implements Leadership, RoleBehaviour {
 
   /** True if a membership change may begin. None may come between a transfer's target and its campaign. */
   private get mayChange(): boolean {
-    return this.log.isSettled && !this.transfer.isUnderWay
+    return this.log.isSettled && !this.transfer.isUnderWay && this.node.replica?.isLast !== true
   }
 
   private receive(envelope: Envelope): void {
@@ -212,7 +215,8 @@ export class Leader implements Leadership, RoleBehaviour {
         if (message.term !== node.term) return
         this.replication.reported(from, message.watches === true)
         this.space.reported(from, message.space)
-        return void this.changes.promotion.reports.set(from, message)
+        this.changes.promotion.reports.set(from, message)
+        return this.departures.reply(from, this.log.isSettled)
       case "StateDigest":
         if (message.term === node.term) this.digestCheck.receive(from, message)
         return
@@ -231,6 +235,7 @@ export class Leader implements Leadership, RoleBehaviour {
       case "SnapshotPiece":
       case "VoteReply":
       case "TimeoutNow":
+      case "LeavingReply":
       case "Refused":
         return
     }
@@ -337,10 +342,10 @@ export class Leader implements Leadership, RoleBehaviour {
     this.catchingUp.refuseLate()
   }
 
-  /** The next leader takes this node's vote, if a learner stands by. */
+  /** The next leader takes this node's vote. If all voters close, this one stays the leader. */
   private handOverBeforeClosing(): void {
     const { node } = this
-    if (this.mayChange && !node.memberships.isChanging) this.transfer.handTo((id) => !this.changes.upkeep.isLeaving(id))
+    if (this.mayChange && !node.memberships.isChanging) this.transfer.handTo(this.departures.isStaying)
   }
 
   private readonly withholdsMs = (id: NodeId): number => this.changes.promotion.reports.get(id)?.withholdsMs ?? 0

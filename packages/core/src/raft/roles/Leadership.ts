@@ -11,7 +11,15 @@ export interface LogNeed {
   readonly snapshotBytes: number | null
 }
 
+/** What a leader knows about members that close. */
+export interface DepartureView {
+  readonly closing: ReadonlyArray<NodeId>
+  /** True if a learner is on its way to a vote, even if it has just been admitted. */
+  readonly hasNewcomer: boolean
+}
+
 export interface Leadership {
+  readonly departures: DepartureView
   readonly progress: ReadonlyMap<NodeId, FollowerView>
   /** No other node can lead before this time (milliseconds, monotonic); negative infinity if that is not known. */
   readonly leaseUntil: number

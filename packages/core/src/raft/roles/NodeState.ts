@@ -24,6 +24,7 @@ import type { DurableClaim } from "../../ports/Transport.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 import { RecentRevisions } from "../../store/keys/RecentRevisions.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
+import type { Permit } from "../leases/Permit.ts"
 import { Backlog } from "../log/Backlog.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
 import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
@@ -60,6 +61,8 @@ export interface NodeParts extends OwnMembershipParts, TurnParts, ElectionTimeou
   readonly http: string | null
   /** Absent unless the node is a replica. */
   readonly replica?: ReplicaState | undefined
+  /** Absent unless the node has a continuous backup. */
+  readonly permit?: Permit | undefined
   /** The most work that one turn may apply, in the units of `Work.ts`. */
   readonly turnWork: number
   /** Milliseconds. */

@@ -66,6 +66,8 @@ export class Outsider implements RoleBehaviour {
       node.append(founding)
       node.observeAppended([founding])
     }
+    // A state that was restored from a bucket has the term of the cluster before.
+    if (node.log.lastId.term > node.term) node.raiseTerm(node.log.lastId.term)
     node.whenDurable(() => node.parts.adopt(clusterId))
   }
 

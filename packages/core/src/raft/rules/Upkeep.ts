@@ -6,11 +6,12 @@
  * the newcomer too. A voter that still runs loses its vote afterwards, so that the cluster tolerates as many failures
  * as before.
  *
- * Invariant: a vote is taken only if a learner is ready to get it, or if there are too many voters. A learner that
- * joined as one on purpose is never promoted.
+ * Invariant: a vote is taken only if a learner is ready to get it, if there are too many voters, or if a voter closes
+ * that does not come back. A learner that closes, or joined as one on purpose, is never promoted.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import type { MemberChange, Membership } from "../../domain/Membership.ts"
+import type { Member, MemberChange, Membership } from "../../domain/Membership.ts"
+import { chooseNext, chooseSurplus, improvesSpread, type Located } from "./Spread.ts"
 
 /** A leader's knowledge of a member. */
 export interface Condition {
@@ -19,6 +20,9 @@ export interface Condition {
   readonly isConnected: boolean
   /** It has said that it closes. */
   readonly isLeaving: boolean
+  /** The time since it has said that it closes and does not come back; null if it has not. */
+  readonly goingMs: number | null
+  readonly zone: string | null
   /** For a learner: it has caught up, has disk space, and every live voter reaches it. */
   readonly isFit: boolean
 }
@@ -39,11 +43,19 @@ export type Step = Omit<MemberChange, "at">
  */
 export const mostSilentLearners = 8
 
-type Known = Condition & { readonly id: NodeId }
+/** In units of `lateMs`: a voter that does not come back keeps its vote this long for a learner that catches up. */
+const holdsFor = 2
+
+type Known = Condition & Located & Pick<Member, "id" | "standing">
 
 const seconds = (ms: number): string => `${Math.round(ms / 100) / 10} s`
 
 const bySilence = (a: Known, b: Known): number => b.silentMs - a.silentMs
+
+const isAway = ({ isConnected, silentMs }: Known, { lateMs }: UpkeepLimits): boolean =>
+  silentMs >= lateMs || !isConnected
+
+const demote = ({ id }: Known, reason: string): Step => ({ action: "demoted", member: id, reason })
 
 /** Null if nothing is to be done. `leader` is never demoted: it must hand over leadership first. */
 export const planUpkeep = (
@@ -52,25 +64,25 @@ export const planUpkeep = (
   conditionOf: (id: NodeId) => Condition,
   limits: UpkeepLimits
 ): Step | null => {
-  const members = membership.members.map(({ id, standing }) => ({ id, standing, ...conditionOf(id) }))
+  const members = membership.members.map((member) => ({ ...member, ...conditionOf(member.id) }))
   const voters = members.filter(({ standing }) => standing === "voter")
+  const learners = members.filter(({ standing }) => standing !== "voter")
   const ready = members.filter(({ isFit, isLeaving, standing }) => standing === "joining" && isFit && !isLeaving)
   const step = voters.length > limits.expect
     ? dropSurplus(voters, leader, limits)
-    : fillPlace(membership, voters, ready, limits)
-  return step ?? forgetLearner(members.filter(({ standing }) => standing !== "voter"), limits)
+    : fillPlace(membership, voters, ready, limits) ?? shrink(voters, learners, leader, limits)
+  return step ?? forgetLearner(learners, limits)
 }
 
-const dropSurplus = (voters: ReadonlyArray<Known>, leader: NodeId, { expect, lateMs }: UpkeepLimits): Step | null => {
+const dropSurplus = (voters: ReadonlyArray<Known>, leader: NodeId, limits: UpkeepLimits): Step | null => {
+  const { expect } = limits
   const others = voters.filter(({ id }) => id !== leader).sort(bySilence)
-  const demote = ({ id }: Known, reason: string): Step => ({ action: "demoted", member: id, reason })
-  const silent = others.find(({ isConnected, silentMs }) => silentMs >= lateMs || !isConnected)
+  const silent = others.find((voter) => isAway(voter, limits))
   if (silent !== undefined) return demote(silent, `it cannot be reached, and ${expect} voters are expected`)
   const leaving = others.find(({ isLeaving }) => isLeaving)
   if (leaving !== undefined) return demote(leaving, "it is closing")
   if (voters.some(({ isLeaving }) => isLeaving)) return null
-  // The choice must not change from one heartbeat to the next.
-  const last = voters.findLast(({ id }) => id !== leader)
+  const last = chooseSurplus(others, voters)
   return last === undefined ? null : demote(last, `there are ${voters.length} voters, but ${expect} are expected`)
 }
 
@@ -78,9 +90,10 @@ const fillPlace = (
   { upkeep }: Membership,
   voters: ReadonlyArray<Known>,
   ready: ReadonlyArray<Known>,
-  { expect, replaceAfterMs }: UpkeepLimits
+  limits: UpkeepLimits
 ): Step | null => {
-  const [successor] = ready
+  const { expect, replaceAfterMs } = limits
+  const successor = chooseNext(ready, voters.filter(({ isLeaving }) => !isLeaving))
   if (successor === undefined) return null
   const vacant = expect - voters.length
   const hasClosed = ({ isConnected, isLeaving }: Known) => isLeaving && !isConnected
@@ -99,7 +112,32 @@ const fillPlace = (
     )
   }
   const leaving = voters.find(({ isLeaving }) => isLeaving)
-  return leaving === undefined ? null : promote(`it takes the place of ${leaving.id}, which is closing`)
+  if (leaving !== undefined) return promote(`it takes the place of ${leaving.id}, which is closing`)
+  // The vote that is then too many is taken from the zone that has the most.
+  return improvesSpread(successor, voters) && !voters.some((voter) => isAway(voter, limits))
+    ? promote("it spreads the voters better over the zones")
+    : null
+}
+
+/** Takes the votes of those that do not come back, although no learner is ready. */
+const shrink = (
+  voters: ReadonlyArray<Known>,
+  learners: ReadonlyArray<Known>,
+  leader: NodeId,
+  limits: UpkeepLimits
+): Step | null => {
+  const going = voters.filter(({ goingMs }) => goingMs !== null)
+  const isComing = (one: Known) => one.standing === "joining" && !one.isLeaving && one.silentMs < limits.lateMs
+  const holdsMs = learners.some(isComing) ? holdsFor * limits.lateMs : 0
+  const due = going.find(({ goingMs }) => (goingMs ?? 0) >= holdsMs)
+  if (due === undefined) return null
+  // The voters that remain must be a quorum by themselves.
+  const away = voters.find((voter) => voter.id !== leader && isAway(voter, limits))
+  if (away !== undefined && away.goingMs === null) {
+    return demote(away, `it cannot be reached, and ${due.id} is closing for good`)
+  }
+  const next = away ?? going.find(({ id }) => id !== leader)
+  return next === undefined ? null : demote(next, "it is closing for good, and no learner is ready")
 }
 
 const forgetLearner = (learners: ReadonlyArray<Known>, { forgetAfterMs, lateMs }: UpkeepLimits): Step | null => {
@@ -107,6 +145,8 @@ const forgetLearner = (learners: ReadonlyArray<Known>, { forgetAfterMs, lateMs }
   const [longest] = silent
   if (longest === undefined) return null
   const forget = (reason: string): Step => ({ action: "forgotten", member: longest.id, reason })
+  const closed = silent.find(({ goingMs, isConnected }) => goingMs !== null && !isConnected)
+  if (closed !== undefined) return { action: "forgotten", member: closed.id, reason: "it has closed for good" }
   if (longest.silentMs >= forgetAfterMs) return forget(`it has been silent for ${seconds(longest.silentMs)}`)
   return silent.length > mostSilentLearners ? forget(`more than ${mostSilentLearners} learners are silent`) : null
 }

@@ -12,9 +12,10 @@ import type { Rights } from "../../domain/Rights.ts"
 import { isAttaching } from "../../requests/AttachChecks.ts"
 import { type Access, accessOf } from "../access/Access.ts"
 import { restrict } from "../access/Restricted.ts"
+import type { CallDurations } from "../Durations.ts"
 import { type Callbacks, callInFibers, type Cancel, inFiber, type Run } from "./Callbacks.ts"
 import { pollCompactRevision, pollStatus, serverCalls } from "./Fallback.ts"
-import { findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
+import { findCurrent, findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
 
 type Service = DistKv["Service"]
 
@@ -27,6 +28,8 @@ export interface Backend extends Callbacks, ServerCalls {
   readonly compactRevision: () => number
   /** See `DirectCalls.nextChange`. */
   readonly nextChange: () => Effect.Effect<void>
+  /** How long the node's calls have taken. Undefined for a service that is not a node's own. */
+  readonly durations: CallDurations | undefined
   /** The shortest time to live of a lease. 0 if the service has no node. */
   readonly leastTtlMs: number
   /** The cluster's tokens. Undefined if the service has no node, and in a restricted backend. */
@@ -41,18 +44,34 @@ export interface Backend extends Callbacks, ServerCalls {
 }
 
 /** `run` forks the calls that need a fiber. */
-export const backendFor = (kv: Service, run: Run): Backend => {
+export const backendFor = (given: Service, run: Run): Backend => {
+  const kv = findCurrent(given)
   const own = findNodeCalls(kv)
   const { nextChange, summary } = own ?? pollStatus(kv, run)
   const compactRevision = own?.compactRevision ?? pollCompactRevision(kv, run)
   const leastTtlMs = accessOf(kv)?.leastTtlMs ?? 0
-  return assemble(kv, run, { summary, compactRevision, nextChange, leastTtlMs }, serverCalls(kv).keepAlive)
+  return assemble(
+    kv,
+    run,
+    { summary, compactRevision, nextChange, leastTtlMs, durations: own?.durations },
+    serverCalls(kv).keepAlive
+  )
+}
+
+/** The direct reads and writes of a service, which go on if it follows one node after another. */
+export const followCalls = (kv: Service, run: Run): Pick<Backend, "get" | "set"> => {
+  let backend = backendFor(kv, run)
+  const current = (): Backend => backend.kv === findCurrent(kv) ? backend : backend = backendFor(kv, run)
+  return {
+    get: (key, options, done) => current().get(key, options, done),
+    set: (key, value, options, done) => current().set(key, value, options, done)
+  }
 }
 
 const assemble = (
   kv: Service,
   run: Run,
-  view: Pick<Backend, "summary" | "compactRevision" | "nextChange" | "leastTtlMs">,
+  view: Pick<Backend, "summary" | "compactRevision" | "nextChange" | "leastTtlMs" | "durations">,
   keepAlive: Backend["keepAlive"]
 ): Backend => {
   const own = findNodeCalls(kv)

@@ -4,6 +4,7 @@ import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
+import type { CallDurations } from "../Durations.ts"
 
 /** The calls of a backend that return an Effect, a stream or a feed. */
 export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "watch"> {
@@ -18,14 +19,24 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly holdsWrites: () => boolean
   /** See `Backend`. A restricted service has none. */
   readonly compactRevision?: () => number
+  /** See `Backend`. A restricted service has none. */
+  readonly durations?: CallDurations
   /** Makes the same service for one credential, which gets only a share of the node's queues (`Share.ts`). */
   readonly withShare?: () => DistKv["Service"]
+  /** Hands over the node's vote ahead of a close, and ends when it stands for one again or has closed. */
+  readonly expectClose?: Effect.Effect<void>
 }
 
 /** Keyed by identity: a service that wraps a node's must not have these calls, because they would bypass it. */
 const registered = new WeakMap<DistKv["Service"], NodeCalls>()
 
-export const findNodeCalls = (service: DistKv["Service"]): NodeCalls | undefined => registered.get(service)
+/** The services that `follow` has made. */
+export const followed = new WeakMap<DistKv["Service"], () => DistKv["Service"]>()
+
+/** The service itself, or the one that it follows now. */
+export const findCurrent = (service: DistKv["Service"]): DistKv["Service"] => followed.get(service)?.() ?? service
+
+export const findNodeCalls = (service: DistKv["Service"]): NodeCalls | undefined => registered.get(findCurrent(service))
 
 export const withNodeCalls = (service: DistKv["Service"], calls: NodeCalls): DistKv["Service"] => {
   registered.set(service, calls)

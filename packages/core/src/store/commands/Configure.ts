@@ -29,6 +29,7 @@ export const configure: Definition<CommandOf<"Configure">> = {
   },
 
   apply: (_view, counters, { membership }, cluster) => {
+    if (cluster.applied === logStart.index && membership.origin !== undefined) counters.revision = membership.origin
     if (hasFeature(membership, "past") && !hasFeature(cluster.membership, "past")) beginPast(counters, cluster.applied)
     cluster.configure(membership)
     return nothing({ _tag: "Done", revision: counters.revision })
@@ -37,8 +38,9 @@ export const configure: Definition<CommandOf<"Configure">> = {
 
 /**
  * From here on, the store can be read as it was at any revision that is kept. The events of before lack the entries
- * that they replaced, so they are dropped. A new cluster has none: it begins at revision 1, like etcd, so that watchers
- * can name the revision before the first write.
+ * that they replaced, so they are dropped. A new cluster has none. Without an `origin`, it begins at revision 1, like
+ * etcd, so that watchers can name the revision before the first write. With one, lower revisions are those of other
+ * clusters, and count as cut.
  */
 const beginPast = (counters: StoreCounters, applied: LogIndex): void => {
   if (applied === logStart.index && counters.revision === 0) counters.revision = 1 as Revision

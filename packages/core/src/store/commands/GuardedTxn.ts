@@ -30,6 +30,8 @@ const granting = 2
 const flagsOf = ({ grant, otherwise, whenHeld }: GuardedTxn): number =>
   (whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0) | (grant === undefined ? 0 : granting)
 
+export const isGranting = (record: Uint8Array): boolean => (record[flagsAt]! & granting) !== 0
+
 const addedBytes = ({ pastReads }: GuardedTxn): number => pastReads === undefined ? 0 : sizesBytes
 
 export const guardedTxn: Definition<GuardedTxn> = {

@@ -9,7 +9,7 @@ import { putText, putU16, putU64, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, SessionOwner } from "../../domain/Command.ts"
 import { NodeId } from "../../domain/Identity.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { findMember, hasFeature } from "../../domain/Membership.ts"
+import { findMember, hasFeature, sessionNumber } from "../../domain/Membership.ts"
 import { after, type SessionId } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
@@ -41,7 +41,8 @@ export const openClientSession = (
   sessions.openClient(
     after(applied),
     credential,
-    hasFeature(membership, "sessionShares") ? tables.tokens.isRevoked : null
+    hasFeature(membership, "sessionShares") ? tables.tokens.isRevoked : null,
+    sessionNumber(membership, after(applied))
   )
 
 export const openSession: Definition<CommandOf<"OpenSession">> = {
@@ -66,7 +67,9 @@ export const openSession: Definition<CommandOf<"OpenSession">> = {
     if (owner !== null && findMember(membership, owner.member) === undefined) {
       return nothing({ _tag: "SessionExpired", revision })
     }
-    const session = owner === null ? openClientSession(cluster, null) : sessions.openMember(after(applied), owner)
+    const session = owner === null
+      ? openClientSession(cluster, null)
+      : sessions.openMember(after(applied), owner, sessionNumber(membership, after(applied)))
     return nothing({ _tag: "SessionOpened", revision, session })
   }
 }

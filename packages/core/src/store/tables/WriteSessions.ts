@@ -77,28 +77,29 @@ export class WriteSessions implements RowTable {
 
   /**
    * Opens a client's session by the entry at `index`. `isRevoked` is null until all members share the sessions between
-   * credentials: then the least recently used one makes room.
+   * credentials: then the least recently used one makes room. For `number`, see `sessionNumber`.
    */
   openClient(
     index: LogIndex,
     credential: string | null,
-    isRevoked: ((credential: string) => boolean) | null
+    isRevoked: ((credential: string) => boolean) | null,
+    number: number = index
   ): SessionId {
     const { clients } = this
     if (clients.size >= clientSessions) {
       this.end(isRevoked === null ? clients.findOldest() : clients.findSurplus(credential, isRevoked))
     }
-    const session = new Session(2 * index as SessionId, null, index)
+    const session = new Session(2 * number as SessionId, null, index)
     session.credential = credential
     return this.begin(session)
   }
 
   /** Opens a member's session by the entry at `index`, unless this run of the member has one. */
-  openMember(index: LogIndex, owner: SessionOwner): SessionId {
+  openMember(index: LogIndex, owner: SessionOwner, number: number = index): SessionId {
     const present = this.members.get(owner.member)
     if (present?.owner?.run === owner.run) return present.id
     if (present !== undefined) this.end(present)
-    return this.begin(new Session((2 * index + 1) as SessionId, owner, index))
+    return this.begin(new Session((2 * number + 1) as SessionId, owner, index))
   }
 
   /** Records that the entry at `index` names the session. */

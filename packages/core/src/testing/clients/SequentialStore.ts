@@ -36,11 +36,12 @@ export class SequentialStore {
     this.isNew = false
     switch (command._tag) {
       case "Configure":
+        if (isNew) this.revision = command.membership.origin ?? 0
         if (this.keepsPast || !hasFeature(command.membership, "past")) return false
         this.keepsPast = true
         // A cluster that keeps its past from the beginning has an empty first revision. In others, older events do not
         // have the values that they replaced.
-        if (isNew) this.revision = 1
+        if (this.revision === 0 && isNew) this.revision = 1
         else this.compactRevision = this.revision
         return isNew
       case "CutHistory":

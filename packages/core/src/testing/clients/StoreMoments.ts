@@ -12,7 +12,7 @@ export interface Moment {
 }
 
 export class StoreMoments {
-  /** One for each revision, from 0 on. */
+  /** By revision. A cluster with an origin has none between 0 and that. */
   readonly moments: Array<Moment> = [{ entries: new Map(), made: null, changed: [] }]
   /** The revision and the compact revision after each entry of the log, from 0 on. */
   readonly positions: Array<{ readonly revision: number; readonly compactRevision: number }> = [
@@ -40,7 +40,7 @@ export class StoreMoments {
     for (let next = positions.length - 1; next < commands.length; next++) {
       const made = commands[next]!
       if (store.execute(made.command)) {
-        moments.push({ entries: new Map(store.entries), made, changed: store.changed })
+        moments[store.revision] = { entries: new Map(store.entries), made, changed: store.changed }
         for (const key of store.entries.keys()) keys.add(key)
       }
       positions.push({ revision: store.revision, compactRevision: store.compactRevision })

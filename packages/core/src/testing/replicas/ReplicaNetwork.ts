@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Address, NodeId } from "../../domain/Identity.ts"
-import { emptyMembership, findMember, type Membership } from "../../domain/Membership.ts"
+import { emptyMembership, findMember, type Membership, needsLink } from "../../domain/Membership.ts"
 import { firstCallId } from "../../domain/PeerDirectory.ts"
 import type { PeerMessage } from "../../domain/PeerMessage.ts"
 import type { Mac } from "../../ports/SecretProofs.ts"
@@ -43,6 +43,8 @@ export class ReplicaNetwork extends SimNetwork {
   /** The longest time that the processors add to a meeting. They add at least half of it. */
   handshakeMs = 0
   dropsMeeting: MeetingFilter | null = null
+  /** The request or reply as it arrives. It lets a replica pass for another version. */
+  changeMeeting: (from: string, to: string, text: string) => string = (_from, _to, text) => text
   resolve: (node: NodeId, host: SimHost) => Effect.Effect<ReadonlyArray<Address>, string> = () => Effect.succeed([])
   secretsOf: (node: NodeId) => ReadonlyArray<string> = () => ["the secret"]
   private readonly stations = new Map<string, Station>()
@@ -94,8 +96,11 @@ export class ReplicaNetwork extends SimNetwork {
     const [one, other] = [this.stations.get(a), this.stations.get(b)]
     if (one === undefined || other === undefined) return false
     const finds = (from: Station, to: Station) =>
+      needsLink(from.membership, from.id, to.id) &&
       (from.located.get(to.id) ?? findMember(from.membership, to.id)?.address) === to.address
-    const isLinked = super.isConnected(a, b) && (one.linked.has(other) || finds(one, other) || finds(other, one))
+    const isKept = one.linked.has(other) &&
+      [one, other].some(({ membership }) => needsLink(membership, one.id, other.id))
+    const isLinked = super.isConnected(a, b) && (isKept || finds(one, other) || finds(other, one))
     for (const [from, to] of [[one, other], [other, one]] as const) from.linked[isLinked ? "add" : "delete"](to)
     return isLinked
   }
@@ -157,8 +162,15 @@ export class ReplicaNetwork extends SimNetwork {
       } else {
         const met = (reply: string) =>
           resume(Effect.succeed({ publicKey: ends.acceptor, reply, ownAddress: from.address }))
-        const reply = (text: string) => this.pass(to, from, text, true, () => met(text))
-        this.pass(from, to, request, false, () => to.handler?.(ends.dialer, request, reply))
+        const reply = (text: string) =>
+          this.pass(to, from, text, true, () => met(this.changeMeeting(to.id, from.id, text)))
+        this.pass(
+          from,
+          to,
+          request,
+          false,
+          () => to.handler?.(ends.dialer, this.changeMeeting(from.id, to.id, request), reply)
+        )
       }
       return Effect.sync(timer.cancel)
     })

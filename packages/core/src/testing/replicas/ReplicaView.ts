@@ -23,6 +23,8 @@ export class ReplicaView extends GlobalView {
   readonly views = new Map<NodeId, NodeView>()
   /** The largest number of members in any membership. */
   mostMembers = 0
+  /** The ephemeral replicas that have begun to close. */
+  readonly going = new Set<string>()
   /** Called when a leader has appended a change of its own. */
   onChange: (view: NodeView) => void = () => {}
   private readonly options: ReplicaViewOptions
@@ -30,6 +32,8 @@ export class ReplicaView extends GlobalView {
   private readonly before = new Map<NodeId, Membership>()
   /** For each running replica, when the last acknowledgement of each other one has reached it. */
   private readonly heard = new Map<NodeId, Map<NodeId, number>>()
+  /** For each running replica, the members whose last report to it says that they close, with its term. */
+  private readonly closing = new Map<NodeId, Map<NodeId, number>>()
   private readonly senders = new WeakMap<PeerMessage, NodeId>()
 
   constructor(world: SimWorld, options: ReplicaViewOptions) {
@@ -43,7 +47,7 @@ export class ReplicaView extends GlobalView {
   }
 
   override ended(id: NodeId): void {
-    for (const known of [this.views, this.before, this.heard]) known.delete(id)
+    for (const known of [this.views, this.before, this.heard, this.closing]) known.delete(id)
     if (this.options.checksRaft) super.ended(id)
   }
 
@@ -63,13 +67,15 @@ export class ReplicaView extends GlobalView {
 
   override sent(...args: Parameters<GlobalView["sent"]>): void {
     const [from, , message]: [NodeId, NodeId, PeerMessage, unknown] = args
-    if (message._tag === "AppendReply") this.senders.set(message, from)
+    if (message._tag === "AppendReply" || message._tag === "LinkReport") this.senders.set(message, from)
     super.sent(...args)
   }
 
   override received(to: NodeId, message: PeerMessage): void {
     const from = this.senders.get(message)
-    if (from !== undefined) this.heard.set(to, (this.heard.get(to) ?? new Map()).set(from, this.world.now))
+    if (from !== undefined && message._tag === "LinkReport") {
+      this.closing.set(to, (this.closing.get(to) ?? new Map()).set(from, message.leaving === true ? message.term : -1))
+    } else if (from !== undefined) this.heard.set(to, (this.heard.get(to) ?? new Map()).set(from, this.world.now))
     super.received(to, message)
   }
 
@@ -93,7 +99,7 @@ export class ReplicaView extends GlobalView {
     if (last === 1 && voters !== this.options.expect) this.violate("I62", `${id} founds a cluster of ${voters} voters`)
   }
 
-  private checkChange({ id: leader, membership }: NodeView, before: Membership): void {
+  private checkChange({ id: leader, membership, term }: NodeView, before: Membership): void {
     const { action, member } = membership.upkeep?.changes.at(-1) ?? {}
     if (action === undefined || member === undefined) return
     const fail = (what: string) => this.violate("I63", `${leader} has ${action} ${member}, ${what}`)
@@ -109,7 +115,9 @@ export class ReplicaView extends GlobalView {
     if (voters.filter(isLive).length < majority(voters)) fail(`but most of ${voters.join()} have not answered lately`)
     else if (action === "promoted" && (standing !== "joining" || !isLive(member))) fail("which was not standing by")
     else if (voters.length > expect + 1) fail(`and has ${voters.length} voters`)
-    else if (action === "demoted" && voters.length < expect) {
+    else if (action === "promoted" && this.closing.get(leader)?.get(member) === term) {
+      this.violate("I91", `${leader} has promoted ${member}, which has told it that it closes`)
+    } else if (action === "demoted" && voters.length < expect && !voterIds(before).some((id) => this.going.has(id))) {
       const spares = before.members.filter(({ id, standing }) => standing === "joining" && heard.has(id))
       if (spares.length < expect - voters.length) fail("but no learner can take its place")
     }

@@ -7,7 +7,8 @@ import { voterIds } from "../../domain/Membership.ts"
 import type { NodeView } from "../../raft/roles/Observer.ts"
 import { SimulationFailed } from "../SimulationFailed.ts"
 import { SimDisk } from "../world/SimDisk.ts"
-import { SimNode } from "../world/SimNode.ts"
+import type { SimHostOptions } from "../world/SimHost.ts"
+import { SimNode, type SimNodeParts } from "../world/SimNode.ts"
 import { SimWorld } from "../world/SimWorld.ts"
 import { ReplicaNetwork } from "./ReplicaNetwork.ts"
 import { ReplicaView } from "./ReplicaView.ts"
@@ -25,6 +26,9 @@ export interface ReplicaWorldOptions {
   readonly checksRaft?: boolean | undefined
   /** See `ReplicaViewOptions`. Default: a heartbeat, which holds in a calm network. */
   readonly freshMs?: number | undefined
+  readonly services?: SimNodeParts<never>["services"]
+  /** The clocks of each new replica. */
+  readonly clocks?: (() => SimHostOptions) | undefined
   readonly fuzz?: boolean | undefined
   readonly events?: number | undefined
   readonly replay?: string | undefined
@@ -37,6 +41,9 @@ export class ReplicaWorld {
   readonly expect: number
   /** The replicas that exist, whether they run or not. */
   readonly replicas = new Map<string, SimNode>()
+  readonly zones = new Map<string, string | undefined>()
+  /** The warnings and errors in the replicas' logs, as `r1 Error: …`. */
+  readonly logged: Array<string> = []
   private readonly options: ReplicaWorldOptions
   private made = 0
   private addresses = 0
@@ -46,6 +53,8 @@ export class ReplicaWorld {
     this.options = options
     this.expect = expect
     this.world = new SimWorld({ seed, events, fuzz })
+    this.world.timeline.onText = (node, text) =>
+      void (/^(Warn|Error): /.test(text) && this.logged.push(`${node} ${text}`))
     this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs })
     this.network = new ReplicaNetwork(this.world, this.view)
     this.network.resolve = () => Effect.succeed(this.all.map(({ address }) => address))
@@ -104,18 +113,21 @@ export class ReplicaWorld {
       view,
       disk,
       settings: all,
-      clocks: {},
+      clocks: this.options.clocks?.() ?? {},
+      services: this.options.services,
       app: null,
       turnWork: null,
       historyFloorMs: 0
     }
     const node = new SimNode(parts, address)
+    node.onClose = () => void (all.ephemeral === true && view.going.add(id))
     node.onEnd = ({ condition, failure }) => {
       if (condition !== "stopped" || disk.logDevice.isFaulty || disk.stateDevice.isFaulty) return
       world.violate("end of a node", `${id} has stopped itself: ${failure === null ? "?" : Cause.pretty(failure)}`)
     }
     if (checksRaft) view.addNode(disk)
     this.replicas.set(id, node)
+    this.zones.set(id, all.zone)
     return node
   }
 

@@ -31,6 +31,8 @@ export const messageText = (message: PeerMessage): string => {
       return `LinkReport t${message.term} ${
         message.links.filter((link) => link.connected).map((link) => link.id).join(",")
       }`
+    case "LeavingReply":
+      return `LeavingReply t${message.term} ${message.closing.join(",")}${message.released ? " released" : ""}`
     case "SnapshotPiece":
       return `Snapshot t${message.term} ${position(message.id.last)} at ${message.offset} of ${message.id.bytes}`
     case "SnapshotReply":

@@ -138,7 +138,7 @@ class OpenEndpoint implements Endpoint {
       setClusterId: (clusterId) => void (this.clusterId = clusterId),
       links: () => this.links(),
       traffic: () => this.traffic(),
-      features: () => this.network.announced,
+      features: (id) => this.network.featuresBetween(this.identity.nodeId, id),
       call: (address, command, remainingMs) => this.call(address, command, remainingMs)
     }
   }

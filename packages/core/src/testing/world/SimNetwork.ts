@@ -77,6 +77,8 @@ export class SimNetwork {
   held: Array<Packet> = []
   /** The features that every node announces. */
   announced: number
+  /** The features that single nodes lack. They neither announce them, nor see them in others. */
+  readonly lacking = new Map<NodeId, number>()
   private readonly observer: NetworkObserver | null
   private readonly links = new Map<string, LinkState>()
   private readonly endpoints = new Map<NodeId, Endpoint>()
@@ -89,6 +91,10 @@ export class SimNetwork {
     this.world = world
     this.observer = observer
     this.random = world.random.fork("network")
+  }
+
+  featuresBetween(a: NodeId, b: NodeId): number {
+    return this.announced & ~(this.lacking.get(a) ?? 0) & ~(this.lacking.get(b) ?? 0)
   }
 
   /** The transport of one node. Each `open` is a new process. */

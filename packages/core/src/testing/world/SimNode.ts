@@ -37,6 +37,8 @@ export interface SimNodeParts<App> {
   /** The age up to which history is kept beyond its limits, in milliseconds. */
   readonly historyFloorMs: number
   readonly tracer?: Tracer.Tracer | undefined
+  /** Further services of each process. */
+  readonly services?: ((host: SimHost) => Context.Context<never>) | undefined
 }
 
 /**
@@ -70,6 +72,8 @@ export class SimNode<App = never> {
   onEnd: (node: SimNode<App>) => void = () => {}
   /** Called when the node starts serving. */
   onUp: (node: SimNode<App>) => void = () => {}
+  /** Called when the node begins to close. */
+  onClose: () => void = () => {}
   private startsAgain = false
   private readonly parts: SimNodeParts<App>
   private run: Run<App> | null = null
@@ -143,7 +147,8 @@ export class SimNode<App = never> {
       Context.add(TurnWork, this.parts.turnWork ?? turnWork / world.slowness),
       Context.add(HistoryFloor, { ms: this.parts.historyFloorMs, bytes: 2 ** 31 }),
       Context.add(Tracer.Tracer, this.parts.tracer ?? Tracer.nativeTracer),
-      Context.add(EntriesPage, entriesPage)
+      Context.add(EntriesPage, entriesPage),
+      Context.merge(this.parts.services?.(host) ?? Context.empty())
     )
     const fiber = host.fork(Effect.provideContext(begin, own))
     this.run = { host, fiber, services: null }
@@ -188,6 +193,7 @@ export class SimNode<App = never> {
     if (this.run === null) return
     this.parts.world.timeline.record(this.parts.world.now, this.id, "closes")
     this.startsAgain = false
+    this.onClose()
     this.run.fiber.interruptUnsafe()
     this.parts.world.drain()
   }

@@ -20,6 +20,8 @@ const columnWidth = 44
 export class Timeline {
   /** Total number of recorded events. */
   count = 0
+  /** Called with each event whose text is no function, such as a line of a node's log. */
+  onText: (node: string | null, text: string) => void = () => {}
   private low = 0x811c9dc5
   private high = 0x9dc5811c
   private readonly events: Array<TimelineEvent> = []
@@ -47,7 +49,10 @@ export class Timeline {
   record(at: number, node: string | null, text: string | (() => string)): void {
     this.count++
     this.mix(Math.round(at * 1000))
-    if (typeof text === "string") this.mixText(text)
+    if (typeof text === "string") {
+      this.mixText(text)
+      this.onText(node, text)
+    }
     this.events.push({ at, node, text })
     if (this.events.length >= 2 * this.capacity) this.events.splice(0, this.events.length - this.capacity)
   }

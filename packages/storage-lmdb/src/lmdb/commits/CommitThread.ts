@@ -1,8 +1,8 @@
 /** Passes batches to the thread of `CommitThreadSource.ts`. */
 import { startThread } from "@distkv/files/internal"
-import { createRequire } from "node:module"
 import type { Worker } from "node:worker_threads"
 import { Turns } from "../../io/Turns.ts"
+import { loadLmdb } from "../Library.ts"
 import { binary, rootOptions, unfinishedKey } from "../Opening.ts"
 import { commitThreadSource, type ThreadData } from "./CommitThreadSource.ts"
 import { changeHeadBytes, type Committed, type PackedBatch, putChange } from "./PackedBatch.ts"
@@ -37,9 +37,6 @@ const removeRunning = (busy: Int32Array): void => {
   if (running.delete(busy) && running.size === 0) process.off("exit", awaitCommits)
 }
 
-/** A bundle in CommonJS has no `import.meta.url`. */
-const findLmdb = (): string => createRequire(import.meta.url || __filename).resolve("lmdb")
-
 export class CommitThread {
   readonly #worker: Worker
   readonly #busy: Int32Array
@@ -71,7 +68,7 @@ export class CommitThread {
   static async start(path: string): Promise<CommitThread> {
     const busy = new Int32Array(new SharedArrayBuffer(4)).fill(1)
     const data: ThreadData = {
-      lmdb: findLmdb(),
+      lmdb: loadLmdb().path,
       rootOptions: { path, ...rootOptions },
       tableOptions: binary,
       unfinishedKey,

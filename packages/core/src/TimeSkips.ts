@@ -1,0 +1,43 @@
+/**
+ * Lets a test skip the time of a sole node in its own process.
+ *
+ * Callers run on a `Clock` that skips. The node runs on one that does not, so that a skip is no pause for Raft and ends
+ * no call in progress; it moves only its store's clock, by which keys and leases end. A process that keeps a lease
+ * alive would have done so all through the skipped time. It says so here, because playing each keep-alive would take
+ * too long.
+ */
+import { type Clock, Context, Effect, type Scope } from "effect"
+import type { LeaseId } from "./domain/Lease.ts"
+
+export interface SkippingNode {
+  /**
+   * Moves the store's clock, keeps these leases alive, and ends all else that is due. `settle` runs the node's fibers
+   * until all of them wait. Returns false if there is more to end later, after a checkpoint.
+   */
+  readonly skip: (ms: number, kept: ReadonlyArray<LeaseId>, settle: () => void) => boolean
+  /** Keys end a little late. If one may have had its time, this is the skip that ends it, in milliseconds; else 0. */
+  readonly findSlack: () => number
+}
+
+export interface KeptLease {
+  readonly id: LeaseId
+  /** Called with each skip, in milliseconds. */
+  readonly onSkip?: (ms: number) => void
+}
+
+export interface TimeSkips {
+  /** The clock that does not skip. */
+  readonly steady: Clock.Clock
+  readonly kept: Set<KeptLease>
+  /** The node sets this when it starts. */
+  node: SkippingNode | null
+}
+
+export const TimeSkips = Context.Reference<TimeSkips | null>("@distkv/core/TimeSkips", { defaultValue: () => null })
+
+/** No skip ends this lease until the scope closes. */
+export const keepThroughSkips = (skips: TimeSkips, lease: KeptLease): Effect.Effect<void, never, Scope.Scope> =>
+  Effect.asVoid(Effect.acquireRelease(
+    Effect.sync(() => skips.kept.add(lease)),
+    (kept) => Effect.sync(() => kept.delete(lease))
+  ))

@@ -1,0 +1,32 @@
+/** A file of its own, so that a service can check the settings of a node in another thread without loading Raft. */
+import { Effect } from "effect"
+import { InvalidRequest } from "../DistKvError.ts"
+import {
+  backupSettings,
+  flawOfTiming,
+  limitSettings,
+  nodeSettings,
+  type Settings,
+  type SettingsInput
+} from "../DistKvSettings.ts"
+import * as Setting from "../Setting.ts"
+import { plainStart, resolveReplica } from "./ReplicaSettings.ts"
+
+export const invalid = (flaw: string) => new InvalidRequest({ message: `invalid settings: ${flaw}` })
+
+/** Checks settings and fills in the defaults. */
+export const checkSettings = Effect.fnUntraced(function*(
+  input: SettingsInput
+): Effect.fn.Return<Settings, InvalidRequest> {
+  const plain = { ...input, start: plainStart(input.start) }
+  const node = yield* Effect.mapError(Effect.fromResult(Setting.resolve(nodeSettings, plain)), invalid)
+  const limits = yield* Effect.mapError(
+    Effect.fromResult(Setting.resolve(limitSettings, input.limits, "limits.")),
+    invalid
+  )
+  const flaw = flawOfTiming(node)
+  if (flaw !== undefined) return yield* invalid(flaw)
+  yield* Effect.mapError(Effect.fromResult(resolveReplica(input, node.electionTimeout, true)), invalid)
+  yield* Effect.mapError(Effect.fromResult(Setting.resolve(backupSettings, input)), invalid)
+  return { ...node, limits }
+})

@@ -1,0 +1,32 @@
+/** What a node keeps about another one, across connections. */
+import type { NodeId } from "@distkv/core"
+import type { PeerConnection } from "../wire/PeerConnection.ts"
+import type { MemberDialer } from "./MemberDialer.ts"
+
+export class Peer {
+  readonly id: NodeId
+  link: PeerConnection | null = null
+  dialer: MemberDialer | null = null
+  /** As announced on the last connection. */
+  features: number | null = null
+  sentBytes = 0
+  receivedBytes = 0
+  droppedMessages = 0
+  private unused: { readonly link: PeerConnection; readonly bytes: number; readonly since: number } | null = null
+
+  constructor(id: NodeId) {
+    this.id = id
+  }
+
+  /**
+   * Closes a link that is not needed and has carried no message for `afterMs`. A node that lags may take its leader for
+   * a learner, so the membership alone does not decide.
+   */
+  closeIfUnused(isNeeded: boolean, now: number, afterMs: number): void {
+    const { link, unused } = this
+    const bytes = this.sentBytes + this.receivedBytes
+    if (link === null || isNeeded) this.unused = null
+    else if (unused?.link !== link || unused.bytes !== bytes) this.unused = { link, bytes, since: now }
+    else if (now - unused.since >= afterMs) link.close("two learners need no link")
+  }
+}

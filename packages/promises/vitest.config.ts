@@ -1,6 +1,11 @@
 import { defineConfig } from "vitest/config"
 
+/** `npm run toolchains` runs these tests again, on the bundle of an installed package. */
+const bundle = process.env["PROMISES_BUNDLE"]
+const index = /^(?:(?:\.\.\/)+src\/index\.ts|@distkv\/promises)$/
+
 export default defineConfig({
+  resolve: { alias: bundle === undefined ? [] : [{ find: index, replacement: bundle }] },
   test: {
     name: "promises",
     include: ["test/**/*.test.ts"],

@@ -3,6 +3,7 @@ import { Shutdown } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { RequestListener } from "node:http"
+import { setImmediate } from "node:timers/promises"
 import { WebSocketServer } from "ws"
 import { NoChannel, openChannel } from "../src/connections/WebSockets.ts"
 import { problemOf, problemType } from "../src/contract/Problem.ts"
@@ -35,6 +36,25 @@ it.live("a channel is below the endpoint's path, has no token, and carries messa
     )
     assert.deepStrictEqual([seen, received], [["/kv/v1/frames", "undefined"], [1]])
     assert.include(detail, "going away")
+  }))
+
+it.live("what came with the upgrade is delivered only after listen has returned, when the link is complete", () =>
+  Effect.gen(function*() {
+    const server = new WebSocketServer({ noServer: true })
+    const node = yield* serve((request) => {
+      request.socket.cork()
+      server.handleUpgrade(request, request.socket, Buffer.alloc(0), (ws) => ws.send(Uint8Array.of(1)))
+      request.socket.uncork()
+    })
+    const channel = yield* Effect.promise((signal) => openChannel(makeEndpoint(node), signal))
+    yield* Effect.promise(() => setImmediate())
+    let hasReturned = false
+    const wasComplete = yield* Effect.callback<boolean>((resume) => {
+      channel.listen(() => resume(Effect.succeed(hasReturned)), () => undefined)
+      hasReturned = true
+    })
+    channel.close()
+    assert.isTrue(wasComplete)
   }))
 
 it.live("an upgrade counts as refused only if HTTP can serve instead", () =>

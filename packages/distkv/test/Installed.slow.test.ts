@@ -8,6 +8,8 @@ import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { findStruckNames } from "../../../scripts/reference/Editor.ts"
+import { rows } from "../../../tests/toolchains/rows/index.ts"
+import { runRow } from "../../../tests/toolchains/runRow.ts"
 import { listLoadedNodeParts } from "./ClientModules.ts"
 import { assertPlainTypes, assertWorksWithRequire } from "./InstalledPromises.ts"
 
@@ -115,7 +117,7 @@ const writeInThread = (directory: string): string =>
     "--eval",
     `import { registerHooks } from "node:module"
 let loaded = 0
-registerHooks({ load: (url, context, next) => (loaded += Number(url.includes("/server/thread/")), next(url, context)) })
+registerHooks({ load: (url, context, next) => (loaded += Number(url.includes("/promises/ThreadLayers")), next(url, context)) })
 const { open } = await import("distkv/promises")
 const options = { dataDir: "threaded", raft: { host: "127.0.0.1", port: 0 }, logLevel: "error" }
 await (await open(options)).close()
@@ -172,6 +174,15 @@ beforeAll(() => {
   execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), ...flags], { stdio: "pipe" })
 })
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }))
+
+describe("the quick rows of npm run toolchains", () => {
+  it.for([...rows].filter(([, { isQuick }]) => isQuick === true).map(([name]) => name))(
+    "%s",
+    async (name, { expect }) => {
+      await expect(runRow(name, packed, path.join(folder, "toolchains"))).resolves.toBeUndefined()
+    }
+  )
+})
 
 describe("an installed distkv", () => {
   it("runs the guide's example with the latest effect, and is small where only the tag is used", async () => {

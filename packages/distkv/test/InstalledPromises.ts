@@ -24,7 +24,7 @@ export const isLost = (error: unknown): boolean => error instanceof DistKvError 
     !/\blib\.[\w.]+$/.test(name)
   )
   assert.isTrue(read.some((name) => name.endsWith("promises/api/DistKv.d.ts")), "its declarations are listed")
-  assert.deepStrictEqual(read.filter((name) => !/^$|plain\.ts$|\/dist\/(promises\/|distkv\/promises)/.test(name)), [])
+  assert.deepStrictEqual(read.filter((name) => !/^$|plain\.ts$|\/dist\/promises\//.test(name)), [])
   fs.rmSync(file)
 }
 

@@ -4,16 +4,20 @@ import * as os from "node:os"
 import * as path from "node:path"
 import { afterAll, beforeAll, describe } from "vitest"
 import { connect, type DistKv, open } from "../src/index.ts"
+import { User } from "./sharing/User.ts"
 
 /** Declares the tests once for each kind. They share its store, so each needs keys of its own. */
 export const forEachKind = (declare: (store: () => DistKv) => void): void =>
-  describe.each(["memory", "disk", "thread", "frames", "HTTP"])("%s", (kind) => {
+  describe.each(["memory", "disk", "thread", "frames", "HTTP", "shared", "attached"])("%s", (kind) => {
     const stores: Array<DistKv> = []
     let dataDir = ""
+    let owner: User | undefined
     beforeAll(async () => {
       dataDir = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-promises-"))
       const isRemote = kind === "frames" || kind === "HTTP"
-      const onDisk = { dataDir, thread: kind === "thread", http: isRemote && { port: 0 } }
+      const shared = kind === "shared" || kind === "attached"
+      if (kind === "attached") await (owner = new User()).open({ dataDir })
+      const onDisk = { dataDir, shared, thread: kind === "thread", http: isRemote && { port: 0 } }
       const node = await open({ ...kind === "memory" ? { memory: true } : onDisk, logLevel: "none" })
       stores.push(node)
       if (isRemote) {
@@ -22,6 +26,7 @@ export const forEachKind = (declare: (store: () => DistKv) => void): void =>
     }, 120_000)
     afterAll(async () => {
       for (const store of stores) await store.close()
+      await owner?.exit()
       fs.rmSync(dataDir, { recursive: true, force: true })
     }, 60_000)
     declare(() => stores[0]!)

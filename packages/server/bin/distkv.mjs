@@ -20,11 +20,12 @@ import { chooseBufferOption, chooseHeapOptions } from "./tuning.mjs"
 // Log rotation sends SIGUSR1. Without a handler, Node would open its debugger, which asks for no token.
 if (process.platform !== "win32") process.on("SIGUSR1", () => undefined)
 
-const neededVersion = [24, 2]
 const self = realpathSync(fileURLToPath(import.meta.url))
 const packageDir = dirname(dirname(self))
 const sources = join(packageDir, "src", "main.ts")
 const isCheckout = existsSync(sources)
+/** The sources need a Node that runs TypeScript. */
+const neededVersion = isCheckout ? [24, 2] : [22, 13]
 
 const isNewEnough = (version) => {
   const [major, minor] = version.replace(/^v/, "").split(".").map(Number)

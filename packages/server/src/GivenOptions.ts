@@ -45,6 +45,7 @@ const groups: { readonly [Name in Group]: Record<keyof NonNullable<ServerOptions
     secretFile: true,
     keyType: true,
     comment: true,
+    dualStack: true,
     onTunnel: true
   }
 }

@@ -10,7 +10,7 @@ import { readTokenText } from "./access/TokenFile.ts"
 
 export const operatorFiles = { token: "operator.token", url: "operator.url", listen: "operator.listen" } as const
 
-const write = async (file: string, text: string): Promise<void> => {
+export const writePrivately = async (file: string, text: string): Promise<void> => {
   // An old file may be a link, or readable by others.
   await fileSystem.rm(file, { force: true })
   await replaceFile(file, `${text}\n`, { mode: 0o600 })
@@ -45,9 +45,9 @@ export const writeOperatorFiles = Effect.fnUntraced(function*(
   token: Redacted.Redacted
 ): Effect.fn.Return<void> {
   const written = Effect.tryPromise(async () => {
-    await write(join(dataDir, operatorFiles.token), Redacted.value(token))
-    await write(join(dataDir, operatorFiles.url), listener.url)
-    await write(join(dataDir, operatorFiles.listen), formatHostPort(listener))
+    await writePrivately(join(dataDir, operatorFiles.token), Redacted.value(token))
+    await writePrivately(join(dataDir, operatorFiles.url), listener.url)
+    await writePrivately(join(dataDir, operatorFiles.listen), formatHostPort(listener))
   })
   yield* Effect.catch(
     written,

@@ -1,32 +1,14 @@
 /** Builds the layers of a server from its plan. */
-import { type DistKv, DistKvLayer, type StartError } from "@distkv/core"
-import { LmdbStorage } from "@distkv/storage-lmdb"
-import { encryption, SshTransport } from "@distkv/transport-ssh"
+import type { StartError } from "@distkv/core"
+import { encryption } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { HttpServer } from "./http/HttpServer.ts"
 import { HttpListener } from "./http/listener/HttpListener.ts"
+import { assembleNode, type NodeServices } from "./NodeAssembly.ts"
 import { writeOperatorFiles } from "./OperatorFiles.ts"
-import { type NodePlan, type ServerPlan, settingsOf } from "./ServerPlan.ts"
+import { type ServerPlan, settingsOf } from "./ServerPlan.ts"
 
-export type NodeServices = DistKv | SshTransport
 export type Services = NodeServices | HttpListener | HttpServer
-
-export const assembleNode = (
-  { options, transport }: NodePlan,
-  listener?: HttpListener["Service"]
-): Layer.Layer<NodeServices, StartError> => {
-  const settings = settingsOf(options, listener?.url)
-  return DistKvLayer(settings).pipe(
-    Layer.provideMerge(SshTransport.layer({ onTunnel: listener?.tunnel, ...transport })),
-    Layer.provide(LmdbStorage.layer({
-      directory: options.dataDir,
-      markFile: options.markFile,
-      reserveBytes: options.diskReserveBytes,
-      commitTimeout: settings.commitTimeout,
-      ...options.storage
-    }))
-  )
-}
 
 const httpLayer = ({ http, operatorToken, options }: ServerPlan) =>
   Layer.unwrap(Effect.gen(function*() {

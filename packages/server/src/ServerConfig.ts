@@ -4,6 +4,7 @@ import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SecretOptions, SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
 import type { AccessOptions } from "./access/Gate.ts"
+import type { BucketOptions } from "./bucket/BucketOptions.ts"
 import type { HttpLimits } from "./HttpSettings.ts"
 
 /** An address to listen on. Port 0 chooses a free port. */
@@ -55,7 +56,8 @@ export interface ServerOptions
     AccessOptions,
     SecretOptions,
     Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift">,
-    Pick<SettingsInput, "replaceAfter" | "forgetAfter">
+    Pick<SettingsInput, "replaceAfter" | "forgetAfter" | "ephemeral" | "zone" | "backupKeep" | "takeoverAfter">,
+    Pick<SshTransportOptions, "cluster">
 {
   /** The data directory, which holds the node's keys, identity, log and state. It is created at the first start. */
   readonly dataDir: string
@@ -66,6 +68,8 @@ export interface ServerOptions
   readonly peers?: ReadonlyArray<string> | undefined
   /** The number of voters that replicas keep. Default with `peers`: 3; with `join`: that of the cluster. */
   readonly expect?: number | undefined
+  /** Back up continuously to this bucket: `s3://bucket/prefix` or `file:///path`. Empty replicas start from it. */
+  readonly backup?: string | BucketOptions | undefined
   /** A file with the operator's token, so that all replicas have the same. Default: a new token at each start. */
   readonly operatorTokenFile?: string | undefined
   /**

@@ -2,13 +2,13 @@
 import type { StartError } from "@distkv/core"
 import { Effect, Layer } from "effect"
 import { takeOptions } from "./GivenOptions.ts"
-import { assembleNode, assembleServer, type NodeServices, type Services } from "./ServerAssembly.ts"
+import type { NodeServices } from "./NodeAssembly.ts"
+import type { Services } from "./ServerAssembly.ts"
 import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
+import { nodeLayer, serverLayer } from "./ServerPlacement.ts"
 import { planNode, planServer } from "./ServerPlan.ts"
 
 export { settingsOf } from "./ServerPlan.ts"
-
-const threadLayers = Effect.promise(() => import("./thread/ThreadLayers.ts"))
 
 /**
  * A node and its HTTP interface: `ServerLayer.layer({ dataDir: "./data", peers: ["kv:12000"], secret })`. When the
@@ -16,20 +16,8 @@ const threadLayers = Effect.promise(() => import("./thread/ThreadLayers.ts"))
  * closes its stores.
  */
 export const layer = (given: ServerOptions): Layer.Layer<Services, StartError> =>
-  Layer.unwrap(Effect.flatMap(
-    takeOptions(given),
-    Effect.fnUntraced(function*(options) {
-      const plan = yield* planServer(options)
-      return options.thread === true ? (yield* threadLayers).serverInThread(plan) : assembleServer(plan)
-    })
-  ))
+  Layer.unwrap(Effect.map(Effect.flatMap(takeOptions(given), planServer), serverLayer))
 
 /** The same node without an HTTP interface: only its own service and other nodes reach it. */
 export const layerWithoutHttp = (given: NodeOptions): Layer.Layer<NodeServices, StartError> =>
-  Layer.unwrap(Effect.flatMap(
-    takeOptions(given),
-    Effect.fnUntraced(function*(options) {
-      const plan = yield* planNode(options)
-      return options.thread === true ? (yield* threadLayers).nodeInThread(plan) : assembleNode(plan)
-    })
-  ))
+  Layer.unwrap(Effect.map(Effect.flatMap(takeOptions(given), planNode), nodeLayer))

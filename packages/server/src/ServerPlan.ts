@@ -2,11 +2,12 @@
 import { checkSettings, InvalidRequest, type SettingsInput } from "@distkv/core"
 import { isWildcard } from "@distkv/core/internal"
 import type { SshTransportOptions } from "@distkv/transport-ssh"
-import { chooseHost, defaultPort, readSecrets } from "@distkv/transport-ssh/internal"
+import { chooseListener, readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
 import { resolve } from "node:path"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 import { etcdValueBytes } from "./HttpSettings.ts"
+import type { LocalOptions } from "./local/LocalListener.ts"
 import { chooseOperatorToken } from "./OperatorFiles.ts"
 import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 
@@ -14,6 +15,8 @@ import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 export interface NodePlan {
   readonly options: NodeOptions
   readonly transport: SshTransportOptions
+  /** Set if the node serves a local socket. */
+  readonly local?: LocalOptions | undefined
 }
 
 export interface ServerPlan extends NodePlan {
@@ -39,6 +42,10 @@ export const settingsOf = (options: ServerOptions, http?: string): SettingsInput
   clockDrift: options.clockDrift,
   ...(options.replaceAfter !== undefined && { replaceAfter: options.replaceAfter }),
   ...(options.forgetAfter !== undefined && { forgetAfter: options.forgetAfter }),
+  ...(options.ephemeral !== undefined && { ephemeral: options.ephemeral }),
+  ...(options.zone !== undefined && { zone: options.zone }),
+  ...(options.backupKeep !== undefined && { backupKeep: options.backupKeep }),
+  ...(options.takeoverAfter !== undefined && { takeoverAfter: options.takeoverAfter }),
   ...options.settings,
   ...(options.etcd === true && {
     limits: { ...options.settings?.limits, valueBytes: options.settings?.limits?.valueBytes ?? etcdValueBytes }
@@ -58,14 +65,21 @@ const findConflict = ({ bootstrap, expect, join, peers, settings }: ServerOption
 }
 
 /** The first of the settings that only a replica has; undefined if there is none. */
-const findReplicaSetting = ({ forgetAfter, replaceAfter, start }: SettingsInput): string | undefined => {
+const findReplicaSetting = (
+  { ephemeral, forgetAfter, replaceAfter, start, zone }: SettingsInput
+): string | undefined => {
   if (typeof start === "object" && "peers" in start) return "peers"
   const given = { expect: typeof start === "object" ? start.expect : undefined, replaceAfter, forgetAfter }
-  return Object.entries(given).find(([, value]) => value != null)?.[0]
+  return Object.entries({ ...given, ephemeral, zone }).find(([, value]) => value != null && value !== false)?.[0]
 }
 
 const listPeers = ({ start }: SettingsInput): ReadonlyArray<string> =>
   typeof start !== "object" ? [] : "peers" in start ? start.peers : start.join
+
+/** True for a node that finds its way into a cluster with an empty directory, so that its data can be set aside. */
+export const mayBeOutdated = ({ options, transport }: NodePlan): boolean =>
+  options.storage?.lock === undefined &&
+  (options.backup !== undefined || (transport.secret !== undefined && listPeers(settingsOf(options)).length > 0))
 
 /** Any other value is left for the checks to refuse. */
 const isPath = (value: unknown): value is string => typeof value === "string" && value !== ""
@@ -88,10 +102,16 @@ export const planNode = Effect.fnUntraced(function*(
   if (conflict !== undefined) return yield* new InvalidRequest({ message: conflict })
   const settings = settingsOf(options)
   yield* checkSettings(settings)
+  const idle = (["backupKeep", "takeoverAfter"] as const).find((name) => settings[name] !== undefined)
+  if (idle !== undefined && options.backup === undefined) {
+    return yield* new InvalidRequest({ message: `the setting ${idle} needs backup, the URL of a bucket` })
+  }
   const { secret = options.secret, secretFile = options.secretFile, ...given } = options.transport ?? {}
   const secrets = yield* readSecrets({ secret, secretFile })
   const hasSecret = secrets.length > 0
-  const unusable = hasSecret ? undefined : findReplicaSetting(settings)
+  const unusable = hasSecret
+    ? undefined
+    : findReplicaSetting(options.backup === undefined ? settings : { ...settings, ephemeral: false })
   if (unusable !== undefined) {
     const message = `the setting ${unusable} needs a secret or a secretFile: make a secret with distkv secret`
     return yield* new InvalidRequest({ message })
@@ -100,10 +120,11 @@ export const planNode = Effect.fnUntraced(function*(
   const peers = hasSecret ? listPeers(settings) : []
   const transport: SshTransportOptions = {
     dataDir: options.dataDir,
-    ...(options.raft ?? { host: chooseHost(peers), port: defaultPort }),
+    ...(options.raft ?? { ...chooseListener(peers), ...(given.host !== undefined && { dualStack: false }) }),
     ...(hasSecret && { secret: secrets }),
     advertise: settings.advertise,
     trust: options.trust,
+    ...(options.cluster !== undefined && { cluster: options.cluster }),
     ...given
   }
   const { advertise, host = "127.0.0.1" } = transport

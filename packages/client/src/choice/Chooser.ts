@@ -58,11 +58,13 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     endpoints: ReadonlyArray<Resolve<L>>,
     timers: Timers,
     credentials: Credentials,
-    openSession: OpenSession<L>
+    openSession: OpenSession<L>,
+    meetsOtherCluster: (before: string, now: string) => void = () => undefined
   ) {
     this.#credentials = credentials
     this.#timers = timers
     this.#sessions = new Sessions(openSession, {
+      meetsOtherCluster,
       now: () => timers.now(),
       start: (job) => void this.start(job),
       release: (call) => this.#advance(call, timers.now()),

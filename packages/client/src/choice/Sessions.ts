@@ -22,6 +22,7 @@ export type OpenSession<L> = (link: L, attempt: Attempt) => void
 
 /** The members of the chooser that sessions use. */
 export interface SessionHost<L extends Probed> {
+  meetsOtherCluster(before: string, now: string): void
   now(): number
   start(job: Job<L>): void
   /** The write has its number, or goes without one. */
@@ -103,8 +104,11 @@ export class Sessions<L extends Probed> {
 
   /** In another cluster, the same ids name the sessions of other clients. */
   noteCluster(clusterId: string): void {
-    if (this.#clusterId !== undefined && this.#clusterId !== clusterId) this.#sessions = []
+    const before = this.#clusterId
     this.#clusterId = clusterId
+    if (before === undefined || before === clusterId) return
+    this.#sessions = []
+    this.#host.meetsOtherCluster(before, clusterId)
   }
 
   /** Returns false if the write must wait. */

@@ -1,4 +1,4 @@
-/** Pools of Node's sockets to one node: direct, through a proxy, or through an SSH tunnel. */
+/** Pools of Node's sockets to one node: direct, through a proxy, through an SSH tunnel, or to a local socket. */
 import type { HostPort } from "@distkv/core/internal/contract"
 import type * as http from "node:http"
 import type { LookupFunction } from "node:net"
@@ -10,7 +10,7 @@ import { openProxyTunnel } from "./Proxy.ts"
 
 /** How a node is reached. */
 export interface Route {
-  readonly protocol: "http:" | "https:" | "ssh:"
+  readonly protocol: "http:" | "https:" | "ssh:" | "local:"
   readonly node: HostPort
   /** The address of the host to connect to. Default: the first one that accepts. */
   readonly address: string | undefined

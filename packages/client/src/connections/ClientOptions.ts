@@ -57,6 +57,8 @@ export interface InternalOptions {
   readonly tokenEndpoints?: ReadonlyArray<string>
   /** Called whenever credentials are read again. */
   readonly renew?: () => Renewed
+  /** Replaces the only endpoint by a node's local socket. `open` resolves with a Node `Duplex`. */
+  readonly local?: { readonly name: string; readonly open: () => Promise<object> }
   /** Finds the addresses of a name. Default: the system's resolver. */
   readonly resolve?: (host: string) => Promise<ReadonlyArray<string>>
 }

@@ -48,7 +48,12 @@ type Options = ClientOptions & InternalOptions
 
 const invalid = (message: string) => Result.fail(new InvalidRequest({ message }))
 
-const locate = (url: string, address: string | undefined, ssh: Options["ssh"]) => {
+const locate = (url: string, address: string | undefined, { local, ssh }: Options) => {
+  if (local !== undefined) {
+    const node = { host: "localhost", port: 0 }
+    const route: Route = { protocol: "local:", node, address, proxy: undefined, tunnels: local }
+    return { url: local.name, route, origin: { hostname: "localhost" } }
+  }
   if (url.startsWith("ssh://")) {
     const node = parseHostPort(url.slice("ssh://".length))!
     const route: Route = { protocol: "ssh:", node, address, proxy: undefined, tunnels: ssh }
@@ -72,15 +77,15 @@ const isAddress = (host: string): boolean => host.includes(":") || /^[\d.]+$/.te
 /** `text` is the endpoint as the options spell it. */
 const makeEndpoint = (text: string, options: Options, credentials: Credentials, address?: string): Endpoint => {
   const given = parseNodeUrl(text)!
-  let place = locate(given, address, options.ssh)
+  let place = locate(given, address, options)
   let agent: http.Agent | undefined
   let agentCertificate: string | undefined
   let seen = credentials.generation
   const findPlace = () => {
     const url = credentials.movedTo ?? given
-    if (url === place.url) return place
+    if (url === place.url || options.local !== undefined) return place
     agent = undefined
-    return place = locate(url, undefined, options.ssh)
+    return place = locate(url, undefined, options)
   }
   const endpoint: Endpoint = {
     id: address === undefined ? given : `${given} at ${address}`,

@@ -3,8 +3,9 @@ import { isError } from "@distkv/core/internal/contract"
 
 const trustIt = "give the certificate of its authority with --ca-file (caFile in code)"
 const unknownIssuer = `its certificate has an unknown issuer: ${trustIt}, and check that the node's --tls-cert file ` +
-  "includes the intermediate certificates"
-const noTls = "it does not use TLS on this port: use http:// or ssh://, or start it with --tls-cert and --tls-key"
+  "(tls.certFile in code) includes the intermediate certificates"
+const noTls = "it does not use TLS on this port: use http:// or ssh://, or start it with --tls-cert and --tls-key " +
+  "(tls in code)"
 
 const reasons: ReadonlyMap<unknown, string> = new Map([
   ["CERT_HAS_EXPIRED", "its certificate, or that of its authority, has expired: renew it, or correct this clock"],
@@ -14,7 +15,10 @@ const reasons: ReadonlyMap<unknown, string> = new Map([
   ["CERT_SIGNATURE_FAILURE", `its certificate comes from another authority with the same name: ${trustIt}`],
   ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", unknownIssuer],
   ["UNABLE_TO_GET_ISSUER_CERT_LOCALLY", unknownIssuer],
-  ["UNABLE_TO_GET_ISSUER_CERT", "the root certificate of its authority is missing: add it to the --ca-file"],
+  [
+    "UNABLE_TO_GET_ISSUER_CERT",
+    "the root certificate of its authority is missing: add it to the --ca-file (caFile in code)"
+  ],
   ["INVALID_PURPOSE", "its certificate is not for servers (serverAuth), or its issuer is not an authority"],
   ["ERR_SSL_WRONG_VERSION_NUMBER", noTls],
   ["ERR_SSL_PACKET_LENGTH_TOO_LONG", noTls]

@@ -29,7 +29,7 @@ interface Miss {
   readonly cause: unknown
 }
 
-/** Keeps what arrives before `listen`. */
+/** Keeps what arrives before `listen` has returned, such as the goodbye of a node that is closing. */
 class Inbox {
   #onMessage: (message: Uint8Array) => void = (message) => void this.#early.push(message)
   #onClose: ((detail: string) => void) | undefined
@@ -37,12 +37,13 @@ class Inbox {
   #detail: string | undefined
   #isMuted = false
 
-  readonly listen: Channel["listen"] = (onMessage, onClose) => {
-    this.#onMessage = onMessage
-    this.#onClose = onClose
-    for (const message of this.#early.splice(0)) this.receive(message)
-    if (this.#detail !== undefined && !this.#isMuted) onClose(this.#detail)
-  }
+  readonly listen: Channel["listen"] = (onMessage, onClose) =>
+    queueMicrotask(() => {
+      this.#onMessage = onMessage
+      this.#onClose = onClose
+      for (const message of this.#early.splice(0)) this.receive(message)
+      if (this.#detail !== undefined && !this.#isMuted) onClose(this.#detail)
+    })
 
   receive(message: Uint8Array): void {
     if (!this.#isMuted) this.#onMessage(message)
@@ -77,7 +78,7 @@ const openWithSockets = async (endpoint: Endpoint, signal: AbortSignal): Promise
   const inbox = new Inbox()
   let socket: Socket | undefined
   let isConnected = false
-  const ws = new WebSocket((route.protocol === "ssh:" ? "http://localhost" : url) + framesPath, {
+  const ws = new WebSocket((route.tunnels !== undefined ? "http://localhost" : url) + framesPath, {
     ...options,
     agent: endpoint.newAgent(),
     perMessageDeflate: false,

@@ -194,12 +194,21 @@ export const ReadinessJson = Schema.Struct({
   voters: Schema.optionalKey(Schema.Boolean)
 })
 
+/** How far the continuous backup has come. Only the leader knows its age. */
+const BackupJson = Schema.Struct({
+  url: Schema.String,
+  ageMs: Schema.NullOr(Schema.Int),
+  revision: Schema.NullOr(RevisionText),
+  problem: Schema.NullOr(Schema.String)
+})
+
 /** What a replica waits for, and what its cluster has changed by itself. */
 const ReplicaJson = Schema.Struct({
   expect: Schema.NullOr(Schema.Int),
   waiting: Schema.NullOr(Schema.String),
   missing: Schema.Array(Schema.Struct({ address: Schema.String, reason: Schema.String })),
   otherClusters: Schema.Array(Schema.Struct({ clusterId: ClusterId, address: Schema.String })),
+  criticalZones: Schema.optional(Schema.Array(Schema.String)),
   changes: Schema.Array(MemberChange),
   changeCount: Schema.Int
 })
@@ -228,6 +237,8 @@ export const ClusterJson = Schema.Struct({
   ready: Schema.optionalKey(ReadinessJson),
   /** Absent unless the node is a replica. */
   replica: Schema.optionalKey(ReplicaJson),
+  /** Absent unless the node has a continuous backup. */
+  backup: Schema.optionalKey(BackupJson),
   members: Schema.Array(MemberJson)
 })
 export type ClusterJson = typeof ClusterJson.Type

@@ -32,8 +32,10 @@ export const makeTimers = (context: Context.Context<never>): Timers => {
 export const makeChooser = <L extends Link & Probed>(
   endpoints: ReadonlyArray<Resolve<L>>,
   timers: Timers,
-  credentials: Credentials
-): Chooser<L> => new Chooser(endpoints, timers, credentials, (link, attempt) => link.send(openSession, attempt))
+  credentials: Credentials,
+  meetsOtherCluster?: (before: string, now: string) => void
+): Chooser<L> =>
+  new Chooser(endpoints, timers, credentials, (link, attempt) => link.send(openSession, attempt), meetsOtherCluster)
 
 const runCall = <L extends Link & Probed, A, E>(
   chooser: Chooser<L>,
@@ -69,16 +71,20 @@ const runLeaseCall = <L extends Link & Probed, A>(
     return yield* runCall<L, A, Failure>(chooser, call, "write", leftMs, undefined, identity)
   })
 
-/** The first `unnumbered` writes have no session, which would cost a client that makes only one a second commit. */
+/**
+ * The first `unnumbered` writes have no session, which would cost a client that makes only one a second commit. Only a
+ * client of its program's own node `mayJoin`.
+ */
 export const remoteOverChooser = <L extends Link & Probed>(
   chooser: Chooser<L>,
-  unnumbered: number
+  unnumbered: number,
+  mayJoin = false
 ): Required<Remote> => {
   const outage = new Outage()
   let writes = 0
   return {
     call: (call, timeoutMs, toError) => {
-      if (call.name === "join") return Effect.fail(toError(joinsElsewhere()))
+      if (call.name === "join" && !mayJoin) return Effect.fail(toError(joinsElsewhere()))
       const kind = findKind(call)
       if (kind !== "numberable") return runCall(chooser, call, kind, timeoutMs, readKey(call), toError)
       if (call.name === "grantLease" || call.name === "revokeLease") {

@@ -33,8 +33,23 @@ export const connectTo = Effect.fnUntraced(function*(
       ))
     }
   }
+  // Endpoints of two clusters would be reported at every probe.
+  const reported = new Set<string>()
+  const reportCluster = (before: string, now: string): void => {
+    if (reported.has(now)) return
+    reported.add(before).add(now)
+    Effect.runForkWith(context)(Effect.logWarning(
+      `distkv's client has met cluster ${now} instead of ${before}. Either the cluster was restored or founded anew, ` +
+        "and may lack earlier writes, leases and locks, or the endpoints belong to different clusters"
+    ))
+  }
   // All endpoints share their credentials.
-  const chooser = makeChooser(endpoints.map((endpoint) => toResolve(endpoint, protocols)), timers, endpoints[0]!)
+  const chooser = makeChooser(
+    endpoints.map((endpoint) => toResolve(endpoint, protocols)),
+    timers,
+    endpoints[0]!,
+    reportCluster
+  )
   return chooser
 })
 

@@ -1,15 +1,13 @@
 /** The link to one address: frames over a WebSocket, or HTTP if the node is older or a proxy refuses the upgrade. */
-import type { EntriesOptions, WatchOptions, WatchRange } from "@distkv/core/internal/contract"
-import { Effect, type Scope, type Stream } from "effect"
-import type { Call } from "../calls/Call.ts"
 import type { Channel } from "../calls/Channel.ts"
-import type { Attempt, Failure, Link, NodeListener, OpenRange, OpenWatch } from "../calls/Link.ts"
+import type { Link, NodeListener } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
 import type { Probed } from "../choice/Job.ts"
 import type { Endpoint } from "../connections/Endpoint.ts"
 import { type NoChannel, openChannel } from "../connections/WebSockets.ts"
 import { FrameLink } from "../frames/FrameLink.ts"
 import { HttpLink } from "../http/HttpLink.ts"
+import { LazyLink } from "./LazyLink.ts"
 
 /** After a refusal, the upgrade is tried again this often: the node may have been upgraded. */
 const retryMs = 30_000
@@ -23,14 +21,10 @@ export interface Protocols {
   fallsBack(reason: string): void
 }
 
-/** Gets the link once it is there. */
-type Waiter = (link: Link | Failure) => void
-
-export class NodeLink implements Link, Probed {
+export class NodeLink extends LazyLink implements Probed {
   readonly endpoint: Endpoint
   readonly #listener: NodeListener
   readonly #protocols: Protocols
-  readonly #waiting = new Set<Waiter>()
   #frames: FrameLink | null = null
   #http: HttpLink | null = null
   /** True if calls use HTTP while there are no frames. */
@@ -40,6 +34,7 @@ export class NodeLink implements Link, Probed {
   #isClosed = false
 
   constructor(endpoint: Endpoint, listener: NodeListener, protocols: Protocols) {
+    super()
     this.endpoint = endpoint
     this.#protocols = protocols
     this.#listener = {
@@ -69,64 +64,20 @@ export class NodeLink implements Link, Probed {
     return this.#http ??= new HttpLink(this.endpoint, this.#listener)
   }
 
-  /** A new connection begins with the node's report. */
-  probe(): void {
-    this.#find()?.probe()
-  }
-
-  send(call: Call, attempt: Attempt): void {
-    const found = this.#find()
-    if (found !== null) return found.send(call, attempt)
-    const waiter: Waiter = (link) => {
-      attempt.abandon = null
-      if (!(link instanceof Error)) link.send(call, attempt)
-      else if (link._tag === "Unreachable") attempt.lose(link.message)
-      else attempt.fail(link)
-    }
-    this.#waiting.add(waiter)
-    attempt.abandon = () => this.#waiting.delete(waiter)
-  }
-
-  watch(range: WatchRange, options: WatchOptions): Effect.Effect<OpenWatch, Failure, Scope.Scope> {
-    return Effect.flatMap(this.#await(), (link) => link.watch(range, options))
-  }
-
-  entries(options: EntriesOptions): Effect.Effect<OpenRange, Failure, Scope.Scope> {
-    return Effect.flatMap(this.#await(), (link) => link.entries(options))
-  }
-
-  snapshot(timeoutMs: number): Effect.Effect<Stream.Stream<Uint8Array, Failure>, Failure, Scope.Scope> {
-    return Effect.flatMap(this.#await(), (link) => link.snapshot(timeoutMs))
-  }
-
   close(): void {
     this.#isClosed = true
     this.#upgrade?.abort()
     this.#frames?.close()
     this.#http?.close()
-    this.#tell(new Unreachable({ message: `the connection to ${this.url} was closed` }))
+    this.tell(new Unreachable({ message: `the connection to ${this.url} was closed` }))
   }
 
   /** The link to use now; null while the first one is being opened. */
-  #find(): Link | null {
+  protected find(): Link | null {
     if (this.#frames !== null) return this.#frames
     if (!this.#protocols.wantsFrames()) this.#usesHttp = true
     else if (this.#upgrade === null && this.#protocols.now() >= this.#upgradeAt) this.#connect()
     return this.#usesHttp ? this.http : null
-  }
-
-  #await(): Effect.Effect<Link, Failure> {
-    return Effect.callback((resume) => {
-      const waiter: Waiter = (link) => resume(link instanceof Error ? Effect.fail(link) : Effect.succeed(link))
-      const found = this.#find()
-      if (found !== null) return waiter(found)
-      this.#waiting.add(waiter)
-      return Effect.sync(() => this.#waiting.delete(waiter))
-    })
-  }
-
-  #tell(link: Link | Failure): void {
-    for (const waiter of [...this.#waiting]) if (this.#waiting.delete(waiter)) waiter(link)
   }
 
   #connect(): void {
@@ -144,7 +95,7 @@ export class NodeLink implements Link, Probed {
       if (isRefused) return this.#fallBack(failure.message)
       if (this.#usesHttp) return void (this.#upgradeAt = this.#protocols.now() + retryMs)
       this.#listener.lost(failure)
-      this.#tell(failure)
+      this.tell(failure)
     })
   }
 
@@ -162,7 +113,7 @@ export class NodeLink implements Link, Probed {
     const frames: FrameLink = new FrameLink(this.url, channel, listener, { token: this.endpoint.token })
     this.#frames = frames
     this.#usesHttp = false
-    this.#tell(frames)
+    this.tell(frames)
   }
 
   #fallBack(reason: string): void {
@@ -171,6 +122,6 @@ export class NodeLink implements Link, Probed {
     this.#upgradeAt = this.#protocols.now() + retryMs
     this.#protocols.fallsBack(reason)
     if (wasWaiting) this.http.probe()
-    this.#tell(this.http)
+    this.tell(this.http)
   }
 }

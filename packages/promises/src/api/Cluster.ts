@@ -68,6 +68,18 @@ export interface Status {
   readonly snapshot?: SnapshotProgress | null | undefined
   /** Absent unless the node has `peers` or a secret. */
   readonly replica?: ReplicaStatus | undefined
+  /** How far the continuous backup has come. Absent unless the node has the option `backup`. */
+  readonly backup?: {
+    readonly url: string
+    /**
+     * For how long the oldest change that the bucket lacks has been waiting; 0 if it has all. Only the leader knows.
+     */
+    readonly ageMs: number | null
+    /** The latest revision that can be restored; null if that is not known, or there is none. */
+    readonly revision: number | null
+    /** Why this node cannot write the backup, or what it waits for there, and the remedy. */
+    readonly problem: string | null
+  } | undefined
 }
 
 /** The state of a replica, and the changes that its cluster has made by itself. */
@@ -77,6 +89,8 @@ export interface ReplicaStatus {
   readonly waiting: string | null
   readonly missing: ReadonlyArray<{ readonly address: string; readonly reason: string }>
   readonly otherClusters: ReadonlyArray<{ readonly clusterId: string; readonly address: string }>
+  /** The zones whose loss would end the quorum. Absent unless a voter has a zone. */
+  readonly criticalZones?: ReadonlyArray<string> | undefined
   readonly changes: ReadonlyArray<{
     readonly at: number
     readonly member: string

@@ -46,11 +46,23 @@ export type Applied = "no" | "unknown" | null
 /** An `Error` with a `code`, which decides its other fields, and with `applied`. */
 export type DistKvError = Error & { readonly applied: Applied } & ErrorFields
 
+/** Bundlers and hot reloads make several copies of this module, whose errors must pass each other's `instanceof`. */
+const brand = Symbol.for("distkv.DistKvError")
+
 /** The class of these errors, for `instanceof`. The code `Aborted` has the name `AbortError`, as elsewhere in Node. */
 export const DistKvError = class DistKvError extends Error {
   constructor(message: string, fields: ErrorFields, options?: ErrorOptions) {
     super(message, options)
     Object.assign(this, fields)
+  }
+
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (this !== DistKvError) return super[Symbol.hasInstance](value)
+    return typeof value === "object" && value !== null && brand in value
+  }
+
+  get [brand](): true {
+    return true
   }
 
   override get name(): string {

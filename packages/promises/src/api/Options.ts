@@ -1,37 +1,6 @@
 /** The options of `open` and `connect`. `docs/reference/configuration.md` lists them with their flags. */
 import type { Duration } from "./Keys.ts"
-
-/** The severity of a log entry. */
-export type LogLevel = "debug" | "info" | "warn" | "error"
-
-/** One line of the log. */
-export interface LogEntry {
-  readonly level: LogLevel
-  readonly message: string
-  /** Further facts, such as `node`. */
-  readonly fields: Readonly<Record<string, unknown>>
-}
-
-/** The options that `open` and `connect` share. */
-export interface StartOptions {
-  /** Ends the start with the error `Aborted`. It has no effect after that. */
-  readonly signal?: AbortSignal | undefined
-  /** Resolve only when the store can serve. Default: true for `open`, false for `connect`. */
-  readonly awaitReady?: boolean | undefined
-  /** The limit of that wait, after which the start fails with `NoLeader` and the reason. Default: no limit. */
-  readonly timeout?: Duration | undefined
-  /** The holder that the entries of locks name, for `distkv locks` and the dashboard. Default: this process. */
-  readonly holder?: {
-    /** The name of its machine. */
-    readonly host?: string | undefined
-    /** The id of its process. */
-    readonly pid?: number | undefined
-  } | undefined
-  /** Receives the log. Default: each message is a line on standard error. */
-  readonly log?: ((entry: LogEntry) => void) | undefined
-  /** The least severity that is logged. Default: `warn`; with `log`, `info`. */
-  readonly logLevel?: LogLevel | "none" | undefined
-}
+import type { StartOptions } from "./StartOptions.ts"
 
 /** The options of `connect`. */
 export interface ConnectOptions extends StartOptions {
@@ -120,6 +89,30 @@ export interface HttpOptions {
     | undefined
 }
 
+/** The keys for S3, in the form that the providers of AWS's SDK give. */
+export interface BucketCredentials {
+  /** The id of the access key. */
+  readonly accessKeyId: string
+  /** Its secret. */
+  readonly secretAccessKey: string
+  /** The token of temporary credentials. */
+  readonly sessionToken?: string | undefined
+  /** The function that gave them is called again before this time. */
+  readonly expiration?: Date | undefined
+}
+
+/** Where a node keeps its continuous backup. */
+export interface BucketOptions {
+  /** `s3://bucket/prefix` or `file:///path`. */
+  readonly url: string
+  /** The keys, or a function that gives them. Default: from the usual `AWS_*` variables. */
+  readonly credentials?: BucketCredentials | (() => BucketCredentials | Promise<BucketCredentials>) | undefined
+  /** The URL of a server that speaks S3's protocol. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or AWS. */
+  readonly endpoint?: string | undefined
+  /** The bucket's region. Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or `us-east-1`. */
+  readonly region?: string | undefined
+}
+
 /** Optional settings by their names: durations, and counts or sizes in bytes. */
 export type Tuning<Times extends string, Numbers extends string> =
   & { readonly [Name in Times]?: Duration | undefined }
@@ -129,6 +122,11 @@ export type Tuning<Times extends string, Numbers extends string> =
 export interface NodeOptions extends StartOptions, HttpOptions {
   /** The directory of the node's keys, log and state. It is created at the first start. */
   readonly dataDir: string
+  /**
+   * Share the directory with other calls of `open`, in this process and in others. One runs the node, and another takes
+   * over when that one ends. The options that they give must agree. Default: false.
+   */
+  readonly shared?: boolean | undefined
   /**
    * The `host:port` of identical replicas, which bootstrap or join a cluster by themselves. A name stands for
    * all its addresses. Needs `secret` or `secretFile`.
@@ -165,6 +163,23 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly replaceAfter?: Duration | undefined
   /** A learner that has been silent for this long is dropped. Default: 10 minutes. */
   readonly forgetAfter?: Duration | undefined
+  /** The data directory does not outlast the replica, so a voter that closes gives up its vote. Default: false. */
+  readonly ephemeral?: boolean | undefined
+  /** The availability zone or rack of this replica. The voters are spread over the zones. */
+  readonly zone?: string | undefined
+  /** With a secret: only replicas with the same name meet, even if others have the secret too. Default: no name. */
+  readonly cluster?: string | undefined
+  /** Hand over votes, leadership and locks on SIGTERM and SIGINT. Default: true. */
+  readonly signals?: boolean | undefined
+  /** Back up continuously to this bucket: `s3://bucket/prefix` or `file:///path`. Empty replicas start from it. */
+  readonly backup?: string | BucketOptions | undefined
+  /** Every moment of this long a past can be restored from the bucket. Default: 7 days. */
+  readonly backupKeep?: Duration | undefined
+  /**
+   * Empty replicas restore the backup once its cluster has written nothing there for this long. The cluster then stops
+   * serving while it cannot reach the bucket. Default: they wait for an operator.
+   */
+  readonly takeoverAfter?: Duration | undefined
   /** Without a secret: accept only the keys in `authorized.keys` (`file`, the default), or also those of members. */
   readonly trust?: "file" | "members" | undefined
   /** Accept only deletes when less disk space than this is free, in bytes. Default: 256 MiB. */

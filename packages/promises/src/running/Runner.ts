@@ -1,6 +1,6 @@
 /** Runs the Effects of one store, and knows all that are in progress, so that `close` can end them. */
 import { capture } from "@distkv/core/internal/contract"
-import { Cause, type Context, Deferred, Effect, Exit, type Fiber, type Scope } from "effect"
+import { Cause, Deferred, Effect, Exit, type Fiber, type Scope } from "effect"
 import type { Abortable } from "../api/Keys.ts"
 import { abortedBy, closedBefore, closedMeanwhile, type Failure, unwrap } from "./Failures.ts"
 import { addAbortListener, hasSignal, removeAbortListener, type Rest, splitSignal } from "./Signals.ts"
@@ -16,14 +16,17 @@ export class Runner {
   readonly fork: Fork
   /** Completed when `close` has given up waiting for bodies, and the service is closed. */
   readonly abandoned: Deferred.Deferred<void> = Deferred.makeUnsafe()
+  private readonly forkCall: Fork
   private readonly tasks = new Set<Task>()
   private calls = 0
   private onIdle: (() => void) | null = null
   private takesTasks = true
   private takesCalls = true
 
-  constructor(context: Context.Context<never>) {
-    this.fork = Effect.runForkWith(context)
+  /** `forkCall` starts the calls that have a deadline, and `fork` all else. */
+  constructor(fork: Fork, forkCall: Fork) {
+    this.fork = fork
+    this.forkCall = forkCall
   }
 
   /** Runs a call that has a deadline. */
@@ -35,7 +38,7 @@ export class Runner {
     if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
     return hasSignal(options)
       ? this.runAbortably(kind, options, make, (fiber) => this.count((done) => fiber.addObserver(done)))
-      : this.count((done) => this.fork(make(capture(options))).addObserver(done))
+      : this.count((done) => this.forkCall(make(capture(options))).addObserver(done))
   }
 
   /** The same for a call that needs no fiber. `begin` may return a function that cancels it. */
@@ -102,7 +105,7 @@ export class Runner {
   /** Bodies end first, since they may still make calls and use what is held. `service` is the task of the store. */
   async close(service: Task, timeoutMs: number): Promise<Exit.Exit<void>> {
     this.takesTasks = false
-    const timer = this.fork(Effect.sleep(timeoutMs))
+    const timer = this.forkCall(Effect.sleep(timeoutMs))
     const late = awaitExit(timer)
     const stopAll = (isHeld: boolean) =>
       Promise.all([...this.tasks].filter((task) => task.isHeld === isHeld).map((task) => task.stop(closedMeanwhile)))
@@ -134,9 +137,9 @@ export class Runner {
     wait: (fiber: Fiber.Fiber<A, Failure>) => Promise<Exit.Exit<A, Failure>>
   ): Promise<Exit.Exit<A, Failure>> {
     const [signal, rest] = splitSignal(options)
-    if (signal === undefined) return await wait(this.fork(make(rest)))
+    if (signal === undefined) return await wait(this.forkCall(make(rest)))
     if (signal.aborted) return Exit.fail(abortedBy(signal, kind === "write" ? "no" : null))
-    const fiber = this.fork(make(rest))
+    const fiber = this.forkCall(make(rest))
     const interrupt = () => fiber.interruptUnsafe()
     addAbortListener(signal, interrupt)
     const exit = await wait(fiber)

@@ -1,12 +1,12 @@
 /** `connect`. It loads no part of a node, and SSH only for `ssh://` endpoints. */
 import { RemoteDistKv } from "@distkv/client"
 import { findCallbacks } from "@distkv/client/internal"
-import { capture, DistKv as ServiceKey } from "@distkv/core/internal/contract"
+import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
 import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { ConnectOptions } from "../api/Options.ts"
 import { invalid } from "../running/Failures.ts"
-import { type Build, checkNames, type Names, omitStartOptions, start, startNames } from "./Start.ts"
+import { type Build, captureOptions, checkNames, type Names, omitStartOptions, start, startNames } from "./Start.ts"
 
 const names: Names<ConnectOptions> = {
   ...startNames,
@@ -30,7 +30,7 @@ const build = (options: ConnectOptions): Build =>
       return yield* invalid('endpoints must be a list of URLs, such as ["http://127.0.0.1:11000"]')
     }
     const tunnels = own.endpoints.some((endpoint) => /^ssh:/i.test(endpoint))
-      ? yield* (yield* Effect.promise(() => import("@distkv/transport-ssh"))).SshTunnels.make(ssh)
+      ? yield* (yield* Effect.promise(() => import("./parts/Tunnels.ts"))).makeTunnels(ssh)
       : undefined
     const context = yield* Layer.build(RemoteDistKv.layer({ ...own, ssh: tunnels }))
     const kv = Context.get(context, ServiceKey)
@@ -48,7 +48,7 @@ const build = (options: ConnectOptions): Build =>
  * ```
  */
 export const connect = async (given: ConnectOptions): Promise<DistKv> => {
-  const options = capture(given)
+  const options = captureOptions(given)
   checkNames("connect", options, names)
   return await start(options, false, build(options))
 }

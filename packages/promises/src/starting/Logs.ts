@@ -2,7 +2,7 @@
 import { isError } from "@distkv/core/internal/contract"
 import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, Predicate, References } from "effect"
 import { AsyncResource } from "node:async_hooks"
-import type { LogEntry, LogLevel, StartOptions } from "../api/Options.ts"
+import type { LogEntry, LogLevel, StartOptions } from "../api/StartOptions.ts"
 import { invalid, toError } from "../running/Failures.ts"
 
 const minimums: Readonly<Record<LogLevel | "none", EffectLevel.LogLevel>> = {

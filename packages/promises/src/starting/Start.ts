@@ -1,6 +1,7 @@
 /** Starts a service, and makes its twin. */
 import {
   awaitReady,
+  capture,
   defaultTimeoutMs,
   DistKv as ServiceKey,
   findUnknownName,
@@ -8,9 +9,10 @@ import {
   readMillis,
   warnOfUnknownOptions
 } from "@distkv/core/internal/contract"
-import { Context, Effect, type Exit, type Scope } from "effect"
+import { Clock, Context, Effect, type Exit, identity, type Scope } from "effect"
 import type { CloseOptions, DistKv } from "../api/DistKv.ts"
-import type { Listen, SshOptions, StartOptions } from "../api/Options.ts"
+import type { Listen, NodeOptions, SshOptions } from "../api/Options.ts"
+import type { StartOptions } from "../api/StartOptions.ts"
 import { makeClusterCalls } from "../calls/ClusterCalls.ts"
 import { makeCollectionCall } from "../calls/CollectionCalls.ts"
 import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
@@ -18,11 +20,14 @@ import { makeLeaseCalls } from "../calls/LeaseCalls.ts"
 import { makeLiveCalls } from "../calls/LiveCalls.ts"
 import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
-import { type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
+import { closedMeanwhile, type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
 import { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
 import { Task } from "../running/Task.ts"
+import type { Skipper } from "../time/Skipper.ts"
+import type { CallSpans } from "../tracing/CallSpans.ts"
 import { makeLogContext } from "./Logs.ts"
+import { findListener } from "./ProcessSignals.ts"
 
 export interface Started {
   readonly kv: Service
@@ -41,7 +46,14 @@ export const startNames: Names<StartOptions> = {
   timeout: true,
   holder: true,
   log: true,
-  logLevel: true
+  logLevel: true,
+  tracer: true
+}
+
+/** A copy of the options, except for the tracer, which works only as itself. */
+export const captureOptions = <Options extends StartOptions>(given: Options): Options => {
+  const options = capture(given)
+  return (options as Options | undefined)?.tracer === undefined ? options : { ...options, tracer: given.tracer }
 }
 
 export const omitStartOptions = <Options extends StartOptions>(options: Options): Omit<Options, keyof StartOptions> =>
@@ -73,6 +85,11 @@ const readCloseTimeout = (options: CloseOptions = {}): number => {
   return ms
 }
 
+/** The type of other stores lacks the call, so only JavaScript gets here. */
+const refuseToSkip = async (): Promise<never> => {
+  throw toError(invalid("advanceTime needs a store from open({ memory: true }): all others run in real time"))
+}
+
 const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): DistKv => {
   let closed: Promise<Exit.Exit<void>> | undefined
   const close = async (options?: CloseOptions): Promise<void> => {
@@ -95,22 +112,66 @@ const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): 
   }
 }
 
+const loadSpans = async (
+  tracer: NonNullable<StartOptions["tracer"]>,
+  context: Context.Context<never>
+): Promise<CallSpans> => {
+  if (typeof (tracer as Partial<typeof tracer> | null)?.startSpan !== "function") {
+    throw toError(invalid('tracer must be an OpenTelemetry tracer, such as trace.getTracer("distkv")'))
+  }
+  return new (await import("../tracing/CallSpans.ts")).CallSpans(tracer, context)
+}
+
+const makeRunner = (
+  context: Context.Context<never>,
+  spans: CallSpans | undefined,
+  skipper: Skipper | undefined
+): Runner => {
+  const adapt = spans?.adapt ?? identity
+  const forCalls = skipper === undefined ? context : Context.add(context, Clock.Clock, skipper.callClock)
+  return new Runner(adapt(Effect.runForkWith(context)), adapt(Effect.runForkWith(forCalls)))
+}
+
 /** If the start fails or is aborted, everything that it has opened is closed before it rejects. */
-export const start = async (options: StartOptions, waitsByDefault: boolean, build: Build): Promise<DistKv> => {
-  const { awaitReady: waits = waitsByDefault, holder, timeout } = options
+export const start = async (
+  options: StartOptions,
+  waitsByDefault: boolean,
+  build: Build,
+  skipper?: Skipper,
+  onBegin?: (service: Task) => void
+): Promise<DistKv> => {
+  const { awaitReady: waits = waitsByDefault, holder, timeout, tracer } = options
   if (typeof waits !== "boolean") throw toError(invalid("awaitReady must be true or false"))
   if (!waits && timeout !== undefined) {
     throw toError(invalid("timeout limits the wait for the store, and needs awaitReady: true; calls have their own"))
   }
   const logs = makeLogContext(options)
   if (holder !== undefined) checkNames("holder", holder, { host: true, pid: true } satisfies Names<LockHolder>)
-  const runner = new Runner(holder === undefined ? logs : Context.add(logs, LockHolder, holder))
-  const service = new Task(runner.fork, splitSignal(options)[0])
+  const named = holder === undefined ? logs : Context.add(logs, LockHolder, holder)
+  const timed = skipper === undefined ? named : Context.merge(named, skipper.context)
+  const spans = tracer === undefined ? undefined : await loadSpans(tracer, timed)
+  const context = spans?.context ?? timed
+  const runner = makeRunner(context, spans, skipper)
+  const service = new Task(Effect.runForkWith(context), splitSignal({ signal: options.signal })[0])
+  onBegin?.(service)
   const ready = ({ kv }: Started) =>
     waits ? Effect.provideService(awaitReady({ timeout }), ServiceKey, kv) : Effect.void
-  return makeTwin(
-    unwrap(await service.acquire(Effect.tap(Effect.andThen(warnOfNested(options), build), ready))),
-    runner,
-    service
+  const started: Started = unwrap(
+    await service.acquire(Effect.tap(Effect.andThen(warnOfNested(options), build), ready))
   )
+  // A span needs the fiber that direct calls do without.
+  const twin = spans?.wrap(makeTwin({ ...started, direct: null }, runner, service)) ??
+    makeTwin(started, runner, service)
+  return skipper === undefined
+    ? Object.defineProperty(twin, "advanceTime", { value: refuseToSkip })
+    : Object.assign(twin, { advanceTime: skipper.makeCall(started.kv, runner) })
+}
+
+/** Like `start`, for a store that a signal closes. Its node may have a vote before it is ready. */
+export const startOnDisk = async (options: NodeOptions, build: Build): Promise<DistKv> => {
+  if (options.signals === false) return await start(options, true, build)
+  let kv: DistKv | undefined
+  const listen = (service: Task): void =>
+    void service.ended.then(findListener().addStore(() => kv?.close() ?? service.stop(closedMeanwhile)))
+  return kv = await start(options, true, build, undefined, listen)
 }

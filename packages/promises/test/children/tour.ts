@@ -1,14 +1,17 @@
 /**
- * Uses a node and its client, leaves everything open, and closes both: the process must then end by itself. It prints
- * `ok`. Arguments: the data directory, and `thread` for a node in its own thread.
+ * Uses a node and its client, leaves everything open, and closes both. Then it attaches to another process, and
+ * takes over from it. The process must end by itself, and prints `ok`.
+ * Arguments: the data directory, and `thread` for a node in its own thread.
  */
 import * as assert from "node:assert/strict"
+import { spawn } from "node:child_process"
 import { once } from "node:events"
+import { readFileSync } from "node:fs"
 import * as net from "node:net"
 import { setTimeout as sleep } from "node:timers/promises"
 import { connect, type DistKv, open } from "../../src/index.ts"
 
-const [dataDir = "", mode] = process.argv.slice(2)
+const [dataDir = "", mode, role] = process.argv.slice(2)
 
 const use = async (kv: DistKv, name: string): Promise<void> => {
   const messages = kv.watch({ key: name })[Symbol.asyncIterator]()
@@ -46,6 +49,13 @@ const tap = async (url: string) => {
 }
 
 const options = { dataDir, thread: mode === "thread", logLevel: "error" } as const
+if (role === "owner") {
+  await open({ ...options, shared: true })
+  process.stdout.write("open\n")
+  await once(process.stdin.resume(), "end")
+  process.exit()
+}
+
 const node = await open({ ...options, http: { port: 0 } })
 const { heads, server, url } = await tap(String(node.url))
 const client = await connect({ endpoints: [url], logLevel: "error" })
@@ -57,4 +67,25 @@ server.close()
 const again = await open(options)
 assert.equal((await again.get("client"))?.json(), "client")
 await again.close()
+
+/** Runs this program again, as the owner of the directory. */
+const runOwner = async () => {
+  const args = [..."Deno" in globalThis ? ["run", "-A"] : [], process.argv[1]!, dataDir, mode ?? "", "owner"]
+  const child = spawn(process.execPath, args, { stdio: ["pipe", "pipe", "inherit"] })
+  await once(child.stdout, "data")
+  return child
+}
+
+const owner = await runOwner()
+const attached = await open({ ...options, shared: true })
+await use(attached, "attached")
+const { path } = JSON.parse(readFileSync(`${dataDir}/operator.socket`, "utf8"))
+const command = net.connect({ path })
+command.write("GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+assert.match(String((await once(command, "data"))[0]), /^HTTP\/1.1 200/, "the socket serves commands")
+command.destroy()
+owner.kill("SIGKILL")
+await once(owner, "exit")
+assert.equal((await attached.get("attached", { timeout: "60s" }))?.json(), "attached")
+await attached.close({ timeout: "100ms" })
 process.stdout.write("ok\n")

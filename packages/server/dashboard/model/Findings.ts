@@ -1,8 +1,10 @@
 /** Finds what is wrong with a cluster, and says what to do. */
+import { findBackupTrouble } from "./Backup.ts"
 import { advice, bad, type Finding, warn } from "./Finding.ts"
 import { duration, plural, size } from "./Format.ts"
 import { healthOf } from "./Health.ts"
-import { findOtherClusters, findWait, keepsVoters } from "./Replicas.ts"
+import { findCriticalZones, findOtherClusters, findWait, keepsVoters } from "./Replicas.ts"
+import { type Terms, termsFor } from "./Terms.ts"
 import type { Cluster, Counters, Member } from "./Wire.ts"
 
 const replace = (id: string): string => `\`distkv member remove ${id}\`, and join a new node with an empty directory.`
@@ -10,7 +12,7 @@ const replace = (id: string): string => `\`distkv member remove ${id}\`, and joi
 const regainQuorum = "Restart the missing nodes or repair the network: no acknowledged write is lost. Only if most " +
   "voters are gone for good, stop all nodes, and run `distkv recover --force-new-cluster` on the most up-to-date one."
 
-function* ofQuorum(cluster: Cluster): Generator<Finding> {
+function* ofQuorum(cluster: Cluster, terms: Terms): Generator<Finding> {
   const { failureTolerance, leader, members, nodeId, replica } = cluster
   const waiting = leader === null ? replica?.waiting : null
   const voters = members.filter((member) => member.voter)
@@ -34,8 +36,8 @@ function* ofQuorum(cluster: Cluster): Generator<Finding> {
     yield advice(
       `With ${plural(voters.length, "voter")}, the cluster survives no failure`,
       keepsVoters(cluster)
-        ? "Run three replicas with `--expect 3` to survive the loss of one."
-        : "Run three voters to survive the loss of one. Add a node with `distkv start --join HOST:PORT`."
+        ? `Run three replicas with ${terms.expectThree} to survive the loss of one.`
+        : `Run three voters to survive the loss of one. ${terms.addVoters}`
     )
   } else if (failureTolerance === 0) {
     yield warn(
@@ -74,9 +76,10 @@ function* ofMember(member: Member, cluster: Cluster): Generator<Finding> {
   }
 }
 
-function* ofCluster(cluster: Cluster): Generator<Finding> {
+function* ofCluster(cluster: Cluster, terms: Terms): Generator<Finding> {
   const { members, nodeId, ready, refused, replica } = cluster
-  yield* findOtherClusters(cluster)
+  yield* findOtherClusters(cluster, terms)
+  yield* findCriticalZones(cluster)
   if (refused === "removed") {
     return yield bad(`${nodeId} was removed from the cluster`, "Stop it, delete its directory, and use another node.")
   }
@@ -90,14 +93,15 @@ function* ofCluster(cluster: Cluster): Generator<Finding> {
   if (members.length === 0) {
     return yield bad(
       `${nodeId} has not joined a cluster`,
-      "Start it with `--join HOST:PORT`, or with `--bootstrap` if it is the first node. Its log says what it waits for."
+      `${terms.findCluster} Its log says what it waits for.`
     )
   }
   // The leader's data on a silent learner is outdated.
   const current = members.filter((member) => healthOf(member, cluster) !== "silent")
   for (const member of current) yield* ofMember(member, cluster)
   yield* findWait(cluster)
-  yield* ofQuorum(cluster)
+  yield* ofQuorum(cluster, terms)
+  yield* findBackupTrouble(cluster)
   if (ready?.storage === false) {
     yield bad(`The disk of ${nodeId} is full or has failed`, "Free space on it, and read the node's log.")
   }
@@ -116,7 +120,12 @@ function* ofCluster(cluster: Cluster): Generator<Finding> {
   }
 }
 
-function* ofCounters(id: string, { node: first }: Counters, { node: last }: Counters): Generator<Finding> {
+function* ofCounters(
+  id: string,
+  { node: first }: Counters,
+  { node: last }: Counters,
+  terms: Terms
+): Generator<Finding> {
   if (last.disagreements > 0) {
     yield bad("The members' states have differed", "Check the memory and disks of all nodes, and read their logs.")
   }
@@ -132,11 +141,11 @@ function* ofCounters(id: string, { node: first }: Counters, { node: last }: Coun
   if (last.leaderPauses > first.leaderPauses) {
     yield warn(
       `${id} stalled while it was the leader`,
-      "Give its process more processor time, or raise `--election-timeout`."
+      `Give its process more processor time, or raise ${terms.electionTimeout}.`
     )
   }
   if (last.leaderChanges - first.leaderChanges > 4) {
-    yield warn("The leader changes often", "Check the network and the nodes' load, or raise `--election-timeout`.")
+    yield warn("The leader changes often", `Check the network and the nodes' load, or raise ${terms.electionTimeout}.`)
   }
   const commits = last.logCommits - first.logCommits
   const commitMs = 1000 * (last.logCommitSeconds - first.logCommitSeconds) / commits
@@ -153,9 +162,10 @@ const order: ReadonlyArray<Finding["tone"]> = ["bad", "warn", "plain"]
 /** The most urgent come first. `recent` are samples of the node's counters, oldest first. */
 export const findingsOf = (cluster: Cluster, recent: ReadonlyArray<Counters>): ReadonlyArray<Finding> => {
   const [first, last] = [recent[0], recent.at(-1)]
+  const terms = termsFor[last?.startedWith ?? "flags"]
   return [
-    ...ofCluster(cluster),
-    ...first === undefined || last === undefined ? [] : ofCounters(cluster.nodeId, first, last)
+    ...ofCluster(cluster, terms),
+    ...first === undefined || last === undefined ? [] : ofCounters(cluster.nodeId, first, last, terms)
   ]
     .sort((a, b) => order.indexOf(a.tone) - order.indexOf(b.tone))
 }

@@ -16,14 +16,14 @@ export interface Rates {
   readonly readTail: number | null
 }
 
-const writeOperations = ["set", "set_many", "delete", "delete_range", "txn"]
-const readOperations = ["get", "list"]
+/** The requests that count if the node's own calls are not known. */
+const operations = { write: ["set", "set_many", "delete", "delete_range", "txn"], read: ["get", "list"] }
 
 /** Assumes that the requests of a bucket are spread evenly over it. */
-const percentile = (before: Sample, after: Sample, operations: ReadonlyArray<string>, share: number): number | null => {
+const percentile = (before: Sample, after: Sample, kind: "read" | "write", share: number): number | null => {
   const { bounds } = after
-  const total = ({ durations }: Sample, i: number) =>
-    operations.reduce((sum, name) => sum + (durations[name]?.[i] ?? 0), 0)
+  const total = ({ calls, durations }: Sample, i: number) =>
+    calls?.[kind][i] ?? operations[kind].reduce((sum, name) => sum + (durations[name]?.[i] ?? 0), 0)
   const buckets = Array.from({ length: bounds.length + 1 }, (_, i) => total(after, i) - total(before, i))
   let rank = share * buckets.reduce((sum, one) => sum + one, 0)
   for (const [i, requests] of buckets.entries()) {
@@ -43,9 +43,9 @@ export const ratesBetween = (before: Sample, after: Sample): Rates | null => {
   return {
     writes,
     reads,
-    writeMedian: percentile(before, after, writeOperations, 0.5),
-    writeTail: percentile(before, after, writeOperations, 0.99),
-    readMedian: percentile(before, after, readOperations, 0.5),
-    readTail: percentile(before, after, readOperations, 0.99)
+    writeMedian: percentile(before, after, "write", 0.5),
+    writeTail: percentile(before, after, "write", 0.99),
+    readMedian: percentile(before, after, "read", 0.5),
+    readTail: percentile(before, after, "read", 0.99)
   }
 }

@@ -31,7 +31,8 @@ const inspect = (socket: TLSSocket): ClientCertificate | Unauthorized | undefine
     const code = String(socket.authorizationError)
     return refusals.get(code) ??
       refuse(
-        `is not from an authority in this node's --tls-client-ca, or lacks its intermediate certificates (${code})`
+        `is not from an authority in this node's --tls-client-ca (tls.clientCaFile in code), or lacks its ` +
+          `intermediate certificates (${code})`
       )
   }
   // Several common names come as an array.

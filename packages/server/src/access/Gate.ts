@@ -35,7 +35,7 @@ export type Identified = Caller | Unauthorized
 
 const noToken = new Unauthorized({
   message: "this node needs a token: send the header Authorization: Bearer dkv_…, or give distkv --token-file, " +
-    "DISTKV_TOKEN or the node's --data-dir"
+    "DISTKV_TOKEN or the node's --data-dir (token or tokenFile in code)"
 })
 const unknownToken = new Unauthorized({ message: "the token is not known to this cluster; it may have been revoked" })
 const otherOperator = new Unauthorized({

@@ -5,9 +5,10 @@ import type { InvalidRequest } from "@distkv/core"
 import { Effect, Result } from "effect"
 import { createReadStream } from "node:fs"
 import { buffer } from "node:stream/consumers"
-import { findCredentials } from "./Credentials.ts"
+import { findCredentials, readToken } from "./Credentials.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import { defaultUrls, type EndpointFlags } from "./Flags.ts"
+import { findLocalSocket } from "./LocalSocket.ts"
 import { renewUrl } from "./Renewal.ts"
 import { statFile } from "./streams/SameFile.ts"
 
@@ -52,8 +53,13 @@ const readCertificate = Effect.fnUntraced(function*(
 export const clientOptions = Effect.fnUntraced(function*(
   flags: EndpointFlags
 ): Effect.fn.Return<ClientOptions & InternalOptions, CommandFailed | InvalidRequest> {
+  const { dataDir, tokenFile, urls } = flags
+  const local = dataDir !== undefined && urls === defaultUrls ? yield* findLocalSocket(dataDir) : null
+  if (local !== null) {
+    // The socket itself gives the operator's rights. An address keeps the client from looking up a name.
+    return { ...(tokenFile !== undefined && (yield* readToken(tokenFile))), endpoints: ["http://127.0.0.1"], local }
+  }
   const { url, ...credentials } = yield* findCredentials(flags)
-  const { dataDir, urls } = flags
   const followsNode = url !== undefined && dataDir !== undefined && urls === defaultUrls
   return {
     ...credentials,

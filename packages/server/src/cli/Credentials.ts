@@ -27,7 +27,7 @@ const parseToken = (text: string, source: string): Found =>
     ? Effect.succeed({ token: Redacted.make(text) })
     : Effect.fail(misused(`${source} must contain only a token, which begins with dkv_; see distkv token create`))
 
-const readToken = (file: string, remedy = "name a file that contains a token"): Found =>
+export const readToken = (file: string, remedy = "name a file that contains a token"): Found =>
   isToken(file) && !existsSync(file)
     ? Effect.fail(misused("--token-file takes the name of a file; to give the token itself, set DISTKV_TOKEN"))
     : Effect.flatMap(
@@ -39,7 +39,7 @@ const readToken = (file: string, remedy = "name a file that contains a token"): 
 const operatorRemedy = (dataDir: string): string =>
   existsSync(join(dataDir, "identity.json")) && !existsSync(join(dataDir, operatorFiles.url))
     ? `the node in ${dataDir} has not served HTTP, which commands need. If a program embeds it, use ServerLayer ` +
-      "there, or call another member with --endpoint. If it is stopped, run distkv start"
+      "or open there, or call another member with --endpoint. If it is stopped, start that program, or run distkv start"
     : "name the data directory of a running node, as the user that runs it"
 
 const readOperatorFile = (dataDir: string, file: keyof typeof operatorFiles): Effect.Effect<string, CommandFailed> =>

@@ -37,6 +37,6 @@ export interface Serving {
   readonly metrics: CallMetrics | null
   /** Null without a tracer. */
   readonly spans: Spans | null
-  /** The callers are in the node's own process. */
+  /** The callers belong to the node's own program. */
   readonly isTrusted: boolean
 }

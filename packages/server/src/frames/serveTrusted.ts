@@ -1,4 +1,4 @@
-/** Serves a channel from the node's own process, such as a port to another thread. */
+/** Serves channels of the node's own program: a port to another thread, or the local socket. */
 import type { Channel } from "@distkv/client/internal"
 import type { DistKv } from "@distkv/core"
 import { backendFor, type Run, Spans } from "@distkv/core/internal"
@@ -10,7 +10,7 @@ import { Caller } from "../access/Caller.ts"
 import { FrameServer } from "./FrameServer.ts"
 import type { FrameLimits } from "./Serving.ts"
 
-/** The other thread may be blocked for any time. The node's own limits still hold. */
+/** The other side may be blocked for any time. The node's own limits still hold. */
 const limits: FrameLimits = {
   maxValueBytes: Infinity,
   maxCallBytes: Infinity,
@@ -31,11 +31,15 @@ const makeBoundlessPools = (): Pools =>
 /** The time for the calls in progress when the scope closes, in milliseconds. */
 const drainMs = 1000
 
-/** The caller needs no token, and has all rights, also to `join`. Closing the scope drains and closes the channel. */
-export const serveTrusted = (kv: DistKv["Service"], channel: Channel): Effect.Effect<void, never, Scope.Scope> =>
-  Effect.withFiber((fiber) => Effect.withTracerEnabled(start(kv, channel, Spans.of(fiber)), false))
+/** Callers need no token, and have all rights, also to `join`. Closing the scope drains and closes their channels. */
+export const acceptTrusted = (kv: DistKv["Service"]): Effect.Effect<(channel: Channel) => void, never, Scope.Scope> =>
+  Effect.withFiber((fiber) => Effect.withTracerEnabled(start(kv, Spans.of(fiber)), false))
 
-const start = Effect.fnUntraced(function*(kv: DistKv["Service"], channel: Channel, spans: Spans | null) {
+/** The same for one channel. */
+export const serveTrusted = (kv: DistKv["Service"], channel: Channel): Effect.Effect<void, never, Scope.Scope> =>
+  Effect.map(acceptTrusted(kv), (accept) => accept(channel))
+
+const start = Effect.fnUntraced(function*(kv: DistKv["Service"], spans: Spans | null) {
   const run: Run = Effect.runForkWith(yield* Effect.context())
   const backend = backendFor(kv, run)
   const gate = { isInDoubt: () => false, catchUp: () => Effect.void }
@@ -49,5 +53,5 @@ const start = Effect.fnUntraced(function*(kv: DistKv["Service"], channel: Channe
       Effect.ensuring(Effect.sync(() => server.destroy()))
     )
   )
-  server.accept(channel, () => Effect.succeed(caller))
+  return (channel: Channel): void => server.accept(channel, () => Effect.succeed(caller))
 })

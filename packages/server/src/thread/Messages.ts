@@ -16,6 +16,8 @@ export interface WorkerData {
   readonly minimumLogLevel: LogLevel.LogLevel
   readonly isTracing: boolean
   readonly hasDiscovery: boolean
+  /** See `BucketKeys.ts`. */
+  readonly asksForKeys: boolean
 }
 
 /** One end of the line for the transport's counters. `answered[0]` is the number of the last answered request. */
@@ -30,9 +32,9 @@ export interface HttpAddress {
   readonly url: string
 }
 
-/** `resolve` goes to the service, the others to the node. */
+/** `resolve` and `bucketKeys` go to the service, the others to the node. */
 export type Request =
-  | { readonly name: "drain" | "reloadCertificate" | "reloadKeys" }
+  | { readonly name: "drain" | "expectClose" | "reloadCertificate" | "reloadKeys" | "bucketKeys" }
   | { readonly name: "resolve"; readonly peer: string }
 
 export type RequestMessage =

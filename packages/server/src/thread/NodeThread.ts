@@ -4,6 +4,7 @@ import { describeThrown, Spans } from "@distkv/core/internal"
 import { Cause, Context, Deferred, Effect, Exit, References, type Scope } from "effect"
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from "node:worker_threads"
 import type { NodePlan } from "../ServerPlan.ts"
+import { answerKeys, findGiveKeys, type GiveKeys, withGiveKeys } from "./BucketKeys.ts"
 import { makeGateMemory, shutGateSync } from "./CommitGate.ts"
 import { type PackedFailure, unpackFailure } from "./Failures.ts"
 import { type HttpAddress, reportBatch, type StatsLine, type ToNode, type ToService } from "./Messages.ts"
@@ -11,7 +12,7 @@ import { packPlan } from "./Options.ts"
 import { PortChannel } from "./PortChannel.ts"
 import { Replay } from "./Replay.ts"
 import { Requests } from "./Requests.ts"
-import { cannotStart, findEntry, spawn } from "./Spawning.ts"
+import { cannotStart, findEntry, readModuleUrl, spawn } from "./Spawning.ts"
 import { openStatsLine } from "./Stats.ts"
 
 /** A thread cannot end while a write to a stuck disk is pending. It is then left behind after this time. */
@@ -32,14 +33,16 @@ export class NodeThread {
   readonly #exited = Deferred.makeUnsafe<void>()
   #reports = 0
 
-  constructor(worker: Worker, port: MessagePort, stats: StatsLine, context: Context.Context<never>) {
+  constructor(worker: Worker, port: MessagePort, stats: StatsLine, context: Context.Context<never>, give?: GiveKeys) {
     const run = Effect.runForkWith(context)
     const discovery = Context.getOrUndefined(context, Discovery)
     this.channel = new PortChannel(port)
     this.requests = new Requests(
       (message) => this.#post(message),
       (request) =>
-        run(Effect.suspend(() => request.name === "resolve" ? discovery!.resolve(request.peer) : Effect.void))
+        request.name === "resolve"
+          ? run(Effect.suspend(() => discovery!.resolve(request.peer)))
+          : run(answerKeys(give!))
     )
     this.stats = stats
     this.#worker = worker
@@ -138,14 +141,16 @@ export const startThread = Effect.fnUntraced(function*(
   plan: NodePlan
 ): Effect.fn.Return<NodeThread, StartError, Scope.Scope> {
   const context = yield* Effect.context()
+  const give = findGiveKeys(plan)
   const settings = {
-    plan: yield* packPlan(plan),
+    plan: yield* packPlan(give === undefined ? plan : withGiveKeys(plan, undefined)),
+    asksForKeys: give !== undefined,
     gate: makeGateMemory(),
     minimumLogLevel: yield* References.MinimumLogLevel,
     isTracing: yield* Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber) !== null)),
     hasDiscovery: Context.getOrUndefined(context, Discovery) !== undefined
   }
-  const entry = yield* findEntry(import.meta.url)
+  const entry = yield* findEntry(readModuleUrl())
   const onExit = () => shutGateSync(settings.gate)
   yield* Effect.acquireRelease(
     Effect.sync(() => process.on("exit", onExit)),
@@ -156,7 +161,7 @@ export const startThread = Effect.fnUntraced(function*(
     const [near, far] = openStatsLine()
     return Effect.map(
       spawn(entry, { ...settings, port: port2, stats: far }),
-      (worker) => new NodeThread(worker, port1, near, context)
+      (worker) => new NodeThread(worker, port1, near, context, give)
     )
   })
   return yield* Effect.acquireRelease(start, (thread) => thread.close)

@@ -1,14 +1,15 @@
 /** The entry point of a node's thread. It runs the node until the service closes it. */
 import { Discovery, DistKv, type StartError } from "@distkv/core"
+import { findNodeCalls } from "@distkv/core/internal"
 import { Disk, realDisk } from "@distkv/storage-lmdb/internal"
-import { SshTransport } from "@distkv/transport-ssh"
 import { Context, Effect, Exit, Layer, Logger, References, Scope, Tracer } from "effect"
 import { receiveMessageOnPort, workerData } from "node:worker_threads"
 import { serveTrusted } from "../frames/serveTrusted.ts"
-import { HttpServer } from "../http/HttpServer.ts"
-import { HttpListener } from "../http/listener/HttpListener.ts"
-import { assembleNode, assembleServer, type NodeServices } from "../ServerAssembly.ts"
+import type { NodeServices } from "../NodeAssembly.ts"
+import { nodeHere, serverHere } from "../ServerPlacement.ts"
 import type { NodePlan, ServerPlan } from "../ServerPlan.ts"
+import { httpListenerKey, httpServerKey, transportKey } from "../ServiceKeys.ts"
+import { askForKeys, withGiveKeys } from "./BucketKeys.ts"
 import { passGate, shutGate } from "./CommitGate.ts"
 import { type PackedFailure, packFailure } from "./Failures.ts"
 import type { Request, ToNode, ToService, WorkerData } from "./Messages.ts"
@@ -19,7 +20,7 @@ import { Requests } from "./Requests.ts"
 import { serveStats } from "./Stats.ts"
 
 const data = workerData as WorkerData
-const plan = unpack(data.plan) as NodePlan | ServerPlan
+const given = unpack(data.plan) as NodePlan | ServerPlan
 const post = (message: ToService): void => data.port.postMessage(message)
 const channel = new PortChannel(data.port)
 const reporter = new Reporter(data.port)
@@ -27,12 +28,20 @@ const reporter = new Reporter(data.port)
 let services = Context.empty()
 
 const serve = ({ name }: Request): Effect.Effect<void> | undefined => {
-  if (name === "drain") return Context.getOrUndefined(services, HttpServer)?.drain
-  if (name === "reloadKeys") return Context.getOrUndefined(services, SshTransport)?.reload
-  return Context.getOrUndefined(services, HttpListener)?.reload
+  if (name === "drain") return Context.getOrUndefined(services, httpServerKey)?.drain
+  if (name === "expectClose") {
+    const kv = Context.getOrUndefined(services, DistKv)
+    return kv && findNodeCalls(kv)?.expectClose
+  }
+  if (name === "reloadKeys") return Context.getOrUndefined(services, transportKey)?.reload
+  return Context.getOrUndefined(services, httpListenerKey)?.reload
 }
 
 const requests: Requests = new Requests(post, (request) => run(serve(request) ?? Effect.void))
+
+const plan: typeof given = data.asksForKeys
+  ? withGiveKeys(given, askForKeys(requests.ask({ name: "bucketKeys" })))
+  : given
 
 const discovery = Discovery.of({
   resolve: (peer) => requests.ask({ name: "resolve", peer }) as ReturnType<Discovery["Service"]["resolve"]>
@@ -53,12 +62,12 @@ const findFailure = (exit: Exit.Exit<unknown, unknown>): PackedFailure | undefin
 const runNode = Effect.scoped(Effect.gen(function*() {
   // This scope closes after the node, so that the calls in progress get their answers.
   const serving = yield* Scope.fork(yield* Effect.scope)
-  const layer: Layer.Layer<NodeServices, StartError> = "http" in plan ? assembleServer(plan) : assembleNode(plan)
+  const layer: Layer.Layer<NodeServices, StartError> = "http" in given ? serverHere(plan as ServerPlan) : nodeHere(plan)
   const built = services = yield* Layer.build(layer)
   const kv = Context.get(built, DistKv)
   yield* Scope.provide(serveTrusted(kv, channel), serving)
-  serveStats(data.stats, Context.get(built, SshTransport).stats)
-  const http = Context.getOrUndefined(built, HttpServer)
+  serveStats(data.stats, Context.get(built, transportKey).stats)
+  const http = Context.getOrUndefined(built, httpServerKey)
   post({ _tag: "Started", http: http && { host: http.host, port: http.port, url: http.url } })
   post({ _tag: "Stopped", failure: findFailure(yield* Effect.exit(kv.stopped)) })
   return yield* Effect.never

@@ -1,5 +1,6 @@
 /** Starts the worker of a node. */
 import { InvalidRequest } from "@distkv/core"
+import { findPlace } from "@distkv/files/internal"
 import { Effect } from "effect"
 import { existsSync } from "node:fs"
 import { dirname, extname, join } from "node:path"
@@ -7,18 +8,35 @@ import { fileURLToPath } from "node:url"
 import { Worker } from "node:worker_threads"
 import type { WorkerData } from "./Messages.ts"
 
+/** The path of the thread's program, or its text. */
+export type Entry = { readonly path: string } | { readonly source: string }
+
+/** A bundler may leave a name in its place that its output does not define. */
+export const readModuleUrl = (): string | undefined => {
+  try {
+    return import.meta.url
+  } catch {
+    return undefined
+  }
+}
+
 /** The entry lies beside this module, in the sources and in a build. A bundler moves this module, but not the entry. */
-export const findEntry = (moduleUrl: string | undefined): Effect.Effect<string, InvalidRequest> =>
-  Effect.suspend(() => {
-    const own = moduleUrl?.startsWith("file:") === true ? fileURLToPath(moduleUrl) : undefined
-    const entry = own === undefined ? undefined : join(dirname(own), `NodeThreadMain${extname(own)}`)
-    return entry !== undefined && existsSync(entry) ? Effect.succeed(entry) : Effect.fail(
-      new InvalidRequest({
-        message: `thread: true needs the file ${entry ?? "NodeThreadMain.js"}, which a bundler has probably left ` +
-          "out: mark distkv as external in the bundler, or leave out thread"
-      })
-    )
-  })
+export const findEntry = Effect.fnUntraced(function*(
+  moduleUrl: string | undefined
+): Effect.fn.Return<Entry, InvalidRequest> {
+  const own = moduleUrl?.startsWith("file:") === true ? fileURLToPath(moduleUrl) : undefined
+  const path = own === undefined ? undefined : join(dirname(own), `NodeThreadMain${extname(own)}`)
+  if (path !== undefined && existsSync(path)) return { path }
+  const { source } = yield* Effect.promise(() => import("./EmbeddedEntry.ts"))
+  if (source === undefined) {
+    return yield* new InvalidRequest({
+      message: `thread: true needs the file ${path ?? "NodeThreadMain.js"}, which a bundler has probably left ` +
+        "out: mark distkv as external in the bundler, or leave out thread"
+    })
+  }
+  // Text has no place of its own from which it could find the packages with native code.
+  return { source: `((__filename) => {${source}\n})(${JSON.stringify(findPlace("lmdb") ?? process.execPath)})` }
+})
 
 /** The options that decide how modules are found, what they may do, and how they connect and warn. */
 const keptSwitches =
@@ -38,11 +56,12 @@ export const selectExecArgv = (given: ReadonlyArray<string>): Array<string> =>
 export const cannotStart = (reason: string): InvalidRequest =>
   new InvalidRequest({ message: `the node's thread cannot be started (${reason}): leave out thread` })
 
-export const spawn = (entry: string, data: WorkerData): Effect.Effect<Worker, InvalidRequest> =>
+export const spawn = (entry: Entry, data: WorkerData): Effect.Effect<Worker, InvalidRequest> =>
   Effect.try({
     try: () =>
-      new Worker(entry, {
+      new Worker("path" in entry ? entry.path : entry.source, {
         name: "distkv",
+        eval: "source" in entry,
         execArgv: selectExecArgv(process.execArgv),
         workerData: data,
         transferList: [data.port, data.stats.port]

@@ -1,17 +1,17 @@
 /** The services of a node that runs in its own thread. This module is loaded only if `thread` is set. */
 import { FrameLink, serviceOverLink } from "@distkv/client/internal"
 import { DistKv, InvalidRequest, type StartError } from "@distkv/core"
-import { SshTransport } from "@distkv/transport-ssh"
 import { Context, Deferred, Effect, Function, Layer } from "effect"
-import { HttpServer } from "../http/HttpServer.ts"
-import { HttpListener } from "../http/listener/HttpListener.ts"
-import type { NodeServices, Services } from "../ServerAssembly.ts"
+import type { HttpListener } from "../http/listener/HttpListener.ts"
+import type { NodeServices } from "../NodeAssembly.ts"
+import type { Services } from "../ServerAssembly.ts"
 import type { NodePlan, ServerPlan } from "../ServerPlan.ts"
-import type { HttpAddress } from "./Messages.ts"
+import { expectCloseKey, httpListenerKey, httpServerKey, transportKey } from "../ServiceKeys.ts"
+import type { HttpAddress, Request } from "./Messages.ts"
 import { type NodeThread, startThread } from "./NodeThread.ts"
 import { askForStats } from "./Stats.ts"
 
-const tell = ({ requests }: NodeThread, name: "drain" | "reloadCertificate" | "reloadKeys"): Effect.Effect<void> =>
+const tell = ({ requests }: NodeThread, name: Exclude<Request["name"], "resolve">): Effect.Effect<void> =>
   Effect.asVoid(Effect.orDie(requests.ask({ name })))
 
 /** There is no other node to choose. */
@@ -24,7 +24,11 @@ const start = Effect.fnUntraced(function*(plan: NodePlan) {
   const link = new FrameLink("the node's thread", thread.channel, unheard, { isSilenceFatal: false })
   const kv = yield* serviceOverLink(link, Deferred.await(thread.stopped))
   const transport = { reload: tell(thread, "reloadKeys"), stats: askForStats(thread.stats, () => thread.isRunning) }
-  return { http, services: Context.add(Context.make(DistKv, kv), SshTransport, transport), thread }
+  const services = Context.make(DistKv, kv).pipe(
+    Context.add(transportKey, transport),
+    Context.add(expectCloseKey, tell(thread, "expectClose"))
+  )
+  return { http, services, thread }
 })
 
 /** Sockets cannot leave their thread, so the service cannot serve on the node's listener. */
@@ -46,6 +50,6 @@ export const nodeInThread = (plan: NodePlan): Layer.Layer<NodeServices, StartErr
 export const serverInThread = (plan: ServerPlan): Layer.Layer<Services, StartError> =>
   Layer.effectContext(Effect.map(start(plan), ({ http, services, thread }) =>
     services.pipe(
-      Context.add(HttpServer, { ...http!, drain: tell(thread, "drain") }),
-      Context.add(HttpListener, describeListener(thread, http!))
+      Context.add(httpServerKey, { ...http!, drain: tell(thread, "drain") }),
+      Context.add(httpListenerKey, describeListener(thread, http!))
     )))

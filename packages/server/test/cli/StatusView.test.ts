@@ -41,6 +41,15 @@ const clusterOf = (members: ReadonlyArray<MemberJson>, over: Partial<ClusterJson
 const textOf = (lines: ReadonlyArray<string>): string => stripVTControlCharacters(lines.join("\n"))
 
 describe("the status of a cluster", () => {
+  it("says if the loss of one zone would end the quorum", () => {
+    const replica = { expect: 3, waiting: null, missing: [], otherClusters: [], changes: [], changeCount: 0 }
+    const show = (criticalZones?: ReadonlyArray<string>) =>
+      textOf(statusLines(clusterOf([memberOf(1)], { replica: { ...replica, criticalZones } })))
+    assert.include(show(["a", "b"]), "zones     the loss of a or b would end the quorum")
+    assert.include(show([]), "zones     the quorum survives")
+    assert.notInclude(show(), "zones")
+  })
+
   it("begins with the loss of the quorum: who is not reached, and what to do", () => {
     const text = textOf(statusLines(
       clusterOf([memberOf(1, dead), memberOf(2, dead), memberOf(3, unknown)], { leader: null, failureTolerance: null })

@@ -1,4 +1,4 @@
-import { describe, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 import { DistKvClient } from "../../src/client.ts"
 import { startCluster } from "../process/TestCluster.ts"
@@ -23,6 +23,9 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", ()
       yield* Effect.promise(async () => {
         const page = await visit(node.ready.http)
         await signIn(page, token)
+        const headers = { authorization: `Bearer ${token}` }
+        const counters = await fetch(`${node.ready.http}/dashboard/counters`, { headers })
+        assert.propertyVal(await counters.json(), "startedWith", "flags")
         const problems = region(page, "Problems")
         await expectTexts(page.locator("[data-label=Health]"), ["healthy", "healthy", "healthy"])
         for (const chart of await page.locator(".readings").all()) await expectText(chart, /^(0\.)?[1-9]/)

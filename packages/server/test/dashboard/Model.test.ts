@@ -42,6 +42,7 @@ const sample = (node: Partial<Sample["node"]>, changes: Partial<Sample> = {}): S
   revision: 0,
   bounds: [0.001, 0.011],
   durations: {},
+  startedWith: "flags",
   node: node as Sample["node"],
   ...changes
 })
@@ -91,6 +92,14 @@ describe("the dashboard's model", () => {
     assert.include(rates, { writes: 50, reads: 10, writeTail: 11, readMedian: null })
     assert.closeTo(rates?.writeMedian ?? 0, 6, 1e-9)
     assert.isNull(ratesBetween(after, before))
+  })
+
+  it("takes latencies from the node's calls, which include the requests", () => {
+    const before = sample({ reads: 0 }, { calls: { read: [0, 0, 0], write: [9, 0, 0] } })
+    const calls = { read: [2, 0, 0], write: [9, 4, 0] }
+    const after = sample({ reads: 2 }, { uptimeMs: 1000, calls, durations: { set: [0, 0, 1] } })
+    assert.include(ratesBetween(before, after), { readMedian: 0.5 })
+    assert.closeTo(ratesBetween(before, after)?.writeMedian ?? 0, 6, 1e-9)
   })
 
   it.each<[string, Cluster]>([
@@ -171,6 +180,12 @@ describe("the dashboard's model of replicas", () => {
       `a is waiting (${waiting}),One more failure stops the cluster`,
       replicas({ waiting }, { failureTolerance: 0 }, { voter: false })
     ],
+    ["spread voters", "", replicas({ criticalZones: [] })],
+    [
+      "a critical zone",
+      "One zone can take the quorum with it (the loss of x would end the quorum)",
+      replicas({ criticalZones: ["x"] })
+    ],
     ["no cluster", `a is waiting for a cluster (${waiting})`, replicas({ waiting }, { ...leaderless, members: [] })],
     ["no leader", `There is no leader (${waiting})`, replicas({ waiting }, leaderless)],
     [
@@ -181,6 +196,18 @@ describe("the dashboard's model of replicas", () => {
   ])("judges %s", (_, expected, view) => {
     const found = findingsOf(view, []).map(({ report, title }) => report === undefined ? title : `${title} (${report})`)
     assert.strictEqual(found.join(), expected)
+  })
+
+  it.each(["flags", "options"] as const)("advises in %s if the node was started with them", (startedWith) => {
+    const samples = [1, 9].map((count) => sample({ leaderPauses: count, leaderChanges: count }, { startedWith }))
+    const views = [
+      cluster({ voter: false }),
+      cluster({}, { members: [] }),
+      replicas({ expect: 2 }, {}, { voter: false }),
+      replicas({ otherClusters }, { clusterId: "1" })
+    ]
+    const remedies = views.flatMap((view) => findingsOf(view, samples)).map(({ remedy }) => remedy)
+    assert.deepStrictEqual(remedies.map((remedy) => remedy.includes("--")), Array(12).fill(startedWith === "flags"))
   })
 
   it("advises no changes by hand", () => {

@@ -10,7 +10,8 @@ import { runCommand } from "./Commands.ts"
 import { eventually, patience, spawnProgram, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 
 /** True for a revision that only the new cluster has. */
-const isFarAbove = (revision: string, old: number): boolean => Number(revision) > old + 10 ** 13
+const isFarAbove = (revision: string, old: number): boolean =>
+  Number(revision) > old + 10 ** 12 && Number(revision) < 10 ** 14
 
 /** Flips one bit in the middle of a file. */
 const flip = (file: string): void => {

@@ -6,6 +6,7 @@ import * as fs from "node:fs"
 import * as https from "node:https"
 import * as path from "node:path"
 import { text as textOf } from "node:stream/consumers"
+import { pathToFileURL } from "node:url"
 import { drawPorts } from "../../src/FreePorts.ts"
 import { issue, writePair } from "../network/Certificates.ts"
 import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
@@ -49,7 +50,10 @@ beforeAll(() =>
     const { certFile, keyFile } = writePair(dir, pair)
     const tls = ["--tls-cert", certFile, "--tls-key", keyFile]
     const peers = (yield* drawPorts("127.0.0.1", 2))!.map((port) => `127.0.0.1:${port}`)
-    const flags = ["--peers", peers.join(), "--expect", "2", "--disk-quota", "1024MiB", ...tls]
+    const bucket = path.join(dir, "bucket")
+    fs.mkdirSync(bucket)
+    const backup = ["--backup", pathToFileURL(bucket).href]
+    const flags = ["--peers", peers.join(), "--expect", "2", "--disk-quota", "1024MiB", ...backup, ...tls]
     const env = { DISTKV_SECRET: "s".repeat(32) }
     const nodes = yield* Effect.forEach(
       peers,

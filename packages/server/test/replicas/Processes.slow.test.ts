@@ -14,7 +14,7 @@ const timeout = "1 minute"
 const askCluster = (node: NodeProcess) => Effect.flatMap(clientOf([node]), (client) => client.cluster({ timeout }))
 
 it.live(
-  "replicas found one cluster and replace a lost directory, and one with --join never founds",
+  "replicas found one cluster and replace a lost directory, a clone starts anew, and one with --join never founds",
   () =>
     Effect.gen(function*() {
       const root = yield* temporaryDirectory
@@ -54,9 +54,45 @@ it.live(
       assert.notStrictEqual(again.ready.nodeId, lost.ready.nodeId)
       assert.strictEqual(Buffer.from((yield* (yield* clientOf([again])).get("k", { timeout })).value).toString(), "v")
 
+      const [original] = kept
+      yield* original.signal("SIGSTOP")
+      fs.cpSync(path.join(root, "r1"), path.join(root, "clone"), { recursive: true })
+      yield* original.signal("SIGCONT")
+      const markFile = path.join(root, "mark")
+      fs.renameSync(path.join(root, "clone", "mark"), markFile)
+      const clone = yield* startNode(path.join(root, "clone"), [...same, "--mark-file", markFile], {
+        env: { DISTKV_SECRET: secret }
+      })
+      yield* until(
+        "the clone has a new id",
+        () => /ready/.test(clone.stdout()) && fs.existsSync(`${markFile}.set-aside`)
+      )
+      assert.notInclude(clone.stdout(), original.ready.nodeId)
+      assert.include(clone.stderr(), "the old data is set aside")
+
       yield* until("it says why it waits", () => joiner.stderr().includes("no member of a cluster has answered"))
       assert.isNull((yield* askCluster(joiner)).clusterId)
       for (const node of [joiner, lost, again, ...kept]) assert.notInclude(node.stdout() + node.stderr(), "dkv_")
     }),
   testLimitMs
 )
+
+it.live("with --ephemeral, the one that stays serves after SIGTERM to the two others", () =>
+  Effect.gen(function*() {
+    const root = yield* temporaryDirectory
+    const doors = yield* Effect.all([makeForwarder, makeForwarder, makeForwarder])
+    const flags = ["--peers", doors.map(({ address }) => address).join(), "--ephemeral"]
+    const start = (place: 0 | 1 | 2) =>
+      Effect.tap(
+        startNode(path.join(root, `r${place}`), flags, { env: { DISTKV_SECRET: secret } }),
+        ({ ready }) => Effect.sync(() => void (doors[place].target.port = portOf(ready.raft)))
+      )
+    const [stays, ...going] = yield* Effect.all([start(0), start(1), start(2)], { concurrency: 3 })
+    for (const node of [stays, ...going]) yield* node.serves
+    for (const node of going) yield* node.signal("SIGTERM")
+    for (const node of going) assert.strictEqual((yield* node.ended).status, 0)
+    yield* (yield* clientOf([stays])).set("k", "v", { timeout })
+    assert.include((yield* askCluster(stays)).replica?.waiting, "1 of 3 voters")
+    // The last voter would wait for a newcomer.
+    yield* stays.signal("SIGKILL")
+  }), testLimitMs)

@@ -1,6 +1,6 @@
 /** `start` and `demo`: the commands that run nodes. Their code is loaded only when they run. */
 import type { HostPort } from "@distkv/core"
-import { flawOfTiming, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
+import { backupSettings, flawOfTiming, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
@@ -10,6 +10,13 @@ import { choice, count, dataDir, Json, orUndefined, repeated, settingFlags, togg
 import { listenerFlags, listenerOptions } from "../node/ListenerFlags.ts"
 import { findSecrets, replicaFlags } from "../node/ReplicaFlags.ts"
 import { traceFlags } from "../node/TraceSettings.ts"
+
+/** A refusal here repeats the text. So one that may have a password is left to the node, which does not. */
+const bucketUrl = SettingText.restricted(
+  { ...SettingText.text, metavar: "url" },
+  "s3://bucket/prefix or file:///path",
+  (text) => /^(s3|file):|@/.test(text)
+)
 
 const levels = { debug: "Debug", info: "Info", warn: "Warn", error: "Error", none: "None" } as const
 
@@ -59,6 +66,12 @@ const startFlags = {
   trustLoopback: toggle("trust-loopback", "If --http is a loopback address, let callers without a token act as admin"),
   rateLimit: count("rate-limit", 1, "The most requests per second of each token or SSH key (default: no limit)"),
   settings: settingFlags(nodeSettings),
+  backup: orUndefined(valued(
+    "backup",
+    bucketUrl,
+    "Back up continuously to s3://bucket/prefix or file:///path, and let empty replicas start from there"
+  )),
+  backupTimes: settingFlags(backupSettings),
   transport: settingFlags(sshSettings),
   storage: settingFlags(lmdbSettings),
   readyFile: orUndefined(

@@ -1,12 +1,36 @@
 /** `backup`, `restore`, `verify`, `defrag` and `recover`: commands for data outside a running cluster. */
-import { SettingText } from "@distkv/core/internal"
-import { Effect } from "effect"
+import { maxFirstRevision, SettingText } from "@distkv/core/internal"
+import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { misused } from "../ExitStatus.ts"
-import { dataDir, endpoints, Json, orUndefined, timeoutWith, toggle, valued } from "../Flags.ts"
+import { count, dataDir, endpoints, Json, orUndefined, timeoutWith, toggle, valued } from "../Flags.ts"
 import { unlessStopped } from "../Signals.ts"
 
-const file = Argument.String("file").pipe(Argument.withDescription("The backup file"))
+const file = Argument.String("file").pipe(
+  Argument.withDescription("The backup file, or the URL of a continuous backup")
+)
+
+const isUrl = (text: string): boolean => /^[a-z][a-z\d]+:\/\//i.test(text)
+
+const bucketUrl = (description: string) =>
+  Argument.String("url").pipe(
+    Argument.withDescription(description),
+    Argument.optional,
+    Argument.map(Option.getOrUndefined)
+  )
+
+const loadBucketCommands = Effect.promise(() => import("../offline/bucket.ts"))
+
+/** A time without a zone would mean different moments on different machines. */
+const time: SettingText.Notation<number> = {
+  metavar: "time",
+  expected: "a time with its zone, such as 2027-03-01T14:29:59Z",
+  parse: (text) => {
+    const isWhole = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i.test(text.trim())
+    const at = isWhole ? Date.parse(text.trim().replace(" ", "T").replace(" ", "")) : Number.NaN
+    return Number.isNaN(at) ? undefined : at
+  }
+}
 
 const target = Argument.String("file").pipe(
   Argument.withDescription("The file to write the backup to, or - for standard output")
@@ -15,6 +39,17 @@ const target = Argument.String("file").pipe(
 const markFile = orUndefined(
   valued("mark-file", SettingText.file, "The node's mark file (default: mark in the data directory)")
 )
+
+const minRevision = orUndefined(valued(
+  "min-revision",
+  SettingText.restricted(
+    SettingText.whole,
+    `a whole number from 1 to ${maxFirstRevision}`,
+    (revision) => revision >= 1 && revision <= maxFirstRevision
+  ),
+  "Begin at this revision, or at the clock or the data's revision if one of them is higher",
+  "none"
+))
 
 export const backupCommand = Command.make(
   "backup",
@@ -44,6 +79,9 @@ export const restoreCommand = Command.make("restore", {
     Flag.withDefault("127.0.0.1:12000")
   ),
   noTokens: toggle("no-tokens", "Leave out the access tokens of the backup", "reported"),
+  minRevision,
+  at: orUndefined(valued("at", time, "With a URL, restore the state at this time (default: the latest)", "none")),
+  atRevision: count("at-revision", 1, "With a URL, restore the state at this revision", "none"),
   fromEtcd: toggle("from-etcd", "The file is a snapshot of etcd, made by etcdctl snapshot save", "none"),
   skipHashCheck: toggle(
     "skip-hash-check",
@@ -54,7 +92,13 @@ export const restoreCommand = Command.make("restore", {
 }, (flags) =>
   Effect.gen(function*() {
     if (flags.skipHashCheck && !flags.fromEtcd) return yield* misused("--skip-hash-check needs --from-etcd")
-    const restore = flags.fromEtcd
+    const moments = [flags.at, flags.atRevision].filter((given) => given !== undefined).length
+    const isBucket = isUrl(flags.file) && !flags.fromEtcd
+    if (moments > 1) return yield* misused("--at and --at-revision cannot be used together")
+    if (moments > 0 && !isBucket) return yield* misused("--at and --at-revision need the URL of a continuous backup")
+    const restore = isBucket
+      ? (yield* loadBucketCommands).restoreFromBucket
+      : flags.fromEtcd
       ? (yield* Effect.promise(() => import("../offline/etcd/restoreFromEtcd.ts"))).restoreFromEtcd
       : (yield* Effect.promise(() => import("../offline/restore.ts"))).restore
     yield* unlessStopped(restore({ ...flags, json: yield* Json }))
@@ -65,12 +109,23 @@ export const restoreCommand = Command.make("restore", {
         command: "distkv restore monday.backup --data-dir n1",
         description: "Then start the node in n1, and after it the others with empty directories"
       },
+      {
+        command: "distkv restore s3://shop/kv --at 2027-03-01T14:29:59Z --data-dir n1",
+        description: "Go back to a moment of a continuous backup"
+      },
       { command: "distkv restore --from-etcd etcd.db --data-dir n1", description: "Move from etcd" }
     ])
   )
 
-export const verifyCommand = Command.make("verify", { dataDir, markFile }, (flags) =>
+export const verifyCommand = Command.make("verify", {
+  dataDir,
+  markFile,
+  url: bucketUrl("A continuous backup, to check that instead")
+}, ({ url, ...flags }) =>
   Effect.gen(function*() {
+    if (url !== undefined) {
+      return yield* unlessStopped((yield* loadBucketCommands).verifyBucket({ url, json: yield* Json }))
+    }
     const { verify } = yield* Effect.promise(() => import("../offline/verify.ts"))
     yield* unlessStopped(verify({ ...flags, json: yield* Json }))
   })).pipe(Command.withDescription("Check every record in the data directory of a stopped node"))
@@ -89,14 +144,21 @@ export const recoverCommand = Command.make("recover", {
     "Confirm that the old cluster is abandoned, and create a new one from this node's data",
     "reported"
   ),
-  timeout: timeoutWith("Has no effect; kept for compatibility")
-}, (flags) =>
+  minRevision,
+  timeout: timeoutWith("Has no effect; kept for compatibility"),
+  url: bucketUrl("A continuous backup: declare its cluster dead instead, so that empty replicas start from it")
+}, ({ url, ...flags }) =>
   Effect.gen(function*() {
     if (!flags.forceNewCluster) {
       return yield* misused(
-        "recover permanently abandons the old cluster, including all writes that this node has not received: to " +
-          "confirm, add --force-new-cluster"
+        `recover permanently abandons the old cluster, including all writes that ${
+          url === undefined ? "this node" : "the bucket"
+        } has not ` +
+          "received: to confirm, add --force-new-cluster"
       )
+    }
+    if (url !== undefined) {
+      return yield* unlessStopped((yield* loadBucketCommands).declareBucketDead({ url, json: yield* Json }))
     }
     const { recover } = yield* Effect.promise(() => import("../offline/recover.ts"))
     yield* unlessStopped(recover({ ...flags, json: yield* Json }))

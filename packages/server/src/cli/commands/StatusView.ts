@@ -98,9 +98,15 @@ const replicaLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
   replica === undefined ? [] : [
     ...(replica.expect === null ? [] : [`expect    ${replica.expect} ${replica.expect === 1 ? "voter" : "voters"}`]),
     ...(replica.waiting === null ? [] : [`waiting   ${styled("yellow", escapeField(replica.waiting))}`]),
+    ...(replica.criticalZones === undefined ? [] : [`zones     ${describeZones(replica.criticalZones)}`]),
     ...replica.missing.map(({ address, reason }) => `missing   ${escapeField(`${address}: ${reason}`)}`),
     ...replica.otherClusters.map((other) => `SPLIT     ${styled("red", escapeField(describeOtherCluster(other)))}`)
   ]
+
+const describeZones = (critical: ReadonlyArray<string>): string =>
+  critical.length === 0
+    ? "the quorum survives the loss of any one zone"
+    : styled("yellow", escapeField(`the loss of ${critical.join(" or ")} would end the quorum`))
 
 /** The changes that the cluster has made by itself. */
 const changeLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
@@ -111,6 +117,17 @@ const changeLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
       ...replica.changes.map((change) => [new Date(change.at).toISOString(), describeChange(change)])
     ])
   ]
+
+const backupLines = ({ backup }: ClusterJson): ReadonlyArray<string> => {
+  if (backup === undefined) return []
+  const { ageMs, problem, revision, url } = backup
+  const age = ageMs === 0 ? "up to date" : `${((ageMs ?? 0) / 1000).toFixed(1)} s behind`
+  const held = revision === null ? "no revision is known to be there" : `has revision ${revision}, ${age}`
+  return [
+    `backup    ${escapeField(url)}: ${ageMs === null ? "only the leader knows its age" : held}`,
+    ...(problem === null ? [] : [`          ${styled("yellow", escapeField(problem))}`])
+  ]
+}
 
 /** The status of the contacted node, its cluster and the members. */
 export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
@@ -124,6 +141,7 @@ export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   `log       committed ${cluster.commit}, applied ${cluster.applied}`,
   ...snapshots(cluster),
   ...replicaLines(cluster),
+  ...backupLines(cluster),
   ...(cluster.members.length === 0 ? [] : [`quorum    ${tolerance(cluster)}`, "", ...memberTable(cluster)]),
   ...changeLines(cluster)
 ]

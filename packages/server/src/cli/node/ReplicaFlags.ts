@@ -1,5 +1,5 @@
 /** The flags of `start` for identical replicas. The secret has no flag, because arguments are visible to all users. */
-import { environmentName, replicaSettings, SettingText, startSettings } from "@distkv/core/internal"
+import { environmentName, platformSettings, replicaSettings, SettingText, startSettings } from "@distkv/core/internal"
 import { readSecrets } from "@distkv/transport-ssh/internal"
 import { Config, Effect, Option, type Redacted } from "effect"
 import { type Command, Flag } from "effect/cli"
@@ -17,6 +17,7 @@ export const replicaFlags = {
     valued("secret-file", SettingText.file, "The cluster's secret, from distkv secret (default: DISTKV_SECRET)")
   ),
   times: settingFlags(replicaSettings),
+  platform: settingFlags(platformSettings),
   operatorTokenFile: orUndefined(
     valued(
       "operator-token-file",

@@ -26,7 +26,9 @@ export const logStatusChanges: Effect.Effect<never, Shutdown, DistKv> = Effect.g
   while (true) {
     const changed = backend.nextChange()
     const status = yield* kv.status
-    if (wasAccepted && status.refused !== null) yield* Effect.logError(refusalText[status.refused])
+    if (wasAccepted && status.refused !== null) {
+      yield* Effect.logError(status.replica?.waiting ?? refusalText[status.refused])
+    }
     wasAccepted = status.refused === null
     const rolledBack = status.members.filter((member) => member.rolledBack === true).map((member) => member.id)
     for (const id of rolledBack) {

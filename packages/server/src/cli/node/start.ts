@@ -1,14 +1,16 @@
 /** Runs one node: creates its keys, builds its layers, joins a cluster, and waits for its end. */
-import { checkSettings, DistKv, type SettingsInput, type Status } from "@distkv/core"
-import { joinOneOf } from "@distkv/core/internal"
+import { checkSettings, DistKv, type SettingsInput, type Status, type StorageFailed } from "@distkv/core"
+import { isOutdated, joinOneOf } from "@distkv/core/internal"
 import { Keys, SshTransport } from "@distkv/transport-ssh"
 import { Context, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { HttpServer } from "../../http/HttpServer.ts"
 import { HttpListener } from "../../http/listener/HttpListener.ts"
+import { StartedWith } from "../../http/serving/StartedWith.ts"
+import { finishSettingAside, setDataAside } from "../../local/Lives.ts"
 import { assembleServer } from "../../ServerAssembly.ts"
-import { planServer } from "../../ServerPlan.ts"
+import { mayBeOutdated, planServer, type ServerPlan } from "../../ServerPlan.ts"
 import { keyExchangeSteps } from "../commands/KeyCommands.ts"
 import type { StartFlags } from "../commands/NodeCommands.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
@@ -115,7 +117,15 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
     ...(yield* listenerOptions(flags.http, flags.listener)),
     secret: flags.secrets,
     operatorTokenFile: flags.replica.operatorTokenFile,
-    settings: { ...settings, ...flags.settings, ...flags.replica.times, start: join === null ? start : { join: [] } },
+    backup: flags.backup,
+    settings: {
+      ...settings,
+      ...flags.settings,
+      ...flags.replica.times,
+      ...flags.replica.platform,
+      ...flags.backupTimes,
+      start: join === null ? start : { join: [] }
+    },
     transport: { ...transport, ...flags.transport },
     storage: { ...storage, ...flags.storage }
   }
@@ -124,6 +134,17 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
   yield* check(flags, options.settings)
   const plan = yield* Effect.mapError(planServer(options), (error) => misused(error.message))
+  yield* Effect.mapError(finishSettingAside(plan), asFailure)
+  while (yield* runNode(flags, logged, plan, join)) yield* Effect.mapError(setDataAside(plan), asFailure)
+}, Effect.scoped)
+
+/** Returns true if the node has stopped because its data is to be set aside. */
+const runNode = Effect.fnUntraced(function*(
+  flags: StartFlags,
+  logged: Logging.LoggedNode,
+  plan: ServerPlan,
+  join: ReadonlyArray<string> | null
+) {
   yield* makeKeys(flags)
   const withReplacementSteps = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
     effect.pipe(
@@ -131,7 +152,9 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
       Effect.mapError(asFailure)
     )
   const context = yield* withReplacementSteps(
-    Layer.build(Layer.provide(assembleServer(plan), TraceExport.layer(flags.traces)))
+    Layer.build(
+      Layer.provide(assembleServer(plan), [TraceExport.layer(flags.traces), Layer.succeed(StartedWith, "flags")])
+    )
   )
   const kv = Context.get(context, DistKv)
   logged.id = (yield* Effect.mapError(kv.status, asFailure)).nodeId
@@ -144,7 +167,12 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   // Once the node is closed, `stopped` has the reason.
   const loggingChanges = Effect.catchTag(logStatusChanges, "Shutdown", () => Effect.never)
   const work = Effect.all([enterCluster(flags, join, http), loggingChanges], { concurrency: "unbounded" })
-  yield* Effect.raceFirst(Effect.provideContext(work, context), withReplacementSteps(kv.stopped))
+  const stopped = Effect.catchIf(
+    Effect.as(kv.stopped, false),
+    (error: StorageFailed) => mayBeOutdated(plan) && isOutdated(error),
+    () => Effect.succeed(true)
+  )
+  return yield* Effect.raceFirst(Effect.as(Effect.provideContext(work, context), false), withReplacementSteps(stopped))
 }, Effect.scoped)
 
 /** Runs a node until it gets a stop signal, is permanently refused, or its storage fails. */

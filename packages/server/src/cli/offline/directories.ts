@@ -21,11 +21,14 @@ const harmless: ReadonlySet<string> = new Set([
   "operator.token",
   "operator.url",
   "operator.listen",
+  "operator.socket",
   "lock",
   "lock.holder",
+  "lock.shared",
   ".gitignore",
   "replacement.unfinished",
   "replacement",
+  "restoring",
   "lost+found"
 ])
 

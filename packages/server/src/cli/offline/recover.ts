@@ -12,6 +12,7 @@ import { asFailure, fillDirectory } from "./restore.ts"
 interface Flags {
   readonly dataDir: string
   readonly markFile: string | undefined
+  readonly minRevision: number | undefined
   readonly json: boolean
 }
 
@@ -68,7 +69,8 @@ export const recover = (flags: Flags) =>
         made.directory,
         dataDir,
         first,
-        Effect.mapError(next, asFailure)
+        Effect.mapError(next, asFailure),
+        { minRevision: flags.minRevision }
       )
       const revision = header.newRevision
       return { oldClusterId: identity.clusterId, clusterId, nodeId: identity.nodeId, applied, keys, revision, others }

@@ -18,6 +18,7 @@ export interface RestoreFlags {
   readonly raft: string
   readonly file: string
   readonly noTokens: boolean
+  readonly minRevision?: number | undefined
   readonly json: boolean
 }
 
@@ -36,7 +37,7 @@ export const fillDirectory = Effect.fnUntraced(function*(
   home: string,
   first: FirstNode,
   next: Effect.Effect<Uint8Array | null, CommandFailed>,
-  dropTokens = false
+  options: Parameters<typeof Offline.beginFrom>[3]
 ) {
   const { key } = yield* Effect.mapError(Keys.init(home), asFailure)
   const { address, nodeId, raftPort } = first
@@ -44,7 +45,7 @@ export const fillDirectory = Effect.fnUntraced(function*(
   const clusterId = yield* Offline.drawClusterId
   const self = { id: nodeId, incarnation, publicKey: key.publicKey, address, http: null }
   const identity = { nodeId, incarnation, clusterId, founding: false, raftPort }
-  const header = yield* Offline.beginFrom(identity, self, next, { dropTokens })
+  const header = yield* Offline.beginFrom(identity, self, next, options)
     .pipe(
       // The reserve with which the node will run is not known here.
       Effect.provide(Layer.fresh(LmdbStorage.layer({ directory, reserveBytes: leastReserveBytes }))),
@@ -59,7 +60,7 @@ export const fillDirectory = Effect.fnUntraced(function*(
 
 /** Creates the node in a directory without data. If that fails, only keys are left, and `cleanUp` runs. */
 export const createFirstNode = Effect.fnUntraced(function*(
-  { dataDir, nodeId: given, noTokens, raft }: RestoreFlags,
+  { dataDir, minRevision, nodeId: given, noTokens, raft }: RestoreFlags,
   next: Effect.Effect<Uint8Array | null, CommandFailed>,
   cleanUp: Effect.Effect<void> = Effect.void
 ) {
@@ -77,7 +78,7 @@ export const createFirstNode = Effect.fnUntraced(function*(
   yield* checkWithoutData(dataDir)
   const nodeId = given ?? (yield* Offline.drawNodeId)
   const first = { nodeId, address: raft as Address, raftPort: null }
-  const filled = yield* fillDirectory(made.directory, dataDir, first, next, noTokens).pipe(
+  const filled = yield* fillDirectory(made.directory, dataDir, first, next, { dropTokens: noTokens, minRevision }).pipe(
     Effect.onError(() => cleanUp),
     Effect.mapError(explain)
   )
@@ -97,26 +98,34 @@ export const noteStartSteps = ({ dataDir, raft }: RestoreFlags, moreFlags = ""):
     { discard: true }
   )
 
+/** `more` are further fields for `--json`. */
+export const printRestored = Effect.fnUntraced(function*(
+  flags: RestoreFlags,
+  { clusterId, header, nodeId }: Effect.Success<ReturnType<typeof createFirstNode>>,
+  more: object = {}
+) {
+  const { dataDir } = flags
+  const revision = header.newRevision
+  const keys = header.keys - (header.leased ?? 0)
+  const tokens = header.tokens.map(tokenJson)
+  if (flags.json) {
+    const listed = tokens.length === 0 ? {} : flags.noTokens ? { droppedTokens: tokens } : { tokens }
+    return yield* printJson({ dataDir, nodeId, clusterId, keys, revision: String(revision), ...listed, ...more })
+  }
+  yield* printLine(
+    `restored ${keys} ${keys === 1 ? "key" : "keys"} as cluster ${clusterId}, revision ${revision}`
+  )
+  if (tokens.length > 0) {
+    const heading = flags.noTokens
+      ? "These tokens of the backup were dropped:"
+      : "These tokens are valid, even if they were revoked after the backup (--no-tokens drops them):"
+    yield* printLine(`${heading}\n${tokenTable(tokens)}`)
+  }
+  yield* noteStartSteps(flags)
+})
+
 export const restore = (flags: RestoreFlags) =>
   Effect.scoped(Effect.gen(function*() {
-    const { dataDir, file } = flags
-    yield* checkWithoutData(dataDir)
-    const { clusterId, header, nodeId } = yield* createFirstNode(flags, yield* openBackup(file))
-    const revision = header.newRevision
-    const keys = header.keys - (header.leased ?? 0)
-    const tokens = header.tokens.map(tokenJson)
-    if (flags.json) {
-      const listed = tokens.length === 0 ? {} : flags.noTokens ? { droppedTokens: tokens } : { tokens }
-      return yield* printJson({ dataDir, nodeId, clusterId, keys, revision: String(revision), ...listed })
-    }
-    yield* printLine(
-      `restored ${keys} ${keys === 1 ? "key" : "keys"} as cluster ${clusterId}, revision ${revision}`
-    )
-    if (tokens.length > 0) {
-      const heading = flags.noTokens
-        ? "These tokens of the backup were dropped:"
-        : "These tokens are valid, even if they were revoked after the backup (--no-tokens drops them):"
-      yield* printLine(`${heading}\n${tokenTable(tokens)}`)
-    }
-    yield* noteStartSteps(flags)
+    yield* checkWithoutData(flags.dataDir)
+    yield* printRestored(flags, yield* createFirstNode(flags, yield* openBackup(flags.file)))
   }))

@@ -43,14 +43,16 @@ const readStatus = Effect.fnUntraced(function*({ backend: { kv }, node }: Call<"
 })
 
 const cannotActivate = unimplemented(
-  "alarms cannot be raised by hand; a node reports NOSPACE while its free disk space is below --disk-reserve"
+  "alarms cannot be raised by hand; a node reports NOSPACE while its free disk space is below --disk-reserve " +
+    "(diskReserveBytes in code)"
 )
 const unknownAction = new Status("InvalidArgument", "distkv: the action must be GET, ACTIVATE or DEACTIVATE")
 
 const cannotDisarm: Record<Alarm, Status> = {
   NOSPACE: new Status(
     "FailedPrecondition",
-    "distkv: the disk is still full; the alarm ends by itself once the free space is above --disk-reserve"
+    "distkv: the disk is still full; the alarm ends by itself once the free space is above --disk-reserve " +
+      "(diskReserveBytes in code)"
   ),
   CORRUPT: new Status("FailedPrecondition", "distkv: this node's storage has failed; its log has the remedy")
 }

@@ -24,7 +24,7 @@ const refuse = (
 }
 
 export const unservedMethods: ReadonlyArray<Method> = [
-  ...refuse("Cluster", "change the members with `distkv member`, or start a node with --join", {
+  ...refuse("Cluster", "change the members with `distkv member`, or start a node with --join (join in code)", {
     MemberAdd: "/cluster/member/add",
     MemberRemove: "/cluster/member/remove",
     MemberUpdate: "/cluster/member/update",

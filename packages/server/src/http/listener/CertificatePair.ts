@@ -74,7 +74,7 @@ export const doubtsAbout = ({ issuers, leaf }: CertificatePair, host: string, no
   if ((isIP(host) === 0 ? leaf.checkHost(host, { subject: "never" }) : leaf.checkIP(host)) === undefined) {
     doubts.push(
       `is for ${leaf.subjectAltName ?? "no subjectAltName"}, not for ${host}: ` +
-        "issue one with that name, or set --advertise-http to a name that it has"
+        "issue one with that name, or set --advertise-http (advertiseHttp in code) to a name that it has"
     )
   }
   if (leaf.issuer !== leaf.subject && !issuers.some((issuer) => leaf.checkIssued(issuer))) {

@@ -46,7 +46,9 @@ export class Connections {
     const own = this.#byClient.get(client) ?? 0
     if (own >= this.#limitPerClient) {
       socket.destroy()
-      this.#onDrop(`${client} has ${own} open (--http-max-connections-per-client)`)
+      this.#onDrop(
+        `${client} has ${own} open (--http-max-connections-per-client, or httpLimits.maxConnectionsPerClient in code)`
+      )
       return false
     }
     if (!this.#isFull) this.#assign(socket, null)
@@ -114,7 +116,7 @@ export class Connections {
   }
 
   #drop(socket: Duplex): false {
-    this.#onDrop(`${this.#limit} are open (--http-max-connections)`)
+    this.#onDrop(`${this.#limit} are open (--http-max-connections, or httpLimits.maxConnections in code)`)
     this.#release(socket.destroy())
     return false
   }

@@ -24,7 +24,9 @@ export const hostOf = (url: string): string => URL.parse(url)?.hostname.replace(
 
 /** The reason to refuse these options, or undefined. */
 export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }: Exposure): string | undefined => {
-  if (tls !== undefined && insecure === true) return "--insecure-http and --tls-cert cannot be used together"
+  if (tls !== undefined && insecure === true) {
+    return "--insecure-http and --tls-cert cannot be used together (insecureHttp and tls in code)"
+  }
   if (tls === undefined && insecure !== true && !isLoopback(host)) {
     return `cannot serve HTTP on ${host} without TLS, because it is not a loopback address: add --tls-cert and ` +
       "--tls-key, or --insecure-http if a proxy terminates TLS (tls or insecureHttp in code)"
@@ -32,7 +34,8 @@ export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }:
   if (advertise === undefined) return undefined
   const url = parseNodeUrl(advertise)
   return url?.startsWith("http") !== true || isWildcard(hostOf(url))
-    ? `--advertise-http must be a URL at which clients reach this node, such as https://kv1:11000, not ${advertise}`
+    ? `--advertise-http must be a URL at which clients reach this node, such as https://kv1:11000, not ${advertise}` +
+      " (advertiseHttp in code)"
     : undefined
 }
 

@@ -176,17 +176,8 @@ const admitting = (
   }
 }
 
-const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
-  const host = options.host ?? "127.0.0.1"
-  const flaw = flawOfExposure(options)
-  if (flaw !== undefined) return yield* new InvalidRequest({ message: flaw })
-  const port = options.port ?? 11_000
-  if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-    return yield* new InvalidRequest({ message: `an HTTP port must be from 0 to 65535, not ${port}` })
-  }
-  const { headersTimeoutMs, idleTimeoutMs, requestTimeoutMs } = options
-  yield* checkMillis({ headersTimeoutMs, idleTimeoutMs, requestTimeoutMs })
-  const tls = options.tls === undefined ? null : yield* ServedCertificate.load(options.tls)
+/** A listener that does not listen yet, and the function that logs its errors. */
+const prepare = Effect.fnUntraced(function*(options: HttpListenerOptions, tls: ServedCertificate | null) {
   const server = newServer(options)
   const run = Effect.runForkWith(yield* Effect.context())
   const warn = (error: Error) => void run(Effect.logWarning("the HTTP listener failed", error))
@@ -207,6 +198,36 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   server.on("checkExpectation", (request, response) => handler(request, response, false))
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => answerBroken(error, socket))
   server.on("timeout", closeIfSilent)
+  const serve: HttpListener["Service"]["serve"] = (next, nextUpgrader = notYet, nextHttp2) =>
+    Effect.acquireRelease(
+      Effect.sync(() => {
+        handler = next
+        upgrader = nextUpgrader
+        http2 = nextHttp2
+      }),
+      () =>
+        Effect.sync(() => {
+          handler = starting
+          upgrader = notYet
+          http2 = undefined
+        })
+    )
+  return [{ connections, serve, server, tls, tunnel }, warn] as const
+})
+
+const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
+  const host = options.host ?? "127.0.0.1"
+  const flaw = flawOfExposure(options)
+  if (flaw !== undefined) return yield* new InvalidRequest({ message: flaw })
+  const port = options.port ?? 11_000
+  if (!Number.isInteger(port) || port < 0 || port > 65_535) {
+    return yield* new InvalidRequest({ message: `an HTTP port must be from 0 to 65535, not ${port}` })
+  }
+  const { headersTimeoutMs, idleTimeoutMs, requestTimeoutMs } = options
+  yield* checkMillis({ headersTimeoutMs, idleTimeoutMs, requestTimeoutMs })
+  const tls = options.tls === undefined ? null : yield* ServedCertificate.load(options.tls)
+  const [parts, warn] = yield* prepare(options, tls)
+  const { connections, server } = parts
   yield* Effect.acquireRelease(
     bind(server, host.replace(/^\[(.*)\]$/, "$1"), port, warn),
     () => close(server, connections)
@@ -217,29 +238,18 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
     : { host, port }
   const url = urlOf(options, bound)
   if (tls !== null) yield* Effect.forkScoped(tls.follow(hostOf(url)))
-  return HttpListener.of({
-    ...bound,
-    url,
-    connections,
-    tunnel,
-    tls,
-    reload: tls?.reload(hostOf(url)) ?? Effect.void,
-    server,
-    serve: (next, nextUpgrader = notYet, nextHttp2) =>
-      Effect.acquireRelease(
-        Effect.sync(() => {
-          handler = next
-          upgrader = nextUpgrader
-          http2 = nextHttp2
-        }),
-        () =>
-          Effect.sync(() => {
-            handler = starting
-            upgrader = notYet
-            http2 = undefined
-          })
-      )
-  })
+  return HttpListener.of({ ...parts, ...bound, url, reload: tls?.reload(hostOf(url)) ?? Effect.void })
+})
+
+/** A listener without a port. It serves the connections that its server is given as the event `connection`. */
+export const listenWithoutPort: Effect.Effect<HttpListener["Service"], never, Scope.Scope> = Effect.gen(function*() {
+  const [parts] = yield* prepare({}, null)
+  // Node begins to track idle connections and time limits at this event.
+  yield* Effect.acquireRelease(
+    Effect.sync(() => parts.server.emit("listening")),
+    () => close(parts.server, parts.connections)
+  )
+  return HttpListener.of({ ...parts, host: "localhost", port: 0, url: "http://localhost", reload: Effect.void })
 })
 
 const bind = (

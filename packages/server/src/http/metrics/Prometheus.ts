@@ -1,9 +1,11 @@
 /** `/metrics` in the Prometheus text format 0.0.4. Labels never contain keys, so their number is bounded. */
 import { type NodeMetrics, type Status, version } from "@distkv/core"
+import { bucketBounds, type CallDurations, type Durations } from "@distkv/core/internal"
 import type { HttpListener } from "../listener/HttpListener.ts"
+import { writeBackupMetrics } from "./BackupMetrics.ts"
 import { Exposition, type Labels } from "./Exposition.ts"
 import { writeReplicaMetrics } from "./ReplicaMetrics.ts"
-import { bucketBounds, type Durations, type RequestMetrics } from "./RequestMetrics.ts"
+import type { RequestMetrics } from "./RequestMetrics.ts"
 
 /** The media type of the format. */
 export const prometheusType = "text/plain; version=0.0.4; charset=utf-8"
@@ -29,16 +31,19 @@ export const render = (
   status: Status,
   node: NodeMetrics,
   requests: RequestMetrics,
-  sample: ProcessSample
+  sample: ProcessSample,
+  calls?: CallDurations
 ): string => {
   const out = new Exposition("distkv_")
   cluster(out, status)
   writeReplicaMetrics(out, status)
+  writeBackupMetrics(out, status)
   raft(out, status, node)
   peers(out, status, node)
   storage(out, node)
   snapshots(out, node)
   keyValue(out, node, requests)
+  if (calls !== undefined) callDurations(out, calls)
   store(out, status, node)
   runtime(out, node, requests, sample)
   certificate(out, sample)
@@ -206,6 +211,14 @@ const keyValue = (out: Exposition, node: NodeMetrics, requests: RequestMetrics):
     [...requests.durations].flatMap(([op, durations]) => histogram(op, durations))
   )
 }
+
+const callDurations = (out: Exposition, { read, write }: CallDurations): void =>
+  out.family(
+    "kv_call_duration_seconds",
+    "histogram",
+    "Time that reads and writes take in this node, including those of a service that embeds it.",
+    [...histogram("read", read), ...histogram("write", write)]
+  )
 
 const histogram = (op: string, durations: Durations): Array<readonly [string, Labels, number]> => {
   const samples: Array<readonly [string, Labels, number]> = []

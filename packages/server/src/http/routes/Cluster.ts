@@ -60,6 +60,7 @@ const clusterJson = (status: Status, encryption: EncryptionJson | null): Cluster
   revision: status.revision,
   ready: status.ready,
   ...(status.replica === undefined ? {} : { replica: status.replica }),
+  ...(status.backup === undefined ? {} : { backup: status.backup }),
   members: status.members.map((member) => memberJson(status, member))
 })
 
@@ -73,6 +74,7 @@ const encodeCluster = (json: ClusterJson): string =>
     commit: text(json.commit),
     applied: text(json.applied),
     revision: String(json.revision),
+    ...(json.backup && { backup: { ...json.backup, revision: text(json.backup.revision) } }),
     members: json.members.map((member) => ({ ...member, match: text(member.match) }))
   })
 

@@ -1,11 +1,12 @@
 /** The dashboard's page, and the data that only it needs. */
 import { defect } from "@distkv/client/internal"
 import type { NodeMetrics, ServiceError } from "@distkv/core"
+import { bucketBounds } from "@distkv/core/internal"
 import { Effect } from "effect"
-import { bucketBounds } from "../metrics/RequestMetrics.ts"
 import { type Answer, jsonAnswer, noCache, problemAnswer } from "../protocol/Answer.ts"
 import type { RawRow, Serve } from "../serving/Route.ts"
 import type { Serving } from "../serving/Serving.ts"
+import { StartedWith } from "../serving/StartedWith.ts"
 
 /** The page cannot use `/metrics`: a scrape restarts the measurement of the event loop, and JSON has no durations. */
 export interface Counters {
@@ -16,12 +17,17 @@ export interface Counters {
   readonly bounds: ReadonlyArray<number>
   /** The number of HTTP requests in each bucket, by operation. */
   readonly durations: Readonly<Record<string, ReadonlyArray<number>>>
+  /** The same for all reads and writes of the node, also embedded ones. A service that wraps a node's has none. */
+  readonly calls?: { readonly read: ReadonlyArray<number>; readonly write: ReadonlyArray<number> } | undefined
+  readonly startedWith: StartedWith
 }
 
-const counters = ({ kv, metrics, view }: Serving): Effect.Effect<Answer, ServiceError> =>
-  Effect.map(kv.metrics, (node) => {
+const counters = ({ backend, kv, metrics, view }: Serving): Effect.Effect<Answer, ServiceError> =>
+  Effect.zipWith(kv.metrics, StartedWith, (node, startedWith) => {
     const durations = Object.fromEntries(Array.from(metrics.durations, ([name, { buckets }]) => [name, [...buckets]]))
-    const json: Counters = { uptimeMs: performance.now(), node, bounds: bucketBounds, durations }
+    const calls = backend.durations &&
+      { read: [...backend.durations.read.buckets], write: [...backend.durations.write.buckets] }
+    const json: Counters = { uptimeMs: performance.now(), node, bounds: bucketBounds, durations, calls, startedWith }
     return jsonAnswer(JSON.stringify(json), view.headers())
   })
 

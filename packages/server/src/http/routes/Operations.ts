@@ -41,12 +41,13 @@ export const operations: Rows<"operations"> = {
     operation: "other",
     rights: "read",
     local: true,
-    call: Effect.fnUntraced(function*({ kv, metrics, sample, view }, { request }) {
+    call: Effect.fnUntraced(function*({ backend, kv, metrics, sample, view }, { request }) {
       const node = yield* kv.metrics
       if (wantsJson(request.headers["accept"])) {
         return jsonAnswer(JSON.stringify(node), `Vary: Accept\r\n${view.headers()}`)
       }
-      return plain(Prometheus.render(yield* kv.status, node, metrics, yield* sample), Prometheus.prometheusType)
+      const page = Prometheus.render(yield* kv.status, node, metrics, yield* sample, backend.durations)
+      return plain(page, Prometheus.prometheusType)
     })
   }
 }

@@ -1,5 +1,5 @@
 /**
- * One program of seeded random calls, on five kinds of store. A careless caller must get in each of them what a careful
+ * One program of seeded random calls, on every kind of store. A careless caller must get in each of them what a careful
  * one gets in memory. `DISTKV_SEEDS` is the number of seeds, and `-t "seed 7:"` then picks one.
  */
 import { isFull, listSeeds } from "@distkv/harness"
@@ -20,7 +20,8 @@ describe.each(listSeeds(isFull ? 10 : 1))("seed %i:", (seed) => {
 
   it("a careful caller passes all steps, which make every call of the API", async () => {
     await (reference ??= playCarefully())
-    assert.deepStrictEqual(careful.listUnusedCalls(), [])
+    // Only a store in memory can skip time, so no other could give the same result.
+    assert.deepStrictEqual(careful.listUnusedCalls(), ["kv.advanceTime"])
   })
 
   forEachKind((store) =>

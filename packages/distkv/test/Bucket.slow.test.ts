@@ -1,0 +1,110 @@
+/** A service with a backup in a folder, and the commands that an operator runs on it. */
+import { programFile } from "@distkv/harness"
+import { execFile } from "node:child_process"
+import { once } from "node:events"
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { pathToFileURL } from "node:url"
+import { assert, it, onTestFinished, vi } from "vitest"
+import { type DistKv, type NodeOptions, open } from "../src/promises.ts"
+
+const patience = { timeout: 60_000, interval: 50 }
+
+const runCommand = (...args: ReadonlyArray<string>): Promise<{ readonly isOk: boolean; readonly text: string }> =>
+  new Promise((resolve) => {
+    execFile(
+      process.execPath,
+      [programFile, ...args],
+      { timeout: 60_000 },
+      (error, stdout, stderr) => resolve({ isOk: error === null, text: stdout + stderr })
+    )
+  })
+
+const makeSite = () => {
+  const folder = mkdtempSync(join(tmpdir(), "distkv-bucket-"))
+  const opened: Array<DistKv> = []
+  onTestFinished(async () => {
+    await Promise.all(opened.map((kv) => kv.close()))
+    rmSync(folder, { recursive: true, force: true })
+  })
+  mkdirSync(join(folder, "bucket"))
+  const start = async (name: string, options: Partial<NodeOptions> = {}): Promise<DistKv> => {
+    const kv = await open({ dataDir: join(folder, name), logLevel: "none", ...options })
+    opened.push(kv)
+    return kv
+  }
+  return { folder, start, url: pathToFileURL(join(folder, "bucket")).href }
+}
+
+const waitForBackup = (kv: DistKv, revision: number): Promise<void> =>
+  vi.waitFor(async () => assert.isAtLeast((await kv.status()).backup?.revision ?? 0, revision), patience)
+
+it("a damaged or missing record is named, leaves nothing behind, and spares the moments before it", async () => {
+  const { folder, start, url } = makeSite()
+  const kv = await start("data", { backup: url })
+  await waitForBackup(kv, 1)
+  const revisions: Array<number> = []
+  for (const value of ["1", "2", "3", "4"]) {
+    revisions.push((await kv.set("a", value)).revision)
+    await waitForBackup(kv, revisions.at(-1)!)
+  }
+  await kv.close()
+  const chain = join(folder, "bucket", "chain", "0000000000000")
+  const record = readdirSync(chain).sort().at(-2)!
+  const bytes = readFileSync(join(chain, record))
+  bytes[bytes.length >> 1]! ^= 1
+  const restored = join(folder, "restored")
+
+  for (const damage of [() => writeFileSync(join(chain, record), bytes), () => rmSync(join(chain, record))]) {
+    damage()
+    for (const command of [["verify", url], ["restore", url, "--data-dir", restored]]) {
+      const { isOk, text } = await runCommand(...command)
+      assert.isFalse(isOk, text)
+      assert.include(text, `chain/0000000000000/${record}`)
+      assert.isFalse(existsSync(restored))
+    }
+  }
+
+  const { isOk, text } = await runCommand("restore", url, "--data-dir", restored, "--at-revision", String(revisions[0]))
+  assert.isTrue(isOk, text)
+  const entry = await (await start("restored")).get("a")
+  assert.strictEqual(entry?.text(), "1")
+}, 120_000)
+
+it.each([false, true])(
+  "a campaign and a live value outlast a node that is declared dead; thread: %s",
+  async (thread) => {
+    const { folder, start, url } = makeSite()
+    const kv = await start("data", { backup: url, ephemeral: true, thread })
+    const limits = kv.collection<number>("limits/")
+    const live = await limits.live("rate")
+    const tokens: Array<number> = []
+    const job = kv.whileLeader("job", async ({ signal, token }) => {
+      tokens.push(token)
+      await once(signal, "abort")
+    }, { ttl: "2s" })
+    await vi.waitFor(() => assert.isNotEmpty(tokens), patience)
+    await waitForBackup(kv, (await limits.set("rate", 1)).revision)
+    const { clusterId } = await kv.status()
+
+    await vi.waitFor(
+      async () => assert.isTrue((await runCommand("recover", url, "--force-new-cluster")).isOk),
+      patience
+    )
+    // The node finds out when it has something to append.
+    await vi.waitFor(async () => {
+      await kv.set("b", "")
+      assert.notStrictEqual((await kv.status()).clusterId, clusterId)
+    }, patience)
+
+    assert.isTrue(existsSync(join(folder, "data", "set-aside")))
+    assert.strictEqual(await limits.get("rate"), 1)
+    const { revision } = await limits.set("rate", 2)
+    await vi.waitFor(() => assert.strictEqual(live.get(), 2), patience)
+    await vi.waitFor(() => assert.isAbove(tokens.at(-1)!, revision - 100), patience)
+    await kv.close()
+    await job
+  },
+  120_000
+)

@@ -1,0 +1,95 @@
+/**
+ * SIGTERM and SIGINT for the stores that `open` has started on disk. If the application listens too, their nodes only
+ * hand over their votes. Otherwise the stores close, and the process ends as it would have without this listener.
+ */
+import { Predicate } from "effect"
+import { constants } from "node:os"
+import { inspect } from "node:util"
+
+const stopSignals = ["SIGTERM", "SIGINT"] as const
+type StopSignal = typeof stopSignals[number]
+
+/** A terminal and the wrappers of a program may each pass on one signal. Within this time, all count as one. */
+const duplicateMs = 500
+/** A signal is forgotten if the application is still running after this time. */
+const rememberMs = 60_000
+/** The time that `signal-exit` gets to end the process. */
+const exitMs = 1000
+
+type Action = () => unknown
+
+/** Copies of this module share one, also across releases, or each would take the others for the application. */
+interface Listening {
+  /** Each `add` returns the function that undoes it. */
+  readonly addStore: (close: () => Promise<unknown>) => () => void
+  readonly addNode: (expectClose: Action) => () => void
+}
+
+const readCount = (emitter: unknown): number =>
+  Predicate.hasProperty(emitter, "count") && typeof emitter.count === "number" ? emitter.count : 0
+
+/** The listeners of `signal-exit` 3 and 4 do nothing while there is another one. */
+const countPassive = (): number =>
+  readCount(Reflect.get(process, "__signal_exit_emitter__")) +
+  readCount(Reflect.get(globalThis, Symbol.for("signal-exit emitter")))
+
+/** Calls fail once the store closes. An application that does not expect this must not cut the hand-over short. */
+const outlast = (error: unknown): void => {
+  const isShutdown = Predicate.hasProperty(error, "code") && error.code === "Shutdown"
+  if (!isShutdown && process.listenerCount("uncaughtException") === 1) process.stderr.write(`${inspect(error)}\n`)
+}
+
+class Listener implements Listening {
+  readonly #stores = new Set<() => Promise<unknown>>()
+  readonly #nodes = new Set<Action>()
+  readonly #handlers = stopSignals.map((signal) => [signal, () => this.#receive(signal)] as const)
+  #isEnding = false
+  /** True if the next signal is a second one. */
+  #isWarned = false
+
+  addStore(close: () => Promise<unknown>): () => void {
+    // Ahead of the others, because a listener from `once` is gone after its turn.
+    if (this.#stores.size === 0 && !this.#isEnding) {
+      for (const [signal, handler] of this.#handlers) process.prependListener(signal, handler)
+    }
+    this.#stores.add(close)
+    return () => {
+      if (this.#stores.delete(close) && this.#stores.size === 0 && !this.#isEnding) this.#stopListening()
+    }
+  }
+
+  addNode(expectClose: Action): () => void {
+    this.#nodes.add(expectClose)
+    return () => void this.#nodes.delete(expectClose)
+  }
+
+  #stopListening(): void {
+    for (const [signal, handler] of this.#handlers) process.off(signal, handler)
+  }
+
+  #receive(signal: StopSignal): void {
+    const isHandled = process.listenerCount(signal) > 1 + countPassive()
+    if (!isHandled && this.#isWarned) return this.#end(signal)
+    // Node handles signals between timers and immediates, so those that waited for a busy process come before this.
+    setTimeout(() => setImmediate(() => (this.#isWarned = true)), duplicateMs).unref()
+    setTimeout(() => (this.#isWarned = this.#isEnding), rememberMs).unref()
+    for (const expectClose of this.#nodes) expectClose()
+    if (isHandled || this.#isEnding) return
+    this.#isEnding = true
+    process.on("uncaughtException", outlast)
+    void Promise.all([...this.#stores].map((close) => close().catch(outlast))).then(() => this.#end(signal))
+  }
+
+  #end(signal: StopSignal): void {
+    const exit = () => process.exit(128 + constants.signals[signal])
+    this.#stopListening()
+    // Process 1 gets only signals that it handles.
+    if (process.pid === 1 || process.platform === "win32") return exit()
+    setTimeout(exit, exitMs)
+    process.kill(process.pid, signal)
+  }
+}
+
+const shared: unique symbol = Symbol.for("distkv signals")
+
+export const findListener = (): Listening => (process as { [shared]?: Listening })[shared] ??= new Listener()

@@ -1,0 +1,1 @@
+export { followCalls } from "@distkv/core/internal"

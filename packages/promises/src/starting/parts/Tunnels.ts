@@ -1,0 +1,3 @@
+import { SshTunnels } from "@distkv/transport-ssh"
+
+export const makeTunnels = SshTunnels.make

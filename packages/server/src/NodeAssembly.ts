@@ -1,0 +1,46 @@
+/** Builds the layers of a node from its plan. It loads nothing of HTTP. */
+import { type DistKv, DistKvLayer, type StartError } from "@distkv/core"
+import { SetsAside } from "@distkv/core/internal"
+import { LmdbStorage } from "@distkv/storage-lmdb"
+import { SshTransport } from "@distkv/transport-ssh"
+import { Effect, Layer } from "effect"
+import type { HttpListener } from "./http/listener/HttpListener.ts"
+import { warnOfFleetingDisk } from "./local/FleetingDisk.ts"
+import { listenLocally } from "./local/LocalListener.ts"
+import { mayBeOutdated, type NodePlan, settingsOf } from "./ServerPlan.ts"
+
+export type NodeServices = DistKv | SshTransport
+
+const backupLayer = ({ backup, dataDir }: NodePlan["options"]): Layer.Layer<never, StartError> =>
+  backup === undefined ? Layer.empty : Layer.unwrap(
+    Effect.map(Effect.promise(() => import("./backup/BackupLayer.ts")), (code) => code.backupLayer(backup, dataDir))
+  )
+
+export const assembleNode = (
+  { local, options, transport }: NodePlan,
+  listener?: HttpListener["Service"]
+): Layer.Layer<NodeServices, StartError> => {
+  const settings = settingsOf(options, listener?.url)
+  // A cluster admits no new node under the id of a member.
+  const setsAside = mayBeOutdated({ options, transport }) && settings.nodeId == null
+  const { ephemeral, start } = settings
+  // Replicas that are all on loopback share one machine, as in a first try or a test.
+  const mustLast = ephemeral !== true && typeof start === "object" && "peers" in start &&
+    !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
+  const node = DistKvLayer(settings).pipe(
+    Layer.provide(Layer.succeed(SetsAside, setsAside)),
+    Layer.provideMerge(SshTransport.layer({ onTunnel: listener?.tunnel, ...transport })),
+    Layer.provide(LmdbStorage.layer({
+      directory: options.dataDir,
+      markFile: options.markFile,
+      reserveBytes: options.diskReserveBytes,
+      commitTimeout: settings.commitTimeout,
+      ...options.storage
+    })),
+    Layer.provide(backupLayer(options)),
+    Layer.tap(() => mustLast ? warnOfFleetingDisk(options.dataDir) : Effect.void)
+  )
+  if (local === undefined) return node
+  const facts = { ...local, dataDir: options.dataDir, maxValueBytes: settings.limits?.valueBytes, http: listener }
+  return Layer.provideMerge(Layer.effectDiscard(listenLocally(facts)), node)
+}

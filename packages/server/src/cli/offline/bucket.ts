@@ -1,0 +1,99 @@
+/** `restore`, `verify` and `recover` for a continuous backup. The bucket's credentials come from the environment. */
+import { loadBackup } from "@distkv/core/internal"
+import { Effect, Exit, Pull, Scope, Stream } from "effect"
+import { openScratch } from "../../backup/Scratch.ts"
+import { openBucket } from "../../bucket/openBucket.ts"
+import { type CommandFailed, misused } from "../ExitStatus.ts"
+import { noteLine, printJson, printLine, styled } from "../Output.ts"
+import { checkWithoutData, prepareCleanup } from "./directories.ts"
+import { asFailure, createFirstNode, printRestored, type RestoreFlags } from "./restore.ts"
+
+const connect = Effect.fnUntraced(function*(url: string) {
+  const bucket = yield* Effect.mapError(openBucket({ url }), ({ message }) => misused(message))
+  const backup = yield* Effect.promise(loadBackup)
+  return { ...backup, chain: backup.openChain(bucket) }
+})
+
+const timeText = (at: number): string => new Date(at).toISOString()
+
+export interface MomentFlags {
+  /** Milliseconds since 1970. */
+  readonly at: number | undefined
+  readonly atRevision: number | undefined
+}
+
+export const restoreFromBucket = Effect.fnUntraced(function*(flags: RestoreFlags & MomentFlags) {
+  const { at, atRevision, dataDir, file: url } = flags
+  yield* checkWithoutData(dataDir)
+  const { chain, restoreMoment } = yield* connect(url)
+  const scratch = yield* Scope.fork(yield* Effect.scope)
+  // The first piece is asked for once the directory is locked. The scratch store goes before the directory is complete.
+  const begin = yield* Effect.cached(Scope.provide(
+    Effect.gen(function*() {
+      const restored = yield* restoreMoment(chain, { at, revision: atRevision }, yield* openScratch(dataDir))
+      return { ...restored, pull: yield* Stream.toPull(Stream.rechunk(restored.pieces, 1)) }
+    }),
+    scratch
+  ))
+  const next: Effect.Effect<Uint8Array | null, CommandFailed> = Effect.flatMap(begin, ({ pull }) => pull).pipe(
+    Effect.map(([piece]) => piece),
+    Effect.onError(() => Scope.close(scratch, Exit.void)),
+    Pull.catchDone(() => Effect.succeed(null)),
+    Effect.mapError(asFailure)
+  )
+  const made = yield* createFirstNode(flags, next, yield* prepareCleanup(dataDir))
+  const moment = yield* Effect.mapError(begin, asFailure)
+  const time = moment.at === null ? null : timeText(moment.at)
+  if (!flags.json) {
+    yield* printLine(`replayed ${chain.bucket.url} up to revision ${moment.revision}${time ? `, as of ${time}` : ""}`)
+  }
+  yield* printRestored(flags, made, { atRevision: String(moment.revision), at: time })
+  if (!flags.json) yield* noteLine("Give the new cluster another prefix for its backup: this one stays with the old.")
+}, Effect.scoped)
+
+interface UrlFlags {
+  readonly url: string
+  readonly json: boolean
+}
+
+const standings = {
+  open: "is not sealed, so its cluster may be running",
+  sealed: "is sealed",
+  claimed: "has just been restored",
+  dead: "was declared dead"
+} as const
+
+export const verifyBucket = Effect.fnUntraced(function*({ json, url: given }: UrlFlags) {
+  const { chain, verifyChain } = yield* connect(given)
+  const { url } = chain.bucket
+  const checked = yield* Effect.result(verifyChain(chain))
+  if (checked._tag === "Failure") {
+    const { _tag, message } = checked.failure
+    if (json && _tag === "ChainUnusable") yield* printJson({ url, sound: false, problems: [message] })
+    return yield* asFailure(checked.failure)
+  }
+  const { clusterId, latest, oldest, records, snapshots, standing } = checked.success
+  if (json) {
+    const [from, to] = [oldest, latest].map(({ at, revision }) => ({ at: timeText(at), revision: String(revision) }))
+    return yield* printJson({ url, sound: true, problems: [], clusterId, standing, records, snapshots, from, to })
+  }
+  yield* printLine(
+    `the backup of cluster ${clusterId} ${standings[standing]}; records: ${records}, snapshots: ${snapshots}`
+  )
+  yield* printLine(
+    `it keeps ${timeText(oldest.at)} to ${timeText(latest.at)}, revisions ${oldest.revision} to ${latest.revision}`
+  )
+  yield* printLine(`${styled("green", "sound")}: ${url}`)
+})
+
+export const declareBucketDead = Effect.fnUntraced(function*({ json, url: given }: UrlFlags) {
+  const { chain, declareDead } = yield* connect(given)
+  const { url } = chain.bucket
+  const { clusterId, moment, standing } = yield* Effect.mapError(declareDead(chain), asFailure)
+  if (json) return yield* printJson({ url, oldClusterId: clusterId, standing, revision: String(moment.revision) })
+  yield* printLine(
+    standing === "dead"
+      ? `cluster ${clusterId} is declared dead. Empty replicas now start from ${url}, as of ${timeText(moment.at)}`
+      : `nothing was changed: the backup of cluster ${clusterId} ${standings[standing]}`
+  )
+})

@@ -1,0 +1,31 @@
+/** Warns a replica whose directory will probably not outlast it, unless its settings say so. */
+import { Effect } from "effect"
+import { readFileSync, realpathSync } from "node:fs"
+
+/** The kind of storage that holds the path, by the text of `/proc/self/mountinfo`; null if it is one that lasts. */
+export const findFleetingMount = (mountInfo: string, path: string): string | null => {
+  const mounts = mountInfo.split("\n").map((line) => {
+    const [own = "", system = ""] = line.split(" - ")
+    const [, , , root = "", point = "-"] = own.split(" ")
+    const folder = point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)))
+    return { root, prefix: folder.replace(/\/?$/, "/"), type: system.split(" ")[0] }
+  })
+  // A later mount hides the earlier ones at and below its folder.
+  const mount = mounts.filter(({ prefix }) => `${path}/`.startsWith(prefix))
+    .sort((a, b) => a.prefix.length - b.prefix.length).at(-1)
+  if (mount?.root.includes("kubernetes.io~empty-dir") === true) return "an emptyDir"
+  if (mount?.type === "tmpfs" || mount?.type === "ramfs") return "a file system in memory"
+  return mount?.type === "overlay" || mount?.type === "fuse.fuse-overlayfs" ? "a container's overlay" : null
+}
+
+/** The directory must exist. Only Linux tells its mounts in this way, so other systems get no warning. */
+export const warnOfFleetingDisk = (directory: string): Effect.Effect<void> =>
+  Effect.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), realpathSync(directory))).pipe(
+    Effect.orElseSucceed(() => null),
+    Effect.flatMap((kind) =>
+      kind === null ? Effect.void : Effect.logWarning(
+        `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
+          "good. Use a persistent volume, or set ephemeral and backup"
+      )
+    )
+  )

@@ -40,12 +40,12 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --warm-up N      least seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders
   --rows LIST      client: some of writes, reads, locks, watches; workflows: of workflows, queue, backlog;
-                   etcd: some of put, txn, get, fan-out, resume, pages, lists
+                   etcd: some of put, txn, get, fan-out, resume, pages, lists; footprint: of start, idle, calls
   --at leader|all  etcd: the nodes that the clients call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;
                    bench/results/quick with --quick)
-  --install        first install wrk, etcd and Go (needs Debian and root); an etcd earlier on the PATH is still preferred
+  --install        first install wrk, etcd, Go and Redis (needs Debian and root); an etcd earlier on the PATH is still preferred
   --against COMMIT check: the commit or released version to compare with (default HEAD)
   --prove          check: compare this checkout with itself, and with itself slowed down by 10 %
   --from DIR       document: directory of the results (default bench/results)

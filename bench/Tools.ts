@@ -1,6 +1,7 @@
 /** The external programs that the benchmarks need. Contenders whose programs are missing are skipped with a message. */
 import { execFileSync, spawnSync } from "node:child_process"
 import { packages as etcdPackages, readEtcdVersion } from "./clusters/EtcdCluster.ts"
+import { packages as redisPackages } from "./footprint/Redis.ts"
 import { packages as wrkPackages } from "./load/Wrk.ts"
 
 const canRun = (command: string, ...args: ReadonlyArray<string>) => spawnSync(command, args).error === undefined
@@ -24,6 +25,6 @@ export const needWrk = (section: string): void => {
 
 export const installTools = (): void => {
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" }
-  const install = ["install", "-y", "-q", "--no-install-recommends", ...wrkPackages, ...etcdPackages]
+  const install = ["install", "-y", "-q", "--no-install-recommends", ...wrkPackages, ...etcdPackages, ...redisPackages]
   for (const args of [["update", "-q"], install]) execFileSync("apt-get", args, { stdio: ["ignore", 2, 2], env })
 }

@@ -9,6 +9,7 @@ import { check } from "./sections/check.ts"
 import { client } from "./sections/client.ts"
 import { cost } from "./sections/cost.ts"
 import { etcdProtocol } from "./sections/etcd/protocol.ts"
+import { footprint } from "./sections/footprint.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
 import { leases } from "./sections/leases.ts"
@@ -30,6 +31,7 @@ const everything: ReadonlyArray<Section> = [
   ttl,
   history,
   workflows,
+  footprint,
   cost,
   stress,
   growth,

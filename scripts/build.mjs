@@ -1,14 +1,17 @@
 /**
- * Builds what is published: each package's `dist`, the bundle of the program, and from these the root's `dist`, which
- * is the package `distkv`. Old output is deleted first, so that nothing of a removed file stays.
+ * Builds what is published: each package's `dist`, the bundles of the program and of the Promise API, and from these
+ * the root's `dist`, which is the package `distkv`. Old output is deleted first, so nothing of a removed file stays.
  *
  * npm also runs this as `prepare` when distkv is installed from a git URL. There is no workspace then, so this script
  * links the packages.
  */
 import { execFileSync } from "node:child_process"
-import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { dirname, join, relative, sep } from "node:path"
 import { readArguments } from "./arguments.mjs"
+import { copyDeclarations } from "./bundling/declarations.mjs"
+import { checkNode } from "./bundling/nodeVersion.mjs"
+import { bundlePromises } from "./bundling/promises.mjs"
 import { pageModule } from "./dashboard.mjs"
 import { manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
 
@@ -45,8 +48,9 @@ const toRelative = (specifier, file) => {
   return path.startsWith(".") ? path : `./${path}`
 }
 
-/** The program's modules are left out, since the bundle contains them. @param {string} path */
-const isPublished = (path) => !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)/.test(path)
+/** The modules of the program and of the Promise API are left out, since bundles contain them. @param {string} path */
+const isPublished = (path) =>
+  !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/]promises\./.test(path)
 
 const assemble = () => {
   for (const { folder, path } of packages) {
@@ -54,6 +58,15 @@ const assemble = () => {
     if (existsSync(join(path, "bin"))) cpSync(join(path, "bin"), join(dist, folder, "bin"), { recursive: true })
   }
   replaceImports(dist, toRelative)
+}
+
+/** The other entry points also run in browsers. */
+const guardNodeEntries = () => {
+  writeFileSync(join(dist, "checkNode.js"), `${checkNode}\n`)
+  for (const name of ["lmdb", "server", "ssh"]) {
+    const entry = join(dist, "distkv", `${name}.js`)
+    writeFileSync(entry, `import "../checkNode.js";\n${readFileSync(entry, "utf8")}`)
+  }
 }
 
 /** `distkv` must list the dependencies of its packages, in the same versions. */
@@ -87,3 +100,6 @@ const page = join(root, "packages", "server", "dist", "http", "routes", "Dashboa
 if (!existsSync(page)) throw new Error(`${page} was not built, so the dashboard cannot be put in its place`)
 writeFileSync(page, await pageModule())
 assemble()
+guardNodeEntries()
+await bundlePromises(join(dist, "promises"))
+copyDeclarations(join(root, "packages", "promises", "dist"), join(dist, "promises"))

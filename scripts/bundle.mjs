@@ -6,10 +6,11 @@
  *
  *   node scripts/bundle.mjs [DIRECTORY]     default: packages/server/dist
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs"
+import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
 import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
+import { collectLicences } from "./bundling/licences.mjs"
 import { pageModule } from "./dashboard.mjs"
 
 const server = join(dirname(fileURLToPath(import.meta.url)), "..", "packages", "server")
@@ -50,19 +51,7 @@ const { output } = await build({
     chunkFileNames: "[name]-[hash].mjs"
   }
 })
-/** The folders of the bundled packages, whose licences must be included. */
-const bundled = new Set(
-  output.flatMap((chunk) => "moduleIds" in chunk ? chunk.moduleIds : []).flatMap((module) =>
-    /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/.exec(module) ?? []
-  )
-)
-const licences = Array.from(bundled).sort().flatMap((folder) =>
-  readdirSync(folder).filter((name) => /^licen[cs]e/i.test(name)).map((name) => {
-    const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))
-    return `${manifest.name} ${manifest.version}\n\n${readFileSync(join(folder, name), "utf8").trim()}\n`
-  })
-)
-writeFileSync(join(building, "LICENSES.txt"), licences.join("\n\n"))
+writeFileSync(join(building, "LICENSES.txt"), collectLicences(output))
 // The entry is removed first and written last, so that a concurrent start finds a complete bundle or none.
 rmSync(entry, { force: true })
 replaceChunks()

@@ -2,8 +2,8 @@
 //
 //   node scripts/check.mjs [--slow | --full | --only a,b | --no-tests] [arguments for vitest …]
 //
-// `--slow` runs only the second tier, the files named *.slow.test.ts. `--only tests` chooses from both tiers. `--full`
-// runs both with DISTKV_TESTS=full, with which the longest tests run whole instead of a sample.
+// `--slow` runs only the second tier: the two slowest static checks, and the files named *.slow.test.ts. `--only tests`
+// chooses from both tiers. `--full` runs both with DISTKV_TESTS=full, with which the longest tests run whole.
 // If DISTKV_TEST_REPORT names a file, vitest also writes its results there as JSON.
 import { spawn, spawnSync } from "node:child_process"
 import { dirname, join } from "node:path"
@@ -37,6 +37,7 @@ const vitest = (args) => {
 const listRounds = (vitestArgs) => [
   [
     { name: "types", finds: "there are type errors", command: ["tsc", "-b", "--pretty"] },
+    { name: "lint", finds: "a rule of .oxlintrc.json is broken", command: ["oxlint", "--deny-warnings"] },
     { name: "tidy", finds: "a rule of scripts/tidy.mjs is broken", command: ["node", "scripts/tidy.mjs"] },
     {
       name: "format",
@@ -62,8 +63,8 @@ const listRounds = (vitestArgs) => [
       command: ["effect-tsgo", "diagnostics", "--severity", "error", "--project", "tsconfig.json"]
     },
     {
-      name: "lint",
-      finds: "a rule of .oxlintrc.json is broken",
+      name: "typed-lint",
+      finds: "a rule of .oxlintrc.json that needs types is broken",
       command: ["oxlint", "--type-aware", "--deny-warnings"]
     },
     // After a change of the sources, the tests' processes would run from them, and start three times as slowly.
@@ -108,15 +109,15 @@ const passes = async ({ command, finds, live = false, name }) => {
 /** This script's options come first. The rest is passed to vitest unchanged. */
 const [first = "", second = ""] = process.argv.slice(2)
 const mode = ["--slow", "--full", "--only", "--no-tests"].includes(first) ? first : null
-const only = mode === "--only" ? second.split(",") : mode === "--slow" ? ["bundle", "tests"] : undefined
+const slowChecks = ["effects", "typed-lint"]
+const only = mode === "--only" ? second.split(",") : mode === "--slow" ? [...slowChecks, "bundle", "tests"] : undefined
+const leftOut = mode === null ? slowChecks : mode === "--no-tests" ? ["scenarios", "bundle", "tests"] : []
 const vitestArgs = process.argv.slice(mode === null ? 2 : mode === "--only" ? 4 : 3)
 const otherTier = mode === null ? "**/*.slow.test.*" : mode === "--slow" ? "**/!(*.slow).test.*" : null
 if (mode === "--full") process.env["DISTKV_TESTS"] = "full"
 const rounds = listRounds([...otherTier === null ? [] : [`--exclude=${otherTier}`], ...vitestArgs])
 const all = rounds.flat()
-const chosen = only === undefined
-  ? all.filter(({ name }) => mode !== "--no-tests" || !["scenarios", "bundle", "tests"].includes(name))
-  : all.filter(({ name }) => only.includes(name))
+const chosen = all.filter(({ name }) => only?.includes(name) ?? !leftOut.includes(name))
 const usage = "npm test -- [--full | --only a,b | --no-tests] [arguments of vitest …], " +
   "or one of npm run test:slow, test:full, verify, types, lint, format"
 if (process.argv.includes("--help")) endWithUsage(usage)

@@ -1,10 +1,21 @@
-/** Packs what is published into `packed`: `distkv`, which holds everything, and the packages that it is made of. */
+/**
+ * Packs what is published into `packed`: `distkv`, which holds everything; `@distkv/promises`, which is its entry point
+ * `distkv/promises` alone; and the packages that `distkv` is made of.
+ */
 import { execFileSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { readArguments } from "./arguments.mjs"
-import { manifestIn, packages, publishedManifest, replaceImports, root, toPrivate } from "./published.mjs"
+import {
+  describePromises,
+  manifestIn,
+  packages,
+  publishedManifest,
+  replaceImports,
+  root,
+  toPrivate
+} from "./published.mjs"
 
 const { "no-parts": noParts = false, to = "packed" } = readArguments("npm run pack -- [--to DIRECTORY] [--no-parts]", {
   to: { type: "string" },
@@ -24,7 +35,20 @@ const pack = (name, path, manifest) => {
     cpSync(join(path, part), join(copy, part), { recursive: true })
   }
   replaceImports(join(copy, "dist"), toPrivate)
-  writeFileSync(join(copy, "package.json"), `${JSON.stringify(publishedManifest(manifest), null, 2)}\n`)
+  packCopy(copy, publishedManifest(manifest))
+}
+
+const packPromises = () => {
+  const copy = join(copies, "promises")
+  cpSync(join(root, "dist", "promises"), join(copy, "dist"), { recursive: true })
+  cpSync(join(root, "packages", "promises", "README.md"), join(copy, "README.md"))
+  cpSync(join(root, "LICENSE"), join(copy, "LICENSE"))
+  packCopy(copy, describePromises())
+}
+
+/** @param {string} copy @param {object} manifest */
+const packCopy = (copy, manifest) => {
+  writeFileSync(join(copy, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`)
   const args = ["pack", copy, "--ignore-scripts", "--silent", "--pack-destination", target]
   execFileSync("npm", args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], shell: onWindows })
 }
@@ -35,6 +59,7 @@ for (const name of readdirSync(target)) if (/^distkv-.*\.tgz$/.test(name)) rmSyn
 const copies = mkdtempSync(join(tmpdir(), "distkv-pack-"))
 try {
   pack("distkv", root, manifestIn(root))
+  packPromises()
   for (const { folder, manifest, path } of noParts ? [] : packages) {
     if (manifest.private !== true) pack(folder, path, manifest)
   }

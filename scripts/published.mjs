@@ -19,11 +19,14 @@ export const root = join(dirname(fileURLToPath(import.meta.url)), "..")
  * @property {string} name
  * @property {string} version
  * @property {boolean} [private]
+ * @property {string} [license]
+ * @property {{ node: string }} [engines]
  * @property {Record<string, string | Target | null>} [exports]
  * @property {{ exports?: Record<string, Target | null> }} [publishConfig]
  * @property {Record<string, string>} [scripts]
  * @property {Record<string, boolean>} [allowScripts]
  * @property {Record<string, string>} [dependencies]
+ * @property {Record<string, string>} [optionalDependencies]
  * @property {Record<string, string>} [devDependencies]
  * @property {Record<string, string>} [peerDependencies]
  */
@@ -114,3 +117,24 @@ export const publishedManifest = (
   ...(manifest.dependencies && { dependencies: withVersions(manifest.dependencies) }),
   ...(manifest.peerDependencies && { peerDependencies: withVersions(manifest.peerDependencies) })
 })
+
+/** The manifest of `@distkv/promises`. The one in its folder describes the sources, which are not published. */
+export const describePromises = () => {
+  const { dependencies = {}, engines, exports = {}, license, optionalDependencies, version } = manifestIn(root)
+  const entry = JSON.parse(JSON.stringify(exports["./promises"]).replaceAll("dist/promises/", "dist/"))
+  return {
+    name: "@distkv/promises",
+    version,
+    license,
+    description: "A strongly consistent key-value store that a Node service carries inside itself, with Promises",
+    keywords: ["distkv", "raft", "key-value", "distributed", "embedded", "lock", "leader-election"],
+    type: "commonjs",
+    sideEffects: false,
+    main: entry.default.default,
+    types: entry.default.types,
+    exports: { ".": entry, "./package.json": "./package.json" },
+    engines,
+    dependencies: { lmdb: dependencies["lmdb"] },
+    optionalDependencies
+  }
+}

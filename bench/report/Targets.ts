@@ -1,4 +1,6 @@
 /** The performance targets, and tables that compare results with them. */
+import { release } from "../footprint/Installs.ts"
+import { findSampleRatio, findSize, startRatios } from "../footprint/Samples.ts"
 import { findLatestEvent, findListMemoryRatio } from "./EtcdFigures.ts"
 import {
   cpuTime,
@@ -199,6 +201,24 @@ const targets: ReadonlyArray<Target> = [
       same(2),
       findRatioWithInterval(`reading, ${due}`, "short backlog", "long backlog")
     )
+  ),
+  ...startRatios.flatMap(([own, rival, cpu, memory]) => [
+    atMost(
+      "footprint",
+      `processor time to the first write, ${own} / ${rival}`,
+      same(cpu),
+      findSampleRatio("cpu", own, rival)
+    ),
+    atMost(
+      "footprint",
+      `memory above bare Node, ${own} / ${rival}`,
+      same(memory),
+      findSampleRatio("memory", own, rival)
+    )
+  ]),
+  atMost("footprint", "installed size of @distkv/promises, MB", same(35), findSize("@distkv/promises")),
+  ...["connect, 64 writing", "connect, 64 reading", "open, 64 writing", "open, 64 reading"].map((label) =>
+    atLeast("footprint", `${label} / ${release}`, same(1), findRatioWithInterval(label, "distkv", release))
   ),
   atMost("cost", "memory of an idle node, MB", same(160), findIdleMemory),
   atMost("growth", "memory of a node after 1 million keys of 256 bytes / etcd's", same(1), memoryAtMillion("filled")),

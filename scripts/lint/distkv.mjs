@@ -93,10 +93,18 @@ const forbiddenGlobals = new Map([
 for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotask"]) {
   forbiddenGlobals.set(timer, "use Effect.sleep, or keep a deadline in a field")
 }
-/** Spans and the entries of locks show the wall clock. Restores need it for their order, which nothing else shows. */
-const wallClockReaders = ["Spans.ts", "node/Offline.ts", "node/ReplicaStart.ts", "recipes/Holder.ts"].map((path) =>
-  `packages/core/src/${path}`
-)
+/**
+ * Spans, the entries of locks and the moments of a backup show the wall clock. Restores and foundings need it for their
+ * order, which nothing else shows.
+ */
+const wallClockReaders = [
+  "Spans.ts",
+  "backup/Marks.ts",
+  "node/Offline.ts",
+  "node/ReplicaStart.ts",
+  "recipes/Holder.ts",
+  "replicas/Founding.ts"
+].map((path) => `packages/core/src/${path}`)
 const allowedNodeModules = ["node:buffer", "node:zlib"]
 
 /** True if an identifier refers to a variable, and does not name a property or a declaration. @param {Node} node */

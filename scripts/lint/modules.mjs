@@ -19,11 +19,20 @@ const contracts = [
   "core/DirectCalls",
   "core/RangeCopy",
   "core/Spans",
+  "core/TimeSkips",
   "core/Setting",
   "core/DistKvSettings"
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
-const machinery = [...replica, "core/node", "core/replicas", "core/requests", "core/recipes", "core/service"]
+const machinery = [
+  ...replica,
+  "core/node",
+  "core/replicas",
+  "core/requests",
+  "core/recipes",
+  "core/service",
+  "core/backup"
+]
 const core = [...machinery, "core/collections", "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
 
 /**
@@ -54,6 +63,7 @@ export const arrows = {
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
   "core/RangeCopy": [...vocabulary, "core/DistKv"],
   "core/Spans": [],
+  "core/TimeSkips": vocabulary,
   "core/Setting": vocabulary,
   "core/DistKvSettings": [...vocabulary, "core/Setting"],
   "core/NamedSettings": vocabulary,
@@ -62,7 +72,8 @@ export const arrows = {
   "core/raft/rules": vocabulary,
   "core/raft": [...contracts, "core/store", "core/raft/rules"],
   "core/node": replica,
-  "core/replicas": [...replica, "core/node"],
+  "core/backup": [...replica, "core/node"],
+  "core/replicas": [...replica, "core/node", "core/backup"],
   "core/service": machinery,
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": [...core, "core/deprecated"],
@@ -96,6 +107,7 @@ export const arrows = {
     "@distkv/client",
     "@distkv/client/internal",
     "@distkv/server",
+    "@distkv/server/internal",
     "@distkv/transport-ssh"
   ],
   // The entry points of the package that users install, which contains all others.
@@ -141,7 +153,8 @@ export const entryPoints = [
   "@distkv/client/internal",
   "@distkv/client/store-copy",
   "@distkv/server",
-  "@distkv/server/client"
+  "@distkv/server/client",
+  "@distkv/server/internal"
 ]
 
 /**

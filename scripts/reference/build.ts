@@ -20,7 +20,9 @@ cpSync(join(root, "dist"), copy, { recursive: true })
 const entries: ReadonlyArray<Entry> = [
   ...readMainEntries(root).map(({ source, specifier }) => ({
     specifier,
-    source: join(copy, "distkv", `${basename(source, ".ts")}.d.ts`)
+    source: specifier === "distkv/promises"
+      ? join(copy, "promises", "index.d.ts")
+      : join(copy, "distkv", `${basename(source, ".ts")}.d.ts`)
   })),
   { specifier: "@distkv/files", source: join(copy, "files", "index.d.ts") }
 ]
@@ -87,7 +89,7 @@ const app = await Application.bootstrap({
   customCss: join(import.meta.dirname, "site.css"),
   customJs,
   sort: ["documents-first", "kind", "instance-first", "alphabetical-ignoring-documents"],
-  highlightLanguages: ["typescript", "bash", "json", "yaml", "nginx"],
+  highlightLanguages: ["js", "typescript", "bash", "json", "yaml", "nginx"],
   disableSources: true,
   excludeExternals: true,
   excludePrivate: true

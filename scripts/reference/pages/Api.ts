@@ -1,5 +1,4 @@
 /** The page of the Promise API, from its declarations and their comments. */
-import { basename } from "node:path"
 import ts from "typescript"
 import { type PromiseApi, readComment } from "./Definitions.ts"
 import { code, fence, page, table, toOneLine } from "./Markdown.ts"
@@ -25,7 +24,10 @@ const describeType = ({ describe, findType }: PromiseApi, symbol: ts.Symbol): Re
       return [readComment(node), fence("typescript", shorten(`const ${symbol.name}: ${type.getText()}`))]
     }
     if (!ts.isInterfaceDeclaration(node)) return [readComment(node), fence("typescript", shorten(node.getText()))]
-    const rows = findType(symbol.name).getProperties().filter(({ name }) => !name.startsWith("__@")).map((member) => [
+    // The calls of `DistKv` have sections of their own.
+    const calls = findType("DistKv").getProperties()
+    const own = findType(symbol.name).getProperties().filter((member) => !calls.includes(member))
+    const rows = own.filter(({ name }) => !name.startsWith("__@")).map((member) => [
       code(member.name + (member.flags & ts.SymbolFlags.Optional ? "?" : "")),
       code(formatType(member)),
       describe(member)
@@ -37,7 +39,7 @@ export const renderApi = (api: PromiseApi): string => {
   const isStart = ({ name }: ts.Symbol): boolean => name === "open" || name === "connect"
   const types = api.symbols.filter((symbol) =>
     !isStart(symbol) && symbol.name !== "DistKv" &&
-    basename(symbol.declarations![0]!.getSourceFile().fileName) !== "Options.ts"
+    !symbol.declarations![0]!.getSourceFile().fileName.endsWith("Options.ts")
   )
   return page("Promise API", [
     "This page lists the calls and types of `distkv/promises`. The options of `open` and `connect` are in " +

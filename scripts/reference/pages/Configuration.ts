@@ -59,7 +59,7 @@ const readTables = async (): Promise<ReadonlyMap<string, Defined>> => {
 const listOptions = (api: PromiseApi, type: ts.Type, prefix = ""): ReadonlyArray<readonly [string, string]> =>
   type.getProperties().flatMap((option) => {
     const isOurs = (one: ts.Type): boolean =>
-      one.getSymbol()?.declarations?.[0]?.getSourceFile().fileName.endsWith("api/Options.ts") ?? one.isIntersection()
+      one.getSymbol()?.declarations?.[0]?.getSourceFile().fileName.endsWith("Options.ts") ?? one.isIntersection()
     const inner = listAlternatives(api.checker.getTypeOfSymbol(option)).filter(isOurs)
     const path = prefix + option.name
     return [[path, api.describe(option)] as const, ...inner.flatMap((one) => listOptions(api, one, `${path}.`))]

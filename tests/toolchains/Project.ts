@@ -1,0 +1,127 @@
+/** A small project of a user, outside the checkout, in which the packed package is installed. */
+import { type Command, drawPort, end, isAlive, readOutput, spawnChild, until, Violation } from "@distkv/harness"
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { delimiter, dirname, join } from "node:path"
+
+const templates = join(import.meta.dirname, "projects")
+const commandLimitMs = 900_000
+
+/** What `exercise.mjs` answers. */
+export const exercised = "open, thread and connect work"
+
+export const expectText = (what: string, actual: string, expected: string | RegExp): void => {
+  if (typeof expected === "string" ? actual.trim() === expected : expected.test(actual)) return
+  throw new Violation(`${what} gave ${JSON.stringify(actual)}, and not ${String(expected)}`)
+}
+
+/** As a user's shell has it: without what npm and Vitest tell their commands, except how to reach the registry. */
+const shellVariables = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) =>
+    !/^(npm_|DISTKV_|VITEST|NODE_(ENV|PATH|COMPILE_CACHE))/i.test(name) ||
+    /^npm_config_(registry|cache|cafile|userconfig|globalconfig|proxy|https_proxy|noproxy|strict_ssl)$/i.test(name)
+  )
+)
+
+export interface Server {
+  readonly post: (path: string) => Promise<string>
+  /** Sends SIGTERM, and waits for the end of the process. */
+  readonly stop: () => Promise<void>
+}
+
+export interface Installation {
+  /** A folder in `projects`. */
+  readonly template: string
+  /** Tools beside those of the template's manifest. */
+  readonly tools?: ReadonlyArray<string>
+  /** Install `@distkv/promises` instead of `distkv`. */
+  readonly isAlone?: true
+  readonly usesPnpm?: true
+  /** Further files, by their names. */
+  readonly files?: Readonly<Record<string, string>>
+}
+
+export class Project {
+  readonly directory: string
+  readonly #variables: NodeJS.ProcessEnv
+
+  constructor(directory: string) {
+    this.directory = directory
+    this.#variables = {
+      ...shellVariables,
+      PATH: [join(directory, "node_modules", ".bin"), dirname(process.execPath), process.env["PATH"]].join(delimiter),
+      NO_COLOR: "1",
+      // No tool may report to its makers, or ask them for a newer version.
+      DO_NOT_TRACK: "1",
+      NEXT_TELEMETRY_DISABLED: "1",
+      PM2_DISCRETE_MODE: "true",
+      PM2_DISABLE_VERSION_CHECK: "true",
+      PM2_HOME: join(directory, ".pm2"),
+      npm_config_update_notifier: "false"
+    }
+  }
+
+  /** `packed` is the folder into which `npm run pack` has written. No package needs its install script. */
+  async install({ files = {}, isAlone, template, tools = [], usesPnpm }: Installation, packed: string): Promise<void> {
+    cpSync(join(templates, template), this.directory, { recursive: true })
+    for (const [name, text] of Object.entries(files)) this.write(name, text)
+    const exercise = readFileSync(join(templates, "exercise.mjs"), "utf8")
+    this.write("exercise.mjs", exercise)
+    this.write("exercise.cjs", exercise.replace(/^export const /gm, "exports."))
+    cpSync(join(templates, "exercise.d.cts"), this.path("exercise.d.cts"))
+    const tarball = readdirSync(packed).find((name) => (isAlone ? /^distkv-promises-\d/ : /^distkv-\d/).test(name))
+    if (tarball === undefined) throw new Error(`${packed} lacks the package`)
+    const installer: Command = usesPnpm
+      ? ["npx", "--yes", "pnpm@12.21.0", "add"]
+      : ["npm", "install", "--no-audit", "--no-fund", "--prefer-offline"]
+    await this.run([...installer, "--ignore-scripts", join(packed, tarball), ...tools])
+  }
+
+  path(...names: ReadonlyArray<string>): string {
+    return join(this.directory, ...names)
+  }
+
+  write(name: string, text: string): void {
+    writeFileSync(this.path(name), text)
+  }
+
+  /** Fails unless the command ends by itself, with status 0. */
+  run(command: Command, variables: NodeJS.ProcessEnv = {}, cwd = this.directory): Promise<string> {
+    const env = { ...this.#variables, ...variables }
+    return readOutput(command, { cwd, env, timeout: commandLimitMs, killSignal: "SIGKILL" })
+  }
+
+  async expect(command: Command, expected: string | RegExp, cwd?: string): Promise<void> {
+    expectText(command.join(" "), await this.run(command, {}, cwd), expected)
+  }
+
+  /** Starts a server, which gets its port as `PORT`, and waits until it accepts requests. */
+  async serve(command: Command, cwd = this.directory): Promise<Server> {
+    const port = await drawPort()
+    const env = { ...this.#variables, PORT: String(port), HOSTNAME: "127.0.0.1" }
+    const child = spawnChild(command, { cwd, env, stdio: ["ignore", "pipe", "pipe"] })
+    let output = ""
+    for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", (text) => output += text)
+    // A connection for each request lets every worker of a cluster have its turn.
+    const request = (path: string): Promise<Response> =>
+      fetch(`http://127.0.0.1:${port}${path}`, {
+        method: "POST",
+        headers: { connection: "close" },
+        signal: AbortSignal.timeout(commandLimitMs)
+      })
+    await until(`${command.join(" ")} serves`, commandLimitMs, async () => {
+      if (!isAlive(child)) throw new Violation(`${command.join(" ")} has ended:\n${output}`)
+      return await (await request("/api/pid")).text()
+    }, 200)
+    return {
+      post: async (path) => {
+        const response = await request(path)
+        const text = await response.text()
+        if (!response.ok) {
+          throw new Violation(`${path} gave status ${response.status}: ${text.slice(0, 500)}\n${output}`)
+        }
+        return text
+      },
+      stop: () => end(child, "SIGTERM")
+    }
+  }
+}

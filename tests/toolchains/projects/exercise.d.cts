@@ -1,0 +1,1 @@
+export const exercise: (distkv: object, folder: string) => Promise<string>

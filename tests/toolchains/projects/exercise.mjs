@@ -1,0 +1,57 @@
+/**
+ * What every project runs: `open`, `thread: true` and `connect`. It gets the module from its caller, so that each
+ * project loads distkv in its own way. A warning fails it, since a node warns when it lacks a thread or an addon.
+ */
+const check = (condition, claim) => {
+  if (!condition) throw new Error(`it is not true that ${claim}`)
+}
+
+const use = async ({ DistKvError, Guard, Op }, kv, key) => {
+  const messages = kv.watch({ key })[Symbol.asyncIterator]()
+  await messages.next()
+  await kv.withLock("lock", () => kv.txn({ if: [Guard.absent(key)], then: [Op.set(key, new Uint8Array([104, 105]))] }))
+  check((await messages.next()).value.type === "Changes", "a watch sees a write")
+  await messages.return()
+  check((await kv.get(key)).text() === "hi", "a read sees a write")
+  const error = await kv.set("", "").catch((cause) => cause)
+  check(error instanceof DistKvError && error.code === "InvalidRequest", "an empty key gives a DistKvError")
+}
+
+export const exercise = async (distkv, folder) => {
+  const warnings = []
+  const logs = { logLevel: "warn", log: ({ message }) => warnings.push(message) }
+  for (const thread of [false, true]) {
+    const options = { ...logs, dataDir: `${folder}/${thread ? "thread" : "plain"}`, thread }
+    const node = await distkv.open({ ...options, http: { port: 0 } })
+    const client = await distkv.connect({ ...logs, endpoints: [node.url] })
+    await use(distkv, node, "node")
+    await use(distkv, client, "client")
+    check((await (await fetch(node.url)).text()).includes("<title>distkv"), "the dashboard is served")
+    await client.close()
+    await node.close()
+    const again = await distkv.open(options)
+    check((await again.get("client")).text() === "hi", "the data outlive the node")
+    await again.close()
+  }
+  check(warnings.length === 0, `nothing warns: ${warnings.join("; ")}`)
+  return "open, thread and connect work"
+}
+
+/** `skip` moves the fake timers on by an hour. */
+export const keepRealTime = async (distkv, folder, skip) => {
+  const kv = await distkv.open({ dataDir: folder })
+  const messages = kv.watch({ key: "short" })[Symbol.asyncIterator]()
+  await messages.next()
+  await kv.set("long", "", { ttl: "10m" })
+  skip()
+  await kv.set("short", "", { ttl: "1s" })
+  for (let hasExpired = false; !hasExpired;) {
+    hasExpired = (await messages.next()).value.events?.some(({ type }) => type === "Expire")
+  }
+  check(await kv.get("long") !== null, "fake time expires no key")
+  await kv.lock("held")
+  const error = await kv.lock("held", { wait: "200ms" }).catch((cause) => cause)
+  check(error.code === "LockTimeout", `a wait times out: ${error.code}`)
+  await kv.close()
+  return "time is real"
+}

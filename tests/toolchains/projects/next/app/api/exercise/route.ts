@@ -1,0 +1,5 @@
+import * as distkv from "distkv/promises"
+import { exercise } from "../../../exercise.mjs"
+
+export const POST = async (): Promise<Response> =>
+  new Response(await exercise(distkv, `exercises/${crypto.randomUUID()}`).catch(String))

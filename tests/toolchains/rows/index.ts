@@ -1,0 +1,6 @@
+import { bundlers } from "./Bundlers.ts"
+import { frameworks } from "./Frameworks.ts"
+import type { Row } from "./Row.ts"
+import { runtimes } from "./Runtimes.ts"
+
+export const rows: ReadonlyMap<string, Row> = new Map(Object.entries({ ...runtimes, ...bundlers, ...frameworks }))

@@ -14,8 +14,10 @@ import { stability } from "./commands/stability.ts"
 import { transfer } from "./commands/transfer.ts"
 import { disks } from "./disks/disks.ts"
 import { host } from "./host/host.ts"
+import { platforms } from "./platforms/platforms.ts"
 import { replicas } from "./replicas/replicas.ts"
 import { UsageError } from "./run/Options.ts"
+import { shared } from "./shared/killOwners.ts"
 import { shop } from "./shop/shop.ts"
 
 const commands = new Map([
@@ -27,7 +29,9 @@ const commands = new Map([
   ["expiry", expiry],
   ["locks", locks],
   ["replicas", replicas],
+  ["platforms", platforms],
   ["host", host],
+  ["shared", shared],
   ["client", client],
   ["disks", disks],
   ["shop", shop],

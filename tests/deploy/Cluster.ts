@@ -40,15 +40,23 @@ export class Instance {
   }
 
   async stop(): Promise<void> {
-    const { child, replica: { graceMs, preStop }, sandbox } = this
+    const { child, replica: { exitCode = 0, graceMs, preStop }, sandbox } = this
     assert(child !== undefined)
     const deadline = performance.now() + graceMs
     if (preStop !== undefined) await readOutput(enter(sandbox, preStop))
     process.kill(findCommand(pidOf(child)), "SIGTERM")
     await until(`${sandbox.hostname} exits`, deadline - performance.now(), () => isAlive(child) ? undefined : true)
-    assert.equal(child.exitCode, 0)
+    assert.equal(child.exitCode, exitCode)
   }
 }
+
+export const startAll = async (instances: ReadonlyArray<Instance>, awaited = instances): Promise<void> => {
+  for (const instance of instances) instance.start()
+  for (const instance of awaited) await instance.awaitProbe(instance.replica.readiness)
+}
+
+export const stopAll = (instances: ReadonlyArray<Instance>): Promise<unknown> =>
+  Promise.all(instances.map((instance) => instance.stop()))
 
 export class Cluster {
   readonly instances: ReadonlyArray<Instance>

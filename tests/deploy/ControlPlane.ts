@@ -43,14 +43,14 @@ export const startControlPlane = async ({ directory, network }: Site): Promise<C
     ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"],
     ...["--etcd-servers=http://127.0.0.1:2379", "--service-cluster-ip-range=10.96.0.0/24"],
     ...[`--tls-cert-file=${certificate}`, `--tls-private-key-file=${key}`, `--token-auth-file=${tokens}`],
-    ...[`--service-account-key-file=${key}`, `--service-account-signing-key-file=${key}`],
+    ...[`--service-account-key-file=${certificate}`, `--service-account-signing-key-file=${key}`],
     ...["--service-account-issuer=check", "--watch-cache=false", `--cert-dir=${directory}`]
   )
   await until("the API server is ready", patienceMs, () => kubectl("get", "--raw", "/readyz"), 2000)
   const controllers = launch(
     "kube-controller-manager",
     ...[`--kubeconfig=${config}`, "--secure-port=0", "--leader-elect=false"],
-    "--controllers=statefulset,serviceaccount,endpointslice,disruption"
+    "--controllers=statefulset,deployment,replicaset,serviceaccount,endpointslice,disruption"
   )
   return { kubectl, stop: () => Promise.all([controllers, server, store].map((child) => end(child))) }
 }

@@ -7,6 +7,8 @@ import type { Mount, Sandbox } from "./Sandbox.ts"
 export interface Site {
   /** An empty directory. */
   readonly directory: string
+  /** A copy of `deploy`, with the packed packages. */
+  readonly context: string
   readonly image: Image
   readonly network: Network
   /** The contents of the secrets' files, by their names. */
@@ -27,6 +29,8 @@ export interface Replica {
   /** Runs before the stop signal, within the grace period. */
   readonly preStop?: ReadonlyArray<string> | undefined
   readonly graceMs: number
+  /** After SIGTERM. Default: 0. */
+  readonly exitCode?: number
 }
 
 export interface Deployment {

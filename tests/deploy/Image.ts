@@ -20,13 +20,13 @@ export interface Image {
 /** Both in Node's image and in systemd. */
 export const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-const readLines = (file: string): ReadonlyArray<string> =>
-  readFileSync(join(deployFolder, file), "utf8").replaceAll("\\\n", "").split("\n")
+const readLines = (context: string, file: string): ReadonlyArray<string> =>
+  readFileSync(join(context, file), "utf8").replaceAll("\\\n", "").split("\n")
     .filter((line) => line !== "" && !line.startsWith("#"))
 
 /** The last pattern of `.dockerignore` that matches the path or its folder decides. */
-const isInContext = (path: string): boolean =>
-  readLines(".dockerignore").findLast((line) =>
+const isInContext = (context: string, path: string): boolean =>
+  readLines(context, ".dockerignore").findLast((line) =>
     [path, dirname(path)].some((one) => matchesGlob(one, line.replace(/^!/, "")))
   )?.startsWith("!") ?? true
 
@@ -41,7 +41,7 @@ const makeBase = (root: string, base: string): void => {
 }
 
 const copy = (root: string, context: string, [pattern = "", target = ""]: ReadonlyArray<string>): void => {
-  const [source, ...others] = globSync(pattern, { cwd: context }).filter(isInContext)
+  const [source, ...others] = globSync(pattern, { cwd: context }).filter((path) => isInContext(context, path))
   assert(source !== undefined && others.length === 0, `${pattern} must match one file of the build's context`)
   cpSync(join(context, source), join(root, target, target.endsWith("/") ? basename(source) : ""))
 }
@@ -96,14 +96,16 @@ export const makeContext = async (directory: string, packed: string | undefined)
   const target = join(context, "packed")
   if (packed === undefined) await readOutput([process.execPath, join(repository, "scripts/pack.mjs"), "--to", target])
   else cpSync(packed, target, { recursive: true })
-  assert(!isInContext("secrets/secret"), ".dockerignore must leave out the secrets")
+  cpSync(target, join(context, "service", "packed"), { recursive: true })
+  assert(!isInContext(context, "secrets/secret"), ".dockerignore must leave out the secrets")
+  assert(!isInContext(join(context, "service"), "data/identity.json"), ".dockerignore must leave out the data")
   return context
 }
 
-export const buildImage = async (directory: string, context: string): Promise<Image> => {
+export const buildImage = async (directory: string, context: string, name: string): Promise<Image> => {
   const { version }: { version: string } = JSON.parse(readFileSync(join(repository, "package.json"), "utf8"))
   const image: Image = {
-    tag: `distkv:${version}`,
+    tag: `${name}:${version}`,
     root: join(directory, "image"),
     env: { PATH: searchPath },
     user: { uid: 0, gid: 0 },
@@ -111,7 +113,7 @@ export const buildImage = async (directory: string, context: string): Promise<Im
     command: [],
     healthcheck: []
   }
-  for (const line of readLines("Dockerfile")) {
+  for (const line of readLines(context, "Dockerfile")) {
     const [, instruction = line, rest = ""] = /^(\w+) (.*)$/.exec(line) ?? []
     await follow(image, context, instruction, rest)
   }

@@ -1,7 +1,7 @@
 /** Turns a pod into a replica. This is a model of the kubelet: its variables, probes, and the modes of its volumes. */
 import { system } from "@distkv/harness"
 import assert from "node:assert/strict"
-import { chmodSync, chownSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs"
+import { chmodSync, chownSync, mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Probe, Replica, Site } from "./Deployment.ts"
 import { probeByRequest } from "./Probes.ts"
@@ -17,9 +17,10 @@ interface Container {
   readonly env: ReadonlyArray<
     { readonly name: string; readonly value?: string; readonly valueFrom?: { fieldRef: { fieldPath: string } } }
   >
+  readonly envFrom?: ReadonlyArray<{ readonly secretRef: { readonly name: string } }>
   readonly ports: ReadonlyArray<{ readonly name: string; readonly containerPort: number }>
-  readonly startupProbe: HttpProbe
-  readonly livenessProbe: HttpProbe
+  readonly startupProbe?: HttpProbe
+  readonly livenessProbe?: HttpProbe
   readonly readinessProbe: HttpProbe
   readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: ReadonlyArray<string> } } }
   readonly securityContext: { readonly readOnlyRootFilesystem?: boolean }
@@ -29,7 +30,7 @@ interface Container {
 export interface Pod {
   readonly metadata: { readonly name: string; readonly namespace: string }
   readonly spec: {
-    readonly hostname: string
+    readonly hostname?: string
     readonly containers: readonly [Container]
     readonly terminationGracePeriodSeconds: number
     readonly securityContext: {
@@ -39,7 +40,11 @@ export interface Pod {
       readonly fsGroupChangePolicy?: string
     }
     readonly volumes: ReadonlyArray<
-      { readonly name: string; readonly secret?: { readonly secretName: string; readonly defaultMode: number } }
+      {
+        readonly name: string
+        readonly secret?: { readonly secretName: string; readonly defaultMode: number }
+        readonly emptyDir?: object
+      }
     >
   }
 }
@@ -82,18 +87,27 @@ const applyFsGroup = (directory: string, { fsGroup, fsGroupChangePolicy }: Pod["
 }
 
 export const describePod = ({ directory, image, network }: Site, pod: Pod, secrets: Secrets): Replica => {
-  const { containers: [container], hostname, securityContext, terminationGracePeriodSeconds, volumes } = pod.spec
+  const {
+    containers: [container],
+    hostname = pod.metadata.name,
+    securityContext,
+    terminationGracePeriodSeconds,
+    volumes
+  } = pod.spec
   const { fsGroup, runAsGroup, runAsUser } = securityContext
   assert.equal(container.image, image.tag)
   assert.equal(container.securityContext.readOnlyRootFilesystem, true)
+  const placeOf = (volume: string): string => join(directory, `${hostname}-${volume}`)
   const mounts = container.volumeMounts.map(({ mountPath, name }): Mount => {
-    const source = join(directory, `${hostname}-${name}`)
+    const source = placeOf(name)
     const secret = volumes.find((volume) => volume.name === name)?.secret
     // A new file system has this folder.
     if (secret === undefined) mkdirSync(join(source, "lost+found"), { recursive: true })
     else writeSecret(source, secrets[secret.secretName] ?? {}, secret.defaultMode, fsGroup)
     return { source, target: mountPath, isWritable: secret === undefined }
   })
+  const imported = (container.envFrom ?? []).map(({ secretRef: { name } }) => secrets[name] ?? assert.fail(name))
+  const fleeting = volumes.filter(({ emptyDir }) => emptyDir !== undefined).map(({ name }) => placeOf(name))
   const probe = ({ httpGet: { path, port, scheme } }: HttpProbe): Probe => {
     const number = container.ports.find(({ name }) => name === port)?.containerPort
     return probeByRequest(network.hub, (address) => `${scheme.toLowerCase()}://${address}:${number}${path}`)
@@ -103,14 +117,20 @@ export const describePod = ({ directory, image, network }: Site, pod: Pod, secre
       root: image.root,
       hostname,
       user: { uid: runAsUser, gid: runAsGroup, group: fsGroup },
-      env: { ...image.env, ...resolveVariables(pod) },
+      env: Object.assign({}, image.env, ...imported, resolveVariables(pod)),
       mounts
     },
     command: [...image.entrypoint, ...container.args ?? image.command],
     prepare: () => {
+      // Each start stands for a new pod.
+      for (const source of fleeting) {
+        rmSync(source, { recursive: true })
+        mkdirSync(source)
+        chmodSync(source, 0o777)
+      }
       for (const { isWritable, source } of mounts) if (isWritable) applyFsGroup(source, securityContext)
     },
-    liveness: [probe(container.startupProbe), probe(container.livenessProbe)],
+    liveness: [container.startupProbe, container.livenessProbe].filter((one) => one !== undefined).map(probe),
     readiness: probe(container.readinessProbe),
     preStop: container.lifecycle?.preStop.exec.command,
     graceMs: 1000 * terminationGracePeriodSeconds

@@ -65,14 +65,21 @@ const makeTlsSecret = (directory: string): Secrets[string] => {
   return { "tls.crt": certificate, "ca.crt": certificate, "tls.key": readFileSync(files.key, "utf8") }
 }
 
-export const readKubernetes = async (site: Site, kubectl: Kubectl, variant: "base" | "tls"): Promise<Deployment> => {
-  const apply = ["apply", "--kustomize", join(deployFolder, "kubernetes", variant), "--validate=strict"]
+export interface Pods extends Pick<Deployment, "publish"> {
+  readonly pods: ReadonlyArray<Pod>
+  /** Waits until the Service for clients leads to all pods. */
+  readonly reportReady: () => Promise<void>
+}
+
+/** Applies the manifests in `folder`, whose Services are `service` and `service-peers`. */
+export const createPods = async (site: Site, kubectl: Kubectl, folder: string, service: string): Promise<Pods> => {
+  const apply = ["apply", "--kustomize", folder, "--validate=strict"]
   await step("a namespace enforces the pod security level restricted", () => createNamespace(kubectl))
   await step(
     "a server-side dry run accepts the manifests, without a warning",
     () => kubectl(...apply, "--dry-run=server")
   )
-  const pods = await step("the StatefulSet creates all pods before one is ready", async () => {
+  const pods = await step("the controller creates all pods before one is ready", async () => {
     await kubectl(...apply)
     return eventually("there are three pods", async () => {
       const found = await list<Pod>(kubectl, "pods")
@@ -99,6 +106,28 @@ export const readKubernetes = async (site: Site, kubectl: Kubectl, variant: "bas
       )
     }
   }
+  return {
+    pods,
+    publish: async (assigned) => {
+      addresses = assigned
+      await report("False")
+      const endpoints = await awaitEndpoints(kubectl, `${service}-peers`, addresses)
+      await awaitEndpoints(kubectl, service, [])
+      const name = `${service}-peers.${namespace}.svc`
+      return endpoints.map(({ addresses: [address], hostname }) =>
+        hostname === undefined ? `${address} ${name}` : `${address} ${hostname}.${name} ${name}`
+      )
+    },
+    reportReady: async () => {
+      await report("True")
+      await awaitEndpoints(kubectl, service, addresses)
+    }
+  }
+}
+
+export const readKubernetes = async (site: Site, kubectl: Kubectl, variant: "base" | "tls"): Promise<Deployment> => {
+  const folder = join(deployFolder, "kubernetes", variant)
+  const { pods, publish, reportReady } = await createPods(site, kubectl, folder, "distkv")
   const tls = join(site.directory, "tls")
   const secrets = { distkv: site.secrets, "distkv-tls": makeTlsSecret(tls) }
   return {
@@ -107,17 +136,9 @@ export const readKubernetes = async (site: Site, kubectl: Kubectl, variant: "bas
       .map((replica) => ({ ...replica, liveness: [...replica.liveness, probeByCommand(site.image.healthcheck)] })),
     isExposed: true,
     authority: variant === "tls" ? { source: join(tls, "tls.crt"), target: "/etc/ca.crt" } : undefined,
-    publish: async (assigned) => {
-      addresses = assigned
-      await report("False")
-      const endpoints = await awaitEndpoints(kubectl, "distkv-peers", addresses)
-      await awaitEndpoints(kubectl, "distkv", [])
-      const name = `distkv-peers.${namespace}.svc`
-      return endpoints.map(({ addresses: [address], hostname }) => `${address} ${hostname}.${name} ${name}`)
-    },
+    publish,
     checkReady: async () => {
-      await report("True")
-      await awaitEndpoints(kubectl, "distkv", addresses)
+      await reportReady()
       await eventually("the budget allows one disruption", async () => {
         const [budget] = await list<{ status: { disruptionsAllowed: number } }>(kubectl, "poddisruptionbudgets")
         assert.equal(budget?.status.disruptionsAllowed, 1)

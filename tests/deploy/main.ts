@@ -5,17 +5,18 @@ import { tmpdir } from "node:os"
 import { delimiter, join } from "node:path"
 import { parseArgs } from "node:util"
 import { readCompose } from "./Compose.ts"
-import { startControlPlane } from "./ControlPlane.ts"
+import { type ControlPlane, startControlPlane } from "./ControlPlane.ts"
 import type { Site } from "./Deployment.ts"
 import { buildImage, makeContext } from "./Image.ts"
 import { readKubernetes } from "./Kubernetes.ts"
 import { makeNetwork } from "./Network.ts"
 import { step } from "./Run.ts"
 import { enter } from "./Sandbox.ts"
+import { checkService } from "./Service.ts"
 import { readSystemd } from "./Systemd.ts"
 import { runTrial } from "./Trial.ts"
 
-const help = `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [systemd] [options]
+const help = `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [service] [systemd] [options]
 
 Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all.
 
@@ -25,7 +26,7 @@ Checks the files in deploy with their real parsers, and runs three replicas of e
 It needs Linux, root for the namespaces, the npm registry, and these programs, but no container engine:
 
   apt-get install bubblewrap curl iproute2 openssl systemd
-  micromamba create -p DIR -c conda-forge docker-compose etcd kubernetes-client=1.34 kubernetes-server=1.34
+  micromamba create -p DIR -c conda-forge docker-compose etcd kubernetes-client=1.34 kubernetes-server=1.34 minio-server
 
 Put DIR/bin first in PATH.`
 
@@ -34,19 +35,26 @@ interface Platform {
   readonly check: (site: Site) => Promise<void>
 }
 
-const kubernetes = (variant: "base" | "tls"): Platform => ({
-  programs: ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "curl", "openssl"],
+const onKubernetes = (
+  check: (site: Site, kubectl: ControlPlane["kubectl"]) => Promise<void>,
+  ...programs: ReadonlyArray<string>
+): Platform => ({
+  programs: ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "curl", "openssl", ...programs],
   check: async (site) => {
     const { kubectl, stop } = await step("an API server starts", () => startControlPlane(site))
-    await runTrial(site, await readKubernetes(site, kubectl, variant))
+    await check(site, kubectl)
     await stop()
   }
 })
+
+const kubernetes = (variant: "base" | "tls"): Platform =>
+  onKubernetes(async (site, kubectl) => runTrial(site, await readKubernetes(site, kubectl, variant)))
 
 const platforms = new Map<string, Platform>([
   ["compose", { programs: ["docker-compose"], check: async (site) => runTrial(site, await readCompose(site)) }],
   ["kubernetes", kubernetes("base")],
   ["kubernetes-tls", kubernetes("tls")],
+  ["service", onKubernetes(checkService, "minio")],
   ["systemd", { programs: ["systemd-analyze", "curl"], check: async (site) => runTrial(site, await readSystemd(site)) }]
 ])
 
@@ -70,7 +78,7 @@ const isInstalled = (program: string): boolean =>
 const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>, packed?: string): Promise<void> => {
   console.log("image")
   const context = await step("the package is packed", () => makeContext(directory, packed))
-  const image = await step("the steps of the Dockerfile succeed", () => buildImage(directory, context))
+  const image = await step("the steps of the Dockerfile succeed", () => buildImage(directory, context, "distkv"))
   const network = makeNetwork(3)
   const sandbox = { ...image, namespace: network.hub, hostname: "secret", mounts: [] }
   const makeSecret = (): Promise<string> => readOutput(enter(sandbox, [...image.entrypoint, "secret"]))
@@ -81,7 +89,7 @@ const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>
   for (const [name, { check }] of chosen) {
     console.log(name)
     mkdirSync(join(directory, name))
-    await check({ directory: join(directory, name), image, network, secrets })
+    await check({ directory: join(directory, name), context, image, network, secrets })
   }
 }
 

@@ -20,6 +20,8 @@ export const parts: ReadonlyArray<Part> = [
   { name: "long-forms", script: ["test", "--full"] },
   { name: "sim-nodes", script: ["sim", "--seeds", "1000"], drawsSeeds: true, keepsResults: true },
   { name: "sim-replicas", script: ["sim", "--replicas", "--seeds", "100"], drawsSeeds: true },
+  { name: "sim-deployments", script: ["sim", "--deployments", "--seeds", "100"], drawsSeeds: true },
+  { name: "sim-bucket", script: ["sim", "--bucket", "--seeds", "300"], drawsSeeds: true },
   { name: "sim-clients", script: ["sim", "--clients", "--seeds", "100"], drawsSeeds: true },
   { name: "mutants", script: ["mutants"], keepsResults: true },
   { name: "scenarios", script: ["scenarios", "--prove"] },
@@ -27,5 +29,7 @@ export const parts: ReadonlyArray<Part> = [
   ...chaosCommands.map((name): Part => ({ name: `chaos-${name}`, script: ["chaos", name] })),
   { name: "judges", script: ["judges"] },
   { name: "runtimes", script: ["runtimes"] },
+  { name: "toolchains", script: ["toolchains"] },
+  { name: "site", script: ["docs"] },
   { name: "deploy", script: ["deploy:check"] }
 ]

@@ -6,6 +6,7 @@
 //   npm run sim -- --seeds N --twice
 //   npm run sim -- --power-cuts N
 //   npm run sim -- --replay TOKEN
+//   npm run sim -- --bucket | --deployments [--seeds N] [--minutes M] [--from S] | [--replay SEED]
 //   npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
 //   npm run sim -- --replacements N [--from S]
 //   npm run sim -- --clients [--seeds N] [--from S] | [--replay SEED]
@@ -20,6 +21,8 @@
 //
 // `--replicas` runs identical replicas, which found and keep their cluster, on one core; with `--founding` only until
 // it is whole. `--replacements` replaces three replicas so often. `--clients` runs the client against nodes that fail.
+// `--bucket` runs ephemeral replicas with a continuous backup, through deployments and takeovers.
+// `--deployments` closes replicas without a backup, at any moment and in any order.
 import { spawnSync } from "node:child_process"
 import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
@@ -29,7 +32,7 @@ import { Results } from "./results.mjs"
 
 const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--results FILE] [--from S] [--nodes N] [--ms N] " +
   "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --replay TOKEN | " +
-  "--replicas [--founding] | --replacements N | --clients"
+  "--replicas [--founding] | --replacements N | --bucket | --deployments | --clients"
 
 const options = readArguments(usage, {
   seeds: { type: "string" },
@@ -44,6 +47,8 @@ const options = readArguments(usage, {
   off: { type: "string" },
   replay: { type: "string" },
   replicas: { type: "boolean", default: false },
+  bucket: { type: "boolean", default: false },
+  deployments: { type: "boolean", default: false },
   founding: { type: "boolean", default: false },
   clients: { type: "boolean", default: false },
   replacements: { type: "string" },
@@ -176,12 +181,19 @@ const many = async () => {
 }
 
 const replicas = async () => {
-  const { replayStorm, runReplacements, runStorms } = await import("./replicas.mjs")
+  const { replayBucket, replayDeployments, replayStorm, runBuckets, runDeployments, runReplacements, runStorms } =
+    await import("./replicas.mjs")
   const { founding, minutes, replacements, seeds = minutes === undefined ? 200 : Infinity } = options
   const from = Number(options.from)
   if (replacements !== undefined) return runReplacements(Number(replacements), from)
-  if (options.replay !== undefined) return replayStorm(parseNumber(usage, "replay", options.replay), founding)
-  return runStorms({ from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity), foundingOnly: founding })
+  if (options.replay !== undefined) {
+    const seed = parseNumber(usage, "replay", options.replay)
+    if (options.deployments) return replayDeployments(seed)
+    return options.bucket ? replayBucket(seed) : replayStorm(seed, founding)
+  }
+  const range = { from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity) }
+  if (options.deployments) return runDeployments(range)
+  return options.bucket ? runBuckets(range) : runStorms({ ...range, foundingOnly: founding })
 }
 
 const clients = () => {
@@ -195,7 +207,7 @@ const clients = () => {
 
 try {
   if (options.clients) process.exitCode = clients()
-  else if (options.replicas || options.founding || options.replacements !== undefined) {
+  else if (options.replicas || options.bucket || options.deployments || options.founding || "replacements" in options) {
     process.exitCode = await replicas()
   } else process.exitCode = options.replay === undefined ? await many() : await replay(options.replay)
 } catch (error) {

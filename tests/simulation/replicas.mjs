@@ -1,41 +1,75 @@
 // The simulations of identical replicas, for tests/simulation/main.mjs.
-import { simulateReplacements, simulateReplicas } from "@distkv/core/internal/testing"
+import {
+  simulateBucket,
+  simulateDeployments,
+  simulateReplacements,
+  simulateReplicas
+} from "@distkv/core/internal/testing"
 import { SimulationFailed } from "@distkv/core/testing"
 
+/** @typedef {{ from: number, seeds: number, minutes: number }} Range */
+
 /**
- * Runs one storm for each seed, and returns the exit status.
- * @param {{ from: number, seeds: number, minutes: number, foundingOnly: boolean }} options
+ * Runs one simulation for each seed, prints what they did, and returns the exit status.
+ * @template {{ counts: ReadonlyMap<string, number>, simulatedMs: number, acknowledged: number }} Report
+ * @param {Range} range
+ * @param {(seed: number) => Report} simulate
+ * @param {(reports: ReadonlyArray<Report>) => string} summarize
  */
-export const runStorms = ({ foundingOnly, from, minutes, seeds }) => {
+const runSeeds = ({ from, minutes, seeds }, simulate, summarize) => {
   const end = performance.now() + minutes * 60_000
   /** @type {Map<string, number>} */
   const counts = new Map()
-  const sizes = new Set()
-  let [runs, failed, slowestMs, simulatedMs, acknowledged] = [0, 0, 0, 0, 0]
+  /** @type {Array<Report>} */
+  const reports = []
+  let runs = 0
   for (; runs < seeds && performance.now() < end; runs++) {
     try {
-      const report = simulateReplicas(from + runs, { foundingOnly })
+      const report = simulate(from + runs)
       for (const [name, count] of report.counts) counts.set(name, (counts.get(name) ?? 0) + count)
-      sizes.add(report.replicas)
-      slowestMs = Math.max(slowestMs, report.servedAfterMs)
-      simulatedMs += report.simulatedMs
-      acknowledged += report.acknowledged
+      reports.push(report)
     } catch (error) {
       if (!(error instanceof SimulationFailed)) throw new Error(`seed ${from + runs} threw`, { cause: error })
-      failed++
       console.log(`${error.violation.invariant}: ${error.violation.message}\nreplay: ${error.replay}`)
     }
   }
+  const hours = sum(reports.map(({ simulatedMs }) => simulatedMs)) / 3_600_000
   console.log([...counts].map(([name, count]) => `${name} ${count}`).sort().join(", "))
   console.log(
-    `${runs} runs of ${Math.min(...sizes)} to ${Math.max(...sizes)} replicas, ${
-      (simulatedMs / 3_600_000).toFixed(1)
-    } ` +
-      `simulated hours, ${acknowledged} writes; served at most ${(slowestMs / 1000).toFixed(1)} election timeouts ` +
-      `after the first faults; ${failed} violations`
+    `${runs} runs, ${hours.toFixed(1)} simulated hours, ${sum(reports.map(({ acknowledged }) => acknowledged))} ` +
+      `writes; ${summarize(reports)}; ${runs - reports.length} violations`
   )
-  return failed === 0 ? 0 : 1
+  return runs === reports.length ? 0 : 1
 }
+
+/** @param {ReadonlyArray<number>} numbers */
+const sum = (numbers) => numbers.reduce((all, one) => all + one, 0)
+
+/** @param {Range & { foundingOnly: boolean }} options */
+export const runStorms = ({ foundingOnly, ...range }) =>
+  runSeeds(range, (seed) => simulateReplicas(seed, { foundingOnly }), (reports) => {
+    const sizes = reports.map(({ replicas }) => replicas)
+    const slowest = Math.max(...reports.map(({ servedAfterMs }) => servedAfterMs / 1000))
+    return `${Math.min(...sizes)} to ${Math.max(...sizes)} replicas served at most ${slowest.toFixed(1)} election ` +
+      "timeouts after the first faults"
+  })
+
+/** @param {Range} range */
+export const runBuckets = (range) =>
+  runSeeds(range, (seed) => simulateBucket(seed), (reports) => {
+    const total = (/** @type {"epochs" | "locks" | "lost"} */ name) => sum(reports.map((report) => report[name]))
+    return `${total("epochs")} epochs, ${total("locks")} locks, ${total("lost")} writes lost in takeovers`
+  })
+
+/** @param {Range} range */
+export const runDeployments = (range) =>
+  runSeeds(range, (seed) => simulateDeployments(seed), () => "4 deployments each")
+
+/** @param {number} seed */
+export const replayDeployments = (seed) => report(() => simulateDeployments(seed, 200_000))
+
+/** @param {number} seed */
+export const replayBucket = (seed) => report(() => simulateBucket(seed, 200_000))
 
 /** Prints the whole timeline if the seed fails. @param {number} seed @param {boolean} foundingOnly */
 export const replayStorm = (seed, foundingOnly) =>

@@ -27,7 +27,7 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
-        # By default, each mount makes all files readable for the group. A node refuses such a private key.
+        # By default, each mount makes all files readable for the group. That includes the private key.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault

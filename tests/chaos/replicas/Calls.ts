@@ -4,6 +4,8 @@ import type { Host } from "./Hosts.ts"
 
 export interface Endpoint {
   readonly host: Host
+  /** Default: the port of the node. */
+  readonly port?: number | undefined
   readonly readToken: () => string
 }
 
@@ -22,7 +24,7 @@ export interface ClusterView {
   readonly replica?: { readonly waiting: string | null; readonly changeCount: number }
 }
 
-export const urlFor = ({ host }: Endpoint): string => `http://${host.ip}:11000`
+export const urlFor = ({ host, port = 11_000 }: Endpoint): string => `http://${host.ip}:${port}`
 
 /** Returns the status and the body. Fails if there is no answer in time. */
 export const call = async (

@@ -29,6 +29,8 @@ export interface Placement {
   readonly volume?: string
   /** The name and the address of a host that has been removed. Default: new ones. */
   readonly host?: Pick<Host, "name" | "number">
+  /** Variables of this replica alone. */
+  readonly variables?: Readonly<Record<string, string>>
   /** Runs this instead of the fleet's command, without its variables. */
   readonly command?: (host: Host) => Command
 }
@@ -43,12 +45,14 @@ export class Fleet {
   running: ReadonlyArray<Replica> = []
   /** The value of `DISTKV_SECRET` for later starts. */
   secret: string = makeSecret()
+  /** Further variables for later starts. */
+  variables: Readonly<Record<string, string>> = {}
+  readonly hosts: Hosts
   readonly jobFile: string
   readonly tokenFile: string
   private readonly directory: string
   private readonly command: Command
   private readonly fail: (error: Violation) => void
-  private readonly hosts: Hosts
   private readonly token = makeSecret()
   private readonly stopping = new Set<Replica>()
   private starts = 0
@@ -79,10 +83,18 @@ export class Fleet {
 
   /** Adds all hosts to the name, then starts their replicas. */
   startAll(placements: ReadonlyArray<Placement>): ReadonlyArray<Replica> {
+    return this.reserve(placements).map(({ launch }) => launch())
+  }
+
+  /** Adds all hosts to the name, and leaves the start of their replicas to the caller. */
+  reserve(
+    placements: ReadonlyArray<Placement>
+  ): ReadonlyArray<{ readonly host: Host; readonly launch: () => Replica }> {
     return placements.map((placement) => {
       const id = ++this.starts
-      return { id, placement, host: this.hosts.add(placement.host?.name ?? `r${id}`, placement.host?.number) }
-    }).map(({ host, id, placement }) => this.launch(host, join(this.directory, `start${id}.log`), placement))
+      const host = this.hosts.add(placement.host?.name ?? `r${id}`, placement.host?.number)
+      return { host, launch: () => this.launch(host, join(this.directory, `start${id}.log`), placement) }
+    })
   }
 
   start(placement: Placement = {}): Replica {
@@ -117,10 +129,21 @@ export class Fleet {
         await until(`${host.name} stops`, patienceMs, () => !isAlive(child) || undefined)
         if (child.exitCode !== 0) throw new Violation(this.describeExit(replica))
       } else await end(child)
-      this.note(`${host.name} has exited`)
-      this.running = this.running.filter((other) => other !== replica)
-      this.hosts.remove(host)
+      this.forget(replica)
     }))
+  }
+
+  /** Sends a signal, and SIGKILL after the grace period. Returns whether the replica has ended by the first. */
+  async terminate(replica: Replica, signal: NodeJS.Signals, graceMs: number): Promise<boolean> {
+    const { child, host } = replica
+    this.note(`${host.name} gets ${signal}`)
+    this.stopping.add(replica)
+    const timer = setTimeout(() => child.kill("SIGKILL"), graceMs)
+    await end(child, signal)
+    clearTimeout(timer)
+    if (child.signalCode === null) throw new Violation(this.describeExit(replica))
+    this.forget(replica)
+    return child.signalCode === signal
   }
 
   suspend({ child, host }: Replica): void {
@@ -140,14 +163,23 @@ export class Fleet {
     return readOutput([...distkv, ...args], { timeout: patienceMs })
   }
 
-  private launch(host: Host, log: string, { command, volume = this.makeVolume() }: Placement): Replica {
+  private forget(replica: Replica): void {
+    this.note(`${replica.host.name} has exited`)
+    this.running = this.running.filter((other) => other !== replica)
+    this.hosts.remove(replica.host)
+  }
+
+  private launch(host: Host, log: string, placement: Placement): Replica {
+    const { command, volume = this.makeVolume() } = placement
     this.note(`${host.name} starts at ${host.ip} on ${volume}, and logs to ${log}`)
     const variables = {
       DISTKV_PEERS: `${serviceName}:12000`,
       DISTKV_EXPECT: "3",
       DISTKV_SECRET: this.secret,
       DISTKV_OPERATOR_TOKEN_FILE: this.tokenFile,
-      JOB_FILE: this.jobFile
+      JOB_FILE: this.jobFile,
+      ...this.variables,
+      ...placement.variables
     }
     const env = {
       DISTKV_DATA_DIR: "data",

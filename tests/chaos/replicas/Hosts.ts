@@ -12,15 +12,19 @@ export interface Host {
   readonly ip: string
 }
 
+const toIpv6 = (number: number): string => `fd78::${number}`
 const toIp = (number: number): string => `10.78.0.${number}`
 
 /** A hosts file is overwritten in place with a text of this length, so that no lookup finds it empty. */
-const hostsFileBytes = 1024
+const hostsFileBytes = 4096
 
 /** Takes the hosts file, the host name, the working directory, and the command. */
 const enter = `mount -n --bind "$1" /etc/hosts && hostname "$2" && cd "$3" && shift 3 && exec "$@"`
 
 export class Hosts {
+  /** Later hosts also get an IPv6 address, and all names have only that. */
+  usesIpv6 = false
+  private isListing = true
   private readonly directory: string
   private readonly present = new Set<Host>()
   private readonly callers = new Set<Host>()
@@ -39,6 +43,7 @@ export class Hosts {
     this.created++
     writeFileSync(join(this.directory, name), "")
     this.links.set(host, this.bridge.attach(name, host.ip))
+    if (this.usesIpv6) runIp(name, "address", "add", `${toIpv6(number)}/64`, "dev", "eth0", "nodad")
     this.present.add(host)
     this.publish()
     return host
@@ -50,6 +55,12 @@ export class Hosts {
     this.callers.add(host)
     this.publish()
     return host
+  }
+
+  /** With false, the name has no address, like a service of ready pods before the first is ready. */
+  setListing(isListing: boolean): void {
+    this.isListing = isListing
+    this.publish()
   }
 
   /** Drops all packets between two hosts, by sending them to an unused hardware address. Returns the undo. */
@@ -88,8 +99,10 @@ export class Hosts {
 
   /** Like a headless service, the name also has the addresses of replicas that are not ready. */
   private publish(): void {
-    const service = [...this.present].filter((host) => !this.callers.has(host)).map(({ ip }) => `${ip} ${serviceName}`)
-    const own = [...this.present].map(({ ip, name }) => `${ip} ${name}`)
+    const addressOf = ({ ip, number }: Host): string => this.usesIpv6 ? toIpv6(number) : ip
+    const service = [...this.present].filter((host) => this.isListing && !this.callers.has(host))
+      .map((host) => `${addressOf(host)} ${serviceName}`)
+    const own = [...this.present].map((host) => `${addressOf(host)} ${host.name}`)
     for (const { name } of this.present) {
       const text = ["127.0.0.1 localhost", ...own, ...service].join("\n")
       writeFileSync(join(this.directory, name), text.padEnd(hostsFileBytes, "\n"), { flag: "r+" })

@@ -18,6 +18,8 @@ export interface Scenario {
   readonly isIdle?: boolean
   /** It needs the program of version 0.2.0. */
   readonly needsOldProgram?: boolean
+  /** The port of the service that takes the writes. Default: they go straight to the node. */
+  readonly writePort?: number
   readonly run: (trial: Trial) => Promise<void>
 }
 
@@ -32,21 +34,27 @@ export interface TrialSetup {
 export class Trial implements Outcome {
   readonly setup: TrialSetup
   readonly fleet: Fleet
-  readonly writes: Writes = new Writes(() => this.fleet.running)
+  readonly writes: Writes
   readonly figures: Array<Figure> = []
   readonly problems: Array<string> = []
   /** `recover` and `restore` each create another cluster. */
   expectedClusters = 1
+  expectedVoters = 3
   private readonly hasJob: boolean
   private readonly clusterIds = new Set<string | null>()
   private readonly lost = new Set<string>()
 
-  constructor(setup: TrialSetup, { usesStart = false }: Scenario, fail: (error: Violation) => void) {
+  constructor(
+    setup: TrialSetup,
+    { usesStart = false, writePort }: Omit<Scenario, "run">,
+    fail: (error: Violation) => void
+  ) {
     const command: Command = usesStart
       ? [...distkv, "start", ...httpFlags]
       : [process.execPath, ...heapFlags, setup.service]
     this.setup = setup
     this.fleet = new Fleet(setup.directory, command, fail)
+    this.writes = new Writes(() => this.fleet.running.map((replica) => ({ ...replica, port: writePort })))
     this.hasJob = !usesStart
   }
 
@@ -91,12 +99,14 @@ export class Trial implements Outcome {
     this.figures.push(atMost(`${name}: longest gap`, Math.round(ms), 3 * electionTimeoutMs, "ms"))
   }
 
-  /** Waits until three running replicas vote and the job runs. Then each replica must have all acknowledged writes. */
+  /**
+   * Waits until all voters are running replicas and the job runs. Then each replica must have all acknowledged writes.
+   */
   async audit(): Promise<void> {
     const { running } = this.fleet
     await until("the cluster is whole", patienceMs, async () => {
       const views = await Promise.all(running.map(readCluster))
-      for (const view of views) checkWhole(view, views)
+      for (const view of views) checkWhole(view, views, this.expectedVoters)
       return true
     }, 100)
     if (this.hasJob) await until("the job runs", patienceMs, () => this.readJob().running[0], 100)
@@ -124,9 +134,13 @@ export class Trial implements Outcome {
 }
 
 /** Throws an error that `until` retries. */
-const checkWhole = ({ members, nodeId, replica }: ClusterView, all: ReadonlyArray<ClusterView>): void => {
+const checkWhole = (
+  { members, nodeId, replica }: ClusterView,
+  all: ReadonlyArray<ClusterView>,
+  count: number
+): void => {
   const voters = members.filter(({ voter }) => voter).map(({ id }) => id)
-  if (voters.length !== 3 || !voters.every((id) => all.some((view) => view.nodeId === id))) {
+  if (voters.length !== count || !voters.every((id) => all.some((view) => view.nodeId === id))) {
     throw new Error(`${nodeId} has the voters ${voters.join(", ")}`)
   }
   if (typeof replica?.waiting === "string") throw new Error(`${nodeId} waits: ${replica.waiting}`)

@@ -21,13 +21,15 @@ export interface Gap {
 export class Writes {
   /** In the order of their acknowledgements. */
   acknowledged: Array<Write> = []
+  failed = 0
+  isPaused = false
   private sent = 0
 
   constructor(listEndpoints: () => ReadonlyArray<Endpoint>) {
     setInterval(() => {
       const endpoints = listEndpoints()
       const endpoint = endpoints[this.sent % endpoints.length]
-      if (endpoint !== undefined) void this.send(endpoint, `${prefix}${this.sent++}`)
+      if (endpoint !== undefined && !this.isPaused) void this.send(endpoint, `${prefix}${this.sent++}`)
     }, everyMs)
   }
 
@@ -53,5 +55,6 @@ export class Writes {
   private async send(endpoint: Endpoint, key: string): Promise<void> {
     const reply = await call(endpoint, `/v1/kv/${key}?timeout=2s`, 3000, { method: "PUT", body: key }).catch(() => null)
     if (reply?.ok === true) this.acknowledged.push({ key, at: performance.now() })
+    else this.failed++
   }
 }

@@ -1,0 +1,166 @@
+/** The backup during an outage and after a mistake, and what it and many replicas cost. */
+import { pidOf, readMemory, readOutput, until } from "@distkv/harness"
+import { readFileSync } from "node:fs"
+import { setTimeout as sleep } from "node:timers/promises"
+import { dataDirIn, distkv } from "../replicas/Fleet.ts"
+import type { Trial } from "../replicas/Trial.ts"
+import { atLeast, atMost, info, percentile } from "../run/Report.ts"
+import { secondsSince } from "../sandbox/Sandbox.ts"
+import type { Platform, Scenario } from "./Platform.ts"
+
+const MiB = 2 ** 20
+
+export const away: Scenario = {
+  description: "the bucket answers nothing for five minutes: no call fails, and the backup catches up",
+  run: async (platform, trial) => {
+    const all = await platform.serve(3)
+    await sleep(3000)
+    const { failed } = trial.writes
+    platform.relay.setAway(true)
+    await sleep(5 * 60_000)
+    platform.relay.setAway(false)
+    const began = performance.now()
+    await platform.waitForBackup()
+    trial.figures.push(
+      atMost("failed calls", trial.writes.failed - failed, 0, ""),
+      info("caught up after", secondsSince(began), "s")
+    )
+    await platform.stop(all)
+    trial.expectedClusters++
+    await platform.serve(3)
+  }
+}
+
+/** Runs `distkv restore` into a new volume, and returns that. */
+const restore = async (
+  { server, url }: Platform,
+  { fleet }: Trial,
+  flags: ReadonlyArray<string>
+): Promise<string> => {
+  const volume = fleet.makeVolume()
+  const env = { ...process.env, ...server.variables }
+  fleet.note(await readOutput([...distkv, "restore", url, ...flags, "--data-dir", dataDirIn(volume)], { env }))
+  return volume
+}
+
+export const mistake: Scenario = {
+  description: "a prefix is deleted by mistake, and the second before is restored",
+  run: async (platform, trial) => {
+    const { writes } = trial
+    const all = await platform.serve(3)
+    await sleep(5000)
+    const [moment, time] = [performance.now(), new Date().toISOString()]
+    await sleep(1000)
+    await platform.ask(all[0]!, "DELETE", "/w-")
+    await platform.waitForBackup()
+    await platform.stop(all)
+    const volume = await restore(platform, trial, ["--at", time])
+    // A time gives the last record before it.
+    writes.forgetSince(moment - 2000)
+    trial.figures.push(atLeast("deleted writes that must return", writes.acknowledged.length, 10, ""))
+    trial.expectedClusters++
+    platform.set({ BACKUP: `${platform.url}-restored` })
+    await trial.waitUntilServing(await platform.start([{ volume }]))
+    await platform.serve(2)
+  }
+}
+
+/** The leader's share of one core during ten seconds without writes, in percent. */
+const measureIdleLeader = async (trial: Trial): Promise<number> => {
+  const pid = pidOf((await trial.findLeader()).child)
+  const readTicks = (): number => {
+    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]!.split(" ")
+    return Number(fields[11]) + Number(fields[12])
+  }
+  trial.writes.isPaused = true
+  await sleep(3000)
+  const before = readTicks()
+  await sleep(10_000)
+  trial.writes.isPaused = false
+  return (readTicks() - before) / 10
+}
+
+export const thirty: Scenario = {
+  description: "30 replicas form and are updated; the leader's idle processor time beside that with three",
+  run: async (platform, trial) => {
+    await platform.serve(3)
+    trial.figures.push(info("idle leader of 3", await measureIdleLeader(trial), "% of a core"))
+    // All share one machine, on which 27 starts at once would starve the voters.
+    for (let i = 0; i < 3; i++) await platform.serve(9)
+    trial.figures.push(info("idle leader of 30", await measureIdleLeader(trial), "% of a core"))
+    await platform.roll(true)
+  }
+}
+
+export const cost: Scenario = {
+  description: "the rate of writes with the bucket, beside that of the same service without backup",
+  run: async (platform, trial) => {
+    const rates: Array<number> = []
+    for (const BACKUP of ["", platform.url]) {
+      await platform.stop(trial.fleet.running)
+      // The first cluster has no backup, so its data ends with it.
+      trial.writes.forgetSince(0)
+      platform.set({ BACKUP })
+      await platform.serve(3)
+      const leader = await trial.findLeader()
+      const rounds: Array<number> = []
+      for (let round = 0; round < 5; round++) {
+        const began = performance.now()
+        await platform.ask(leader, "POST", "/load/20000/100")
+        rounds.push(20_000 / secondsSince(began))
+      }
+      rates.push(percentile(rounds, 50))
+    }
+    const [without = 0, withBackup = 0] = rates
+    trial.expectedClusters++
+    trial.figures.push(
+      info("writes without backup", Math.round(without), "/s"),
+      info("writes with backup", Math.round(withBackup), "/s"),
+      atMost("cost", 100 * (1 - withBackup / without), 10, "%")
+    )
+  }
+}
+
+/** The most anonymous memory, in MiB, that a process has while `work` runs. */
+const measurePeak = async (findPid: () => number | undefined, work: () => Promise<unknown>): Promise<number> => {
+  let peak = 0
+  const timer = setInterval(() => {
+    const pid = findPid()
+    if (pid !== undefined) peak = Math.max(peak, readMemory(pid).anonymous || 0)
+  }, 50)
+  await work().finally(() => clearInterval(timer))
+  return peak / MiB
+}
+
+export const gibibyte: Scenario = {
+  description: "1 GiB is saved, and an empty replica starts from it, each with less than 128 MiB of further memory",
+  run: async (platform, trial) => {
+    const { fleet } = trial
+    const findPid = () => fleet.running[0]?.child.pid
+    platform.set({ DISTKV_EXPECT: "1" })
+    trial.expectedVoters = 1
+    const replica = (await platform.serve(1))[0]!
+    const empty = await measurePeak(findPid, () => sleep(500))
+    // The data is written while the bucket is away, so that the memory for saving it can be told apart.
+    platform.relay.setAway(true)
+    await platform.ask(replica, "POST", `/load/16384/${64 * 1024}`, 280_000)
+    await sleep(5000)
+    const full = await measurePeak(findPid, () => sleep(500))
+    platform.relay.setAway(false)
+    const saving = await measurePeak(findPid, () => platform.waitForBackup(300_000))
+    await platform.stop([replica])
+    trial.expectedClusters++
+    const began = performance.now()
+    const restoring = await measurePeak(findPid, async () => {
+      const fresh = (await platform.start(1))[0]!
+      await until("the data is restored", 400_000, async () => await fleet.isReady(fresh) || undefined, 500)
+    })
+    trial.figures.push(info("restored after", secondsSince(began), "s"))
+    const count = Number(await platform.ask(fleet.running[0]!, "GET", "/load"))
+    trial.figures.push(
+      atLeast("restored values of 64 KiB", count, 16_384, ""),
+      atMost("further memory to save", saving - full, 128, "MiB"),
+      atMost("further memory to restore", restoring - empty, 128, "MiB")
+    )
+  }
+}

@@ -1,0 +1,55 @@
+/** An Express service without a signal handler. It embeds an ephemeral replica, and runs a job while it is elected. */
+import { open } from "distkv/promises"
+import express from "express"
+import { randomBytes } from "node:crypto"
+import { once } from "node:events"
+import { flushCompileCache } from "node:module"
+import { hostname } from "node:os"
+import { recordJobEvent } from "../replicas/JobAudit.ts"
+
+const { BACKUP, DISTKV_EXPECT, DISTKV_OPERATOR_TOKEN_FILE, DISTKV_PEERS = "", DISTKV_SECRET } = process.env
+const { JOB_FILE = "", TAKEOVER_MS, ZONE } = process.env
+const host = hostname()
+
+const kv = await open({
+  dataDir: "data",
+  peers: [DISTKV_PEERS],
+  expect: Number(DISTKV_EXPECT),
+  secret: DISTKV_SECRET,
+  ephemeral: true,
+  backup: BACKUP === "" ? undefined : BACKUP,
+  takeoverAfter: TAKEOVER_MS === undefined ? undefined : Number(TAKEOVER_MS),
+  zone: ZONE,
+  // The audit reads through this port.
+  http: { host: "0.0.0.0", port: 11_000 },
+  insecureHttp: true,
+  operatorTokenFile: DISTKV_OPERATOR_TOKEN_FILE,
+  logLevel: "info"
+})
+flushCompileCache()
+
+express()
+  .put("/v1/kv/:key", async ({ params: { key } }, response) => response.json(await kv.set(key, key)))
+  .delete("/:prefix", async ({ params: { prefix } }, response) => response.json(await kv.deleteRange({ prefix })))
+  .get("/status", async (_, response) => response.json(await kv.status()))
+  .get("/load", async (_, response) => {
+    let count = 0
+    for await (const { value } of kv.entries({ prefix: "load/" })) if (value.length > 0) count++
+    response.json(count)
+  })
+  .post("/load/:count/:bytes", async ({ params }, response) => {
+    const value = randomBytes(Number(params.bytes))
+    let next = 0
+    await Promise.all(Array.from({ length: 32 }, async () => {
+      while (next < Number(params.count)) await kv.set(`load/${next++}`, value, { timeout: "60s" })
+    }))
+    response.end()
+  })
+  .listen(3000)
+
+const { clusterId } = await kv.status()
+await kv.whileLeader("scheduler", async ({ signal, token }) => {
+  recordJobEvent(JOB_FILE, { type: "began", host, token, clusterId })
+  if (!signal.aborted) await once(signal, "abort")
+  recordJobEvent(JOB_FILE, { type: "ended", host })
+}, { ttl: "6s" })

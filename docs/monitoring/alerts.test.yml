@@ -439,3 +439,22 @@ tests:
             exp_annotations:
               summary: "n1 has used four fifths of its disk quota."
               description: "Delete keys, or raise --disk-quota."
+
+  - interval: 1m
+    input_series:
+      - { series: 'distkv_backup_age_seconds{job="slow",instance="n1"}', values: 0+60x30 }
+      - { series: 'distkv_backup_problem{job="refused",instance="n1"}', values: 1x30 }
+      - { series: 'distkv_backup_age_seconds{job="good",instance="n1"}', values: 1x17 90 1x11 }
+      - { series: 'distkv_backup_problem{job="good",instance="n1"}', values: 0x17 1 1 1 0x9 }
+    alert_rule_test:
+      - alertname: DistkvBackupBehind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: slow }
+            exp_annotations:
+              summary: "The continuous backup of slow is behind or cannot be written."
+              description: "New writes may be missing from the bucket. distkv status on the leader says why."
+          - exp_labels: { severity: warning, job: refused }
+            exp_annotations:
+              summary: "The continuous backup of refused is behind or cannot be written."
+              description: "New writes may be missing from the bucket. distkv status on the leader says why."

@@ -213,6 +213,14 @@ groups:
           summary: "{{ $labels.instance }} could not load a new certificate."
           description: "Its log says what is wrong with the files."
 
+      - alert: DistkvBackupBehind
+        expr: max by (job) (distkv_backup_age_seconds) > 60 or max by (job) (distkv_backup_problem) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The continuous backup of {{ $labels.job }} is behind or cannot be written."
+          description: "New writes may be missing from the bucket. distkv status on the leader says why."
+
   # These need a job that scrapes /metrics/workflows.
   - name: distkv-workflows
     rules:

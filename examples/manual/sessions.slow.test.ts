@@ -82,7 +82,9 @@ it.each(sessions)("%s: the commands work as it says", async (page) => {
 it("the TypeScript examples have no type errors", () => {
   const folder = makeFolder()
   for (const page of pages) {
-    const files = readBlocks(page).filter(({ marks }) => marks.has("file")).map(({ code }) => code)
+    const files = readBlocks(page).filter(({ language, marks }) => language === "ts" && marks.has("file")).map((
+      { code }
+    ) => code)
     for (const [i, code] of [...readPrograms(page), ...files].entries()) {
       fs.writeFileSync(path.join(folder, `${page.replaceAll("/", "-")}-${i + 1}.ts`), code)
     }

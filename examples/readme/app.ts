@@ -14,4 +14,3 @@ express()
   .put("/limits", express.json(), async (req, res) => res.json(await config.set("limits", req.body)))
   .post("/invoices", (_, res) => kv.withLock("invoices", async ({ token }) => res.json({ token }))) // one at a time
   .listen(Number(process.env["PORT"] ?? 3000), "127.0.0.1")
-for (const name of ["SIGTERM", "SIGINT"]) process.once(name, () => void kv.close().then(() => process.exit()))

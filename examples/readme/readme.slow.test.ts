@@ -70,7 +70,7 @@ it.live("it survives an error of its leader's body, and gives up the leadership 
       const { child, ended, output } = yield* start(folder)
       yield* waitFor(Effect.sync(output), (text) => text.includes("the first run fails\ntick null"))
       child.kill(signal)
-      assert.deepStrictEqual(yield* ended, [0, null])
+      assert.deepStrictEqual(yield* ended, [null, signal])
     }
   }))
 

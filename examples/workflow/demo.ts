@@ -34,6 +34,10 @@ const demo = Effect.gen(function*() {
 
   const survivor = victim === shops[0] ? shops[1] : shops[0]
   for (const id of [1, 2]) yield* Console.log(`Ledger of order ${id}: ${(yield* ledger(survivor, id, 2)).join(", ")}`)
+
+  // The cron job goes on too.
+  const reports = Effect.sync(() => shops.flatMap(({ lines }) => lines.filter((line) => line.startsWith("report for"))))
+  yield* waitFor(reports, (printed) => new Set(printed).size >= 2)
 })
 
 NodeRuntime.runMain(Effect.scoped(demo))

@@ -102,6 +102,7 @@ const wallClockReaders = [
   "backup/Marks.ts",
   "node/Offline.ts",
   "node/ReplicaStart.ts",
+  "queues/Layout.ts",
   "recipes/Holder.ts",
   "replicas/Founding.ts"
 ].map((path) => `packages/core/src/${path}`)

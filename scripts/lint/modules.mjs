@@ -33,7 +33,14 @@ const machinery = [
   "core/service",
   "core/backup"
 ]
-const core = [...machinery, "core/collections", "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
+const core = [
+  ...machinery,
+  "core/collections",
+  "core/queues",
+  "core/NamedSettings",
+  "core/DistKvConfig",
+  "core/DistKvLayer"
+]
 
 /**
  * The allowed imports of each module. Other packages are named by their entry points.
@@ -58,6 +65,7 @@ export const arrows = {
   "core/requests": contracts,
   "core/recipes": [...contracts, "core/requests"],
   "core/collections": [...contracts, "core/requests", "core/recipes"],
+  "core/queues": [...contracts, "core/requests", "core/recipes", "core/collections"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
@@ -78,7 +86,7 @@ export const arrows = {
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": [...core, "core/deprecated"],
   "core/deprecated": ["core/internal"],
-  "core/contract": [...contracts, "core/requests", "core/recipes", "core/collections"],
+  "core/contract": [...contracts, "core/requests", "core/recipes", "core/collections", "core/queues"],
   "core/internal": core,
   "core/testing": core,
   files: [],

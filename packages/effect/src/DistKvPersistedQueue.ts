@@ -3,16 +3,14 @@
  * its process's lease, so the elements of a lost process become available again without a sweeper.
  */
 import { DistKv, type DurationInput } from "@distkv/core"
+import { defaultQueuePrefix, makeProcessLease, makeSharedTxn, queueAt } from "@distkv/core/internal"
 import { Effect, Layer, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { type PrefixOption, segment } from "./internal/Keys.ts"
-import { makeProcessLease } from "./internal/ProcessLease.ts"
 import { cleanup } from "./internal/queue/Cleanup.ts"
-import { defaultQueuePrefix, queueAt } from "./internal/queue/Layout.ts"
 import { offer } from "./internal/queue/Offer.ts"
 import { makeTake } from "./internal/queue/Take.ts"
 import { isUnstorable, makeUnstorableDefect } from "./internal/Refusals.ts"
-import { makeSharedTxn } from "./internal/SharedTxns.ts"
 
 /** The options of the queues' store. */
 export interface Options extends PrefixOption {

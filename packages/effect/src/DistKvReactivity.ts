@@ -1,11 +1,10 @@
 /** Effect's `Reactivity` across processes: a query reruns when its data changes, whichever process changed it. */
 import { DistKv, type ServiceError, type WatchEvent, type WatchMessage, type WatchRange } from "@distkv/core"
-import { keepFollowing } from "@distkv/core/internal"
+import { keepFollowing, keepWatching } from "@distkv/core/internal"
 import { Context, Deferred, Effect, Layer, type Scope, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { randomUUID } from "node:crypto"
 import type { PrefixOption } from "./internal/Keys.ts"
-import { keepWatching } from "./internal/Outages.ts"
 import { everything, type Keys, keysIn, orEverything } from "./internal/reactivity/Notice.ts"
 import { makeOutbox } from "./internal/reactivity/Outbox.ts"
 

@@ -7,13 +7,11 @@
  * ```
  */
 import { DistKv, type DurationInput, InvalidRequest } from "@distkv/core"
-import { millisOf } from "@distkv/core/internal"
+import { defaultQueuePrefix, makeProcessLease, millisOf } from "@distkv/core/internal"
 import { Clock, Duration, Effect, Layer } from "effect"
 import { layoutFor } from "./cluster/Options.ts"
 import { makeRecords } from "./cluster/Records.ts"
-import { makeProcessLease } from "./internal/ProcessLease.ts"
 import { cleanup } from "./internal/queue/Cleanup.ts"
-import { defaultQueuePrefix } from "./internal/queue/Layout.ts"
 import { serve } from "./retention/Duty.ts"
 import { sweep } from "./retention/Sweep.ts"
 

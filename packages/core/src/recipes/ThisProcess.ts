@@ -1,10 +1,16 @@
 /**
  * The only file of core that looks at its process: for the default of `LockHolder`, of which simulations provide their
- * own, and for the asynchronous context of callers.
+ * own, for the asynchronous context of callers, and for hashes.
  */
 import { Result } from "effect"
 
+interface Hash {
+  readonly update: (text: string, encoding: "utf16le") => Hash
+  readonly digest: (encoding: "base64url") => string
+}
+
 interface Modules {
+  readonly "node:crypto": { readonly createHash: (algorithm: "sha256") => Hash }
   readonly "node:os": { readonly hostname: () => string }
   readonly "node:async_hooks": {
     readonly AsyncResource: new(type: string) => { readonly runInAsyncScope: <A>(f: () => A) => A }
@@ -40,3 +46,8 @@ export const bindToCaller = <From, To>(f: (from: From) => To): (from: From) => T
   const resource = new asyncHooks.AsyncResource("distkv")
   return (from) => resource.runInAsyncScope(() => f(from))
 }
+
+/** The SHA-256 of a text's UTF-16, in base64url. */
+export const hashUtf16 = (text: string): string =>
+  (globalThis as Runtime).process!.getBuiltinModule!("node:crypto")!
+    .createHash("sha256").update(text, "utf16le").digest("base64url")

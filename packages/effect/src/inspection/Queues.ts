@@ -1,9 +1,8 @@
 /** The queues below a prefix, with their numbers of elements. */
 import type { DistKv } from "@distkv/core"
+import { makePosition, queueAt, search, type StoredQueue } from "@distkv/core/internal"
 import { Clock, Effect, Predicate, Stream } from "effect"
 import { isHash, segment, unescape } from "../internal/Keys.ts"
-import { queueAt, type StoredQueue } from "../internal/queue/Layout.ts"
-import { makePosition, search } from "../internal/queue/Search.ts"
 import { listFolders, skipFolder } from "../runs/Indexes.ts"
 import type { Page, QueueReport } from "./Reports.ts"
 

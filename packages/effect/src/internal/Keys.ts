@@ -1,34 +1,8 @@
-/** How names and numbers become segments of keys. Segments are separated by `/`. */
-import { hash as digest } from "node:crypto"
+/** The parts that the keys of all Layers are made of. */
+export { escape, hash, isHash, segment, sortable, unescape } from "@distkv/core/internal"
 
 /** The option that keeps a Layer's keys apart from all others. */
 export interface PrefixOption {
   /** What all keys of this Layer begin with, such as `"shop/cluster/"`. Each Layer has its own default. */
   readonly prefix?: string | undefined
 }
-
-/** A longer segment is hashed, so that three of them and a prefix fit into a key. */
-const maxSegmentBytes = 256
-
-/** Escapes `%` and `/`, so that a name stays one segment. */
-export const escape = (name: string): string => name.replaceAll("%", "%25").replaceAll("/", "%2F")
-
-export const unescape = (escaped: string): string => escaped.replaceAll("%2F", "/").replaceAll("%25", "%")
-
-/**
- * The SHA-256 of a name, as a segment that no escaped name equals. It hashes UTF-16, since UTF-8 would turn all lone
- * surrogates into the same character.
- */
-export const hash = (name: string): string => `%%${digest("sha256", Buffer.from(name, "utf16le"), "base64url")}`
-
-export const isHash = (text: string): boolean => /^%%[\w-]{43}$/.test(text)
-
-/** A segment for any name: escaped, or hashed if it is too long or malformed. Different names get different ones. */
-export const segment = (name: string): string => {
-  const escaped = escape(name)
-  return escaped.isWellFormed() && Buffer.byteLength(escaped) <= maxSegmentBytes ? escaped : hash(name)
-}
-
-/** A time in milliseconds as 16 digits, which sort like the times. It is rounded up, and clamped to what fits. */
-export const sortable = (millis: number): string =>
-  String(Math.min(Math.max(Math.ceil(millis), 0), Number.MAX_SAFE_INTEGER)).padStart(16, "0")

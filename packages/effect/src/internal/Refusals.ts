@@ -28,5 +28,4 @@ export const makeUnstorableDefect = (subject: string, cause: InvalidRequest): Er
     { cause }
   )
 
-export const shorten = (text: string, length: number): string =>
-  text.length <= length ? text : `${text.slice(0, length - 1).toWellFormed()}…`
+export { shorten } from "@distkv/core/internal"

@@ -1,7 +1,7 @@
 /** Periodic work for one of many processes: the one whose lease holds a key. */
 import { type DistKv, Guard, Op, type ServiceError } from "@distkv/core"
+import type { ProcessLease } from "@distkv/core/internal"
 import { Cause, Effect, Schedule } from "effect"
-import type { ProcessLease } from "../internal/ProcessLease.ts"
 
 export interface Duty<E> {
   readonly key: string

@@ -4,11 +4,11 @@
  * deleted together or not at all, whichever part of retention is switched off.
  */
 import { Guard, type Guards, Op, type Ops } from "@distkv/core"
+import { defaultQueuePrefix, isStamp, queueAt, stampOf } from "@distkv/core/internal"
 import { Effect, Predicate } from "effect"
 import { ClusterRefused, textOf } from "../cluster/Failures.ts"
 import type { Records } from "../cluster/Records.ts"
 import { segment } from "../internal/Keys.ts"
-import { defaultQueuePrefix, isStamp, queueAt, stampOf } from "../internal/queue/Layout.ts"
 import { durableQueuePrefix } from "../runs/Run.ts"
 
 export interface ElementPass {

@@ -1,27 +1,9 @@
 /** Forgetting settled elements. */
-import { type DistKv, Guard, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
+import type { DistKv, ServiceError } from "@distkv/core"
+import { forget, idIn, queueAt } from "@distkv/core/internal"
 import { Clock, Duration, Effect } from "effect"
 import { durableQueuePrefix } from "../../runs/Run.ts"
 import { escape, isHash } from "../Keys.ts"
-import { idIn, type Outcome, queueAt, stampOf, type StoredQueue } from "./Layout.ts"
-
-/** Forgets the elements that were settled up to a time. The guards protect an id that is being offered again. */
-const forget = Effect.fnUntraced(function*(
-  { element, kv, settled }: StoredQueue,
-  outcome: Outcome,
-  until: number
-): Effect.fn.Return<void, ServiceError> {
-  const range = { from: `${settled}${outcome}/`, to: settled + stampOf(outcome, until + 1) }
-  const page = { ...range, keysOnly: true, limit: maxTxnOperations / 2 }
-  while (true) {
-    const { entries } = yield* kv.list(page)
-    if (entries.length === 0) return
-    yield* kv.txn({
-      if: entries.map(({ key, modRevision }) => Guard.modRevision(key, "=", modRevision)),
-      then: entries.flatMap(({ key }) => [Op.delete(key), Op.delete(element + idIn(key))])
-    })
-  }
-})
 
 /** True for a `DurableQueue`. If its name is so long that it was hashed, only the form of its ids shows that. */
 const isDurable = (name: string, id: string): boolean =>

@@ -1,11 +1,18 @@
 /** Adding an element to a queue. */
 import { Guard, Op, type ServiceError } from "@distkv/core"
+import {
+  encodeElement,
+  isStamp,
+  readyKey,
+  readyValue,
+  type SharedTxn,
+  type StoredQueue,
+  textOf
+} from "@distkv/core/internal"
 import { Clock, Duration, Effect, type Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { segment } from "../Keys.ts"
 import { toJson } from "../Refusals.ts"
-import type { SharedTxn } from "../SharedTxns.ts"
-import { encodeElement, isStamp, readyKey, readyValue, type StoredQueue, textOf } from "./Layout.ts"
 
 type Offer = Parameters<PersistedQueue.PersistedQueueStore["Service"]["offer"]>[0]
 

@@ -1,14 +1,21 @@
 /** `take`: waits for a claim, and ends it according to how the taker's scope closes. */
 import type { DistKv, ServiceError } from "@distkv/core"
-import { Cause, Deferred, Duration, Effect, Exit, FiberSet, Result, type Scope } from "effect"
+import {
+  type Claim,
+  decodeElement,
+  type Element,
+  endClaim,
+  type Ending,
+  makeSharedTxn,
+  type ProcessLease,
+  type StoredQueue,
+  type Taker,
+  Takers,
+  textOf,
+  untilAvailable
+} from "@distkv/core/internal"
+import { Cause, Deferred, Duration, Effect, Exit, FiberSet, Predicate, Result, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
-import { untilAvailable } from "../Outages.ts"
-import type { ProcessLease } from "../ProcessLease.ts"
-import { makeSharedTxn } from "../SharedTxns.ts"
-import { type Claim, endClaim, type Ending } from "./Claim.ts"
-import { describeCause } from "./Failure.ts"
-import { decodeElement, type Element, type StoredQueue, textOf } from "./Layout.ts"
-import { type Taker, Takers } from "./Takers.ts"
 
 type StoreTake = PersistedQueue.PersistedQueueStore["Service"]["take"]
 type Options = Parameters<StoreTake>[0]
@@ -16,6 +23,12 @@ type Take = (
   queue: StoredQueue,
   options: Options
 ) => Effect.Effect<Effect.Success<ReturnType<StoreTake>>, ServiceError, Scope.Scope>
+
+/** Effect wraps the error of the queue's schema in an object without a message. */
+const describeCause = (cause: Cause.Cause<unknown>): string => {
+  const wrapper = PersistedQueue.isDeadLetterCause(cause) ? Cause.squash(cause) : undefined
+  return Cause.pretty(Predicate.hasProperty(wrapper, "cause") && Cause.isCause(wrapper.cause) ? wrapper.cause : cause)
+}
 
 const endingOf = Effect.fnUntraced(function*(
   exit: Exit.Exit<unknown, unknown>,

@@ -3,8 +3,8 @@
  * Those that gather during a write share the next one. A notice that is sent twice only reruns queries twice.
  */
 import type { DistKv, ServiceError } from "@distkv/core"
+import { untilAvailable } from "@distkv/core/internal"
 import { Effect, Latch, type Scope } from "effect"
-import { untilAvailable } from "../Outages.ts"
 import { encodeKeys, encodeNotice, everything, type Keys } from "./Notice.ts"
 
 /** More waiting keys than this are replaced by `everything`. */

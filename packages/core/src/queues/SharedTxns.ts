@@ -2,8 +2,11 @@
  * Joins the guarded writes that a process makes at the same time into one txn. If that is refused, it has changed
  * nothing, and each write is sent by itself.
  */
-import { type DistKv, type Guards, maxTxnOperations, type Ops, type ServiceError } from "@distkv/core"
 import { Deferred, Effect } from "effect"
+import type { DistKv } from "../DistKv.ts"
+import type { ServiceError } from "../DistKvError.ts"
+import { maxTxnOperations } from "../domain/Command.ts"
+import type { Guards, Ops } from "../Txn.ts"
 
 /** It must not depend on the order in which it and concurrent writes are executed. */
 export interface Write {

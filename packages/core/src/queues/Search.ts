@@ -4,16 +4,12 @@
  * In a quiet queue, each search lists the claims and begins at the oldest element. With many claims or takers, it
  * begins where the last one stopped, and goes back only to an element that the watches report as new or free.
  */
-import {
-  type Entry,
-  maxTxnOperations,
-  Op,
-  type ServiceError,
-  type TxnListOptions,
-  type TxnListResponse
-} from "@distkv/core"
-import { Array as Arr, Clock, Effect } from "effect"
-import { idIn, type Ready, readyOf, type StoredQueue } from "./Layout.ts"
+import { Array as Arr, Effect } from "effect"
+import type { ServiceError } from "../DistKvError.ts"
+import { maxTxnOperations } from "../domain/Command.ts"
+import type { Entry } from "../domain/Entry.ts"
+import { Op, type TxnListOptions, type TxnListResponse } from "../Txn.ts"
+import { idIn, type Ready, readyOf, type StoredQueue, wallTime } from "./Layout.ts"
 
 export interface Candidate extends Ready {
   /** The `modRevision` of its `ready` entry. */
@@ -120,7 +116,7 @@ export const search = Effect.fnUntraced(function*(
   const range = { from: position.from, to: `${queue.ready.slice(0, -1)}0` }
   const first = yield* readFirstPage(queue, { ...range, limit: Math.min(pageSize, position.expected + wanted + 8) })
   const { atRevision, claims } = first
-  const now = yield* Clock.currentTimeMillis
+  const now = yield* wallTime
   const candidates: Array<Candidate> = []
   let nextAt = Infinity
   const isDone = () => nextAt < Infinity || candidates.length >= wanted

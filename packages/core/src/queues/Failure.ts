@@ -1,6 +1,5 @@
 /** The cause of a failed attempt, as text that is stored with its element. */
-import { Cause, Option, Predicate, Schema } from "effect"
-import { PersistedQueue } from "effect/persistence"
+import { Option, Schema } from "effect"
 import { textOf } from "./Layout.ts"
 
 export interface Failure {
@@ -13,11 +12,8 @@ export const causeLength = { failed: 8192, retried: 512 }
 
 const decodeObject = Schema.decodeOption(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Unknown)))
 
-/** Effect wraps the error of the queue's schema in an object without a message. */
-export const describeCause = (cause: Cause.Cause<unknown>): string => {
-  const wrapper = PersistedQueue.isDeadLetterCause(cause) ? Cause.squash(cause) : undefined
-  return Cause.pretty(Predicate.hasProperty(wrapper, "cause") && Cause.isCause(wrapper.cause) ? wrapper.cause : cause)
-}
+export const shorten = (text: string, length: number): string =>
+  text.length <= length ? text : `${text.slice(0, length - 1).toWellFormed()}…`
 
 /**
  * The value of a failed element's `settled` entry: its JSON with the field `failure`. A value that is not a JSON object

@@ -4,9 +4,14 @@
  * Unlike `DistKv.lease`, it has no deadline of its own, because its users guard their writes by the entries. So it
  * survives an outage of the whole cluster, and a test's clock may jump.
  */
-import type { DistKv, DurationInput, Lease, LeaseId, ServiceError } from "@distkv/core"
-import { maxCallMs, revokeEventually } from "@distkv/core/internal"
 import { Effect, FiberSet, type Scope, Semaphore } from "effect"
+import type { DistKv } from "../DistKv.ts"
+import type { ServiceError } from "../DistKvError.ts"
+import type { Lease } from "../DistKvLeases.ts"
+import type { LeaseId } from "../domain/Lease.ts"
+import type { DurationInput } from "../domain/Milliseconds.ts"
+import { maxCallMs } from "../domain/PeerMessage.ts"
+import { revokeEventually } from "../recipes/Revocation.ts"
 import { untilAvailable } from "./Outages.ts"
 
 export interface ProcessLease {

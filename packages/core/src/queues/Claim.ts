@@ -1,12 +1,16 @@
 /** The two txns of an attempt: claiming elements, and ending a claim. Both are safe to repeat. */
-import { type Entry, Guard, type LeaseId, maxTxnOperations, Op, type ServiceError } from "@distkv/core"
-import { Clock, Effect } from "effect"
-import { untilAvailable } from "../Outages.ts"
-import { shorten } from "../Refusals.ts"
-import type { SharedTxn } from "../SharedTxns.ts"
-import { addFailure, causeLength, type Failure } from "./Failure.ts"
-import { type Ready, readyKey, readyValue, stampOf, type StoredQueue } from "./Layout.ts"
+import { Effect } from "effect"
+import type { ServiceError } from "../DistKvError.ts"
+import { maxTxnOperations } from "../domain/Command.ts"
+import type { Entry } from "../domain/Entry.ts"
+import type { LeaseId } from "../domain/Lease.ts"
+import { LockHolder, maxHostLength } from "../recipes/Holder.ts"
+import { Guard, Op } from "../Txn.ts"
+import { addFailure, causeLength, type Failure, shorten } from "./Failure.ts"
+import { type Ready, readyKey, readyValue, stampOf, type StoredQueue, wallTime } from "./Layout.ts"
+import { untilAvailable } from "./Outages.ts"
 import type { Candidate } from "./Search.ts"
+import type { SharedTxn } from "./SharedTxns.ts"
 
 /** `attempts` includes this one. */
 export interface Claim extends Ready {
@@ -33,11 +37,14 @@ export const claim = Effect.fnUntraced(function*(
   let bytes = 0
   const chosen = candidates
     .filter((one, index) => (bytes += one.bytes) <= maxBytes || index === 0)
-    .map((one) => ({ ...one, attempts: one.attempts + 1 }))
+    .map((one) => ({ ...one, attempts: one.attempts + 1, claimed: undefined }))
+  const { host, pid } = yield* LockHolder
+  const start = yield* wallTime
+  const claimant = JSON.stringify({ host: host?.slice(0, maxHostLength), pid, start })
   const gets = chosen.map(({ id }) => Op.get(queue.element + id))
   const sets = chosen.flatMap((one) => [
-    Op.set(readyKey(queue, one), readyValue(one)),
-    Op.set(queue.claim + one.id, "", { lease })
+    Op.set(readyKey(queue, one), readyValue({ ...one, claimed: true })),
+    Op.set(queue.claim + one.id, claimant, { lease })
   ])
   const guards = chosen.flatMap((one) => [
     Guard.modRevision(readyKey(queue, one), "=", one.revision),
@@ -102,7 +109,7 @@ export const endClaim = (
   ending: Ending,
   room = causeLength.failed
 ): Effect.Effect<void, ServiceError> =>
-  Effect.flatMap(Clock.currentTimeMillis, (now) => {
+  Effect.flatMap(wallTime, (now) => {
     const key = claim.queue.claim + claim.id
     return sharedTxn({
       if: [Guard.modRevision(key, "=", claim.revision)],

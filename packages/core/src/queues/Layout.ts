@@ -2,18 +2,22 @@
  * The entries of a queue, below `<prefix><name>/`:
  *
  *     element/<id>                   the element; once it is settled, `<outcome>/<at>`
- *     ready/<visible at>/<turn>/<id> its attempts, size and last cause; exists until the element is settled
- *     claim/<id>                     empty, on the lease of the worker's process
+ *     ready/<visible at>/<turn>/<id> its attempts, size, last cause and losses; exists until the element is settled
+ *     claim/<id>                     host, pid and start, on the lease of the worker's process
  *     settled/<outcome>/<at>/<id>    for `cleanup`; a failed element is kept here, with its `failure`
  *
  * An element can be taken if it is ready and not claimed. Each claim rewrites the `ready` entry. `turn` orders the
  * elements that a process offers within one millisecond.
  */
-import type { DistKv, Entry } from "@distkv/core"
-import { Option, Schema } from "effect"
-import { sortable } from "../Keys.ts"
+import { Clock, Effect, Option, Schema } from "effect"
+import type { DistKv } from "../DistKv.ts"
+import type { Entry } from "../domain/Entry.ts"
+import { sortable } from "./Segments.ts"
 
 export const defaultQueuePrefix = "queue/"
+
+/** Stored times are compared between processes, so they are those of the wall clock, in whole milliseconds. */
+export const wallTime: Effect.Effect<number> = Effect.map(Clock.currentTimeMillis, Math.floor)
 
 export interface StoredQueue {
   readonly kv: DistKv["Service"]
@@ -65,16 +69,27 @@ export interface Ready {
   readonly bytes: number
   /** The cause of the last attempt that failed. */
   readonly cause?: string | undefined
+  /** Set by a claim, and cleared by its end. Without a `claim` entry, the element was lost with its process. */
+  readonly claimed?: boolean | undefined
+  /** How often in a row that had happened before. */
+  readonly losses?: number | undefined
 }
 
 export const readyKey = (queue: StoredQueue, { id, turn, visibleAt }: Ready): string =>
   `${queue.ready}${sortable(visibleAt)}/${sortable(turn)}/${id}`
 
-export const readyValue = ({ attempts, bytes, cause }: Ready): string => JSON.stringify({ attempts, bytes, cause })
+export const readyValue = ({ attempts, bytes, cause, claimed, losses }: Ready): string =>
+  JSON.stringify({ attempts, bytes, cause, claimed, losses })
 
 const decodeCounts = Schema.decodeOption(
   Schema.fromJsonString(
-    Schema.Struct({ attempts: Schema.Int, bytes: Schema.Int, cause: Schema.optional(Schema.String) })
+    Schema.Struct({
+      attempts: Schema.Int,
+      bytes: Schema.Int,
+      cause: Schema.optional(Schema.String),
+      claimed: Schema.optional(Schema.Boolean),
+      losses: Schema.optional(Schema.Int)
+    })
   )
 )
 
@@ -85,3 +100,16 @@ export const readyOf = (queue: StoredQueue, { key, value }: Entry): Ready | null
   const ready = { id: idIn(key), visibleAt: Number(visibleAt), turn: Number(turn), ...counts }
   return readyKey(queue, ready) === key ? ready : null
 }
+
+const Claimant = Schema.Struct({
+  host: Schema.optional(Schema.String),
+  pid: Schema.optional(Schema.Int),
+  /** When the attempt began, in milliseconds since 1970. */
+  start: Schema.optional(Schema.Int)
+})
+export type Claimant = typeof Claimant.Type
+
+const decodeClaimant = Schema.decodeOption(Schema.fromJsonString(Claimant))
+
+/** The value of a `claim` entry. That of an older worker has no fields. */
+export const readClaimant = (value: Uint8Array): Claimant => Option.getOrElse(decodeClaimant(textOf(value)), () => ({}))

@@ -1,7 +1,9 @@
 /** Background work that outlasts outages of the cluster. */
-import type { DistKv, ServiceError, WatchMessage, WatchRange } from "@distkv/core"
-import { pauseAfter } from "@distkv/core/internal"
 import { Effect, Stream } from "effect"
+import type { DistKv } from "../DistKv.ts"
+import type { ServiceError } from "../DistKvError.ts"
+import type { WatchMessage, WatchRange } from "../DistKvWatch.ts"
+import { pauseAfter } from "../recipes/Store.ts"
 
 /**
  * Repeats a call until it succeeds, or fails in a way that waiting cannot mend. It also repeats after `OutcomeUnknown`,

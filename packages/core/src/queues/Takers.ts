@@ -2,12 +2,13 @@
  * The waiting takers of one queue in one process. One loop claims for all of them, because takers that claim one by one
  * mostly collide, and a refused txn is a commit too.
  */
-import type { ServiceError, WatchEvent } from "@distkv/core"
-import { type Cause, Clock, Deferred, Effect, Latch, Random } from "effect"
-import { keepWatching, untilAvailable } from "../Outages.ts"
-import type { ProcessLease } from "../ProcessLease.ts"
+import { type Cause, Deferred, Effect, Latch, Random } from "effect"
+import type { ServiceError } from "../DistKvError.ts"
+import type { WatchEvent } from "../DistKvWatch.ts"
 import { type Claim, claim, maxClaims } from "./Claim.ts"
-import type { StoredQueue } from "./Layout.ts"
+import { type StoredQueue, wallTime } from "./Layout.ts"
+import { keepWatching, untilAvailable } from "./Outages.ts"
+import type { ProcessLease } from "./ProcessLease.ts"
 import { type Candidate, makePosition, noteAdded, noteEnded, noteRemoved, type Position, search } from "./Search.ts"
 
 export type Taker = Deferred.Deferred<Claim, ServiceError>
@@ -60,7 +61,7 @@ export class Takers {
         yield* Effect.yieldNow
         this.changed.closeUnsafe()
         const nextAt = this.waiting.size === 0 ? Infinity : yield* this.serveOnce()
-        const waitMs = Math.min(idleMs, nextAt - (yield* Clock.currentTimeMillis))
+        const waitMs = Math.min(idleMs, nextAt - (yield* wallTime))
         if (waitMs <= 0) continue
         const woken = yield* Effect.timeoutOption(this.changed.await, waitMs)
         if (woken._tag === "None" && this.waiting.size === 0) return retire()

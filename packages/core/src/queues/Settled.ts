@@ -1,0 +1,64 @@
+/** Forgets settled elements, and retries or drops failed ones. */
+import { Effect, Option, Result } from "effect"
+import type { ServiceError } from "../DistKvError.ts"
+import { maxTxnOperations } from "../domain/Command.ts"
+import { countUtf8Bytes } from "../requests/Values.ts"
+import { Guard, Op } from "../Txn.ts"
+import {
+  decodeElement,
+  encodeElement,
+  idIn,
+  type Outcome,
+  readyKey,
+  readyValue,
+  stampOf,
+  type StoredQueue,
+  textOf,
+  wallTime
+} from "./Layout.ts"
+
+/** Forgets the elements that were settled up to a time. The guards protect an id that is being offered again. */
+export const forget = Effect.fnUntraced(function*(
+  { element, kv, settled }: StoredQueue,
+  outcome: Outcome,
+  until: number
+): Effect.fn.Return<void, ServiceError> {
+  const range = { from: `${settled}${outcome}/`, to: settled + stampOf(outcome, until + 1) }
+  const page = { ...range, keysOnly: true, limit: maxTxnOperations / 2 }
+  while (true) {
+    const { entries } = yield* kv.list(page)
+    if (entries.length === 0) return
+    yield* kv.txn({
+      if: entries.map(({ key, modRevision }) => Guard.modRevision(key, "=", modRevision)),
+      then: entries.flatMap(({ key }) => [Op.delete(key), Op.delete(element + idIn(key))])
+    })
+  }
+})
+
+/** `gone`: the element has been retried, dropped or offered again meanwhile. */
+export type Resolution = "done" | "gone" | "damaged"
+
+/** `retry` makes the element ready, with all its attempts. `drop` deletes it, so that its id can be offered again. */
+export const resolveFailed = Effect.fnUntraced(function*(queue: StoredQueue, handle: string, action: "retry" | "drop") {
+  const id = idIn(handle)
+  const { entries: [failed, element] } = yield* queue.kv.getMany([
+    `${queue.settled}failed/${handle}`,
+    queue.element + id
+  ])
+  if (failed == null) return "gone" satisfies Resolution
+  // A foreign key must not take an element with it that only has the same id.
+  const isOwn = element != null && `${textOf(element.value)}/${id}` === `failed/${handle}`
+  const then: Array<Op> = [Op.delete(failed.key)]
+  if (action === "drop" && isOwn) then.push(Op.delete(element.key))
+  if (action === "retry") {
+    const stored = decodeElement(textOf(failed.value))
+    const value = Result.isSuccess(stored) ? yield* Effect.option(encodeElement(stored.success)) : Option.none()
+    if (!isOwn || Option.isNone(value)) return "damaged" satisfies Resolution
+    const visibleAt = yield* wallTime
+    const ready = { id, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(value.value) }
+    then.push(Op.set(element.key, value.value), Op.set(readyKey(queue, ready), readyValue(ready)))
+  }
+  const guards = [failed, ...isOwn ? [element] : []].map((one) => Guard.modRevision(one.key, "=", one.modRevision))
+  const { succeeded } = yield* queue.kv.txn({ if: guards, then })
+  return (succeeded ? "done" : "gone") satisfies Resolution
+})

@@ -2,12 +2,14 @@
 import type { AttachOptions, GrantOptions, LeaseOption, SetOptions } from "./DistKv.ts"
 import { capture } from "./domain/calls/Capture.ts"
 import type { Entry } from "./domain/Entry.ts"
+import type { DurationInput } from "./domain/Milliseconds.ts"
 import type { Revision } from "./domain/Position.ts"
 import type {
   Comparison,
   GuardedNumber,
   TxnDeleteRangeResponse,
   TxnDeleteResponse,
+  TxnIncrementResponse,
   TxnListResponse,
   TxnSetResponse
 } from "./domain/Txn.ts"
@@ -71,6 +73,14 @@ export const Guard = {
 /** The options of `DistKv.set` that apply to a txn. */
 export interface TxnSetOptions extends AttachOptions, LeaseOption, Pick<SetOptions, "previous" | "keepValue"> {}
 
+/** The options of `Op.increment`. */
+export interface TxnIncrementOptions {
+  /** A whole number, which may be negative or 0. Default: 1. */
+  readonly by?: number | undefined
+  /** The counter ends this long after its first increment, and then begins at 0 again. A running window is kept. */
+  readonly window?: DurationInput | undefined
+}
+
 /** The options of `Op.delete`. */
 export interface TxnDeleteOptions {
   /** Return the entry that was deleted. */
@@ -105,6 +115,10 @@ export interface TxnListOptions extends TxnGetOptions {
 export interface SetOp {
   readonly set: { readonly key: string; readonly value: Uint8Array | string } & TxnSetOptions
 }
+/** Adds to a counter in a transaction: a set whose value the store computes. `Op.increment` creates it. */
+export interface IncrementOp {
+  readonly set: { readonly key: string; readonly value: ""; readonly increment: TxnIncrementOptions }
+}
 /** Deletes a key in a transaction. `Op.delete` creates it. */
 export interface DeleteOp {
   readonly delete: { readonly key: string } & TxnDeleteOptions
@@ -130,6 +144,9 @@ export const Op = {
   set: (key: string, value: Uint8Array | string, options?: TxnSetOptions): SetOp => ({
     set: { ...capture(options), key, value: capture(value) }
   }),
+  increment: (key: string, options: TxnIncrementOptions = {}): IncrementOp => ({
+    set: { key, value: "", increment: capture(options) }
+  }),
   delete: (key: string, options?: TxnDeleteOptions): DeleteOp => ({ delete: { ...capture(options), key } }),
   deleteRange: (options: TxnDeleteRangeOptions): DeleteRangeOp => ({ deleteRange: capture(options) }),
   get: (key: string, options?: TxnGetOptions): GetOp => ({ get: { ...capture(options), key } }),
@@ -154,7 +171,8 @@ export interface Txn<If extends Guards = Guards, Then extends Ops = Ops, Else ex
 }
 
 /** The response to an operation; null for a `get` of an absent key. */
-export type ResponseOf<O> = O extends SetOp ? TxnSetResponse
+export type ResponseOf<O> = O extends IncrementOp ? TxnIncrementResponse
+  : O extends SetOp ? TxnSetResponse
   : O extends DeleteOp ? TxnDeleteResponse
   : O extends DeleteRangeOp ? TxnDeleteRangeResponse
   : O extends ListOp ? TxnListResponse

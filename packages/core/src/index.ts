@@ -195,6 +195,7 @@ export type {
   Comparison,
   TxnDeleteRangeResponse,
   TxnDeleteResponse,
+  TxnIncrementResponse,
   TxnListResponse,
   TxnResponse,
   TxnSetResponse
@@ -249,6 +250,9 @@ export {
   type Timing,
   Transport
 } from "./ports/Transport.ts"
+export { Counter } from "./recipes/counters/Counter.ts"
+export type { IncrementError, IncrementResult } from "./recipes/counters/Increment.ts"
+export type { IncrementOptions } from "./recipes/counters/Sums.ts"
 export { LockHolder } from "./recipes/Holder.ts"
 export { awaitReady, type ReadyOptions } from "./recipes/Ready.ts"
 export { checkSettings } from "./replicas/CheckSettings.ts"
@@ -258,6 +262,7 @@ export {
   type GetOp,
   Guard,
   type Guards,
+  type IncrementOp,
   type ListOp,
   Op,
   type Ops,
@@ -268,6 +273,7 @@ export {
   type TxnDeleteOptions,
   type TxnDeleteRangeOptions,
   type TxnGetOptions,
+  type TxnIncrementOptions,
   type TxnListOptions,
   type TxnRange,
   type TxnResult,

@@ -1,6 +1,7 @@
 /** `distkv/promises`: a thin layer over the `DistKv` service. `api` has the public types, which are free of Effect. */
 export type * from "./api/Cluster.ts"
 export type * from "./api/Collection.ts"
+export type * from "./api/Counters.ts"
 export type * from "./api/DistKv.ts"
 export * from "./api/DistKvError.ts"
 export type * from "./api/Keys.ts"

@@ -16,7 +16,8 @@ const txn = HttpApiEndpoint.post("txn", "/v1/txn", {
     "Together, they return at most 16 MiB, and read, count and delete at most 10,000 entries. Each key is changed " +
     "only once. If an operation cannot be done, the call fails and changes nothing.\n\n" +
     "A `set` has the options of `PUT /v1/kv/{key}`: `previous`, `ttl`, `lease`, `keepLease` and `keepValue`, the last " +
-    "with an empty value.\n\n" +
+    "with an empty value. With an empty value and `increment`, which may have `by` and `window`, it adds to a counter, " +
+    "and its response has `value` and `endsInMs`.\n\n" +
     "`responses` has one element for each operation of the executed branch. For a `get`, it is the entry, or null."
 )
 

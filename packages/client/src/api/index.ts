@@ -5,6 +5,7 @@
 import { HttpApi, OpenApi } from "effect/http-api"
 import { Backup } from "./Backup.ts"
 import { Cluster } from "./Cluster.ts"
+import { Counters } from "./Counters.ts"
 import { Entries } from "./Entries.ts"
 import { Leases } from "./Leases.ts"
 import { Elections, Locks } from "./Locks.ts"
@@ -20,6 +21,7 @@ import { Watches } from "./Watches.ts"
 export const DistKvApi = HttpApi.make("distkv")
   .add(Ranges)
   .add(Txns)
+  .add(Counters)
   .add(Watches)
   .add(Sessions)
   .add(Leases)

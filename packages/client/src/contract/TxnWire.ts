@@ -3,6 +3,7 @@ import {
   type Comparison,
   type Entry,
   type Guard,
+  type IncrementOp,
   InvalidRequest,
   Key,
   maxTxnOperations,
@@ -46,6 +47,8 @@ const GuardJson = Schema.Union([
   Schema.Struct({ empty: Schema.Struct(range) })
 ])
 
+export const IncrementJson = Schema.Struct({ by: Schema.optionalKey(Schema.Int), window: Schema.optionalKey(TtlInput) })
+
 const OpJson = Schema.Union([
   Schema.Struct({
     set: Schema.Struct({
@@ -55,7 +58,8 @@ const OpJson = Schema.Union([
       ttl: Schema.optionalKey(TtlInput),
       lease: Schema.optionalKey(LeaseInput),
       keepLease: flag,
-      keepValue: flag
+      keepValue: flag,
+      increment: Schema.optionalKey(IncrementJson)
     })
   }),
   Schema.Struct({ delete: Schema.Struct({ key: Key, previous: flag }) }),
@@ -125,6 +129,12 @@ export const parseTxn = (text: string): Result.Result<Txn, InvalidRequest> => {
 
 const previous = { previous: Schema.optionalKey(Schema.NullOr(EntryJson)) }
 
+/** The response to an increment has these too. Its type omits them, since programs know an entry by its `value`. */
+const counted: Record<never, never> = {
+  value: Schema.optionalKey(Schema.Int),
+  endsInMs: Schema.optionalKey(Schema.NullOr(Schema.Int))
+}
+
 /** The responses of the executed branch. That to a `get` is the entry, or null. */
 export const TxnResultJson = Schema.Struct({
   succeeded: Schema.Boolean,
@@ -137,7 +147,7 @@ export const TxnResultJson = Schema.Struct({
         more: Schema.Boolean,
         count: Schema.optionalKey(Schema.Int)
       }),
-      Schema.Struct({ created: Schema.Boolean, ...previous }),
+      Schema.Struct({ created: Schema.Boolean, ...previous, ...counted }),
       Schema.Struct({ deleted: Schema.Boolean, ...previous }),
       Schema.Struct({ deleted: Schema.Int, more: flag }),
       Schema.Null
@@ -157,7 +167,14 @@ const setJson = ({ set: { ttl, value, ...rest } }: SetOp) => ({
   set: { ...rest, value: base64(value), ...(ttl !== undefined && { ttl: Math.ceil(millisOf(ttl)) }) }
 })
 
-const opJson = (op: Op) => "set" in op ? setJson(op) : op
+const isIncrement = (op: Op): op is IncrementOp =>
+  "set" in op && "increment" in op.set && op.set.increment !== undefined
+
+const incrementJson = ({ set: { increment: { by, window }, key } }: IncrementOp) => ({
+  set: { key, value: "", increment: { by, ...(window !== undefined && { window: Math.ceil(millisOf(window)) }) } }
+})
+
+const opJson = (op: Op) => isIncrement(op) ? incrementJson(op) : "set" in op ? setJson(op) : op
 
 /** Encodes a transaction that was checked. */
 export const txnText = (txn: Txn): string =>
@@ -173,6 +190,7 @@ const previousText = (entry: Entry | null | undefined): string =>
 
 const responseText = (response: TxnResponse): string => {
   if (response === null) return "null"
+  if ("endsInMs" in response) return JSON.stringify(response)
   if ("value" in response) return entryText(response)
   if ("created" in response) return `{"created":${response.created}${previousText(response.previous)}}`
   if ("entries" in response) {
@@ -194,6 +212,7 @@ const toPrevious = (previous: EntryJson | null | undefined) =>
 
 const toResponse = (json: (typeof TxnResultJson.Type)["responses"][number]): TxnResponse => {
   if (json === null) return null
+  if ("endsInMs" in json) return json as TxnResponse
   if ("value" in json) return toEntry(json)
   if ("entries" in json) return { ...json, entries: json.entries.map(toEntry) }
   if ("created" in json) return { created: json.created, ...toPrevious(json.previous) }

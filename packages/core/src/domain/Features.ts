@@ -62,6 +62,8 @@ export const feature = {
   space: 4_194_304,
   /** Members tell their `zone` and that they are `ephemeral`; leaders keep `zones`, and send `LeavingReply`. */
   placement: 8_388_608,
+  /** A set in a txn can add to a counter (`increment`). */
+  counters: 16_777_216,
   /** Replicas found a cluster at a revision from the clock (`origin` in a membership). */
   origin: 67_108_864
 } as const

@@ -35,8 +35,16 @@ export type TxnGuard = typeof TxnGuard.Type
 
 const limitTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum }))
 
+/** What a set adds to a counter, and the milliseconds of the window that it begins if none is running. */
+const Increment = Schema.Struct({
+  by: Schema.Int.check(Schema.makeFilter((by: number) => !Object.is(by, -0) || "a record has no negative zero")),
+  window: Schema.optionalKey(Ttl)
+})
+export type Increment = typeof Increment.Type
+
 /**
  * An operation. `at` is the earlier revision that a read asks for, or null. A `Set` attaches its key as a `Put` does.
+ * With `increment`, the store computes its value and attachment, and ignores its other options.
  */
 export const TxnOperation = Schema.TaggedUnion({
   Set: {
@@ -46,7 +54,8 @@ export const TxnOperation = Schema.TaggedUnion({
     leaseId: Schema.NullOr(LeaseId),
     ttl: Schema.optionalKey(Ttl),
     keepLease: Schema.optionalKey(Schema.Literal(true)),
-    keepValue: Schema.optionalKey(Schema.Literal(true))
+    keepValue: Schema.optionalKey(Schema.Literal(true)),
+    increment: Schema.optionalKey(Increment)
   },
   Delete: { key: Key, previous: Schema.Boolean },
   DeleteRange: { range: KeyRange, limit: Schema.NullOr(limitTo(maxDeleteRange)) },
@@ -83,6 +92,16 @@ export type PastReadSizes = typeof PastReadSizes.Type
 export interface TxnSetResponse {
   readonly created: boolean
   readonly previous?: Entry | null | undefined
+}
+
+/** The response to an `increment`. */
+export interface TxnIncrementResponse {
+  /** True if the key did not exist. */
+  readonly created: boolean
+  /** The counter after this increment. */
+  readonly value: number
+  /** The milliseconds from the write until the counter's window ends; null if it has none. */
+  readonly endsInMs: number | null
 }
 
 /** The response to a `delete`. */
@@ -125,6 +144,9 @@ export const isAttachingSet = (operation: TxnOperation): boolean =>
 
 /** True if the operation sets a key with a time to live. */
 export const isTimedSet = (operation: TxnOperation): boolean => operation._tag === "Set" && operation.ttl !== undefined
+
+export const isIncrement = (operation: TxnOperation): boolean =>
+  operation._tag === "Set" && operation.increment !== undefined
 
 /** True if the operation changes nothing, whatever the state. */
 export const isRead = ({ _tag }: TxnOperation): boolean => _tag === "Get" || _tag === "List"

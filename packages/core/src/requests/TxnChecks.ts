@@ -5,10 +5,11 @@ import { isError } from "../domain/calls/Realms.ts"
 import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
-import type { Guard, Op, Txn, TxnListOptions } from "../Txn.ts"
+import type { Guard, Op, Txn, TxnIncrementOptions, TxnListOptions } from "../Txn.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import { type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
 import { grantOf } from "./GrantChecks.ts"
+import { checkIncrement, incrementNames } from "./IncrementChecks.ts"
 import { atOf, pageOf } from "./Requests.ts"
 import { checkValue, deleteRangeCommand } from "./WriteChecks.ts"
 
@@ -18,7 +19,7 @@ const ranges = ["prefix", "from", "to", "all"]
 
 /** The names of the options of each operation. */
 const optionNames: Readonly<Record<string, ReadonlySet<string>>> = {
-  set: new Set(["key", "value", "previous", "keepValue", ...attachNames]),
+  set: new Set(["key", "value", "previous", "keepValue", "increment", ...attachNames]),
   delete: new Set(["key", "previous"]),
   deleteRange: new Set([...ranges, "limit"]),
   get: new Set(["key", "atRevision"]),
@@ -135,6 +136,14 @@ const checkKeyOperation = (
   const value = checkValue(op.set.value, maxValueBytes)
   if (value instanceof InvalidRequest) return value
   const set = { _tag: "Set", key, value, previous, leaseId: null } as const
+  if ("increment" in op.set && op.set.increment !== undefined) {
+    if (value.length > 0 || previous || isAttaching(op.set)) {
+      return invalid("with increment, a set must have an empty value and no other options")
+    }
+    const increment = checkFields("increment", op.set.increment, incrementNames) ??
+      checkIncrement(op.set.increment as TxnIncrementOptions)
+    return increment instanceof InvalidRequest ? increment : { ...set, increment }
+  }
   if (!isAttaching(op.set)) return set
   const attached = checkSetAttachment(op.set, value)
   return attached instanceof InvalidRequest ? attached : { ...set, ...attached }

@@ -1,6 +1,7 @@
 /** The errors for a txn that was refused. Nothing was changed. */
 import { Compacted, CompareFailed, InvalidRequest, LeaseNotFound } from "../DistKvError.ts"
 import type { CommandOf } from "../domain/Command.ts"
+import { describeCountFlaw } from "../domain/counters/Count.ts"
 import { maxLeaseKeys } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import { maxTxnBytes } from "../domain/Txn.ts"
@@ -51,6 +52,9 @@ const refusedSet = (
   if (flaw === "LeaseNotFound" && set?._tag === "Set" && set.leaseId !== null) {
     const lease = set.leaseId
     return answered(() => new LeaseNotFound({ lease }))
+  }
+  if (flaw !== "LeaseNotFound" && set?._tag === "Set" && set.increment !== undefined) {
+    return new InvalidRequest({ message: describeCountFlaw(set.key, flaw) })
   }
   return flaw === "CompareFailed"
     ? answered(() => new CompareFailed({ current: null, revision }))

@@ -102,7 +102,7 @@ const sizesLook = (node: NodeState, txn: Command): Look<PastReadSizes, never> =>
 /** Copies the values, which belong to the node. */
 const copied = (response: TxnResponse, copy: (entry: Entry) => Entry): TxnResponse => {
   if (response === null) return null
-  if ("value" in response) return copy(response)
+  if ("key" in response) return copy(response)
   if ("entries" in response) return { ...response, entries: response.entries.map(copy) }
   return "previous" in response && response.previous ? { ...response, previous: copy(response.previous) } : response
 }
@@ -149,7 +149,10 @@ class TxnCall {
     const { calls: { turns }, command, node: { state: { membership } } } = this
     const { otherwise, whenHeld } = command
     if (whenHeld.every(isRead) && otherwise.every(isRead)) return resume(this.read())
-    const isReady = missingFeature(command, membership) === null && !whenHeld.some(readsPast) &&
+    const missing = missingFeature(command, membership)
+    // A member refuses this at once, so that the caller can use `modify` instead.
+    if (missing === "counters" && membership.members.length > 0) return this.write(command, resume)
+    const isReady = missing === null && !whenHeld.some(readsPast) &&
       !otherwise.some(readsPast)
     if (isReady && turns.isIdle) return this.write(command, resume)
     resume(

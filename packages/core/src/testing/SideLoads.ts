@@ -1,4 +1,5 @@
-/** The clients of a random run whose calls are not in its history: those of leases and of tokens. */
+/** The clients of a random run whose calls are not in its history: those of leases, tokens and counters. */
+import { CounterLoad } from "./CounterLoad.ts"
 import { LeaseLoad } from "./LeaseLoad.ts"
 import type { SimPlan } from "./SimPlan.ts"
 import { TokenLoad } from "./TokenLoad.ts"
@@ -7,11 +8,13 @@ import type { SimCluster } from "./world/SimCluster.ts"
 import type { SimNode } from "./world/SimNode.ts"
 
 export class SideLoads {
-  readonly leases: LeaseLoad
+  private readonly leases: LeaseLoad
+  private readonly counters: CounterLoad | null
   private readonly tokens: TokenLoad | null
 
   constructor(cluster: SimCluster, plan: SimPlan, isLoaded: () => boolean, nextSerial: () => number) {
     this.leases = new LeaseLoad(cluster, plan, isLoaded, nextSerial)
+    this.counters = plan.workload.counters === true ? new CounterLoad(cluster, isLoaded) : null
     this.tokens = plan.workload.tokens === true ? new TokenLoad(cluster, isLoaded) : null
   }
 
@@ -19,5 +22,12 @@ export class SideLoads {
   start(node: SimNode, random: Prng): void {
     this.leases.start(node, random.fork("leases"))
     this.tokens?.start(node, random.fork("tokens"))
+    this.counters?.start(node, random.fork("counters"))
+  }
+
+  /** The load has ended, so everything that expires must end too. */
+  awaitEnds(): void {
+    this.counters?.judge()
+    this.leases.awaitEnds()
   }
 }

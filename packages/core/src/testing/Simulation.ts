@@ -281,7 +281,7 @@ class Simulation {
     const { cluster, history } = this
     this.isLoaded = false
     cluster.until("an answer to every call (I29)", () => history.pendingCount === 0, 10_000)
-    this.side.leases.awaitEnds()
+    this.side.awaitEnds()
     cluster.converge(this.equalWithinMs())
     this.writeEverywhere()
     this.compareReplicas()

@@ -2,6 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { JoinOptions, Member, Members, NodeMetrics, Status } from "./Cluster.ts"
 import type { Collection, CollectionOptions } from "./Collection.ts"
+import type { IncrementOptions, IncrementResult } from "./Counters.ts"
 import type * as Keys from "./Keys.ts"
 import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
@@ -88,6 +89,17 @@ export interface DistKv extends AsyncDisposable {
     f: (entry: Keys.Entry | null) => readonly [result: A, change: Keys.EntryChange],
     options?: Keys.CallOptions
   ) => Promise<Keys.ModifyResult<A>>
+  /**
+   * Adds `by` to a counter atomically, and returns the new value. A counter begins at 0, and is stored as text.
+   * Concurrent calls for one key share a write, and each gets its own value.
+   *
+   * @example
+   * ```ts
+   * const { value, endsInMs } = await kv.increment("hits/ann", { window: "1m" })
+   * console.log(value, endsInMs) // => 1 60000
+   * ```
+   */
+  readonly increment: (key: string, options?: IncrementOptions) => Promise<IncrementResult>
   /**
    * One page of a range, in key order.
    *

@@ -1,5 +1,6 @@
 /** Transactions. Guards and operations are plain data. */
 import { Guard as guards, Op as operations } from "@distkv/core/internal/contract"
+import type { IncrementOptions, IncrementResult } from "./Counters.ts"
 import type {
   CallOptions,
   DeleteOptions,
@@ -55,6 +56,10 @@ export type OpOptions<Options extends CallOptions> = Omit<
 export interface SetOp {
   readonly set: { readonly key: string; readonly value: Value } & OpOptions<SetOptions>
 }
+/** The result of `Op.increment`: a set whose value the store computes. */
+export interface IncrementOp {
+  readonly set: { readonly key: string; readonly value: ""; readonly increment: OpOptions<IncrementOptions> }
+}
 /** The result of `Op.delete`. */
 export interface DeleteOp {
   readonly delete: { readonly key: string } & OpOptions<DeleteOptions>
@@ -78,6 +83,7 @@ export type Op = SetOp | DeleteOp | DeleteRangeOp | GetOp | ListOp
 /** Makes operations. */
 export const Op = operations as {
   readonly set: (key: string, value: Value, options?: OpOptions<SetOptions>) => SetOp
+  readonly increment: (key: string, options?: OpOptions<IncrementOptions>) => IncrementOp
   readonly delete: (key: string, options?: OpOptions<DeleteOptions>) => DeleteOp
   readonly deleteRange: (options: OpOptions<DeleteRangeOptions>) => DeleteRangeOp
   readonly get: (key: string, options?: { readonly atRevision?: number | undefined }) => GetOp
@@ -99,7 +105,8 @@ export interface Txn<If extends Guards = Guards, Then extends Ops = Ops, Else ex
 }
 
 /** The response to an operation; null for a `get` of an absent key. */
-export type OpResponse<O> = O extends SetOp ? Omit<SetResult, "revision">
+export type OpResponse<O> = O extends IncrementOp ? Omit<IncrementResult, "revision"> & Pick<SetResult, "created">
+  : O extends SetOp ? Omit<SetResult, "revision">
   : O extends DeleteOp ? Omit<DeleteResult, "revision">
   : O extends DeleteRangeOp ? Omit<DeleteRangeResult, "revision">
   : O extends ListOp ? Page

@@ -2,6 +2,7 @@
 import {
   capture,
   type Entry,
+  findSums,
   type ReadEntry,
   type SetResult,
   type TxnResponse,
@@ -67,7 +68,7 @@ export const makeReads = (kv: Service, runner: Runner, direct: Direct | null): R
 
 type Writes = Pick<
   DistKv,
-  "set" | "setMany" | "delete" | "deleteRange" | "modify" | "txn" | "openSession" | "outcome" | "compact"
+  "set" | "setMany" | "delete" | "deleteRange" | "modify" | "increment" | "txn" | "openSession" | "outcome" | "compact"
 >
 
 export const makeWrites = (kv: Service, runner: Runner, direct: Direct | null): Writes => ({
@@ -88,6 +89,11 @@ export const makeWrites = (kv: Service, runner: Runner, direct: Direct | null): 
       // Anything but a function is passed on, for the service to refuse.
       (rest) => kv.modify(key, typeof f === "function" ? (entry) => f(toEntryOrNull(entry)) : f, rest)
     ),
+  increment: (key, options) => {
+    const sums = findSums(kv)
+    runner.flushSums ??= () => sums.flush()
+    return runner.call("sum", options, (rest) => sums.increment(key, rest))
+  },
   txn: (async (txn: Txn, options) => {
     const result = await runner.call("write", options, (rest) => kv.txn(txn, rest))
     return { ...result, responses: result.responses.map(toResponse) } as TxnResult

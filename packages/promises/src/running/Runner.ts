@@ -6,8 +6,8 @@ import { abortedBy, closedBefore, closedMeanwhile, type Failure, unwrap } from "
 import { addAbortListener, hasSignal, removeAbortListener, type Rest, splitSignal } from "./Signals.ts"
 import { awaitExit, type Fork, Task } from "./Task.ts"
 
-/** A write may take effect although it was aborted. */
-export type Kind = "read" | "write"
+/** A write may take effect although it was aborted. A `sum` is a write that waits to be joined by others. */
+export type Kind = "read" | "write" | "sum"
 
 /** Makes the service's call from the options without `signal`. */
 export type Make<Options, A, R = never> = (options: Rest<Options>) => Effect.Effect<A, Failure, R>
@@ -16,6 +16,8 @@ export class Runner {
   readonly fork: Fork
   /** Completed when `close` has given up waiting for bodies, and the service is closed. */
   readonly abandoned: Deferred.Deferred<void> = Deferred.makeUnsafe()
+  /** Begins the sums that wait, so that no write overtakes them. */
+  flushSums: (() => void) | null = null
   private readonly forkCall: Fork
   private readonly tasks = new Set<Task>()
   private calls = 0
@@ -36,6 +38,7 @@ export class Runner {
     make: Make<Options, A>
   ): Promise<Exit.Exit<A, Failure>> {
     if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
+    if (kind === "write") this.flushSums?.()
     return hasSignal(options)
       ? this.runAbortably(kind, options, make, (fiber) => this.count((done) => fiber.addObserver(done)))
       : this.count((done) => this.forkCall(make(capture(options))).addObserver(done))
@@ -48,6 +51,7 @@ export class Runner {
     begin: (options: Rest<Options>, done: (exit: Exit.Exit<A, Failure>) => void) => (() => void) | null
   ): Promise<Exit.Exit<A, Failure>> {
     if (!this.takesCalls) return Promise.resolve(Exit.fail(closedBefore))
+    if (kind === "write") this.flushSums?.()
     if (!hasSignal(options)) return this.count((done) => begin(capture(options), done))
     const [signal, rest] = splitSignal(options)
     if (signal === undefined) return this.count((done) => begin(rest, done))
@@ -138,13 +142,13 @@ export class Runner {
   ): Promise<Exit.Exit<A, Failure>> {
     const [signal, rest] = splitSignal(options)
     if (signal === undefined) return await wait(this.forkCall(make(rest)))
-    if (signal.aborted) return Exit.fail(abortedBy(signal, kind === "write" ? "no" : null))
+    if (signal.aborted) return Exit.fail(abortedBy(signal, kind !== "read" ? "no" : null))
     const fiber = this.forkCall(make(rest))
     const interrupt = () => fiber.interruptUnsafe()
     addAbortListener(signal, interrupt)
     const exit = await wait(fiber)
     removeAbortListener(signal, interrupt)
     const isAborted = exit._tag === "Failure" && Cause.hasInterrupts(exit.cause) && signal.aborted
-    return isAborted ? Exit.fail(abortedBy(signal, kind === "write" ? "unknown" : null)) : exit
+    return isAborted ? Exit.fail(abortedBy(signal, kind !== "read" ? "unknown" : null)) : exit
   }
 }

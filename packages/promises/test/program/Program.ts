@@ -6,12 +6,13 @@ import { type DistKv, DistKvError, Guard, Op } from "../../src/index.ts"
 import type { Caller } from "./Caller.ts"
 import { closeStore, clusterSteps } from "./ClusterSteps.ts"
 import { collectionSteps } from "./CollectionSteps.ts"
+import { counterSteps } from "./CounterSteps.ts"
 import { Draw } from "./Draw.ts"
 import { keySteps } from "./KeySteps.ts"
 import { recipeSteps } from "./RecipeSteps.ts"
 import { sizeSteps } from "./SizeSteps.ts"
 
-const repeated = [keySteps, recipeSteps, collectionSteps].flatMap((steps) => Object.entries(steps))
+const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps].flatMap((steps) => Object.entries(steps))
 const once = [sizeSteps, clusterSteps].flatMap((steps) => Object.entries(steps))
 
 /** What a step has seen, as lines of JSON. */

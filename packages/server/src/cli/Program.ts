@@ -5,6 +5,7 @@ import { Cause, Effect, Exit, Layer } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 import { benchCommand } from "./commands/BenchCommand.ts"
 import { memberCommand, statusCommand, transferCommand } from "./commands/ClusterCommands.ts"
+import { incrementCommand } from "./commands/IncrementCommand.ts"
 import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
 import { electCommand, lockCommand } from "./commands/LockCommands.ts"
@@ -45,6 +46,7 @@ export const command = Command.make("distkv").pipe(
     setCommand,
     deleteCommand,
     listCommand,
+    incrementCommand,
     txnCommand,
     watchCommand,
     compactCommand,

@@ -48,6 +48,7 @@ const txns: ReadonlyArray<Sample> = [
   ...["then", "else"].flatMap((branch) => [
     read("/v1/txn", { body: { [branch]: [{ get: { key: own } }, { get: { key } }] } }),
     write("/v1/txn", { body: { [branch]: [{ set: { key, value } }] } }),
+    write("/v1/txn", { body: { [branch]: [{ set: { key: "AREA/n", value: "", increment: {} } }] } }),
     write("/v1/txn", { body: { [branch]: [{ delete: { key } }] } })
   ])
 ]
@@ -69,6 +70,7 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
   "PUT /v1/kv": [write("/v1/kv", { body: { entries: [{ key: own, value }, { key, value }] } })],
   "DELETE /v1/kv": ranges((_, query) => write(`/v1/kv?${query}`)),
   "POST /v1/txn": txns,
+  "POST /v1/increment": [write("/v1/increment", { body: { key: "AREA/n" } })],
   "GET /v1/watch": [read(`/v1/watch?key=${key}`), ...ranges((_, query) => read(`/v1/watch?${query}`))],
   "POST /v1/watch": ranges((range) =>
     read("/v1/watch", { body: { watches: [{ id: "a", key: own }, { id: "b", ...range }] } })

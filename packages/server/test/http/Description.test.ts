@@ -37,6 +37,7 @@ describe("the interface's own description", () => {
           "PUT /v1/kv/{key}",
           "DELETE /v1/kv/{key}",
           "POST /v1/txn",
+          "POST /v1/increment",
           "GET /v1/watch",
           "POST /v1/watch",
           "POST /v1/sessions",

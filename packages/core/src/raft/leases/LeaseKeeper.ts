@@ -14,7 +14,8 @@
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
-import { clockGrainMs } from "../../store/tables/Attachment.ts"
+import { isCounting } from "../../store/commands/GuardedTxn.ts"
+import { clockGrainMs, windowGrainMs } from "../../store/tables/Attachment.ts"
 import type { Lease } from "../../store/tables/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
@@ -103,10 +104,10 @@ export class LeaseKeeper {
    * Makes sure that the log has the present time before a key is set with a time to live. Returns false if this leader
    * does not know the time yet.
    */
-  tellTime(): boolean {
+  tellTime(record: Uint8Array): boolean {
     if (!this.hasBegun) return false
     const ms = this.clock
-    if (ms - this.loggedMs >= clockGrainMs) this.advance(ms, 0)
+    if (ms - this.loggedMs >= (isCounting(record) ? windowGrainMs : clockGrainMs)) this.advance(ms, 0)
     return true
   }
 

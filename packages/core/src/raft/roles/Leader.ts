@@ -257,7 +257,7 @@ export class Leader implements Leadership, RoleBehaviour {
     if (node.diskSpace.isFull) this.health.offer()
     // No write passes a parked one, which may have the same key.
     const waits = this.holdsWrites || node.writes.parkedCount > 0
-    if (waits || (needsClock(write.record) && !this.leases.tellTime())) return node.writes.park(write)
+    if (waits || (needsClock(write.record) && !this.leases.tellTime(write.record))) return node.writes.park(write)
     if (!this.log.take(write)) return
     this.catchingUp.spend(write.record.length)
     if (write.origin !== null) this.replication.awaited(write.origin.from, write.index)

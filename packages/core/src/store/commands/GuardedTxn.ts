@@ -3,15 +3,15 @@
  * revision. `store/commands/TxnRun.ts` executes it.
  *
  * Payload: numbers of guards u8, of operations of the first branch u8, of the second u8, flags u8 (1 sets a key with a
- * time to live, 2 grants a lease), the grant as in `GrantLease.ts`, then all guards and operations as in `TxnParts.ts`.
- * The sizes of its reads of the past may follow (`PastReadSizes.ts`).
+ * time to live, 2 grants a lease, 4 increments), the grant as in `GrantLease.ts`, then all guards and operations as in
+ * `TxnParts.ts`. The sizes of its reads of the past may follow (`PastReadSizes.ts`).
  */
-import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
+import { commandKind, type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { conflictIn, isAttachingSet, isTimedSet, type TxnOperation } from "../../domain/Txn.ts"
+import { conflictIn, isAttachingSet, isIncrement, isTimedSet, type TxnOperation } from "../../domain/Txn.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
-import { newRecord } from "../../formats/RecordHeader.ts"
+import { kindOf, newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { grantBytes, putGrant, readGrant, tryGrant } from "./GrantLease.ts"
 import { deleteEvent, nextRevision, nothing, putEvent } from "./KeyValue.ts"
@@ -26,11 +26,16 @@ const countsBytes = 4
 const flagsAt = recordHeaderBytes + 3
 const timed = 1
 const granting = 2
+const counting = 4
 
 const flagsOf = ({ grant, otherwise, whenHeld }: GuardedTxn): number =>
-  (whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0) | (grant === undefined ? 0 : granting)
+  (whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0) | (grant === undefined ? 0 : granting) |
+  (whenHeld.some(isIncrement) || otherwise.some(isIncrement) ? counting : 0)
 
 export const isGranting = (record: Uint8Array): boolean => (record[flagsAt]! & granting) !== 0
+
+export const isCounting = (record: Uint8Array): boolean =>
+  kindOf(record) === commandKind.GuardedTxn && (record[flagsAt]! & counting) !== 0
 
 const addedBytes = ({ pastReads }: GuardedTxn): number => pastReads === undefined ? 0 : sizesBytes
 
@@ -57,7 +62,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   read: (reader) => {
     const counts = [reader.u8(), reader.u8(), reader.u8()] as const
-    const flags = reader.flags(timed | granting)
+    const flags = reader.flags(timed | granting | counting)
     if (Math.max(...counts) > maxTxnOperations) reader.reject("too many guards or operations")
     const command: GuardedTxn = {
       _tag: "GuardedTxn",
@@ -95,7 +100,13 @@ export const guardedTxn: Definition<GuardedTxn> = {
   isForwardable: ({ otherwise, whenHeld }, maxValueBytes) =>
     [whenHeld, otherwise].every((branch) => conflictIn(branch) === null && branch.every(fits(maxValueBytes))),
 
-  featureOf: ({ pastReads }) => pastReads === undefined ? "txn" : "measuredTxns",
+  // A program with counters has all earlier features.
+  featureOf: ({ otherwise, pastReads, whenHeld }) =>
+    whenHeld.some(isIncrement) || otherwise.some(isIncrement)
+      ? "counters"
+      : pastReads === undefined
+      ? "txn"
+      : "measuredTxns",
   otherFeatureOf: ({ grant, otherwise, whenHeld }) =>
     grant !== undefined
       ? "txnGrants"
@@ -103,7 +114,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
       ? "leases"
       : null,
   mayChange: ({ otherwise, whenHeld }, isOne) => whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
-  needsClock: (record) => (record[flagsAt]! & timed) !== 0,
+  needsClock: (record) => (record[flagsAt]! & (timed | counting)) !== 0,
   freesSpaceWith: ({ otherwise, whenHeld }) => [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")
 }
 

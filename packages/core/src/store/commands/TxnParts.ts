@@ -9,6 +9,7 @@ import type { Revision } from "../../domain/Position.ts"
 import {
   type Comparison,
   type GuardedNumber,
+  type Increment,
   maxListed,
   type TxnGuard,
   type TxnOperation,
@@ -133,6 +134,9 @@ const wantsPrevious = 1
 /** The flags of a set that attaches its key, as in `Put.ts`. */
 const set = { leased: 2, timed: 4, keepsLease: 8, keepsValue: 16 } as const
 const attached = set.leased | set.timed | set.keepsLease | set.keepsValue
+/** The flags of a set that increments. Its last numbers are the amount without its sign, and the window or 0. */
+const counting = { adds: 32, subtracts: 64 } as const
+const counts = counting.adds | counting.subtracts
 const limited = 16
 const atRevision = 1
 /** The flags of a list; `hasFrom` and `hasTo` as above. */
@@ -141,8 +145,10 @@ const list = { prefix: 1, at: 2, after: 16, reverse: 32, keysOnly: 64, count: 12
 export const partOfOperation = (operation: TxnOperation): Part => {
   const kind = kinds[operation._tag]
   switch (operation._tag) {
-    case "Set":
-      return { kind, ...partsOfSet(operation), texts: [ofKey(operation.key)], value: operation.value }
+    case "Set": {
+      const part = { kind, ...partsOfSet(operation), texts: [ofKey(operation.key)], value: operation.value }
+      return operation.increment === undefined ? part : addIncrement(part, operation.increment)
+    }
     case "Delete": {
       const flags = operation.previous ? wantsPrevious : 0
       return { kind, flags, numbers: noNumbers, texts: [ofKey(operation.key)], value: null }
@@ -179,6 +185,12 @@ const partsOfSet = (
     : [leaseId, ttl].filter((number) => typeof number === "number")
 })
 
+const addIncrement = (part: Part, { by, window = 0 }: Increment): Part => ({
+  ...part,
+  flags: part.flags | (by < 0 ? counting.subtracts : counting.adds),
+  numbers: [...part.numbers, Math.abs(by), window]
+})
+
 const partsOfList = (
   { after, at, count, from, keysOnly, limit, prefix, reverse, to }: TxnOperationOf<"List">
 ): Pick<Part, "flags" | "numbers" | "texts"> => ({
@@ -196,7 +208,7 @@ export const readOperation = (reader: ByteReader): TxnOperation => {
   const kind = reader.u8()
   switch (kind) {
     case kinds.Set:
-      return readSet(reader, reader.flags(wantsPrevious | attached))
+      return readSet(reader, reader.flags(wantsPrevious | attached | counts))
     case kinds.Delete: {
       const previous = reader.flags(wantsPrevious) !== 0
       return { _tag: "Delete", key: readKey(reader, reader.u16()), previous }
@@ -221,17 +233,26 @@ const readSet = (reader: ByteReader, flags: number): TxnOperation => {
   if (leaseId === 0) reader.reject("not a lease")
   const ttl = (flags & set.timed) === 0 ? undefined : reader.u64()
   if (ttl === 0 || (ttl !== undefined && ttl > maxTtlMs)) reader.reject("not a time to live")
+  const increment = (flags & counts) === 0 ? undefined : readIncrement(reader, flags & counts)
   const keyLength = reader.u16()
   const valueLength = reader.u32()
   const key = readKey(reader, keyLength)
   const value = reader.view(valueLength)
   const operation = { _tag: "Set", key, value, previous: (flags & wantsPrevious) !== 0, leaseId } as const
-  return (flags & attached) === 0 ? operation : {
+  return (flags & (attached | counts)) === 0 ? operation : {
     ...operation,
+    ...(increment !== undefined && { increment }),
     ...(ttl !== undefined && { ttl }),
     ...((flags & set.keepsLease) !== 0 && { keepLease: true }),
     ...((flags & set.keepsValue) !== 0 && { keepValue: true })
   }
+}
+
+const readIncrement = (reader: ByteReader, sign: number): Increment => {
+  const by = sign === counting.adds ? reader.u64() : -reader.u64()
+  const window = reader.u64()
+  if (sign === counts || Object.is(by, -0) || window > maxTtlMs) reader.reject("not an increment")
+  return window === 0 ? { by } : { by, window }
 }
 
 const readLimit = (reader: ByteReader, most: number): number => {

@@ -10,15 +10,18 @@
  */
 import { compareBytes, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, Outcome } from "../../domain/Command.ts"
-import type { Entry } from "../../domain/Entry.ts"
+import { addToCount, decodeCount, encodeCount } from "../../domain/counters/Count.ts"
+import type { Entry, Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import {
   type Comparison,
+  type Increment,
   maxTxnBytes,
   maxTxnEntries,
   type PastReadSizes,
   type SetFlaw,
   type TxnGuard,
+  type TxnIncrementResponse,
   type TxnListResponse,
   type TxnOperation,
   type TxnOperationOf,
@@ -29,7 +32,7 @@ import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
 import { narrowed, pageBytes } from "../keys/PageBounds.ts"
 import { candidatesOf } from "../keys/PastReads.ts"
 import type { RangeSource } from "../keys/RangeAt.ts"
-import type { LeaseTables } from "../tables/Attachment.ts"
+import { attachCounter, type LeaseTables } from "../tables/Attachment.ts"
 import { rangeOf } from "./DeleteRange.ts"
 import type { KeyValueView, StoreCounters } from "./KeyValue.ts"
 import { type KeyChange, TxnView } from "./TxnView.ts"
@@ -177,7 +180,9 @@ export class TxnRun {
     const { view } = this
     switch (operation._tag) {
       case "Set":
-        return yield* this.set(operation)
+        return yield* operation.increment === undefined
+          ? this.set(operation)
+          : this.increment(operation.key, operation.increment)
       case "Delete": {
         const { key, previous } = operation
         const entry = previous ? this.returned(yield* view.get(key)) : undefined
@@ -214,6 +219,26 @@ export class TxnRun {
     }
     view.set(key, keepValue === true && replaced !== null ? replaced.value : operation.value, before, attachment)
     return previous ? { created: before === null, previous: replaced } : { created: before === null }
+  }
+
+  private *increment(key: Key, { by, window }: Increment): Generator<void, TxnIncrementResponse | null> {
+    const { mode: { tables }, view } = this
+    const before = yield* view.metadata(key)
+    const created = before === null
+    if (tables === null) {
+      // The clock of that time is not kept, but the entry that the txn wrote is.
+      const written = (yield* view.before(key, false, (this.at + 1) as Revision))!
+      view.set(key, written.value, before, written)
+      return { created, value: decodeCount(written.value), endsInMs: written.ttl ?? null }
+    }
+    const [attachment, isOver] = attachCounter(window, before, tables)
+    const value = addToCount(created || isOver ? undefined : (yield* view.before(key, false))?.value, by)
+    if (typeof value === "string") {
+      this.flaw = value
+      return null
+    }
+    view.set(key, encodeCount(value), before, attachment)
+    return { created, value, endsInMs: attachment.ttl ?? null }
   }
 
   /** Counts an entry that is returned. */

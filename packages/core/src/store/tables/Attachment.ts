@@ -39,6 +39,9 @@ export const detached: Attachment = { leaseId: null }
  */
 export const clockGrainMs = 100
 
+/** The same for an increment, since a window is often as short as a second. */
+export const windowGrainMs = 10
+
 const timed = (time: KeyTime, membership: Membership): Attachment => ({
   leaseId: null,
   time,
@@ -66,4 +69,23 @@ export const attachmentOf = (
   return ends.countOf(leaseId) + attached < maxLeaseKeys || current?.leaseId === leaseId
     ? { leaseId }
     : "TooManyEntries"
+}
+
+/**
+ * The attachment of a counter after an increment, and whether its time was over before. Its `ttl` is the rest of its
+ * window, so the entry holds the whole answer, and a repeated call finds that in the past.
+ */
+export const attachCounter = (
+  window: number | undefined,
+  current: StoredMetadata | null,
+  { ends, leases: { clock }, membership }: LeaseTables
+): readonly [attachment: Attachment, isOver: boolean] => {
+  const time = current === null ? undefined : ends.timeOf(current.key, current.modRevision)
+  if (time !== undefined && time.until > clock.ms) {
+    return [timed({ ttl: Math.min(time.ttl, time.until - clock.ms), until: time.until }, membership), false]
+  }
+  const attachment = window === undefined
+    ? { leaseId: current?.leaseId ?? null }
+    : timed({ ttl: window, until: clock.ms + windowGrainMs + window }, membership)
+  return [attachment, time !== undefined]
 }

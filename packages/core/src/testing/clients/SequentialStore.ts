@@ -99,7 +99,8 @@ export class SequentialStore {
       // What is read does not matter here, only whether it can be read.
       (at) => at >= Math.max(compactRevision, from) && at <= Math.min(revision, to) ? entries : null,
       (lease) => this.leases.has(lease),
-      (key) => this.ends.find((end) => end.key === key)?.lease ?? 0
+      (key) => this.ends.find((end) => end.key === key)?.lease ?? 0,
+      (key) => this.ends.some((end) => end.key === key && end.until !== null && end.until <= this.clockMs)
     )
     if (done?.succeeded === true && command.grant !== undefined) {
       if (this.leases.has(command.grant.lease)) return false
@@ -113,7 +114,9 @@ export class SequentialStore {
       this.remove(key)
       if (entry === null) continue
       entries.set(key, entry)
-      this.attach(done.sets.get(key)!, before)
+      const set = done.sets.get(key)!
+      if (set.increment === undefined) this.attach(set, before)
+      else this.attachCounter(key, set.increment.window, before)
     }
     return true
   }
@@ -142,6 +145,15 @@ export class SequentialStore {
     const given = { key, lease: leaseId, until: ttl === undefined ? null : clockMs + 100 + ttl }
     const end = { ...given, ...(keepLease === true && before), revision }
     if (end.lease !== null || end.until !== null) this.ends = [...this.ends, end]
+  }
+
+  private attachCounter(key: string, window: number | undefined, before: End | undefined): void {
+    const { clockMs, revision } = this
+    if (before !== undefined && (before.until === null ? window === undefined : before.until > clockMs)) {
+      this.ends = [...this.ends, { ...before, revision }]
+    } else if (window !== undefined) {
+      this.ends = [...this.ends, { key, lease: null, until: clockMs + 10 + window, revision }]
+    }
   }
 
   private end(due: ReadonlyArray<End>): boolean {

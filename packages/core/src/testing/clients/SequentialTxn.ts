@@ -28,7 +28,8 @@ export const executeTxn = (
   revision: number,
   entriesAt: (revision: number) => StoredEntries | null,
   hasLease: (lease: number) => boolean = () => true,
-  leaseOf: (key: string) => number = () => 0
+  leaseOf: (key: string) => number = () => 0,
+  isOver: (key: string) => boolean = () => false
 ): TxnEffect | null => {
   const succeeded = txn.guards.every((guard) => holds(guard, before, leaseOf))
   const now = new Map(before)
@@ -47,11 +48,16 @@ export const executeTxn = (
     if (entries === null) return null
     switch (operation._tag) {
       case "Set": {
-        const { keepLease, keepValue, key, leaseId, previous } = operation
+        const { increment, keepLease, keepValue, key, leaseId, previous } = operation
         const replaced = now.get(key)
         if (replaced === undefined && (keepLease === true || keepValue === true)) return null
         if (leaseId !== null && !hasLease(leaseId) && !(succeeded && leaseId === txn.grant?.lease)) return null
-        const value = keepValue === true ? replaced!.value : textOf(operation.value)
+        const value = increment !== undefined
+          ? add(isOver(key) ? undefined : replaced?.value, increment.by)
+          : keepValue === true
+          ? replaced!.value
+          : textOf(operation.value)
+        if (value === null) return null
         const next = revision + 1
         const { createRevision, version } = replaced ?? { createRevision: next, version: 0 }
         const entry = { value, createRevision, modRevision: next, version: version + 1 }
@@ -84,6 +90,13 @@ export const executeTxn = (
     }
   }
   return { succeeded, responses, changes, sets }
+}
+
+/** Null if the text or the sum is not a counter's. */
+const add = (text = "0", by: number): string | null => {
+  if (!/^(0|-?[1-9]\d*)$/.test(text)) return null
+  const sum = BigInt(text) + BigInt(by)
+  return [BigInt(text), sum].every((count) => count < 2n ** 53n && -count < 2n ** 53n) ? String(sum) : null
 }
 
 /** The simulated clients list prefixes, from the first entry on. */

@@ -43,6 +43,8 @@ export interface Workload {
   readonly tokens?: boolean | undefined
   /** True if each node also has the clients of `RecipeLoad`. */
   readonly recipes?: boolean | undefined
+  /** True if each node also has the clients of `CounterLoad`. No seed draws this: their test sets it. */
+  readonly counters?: boolean | undefined
   /** Probability that a call is one of `TxnCalls` instead. */
   readonly txn?: number | undefined
   /** Probability that a client also watches. */

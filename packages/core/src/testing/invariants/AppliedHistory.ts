@@ -42,13 +42,13 @@ export class AppliedHistory {
     const isExecuted = this.isFirst(entry, outcome)
     const command = isExecuted ? decodeCommand(entry.record) : noOp
     this.commands.push({ index: entry.index, isExecuted, command, outcome })
-    // The values of `LeaseClient.ts` and `LockClient.ts`, and the tickets of `modify`, are in no history of calls.
-    if ("key" in command && (command.key.startsWith("l/") || command.key.startsWith(ticketsPrefix))) return
+    // The values of leases, locks and counters, and the tickets of `modify`, are in no history of calls.
+    if ("key" in command && (/^[ln]\//.test(command.key) || command.key.startsWith(ticketsPrefix))) return
     if ("key" in command && command.key.startsWith("t/")) this.noteMarks(command, outcome, entry.index)
     else if (command._tag === "Put") this.noteValue(textOf(command.value), entry.index)
     if (command._tag === "GuardedTxn" && outcome._tag === "TxnDone") {
       for (const operation of outcome.succeeded ? command.whenHeld : command.otherwise) {
-        if (operation._tag === "Set" && !/^(l|lock|election)\//.test(operation.key)) {
+        if (operation._tag === "Set" && !/^(l|n|lock|election)\//.test(operation.key)) {
           this.noteValue(textOf(operation.value), entry.index)
         }
       }

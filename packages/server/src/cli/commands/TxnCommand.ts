@@ -51,6 +51,7 @@ const formatLines = (op: Op, response: TxnResponse): ReadonlyArray<string> => {
     : []
   const more = "more" in response && response.more === true ? ["(there are more entries)"] : []
   if ("set" in op) {
+    if ("value" in response) return [`incremented ${escapeField(op.set.key)} to ${String(response.value)}`]
     return [`${"created" in response && response.created ? "created" : "set"} ${escapeField(op.set.key)}`, ...previous]
   }
   if ("entries" in response) {

@@ -17,6 +17,7 @@ import {
 } from "../serving/Route.ts"
 import { backup } from "./Backup.ts"
 import { cluster } from "./Cluster.ts"
+import { counters } from "./Counters.ts"
 import { dashboard } from "./Dashboard.ts"
 import { docs } from "./Docs.ts"
 import { elections } from "./Elections.ts"
@@ -36,6 +37,7 @@ import { workflows } from "./Workflows.ts"
 const rows: { readonly [Name in GroupName]: Rows<Name> } = {
   ranges,
   txns,
+  counters,
   watches,
   sessions,
   leases,

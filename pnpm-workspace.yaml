@@ -26,3 +26,8 @@ allowBuilds:
   msgpackr-extract: false
   protobufjs: false
   ssh2: false
+# Keyv's suite runs in our Vitest, and imports none of these.
+overrides:
+  "@keyv/test-suite>@vitest/coverage-v8": "-"
+  "@keyv/test-suite>sqlite3": "-"
+  "@keyv/test-suite>vitest": "-"

@@ -11,7 +11,7 @@ import { dirname, join, relative, sep } from "node:path"
 import { readArguments } from "./arguments.mjs"
 import { copyDeclarations } from "./bundling/declarations.mjs"
 import { checkNode } from "./bundling/nodeVersion.mjs"
-import { bundlePromises } from "./bundling/promises.mjs"
+import { bundleAdapters, bundlePromises } from "./bundling/promises.mjs"
 import { pageModule } from "./dashboard.mjs"
 import { manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
 
@@ -50,7 +50,8 @@ const toRelative = (specifier, file) => {
 
 /** The modules of the program and of the Promise API are left out, since bundles contain them. @param {string} path */
 const isPublished = (path) =>
-  !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/]promises\./.test(path)
+  !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/](promises|adapters)\./
+    .test(path)
 
 const assemble = () => {
   for (const { folder, path } of packages) {
@@ -102,4 +103,5 @@ writeFileSync(page, await pageModule())
 assemble()
 guardNodeEntries()
 await bundlePromises(join(dist, "promises"))
+await bundleAdapters(join(dist, "promises", "adapters"))
 copyDeclarations(join(root, "packages", "promises", "dist"), join(dist, "promises"))

@@ -81,7 +81,7 @@ const checkFile = (file) => {
 const checkManifest = ({ path, text }) => {
   if (basename(path) !== "package.json") return []
   const manifest = JSON.parse(text)
-  const exact = /^(workspace:.*\*|\d+\.\d+\.\d+[\w.-]*)$/
+  const exact = /^(workspace:.*\*|(npm:[\w-]+@)?\d+\.\d+\.\d+[\w.-]*)$/
   const loose = ["dependencies", "devDependencies", "optionalDependencies"].flatMap((kind) =>
     Object.entries(manifest[kind] ?? {})
       .filter(([, version]) => !exact.test(version))

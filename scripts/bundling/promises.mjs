@@ -137,3 +137,20 @@ export const bundlePromises = async (directory) => {
   writeFileSync(join(directory, "package.json"), `${JSON.stringify({ type: "commonjs", sideEffects: false })}\n`)
   writeFileSync(join(directory, "LICENSES.txt"), collectLicences(output))
 }
+
+/**
+ * Writes `distkv/adapters`, and fails if it imports anything. It keeps the global `Date`, which it shares with the
+ * libraries that it serves, also under fake timers.
+ * @param {string} directory
+ */
+export const bundleAdapters = async (directory) => {
+  const { output: [{ exports, imports }] } = await build({
+    input: join(sources, "adapters", "index.ts"),
+    platform: "node",
+    external: (id) => !id.endsWith(".ts"),
+    transform: { target: `node${neededNode}` },
+    output: { ...asCommonJs, dir: directory }
+  })
+  if (imports.length > 0) throw new Error(`the adapters must import nothing, but import ${imports.join(", ")}`)
+  writeFileSync(join(directory, "index.mjs"), `export { ${exports.join(", ")} } from "./index.js"\n`)
+}

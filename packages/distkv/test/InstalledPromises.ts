@@ -12,7 +12,9 @@ export const assertPlainTypes = (directory: string, runNode: RunNode): void => {
   fs.writeFileSync(
     file,
     `import { DistKvError, Guard, Op, open } from "distkv/promises"
+import { keyvStore } from "distkv/adapters"
 await using kv = await open({ memory: true })
+await keyvStore(kv, { ttl: "1h" }).clear()
 await kv.txn({ if: [Guard.modRevision("a", "=", 1)], then: [Op.set("a", "1", { ttl: "30s", lease: 7 })] })
 export const isLost = (error: unknown): boolean => error instanceof DistKvError && error.code === "LockLost"
 `
@@ -32,7 +34,9 @@ export const isLost = (error: unknown): boolean => error instanceof DistKvError 
 export const assertWorksWithRequire = (runNode: RunNode): void => {
   const program = `const { once } = require("node:events")
 require("distkv/promises").open({ memory: true }).then(async (kv) => {
-  await kv.set("a", "20")
+  const { rateLimitStore } = require("distkv/adapters")
+  if (rateLimitStore !== (await import("distkv/adapters")).rateLimitStore) throw new Error("import and require differ")
+  await kv.set("a", String(19 + (await rateLimitStore(kv).increment("ann")).totalHits))
   const live = await kv.live("a", { "~standard": { version: 1, validate: async (n) => ({ value: n + 1 }) } })
   for await (const { value } of live.changes()) if (value === 21) break
   const lost = kv.withLock("l", ({ key, signal }) => Promise.all([once(signal, "abort"), kv.delete(key)]))

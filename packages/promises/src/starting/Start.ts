@@ -10,6 +10,7 @@ import {
   warnOfUnknownOptions
 } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, type Exit, identity, type Scope } from "effect"
+import { type Surroundings, surroundingsKey } from "../adapters/Surroundings.ts"
 import type { CloseOptions, DistKv } from "../api/DistKv.ts"
 import type { Listen, NodeOptions, SshOptions } from "../api/Options.ts"
 import type { StartOptions } from "../api/StartOptions.ts"
@@ -132,6 +133,14 @@ const makeRunner = (
   return new Runner(adapt(Effect.runForkWith(context)), adapt(Effect.runForkWith(forCalls)))
 }
 
+const makeSurroundings = (context: Context.Context<never>): Surroundings => {
+  const clock = Context.get(context, Clock.Clock)
+  return {
+    now: () => clock.currentTimeMillisUnsafe(),
+    warn: (message) => void Effect.runForkWith(context)(Effect.logWarning(message))
+  }
+}
+
 /** If the start fails or is aborted, everything that it has opened is closed before it rejects. */
 export const start = async (
   options: StartOptions,
@@ -162,6 +171,7 @@ export const start = async (
   // A span needs the fiber that direct calls do without.
   const twin = spans?.wrap(makeTwin({ ...started, direct: null }, runner, service)) ??
     makeTwin(started, runner, service)
+  Object.defineProperty(twin, surroundingsKey, { value: makeSurroundings(timed) })
   return skipper === undefined
     ? Object.defineProperty(twin, "advanceTime", { value: refuseToSkip })
     : Object.assign(twin, { advanceTime: skipper.makeCall(started.kv, runner) })

@@ -1,0 +1,11 @@
+import type { Duration } from "../../api/Keys.ts"
+
+/** The options of the adapters for rate limiters. */
+export interface LimiterOptions {
+  /** Limiters with the same prefix share their counters. Default: `limit/`. */
+  readonly prefix?: string | undefined
+  /** How long a request waits for the store. Default: 250 ms. */
+  readonly timeout?: Duration | undefined
+  /** Without an answer, `count` (the default) counts in this process alone, and `refuse` gives an error. */
+  readonly whenUnavailable?: "count" | "refuse" | undefined
+}

@@ -250,6 +250,20 @@ export {
   type Timing,
   Transport
 } from "./ports/Transport.ts"
+export { JobQueue } from "./queues/JobQueue.ts"
+export type {
+  AddedJob,
+  FailedJob,
+  FailedJobs,
+  FailedJobsOptions,
+  Job,
+  JobCounts,
+  JobOptions,
+  JobWorker,
+  QueueOptions,
+  WorkOptions
+} from "./queues/JobQueueCalls.ts"
+export { Permanent } from "./queues/Permanent.ts"
 export { Counter } from "./recipes/counters/Counter.ts"
 export type { IncrementError, IncrementResult } from "./recipes/counters/Increment.ts"
 export type { IncrementOptions } from "./recipes/counters/Sums.ts"

@@ -3,7 +3,7 @@
  * its process's lease, so the elements of a lost process become available again without a sweeper.
  */
 import { DistKv, type DurationInput } from "@distkv/core"
-import { defaultQueuePrefix, makeProcessLease, makeSharedTxn, queueAt } from "@distkv/core/internal"
+import { defaultQueuePrefix, makeEngine, makeProcessLease, makeSharedTxn, queueAt } from "@distkv/core/internal"
 import { Effect, Layer, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { type PrefixOption, segment } from "./internal/Keys.ts"
@@ -36,7 +36,7 @@ const makeStore = Effect.fnUntraced(function*(
   { leaseTtl = "30 seconds", prefix = defaultQueuePrefix }: Options
 ): Effect.fn.Return<PersistedQueue.PersistedQueueStore["Service"], never, DistKv | Scope.Scope> {
   const kv = yield* DistKv
-  const take = yield* makeTake(kv, yield* makeProcessLease(kv, leaseTtl))
+  const take = makeTake(yield* makeEngine(kv, yield* makeProcessLease(kv, leaseTtl)))
   const queueOf = (name: string) => queueAt(kv, prefix + segment(name))
   const sharedTxn = makeSharedTxn(kv)
   let turn = 0

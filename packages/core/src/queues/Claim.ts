@@ -5,12 +5,24 @@ import { maxTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import { LockHolder, maxHostLength } from "../recipes/Holder.ts"
-import { Guard, Op } from "../Txn.ts"
+import { isTransient } from "../recipes/Store.ts"
+import { Guard, Op, type Ops } from "../Txn.ts"
 import { addFailure, causeLength, type Failure, shorten } from "./Failure.ts"
-import { type Ready, readyKey, readyValue, stampOf, type StoredQueue, wallTime } from "./Layout.ts"
+import {
+  type Element,
+  placeOf,
+  readPlace,
+  type Ready,
+  readyKey,
+  readyValue,
+  stampOf,
+  type StoredQueue,
+  textOf,
+  wallTime
+} from "./Layout.ts"
 import { untilAvailable } from "./Outages.ts"
 import type { Candidate } from "./Search.ts"
-import type { SharedTxn } from "./SharedTxns.ts"
+import type { SharedTxn, Write } from "./SharedTxns.ts"
 
 /** `attempts` includes this one. */
 export interface Claim extends Ready {
@@ -22,22 +34,26 @@ export interface Claim extends Ready {
   readonly stored: Uint8Array
 }
 
-/** Each claim takes three operations. */
-export const maxClaims: number = Math.floor(maxTxnOperations / 3)
+export const operationsPerClaim = 3
+export const maxClaims: number = Math.floor(maxTxnOperations / operationsPerClaim)
 /** The elements of one txn, well below the limit for its response. */
 const maxBytes = 4 * 1024 * 1024
 
-/** Claims the first candidates, as many as fit into a txn. Returns none if another process took one of them first. */
+/**
+ * Claims the first candidates, as many as fit into a txn, and makes the writes of `riders` in the same txn. Returns
+ * none, and has written nothing, if another process took one of them first, or if a rider may be at fault.
+ */
 export const claim = Effect.fnUntraced(function*(
   queue: StoredQueue,
   candidates: ReadonlyArray<Candidate>,
-  lease: LeaseId
+  lease: LeaseId,
+  riders: ReadonlyArray<Write>
 ): Effect.fn.Return<ReadonlyArray<Claim>, ServiceError> {
   const { kv } = queue
   let bytes = 0
   const chosen = candidates
     .filter((one, index) => (bytes += one.bytes) <= maxBytes || index === 0)
-    .map((one) => ({ ...one, attempts: one.attempts + 1, claimed: undefined }))
+    .map((one) => ({ ...one, attempts: one.attempts + 1 }))
   const { host, pid } = yield* LockHolder
   const start = yield* wallTime
   const claimant = JSON.stringify({ host: host?.slice(0, maxHostLength), pid, start })
@@ -54,7 +70,16 @@ export const claim = Effect.fnUntraced(function*(
     chosen.map((one, index) => ({ ...one, queue, lease, revision, stored: elements[index]?.value ?? new Uint8Array() }))
 
   const firstClaim = chosen.slice(0, 1).map(({ id }) => Op.get(queue.claim + id))
-  const result = yield* untilAvailable(kv, kv.txn({ if: guards, then: [...gets, ...sets], else: firstClaim }))
+  const txn = kv.txn({
+    if: [...guards, ...riders.flatMap((write) => write.if)],
+    then: [...gets, ...sets, ...riders.flatMap(({ then }) => then)],
+    else: firstClaim
+  })
+  const result = yield* riders.length === 0 ? untilAvailable(kv, txn) : txn.pipe(
+    Effect.catchIf(isTransient, () => untilAvailable(kv, txn)),
+    Effect.orElseSucceed(() => null)
+  )
+  if (result === null) return []
   if (result.succeeded) return claimsAt(result.revision, result.responses.slice(0, gets.length) as Array<Entry | null>)
   const [holder] = result.responses
   if (holder?.leaseId !== lease) return []
@@ -62,8 +87,15 @@ export const claim = Effect.fnUntraced(function*(
   return claimsAt(holder.modRevision, (yield* untilAvailable(kv, kv.txn({ then: gets }))).responses)
 })
 
+/** The writes that are stored with a completion. */
+interface Commit {
+  readonly ops: Ops
+  /** The ending that takes the completion's place if the store refuses them. */
+  readonly onRefusal: (error: ServiceError) => Effect.Effect<Ending>
+}
+
 export type Ending =
-  | { readonly _tag: "Completed"; readonly isCustomId: boolean }
+  | { readonly _tag: "Completed"; readonly element: Element; readonly commit?: Commit | undefined }
   | { readonly _tag: "Failed" } & Failure
   | { readonly _tag: "Retry"; readonly delayMs: number; readonly cause: string }
   /** The attempt does not count, and the element keeps its place. */
@@ -79,20 +111,27 @@ const changesFor = (claim: Claim, ending: Ending, now: number, room: number): Re
     Op.set(`${queue.settled}${stamp}/${id}`, kept)
   ]
   switch (ending._tag) {
-    case "Completed":
-      return ending.isCustomId
-        ? settle(stampOf("completed", now), "")
-        : [Op.delete(ready), Op.delete(queue.element + id)]
+    case "Completed": {
+      const { isCustomId, remember } = ending.element
+      if (!isCustomId) return [Op.delete(ready), Op.delete(queue.element + id)]
+      const stamp = stampOf("completed", now)
+      return remember === undefined
+        ? settle(stamp, "")
+        : [Op.delete(ready), Op.set(queue.element + id, stamp, { ttl: remember })]
+    }
     case "Failed": {
       const failure = { attempts: ending.attempts, cause: shorten(ending.cause, room) }
       return settle(stampOf("failed", now), room === 0 ? claim.stored : addFailure(claim.stored, failure))
     }
     case "Retry": {
-      const later = readyKey(queue, { ...claim, visibleAt: Math.floor(now) + ending.delayMs })
       const cause = room === 0 ? undefined : shorten(ending.cause, Math.min(room, causeLength.retried))
-      const set = Op.set(later, readyValue({ ...claim, cause }))
+      const later = { ...claim, visibleAt: now + ending.delayMs, cause, losses: undefined }
+      const set = Op.set(readyKey(queue, later), readyValue(later))
       // A txn cannot both delete and set a key.
-      return later === ready ? [set] : [Op.delete(ready), set]
+      if (set.set.key === ready) return [set]
+      const place = readPlace(claim.stored)
+      if (place === "") return [Op.delete(ready), set]
+      return [Op.delete(ready), set, Op.set(queue.element + id, textOf(claim.stored).replace(place, placeOf(later)))]
     }
     case "Released":
       return [Op.set(ready, readyValue({ ...claim, attempts: claim.attempts - 1 }))]
@@ -111,14 +150,15 @@ export const endClaim = (
 ): Effect.Effect<void, ServiceError> =>
   Effect.flatMap(wallTime, (now) => {
     const key = claim.queue.claim + claim.id
+    const commit = ending._tag === "Completed" ? ending.commit?.ops ?? [] : []
     return sharedTxn({
       if: [Guard.modRevision(key, "=", claim.revision)],
-      then: [Op.delete(key), ...changesFor(claim, ending, now, room)]
+      then: [...commit, Op.delete(key), ...changesFor(claim, ending, now, room)]
     }).pipe(
       Effect.catchTag(
         "InvalidRequest",
         (error) =>
-          error.tooLarge === true && room > 0
+          error.tooLarge === true && room > 0 && "cause" in ending
             ? endClaim(sharedTxn, claim, ending, Math.floor(room / 8))
             : Effect.fail(error)
       )

@@ -12,6 +12,12 @@ export const causeLength = { failed: 8192, retried: 512 }
 
 const decodeObject = Schema.decodeOption(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Unknown)))
 
+const decodeFailure = Schema.decodeOption(
+  Schema.fromJsonString(Schema.Struct({ failure: Schema.Struct({ attempts: Schema.Int, cause: Schema.String }) }))
+)
+
+export const readFailure = (text: string): Failure | undefined => Option.getOrUndefined(decodeFailure(text))?.failure
+
 export const shorten = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length - 1).toWellFormed()}…`
 

@@ -43,6 +43,8 @@ export const stampOf = (outcome: Outcome, at: number): string => `${outcome}/${s
 
 export const isStamp = (text: string): boolean => /^(completed|failed)\/\d{16}$/.test(text)
 
+export const timeIn = (stamp: string): number => Number(stamp.split("/")[1])
+
 /** The last segment of a key: the element's id, escaped or hashed. */
 export const idIn = (key: string): string => key.slice(key.lastIndexOf("/") + 1)
 
@@ -52,7 +54,13 @@ export const textOf = (value: Uint8Array): string => decoder.decode(value)
 
 /** It has the id as it was offered, since a hashed one cannot be read from the key. */
 const Element = Schema.fromJsonString(
-  Schema.Struct({ id: Schema.String, isCustomId: Schema.Boolean, element: Schema.optional(Schema.Unknown) })
+  Schema.Struct({
+    id: Schema.String,
+    isCustomId: Schema.Boolean,
+    /** After the completion, the stamp is kept with this ttl, and without a `settled` entry. */
+    remember: Schema.optional(Schema.Int),
+    element: Schema.optional(Schema.Unknown)
+  })
 )
 export type Element = typeof Element.Type
 
@@ -75,8 +83,15 @@ export interface Ready {
   readonly losses?: number | undefined
 }
 
-export const readyKey = (queue: StoredQueue, { id, turn, visibleAt }: Ready): string =>
-  `${queue.ready}${sortable(visibleAt)}/${sortable(turn)}/${id}`
+type Place = Pick<Ready, "turn" | "visibleAt">
+
+export const placeOf = ({ turn, visibleAt }: Place): string => `${sortable(visibleAt)}/${sortable(turn)}`
+
+export const readyKey = (queue: StoredQueue, ready: Ready): string => `${queue.ready}${placeOf(ready)}/${ready.id}`
+
+/** The element of a job begins with the place of its `ready` key, so that `cancel` finds that. Empty if it does not. */
+export const readPlace = (stored: Uint8Array): string =>
+  /^\{"place":"(\d{16}\/\d{16})"/.exec(textOf(stored.subarray(0, 64)))?.[1] ?? ""
 
 export const readyValue = ({ attempts, bytes, cause, claimed, losses }: Ready): string =>
   JSON.stringify({ attempts, bytes, cause, claimed, losses })

@@ -1,61 +1,145 @@
 /**
  * The lease for entries that must vanish with their process. It is granted at the first use, and again after it ends.
  *
- * Unlike `DistKv.lease`, it has no deadline of its own, because its users guard their writes by the entries. So it
- * survives an outage of the whole cluster, and a test's clock may jump.
+ * Unlike `DistKv.lease`, it is not given up at a deadline, because its users guard their writes by the entries. So it
+ * survives an outage of the whole cluster, and a test's clock may jump. It is only in doubt until the next renewal.
  */
-import { Effect, FiberSet, type Scope, Semaphore } from "effect"
+import { Clock, Effect, FiberSet, Latch, Random, type Scope, Semaphore } from "effect"
 import type { DistKv } from "../DistKv.ts"
-import type { ServiceError } from "../DistKvError.ts"
+import type { ServiceError, StorageFull } from "../DistKvError.ts"
 import type { Lease } from "../DistKvLeases.ts"
 import type { LeaseId } from "../domain/Lease.ts"
-import type { DurationInput } from "../domain/Milliseconds.ts"
+import { type DurationInput, millisOf, monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import { revokeEventually } from "../recipes/Revocation.ts"
+import { now, sleepUntil } from "../recipes/Store.ts"
+import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
+import { Guard, Op } from "../Txn.ts"
+import type { StoredQueue } from "./Layout.ts"
 import { untilAvailable } from "./Outages.ts"
 
 export interface ProcessLease {
   readonly id: Effect.Effect<LeaseId, ServiceError>
+  /** The same, but it is also granted on a full disk. */
+  readonly idToClaim: (queue: StoredQueue) => Effect.Effect<LeaseId, ServiceError>
   /** Stops using this lease and keeping it alive. */
   readonly abandon: (id: LeaseId) => Effect.Effect<void>
+  /** Waits while the lease is in doubt. False if it has been abandoned. */
+  readonly awaitTrust: (id: LeaseId) => Effect.Effect<boolean>
+  /** Calls the listener before the lease can expire, or when it is found gone. Returns a function that removes it. */
+  readonly onDoubt: (id: LeaseId, listener: () => void) => () => void
+}
+
+interface Tenure extends Lease {
+  /** When the last successful grant or renewal was sent. */
+  renewedAt: number
+  /** Released with each renewal, and opened when the lease is abandoned. */
+  readonly changed: Latch.Latch
+  readonly listeners: Set<() => void>
 }
 
 const renewalsPerTtl = 3
+/** The rest of the ttl is for late timers, clocks of different speeds, and handlers that take a moment to stop. */
+const trustedShare = 0.9
 /** The longest time that closing the scope waits, in milliseconds. The revocation then goes on in the background. */
 const revokeMs = 2000
+
+const findDoubtTime = ({ renewedAt, ttl }: Tenure): number => renewedAt + trustedShare * ttl
+
+const raiseDoubt = ({ listeners }: Tenure): void => listeners.forEach((listener) => listener())
+
+/** Ends when the lease is lost or no longer used. */
+const keepAlive = (kv: DistKv["Service"], tenure: Tenure, isUsed: () => boolean): Effect.Effect<void> => {
+  const { changed, id, ttl } = tenure
+  const renew = Effect.gen(function*() {
+    const sentAt = yield* now
+    yield* kv.leases.keepAlive(id, { timeout: Math.min(ttl, maxCallMs) })
+    tenure.renewedAt = sentAt
+    yield* changed.release
+  })
+  const keepRenewing = sleepUntil(() => tenure.renewedAt + ttl / renewalsPerTtl).pipe(
+    Effect.andThen(untilAvailable(kv, renew)),
+    Effect.repeat({ while: isUsed }),
+    Effect.catch(({ message }) => Effect.logWarning(`this process has lost its lease: ${message}`))
+  )
+  const keepDoubting = sleepUntil(() => findDoubtTime(tenure)).pipe(
+    Effect.map(() => raiseDoubt(tenure)),
+    Effect.andThen(changed.await),
+    Effect.repeat({ while: isUsed })
+  )
+  return Effect.raceFirst(keepRenewing, keepDoubting)
+}
+
+/** A full store grants a lease only with a claim (`raft/space/Overdraft.ts`). No element has the id of this one. */
+const grantWithClaim = Effect.fnUntraced(function*(
+  { claim, kv }: StoredQueue,
+  ttl: number,
+  refusal: StorageFull
+): Effect.fn.Return<Lease, ServiceError> {
+  const id = (Math.abs(yield* Random.nextInt) || 1) as LeaseId
+  const key = `${claim}%lease-${id}`
+  const granting = kv.txn({ if: [Guard.absent(key)], then: [Op.set(key, "", { lease: id })], grant: { id, ttl } })
+  if (!(yield* Effect.mapError(granting, () => refusal)).succeeded) return yield* refusal
+  yield* kv.delete(key)
+  return { id, ttl }
+})
 
 /** Closing the scope revokes the lease. */
 export const makeProcessLease = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   ttl: DurationInput
 ): Effect.fn.Return<ProcessLease, never, Scope.Scope> {
-  let current: LeaseId | null = null
+  let current: Tenure | null = null
   yield* Effect.addFinalizer(() =>
     current === null ? Effect.void : Effect.flatMap(
-      revokeEventually(kv, current, { waitMs: revokeMs }),
+      revokeEventually(kv, current.id, { waitMs: revokeMs }),
       (reason) => reason === null ? Effect.void : Effect.logDebug(`could not revoke the process's lease: ${reason}`)
     )
   )
-  const fork = yield* FiberSet.makeRuntime()
+  const skips = yield* TimeSkips
+  const clock = skips?.steady ?? (yield* Clock.Clock)
+  const fork = yield* Effect.provideService(FiberSet.makeRuntime(), Clock.Clock, clock)
   const granting = yield* Semaphore.make(1)
 
   const abandon = (id: LeaseId) =>
     Effect.sync(() => {
-      if (current === id) current = null
+      const tenure = current
+      if (tenure?.id !== id) return
+      current = null
+      tenure.changed.openUnsafe()
+      raiseDoubt(tenure)
     })
-  const keepAlive = ({ id, ttl }: Lease) => {
-    const interval = Math.ceil(ttl / renewalsPerTtl)
-    return untilAvailable(kv, kv.leases.keepAlive(id, { timeout: Math.min(ttl, maxCallMs) })).pipe(
-      Effect.delay(interval),
-      Effect.repeat({ while: () => current === id }),
-      Effect.catch(({ message }) => Effect.logWarning(`this process has lost its lease: ${message}`)),
-      Effect.andThen(abandon(id))
+  const grant = Effect.suspend(() => kv.leases.grant({ ttl }))
+  const obtain = (call: Effect.Effect<Lease, ServiceError>) =>
+    granting.withPermit(Effect.gen(function*() {
+      if (current !== null) return current.id
+      const renewedAt = monotonicMs(clock)
+      const tenure: Tenure = current = {
+        ...(yield* call),
+        renewedAt,
+        changed: Latch.makeUnsafe(),
+        listeners: new Set()
+      }
+      const keeping = Effect.andThen(keepAlive(kv, tenure, () => current === tenure), abandon(tenure.id))
+      fork(skips === null ? keeping : Effect.scoped(Effect.andThen(keepThroughSkips(skips, tenure), keeping)))
+      return tenure.id
+    }))
+  const isTrusted = (id: LeaseId): boolean => current?.id === id && monotonicMs(clock) < findDoubtTime(current)
+  const awaitTrust = (id: LeaseId): Effect.Effect<boolean> =>
+    Effect.suspend(() =>
+      current?.id === id && !isTrusted(id)
+        ? Effect.andThen(current.changed.await, awaitTrust(id))
+        : Effect.succeed(current?.id === id)
     )
+  return {
+    id: obtain(grant),
+    idToClaim: (queue) =>
+      obtain(Effect.catchTag(grant, "StorageFull", (refusal) => grantWithClaim(queue, millisOf(ttl), refusal))),
+    abandon,
+    awaitTrust,
+    onDoubt: (id, listener) => {
+      const listeners = isTrusted(id) ? current?.listeners.add(listener) : void listener()
+      return () => void listeners?.delete(listener)
+    }
   }
-  const grant = Effect.map(Effect.suspend(() => kv.leases.grant({ ttl })), (lease) => {
-    current = lease.id
-    fork(keepAlive(lease))
-    return lease.id
-  })
-  return { id: granting.withPermit(Effect.suspend(() => current === null ? grant : Effect.succeed(current))), abandon }
 })

@@ -16,6 +16,24 @@ export interface Candidate extends Ready {
   readonly revision: number
 }
 
+/** An element fails after so many losses in a row: one among others, and two while it ran alone. */
+export const maxLosses = 3
+
+export const isSuspect = ({ losses = 0 }: Ready): boolean => losses > 0 && losses < maxLosses
+
+/** For an element without a claim. Its first loss may be the fault of any other job, so that attempt is given back. */
+const toCandidate = (ready: Ready, revision: number): Candidate => {
+  const { attempts, claimed, losses = 0 } = ready
+  if (claimed !== true) return { ...ready, revision }
+  return {
+    ...ready,
+    revision,
+    claimed: undefined,
+    losses: losses + 1,
+    attempts: losses === 0 ? attempts - 1 : attempts
+  }
+}
+
 export interface Found {
   /** Oldest first. */
   readonly candidates: ReadonlyArray<Candidate>
@@ -29,6 +47,8 @@ export interface Position {
   from: string
   /** The keys of those entries, by the ids of their elements. */
   readonly passed: Map<string, string>
+  /** The suspects among them, which are not claimed but wait for their turn. Without it, they are candidates. */
+  readonly suspects: Map<string, Candidate> | undefined
   /** The ids of the claims that have ended since the last search began. */
   readonly ended: Set<string>
   /** The first key that may have been added since then. */
@@ -44,7 +64,8 @@ const fewCandidates = 4
 const searchesUntilQuiet = 16
 const pageSize = 1000
 
-export const makePosition = ({ ready }: StoredQueue): Position => ({
+export const makePosition = ({ ready }: StoredQueue, suspects?: Map<string, Candidate>): Position => ({
+  suspects,
   from: ready,
   passed: new Map(),
   ended: new Set(),
@@ -83,11 +104,11 @@ const rewind = Effect.fnUntraced(function*(queue: StoredQueue, position: Positio
   if (firstAdded !== null && firstAdded < position.from) position.from = firstAdded
   position.firstAdded = null
   if (position.from === queue.ready) passed.clear()
-  const suspects = [...ended].flatMap((id) => passed.get(id) ?? [])
+  const freed = [...ended].flatMap((id) => passed.get(id) ?? [])
   for (const id of ended) passed.delete(id)
   ended.clear()
-  if (suspects.length === 0) return
-  for (const key of yield* findPresent(queue, suspects)) if (key < position.from) position.from = cutId(key)
+  if (freed.length === 0) return
+  for (const key of yield* findPresent(queue, freed)) if (key < position.from) position.from = cutId(key)
 })
 
 /** Each claim rewrites the `ready` entry, so a first version is free. */
@@ -130,7 +151,13 @@ export const search = Effect.fnUntraced(function*(
       if (candidates.length === 0) position.from = cutId(entry.key)
       if (ready === null) position.passed.set(idIn(entry.key), entry.key)
       else if (ready.visibleAt > now) nextAt = ready.visibleAt
-      else candidates.push({ ...ready, revision: entry.modRevision })
+      else {
+        const found = toCandidate(ready, entry.modRevision)
+        if (position.suspects !== undefined && isSuspect(found)) {
+          position.suspects.set(found.id, found)
+          position.passed.set(found.id, entry.key)
+        } else candidates.push(found)
+      }
     }
     if (isDone() || !page.more) break
     const limit = Math.min(pageSize, 4 * page.entries.length)

@@ -9,6 +9,8 @@ import {
   encodeElement,
   idIn,
   type Outcome,
+  placeOf,
+  readPlace,
   readyKey,
   readyValue,
   stampOf,
@@ -55,8 +57,10 @@ export const resolveFailed = Effect.fnUntraced(function*(queue: StoredQueue, han
     const value = Result.isSuccess(stored) ? yield* Effect.option(encodeElement(stored.success)) : Option.none()
     if (!isOwn || Option.isNone(value)) return "damaged" satisfies Resolution
     const visibleAt = yield* wallTime
-    const ready = { id, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(value.value) }
-    then.push(Op.set(element.key, value.value), Op.set(readyKey(queue, ready), readyValue(ready)))
+    const place = placeOf({ visibleAt, turn: 0 })
+    const text = readPlace(failed.value) === "" ? value.value : `{"place":"${place}",${value.value.slice(1)}`
+    const ready = { id, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(text) }
+    then.push(Op.set(element.key, text), Op.set(readyKey(queue, ready), readyValue(ready)))
   }
   const guards = [failed, ...isOwn ? [element] : []].map((one) => Guard.modRevision(one.key, "=", one.modRevision))
   const { succeeded } = yield* queue.kv.txn({ if: guards, then })

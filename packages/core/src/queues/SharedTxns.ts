@@ -6,6 +6,7 @@ import { Deferred, Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { maxTxnOperations } from "../domain/Command.ts"
+import { isTransient } from "../recipes/Store.ts"
 import type { Guards, Ops } from "../Txn.ts"
 
 /** It must not depend on the order in which it and concurrent writes are executed. */
@@ -14,8 +15,11 @@ export interface Write {
   readonly then: Ops
 }
 
-/** Succeeds whether or not the guards hold. */
-export type SharedTxn = (write: Write) => Effect.Effect<void, ServiceError>
+/** Returns whether the guards held. `alone` replaces the txn that sends the write by itself. */
+export type SharedTxn = (
+  write: Write,
+  alone?: Effect.Effect<boolean, ServiceError>
+) => Effect.Effect<boolean, ServiceError>
 
 interface Batch {
   readonly writes: Array<Write>
@@ -26,7 +30,11 @@ interface Batch {
 }
 
 /** Roughly the most bytes of values in a shared txn. */
-const maxBytes = 256 * 1024
+export const maxSharedBytes: number = 256 * 1024
+
+/** The operations of a job's commit have not been checked yet. */
+export const countValueBytes = ({ then }: Write): number =>
+  then.reduce((sum, op) => sum + (Number((op as { set?: { value?: { length?: number } } }).set?.value?.length) || 0), 0)
 
 export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
   let open: Batch | null = null
@@ -35,17 +43,18 @@ export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
     Effect.suspend(() => {
       if (open === batch) open = null
       const { writes } = batch
-      if (writes.length === 1) return Effect.as(kv.txn(writes[0]!), true)
+      if (writes.length === 1) return Effect.succeed(false)
       return kv.txn({ if: writes.flatMap((write) => write.if), then: writes.flatMap(({ then }) => then) }).pipe(
         Effect.map(({ succeeded }) => succeeded),
-        Effect.catchTag(["InvalidRequest", "StorageFull"], () => Effect.succeed(false))
+        Effect.catch((error) => isTransient(error) ? Effect.fail(error) : Effect.succeed(false))
       )
     })
 
   const join = (write: Write): Effect.Effect<Batch> => {
     const operations = Math.max(write.if.length, write.then.length)
-    const bytes = write.then.reduce((sum, op) => sum + ("set" in op ? op.set.value.length : 0), 0)
-    const fits = open !== null && open.operations + operations <= maxTxnOperations && open.bytes + bytes <= maxBytes
+    const bytes = countValueBytes(write)
+    const fits = open !== null && open.operations + operations <= maxTxnOperations &&
+      open.bytes + bytes <= maxSharedBytes
     const batch = open = fits ? open! : { writes: [], isDone: Deferred.makeUnsafe(), operations: 0, bytes: 0 }
     batch.writes.push(write)
     batch.operations += operations
@@ -54,9 +63,11 @@ export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
     return fits ? Effect.succeed(batch) : Effect.as(Effect.forkDetach(Deferred.into(send(batch), batch.isDone)), batch)
   }
 
-  return (write) =>
+  return (write, alone) =>
     Effect.uninterruptible(Effect.suspend(() => join(write))).pipe(
       Effect.flatMap(({ isDone }) => Deferred.await(isDone)),
-      Effect.flatMap((isDone) => isDone ? Effect.void : Effect.asVoid(kv.txn(write)))
+      Effect.flatMap((isDone) =>
+        isDone ? Effect.succeed(true) : alone ?? Effect.map(kv.txn(write), (result) => result.succeeded)
+      )
     )
 }

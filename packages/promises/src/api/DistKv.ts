@@ -7,6 +7,7 @@ import type * as Keys from "./Keys.ts"
 import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
 import type * as Locks from "./Locks.ts"
+import type { Queue, QueueOptions } from "./Queue.ts"
 import type { StandardSchema } from "./StandardSchema.ts"
 import type { Guards, Ops, Txn, TxnResult } from "./Txn.ts"
 import type { WatchMessage, WatchOptions, WatchRange } from "./Watch.ts"
@@ -225,6 +226,22 @@ export interface DistKv extends AsyncDisposable {
     schema?: StandardSchema<In, A>,
     options?: CollectionOptions
   ) => Collection<A, In>
+  /**
+   * A durable job queue, with payloads that the schema checks. Without a schema, any JSON is valid.
+   *
+   * @example
+   * ```ts
+   * const mails = kv.queue("mails", z.object({ to: z.string() }))
+   * await mails.add({ to: "ann@example.com" })
+   * const to = await new Promise((resolve) => mails.work(({ data }) => resolve(data.to)))
+   * console.log(to) // => ann@example.com
+   * ```
+   */
+  readonly queue: <In = unknown, A = In>(
+    name: string,
+    schema?: StandardSchema<In, A>,
+    options?: QueueOptions
+  ) => Queue<A, In>
   /** The state of the node and its cluster. */
   readonly status: (options?: Keys.Abortable) => Promise<Status>
   /** The counters and gauges of the node. */

@@ -6,7 +6,6 @@ import {
   type CollectionMessage,
   type Entry,
   findUnknownName,
-  InvalidRequest,
   makeCollection,
   plainCodec
 } from "@distkv/core/internal/contract"
@@ -15,7 +14,7 @@ import type * as Plain from "../api/Collection.ts"
 import type { DistKv } from "../api/DistKv.ts"
 import type { StandardSchema } from "../api/StandardSchema.ts"
 import type { SetOp } from "../api/Txn.ts"
-import { type Failure, invalid, toError } from "../running/Failures.ts"
+import { type Failure, invalid, orThrow, toError } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { iterate } from "../running/Streams.ts"
 import { ClockChecks } from "../schemas/ClockChecks.ts"
@@ -23,12 +22,7 @@ import { makeStandardCodec } from "../schemas/StandardCodec.ts"
 import { toLiveMap, toLiveValue } from "./LiveCalls.ts"
 import type { Service } from "./Service.ts"
 
-const orThrow = <A>(checked: A | InvalidRequest): A => {
-  if (checked instanceof InvalidRequest) throw toError(checked)
-  return checked
-}
-
-const makeCodec = <In, A>(
+export const makeCodec = <In, A>(
   schema: StandardSchema<In, A> | undefined,
   clockChecks: ClockChecks,
   options?: Plain.CollectionOptions

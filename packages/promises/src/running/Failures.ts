@@ -42,6 +42,11 @@ export const toError = (failure: Failure): DistKvError => {
   return new DistKvError(message, fields, cause === undefined ? undefined : { cause })
 }
 
+export const orThrow = <A>(checked: A | InvalidRequest): A => {
+  if (checked instanceof InvalidRequest) throw toError(checked)
+  return checked
+}
+
 export const findFailure = <E>(exit: Exit.Exit<unknown, E>): E | undefined =>
   Exit.isSuccess(exit) ? undefined : Option.getOrUndefined(Cause.findErrorOption(exit.cause))
 

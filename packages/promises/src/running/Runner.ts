@@ -18,6 +18,10 @@ export class Runner {
   readonly abandoned: Deferred.Deferred<void> = Deferred.makeUnsafe()
   /** Begins the sums that wait, so that no write overtakes them. */
   flushSums: (() => void) | null = null
+  /** The time that `close` was given. */
+  closeTimeoutMs = 0
+  /** Resolves when the workers that were asked for have been loaded and started. */
+  started: Promise<unknown> = Promise.resolve()
   private readonly forkCall: Fork
   private readonly tasks = new Set<Task>()
   private calls = 0
@@ -96,6 +100,10 @@ export class Runner {
     return task
   }
 
+  noteStart(start: Promise<unknown>): void {
+    this.started = this.started.then(() => start)
+  }
+
   /** Runs a call whose resources stay until its task is stopped. */
   async acquire<Options extends Abortable, A>(
     options: Options | undefined,
@@ -109,6 +117,7 @@ export class Runner {
   /** Bodies end first, since they may still make calls and use what is held. `service` is the task of the store. */
   async close(service: Task, timeoutMs: number): Promise<Exit.Exit<void>> {
     this.takesTasks = false
+    this.closeTimeoutMs = timeoutMs
     const timer = this.forkCall(Effect.sleep(timeoutMs))
     const late = awaitExit(timer)
     const stopAll = (isHeld: boolean) =>

@@ -20,6 +20,7 @@ import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
 import { makeLeaseCalls } from "../calls/LeaseCalls.ts"
 import { makeLiveCalls } from "../calls/LiveCalls.ts"
 import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
+import { makeQueueCall } from "../calls/QueueCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
 import { closedMeanwhile, type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
 import { Runner } from "../running/Runner.ts"
@@ -107,6 +108,7 @@ const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): 
     ...makeLiveCalls(kv, runner),
     ...makeClusterCalls(kv, runner),
     collection: makeCollectionCall(kv, runner),
+    queue: makeQueueCall(kv, runner),
     url,
     close,
     [Symbol.asyncDispose]: () => close()

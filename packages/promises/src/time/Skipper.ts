@@ -64,6 +64,7 @@ export class Skipper {
       }
       try {
         unwrap(await task.run(withoutOptions(Effect.void)(rest)))
+        await runner.started
         for (let passed = 0, step = 0; passed < ms; passed += step) {
           await move(step = Math.min(chooseStep(passed), ms - passed))
         }

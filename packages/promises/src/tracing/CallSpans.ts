@@ -18,11 +18,11 @@ interface Call {
 const normal: ReadonlySet<string> = new Set(["ok", "KeyNotFound", "CompareFailed", "LeaseNotFound"])
 
 /** Calls that do nothing in the store, or wait for as long as it lives. */
-const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode"])
+const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode", "ops", "work"])
 
 /** The members that hold further calls, and the calls that return some. */
 const groups: ReadonlySet<string> = new Set(["leases", "members"])
-const factories: ReadonlySet<string> = new Set(["collection", "election"])
+const factories: ReadonlySet<string> = new Set(["collection", "election", "queue"])
 
 export class CallSpans {
   /** The context of the store, with the tracer. */

@@ -15,6 +15,7 @@ import { awaitsLostLeases, grantedTtl, mayServe, type Permit } from "../leases/P
 import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
 import type { ClusterSpace } from "../space/ClusterSpace.ts"
+import { Overdraft } from "../space/Overdraft.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 
@@ -28,6 +29,8 @@ export class LeaderLog {
   private cutIndex = 0 as LogIndex
   /** New entries that the observer has not seen yet. */
   private fresh: Array<LogEntry> = []
+  /** Null while data is accepted. */
+  private overdraft: Overdraft | null = null
 
   /** Begins with an entry of the leader's own term, without which it can commit nothing (§5.4.2, thesis §6.4). */
   constructor(node: NodeState, traces: WriteTraces, space: ClusterSpace) {
@@ -74,7 +77,8 @@ export class LeaderLog {
     const { machine, parts, term, writes } = this.node
     const { isOverrun, refusal } = this.space
     if (parts.permit !== undefined && !this.isPermitted(parts.permit, write)) return false
-    if (refusal !== null && !freesSpace(write.record)) {
+    if (refusal === null) this.overdraft = null
+    else if (!this.fitsFullDisk(write.record)) {
       if (this.space.giveUpNewest()) writes.park(write)
       else writes.refuse(write, new StorageFull({ message: refusal }))
       return false
@@ -92,6 +96,11 @@ export class LeaderLog {
     writes.log(write, index, term)
     if (write.trace !== null) this.traces.logged(write.trace, { index, term })
     return true
+  }
+
+  private fitsFullDisk(record: Uint8Array): boolean {
+    const { log, machine } = this.node
+    return (this.overdraft ??= new Overdraft()).admit(machine, record, log.last + 1, freesSpace(record))
   }
 
   /** Otherwise the write waits for the next record in the bucket, or is refused. */

@@ -1,14 +1,6 @@
 /** Adding an element to a queue. */
-import { Guard, Op, type ServiceError } from "@distkv/core"
-import {
-  encodeElement,
-  isStamp,
-  readyKey,
-  readyValue,
-  type SharedTxn,
-  type StoredQueue,
-  textOf
-} from "@distkv/core/internal"
+import { Guard, type ServiceError } from "@distkv/core"
+import { addUnlessKnown, encodeElement, makeElementOps, type SharedTxn, type StoredQueue } from "@distkv/core/internal"
 import { Clock, Duration, Effect, type Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { segment } from "../Keys.ts"
@@ -26,20 +18,8 @@ export const offer = Effect.fnUntraced(function*(
   yield* toJson({ element })
   const value = yield* encodeElement({ id, isCustomId, element })
   const visibleAt = Math.floor(yield* Clock.currentTimeMillis) + Duration.toMillis(delay)
-  const ready = { id: segment(id), visibleAt, turn, attempts: 0, bytes: Buffer.byteLength(value) }
-  const key = queue.element + ready.id
-  const add = [Op.set(key, value), Op.set(readyKey(queue, ready), readyValue(ready))]
-  if (deduplicate !== "untilExecuted") return yield* sharedTxn({ if: [Guard.absent(key)], then: add })
-
-  let revision = 0
-  let then: ReadonlyArray<Op> = add
-  while (true) {
-    const result = yield* queue.kv.txn({ if: [Guard.modRevision(key, "=", revision)], then, else: [Op.get(key)] })
-    if (result.succeeded) return
-    const [known] = result.responses
-    const stamp = known === null ? null : textOf(known.value)
-    if (stamp !== null && !isStamp(stamp)) return
-    revision = known?.modRevision ?? 0
-    then = stamp === null ? add : [...add, Op.delete(`${queue.settled}${stamp}/${ready.id}`)]
-  }
+  const add = makeElementOps(queue, { id, visibleAt, turn }, value)
+  yield* deduplicate === "untilExecuted"
+    ? addUnlessKnown(queue, id, add, () => false)
+    : sharedTxn({ if: [Guard.absent(queue.element + segment(id))], then: add })
 })

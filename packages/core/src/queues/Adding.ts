@@ -1,0 +1,55 @@
+/** Adds elements to a queue. */
+import { Effect } from "effect"
+import type { ServiceError } from "../DistKvError.ts"
+import { countUtf8Bytes } from "../requests/Values.ts"
+import { Guard, Op, type Ops, type SetOp } from "../Txn.ts"
+import { isStamp, placeOf, readyKey, readyValue, type StoredQueue, textOf } from "./Layout.ts"
+import { segment } from "./Segments.ts"
+
+export interface NewJob {
+  readonly id: string
+  /** The payload. */
+  readonly json: string
+  readonly visibleAt: number
+  readonly turn: number
+  /** Milliseconds. */
+  readonly remember?: number
+}
+
+/** The entries of a new element, whose `element` entry has this value. */
+export const makeElementOps = (
+  queue: StoredQueue,
+  { id, turn, visibleAt }: Pick<NewJob, "id" | "turn" | "visibleAt">,
+  value: string
+): ReadonlyArray<SetOp> => {
+  const ready = { id: segment(id), visibleAt, turn, attempts: 0, bytes: countUtf8Bytes(value) }
+  return [Op.set(queue.element + ready.id, value), Op.set(readyKey(queue, ready), readyValue(ready))]
+}
+
+/** The id must be free. `isCustomId` makes older workers remember it too. */
+export const makeAddOps = (queue: StoredQueue, job: NewJob): ReadonlyArray<SetOp> => {
+  const { id, json, remember = 0 } = job
+  const head = { place: placeOf(job), id, isCustomId: remember > 0, ...(remember > 0 && { remember }) }
+  return makeElementOps(queue, job, `${JSON.stringify(head).slice(0, -1)},"element":${json}}`)
+}
+
+/** Returns false if the id belongs to an unfinished element, or to a settled one whose stamp `blocks` it. */
+export const addUnlessKnown = Effect.fnUntraced(function*(
+  queue: StoredQueue,
+  id: string,
+  add: Ops,
+  blocks: (stamp: string) => boolean
+): Effect.fn.Return<boolean, ServiceError> {
+  const key = queue.element + segment(id)
+  let revision = 0
+  let then = add
+  while (true) {
+    const result = yield* queue.kv.txn({ if: [Guard.modRevision(key, "=", revision)], then, else: [Op.get(key)] })
+    if (result.succeeded) return true
+    const [known] = result.responses
+    const stamp = known === null ? null : textOf(known.value)
+    if (stamp !== null && (!isStamp(stamp) || blocks(stamp))) return false
+    revision = known?.modRevision ?? 0
+    then = stamp === null ? add : [...add, Op.delete(`${queue.settled}${stamp}/${segment(id)}`)]
+  }
+})

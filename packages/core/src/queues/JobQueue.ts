@@ -1,0 +1,45 @@
+/** Typed job queues, built on the calls of `DistKv`, so that nodes and remote clients share them. */
+import { Effect, Schema } from "effect"
+import { schemaCodec } from "../collections/Codec.ts"
+import { DistKv } from "../DistKv.ts"
+import { InvalidRequest } from "../DistKvError.ts"
+import { capture } from "../domain/calls/Capture.ts"
+import { refuse, schemaRule } from "../recipes/Arguments.ts"
+import type { JobQueueCalls, QueueOptions } from "./JobQueueCalls.ts"
+import { checkWorkOptions } from "./Options.ts"
+import { makeProducer } from "./Producer.ts"
+import { startWorker } from "./Worker.ts"
+
+/** A durable queue of jobs with payloads of type `A`. Each job is delivered at least once. */
+export interface JobQueue<A> extends JobQueueCalls<A> {}
+
+/** Makes job queues. */
+export const JobQueue: {
+  /** The queue of this name, which `kv.queue` of the Promise API shares. Payloads are stored as JSON. */
+  readonly make: <A, RD = never, RE = never>(
+    name: string,
+    schema: Schema.Codec<A, unknown, RD, RE>,
+    options?: QueueOptions
+  ) => Effect.Effect<JobQueue<A>, InvalidRequest, DistKv | RD | RE>
+} = {
+  make: Effect.fnUntraced(function*<A, RD, RE>(
+    name: string,
+    schema: Schema.Codec<A, unknown, RD, RE>,
+    options?: QueueOptions
+  ) {
+    if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
+    const codec = schemaCodec<A, RD | RE>(schema, "json", yield* Effect.context<RD | RE>())
+    const producer = codec instanceof InvalidRequest ? codec : makeProducer(yield* DistKv, name, codec, options)
+    if (producer instanceof InvalidRequest) return yield* producer
+    const work: JobQueue<A>["work"] = (handler, given) => {
+      if (typeof handler !== "function" || Object.prototype.toString.call(handler) === "[object AsyncFunction]") {
+        return refuse('the handler must be a function that returns an Effect; for Promises, use "distkv/promises"')
+      }
+      const terms = checkWorkOptions(capture(given))
+      return terms instanceof InvalidRequest
+        ? Effect.fail(terms)
+        : startWorker(producer.source, (job) => handler(job), terms)
+    }
+    return { ...producer.calls, work }
+  })
+}

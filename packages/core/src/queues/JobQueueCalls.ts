@@ -1,0 +1,132 @@
+/** The calls of a job queue, with their options and results. */
+import type { Effect, Scope } from "effect"
+import type { InvalidRequest, ServiceError } from "../DistKvError.ts"
+import type { DurationInput } from "../domain/Milliseconds.ts"
+import type { Op, SetOp } from "../Txn.ts"
+
+/** The rules of a queue. They are not stored: producers apply `remember`, and workers the others. */
+export interface QueueOptions {
+  /** How often a job is tried before it counts as failed. Default: 10. */
+  readonly attempts?: number | undefined
+  /** The pause before the second attempt. Each later one is twice as long, and up to a quarter less. Default: 1 s. */
+  readonly backoff?: DurationInput | undefined
+  /** The longest pause between attempts. Default: 1 hour, or `backoff` if that is longer. */
+  readonly maxBackoff?: DurationInput | undefined
+  /** How long a job's own `id` still blocks others after the job has completed or failed. Default: 0. */
+  readonly remember?: DurationInput | undefined
+  /** How long failed jobs are kept. Default: 30 days. */
+  readonly keepFailed?: DurationInput | undefined
+}
+
+/** The options of one job. */
+export interface JobOptions {
+  /** While a job with this id is unfinished or remembered, no other is added. Default: a new id. */
+  readonly id?: string | undefined
+  /** The job runs no earlier than after this time. */
+  readonly delay?: DurationInput | undefined
+  /** Replaces the queue's `remember` for this job. It needs an `id`. */
+  readonly remember?: DurationInput | undefined
+}
+
+/** The result of adding a job. */
+export interface AddedJob {
+  readonly id: string
+  /** True if nothing was added, because the id is taken. */
+  readonly duplicate: boolean
+}
+
+/** One attempt at a job. */
+export interface Job<A> {
+  readonly data: A
+  readonly id: string
+  /** The first attempt is 1. */
+  readonly attempt: number
+  /** Notes writes that are stored together with the job's completion, exactly once. A failed attempt stores none. */
+  readonly commit: (...ops: ReadonlyArray<Op>) => void
+}
+
+/** The options of a worker. */
+export interface WorkOptions {
+  /** The most jobs that this worker runs at once, up to 1,000. Default: 1. */
+  readonly concurrency?: number | undefined
+  /** An attempt that takes longer is interrupted, and has failed. Default: no limit. */
+  readonly timeout?: DurationInput | undefined
+  /** The jobs of a lost process run again after this time. Jobs may take longer. Default: 30 s. */
+  readonly leaseTtl?: DurationInput | undefined
+}
+
+/** A running worker. Closing its scope closes it. */
+export interface JobWorker {
+  /**
+   * Takes no more jobs, and waits for the running ones for `timeout` (default: 5 s). It then interrupts them, and gives
+   * them back without using an attempt.
+   */
+  readonly close: (options?: { readonly timeout?: DurationInput | undefined }) => Effect.Effect<void, InvalidRequest>
+}
+
+/** The numbers of a queue's jobs, at one revision. */
+export interface JobCounts {
+  /** Due, and not yet running. */
+  readonly waiting: number
+  /** Not yet due, because of a delay or the pause before a retry. */
+  readonly delayed: number
+  readonly running: number
+  readonly failed: number
+}
+
+/** A job that has been given up. */
+export interface FailedJob {
+  readonly id: string
+  /** The stored JSON. The schema is not applied, since it may be what the job has failed at. */
+  readonly data: unknown
+  /** Milliseconds since 1970. */
+  readonly failedAt: number
+  /** Null, like `cause`, if the payload has left no room for it. */
+  readonly attempts: number | null
+  readonly cause: string | null
+}
+
+/** Selects a page of failed jobs. */
+export interface FailedJobsOptions {
+  /** Default: 100. */
+  readonly limit?: number | undefined
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined
+}
+
+/** A page of failed jobs, the latest first. */
+export interface FailedJobs {
+  readonly jobs: ReadonlyArray<FailedJob>
+  /** Null on the last page. */
+  readonly next: string | null
+}
+
+export interface ProducerCalls<In> {
+  readonly name: string
+  /** Succeeds when a majority of the cluster has the job. */
+  readonly add: (data: In, options?: JobOptions) => Effect.Effect<AddedJob, ServiceError>
+  /** Checks all jobs, and then adds them in several commits. After an error of the store, some may have been added. */
+  readonly addMany: (
+    jobs: ReadonlyArray<{ readonly data: In } & JobOptions>
+  ) => Effect.Effect<ReadonlyArray<AddedJob>, ServiceError>
+  /** The two operations that add one job, for one successful txn or `commit`. */
+  readonly ops: (data: In, options?: Pick<JobOptions, "delay">) => Effect.Effect<ReadonlyArray<SetOp>, InvalidRequest>
+  /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */
+  readonly cancel: (id: string) => Effect.Effect<boolean, ServiceError>
+  readonly counts: Effect.Effect<JobCounts, ServiceError>
+  readonly failed: (options?: FailedJobsOptions) => Effect.Effect<FailedJobs, ServiceError>
+  /** Lets a failed job start over, with all its attempts. False if no failed job has this id. */
+  readonly retry: (id: string) => Effect.Effect<boolean, ServiceError>
+  /** Deletes a failed job. False if no failed job has this id. */
+  readonly drop: (id: string) => Effect.Effect<boolean, ServiceError>
+  /** Deletes all jobs and remembered ids. The results of running jobs are refused. */
+  readonly clear: Effect.Effect<void, ServiceError>
+}
+
+export interface JobQueueCalls<A> extends ProducerCalls<A> {
+  /** Runs the handler for each job, until the scope closes. It is interrupted before the job's claim can end. */
+  readonly work: <E, R>(
+    handler: (job: Job<A>) => Effect.Effect<unknown, E, R>,
+    options?: WorkOptions
+  ) => Effect.Effect<JobWorker, InvalidRequest, Scope.Scope | R>
+}

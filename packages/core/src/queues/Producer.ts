@@ -1,0 +1,121 @@
+/** All calls of a job queue but `work`, so that a process which only adds jobs loads no worker. */
+import { Array as Arr, Effect, Random } from "effect"
+import { type Codec, runCodec } from "../collections/Codec.ts"
+import { InvalidRequest } from "../DistKvError.ts"
+import { capture } from "../domain/calls/Capture.ts"
+import { refuse } from "../recipes/Arguments.ts"
+import { type Checked, invalid, isObject } from "../requests/Checks.ts"
+import { Guard } from "../Txn.ts"
+import { addUnlessKnown, makeAddOps } from "./Adding.ts"
+import type { JobOptions, ProducerCalls, QueueOptions } from "./JobQueueCalls.ts"
+import { defaultQueuePrefix, queueAt, type StoredQueue, textOf, timeIn, wallTime } from "./Layout.ts"
+import { cancelJob, clearQueue, countJobs, listFailedJobs, resolveJob } from "./Managing.ts"
+import { checkJobOptions, checkName, checkQueueOptions, type JobTerms, type QueueTerms } from "./Options.ts"
+import { segment } from "./Segments.ts"
+import { makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"
+
+/** What a worker needs of its queue. */
+export interface JobSource<A> {
+  readonly queue: StoredQueue
+  readonly decode: Codec<A>["decode"]
+  readonly terms: QueueTerms
+}
+
+interface Draft extends JobTerms {
+  readonly json: string
+}
+
+interface Outlet {
+  readonly sharedTxn: SharedTxn
+  turn: number
+}
+
+/** The handles of one store share their commits, and keep the order of their jobs. */
+const outlets = new WeakMap<StoredQueue["kv"], Outlet>()
+
+const findOutlet = ({ kv }: StoredQueue): Outlet => {
+  if (!outlets.has(kv)) outlets.set(kv, { sharedTxn: makeSharedTxn(kv), turn: 0 })
+  return outlets.get(kv)!
+}
+
+/** `addMany` has at most so many jobs, and about so many bytes, on their way. */
+const inFlight = { jobs: 512, bytes: 8 * 1024 * 1024 }
+
+const prepareJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft) {
+  const now = yield* wallTime
+  const turn = findOutlet(queue).turn++
+  // Ids that begin with the time lie together on disk.
+  const id = draft.id ?? [now, turn, Math.abs(yield* Random.nextInt)].map((part) => part.toString(36)).join("-")
+  return { id, now, ops: makeAddOps(queue, { ...draft, id, turn, visibleAt: now + draft.delay }) }
+})
+
+const addJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft) {
+  const { id, now, ops } = yield* prepareJob(queue, draft)
+  const blocks = (stamp: string): boolean =>
+    stamp.startsWith("completed/") || (draft.remember > 0 && timeIn(stamp) + draft.remember > now)
+  const write = { if: [Guard.absent(queue.element + segment(id))], then: ops }
+  return { id, duplicate: !(yield* findOutlet(queue).sharedTxn(write, addUnlessKnown(queue, id, ops, blocks))) }
+})
+
+const addJobs = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): ReturnType<ProducerCalls<never>["addMany"]> => {
+  const largest = drafts.reduce((most, { json }) => Math.max(most, json.length), 1)
+  const groups = Arr.chunksOf(drafts, Math.min(inFlight.jobs, Math.ceil(inFlight.bytes / largest)))
+  const addGroup = (group: ReadonlyArray<Draft>) =>
+    Effect.forEach(group, (draft) => addJob(queue, draft), { concurrency: "unbounded" })
+  return Effect.map(Effect.forEach(groups, addGroup), Arr.flatten)
+}
+
+const withId =
+  <A, E>(call: (id: string) => Effect.Effect<A, E>) => (id: string): Effect.Effect<A, E | InvalidRequest> => {
+    const checked = checkName("a job's id", id)
+    return checked instanceof InvalidRequest ? Effect.fail(checked) : call(id)
+  }
+
+/** Payloads are encoded, and options read, when a call is made. The codec must write JSON. */
+export const makeProducer = <A, In>(
+  kv: StoredQueue["kv"],
+  name: string,
+  codec: Codec<A, In>,
+  queueOptions: QueueOptions | undefined
+): Checked<{ readonly calls: ProducerCalls<In>; readonly source: JobSource<A> }> => {
+  const checkedName = checkName("a queue's name", name)
+  if (checkedName instanceof InvalidRequest) return checkedName
+  const terms = checkQueueOptions(capture(queueOptions))
+  if (terms instanceof InvalidRequest) return terms
+  const queue = queueAt(kv, defaultQueuePrefix + segment(name))
+
+  const makeDraft = (data: In, options: JobOptions | undefined): Effect.Effect<Draft, InvalidRequest> => {
+    const job = checkJobOptions(capture(options), terms)
+    return job instanceof InvalidRequest ? Effect.fail(job) : Effect.mapBothEager(runCodec(codec.encode, data), {
+      onFailure: (reason) => invalid(`the payload for the queue ${JSON.stringify(name)} is refused: ${reason}`),
+      onSuccess: (bytes) => ({ ...job, json: textOf(bytes) })
+    })
+  }
+  const makeListed = (job: { readonly data: In } & JobOptions, index: number): Effect.Effect<Draft, InvalidRequest> => {
+    if (!isObject(job) || !("data" in job)) {
+      return refuse(`jobs[${index}] must be an object such as { data, id, delay }`)
+    }
+    const { data: _, ...options } = capture(job)
+    return Effect.mapErrorEager(makeDraft(job.data, options), ({ message }) => invalid(`jobs[${index}]: ${message}`))
+  }
+  const calls: ProducerCalls<In> = {
+    name,
+    add: (data, options) => Effect.flatMap(makeDraft(data, options), (draft) => addJob(queue, draft)),
+    addMany: (jobs) =>
+      Array.isArray(jobs)
+        ? Effect.flatMap(Effect.all(Array.from(jobs, makeListed)), (drafts) => addJobs(queue, drafts))
+        : refuse("addMany needs an array of objects such as { data, id, delay }"),
+    ops: (data, options) =>
+      Effect.flatMap(makeDraft(data, options), (draft) =>
+        draft.id === undefined
+          ? Effect.map(prepareJob(queue, draft), ({ ops }) => ops)
+          : refuse("ops takes no id, since operations cannot detect a duplicate: use add, or give the txn a guard")),
+    cancel: withId((id) => cancelJob(queue, id)),
+    counts: countJobs(queue),
+    failed: (options) => listFailedJobs(queue, capture(options)),
+    retry: withId((id) => resolveJob(queue, id, "retry")),
+    drop: withId((id) => resolveJob(queue, id, "drop")),
+    clear: clearQueue(queue)
+  }
+  return { calls, source: { queue, decode: codec.decode, terms } }
+}

@@ -1,0 +1,139 @@
+/** Job queues. */
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { Abortable, Duration } from "./Keys.ts"
+import type { Op, SetOp } from "./Txn.ts"
+
+/** The rules of a queue. They are not stored: producers apply `remember`, and workers the others. */
+export interface QueueOptions {
+  /** How often a job is tried before it counts as failed. Default: 10. */
+  readonly attempts?: number | undefined
+  /** The pause before the second attempt. Each later one is twice as long, and up to a quarter less. Default: 1 s. */
+  readonly backoff?: Duration | undefined
+  /** The longest pause between attempts. Default: 1 hour, or `backoff` if that is longer. */
+  readonly maxBackoff?: Duration | undefined
+  /** How long a job's own `id` still blocks others after the job has completed or failed. Default: 0. */
+  readonly remember?: Duration | undefined
+  /** How long failed jobs are kept. Default: 30 days. */
+  readonly keepFailed?: Duration | undefined
+}
+
+/** The options of one job. */
+export interface JobOptions {
+  /** While a job with this id is unfinished or remembered, no other is added. Default: a new id. */
+  readonly id?: string | undefined
+  /** The job runs no earlier than after this time. */
+  readonly delay?: Duration | undefined
+  /** Replaces the queue's `remember` for this job. It needs an `id`. */
+  readonly remember?: Duration | undefined
+}
+
+/** The result of adding a job. */
+export interface AddedJob {
+  readonly id: string
+  /** True if nothing was added, because the id is taken. */
+  readonly duplicate: boolean
+}
+
+/** One attempt at a job. */
+export interface Job<A> {
+  readonly data: A
+  readonly id: string
+  /** The first attempt is 1. */
+  readonly attempt: number
+  /** Aborted at the `timeout`, by `close`, and before the job's claim can end. A result after that is ignored. */
+  readonly signal: AbortSignal
+  /** Notes writes that are stored together with the job's completion, exactly once. A failed attempt stores none. */
+  readonly commit: (...ops: ReadonlyArray<Op>) => void
+}
+
+/** The options of a worker. */
+export interface WorkOptions {
+  /** The most jobs that this worker runs at once, up to 1,000. Default: 1. */
+  readonly concurrency?: number | undefined
+  /** An attempt that takes longer is aborted, and has failed. Default: no limit. */
+  readonly timeout?: Duration | undefined
+  /** The jobs of a lost process run again after this time. Jobs may take longer. Default: 30 s. */
+  readonly leaseTtl?: Duration | undefined
+}
+
+/** A running worker. Closing its store closes it too. */
+export interface Worker extends AsyncDisposable {
+  /**
+   * Takes no more jobs, and waits for the running ones for `timeout` (default: 5 s). It then aborts them, and gives
+   * them back without using an attempt.
+   */
+  readonly close: (options?: { readonly timeout?: Duration | undefined }) => Promise<void>
+}
+
+/** The numbers of a queue's jobs, at one revision. */
+export interface JobCounts {
+  /** Due, and not yet running. */
+  readonly waiting: number
+  /** Not yet due, because of a delay or the pause before a retry. */
+  readonly delayed: number
+  readonly running: number
+  readonly failed: number
+}
+
+/** A job that has been given up. */
+export interface FailedJob {
+  readonly id: string
+  /** The stored JSON. The schema is not applied, since it may be what the job has failed at. */
+  readonly data: unknown
+  /** Milliseconds since 1970. */
+  readonly failedAt: number
+  /** Null, like `cause`, if the payload has left no room for it. */
+  readonly attempts: number | null
+  readonly cause: string | null
+}
+
+/** Selects a page of failed jobs. */
+export interface FailedJobsOptions extends Abortable {
+  /** Default: 100. */
+  readonly limit?: number | undefined
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined
+}
+
+/** A page of failed jobs, the latest first. */
+export interface FailedJobs {
+  readonly jobs: ReadonlyArray<FailedJob>
+  /** Null on the last page. */
+  readonly next: string | null
+}
+
+/** A durable queue of jobs, which are added as `In` and handled as `A`. Each is delivered at least once. */
+export interface Queue<A, In = A> {
+  readonly name: string
+  /** Resolves when a majority of the cluster has the job. */
+  readonly add: (data: In, options?: JobOptions & Abortable) => Promise<AddedJob>
+  /** Checks all jobs, and then adds them in several commits. After an error of the store, some may have been added. */
+  readonly addMany: (
+    jobs: ReadonlyArray<{ readonly data: In } & JobOptions>,
+    options?: Abortable
+  ) => Promise<ReadonlyArray<AddedJob>>
+  /** The two operations that add one job, for one successful txn or `commit`. */
+  readonly ops: (data: In, options?: Pick<JobOptions, "delay">) => Promise<ReadonlyArray<SetOp>>
+  /** Runs the handler for each job, through any outage, until the worker is closed. If it throws, the job is retried. */
+  readonly work: (handler: (job: Job<A>) => unknown, options?: WorkOptions) => Worker
+  /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */
+  readonly cancel: (id: string, options?: Abortable) => Promise<boolean>
+  readonly counts: (options?: Abortable) => Promise<JobCounts>
+  readonly failed: (options?: FailedJobsOptions) => Promise<FailedJobs>
+  /** Lets a failed job start over, with all its attempts. False if no failed job has this id. */
+  readonly retry: (id: string, options?: Abortable) => Promise<boolean>
+  /** Deletes a failed job. False if no failed job has this id. */
+  readonly drop: (id: string, options?: Abortable) => Promise<boolean>
+  /** Deletes all jobs and remembered ids. The results of running jobs are refused. */
+  readonly clear: (options?: Abortable) => Promise<void>
+}
+
+/** A handler throws it if no further attempt can succeed. The job then counts as failed at once. */
+export class Permanent extends Error {
+  constructor(message?: string, options?: { readonly cause?: unknown }) {
+    super(message, options)
+    this.name = "Permanent"
+    // Workers look for this mark, since bundlers and hot reloads make several copies of the class.
+    Object.defineProperty(this, Symbol.for("distkv.Permanent"), { value: true })
+  }
+}

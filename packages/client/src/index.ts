@@ -3,6 +3,7 @@
  * of the interface, `RemoteDistKv` provides the service `DistKv`.
  */
 export {
+  type AddedJob,
   awaitReady,
   Collection,
   type CollectionEntriesOptions,
@@ -17,16 +18,27 @@ export {
   DecodeFailed,
   DistKv,
   type DurationInput,
+  type FailedJob,
+  type FailedJobs,
+  type FailedJobsOptions,
   Guard,
   type IncrementError,
   type IncrementOptions,
   type IncrementResult,
+  type Job,
+  type JobCounts,
+  type JobOptions,
+  JobQueue,
+  type JobWorker,
   Op,
+  Permanent,
+  type QueueOptions,
   type ReadyOptions,
   type UpdateError,
   type UpdateOptions,
   type UpdateResult,
-  type ValueFormat
+  type ValueFormat,
+  type WorkOptions
 } from "@distkv/core/internal/contract"
 export { Unreachable } from "./calls/Unreachable.ts"
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"

@@ -96,8 +96,21 @@ export * as SettingText from "./domain/SettingText.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export type { Comparison, TxnResponse } from "./domain/Txn.ts"
 export type { Handler, StopReason } from "./queues/Attempt.ts"
-export type { JobWorker } from "./queues/JobQueueCalls.ts"
+export { JobQueue } from "./queues/JobQueue.ts"
+export type {
+  AddedJob,
+  FailedJob,
+  FailedJobs,
+  FailedJobsOptions,
+  Job,
+  JobCounts,
+  JobOptions,
+  JobWorker,
+  QueueOptions,
+  WorkOptions
+} from "./queues/JobQueueCalls.ts"
 export { checkCloseOptions, checkWorkOptions } from "./queues/Options.ts"
+export { Permanent } from "./queues/Permanent.ts"
 export { makeProducer } from "./queues/Producer.ts"
 export { Counter } from "./recipes/counters/Counter.ts"
 export type { IncrementError, IncrementResult } from "./recipes/counters/Increment.ts"

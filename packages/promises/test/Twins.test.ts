@@ -74,6 +74,8 @@ it("every call has its twin", () => {
       Missing<Core.LiveValue<number>, Plain.LiveValue<number>>,
       Missing<Core.LiveMap<number>, Plain.LiveMap<number>>,
       Missing<Values, PlainValues>,
+      Missing<Core.JobQueue<number>, Plain.Queue<number>>,
+      Missing<Core.Job<number>, Plain.Job<number>>,
       Missing<Values["op"], PlainValues["op"]>,
       Missing<typeof Core.Guard, typeof Plain.Guard>,
       Missing<typeof Core.Op, typeof Plain.Op>
@@ -100,6 +102,8 @@ it("every option has its twin", () => {
       MissingOptions<Service["members"], Plain.Members, "add" | "remove" | "promote" | "demote" | "updateAddress">,
       MissingOptions<Values, PlainValues, "get" | "set" | "update" | "delete" | "list" | "entries" | "watch" | "live">,
       MissingOptions<typeof Core.Op, typeof Plain.Op, keyof typeof Core.Op>,
+      Missing<Core.QueueOptions, Plain.QueueOptions>,
+      MissingOptions<Core.JobQueue<number>, Plain.Queue<number>, "add" | "ops" | "work" | "failed">,
       Missing<Core.Txn, Plain.Txn>,
       Missing<Core.WatchRange, Plain.WatchRange>,
       Missing<ClientOptions, Plain.ConnectOptions>,

@@ -47,7 +47,8 @@ export const claim = Effect.fnUntraced(function*(
   queue: StoredQueue,
   candidates: ReadonlyArray<Candidate>,
   lease: LeaseId,
-  riders: ReadonlyArray<Write>
+  riders: ReadonlyArray<Write>,
+  isSole: boolean
 ): Effect.fn.Return<ReadonlyArray<Claim>, ServiceError> {
   const { kv } = queue
   let bytes = 0
@@ -59,7 +60,7 @@ export const claim = Effect.fnUntraced(function*(
   const claimant = JSON.stringify({ host: host?.slice(0, maxHostLength), pid, start })
   const gets = chosen.map(({ id }) => Op.get(queue.element + id))
   const sets = chosen.flatMap((one) => [
-    Op.set(readyKey(queue, one), readyValue({ ...one, claimed: true })),
+    Op.set(readyKey(queue, one), readyValue({ ...one, claimed: true, sole: isSole || undefined })),
     Op.set(queue.claim + one.id, claimant, { lease })
   ])
   const guards = chosen.flatMap((one) => [
@@ -75,10 +76,8 @@ export const claim = Effect.fnUntraced(function*(
     then: [...gets, ...sets, ...riders.flatMap(({ then }) => then)],
     else: firstClaim
   })
-  const result = yield* riders.length === 0 ? untilAvailable(kv, txn) : txn.pipe(
-    Effect.catchIf(isTransient, () => untilAvailable(kv, txn)),
-    Effect.orElseSucceed(() => null)
-  )
+  const sent = Effect.catchIf(txn, isTransient, () => untilAvailable(kv, txn))
+  const result = yield* riders.length === 0 ? sent : Effect.orElseSucceed(sent, () => null)
   if (result === null) return []
   if (result.succeeded) return claimsAt(result.revision, result.responses.slice(0, gets.length) as Array<Entry | null>)
   const [holder] = result.responses

@@ -28,23 +28,40 @@ const describeExhaustion = ({ attempts, cause, losses = 0 }: Claim, maxAttempts:
   return `no attempt is left, and the last one may have ended with its worker's process or lease${before}`
 }
 
+const keyOf = ({ id, queue }: Claim): string => queue.claim + id
 const nameOf = ({ id, queue }: Claim): string => JSON.stringify(queue.element + id)
 
 export class Engine {
   private readonly served = new Map<string, Takers>()
-  private readonly held = new Set<Claim>()
+  /** By the keys of their `claim` entries. */
+  private readonly held = new Map<string, Claim>()
   private readonly sharedTxn: SharedTxn
   private readonly parts: TakerParts
   private readonly fork: Fork
 
-  constructor(kv: StoredQueue["kv"], parts: Omit<TakerParts, "hold" | "release">, fork: Fork) {
+  constructor(kv: StoredQueue["kv"], parts: Pick<TakerParts, "lease" | "now">, fork: Fork, shared?: Isolation) {
     this.sharedTxn = makeSharedTxn(kv)
     this.fork = fork
-    const hold = (claim: Claim): void => {
-      this.held.add(claim)
-      parts.isolation.enter(claim)
+    const isolation = shared ?? new Isolation()
+    const noteGone = (key: string, revision: number): void => {
+      const claim = this.held.get(key)
+      if (claim !== undefined && claim.revision < revision) this.letGo(claim)
     }
-    this.parts = { ...parts, hold, release: (claim) => this.end(claim, { _tag: "Released" }) }
+    const hold = (claim: Claim): void => {
+      noteGone(keyOf(claim), claim.revision)
+      this.held.set(keyOf(claim), claim)
+      isolation.enter(claim)
+    }
+    const isSole = (): boolean =>
+      shared === undefined && [...this.served.values()].reduce((sum, { wanted }) => sum + wanted, this.held.size) === 1
+    this.parts = {
+      ...parts,
+      isolation,
+      hold,
+      noteGone,
+      isSole,
+      release: (claim) => this.end(claim, { _tag: "Released" })
+    }
   }
 
   /** Waits for an element. The caller must be uninterruptible until it has seen to the claim's end. */
@@ -91,11 +108,11 @@ export class Engine {
 
   /** Other engines of the process must not wait for the claims of a closed one. */
   letAllGo(): void {
-    for (const claim of this.held) this.letGo(claim)
+    for (const claim of this.held.values()) this.letGo(claim)
   }
 
   private letGo(claim: Claim): void {
-    this.held.delete(claim)
+    if (this.held.get(keyOf(claim)) === claim) this.held.delete(keyOf(claim))
     this.parts.isolation.leave(claim, this.parts.now())
   }
 
@@ -132,18 +149,19 @@ export class Engine {
   }
 }
 
-/** Engines that share an `Isolation` count as one process. */
+/** Engines that share an `Isolation` count as one process. Without one, the engine is the whole process. */
 export const makeEngine = Effect.fnUntraced(function*(
   kv: StoredQueue["kv"],
   lease: ProcessLease,
-  isolation: Isolation = new Isolation()
+  shared?: Isolation
 ): Effect.fn.Return<Engine, never, Scope.Scope> {
   const clock = yield* Clock.Clock
   yield* Effect.addFinalizer(() => Effect.sync(() => engine.letAllGo()))
   const engine: Engine = new Engine(
     kv,
-    { lease, isolation, now: () => monotonicMs(clock) },
-    yield* FiberSet.makeRuntime()
+    { lease, now: () => monotonicMs(clock) },
+    yield* FiberSet.makeRuntime(),
+    shared
   )
   return engine
 }, Effect.uninterruptible)

@@ -38,7 +38,7 @@ export const JobQueue: {
       const terms = checkWorkOptions(capture(given))
       return terms instanceof InvalidRequest
         ? Effect.fail(terms)
-        : startWorker(producer.source, (job) => handler(job), terms)
+        : startWorker(producer.source, (job) => Effect.scoped(handler(job)), terms)
     }
     return { ...producer.calls, work }
   })

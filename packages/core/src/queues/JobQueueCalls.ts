@@ -39,7 +39,7 @@ export interface AddedJob {
 export interface Job<A> {
   readonly data: A
   readonly id: string
-  /** The first attempt is 1. */
+  /** The first attempt is 1. After a crash or `close`, a job may run again with the same number. */
   readonly attempt: number
   /** Notes writes that are stored together with the job's completion, exactly once. A failed attempt stores none. */
   readonly commit: (...ops: ReadonlyArray<Op>) => void

@@ -81,6 +81,10 @@ export interface Ready {
   readonly claimed?: boolean | undefined
   /** How often in a row that had happened before. */
   readonly losses?: number | undefined
+  /** The lost runs that do not count among `attempts`. */
+  readonly excused?: number | undefined
+  /** With `claimed`: it went to the only taker of a `PersistedQueue` store, so no neighbour can be at fault. */
+  readonly sole?: boolean | undefined
 }
 
 type Place = Pick<Ready, "turn" | "visibleAt">
@@ -93,8 +97,8 @@ export const readyKey = (queue: StoredQueue, ready: Ready): string => `${queue.r
 export const readPlace = (stored: Uint8Array): string =>
   /^\{"place":"(\d{16}\/\d{16})"/.exec(textOf(stored.subarray(0, 64)))?.[1] ?? ""
 
-export const readyValue = ({ attempts, bytes, cause, claimed, losses }: Ready): string =>
-  JSON.stringify({ attempts, bytes, cause, claimed, losses })
+export const readyValue = ({ attempts, bytes, cause, claimed, excused, losses, sole }: Ready): string =>
+  JSON.stringify({ attempts, bytes, cause, claimed, excused, losses, sole })
 
 const decodeCounts = Schema.decodeOption(
   Schema.fromJsonString(
@@ -103,7 +107,9 @@ const decodeCounts = Schema.decodeOption(
       bytes: Schema.Int,
       cause: Schema.optional(Schema.String),
       claimed: Schema.optional(Schema.Boolean),
-      losses: Schema.optional(Schema.Int)
+      losses: Schema.optional(Schema.Int),
+      excused: Schema.optional(Schema.Int),
+      sole: Schema.optional(Schema.Boolean)
     })
   )
 )

@@ -23,15 +23,10 @@ export const isSuspect = ({ losses = 0 }: Ready): boolean => losses > 0 && losse
 
 /** For an element without a claim. Its first loss may be the fault of any other job, so that attempt is given back. */
 const toCandidate = (ready: Ready, revision: number): Candidate => {
-  const { attempts, claimed, losses = 0 } = ready
+  const { attempts, claimed, excused = 0, losses = 0, sole } = ready
   if (claimed !== true) return { ...ready, revision }
-  return {
-    ...ready,
-    revision,
-    claimed: undefined,
-    losses: losses + 1,
-    attempts: losses === 0 ? attempts - 1 : attempts
-  }
+  const lost = { ...ready, revision, claimed: undefined, sole: undefined, losses: losses + 1 }
+  return losses > 0 || sole === true ? lost : { ...lost, attempts: attempts - 1, excused: excused + 1 }
 }
 
 export interface Found {

@@ -7,6 +7,7 @@ import type { ServiceError } from "../DistKvError.ts"
 import type { WatchEvent } from "../DistKvWatch.ts"
 import { maxTxnOperations } from "../domain/Command.ts"
 import type { LeaseId } from "../domain/Lease.ts"
+import { warnSparingly } from "../requests/Warnings.ts"
 import { type Claim, claim, maxClaims, operationsPerClaim } from "./Claim.ts"
 import type { Isolation } from "./Isolation.ts"
 import { Lanes } from "./Lanes.ts"
@@ -30,6 +31,10 @@ export interface TakerParts {
   readonly now: () => number
   /** Notes a new claim of the process. */
   readonly hold: (claim: Claim) => void
+  /** Notes that a `claim` entry, of any process, was deleted at this revision. */
+  readonly noteGone: (key: string, revision: number) => void
+  /** See `Ready.sole`. */
+  readonly isSole: () => boolean
   readonly release: (claim: Claim) => Effect.Effect<void>
 }
 
@@ -37,6 +42,7 @@ export interface TakerParts {
 const idleMs = 60_000
 /** The longest pause of a process that is ahead of the others. */
 const maxYieldMs = 50
+const fullPauseMs = 1000
 
 export class Takers {
   private readonly waiting = new Set<Taker>()
@@ -114,11 +120,15 @@ export class Takers {
     return Effect.raceAllFirst([
       this.wakeOn(this.queue.ready, (event, revision) => this.ahead.note(event, revision)),
       this.wakeOn(this.queue.claim, (event, revision) => {
-        if (event._tag === "Put") this.lanes.noteClaim(event.entry.leaseId ?? 0, revision, now())
-        else noteEnded(this.queue, this.ahead.position, event.key)
+        if (event._tag === "Put") {
+          this.lanes.noteClaim(event.entry.leaseId ?? 0, revision, now())
+          return false
+        }
+        noteEnded(this.queue, this.ahead.position, event.key)
+        this.parts.noteGone(event.key, revision)
         // A claim that has expired leaves a suspect, which must not wait behind all that was found ahead.
         if (event._tag === "Expire") this.ahead.candidates.clear()
-        return event._tag !== "Put"
+        return true
       }),
       Effect.ensuring(serve, leave)
     ])
@@ -137,7 +147,8 @@ export class Takers {
     })
   }
 
-  private get wanted(): number {
+  /** The number of elements for the next claim. */
+  get wanted(): number {
     return Math.min(this.waiting.size, maxClaims)
   }
 
@@ -158,8 +169,12 @@ export class Takers {
         this.refusals = 0
         return Math.min(until - now(), ahead.nextAt - (yield* wallTime))
       }
-      yield* this.handOut(chosen, leaseId)
-      return 0
+      // The loop goes on, since the riders that it sends away may free the space.
+      return yield* Effect.catchTag(
+        Effect.as(this.handOut(chosen, leaseId), 0),
+        "StorageFull",
+        ({ message }) => Effect.as(warnSparingly(queue.kv, "full", `cannot claim a job: ${message}`), fullPauseMs)
+      )
     })
   }
 
@@ -183,11 +198,11 @@ export class Takers {
   private handOut(candidates: ReadonlyArray<Candidate>, leaseId: LeaseId): Effect.Effect<void, ServiceError> {
     // A shutdown between a claim and its release would make suspects of elements that no handler has seen.
     return Effect.uninterruptible(Effect.suspend(() => {
-      const { hold, isolation, lease, now, release } = this.parts
+      const { hold, isSole, isolation, lease, now, release } = this.parts
       const began = now()
       isolation.enter(this)
       const riders = boardRiders(this.riders.splice(0), maxTxnOperations - operationsPerClaim * candidates.length)
-      return claim(this.queue, candidates, leaseId, riders.map(({ write }) => write)).pipe(
+      return claim(this.queue, candidates, leaseId, riders.map(({ write }) => write), isSole()).pipe(
         Effect.flatMap((claims) => {
           this.claimMs = now() - began
           this.refusals = claims.length === 0 ? this.refusals + 1 : 0

@@ -38,7 +38,7 @@ export interface AddedJob {
 export interface Job<A> {
   readonly data: A
   readonly id: string
-  /** The first attempt is 1. */
+  /** The first attempt is 1. After a crash or `close`, a job may run again with the same number. */
   readonly attempt: number
   /** Aborted at the `timeout`, by `close`, and before the job's claim can end. A result after that is ignored. */
   readonly signal: AbortSignal

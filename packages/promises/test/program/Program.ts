@@ -9,10 +9,13 @@ import { collectionSteps } from "./CollectionSteps.ts"
 import { counterSteps } from "./CounterSteps.ts"
 import { Draw } from "./Draw.ts"
 import { keySteps } from "./KeySteps.ts"
+import { queueSteps } from "./QueueSteps.ts"
 import { recipeSteps } from "./RecipeSteps.ts"
 import { sizeSteps } from "./SizeSteps.ts"
 
-const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps].flatMap((steps) => Object.entries(steps))
+const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps, queueSteps].flatMap((steps) =>
+  Object.entries(steps)
+)
 const once = [sizeSteps, clusterSteps].flatMap((steps) => Object.entries(steps))
 
 /** What a step has seen, as lines of JSON. */

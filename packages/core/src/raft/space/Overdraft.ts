@@ -44,7 +44,9 @@ export class Overdraft {
     if (command._tag !== "GuardedTxn" || !isAboutClaim(command)) return isDelete
     this.book(machine)
     const bytes = isDelete ? 0 : record.length
-    if (!isDelete && this.unapplied.reduce((sum, one) => sum + one.bytes, this.usedBytes + bytes) > limitBytes) {
+    // Claims leave half for the txns that end them.
+    const limit = command.whenHeld.some(({ _tag }) => _tag === "Delete") ? limitBytes : limitBytes / 2
+    if (!isDelete && this.unapplied.reduce((sum, one) => sum + one.bytes, this.usedBytes + bytes) > limit) {
       return false
     }
     const keys = [...command.whenHeld, ...command.otherwise].flatMap((op) =>

@@ -44,5 +44,6 @@ export const makeTake = (engine: Engine): Take => (queue, options) =>
     yield* Effect.addFinalizer((exit) =>
       Effect.onExit(endingOf(exit, element, attempts, options), (ending) => engine.end(claim, orRetry(ending, exit)))
     )
-    return { id: element.id, attempts, element: element.element }
+    // Handlers tell by this number that an element may have run before.
+    return { id: element.id, attempts: attempts + (claim.excused ?? 0), element: element.element }
   }))

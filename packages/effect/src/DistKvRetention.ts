@@ -52,6 +52,7 @@ const start = Effect.fnUntraced(function*(options: Options) {
   const lease = yield* makeProcessLease(kv, leaseTtl)
   if (keys !== null) {
     const records = makeRecords(kv, keys)
+    const unsaved = new Map<string, string>()
     yield* Effect.forkScoped(serve(kv, lease, {
       key: keys.sweeper,
       intervalMs,
@@ -66,7 +67,7 @@ const start = Effect.fnUntraced(function*(options: Options) {
               now,
               cutoff: now - Math.max(keepMs, leastKeepMs),
               failedCutoff: now - keepFailedMs
-            }, owned)
+            }, { owned, unsaved })
         )
     }))
   }

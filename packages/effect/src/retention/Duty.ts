@@ -1,5 +1,5 @@
 /** Periodic work for one of many processes: the one whose lease holds a key. */
-import { type DistKv, Guard, Op, type ServiceError } from "@distkv/core"
+import { type DistKv, Guard, type Guards, Op, type ServiceError } from "@distkv/core"
 import type { ProcessLease } from "@distkv/core/internal"
 import { Cause, Effect, Schedule } from "effect"
 
@@ -8,8 +8,8 @@ export interface Duty<E> {
   readonly intervalMs: number
   /** Completes the sentence "could not …". */
   readonly purpose: string
-  /** It must be safe if two processes overlap. The guard holds while this one has the key. */
-  readonly work: (owned: Guard) => Effect.Effect<void, E>
+  /** It must be safe if two processes overlap. The guards fail once this one has lost the key. */
+  readonly work: (owned: Guards) => Effect.Effect<void, E>
 }
 
 /** Null if another process has the key. */
@@ -17,9 +17,9 @@ const acquire = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   lease: ProcessLease,
   key: string
-): Effect.fn.Return<Guard | null, ServiceError> {
+): Effect.fn.Return<Guards | null, ServiceError> {
   const id = yield* lease.id
-  const owned = Guard.lease(key, "=", id)
+  const owned = [Guard.lease(key, "=", id)]
   const { entries: [entry] } = yield* kv.getMany([key])
   if (entry?.leaseId != null) return entry.leaseId === id ? owned : null
   const { succeeded } = yield* Effect.tapErrorTag(
@@ -37,6 +37,8 @@ export const serve = <E extends { readonly message: string }>(
   { intervalMs, key, purpose, work }: Duty<E>
 ): Effect.Effect<unknown> =>
   acquire(kv, lease, key).pipe(
+    // A full disk has no room for a lease or the key, and needs the work most. So every process does it.
+    Effect.catchTag("StorageFull", () => Effect.succeed<Guards>([])),
     Effect.flatMap((owned) => owned === null ? Effect.void : work(owned)),
     Effect.catch(({ message }) => Effect.logWarning(`could not ${purpose}, trying again later: ${message}`)),
     Effect.catchDefect((defect) => Effect.logError(`could not ${purpose}, trying again later`, Cause.die(defect))),

@@ -6,7 +6,7 @@
  * - `again` goes round, a few pages in each pass. It finds the runs that a relative has kept, and the entries that a
  *   slow clock has put behind the first cursor.
  */
-import { type Guard, Op } from "@distkv/core"
+import { type Guards, Op } from "@distkv/core"
 import { Effect, Option, Schema, Stream } from "effect"
 import { textOf } from "../cluster/Failures.ts"
 import { sortable } from "../internal/Keys.ts"
@@ -32,32 +32,46 @@ const visitPage = Effect.fnUntraced(function*(pass: Pass, folder: string, cursor
   return { hasDeleted, more, last: entries.at(-1)?.key.slice(folder.length) ?? cursor }
 })
 
-/** Stops if another process has taken over. */
-const sweepType = Effect.fnUntraced(function*(pass: Pass, owned: Guard, folder: string, key: string, stored: string) {
-  const { kv } = pass.records
-  const cursors = { ...Option.getOrElse(decodeCursors(stored), () => ({ fresh: "", again: "" })) }
-  const write = (op: Op) => Effect.map(kv.txn({ if: [owned], then: [op] }), ({ succeeded }) => succeeded)
-  const save = Effect.suspend(() => write(Op.set(key, JSON.stringify(cursors))))
-  while (true) {
-    const { last, more } = yield* visitPage(pass, folder, cursors.fresh, pageSizes.fresh)
-    cursors.fresh = last
-    if (!more) break
-    if (!(yield* save)) return
-  }
-  for (let idle = 0; idle < idlePages;) {
-    const { hasDeleted, last, more } = yield* visitPage(pass, folder, cursors.again, pageSizes.again)
-    // Nothing old is left, so no cursor is needed.
-    if (last === "") return yield* stored === "" ? Effect.void : Effect.asVoid(write(Op.delete(key)))
-    cursors.again = more ? last : ""
-    if (!more) break
-    if (!hasDeleted) idle++
-    else if (!(yield* save)) return
-  }
-  if (JSON.stringify(cursors) !== stored) yield* save
-})
+export interface Sweeper {
+  /** They hold while this process is the one that deletes. */
+  readonly owned: Guards
+  /** The cursors that a full disk has refused, by key. The next pass goes on from them. */
+  readonly unsaved: Map<string, string>
+}
 
-/** `owned` holds while this process is the one that deletes. */
-export const sweep = Effect.fnUntraced(function*(pass: Pass, owned: Guard) {
+/** Stops if another process has taken over. */
+const sweepType = Effect.fnUntraced(
+  function*(pass: Pass, { owned, unsaved }: Sweeper, folder: string, key: string, stored: string) {
+    const { kv } = pass.records
+    const cursors = { ...Option.getOrElse(decodeCursors(unsaved.get(key) ?? stored), () => ({ fresh: "", again: "" })) }
+    unsaved.delete(key)
+    const write = (op: Op) => Effect.map(kv.txn({ if: owned, then: [op] }), ({ succeeded }) => succeeded)
+    const save = Effect.suspend(() => write(Op.set(key, JSON.stringify(cursors)))).pipe(
+      Effect.catchTag(
+        "StorageFull",
+        () => Effect.as(Effect.sync(() => unsaved.set(key, JSON.stringify(cursors))), true)
+      )
+    )
+    while (true) {
+      const { last, more } = yield* visitPage(pass, folder, cursors.fresh, pageSizes.fresh)
+      cursors.fresh = last
+      if (!more) break
+      if (!(yield* save)) return
+    }
+    for (let idle = 0; idle < idlePages;) {
+      const { hasDeleted, last, more } = yield* visitPage(pass, folder, cursors.again, pageSizes.again)
+      // Nothing old is left, so no cursor is needed.
+      if (last === "") return yield* stored === "" ? Effect.void : Effect.asVoid(write(Op.delete(key)))
+      cursors.again = more ? last : ""
+      if (!more) break
+      if (!hasDeleted) idle++
+      else if (!(yield* save)) return
+    }
+    if (JSON.stringify(cursors) !== stored) yield* save
+  }
+)
+
+export const sweep = Effect.fnUntraced(function*(pass: Pass, sweeper: Sweeper) {
   const { keys, kv } = pass.records
   const entries = yield* Stream.runCollect(kv.entries({ prefix: keys.cursors }))
   const stored = new Map<string, string>(entries.map((entry) => [entry.key, textOf(entry)]))
@@ -66,8 +80,8 @@ export const sweep = Effect.fnUntraced(function*(pass: Pass, owned: Guard) {
     const key = keys.cursors + folder.slice(keys.dones.length, -1)
     const cursors = stored.get(key) ?? ""
     stored.delete(key)
-    return sweepType(pass, owned, folder, key, cursors)
+    return sweepType(pass, sweeper, folder, key, cursors)
   })
   // These types have no requests left.
-  for (const key of stored.keys()) yield* kv.txn({ if: [owned], then: [Op.delete(key)] })
+  for (const key of stored.keys()) yield* kv.txn({ if: sweeper.owned, then: [Op.delete(key)] })
 })

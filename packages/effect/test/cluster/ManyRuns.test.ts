@@ -1,5 +1,5 @@
 /** Retention and inspection on many runs, whose records are written without an engine. */
-import { DistKv, DistKvLayer, Guard } from "@distkv/core"
+import { DistKv, DistKvLayer, Guard, StorageFull } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Clock, Effect, Layer, Logger } from "effect"
 import type * as Envelope from "effect/cluster/Envelope"
@@ -56,8 +56,11 @@ const store = (records: Records, requests: ReadonlyArray<Request>) =>
 const makeRuns = (count: number, state: Request["state"], name = "Job"): Array<Request> =>
   Arr.makeBy(count, (i) => ({ id: `${state}${i}`, state, name }))
 
-const sweepOnce = (records: Records, cutoff = began + hour) =>
-  sweep({ records, queuePrefix: null, now: cutoff, cutoff, failedCutoff: cutoff }, Guard.absent("owner"))
+const sweepOnce = (records: Records, cutoff = began + hour, unsaved = new Map<string, string>()) =>
+  sweep({ records, queuePrefix: null, now: cutoff, cutoff, failedCutoff: cutoff }, {
+    owned: [Guard.absent("owner")],
+    unsaved
+  })
 
 /** The number of keys that a call looks up. */
 const countReads = Effect.fnUntraced(
@@ -86,6 +89,17 @@ it.live(
     yield* store(records, [{ id: "late", state: "succeeded", at: began - hour }])
     yield* Effect.replicateEffect(sweepOnce(records), 5)
     assert.isNull(yield* describeRun(records, { workflowName: "Job", executionId: "late" }, 10))
+  }))
+)
+
+it.live(
+  "a pass goes on from the cursors that a full disk has refused",
+  withRecords(Effect.fnUntraced(function*(records) {
+    yield* store(records, makeRuns(20, "suspended"))
+    const full = { ...records, kv: { ...records.kv, txn: () => Effect.fail(new StorageFull({ message: "full" })) } }
+    const unsaved = new Map<string, string>()
+    const measure = countReads(full, (counted) => sweepOnce(counted, undefined, unsaved))
+    assert.isAbove(yield* measure, yield* measure)
   }))
 )
 

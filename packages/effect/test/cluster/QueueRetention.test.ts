@@ -1,7 +1,7 @@
 import { DistKv } from "@distkv/core"
 import { SimCluster } from "@distkv/core/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Layer, References, Schema } from "effect"
+import { Duration, Effect, Layer, Logger, References, Schema } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
 import { DistKvPersistedQueue, DistKvRetention } from "../../src/index.ts"
@@ -45,6 +45,37 @@ describe("retention of queue elements", () => {
       const error = cluster.call("n1", Effect.flip(Effect.scoped(Layer.build(DistKvRetention.layer(options)))))
       assert.match(error.message, /^(keep|interval) must be a positive duration/)
     }
+  })
+})
+
+describe("retention on a full disk", () => {
+  // fails-with: retention-needs-space
+  it("starts, and deletes old runs and elements beside a run that must stay", () => {
+    const cluster = start({ retention: { clusterPrefix: null, queuePrefix: null } })
+    const plans = { finished: ["work"], waiting: ["work", "signal"] }
+    for (const id of Object.keys(plans)) cluster.call("n1", begin(id, plans))
+    cluster.call(
+      "n1",
+      PersistedQueue.make({ name: "mail", schema: Schema.String }).pipe(
+        Effect.flatMap((queue) => Effect.andThen(queue.offer("", { id: "old" }), queue.take(Effect.succeed))),
+        Effect.provide(DistKvPersistedQueue.layer())
+      )
+    )
+    cluster.run(1000)
+    cluster.node("n1").disk.spaceLeft = -1
+    cluster.crash("n1")
+    cluster.restart("n1")
+    cluster.run(keepMs)
+    assert.strictEqual(cluster.call("n1", DistKv.use((kv) => Effect.flip(kv.set("probe", ""))))._tag, "StorageFull")
+    const logged: Array<unknown> = []
+    const logger = Logger.layer([Logger.make(({ message }) => logged.push(message))])
+    cluster.fork("n1", Layer.launch(Layer.provide(DistKvRetention.layer({ keep: 1, interval: 1000 }), logger)))
+    cluster.run(5000)
+    assert.deepStrictEqual([cluster.call("n1", listRuns), cluster.call("n1", listElements), logged], [
+      ["waiting"],
+      [],
+      []
+    ])
   })
 })
 

@@ -73,7 +73,8 @@ const describeReply = (reply: unknown, length: number): Outcome => {
   const result = Option.getOrNull(decodeResult(exit.value))
   if (result === null) return plain("unreadable")
   if (result._tag === "Complete") return describeExit(result.exit, length)
-  return { ...plain("suspended"), cause: describeReasons(result.cause ?? [], length) || null }
+  const cause = describeReasons(result.cause ?? [], length)
+  return cause === "" ? plain("suspended") : { ...plain("suspended"), stalled: true, cause }
 }
 
 /** The outcomes of up to `recordsPerRead` runs or activities. */

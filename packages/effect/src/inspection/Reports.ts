@@ -5,8 +5,12 @@
 
 export type RunState = "running" | "suspended" | "succeeded" | "failed" | "interrupted" | "unreadable"
 
+export type RunFilter = RunState | "stalled"
+
 export interface Outcome {
   readonly state: RunState
+  /** Present if a failure has suspended it, so that it waits for a call of `resume`. */
+  readonly stalled?: true
   /** The result as JSON, if there is one. */
   readonly result: string | null
   readonly cause: string | null

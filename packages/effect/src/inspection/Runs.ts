@@ -9,11 +9,11 @@ import { decodeState, type Records } from "../cluster/Records.ts"
 import { endsWithId, listDoneTypes, readOrNull } from "../runs/Indexes.ts"
 import { parseWorkflowType, type RunName, toPrimary, toWorkflowType } from "../runs/Run.ts"
 import { readOutcomes, readRequests, recordsPerRead, type Stored, toRunReport } from "./Outcomes.ts"
-import type { RunPage, RunReport, RunState } from "./Reports.ts"
+import type { RunFilter, RunPage, RunReport } from "./Reports.ts"
 
 export interface RunQuery {
   readonly name?: string | undefined
-  readonly state?: RunState | undefined
+  readonly state?: RunFilter | undefined
   readonly after?: string | undefined
   /** The most runs on a page. */
   readonly limit: number
@@ -97,7 +97,7 @@ const readStep = Effect.fnUntraced(function*(records: Records, query: RunQuery, 
   const end = (next: Position | null) => ({ items, unreadable, work: 8 + found.length + unreadable, next })
   for (const part of Arr.chunksOf(runs, recordsPerRead)) {
     const chosen = Arr.zip(part, yield* readOutcomes(records, part, revision, textLength))
-      .filter(([, { state }]) => state === (query.state ?? state))
+      .filter(([, { stalled, state }]) => query.state === "stalled" ? stalled : state === (query.state ?? state))
       .slice(0, room - items.length)
     const requests = yield* readRequests(records, chosen.map(([stored]) => stored), revision)
     for (const [[stored, outcome], request] of Arr.zip(chosen, requests)) {

@@ -17,7 +17,8 @@ const tones: Readonly<Record<RunState, Tone>> = {
   unreadable: "bad"
 }
 
-export const StateBadge = ({ state }: { readonly state: RunState }): VNode => <Badge tone={tones[state]}>{state}</Badge>
+export const StateBadge = ({ of: { stalled, state } }: { readonly of: Outcome }): VNode =>
+  stalled ? <Badge tone="bad">stalled</Badge> : <Badge tone={tones[state]}>{state}</Badge>
 
 /** Stored text, with its line breaks. */
 export const Text = ({ of }: { readonly of: string | null }): VNode =>

@@ -33,7 +33,7 @@ const RunFacts = ({ prefix, run }: { readonly prefix: string; readonly run: RunD
   const { cause, parent, payload, result, state, stoppedAt, waitsFor } = run
   const unknownWait = `${cause === null ? "a deferred or child that was not recorded, or " : ""}a call of resume`
   const facts: Readonly<Record<string, ComponentChildren>> = {
-    State: <StateBadge state={state} />,
+    State: <StateBadge of={run} />,
     Started: formatTime(run.startedAt),
     [state === "suspended" ? "Suspended" : "Finished"]: stoppedAt !== null && formatTime(stoppedAt),
     "Waits for": waitsFor.length > 0
@@ -84,7 +84,7 @@ export const RunDetail = ({ id, name, prefix }: Props): VNode => {
             id: i,
             cells: [
               <StepName of={step} prefix={prefix} />,
-              <StateBadge state={step.state} />,
+              <StateBadge of={step} />,
               step.attempt ?? "–",
               step.startedAt === null || step.stoppedAt === null || step.state === "suspended"
                 ? "–"

@@ -1,9 +1,9 @@
 /** The runs of Effect's durable workflows, by name and state. */
-import type { RunPage, RunState } from "@distkv/effect/internal"
+import type { RunFilter, RunPage } from "@distkv/effect/internal"
 import type { VNode } from "preact"
 import { useState } from "preact/hooks"
 import type { Overview } from "../../src/workflows/Calls.ts"
-import { runStates } from "../../src/workflows/RunStates.ts"
+import { runFilters } from "../../src/workflows/RunStates.ts"
 import { call, type Query } from "../api/Http.ts"
 import { duration, plural, visible } from "../model/Format.ts"
 import { linkTo, type Place } from "../state/Place.ts"
@@ -30,14 +30,14 @@ const loadRuns = async (query: Query, first: string | undefined, signal: AbortSi
 }
 
 const RunList = ({ name, place: { key, prefix } }: { readonly name: string; readonly place: Place }): VNode => {
-  const [chosen, choose] = useState<RunState | "all">("all")
+  const [chosen, choose] = useState<RunFilter | "all">("all")
   const query = { prefix, name, state: chosen === "all" ? undefined : chosen }
   const [loaded, pager] = usePages((after, signal) => loadRuns(query, after, signal), [prefix, name, chosen])
   const page = loaded.value
   return (
     <Card
       title="Runs"
-      aside={<Choice label="State" options={["all", ...runStates]} chosen={chosen} onChoose={choose} />}
+      aside={<Choice label="State" options={["all", ...runFilters]} chosen={chosen} onChoose={choose} />}
     >
       <Progress of={loaded} />
       {page !== undefined && (
@@ -54,7 +54,7 @@ const RunList = ({ name, place: { key, prefix } }: { readonly name: string; read
               >
                 {visible(run.executionId)}
               </a>,
-              <StateBadge state={run.state} />,
+              <StateBadge of={run} />,
               formatTime(run.startedAt),
               <Text of={run.payload} />,
               <ResultText of={run} />

@@ -8,7 +8,7 @@ import { type Answer, jsonAnswer, noCache } from "../http/protocol/Answer.ts"
 import { checkNames } from "../http/protocol/Parameters.ts"
 import type { Query } from "../http/protocol/RequestTarget.ts"
 import type { Serving } from "../http/serving/Serving.ts"
-import { runStates } from "./RunStates.ts"
+import { runFilters } from "./RunStates.ts"
 
 export interface Overview {
   readonly names: ReadonlyArray<string>
@@ -51,9 +51,9 @@ const readOverview = Effect.fnUntraced(function*(kv: Kv, query: Query) {
 })
 
 const readRuns = Effect.fnUntraced(function*(kv: Kv, query: Query) {
-  const state = runStates.find((one) => one === query.get("state"))
+  const state = runFilters.find((one) => one === query.get("state"))
   if (state !== query.get("state")) {
-    return yield* new InvalidRequest({ message: `state must be one of ${runStates.join(", ")}` })
+    return yield* new InvalidRequest({ message: `state must be one of ${runFilters.join(", ")}` })
   }
   const wanted = { name: query.get("name"), state, after: query.get("after"), limit: rowsPerPage }
   return yield* Inspection.listRuns(yield* openCluster(kv, query), wanted)

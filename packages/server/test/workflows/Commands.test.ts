@@ -4,7 +4,7 @@ import { Effect, Layer, ManagedRuntime } from "effect"
 import { afterAll, assert, beforeAll, describe, expect, it } from "vitest"
 import { HttpServer } from "../../src/http/HttpServer.ts"
 import { runInProcess } from "../cli/InProcess.ts"
-import { failMail, layerShop, mail, Order, placeOrder } from "./Shop.ts"
+import { failMail, layerShop, mail, Order, placeOrder, Transfer } from "./Shop.ts"
 
 const runtime = ManagedRuntime.make(
   Layer.merge(HttpServer.layerBound({ port: 0 }), layerShop("app/")).pipe(Layer.provideMerge(DistKvLayer.memory))
@@ -76,6 +76,15 @@ describe("distkv workflows", () => {
     const { parent, payload, waitsFor: [sleep] } = await show("Shipment", child.executionId)
     assert.deepStrictEqual([parent.executionId, payload, sleep.name], [ids["sofa"], `{"id":2,"hours":48}`, "warehouse"])
     assert.closeTo(Date.parse(sleep.until) - Date.now(), 48 * 3_600_000, 3_600_000)
+  })
+
+  it("tells a run that a failure has suspended from those that sleep or wait", async () => {
+    const executionId = await runtime.runPromise(Transfer.execute({}, { discard: true }))
+    await expect.poll(() => runJson("workflows", "--state", "stalled"), { timeout: 60_000 }).toMatchObject([
+      { executionId, state: "suspended", stalled: true, cause: expect.stringContaining("Declined") }
+    ])
+    expect(await runJson("workflows")).toMatchObject([{ workflows: [{ stalled: 0 }, { stalled: 0 }, { stalled: 1 }] }])
+    assert.include((await run("workflows")).stdout, "runs of Transfer that a failure has suspended: 1;")
   })
 
   it("shows an interrupted run, and no escape sequence of a payload", async () => {

@@ -20,6 +20,12 @@ const Shipment = Workflow.make("Shipment", {
   idempotencyKey: ({ id }) => String(id)
 })
 
+/** Its failure suspends it. */
+export const Transfer = Workflow.make("Transfer", { payload: {}, error: Declined, idempotencyKey: () => "" })
+  .annotate(Workflow.SuspendOnFailure, true)
+
+const TransferLive = Transfer.toLayer(() => Effect.fail(new Declined({ reason: "no such account" })))
+
 const charge = (item: string) =>
   Activity.make({
     name: "charge",
@@ -46,7 +52,7 @@ const ShipmentLive = Shipment.toLayer(Effect.fnUntraced(function*({ hours, id })
 
 /** One runner, and the queues, below a common prefix. */
 export const layerShop = (base = "") =>
-  Layer.merge(OrderLive, ShipmentLive).pipe(
+  Layer.mergeAll(OrderLive, ShipmentLive, TransferLive).pipe(
     Layer.provideMerge(DistKvCluster.layerWorkflows({ prefix: `${base}cluster/` })),
     Layer.provide(Sharding.layer),
     Layer.provide([Runners.layerNoop, RunnerHealth.layerNoop]),

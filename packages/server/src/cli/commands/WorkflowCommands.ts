@@ -2,7 +2,7 @@
 import { SettingText } from "@distkv/core/internal"
 import { Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
-import { runStates } from "../../workflows/RunStates.ts"
+import { runFilters } from "../../workflows/RunStates.ts"
 import { choice, count, endpoints, orUndefined, timeout, toggle, valued } from "../Flags.ts"
 
 const optional = (name: string, description: string) =>
@@ -21,7 +21,9 @@ export const workflowsCommand = Command.make(
     endpoints,
     timeout,
     prefix: text("prefix", "prefix", "The prefix that DistKvCluster.layer was given (default: cluster/)"),
-    state: orUndefined(choice("state", runStates, "List the runs in this state", "none")),
+    state: orUndefined(
+      choice("state", runFilters, "List the runs in this state; stalled ones were suspended by a failure", "none")
+    ),
     limit: count("limit", 1, "List at most this many runs (default: all)", "none"),
     name: optional("name", "List the runs of this workflow: the running ones, and then the latest first"),
     id: optional("execution-id", "Show this run: its steps, its result or cause, and what it waits for")

@@ -1,14 +1,14 @@
 /** `workflows`: the numbers of runs by name and state, a list of runs, or one run. */
 import * as Inspection from "@distkv/effect/internal"
 import { Effect, Stream } from "effect"
-import { runStates } from "../../workflows/RunStates.ts"
+import { runFilters, runStates } from "../../workflows/RunStates.ts"
 import { failed, misused } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"
 import { noteLine, printJson, printLine, table, whileOutputIsOpen } from "../Output.ts"
 import { formatAge, formatTime, openStore, printItems, readPages, type StoreFlags, toJson, toLine } from "./Listing.ts"
 
 interface Flags extends StoreFlags {
-  readonly state: Inspection.RunState | undefined
+  readonly state: Inspection.RunFilter | undefined
   readonly id: string | undefined
 }
 
@@ -27,30 +27,36 @@ const notePassed = (count: number) =>
 const showCounts = Effect.fnUntraced(function*(records: Inspection.Records, flags: Flags) {
   const passed = { count: 0 }
   const counts = new Map<string, Array<number>>()
-  yield* Stream.runForEach(readRuns(records, flags, passed), ({ state, workflowName }) =>
+  yield* Stream.runForEach(readRuns(records, flags, passed), ({ stalled, state, workflowName }) =>
     Effect.sync(() => {
-      if (!counts.has(workflowName)) counts.set(workflowName, runStates.map(() => 0))
-      counts.get(workflowName)![runStates.indexOf(state)]!++
+      if (!counts.has(workflowName)) counts.set(workflowName, runFilters.map(() => 0))
+      counts.get(workflowName)![runFilters.indexOf(state)]!++
+      if (stalled) counts.get(workflowName)![runFilters.indexOf("stalled")]!++
     }))
   const rows = [...counts].sort(([a], [b]) => a < b ? -1 : 1)
   const oldestDue = yield* Inspection.findOldestDue(records)
   if (yield* Json) {
     const workflows = rows.map(([name, row]) => ({
       name,
-      ...Object.fromEntries(runStates.map((state, i) => [state, row[i]]))
+      ...Object.fromEntries(runFilters.map((state, i) => [state, row[i]]))
     }))
     return yield* printJson({ workflows, oldestDue, unreadableRecords: passed.count })
   }
   const heading = ["workflow", ...runStates].map((name) => name.toUpperCase())
   const lines = rows.length === 0
     ? [`no runs are stored below ${toLine(flags.prefix ?? "cluster/")}`]
-    : table([heading, ...rows.map(([name, row]) => [name, ...row].map(toLine))])
+    : table([heading, ...rows.map(([name, row]) => [name, ...row.slice(0, runStates.length)].map(toLine))])
   for (const line of lines) yield* printLine(line)
   yield* printLine(toLine(
     oldestDue === null
       ? "no message is due"
       : `the oldest due message has waited ${formatAge(oldestDue.ageMs)}: ${oldestDue.entityType} ${oldestDue.entityId}`
   ))
+  for (const [name, row] of rows) {
+    const stalled = row[runFilters.indexOf("stalled")]
+    if (stalled === 0) continue
+    yield* printLine(toLine(`runs of ${name} that a failure has suspended: ${stalled}; --state stalled lists them`))
+  }
   yield* notePassed(passed.count)
 })
 

@@ -16,6 +16,9 @@ importers:
       aws4fetch:
         specifier: 1.0.20
         version: 1.0.20
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
       lmdb:
         specifier: 3.5.9
         version: 3.5.9
@@ -188,6 +191,10 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/core:
+    dependencies:
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
     devDependencies:
       '@distkv/harness':
         specifier: workspace:*
@@ -2174,6 +2181,10 @@ packages:
   cpu-features@0.0.10:
     resolution: {integrity: sha512-9IkYqtX3YHPCzoVg1Py+o9057a3i0fp7S530UWokCSaFVTc7CwXPRiOjRjBQQ18ZCNafx78YfnG+HALxtVmOGA==}
     engines: {node: '>=10.0.0'}
+
+  croner@11.2.0:
+    resolution: {integrity: sha512-+Aq6/3KuXdJLKVS7sjykUMyqgfIOogCJwcaqhB/6QU/toTrOnEWNhr5EPblhms5Wx+rlOr63N9m7al6lQR0NrQ==}
+    engines: {node: '>=18.0'}
 
   d3-array@3.2.5:
     resolution: {integrity: sha512-Th8qGXoBalmWsstpkuhmBuTsBQIFqYOJtjlBvNVvBfJ8E3uYusBUwUR8HU20U0qKKQkgCvKyR1YjiozWadk5QA==}
@@ -4422,6 +4433,8 @@ snapshots:
       buildcheck: 0.0.7
       nan: 2.30.0
     optional: true
+
+  croner@11.2.0: {}
 
   d3-array@3.2.5:
     dependencies:

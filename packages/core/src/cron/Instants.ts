@@ -1,0 +1,53 @@
+/** The instants of a cron pattern in a time zone, in milliseconds since 1970. Croner computes them, and runs nothing. */
+import { Cron } from "croner"
+import { DateTime, Predicate, Result } from "effect"
+import { InvalidRequest } from "../DistKvError.ts"
+
+export interface Instants {
+  /** The first instant after a time, or Infinity. */
+  readonly findNext: (after: number) => number
+}
+
+const maxPatternLength = 1000
+
+const refuse = (message: string): Result.Result<never, InvalidRequest> => Result.fail(new InvalidRequest({ message }))
+
+const isZone = (timeZone: unknown): boolean =>
+  timeZone === "UTC" ||
+  (Predicate.isString(timeZone) && Result.isSuccess(Result.try(() => new Intl.DateTimeFormat("en", { timeZone }))))
+
+export const parseInstants = (pattern: string, timeZone: string): Result.Result<Instants, InvalidRequest> => {
+  if (!isZone(timeZone)) {
+    return refuse(`timeZone "${String(timeZone)}" is unknown: give an IANA name, such as "Europe/Berlin"`)
+  }
+  if (!Predicate.isString(pattern) || pattern.length > maxPatternLength) {
+    return refuse(`the cron pattern must be a string of at most ${maxPatternLength} characters, such as "30 2 * * *"`)
+  }
+  const title = `the cron pattern ${JSON.stringify(pattern)}`
+  const fields = pattern.trim().split(/\s+/)
+  // Croner would take a text with a colon for a date.
+  if (fields.length < 5 || fields.length > 6 || pattern.includes(":")) {
+    return refuse(`${title} must have five fields (minute, hour, day, month, weekday), or six with seconds first`)
+  }
+  const zone = timeZone === "UTC" ? { utcOffset: 0 } : { timezone: timeZone }
+  const parsed = Result.try(() => new Cron(fields.join(" "), { ...zone, fixedTimeRule: "no-wildcard" }))
+  if (Result.isFailure(parsed)) {
+    return refuse(`${title} is invalid: ${String(parsed.failure).replace(/^\w*Error: (CronPattern: )?/, "")}`)
+  }
+  const findNext = (after: number): number =>
+    parsed.success.nextRun(DateTime.toDateUtc(DateTime.makeUnsafe(after)))?.getTime() ?? Infinity
+  return findNext(0) === Infinity ? refuse(`${title} names a day that never comes`) : Result.succeed({ findNext })
+}
+
+/** The latest instant after `after` and up to `until`, or null. It bisects, since an outage may have missed millions. */
+export const findLatest = ({ findNext }: Instants, after: number, until: number): number | null => {
+  let latest = findNext(after)
+  if (latest > until) return null
+  for (let end = until; findNext(latest) <= end;) {
+    const middle = Math.floor((latest + end) / 2)
+    const next = findNext(middle)
+    if (next <= end) latest = next
+    else end = middle
+  }
+  return latest
+}

@@ -1,0 +1,59 @@
+/**
+ * Decides which instant of a schedule is due, from its record and one process's clock.
+ *
+ * An instant is open if it lies after `last`, or inside a gap. Taking it closes it for good, whatever any clock says.
+ * Gaps exist because a clock that is a year ahead looks like an outage of a year: without them, the processes whose
+ * clocks are right would then wait for that year.
+ */
+import { findLatest, type Instants } from "./Instants.ts"
+import type { Declaration, ScheduleRecord } from "./Layout.ts"
+
+/** An instant that is later than this was missed. */
+const graceMs = 60_000
+/** Clocks that differ by less than this only wait for each other. */
+const skewMs = 600_000
+const maxGaps = 4
+
+export const isFarBehind = ({ last }: ScheduleRecord, now: number): boolean => now < last - skewMs
+
+const addGap = ({ gaps, last }: ScheduleRecord, to: number): ScheduleRecord["gaps"] =>
+  to - last > skewMs ? [...gaps, { from: last, to }].slice(-maxGaps) : gaps
+
+/** A new pattern or zone begins now, so that it runs nothing at once. */
+export const applyDeclaration = (stored: ScheduleRecord | null, declared: Declaration, now: number): ScheduleRecord => {
+  if (stored === null) return { ...declared, last: now, gaps: [], jobs: [] }
+  return stored.pattern === declared.pattern && stored.timeZone === declared.timeZone
+    ? { ...stored, ...declared }
+    : { ...stored, ...declared, last: Math.max(stored.last, now), gaps: addGap(stored, now) }
+}
+
+export interface Due {
+  readonly instant: number
+  /** The record in which the instant is closed. */
+  readonly record: ScheduleRecord
+}
+
+/** `since` is the time at which this process declared the schedule. */
+export const findDue = (record: ScheduleRecord, instants: Instants, now: number, since: number): Due | null => {
+  const { gaps, last, missed } = record
+  const punctual = Math.max(since, now - graceMs)
+  if (isFarBehind(record, now)) {
+    const gap = gaps.find(({ from, to }) => from < now && now < to)
+    const instant = gap === undefined ? null : findLatest(instants, Math.max(gap.from, punctual), now)
+    if (instant === null) return null
+    return { instant, record: { ...record, gaps: gaps.map((one) => one === gap ? { ...one, from: instant } : one) } }
+  }
+  const instant = findLatest(instants, missed === "skip" ? Math.max(last, punctual) : last, now)
+  if (instant === null) return null
+  const hasPassedAny = instants.findNext(last) < instant
+  return { instant, record: { ...record, last: instant, gaps: hasPassedAny ? addGap(record, instant) : gaps } }
+}
+
+/** The next open instant after `now`. */
+export const findUpcoming = (record: ScheduleRecord, { findNext }: Instants, now: number): number => {
+  for (const { from, to } of record.gaps) {
+    const next = to > now ? findNext(Math.max(from, now)) : Infinity
+    if (next < to && isFarBehind(record, next)) return next
+  }
+  return findNext(Math.max(record.last, now))
+}

@@ -25,10 +25,16 @@ export interface KeptLease {
   readonly onSkip?: (ms: number) => void
 }
 
+export interface Alarm {
+  /** A time of the wall clock at which a skip must stop, or Infinity. */
+  readonly dueAt: number
+}
+
 export interface TimeSkips {
   /** The clock that does not skip. */
   readonly steady: Clock.Clock
   readonly kept: Set<KeptLease>
+  readonly alarms: Set<Alarm>
   /** The node sets this when it starts. */
   node: SkippingNode | null
 }
@@ -41,3 +47,11 @@ export const keepThroughSkips = (skips: TimeSkips, lease: KeptLease): Effect.Eff
     Effect.sync(() => skips.kept.add(lease)),
     (kept) => Effect.sync(() => kept.delete(lease))
   ))
+
+/** Skips stop at the alarm's times while the effect runs. */
+export const stopSkipsAt = <A, E, R>(alarm: Alarm, effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.acquireUseRelease(
+    TimeSkips.useSync((skips) => skips?.alarms.add(alarm)),
+    () => effect,
+    (alarms) => Effect.sync(() => alarms?.delete(alarm))
+  )

@@ -19,6 +19,7 @@ export type {
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
 export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
+export { checkSchedule } from "./cron/Options.ts"
 export {
   type AddMember,
   type AtRevision,

@@ -15,6 +15,8 @@ export type {
   UpdateResult
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
+export { CronJob, type CronRun } from "./cron/CronJob.ts"
+export type { CronOptions } from "./cron/Options.ts"
 export * from "./deprecated.ts"
 export {
   type AddMember,

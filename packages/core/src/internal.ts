@@ -4,6 +4,10 @@ import type * as Backup from "./backup/index.ts"
 export const loadBackup = (): Promise<typeof Backup> => import("./backup/index.ts")
 
 export { writeJson } from "./collections/Json.ts"
+export { parseInstants } from "./cron/Instants.ts"
+export { locateSchedule, readSchedule, toCronPrefix } from "./cron/Layout.ts"
+export { startSchedule } from "./cron/Start.ts"
+export { findUpcoming } from "./cron/Timing.ts"
 export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
 export {

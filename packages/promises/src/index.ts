@@ -2,6 +2,7 @@
 export type * from "./api/Cluster.ts"
 export type * from "./api/Collection.ts"
 export type * from "./api/Counters.ts"
+export type * from "./api/Cron.ts"
 export type * from "./api/DistKv.ts"
 export * from "./api/DistKvError.ts"
 export type * from "./api/Keys.ts"

@@ -1,4 +1,4 @@
-/** The instants of a cron pattern in a time zone, in milliseconds since 1970. Croner computes them, and runs nothing. */
+/** The instants of a cron pattern in a time zone, in milliseconds since 1970. Croner only computes them. */
 import { Cron } from "croner"
 import { DateTime, Predicate, Result } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
@@ -39,7 +39,7 @@ export const parseInstants = (pattern: string, timeZone: string): Result.Result<
   return findNext(0) === Infinity ? refuse(`${title} names a day that never comes`) : Result.succeed({ findNext })
 }
 
-/** The latest instant after `after` and up to `until`, or null. It bisects, since an outage may have missed millions. */
+/** The latest instant after `after` and up to `until`, or null. It bisects, since an outage may miss millions. */
 export const findLatest = ({ findNext }: Instants, after: number, until: number): number | null => {
   let latest = findNext(after)
   if (latest > until) return null

@@ -21,7 +21,7 @@ const addGap = ({ gaps, last }: ScheduleRecord, to: number): ScheduleRecord["gap
 
 /** A new pattern or zone begins now, so that it runs nothing at once. */
 export const applyDeclaration = (stored: ScheduleRecord | null, declared: Declaration, now: number): ScheduleRecord => {
-  if (stored === null) return { ...declared, last: now, gaps: [], jobs: [] }
+  if (stored === null) return { ...declared, last: now, gaps: [] }
   return stored.pattern === declared.pattern && stored.timeZone === declared.timeZone
     ? { ...stored, ...declared }
     : { ...stored, ...declared, last: Math.max(stored.last, now), gaps: addGap(stored, now) }

@@ -16,6 +16,7 @@ import type { Listen, NodeOptions, SshOptions } from "../api/Options.ts"
 import type { StartOptions } from "../api/StartOptions.ts"
 import { makeClusterCalls } from "../calls/ClusterCalls.ts"
 import { makeCollectionCall } from "../calls/CollectionCalls.ts"
+import { makeCronCall } from "../calls/CronCalls.ts"
 import { makeReads, makeWrites } from "../calls/KeyCalls.ts"
 import { makeLeaseCalls } from "../calls/LeaseCalls.ts"
 import { makeLiveCalls } from "../calls/LiveCalls.ts"
@@ -109,6 +110,7 @@ const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): 
     ...makeClusterCalls(kv, runner),
     collection: makeCollectionCall(kv, runner),
     queue: makeQueueCall(kv, runner),
+    cron: makeCronCall(kv, runner),
     url,
     close,
     [Symbol.asyncDispose]: () => close()

@@ -21,6 +21,11 @@ const chooseStep = (passedMs: number): number => Math.max(100, Math.floor(passed
 /** After each step, callers react for this many turns of the event loop at most. They may never come to rest. */
 const reactionTurns = 8
 
+/** One call stops at this many instants of schedules. It passes the others like an outage. */
+const maxStops = 10_000
+/** The job of an instant gets more turns, because the next instant is skipped while it runs. */
+const jobTurns = 1000
+
 /** The wait for a checkpoint, if so many keys end that they need one. */
 const checkpointPause = Duration.millis(10)
 
@@ -40,7 +45,7 @@ export class Skipper {
   readonly callClock: Clock.Clock
   private readonly clock = new SkippingClock(this.steady)
   private readonly settling = new Settling()
-  private readonly skips: TimeSkips = { steady: this.steady, kept: new Set(), node: null }
+  private readonly skips: TimeSkips = { steady: this.steady, kept: new Set(), alarms: new Set(), node: null }
 
   constructor() {
     this.callClock = this.clock.withSteadyDeadlines()
@@ -57,19 +62,22 @@ export class Skipper {
       const ms = readSkip(duration)
       const [signal, rest] = splitSignal(options)
       const task = runner.begin(signal)
-      const move = async (step: number): Promise<void> => {
-        await this.letCallersReact()
+      const move = async (step: number, turns: number): Promise<void> => {
         if (task.reason !== null) throw toError(task.reason)
         for (let isDone = this.step(step); !isDone; isDone = this.step(0)) unwrap(await task.run(pause))
+        await this.letCallersReact(turns)
       }
       try {
         unwrap(await task.run(withoutOptions(Effect.void)(rest)))
         await runner.started
-        for (let passed = 0, step = 0; passed < ms; passed += step) {
-          await move(step = Math.min(chooseStep(passed), ms - passed))
+        await this.letCallersReact(reactionTurns)
+        for (let passed = 0, step = 0, stops = 0; passed < ms; passed += step) {
+          const toAlarm = stops < maxStops ? this.measureToAlarm() : Infinity
+          step = Math.min(chooseStep(passed), ms - passed, toAlarm)
+          if (step === toAlarm) stops++
+          await move(step, step === toAlarm ? jobTurns : reactionTurns)
         }
-        await move(this.skips.node!.findSlack())
-        await this.letCallersReact()
+        await move(this.skips.node!.findSlack(), reactionTurns)
       } finally {
         unwrap(await task.stop())
       }
@@ -87,8 +95,15 @@ export class Skipper {
     return isDone
   }
 
-  private async letCallersReact(): Promise<void> {
-    for (let turn = 0; turn < reactionTurns; turn++) {
+  /** A sleep may end a little after its time on the wall clock, which counts whole milliseconds. */
+  private measureToAlarm(): number {
+    this.settling.settle()
+    const dueAt = Math.min(...Array.from(this.skips.alarms, (alarm) => alarm.dueAt))
+    return Math.max(0, dueAt - this.clock.currentTimeMillisUnsafe()) + 2
+  }
+
+  private async letCallersReact(turns: number): Promise<void> {
+    for (let turn = 0; turn < turns; turn++) {
       await this.settling.nextTurn()
       if (!this.settling.settle()) return
     }

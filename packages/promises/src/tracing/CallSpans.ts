@@ -18,7 +18,7 @@ interface Call {
 const normal: ReadonlySet<string> = new Set(["ok", "KeyNotFound", "CompareFailed", "LeaseNotFound"])
 
 /** Calls that do nothing in the store, or wait for as long as it lives. */
-const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode", "ops", "work"])
+const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode", "ops", "work", "cron"])
 
 /** The members that hold further calls, and the calls that return some. */
 const groups: ReadonlySet<string> = new Set(["leases", "members"])

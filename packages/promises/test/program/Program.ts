@@ -7,6 +7,7 @@ import type { Caller } from "./Caller.ts"
 import { closeStore, clusterSteps } from "./ClusterSteps.ts"
 import { collectionSteps } from "./CollectionSteps.ts"
 import { counterSteps } from "./CounterSteps.ts"
+import { cronSteps } from "./CronSteps.ts"
 import { Draw } from "./Draw.ts"
 import { keySteps } from "./KeySteps.ts"
 import { queueSteps } from "./QueueSteps.ts"
@@ -16,7 +17,7 @@ import { sizeSteps } from "./SizeSteps.ts"
 const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps, queueSteps].flatMap((steps) =>
   Object.entries(steps)
 )
-const once = [sizeSteps, clusterSteps].flatMap((steps) => Object.entries(steps))
+const once = [sizeSteps, clusterSteps, cronSteps].flatMap((steps) => Object.entries(steps))
 
 /** What a step has seen, as lines of JSON. */
 export interface Seen {

@@ -1,0 +1,46 @@
+/** Cron jobs that run once for all replicas. */
+import { DateTime, Effect, Layer, type Scope } from "effect"
+import { DistKv } from "../DistKv.ts"
+import { InvalidRequest } from "../DistKvError.ts"
+import type { Job, JobWorker } from "../queues/JobQueueCalls.ts"
+import { refuse } from "../recipes/Arguments.ts"
+import { checkSchedule, type CronOptions } from "./Options.ts"
+import { startSchedule } from "./Start.ts"
+
+/** One attempt at the job of an instant. Its `id` is the instant in ISO 8601. */
+export interface CronRun extends Omit<Job<unknown>, "data"> {
+  /** The instant of the pattern, which is earlier than now after an outage or a retry. */
+  readonly scheduledAt: DateTime.Utc
+}
+
+const start = <E, R>(
+  name: string,
+  pattern: string,
+  handler: (run: CronRun) => Effect.Effect<unknown, E, R>,
+  options?: CronOptions
+): Effect.Effect<JobWorker, InvalidRequest, DistKv | Scope.Scope | R> => {
+  const terms = checkSchedule(name, pattern, options)
+  if (terms instanceof InvalidRequest) return Effect.fail(terms)
+  if (typeof handler !== "function" || Object.prototype.toString.call(handler) === "[object AsyncFunction]") {
+    return refuse('the handler must be a function that returns an Effect; for Promises, use "distkv/promises"')
+  }
+  return DistKv.use((kv) =>
+    startSchedule(kv, terms, ({ data, ...job }) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) }))
+  )
+}
+
+const layer = <E, R>(
+  name: string,
+  pattern: string,
+  handler: (run: CronRun) => Effect.Effect<unknown, E, R>,
+  options?: CronOptions
+): Layer.Layer<never, InvalidRequest, DistKv | Exclude<R, Scope.Scope>> =>
+  Layer.effectDiscard(start(name, pattern, handler, options))
+
+/** Runs a handler at the instants of a cron pattern, in one of the processes that declare the same name. */
+export const CronJob = {
+  /** Declares the schedule, and works on its jobs until the scope closes. It does not wait for the store. */
+  start,
+  /** The same, for as long as the Layer lives. */
+  layer
+} as const

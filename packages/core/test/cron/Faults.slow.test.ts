@@ -1,0 +1,79 @@
+/** A schedule on every node, through kills, partitions, and clocks that are skewed and jump. */
+import { isFull, listSeeds } from "@distkv/harness"
+import { Effect, Layer, References, Stream } from "effect"
+import { assert, describe, it } from "vitest"
+import { CronJob, DistKv, Op } from "../../src/index.ts"
+import { calmNetwork, commonFaults, faultClasses, makePrng, SimCluster } from "../../src/testing/index.ts"
+import { Adversary, drawPlan } from "../../src/testing/internal.ts"
+
+const faults = new Set([...commonFaults, "close", "rolling", "clockRate", "clockJump", "strobe"])
+
+/** One node has another pattern, as during an update. */
+const app = Layer.unwrap(DistKv.use((kv) =>
+  Effect.map(kv.status, ({ nodeId }) =>
+    CronJob.layer(
+      "tick",
+      nodeId === "n1" ? "*/2 * * * * *" : "* * * * * *",
+      ({ commit, id }) => {
+        commit(Op.set(`ran/${id}`, ""))
+        return Effect.sleep(id.endsWith("4.000Z") ? 1500 : 0)
+      },
+      { leaseTtl: "3s" }
+    ))
+)).pipe(Layer.provide(Layer.succeed(References.MinimumLogLevel, "None")))
+
+/** Reads the whole history, and returns the number of commits. */
+const judgeHistory = Effect.gen(function*() {
+  const kv = yield* DistKv
+  const { revision } = yield* kv.list({ limit: 1 })
+  const [added, unfinished] = [new Set<string>(), new Set<string>()]
+  let commits = 0
+  const judge = (key: string, version: number) => {
+    const id = key.split("/").at(-1)!
+    if (key.includes("/element/") && version === 1) {
+      assert.isFalse(added.has(id), `the instant ${id} has added a second job`)
+      assert.isEmpty([...unfinished], `${id} was added although a job was neither committed nor failed`)
+      for (const set of [added, unfinished]) set.add(id)
+    }
+    if (key.startsWith("ran/")) commits++
+    if (/^ran\/|\/failed\//.test(key)) assert.isTrue(unfinished.delete(id), `${id} has ended twice`)
+  }
+  yield* Stream.runForEachWhile(kv.watch({ all: true }, { sinceRevision: 1 }), (message) =>
+    Effect.sync(() => {
+      if (message._tag !== "Changes") return true
+      for (const event of message.events) if (event._tag === "Put") judge(event.entry.key, event.entry.version)
+      return message.revision < revision
+    }))
+  return commits
+})
+
+describe("a schedule under random faults", () => {
+  // fails-with: cron-adds-unguarded
+  it("adds at most one job for each instant, commits each once, and goes on", { timeout: 1_800_000 }, () => {
+    for (const seed of listSeeds(isFull ? 40 : 3)) {
+      const plan = drawPlan(seed, { nodes: 3, faultMs: 20_000, off: faultClasses.filter((one) => !faults.has(one)) })
+      const random = makePrng(seed)
+      const cluster = SimCluster.make({
+        seed,
+        app,
+        fuzz: plan.fuzz,
+        clocks: () => ({ wallOffsetMs: seed % 2 * random.between(-3000, 3000) }),
+        settings: { electionTimeout: plan.electionTimeoutMs, heartbeat: plan.electionTimeoutMs / 5 }
+      })
+      cluster.start()
+      const adversary = new Adversary(cluster, plan, { onStart: () => {}, burst: () => {} })
+      adversary.begin()
+      cluster.run(plan.faultMs)
+      adversary.end()
+      Object.assign(cluster.network.faults, calmNetwork())
+      cluster.mend()
+      cluster.until("a leader", () => cluster.leaderServes(), 60_000)
+      const before = cluster.call("n1", judgeHistory)
+      for (let waited = 0; cluster.call("n1", judgeHistory) < before + 3; waited += 5) {
+        // A clock that has jumped back by less than ten minutes must catch up first.
+        assert.isBelow(waited, 700, `with seed ${seed}, the schedule has stopped`)
+        cluster.run(5000)
+      }
+    }
+  })
+})

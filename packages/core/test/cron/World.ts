@@ -1,0 +1,41 @@
+/** Simulated nodes that declare one schedule. Their clocks begin at midnight, and times are seconds since then. */
+import { Effect, Fiber, Logger } from "effect"
+import { CronJob, type CronOptions, type CronRun, DistKv } from "../../src/index.ts"
+import { SimCluster } from "../../src/testing/index.ts"
+
+const midnight = Date.parse("2026-01-01T00:00Z")
+
+export const startWorld = (nodes = 1) => {
+  const cluster = SimCluster.make({ nodes, settings: { electionTimeout: 2000, heartbeat: 600 } })
+  cluster.start()
+  const runs: Array<number> = []
+  const logs: Array<string> = []
+  const logger = Logger.layer([Logger.make(({ message }) => logs.push(String(message)))])
+  return {
+    cluster,
+    runs,
+    logs,
+    /** Returns a function that ends the declaration. */
+    declare: (
+      node: string,
+      pattern: string,
+      options?: CronOptions,
+      body: (run: CronRun) => Effect.Effect<unknown, unknown> = () => Effect.void
+    ) => {
+      const started = CronJob.start("tick", pattern, (run) => {
+        runs.push((run.scheduledAt.epochMilliseconds - midnight) / 1000)
+        return body(run)
+      }, options)
+      const fiber = cluster.fork(
+        node,
+        started.pipe(Effect.andThen(Effect.never), Effect.scoped, Effect.provide(logger))
+      )
+      cluster.run(200)
+      return () => cluster.call(node, Fiber.interrupt(fiber))
+    },
+    runUntil: (seconds: number) => cluster.run(1000 * seconds - cluster.now),
+    jump: (node: string, seconds: number) => cluster.node(node).host!.jumpWallClock(1000 * seconds),
+    listKeys: (prefix: string, node = "n1") =>
+      cluster.call(node, DistKv.use((kv) => kv.list({ prefix }))).entries.map(({ key }): string => key)
+  }
+}

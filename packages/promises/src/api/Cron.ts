@@ -1,0 +1,22 @@
+/** Cron jobs that run once for all replicas. */
+import type { Job, QueueOptions, WorkOptions } from "./Queue.ts"
+
+/** One attempt at the job of an instant. Its `id` is the instant in ISO 8601. */
+export interface CronRun extends Omit<Job<unknown>, "data"> {
+  /** The instant of the pattern, which is earlier than now after an outage or a retry. */
+  readonly scheduledAt: Date
+}
+
+/** The options of a schedule. */
+export interface CronOptions
+  extends Pick<QueueOptions, "backoff" | "maxBackoff" | "keepFailed">, Pick<WorkOptions, "timeout" | "leaseTtl">
+{
+  /** The IANA zone of the pattern, such as `"Europe/Berlin"`. Default: `"UTC"`. */
+  readonly timeZone?: string | undefined
+  /** After an outage, the latest missed instant runs once, unless this is `"skip"`. Default: `"run"`. */
+  readonly missed?: "run" | "skip" | undefined
+  /** How often a job is tried before it counts as failed. Default: 1. */
+  readonly attempts?: number | undefined
+  /** The prefix of its queue. With `"shop/queue/"`, the schedule is stored below `shop/cron/`. Default: `"queue/"`. */
+  readonly prefix?: string | undefined
+}

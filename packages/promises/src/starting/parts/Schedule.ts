@@ -1,0 +1,1 @@
+export { startSchedule } from "@distkv/core/internal"

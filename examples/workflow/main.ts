@@ -42,6 +42,7 @@ const Report = ClusterCron.make({
   name: "report",
   cron: Cron.parseUnsafe("*/2 * * * * *"),
   execute: ClusterCron.CurrentScheduledTime.use((time) => Console.log(`report for ${DateTime.formatIso(time)}`))
+    .pipe(DistKvCluster.recordCronFailures("report"))
 })
 
 const Http = HttpRouter.serve(Routes, { disableLogger: true }).pipe(

@@ -22,6 +22,7 @@ import { wakeUp } from "./cluster/WakeUp.ts"
 import { engineLayer } from "./cluster/Workflows.ts"
 import type { PrefixOption } from "./internal/Keys.ts"
 
+export { recordCronFailures } from "./cluster/CronFailures.ts"
 export { ClusterRefused } from "./cluster/Failures.ts"
 export type { ClusterOptions } from "./cluster/Options.ts"
 export { addToTransaction } from "./cluster/Transaction.ts"

@@ -110,9 +110,10 @@ export interface Hooks {
   readonly retention?: Partial<DistKvRetention.Options>
   /** Adds a cron job, which calls this. */
   readonly cron?: (time: number) => void
+  readonly recordsFailures?: boolean
 }
 
-export const runner = ({ cron, retention, wrap = (kv) => kv, wrapRunner = (kv) => kv }: Hooks = {}) =>
+export const runner = ({ cron, recordsFailures, retention, wrap = (kv) => kv, wrapRunner = (kv) => kv }: Hooks = {}) =>
   Layer.unwrap(Effect.gen(function*() {
     const kv = yield* DistKv
     const { nodeId } = yield* kv.status
@@ -126,7 +127,9 @@ export const runner = ({ cron, retention, wrap = (kv) => kv, wrapRunner = (kv) =
     const Tick = cron === undefined ? Layer.empty : ClusterCron.make({
       name: "tick",
       cron: Cron.parseUnsafe("*/5 * * * * *", "UTC"),
-      execute: ClusterCron.CurrentScheduledTime.useSync((time) => cron(time.epochMilliseconds))
+      execute: ClusterCron.CurrentScheduledTime.useSync((time) => cron(time.epochMilliseconds)).pipe(
+        (body) => recordsFailures ? DistKvCluster.recordCronFailures("tick")(body) : body
+      )
     })
     return Layer.mergeAll(JobLive, Tick, Layer.provide(Retention, Layer.succeed(DistKv, wrap(kv, nodeId)))).pipe(
       Layer.provideMerge(DistKvCluster.layerWorkflows()),

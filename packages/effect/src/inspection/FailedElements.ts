@@ -14,7 +14,7 @@ const decodeFailure = Schema.decodeOption(
 
 const toFolder = ({ settled }: StoredQueue): string => `${settled}failed/`
 
-const describeElement = (queue: StoredQueue, { key, value }: Entry, length: number): FailedElement => {
+export const describeElement = (queue: StoredQueue, { key, value }: Entry, length: number): FailedElement => {
   const text = textOf(value)
   const handle = key.slice(toFolder(queue).length)
   const stored = Result.getOrUndefined(decodeElement(text))

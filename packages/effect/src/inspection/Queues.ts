@@ -12,6 +12,16 @@ export const toSegment = (name: string): string => isHash(name) ? name : segment
 export const openQueue = (kv: DistKv["Service"], prefix: string, name: string): StoredQueue =>
   queueAt(kv, prefix + toSegment(name))
 
+/** The job of a schedule is visible from time 0, and has its instant as its id. */
+export const readDueTime = ({ id, visibleAt }: { readonly id: string; readonly visibleAt: number }): number =>
+  visibleAt === 0 && id.endsWith(".000Z") ? Date.parse(id) || 0 : visibleAt
+
+/** A queue exists only through its elements. */
+export const isStored = Effect.fnUntraced(function*({ element, kv, settled }: StoredQueue) {
+  const pages = yield* Effect.forEach([element, settled], (prefix) => kv.list({ prefix, limit: 1, keysOnly: true }))
+  return pages.some(({ entries }) => entries.length > 0)
+})
+
 /** Null for a folder that is not a queue. */
 const describeQueue = Effect.fnUntraced(function*(queue: StoredQueue, name: string) {
   const count = (prefix: string) =>
@@ -22,7 +32,7 @@ const describeQueue = Effect.fnUntraced(function*(queue: StoredQueue, name: stri
   const { candidates: [oldest] } = yield* search(queue, makePosition(queue), 1)
   const claimed = yield* count(queue.claim)
   const waiting = Math.max(0, (yield* count(queue.ready)) - claimed)
-  const oldestDueMs = oldest === undefined ? null : (yield* Clock.currentTimeMillis) - oldest.visibleAt
+  const oldestDueMs = oldest === undefined ? null : Math.max(0, (yield* Clock.currentTimeMillis) - readDueTime(oldest))
   return { name, waiting, running: claimed, failed, oldestDueMs } satisfies QueueReport
 })
 

@@ -92,3 +92,32 @@ export interface FailedElement {
   readonly cause: string | null
   readonly payload: string
 }
+
+/** A job waits for a worker, is delayed until its time or its next attempt, or runs. */
+export type OpenState = "waiting" | "delayed" | "running"
+
+export interface JobReport {
+  readonly id: string
+  readonly payload: string
+  /** These three are null while it runs. */
+  readonly dueAt: number | null
+  readonly attempts: number | null
+  readonly cause: string | null
+  /** These three are null unless it runs, in a worker that records them. */
+  readonly startedAt: number | null
+  readonly host: string | null
+  readonly pid: number | null
+}
+
+export interface ScheduleReport {
+  readonly name: string
+  readonly pattern: string
+  readonly timeZone: string
+  /** False if no process declares it. Then it has no next instant. */
+  readonly declared: boolean
+  readonly nextAt: number | null
+  /** The instant and the outcome of the last job that has ended. A failed job that was dropped does not count. */
+  readonly lastAt: number | null
+  readonly outcome: "succeeded" | "failed" | null
+  readonly cause: string | null
+}

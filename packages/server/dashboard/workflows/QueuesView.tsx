@@ -1,4 +1,4 @@
-/** Effect's persisted queues, and the failed elements of one. */
+/** The queues and schedules, and the jobs of one queue. */
 import type { FailedElement, Page, QueueReport } from "@distkv/effect/internal"
 import type { VNode } from "preact"
 import { useState } from "preact/hooks"
@@ -9,12 +9,14 @@ import { useAction, writes } from "../state/Polling.ts"
 import { mayWrite } from "../state/Session.ts"
 import { Card, Table } from "../ui/Layout.tsx"
 import { Badge, Failure, Progress } from "../ui/Notices.tsx"
+import { JobList } from "./JobList.tsx"
 import { usePages } from "./Pages.tsx"
 import { formatTime, PrefixForm, Text } from "./Parts.tsx"
+import { Schedules } from "./Schedules.tsx"
 
 const refusals: Readonly<Record<string, string>> = {
-  gone: "nothing was changed: the element was retried or dropped in the meantime",
-  damaged: "the element is damaged, so it can only be dropped"
+  gone: "nothing was changed: the job was retried or dropped in the meantime",
+  damaged: "the job is damaged, so it can only be dropped"
 }
 
 const FailedList = ({ place: { name, prefix } }: { readonly place: Place }): VNode => {
@@ -47,13 +49,13 @@ const FailedList = ({ place: { name, prefix } }: { readonly place: Place }): VNo
         </div>
       )
   return (
-    <Card title="Failed elements" aside={visible(name)}>
+    <Card title="Failed jobs" aside={visible(name)}>
       <Progress of={loaded} />
       <Failure error={error} />
       {loaded.value !== undefined && (
         <Table
           columns={["Id", "Failed", "Payload", "Cause", ...mayWrite() ? ["Actions"] : []]}
-          empty="No failed elements."
+          empty="No failed jobs."
           rows={loaded.value.items.map(({ attempts, cause, failedAt, handle, id, payload }) => ({
             id: handle,
             cells: [
@@ -103,6 +105,8 @@ export const QueuesView = ({ place }: { readonly place: Place }): VNode => {
         )}
         {pager}
       </Card>
+      <Schedules place={place} />
+      {place.name !== "" && <JobList place={place} />}
       {place.name !== "" && <FailedList key={place.name} place={place} />}
     </div>
   )

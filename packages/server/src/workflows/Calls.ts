@@ -8,6 +8,7 @@ import { type Answer, jsonAnswer, noCache } from "../http/protocol/Answer.ts"
 import { checkNames } from "../http/protocol/Parameters.ts"
 import type { Query } from "../http/protocol/RequestTarget.ts"
 import type { Serving } from "../http/serving/Serving.ts"
+import { openStates } from "./JobStates.ts"
 import { runFilters } from "./RunStates.ts"
 
 export interface Overview {
@@ -71,6 +72,15 @@ const readRun = Effect.fnUntraced(function*(kv: Kv, query: Query) {
   return { run, steps } satisfies RunWithSteps
 })
 
+const toPage = (query: Query) => ({ after: query.get("after"), limit: rowsPerPage, textLength })
+
+const readJobs = (kv: Kv, query: Query) => {
+  const state = openStates.find((one) => one === query.get("state"))
+  return state === undefined
+    ? Effect.fail(new InvalidRequest({ message: `state must be one of ${openStates.join(", ")}` }))
+    : Inspection.listJobs(openQueue(kv, query), state, toPage(query))
+}
+
 const resolve = (action: "retry" | "drop"): Call =>
   answerJson(
     ["name", "handle"],
@@ -112,10 +122,14 @@ export const calls = {
     (kv, query) =>
       Inspection.listQueues(kv, query.get("prefix") ?? "queue/", { after: query.get("after"), limit: rowsPerPage })
   ),
+  schedules: answerJson(
+    ["after"],
+    (kv, query) => Inspection.listSchedules(kv, query.get("prefix") ?? "queue/", toPage(query))
+  ),
+  jobs: answerJson(["name", "state", "after"], readJobs),
   failed: answerJson(
     ["name", "after"],
-    (kv, query) =>
-      Inspection.listFailed(openQueue(kv, query), { after: query.get("after"), limit: rowsPerPage, textLength })
+    (kv, query) => Inspection.listFailed(openQueue(kv, query), toPage(query))
   ),
   retry: resolve("retry"),
   drop: resolve("drop")

@@ -124,6 +124,8 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
   "GET /dashboard/workflows/runs": [read("/dashboard/workflows/runs?prefix=AREA/")],
   "GET /dashboard/workflows/run": [read("/dashboard/workflows/run?prefix=AREA/&name=a&id=1")],
   "GET /dashboard/queues": [read("/dashboard/queues?prefix=AREA/")],
+  "GET /dashboard/queues/schedules": [read("/dashboard/queues/schedules?prefix=AREA/")],
+  "GET /dashboard/queues/jobs": [read("/dashboard/queues/jobs?prefix=AREA/&name=a&state=waiting")],
   "GET /dashboard/queues/failed": [read("/dashboard/queues/failed?prefix=AREA/&name=a")],
   "POST /dashboard/queues/retry": [write("/dashboard/queues/retry?prefix=AREA/&name=a&handle=1")],
   "POST /dashboard/queues/drop": [write("/dashboard/queues/drop?prefix=AREA/&name=a&handle=1")],

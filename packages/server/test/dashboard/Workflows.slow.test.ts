@@ -1,6 +1,7 @@
 import { DistKv } from "@distkv/core"
 import { Effect, Layer } from "effect"
 import { assert, describe, it } from "vitest"
+import { openOffice } from "../workflows/Office.ts"
 import { failMail, layerShop, placeOrder } from "../workflows/Shop.ts"
 import { chromiumFile } from "./Chromium.ts"
 import { button, expectText, expectTexts, memoryNode, region, sharedBrowser } from "./Visits.ts"
@@ -35,16 +36,36 @@ describe.runIf(chromiumFile !== undefined)("the dashboard's workflows and queues
 
     await page.goto(`${url}/#/queues?prefix=app/queue/`)
     await page.getByRole("link", { name: "shop/mail" }).click()
-    const failed = region(page, "Failed elements")
+    const failed = region(page, "Failed jobs")
     await expectText(failed, `Error: ${markup}`)
     await expectPlain()
     await button(failed, "Next").click()
-    await expectText(failed, /^Failed elements shop\/mail mail 10 /)
+    await expectText(failed, /^Failed jobs shop\/mail mail 10 /)
     await button(failed, "Retry").click()
-    await expectText(failed, "No failed elements")
+    await expectText(failed, "No failed jobs")
     await button(failed, "Previous").click()
     await button(failed, "Drop").first().click()
     await button(failed, "Drop for good").click()
     await expectText(region(page, "Queues"), "shop/mail 1 0 19")
+  })
+
+  it("shows schedules, and waiting, delayed and running jobs, all as text on a phone", async () => {
+    const { kv, run, url } = await memoryNode()
+    const markup = `<img src=x>${"w".repeat(100)}`
+    await run(Effect.provideService(openOffice(markup, [markup]), DistKv, kv))
+    const page = await visit(`${url}/#/queues?name=mails`, { viewport: { width: 340, height: 700 } })
+    await expectText(
+      region(page, "Schedules"),
+      /invoices.*failed.*<img.*report.*succeeded.*sitemap.*no process declares/
+    )
+    const texts = { waiting: `welcome-${markup}`, delayed: /after 1 attempt.*<img/, running: "shop-2, pid 41" }
+    for (const [state, text] of Object.entries(texts)) {
+      await button(page, state).click()
+      await expectText(region(page, "Jobs"), text)
+      assert.strictEqual(await page.locator("img").count(), 0)
+      assert.isAtMost(await page.evaluate<number>("document.documentElement.scrollWidth"), 340)
+    }
+    await region(page, "Schedules").getByRole("link", { name: "invoices" }).click()
+    await expectText(region(page, "Failed jobs"), `Error: ${markup}`)
   })
 })

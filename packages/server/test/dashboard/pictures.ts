@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url"
 import type { Browser, Page } from "playwright-core"
 import { startCluster } from "../process/TestCluster.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
+import { openOffice } from "../workflows/Office.ts"
 import { layerShop, placeOrder } from "../workflows/Shop.ts"
 import { launchChromium } from "./Chromium.ts"
 
@@ -100,6 +101,11 @@ const showWorkflows = Effect.fnUntraced(function*(browser: Browser, url: string)
   yield* shootView(browser, `${url}/#/workflows?key=${ids[4]}`, "workflows", 880, "Waits for")
 }, Effect.provide(layerShop()))
 
+const showQueues = Effect.fnUntraced(function*(browser: Browser, url: string) {
+  yield* openOffice("the bank is closed", ["cleo", "dev", "emma"])
+  yield* shootView(browser, `${url}/#/queues?name=mails`, "queues", 960, "welcome-emma")
+}, Effect.scoped)
+
 NodeRuntime.runMain(Effect.scoped(Effect.gen(function*() {
   const browser = yield* Effect.acquireRelease(
     Effect.promise(() => launchChromium()),
@@ -111,5 +117,8 @@ NodeRuntime.runMain(Effect.scoped(Effect.gen(function*() {
   yield* Effect.promise(() => takePictures(browser, follower.ready.http, leader.pid))
   const url = follower.ready.http
   const client = yield* Layer.build(RemoteDistKv.layer({ endpoints: [url] }))
-  yield* Effect.provide(Effect.andThen(showLocks(browser, url), showWorkflows(browser, url)), client)
+  yield* Effect.provide(
+    Effect.all([showLocks(browser, url), showWorkflows(browser, url), showQueues(browser, url)]),
+    client
+  )
 })))

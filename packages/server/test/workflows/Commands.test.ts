@@ -1,9 +1,10 @@
 /** `distkv workflows`, `distkv queues` and their metrics, on what Effect's real engine has stored. */
 import { DistKv, DistKvLayer } from "@distkv/core"
-import { Effect, Layer, ManagedRuntime } from "effect"
+import { Effect, Layer, ManagedRuntime, Scope } from "effect"
 import { afterAll, assert, beforeAll, describe, expect, it } from "vitest"
 import { HttpServer } from "../../src/http/HttpServer.ts"
 import { runInProcess } from "../cli/InProcess.ts"
+import { openOffice } from "./Office.ts"
 import { failMail, layerShop, mail, Order, placeOrder, Transfer } from "./Shop.ts"
 
 const runtime = ManagedRuntime.make(
@@ -12,6 +13,7 @@ const runtime = ManagedRuntime.make(
 const hostile = "\u001b[31m\u009b2J\nred"
 const ids: Record<string, string> = {}
 let url = ""
+let queuePrefix = "app/queue/"
 
 beforeAll(async () => {
   url = (await runtime.runPromise(HttpServer)).url
@@ -22,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => runtime.dispose())
 
 const run = (command: "workflows" | "queues", ...args: ReadonlyArray<string>) => {
-  const prefix = command === "workflows" ? "app/cluster/" : "app/queue/"
+  const prefix = command === "workflows" ? "app/cluster/" : queuePrefix
   return Effect.runPromise(
     runInProcess([command, "--endpoint", url, "--prefix", prefix, ...args], { isTerminal: true })
   )
@@ -133,6 +135,18 @@ describe("distkv queues", () => {
     assert.sameMembers(taken, ["to a/1", "to c", "to d", "again"])
   })
 
+  it("refuses to retry or drop in a queue that does not exist, and flags that do not fit together", async () => {
+    const stderr = expect.stringContaining(`"mials" is empty or does not exist`)
+    for (const flag of ["--retry-all", "--drop-all"]) {
+      expect(await run("queues", "mials", flag)).toMatchObject({ status: 1, stdout: "", stderr })
+    }
+    expect(await run("queues", "mials")).toMatchObject({ status: 0, stdout: "", stderr })
+    expect(await runJson("queues", "shop/mail", "--retry-all")).toEqual([{ retried: 0 }])
+    for (const args of ["--state waiting", "a --schedules", "a --state waiting --drop-all"]) {
+      assert.include(await run("queues", ...args.split(" ")), { status: 2 })
+    }
+  })
+
   it("shows a damaged element, which can be dropped but not retried", async () => {
     const stamp = "failed/0000000000001000"
     const entries = [[`app/queue/old/settled/${stamp}/x`, "{"], ["app/queue/old/element/x", stamp]] as const
@@ -142,5 +156,47 @@ describe("distkv queues", () => {
     assert.include((await run("queues", "old", "--retry-all")).stderr, "damaged")
     expect(await runJson("queues", "old", "--drop-all")).toEqual([{ dropped: 1 }])
     assert.deepStrictEqual((await runJson("queues")).map(({ name }) => name), ["shop/mail"])
+  })
+})
+
+describe("distkv queues, for job queues and schedules", () => {
+  const names = Array.from({ length: 140 }, (_, i) => String(i))
+  beforeAll(async () => {
+    queuePrefix = "queue/"
+    await runtime.runPromise(Scope.provide(openOffice(hostile, names), runtime.scope))
+  }, 60_000)
+
+  it("lists waiting, delayed and running jobs", async () => {
+    const list = (state: string) => runJson("queues", "mails", "--state", state)
+    assert.sameMembers((await list("waiting")).map(({ id }) => id), names.map((name) => `welcome-${name}`))
+    const time = expect.stringMatching(/^20.*Z$/)
+    expect(await list("delayed")).toMatchObject([
+      { id: "welcome-ann", dueAt: time, attempts: 1, cause: expect.stringContaining(hostile) }
+    ])
+    expect(await list("running")).toMatchObject([
+      { id: "welcome-bob", startedAt: time, host: "shop-2", pid: 41, payload: `{"to":"bob@example.com"}` }
+    ])
+    assert.notMatch((await run("queues", "mails", "--state", "delayed")).stdout, /[^\P{Cc}\n]/u)
+    assert.strictEqual((await fetch(`${url}/dashboard/queues/jobs?name=mails&state=late`)).status, 400)
+  })
+
+  it("shows schedules after the queues, and passes over foreign keys", async () => {
+    await runtime.runPromise(DistKv.use((kv) => kv.setMany(names.slice(0, 101).map((name) => [`cron/j${name}`, "?"]))))
+    const monthly = expect.stringMatching(/-01T06:00:00.000Z$/)
+    expect(await runJson("queues", "--schedules")).toMatchObject([
+      {
+        name: "invoices",
+        lastAt: monthly,
+        nextAt: monthly,
+        outcome: "failed",
+        cause: expect.stringContaining(hostile)
+      },
+      { name: "report", timeZone: "Europe/Berlin", declared: true, outcome: "succeeded", cause: null },
+      { name: "sitemap", declared: false, nextAt: null, lastAt: null, outcome: null }
+    ])
+    const { stdout } = await run("queues")
+    assert.match(stdout, /^QUEUE .*\nmails +141 +1 +0 .*\n\nSCHEDULE .*failed: Error.*no process declares it/s)
+    assert.notMatch(stdout, /[^\P{Cc}\n]/u)
+    assert.isTrue((await runJson("queues")).every((line) => "waiting" in line))
   })
 })

@@ -2,6 +2,7 @@
 import { SettingText } from "@distkv/core/internal"
 import { Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
+import { jobStates } from "../../workflows/JobStates.ts"
 import { runFilters } from "../../workflows/RunStates.ts"
 import { choice, count, endpoints, orUndefined, timeout, toggle, valued } from "../Flags.ts"
 
@@ -38,15 +39,17 @@ export const queuesCommand = Command.make(
   {
     endpoints,
     timeout,
-    prefix: text("prefix", "prefix", "The prefix that DistKvPersistedQueue.layer was given (default: queue/)"),
-    limit: count("limit", 1, "List at most this many queues or elements (default: all)", "none"),
-    retry: text("retry", "id", "Offer this failed element again, with all its attempts"),
-    drop: text("drop", "id", "Delete this failed element"),
-    retryAll: toggle("retry-all", "Retry all failed elements of the queue", "none"),
-    dropAll: toggle("drop-all", "Delete all failed elements of the queue", "none"),
-    name: optional("name", "List the failed elements of this queue with their causes, the latest first")
+    prefix: text("prefix", "prefix", "The prefix that the queues and schedules were given (default: queue/)"),
+    limit: count("limit", 1, "List at most this many queues, schedules or jobs (default: all)", "none"),
+    schedules: toggle("schedules", "List only the schedules, with their next instants and last outcomes", "none"),
+    state: orUndefined(choice("state", jobStates, "List the queue's jobs in this state (default: failed)", "none")),
+    retry: text("retry", "id", "Offer this failed job again, with all its attempts"),
+    drop: text("drop", "id", "Delete this failed job"),
+    retryAll: toggle("retry-all", "Retry all failed jobs of the queue", "none"),
+    dropAll: toggle("drop-all", "Delete all failed jobs of the queue", "none"),
+    name: optional("name", "List the jobs of this queue; those of a schedule are in cron/NAME")
   },
   (flags) =>
     Effect.flatMap(Effect.promise(() => import("../workflows/showQueues.ts")), (code) => code.showQueues(flags))
 )
-  .pipe(Command.withDescription("Show Effect's persisted queues, and retry or drop their failed elements"))
+  .pipe(Command.withDescription("Show queues, their jobs and cron schedules, and retry or drop failed jobs"))

@@ -29,6 +29,8 @@ export const workflows: Readonly<Record<string, RawRow>> = {
   "GET /dashboard/workflows/runs": toRow("read", "runs"),
   "GET /dashboard/workflows/run": toRow("read", "run"),
   "GET /dashboard/queues": toRow("read", "queues"),
+  "GET /dashboard/queues/schedules": toRow("read", "schedules"),
+  "GET /dashboard/queues/jobs": toRow("read", "jobs"),
   "GET /dashboard/queues/failed": toRow("read", "failed"),
   "POST /dashboard/queues/retry": toRow("write", "retry"),
   "POST /dashboard/queues/drop": toRow("write", "drop")

@@ -1,0 +1,62 @@
+/** The schedules that belong to the queues below a prefix. */
+import { type DistKv, type Entry, Op } from "@distkv/core"
+import { findUpcoming, locateSchedule, parseInstants, readSchedule, textOf, toCronPrefix } from "@distkv/core/internal"
+import { Clock, Effect, Option, Predicate, Result } from "effect"
+import { describeElement, type FailedQuery } from "./FailedElements.ts"
+import type { Page, ScheduleReport } from "./Reports.ts"
+
+const orNull = (time: number): number | null => Number.isFinite(time) ? time : null
+
+/** Null for an entry that is not the record of a schedule. */
+const describeSchedule = Effect.fnUntraced(
+  function*(kv: DistKv["Service"], prefix: string, entry: Entry, length: number) {
+    const record = Option.getOrNull(readSchedule(entry.value))
+    if (record === null) return null
+    const { name, pattern, timeZone } = record
+    const { declared, key, queue, succeeded } = locateSchedule(kv, prefix, name)
+    if (key !== entry.key) return null
+    const { responses: [processes, success, { entries: [failure] }] } = yield* kv.txn({
+      then: [
+        Op.list({ prefix: declared, limit: 1 }),
+        Op.get(succeeded),
+        Op.list({ prefix: `${queue.settled}failed/`, reverse: true, limit: 1 })
+      ]
+    })
+    const failed = failure && failure.modRevision > (success?.modRevision ?? 0)
+      ? describeElement(queue, failure, length)
+      : null
+    const isDeclared = processes.entries.length > 0
+    const instants = isDeclared ? Result.getOrNull(parseInstants(pattern, timeZone)) : null
+    return {
+      name,
+      pattern,
+      timeZone,
+      declared: isDeclared,
+      nextAt: instants && orNull(findUpcoming(record, instants, Math.floor(yield* Clock.currentTimeMillis))),
+      lastAt: orNull(Date.parse(failed?.id ?? (success === null ? "" : textOf(success.value)))),
+      outcome: failed === null ? success && "succeeded" : "failed",
+      cause: failed?.cause ?? null
+    } satisfies ScheduleReport
+  }
+)
+
+/** Each schedule has a few keys beside its record. */
+const keysPerSchedule = 8
+
+export const listSchedules = Effect.fnUntraced(function*(
+  kv: DistKv["Service"],
+  queuePrefix: string,
+  { after, limit, textLength }: FailedQuery
+) {
+  const prefix = toCronPrefix(queuePrefix)
+  const { entries, more } = yield* kv.list({ prefix, after: after && prefix + after, limit: keysPerSchedule * limit })
+  const records = entries.filter(({ key }) => !key.includes("/", prefix.length))
+  const found = yield* Effect.forEach(
+    records.slice(0, limit),
+    (entry) => describeSchedule(kv, queuePrefix, entry, textLength),
+    { concurrency: 4 }
+  )
+  const last = records.length > limit ? records[limit - 1] : more ? entries.at(-1) : undefined
+  const next = last?.key.slice(prefix.length) ?? null
+  return { items: found.filter(Predicate.isNotNull), next } satisfies Page<ScheduleReport>
+})

@@ -89,7 +89,7 @@ export const QueuesView = ({ place }: { readonly place: Place }): VNode => {
         <Progress of={loaded} />
         {loaded.value !== undefined && (
           <Table
-            columns={["Queue", "Waiting", "Running", "Failed", "Oldest due"]}
+            columns={["Queue", "Waiting or delayed", "Running", "Failed", "Oldest due"]}
             empty="No queues are stored below this prefix."
             rows={loaded.value.items.map(({ failed, name, oldestDueMs, running, waiting }) => ({
               id: name,

@@ -103,7 +103,7 @@ const showWorkflows = Effect.fnUntraced(function*(browser: Browser, url: string)
 
 const showQueues = Effect.fnUntraced(function*(browser: Browser, url: string) {
   yield* openOffice("the bank is closed", ["cleo", "dev", "emma"])
-  yield* shootView(browser, `${url}/#/queues?name=mails`, "queues", 960, "welcome-emma")
+  yield* shootView(browser, `${url}/#/queues?name=mails`, "queues", 980, "welcome-emma")
 }, Effect.scoped)
 
 NodeRuntime.runMain(Effect.scoped(Effect.gen(function*() {

@@ -4,6 +4,8 @@ import type { Steps } from "./Step.ts"
 
 export const cronSteps: Steps = {
   cron: async ({ Op, kv, own, see }) => {
+    const countLeases = async () => (await kv.leases.list()).length
+    const leases = await countLeases()
     // Once a year, about half a year from now.
     const pattern = `0 0 1 ${(new Date().getUTCMonth() + 6) % 12 + 1} *`
     const stored = { name: "yearly", pattern, timeZone: "Asia/Tokyo", missed: "run", last: 0, gaps: [] }
@@ -18,7 +20,8 @@ export const cronSteps: Steps = {
     await schedule.close()
     await schedule[Symbol.asyncDispose]()
     await see((await kv.get(`${own}ran`))?.version)
-    // Other steps list all keys, and these differ between stores.
+    // Other steps list all leases and keys, and these differ between stores.
+    await vi.waitUntil(async () => await countLeases() <= leases, 60_000)
     await kv.deleteRange({ prefix: own })
   }
 }

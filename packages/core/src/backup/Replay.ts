@@ -40,7 +40,9 @@ export const readRecords = (chain: Chain, first: number, last: number): Stream.S
   Stream.suspend(() => {
     let before: Link | null = null
     return (first > last ? Stream.empty : Stream.range(first, last)).pipe(
-      Stream.mapEffect((number) => chain.read(number), { concurrency }),
+      // A record that is read ahead fails only when its turn comes, since the reader may stop before it.
+      Stream.mapEffect((number) => Effect.result(chain.read(number)), { concurrency }),
+      Stream.mapEffect((read) => Effect.fromResult(read)),
       Stream.tap(({ link }) => {
         const follows = before === null || link.previous === before.checksum
         before = link

@@ -140,6 +140,20 @@ describe("a restore", () => {
       assert.throws(command, `${part} is ${flaw}`)
     }
   })
+
+  it("reaches the revision just before a missing record, even if that answer comes first", () => {
+    const world = backedUp(persistent, 1)
+    const revision = write(world, "b")
+    world.replicas.run(1200)
+    const missing = recordKey(world.tail!.number + 1)
+    writeFor(world, 3)
+    world.bucket.objects.delete(missing)
+    world.bucket.script = ({ key }) => ({
+      arrivalsMs: [1],
+      end: { _tag: "Reply", to: 0, ms: key === missing ? 1 : 50 }
+    })
+    assert.deepStrictEqual(restoredKeys(world, { revision }), ["a", "b"])
+  })
 })
 
 it.each([

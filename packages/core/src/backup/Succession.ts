@@ -10,6 +10,7 @@ import { foundedClusterId } from "../domain/Membership.ts"
 import type { LogIndex, Term } from "../domain/Position.ts"
 import { stamp } from "../formats/RecordCodec.ts"
 import type { BucketFounder, Verdict } from "../node/BackupHook.ts"
+import { chooseOrigin } from "../replicas/Founding.ts"
 import { encodeCommand } from "../store/Commands.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { headOfEpoch, type Link } from "./chain/Record.ts"
@@ -73,6 +74,7 @@ export class Succession implements BucketFounder {
     if (tail === null) return { tail, obstacle: null }
     // A cluster can serve, and end, before its first snapshot.
     if (tail.reached > 0) this.leastOrigin = aboveLostWrites(tail)
+    else if (!this.isOwnClaim(tail) || tail.ancestors.length > 0) this.leastOrigin = 1
     this.silentMs = this.silence.note(tail, before, clock())
     return { tail, obstacle: this.findObstacle(tail) }
   })
@@ -89,6 +91,9 @@ export class Succession implements BucketFounder {
     const restoring = `the backup in ${this.chain.bucket.url} is being restored`
     if (isFirst || clock() >= this.freeSince + yieldsFor.first * electionTimeout) {
       const isLossy = tail.standing === "dead" || (tail.standing === "open" && !this.isOwnClaim(tail))
+      const { replica } = this.parts.node.state
+      // The replica's own round reports only after the restore, which may take minutes.
+      if (replica !== null) replica.report = { ...replica.report, waiting: restoring }
       this.problem.text = restoring
       yield* beginEpoch(this.parts, { tail: { ...tail, base: tail.base }, expect, isLossy })
     }
@@ -132,11 +137,13 @@ export class Succession implements BucketFounder {
   readonly bootstrap: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const { node } = this.parts
     while (isEmpty(node)) {
-      const membership = soleMembership(node, null)
-      const clusterId = foundedClusterId(membership)
       const { mayFound } = yield* this.consult(null, true)
+      // Only the first cluster of a bucket begins at revision 1.
+      const origin = this.leastOrigin === 0 ? 0 : yield* chooseOrigin(this.leastOrigin)
+      const membership = { ...soleMembership(node, null), ...(origin !== 0 && { origin }) }
+      const clusterId = foundedClusterId(membership)
       const refusal = mayFound
-        ? yield* Effect.match(this.claim(clusterId), { onFailure: String, onSuccess: () => null })
+        ? yield* Effect.match(this.claim(clusterId, origin), { onFailure: String, onSuccess: () => null })
         : ""
       if (refusal === null) {
         const founding = stamp(encodeCommand({ _tag: "Configure", membership }), 1 as Term, 1 as LogIndex)

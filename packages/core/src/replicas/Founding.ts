@@ -31,7 +31,7 @@ const yieldsFor = 3
 const withoutOrigin = "some replicas run version 0.3.0, so this cluster begins at revision 1: if it replaces another " +
   "one, reset resources that keep fencing tokens"
 
-const chooseOrigin = Effect.fnUntraced(function*(least: number) {
+export const chooseOrigin = Effect.fnUntraced(function*(least: number): Effect.fn.Return<Revision> {
   const first = chooseFirstRevision({ nowMs: yield* Clock.currentTimeMillis, chance: yield* Random.next })
   if (first.isClockBehind) {
     yield* Effect.logWarning(

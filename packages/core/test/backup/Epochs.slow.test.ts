@@ -234,6 +234,30 @@ it("revisions rise after a cluster that has ended before its first snapshot (see
   assert.isAbove(simulateBucket(27).epochs, 1)
 })
 
+it("a node without peers also begins above a cluster that has left no snapshot", () => {
+  const world = new BucketWorld({ expect: 1 })
+  world.bucket.script = ({ key }) =>
+    key.startsWith("snapshots/") ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
+  world.add()
+  world.awaitServing()
+  const before = write(world, "a")
+  world.replicas.run(2 * T)
+  world.kill()
+  assert.isNull(world.declareDead().base)
+  world.add(1, { start: "bootstrap" })
+  world.replicas.run(10 * T)
+  assert.isAbove(write(world, "a"), before)
+})
+
+it("a replica's status says that it restores while it does", () => {
+  const world = backedUp({}, 1)
+  world.stop()
+  world.bucket.script = ({ key }) =>
+    key.startsWith("snapshots/") ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
+  world.add()
+  assertWaiting(world, "is being restored")
+})
+
 it("random deployments and faults keep the invariants", () => {
   const reports = [1, 2, 3, 4, 5, 6].map((seed) => simulateBucket(seed))
   assert.isAbove(reports.filter(({ epochs }) => epochs > 1).length, 2)

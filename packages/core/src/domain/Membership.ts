@@ -84,10 +84,12 @@ export const voterIds = (membership: Membership): ReadonlyArray<NodeId> =>
 /**
  * False for two learners among replicas, which have nothing to tell each other. So links grow with the number of
  * replicas, not with its square. Leaders from before `origin` would report such a pair as lacking keys.
+ *
+ * `one` is the node that asks. If it is not listed, it is still joining; if `other` is not, that may be the leader.
  */
 export const needsLink = (membership: Membership, one: NodeId, other: NodeId): boolean =>
   membership.upkeep === undefined || !hasFeature(membership, "origin") ||
-  [one, other].some((id) => (findMember(membership, id)?.standing ?? "voter") === "voter")
+  findMember(membership, one)?.standing === "voter" || (findMember(membership, other)?.standing ?? "voter") === "voter"
 
 /**
  * The number of a session that the entry at `index` opens. Like revisions, these numbers rise from one cluster to the

@@ -52,6 +52,25 @@ it("learners keep no links to each other, rarely meet, and link to one that is p
   for (const id of sparesOf(replicas)) assert.isTrue(replicas.voters.every((voter) => network.isConnected(id, voter)))
 })
 
+it("a newcomer dials no learner, even before it has the log", () => {
+  const replicas = wholeCluster(6)
+  const spares = sparesOf(replicas)
+  const { id } = replicas.add()[0]!
+  replicas.until("the newcomer is ready", () => {
+    assert.isEmpty(spares.filter((spare) => replicas.network.isConnected(id, spare)), "I89")
+    return replicas.isReady(id)
+  }, 20 * T)
+})
+
+it("many replicas without a leader do not all keep asking each other", () => {
+  const replicas = wholeCluster(20)
+  for (const id of replicas.voters.slice(1)) replicas.lose(id)
+  replicas.run(5 * T)
+  const before = replicas.network.meetingCount
+  replicas.run(10 * T)
+  assert.isBelow((replicas.network.meetingCount - before) / 10, 120, "I89")
+})
+
 it("revisions and sessions of a new founding are above those of the old cluster", () => {
   const replicas = wholeCluster(3, { checksRaft: false })
   const draw = (id: string) =>

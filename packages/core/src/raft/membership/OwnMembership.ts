@@ -15,6 +15,8 @@ export interface OwnMembershipParts {
   readonly id: NodeId
   readonly memberships: MembershipLog
   readonly transport: OpenTransport
+  /** A replica without a log dials only voters (`needsLink`). */
+  readonly isReplica: boolean
   /** The refusal that an earlier run of this node received, or null. */
   readonly refused: Refusal | null
   /** Asks that a refusal be made durable. */
@@ -126,7 +128,9 @@ export class OwnMembership {
   private tellTransport(): void {
     this.owesDirectory = false
     const directory = directoryOf(this.inForce, this.memberships.lastCommitted)
-    const members = directory.members.length > 0 ? directory.members : this.welcomedBy
+    const members = directory.members.length > 0
+      ? directory.members
+      : this.welcomedBy.filter(({ standing }) => !this.parts.isReplica || standing === "voter")
     // No member talks to a removed node, so it connects to none.
     const isRemoved = this.refused === "removed"
     this.parts.transport.setMembership({ ...directory, members: isRemoved ? [] : members }, this.trusted())

@@ -52,7 +52,7 @@ import { Turn, type TurnParts } from "./Turn.ts"
 import { viewOf } from "./viewOf.ts"
 
 /** The dependencies and settings of a node, fixed for the life of the process. */
-export interface NodeParts extends OwnMembershipParts, TurnParts, ElectionTimeoutParts {
+export interface NodeParts extends Omit<OwnMembershipParts, "isReplica">, TurnParts, ElectionTimeoutParts {
   readonly incarnation: Incarnation
   readonly publicKey: PublicKey
   readonly clusterId: ClusterId | null
@@ -161,7 +161,7 @@ export class NodeState {
     this.session = new MemberSession(Math.floor(parts.random() * 2 ** 52))
     this.writes = new PendingWrites(this.session, parts.limits.inflightBytes)
     this.lastRequestId = Math.floor(parts.random() * 2 ** 51)
-    this.ownMembership = new OwnMembership(parts)
+    this.ownMembership = new OwnMembership({ ...parts, isReplica: this.replica !== null })
     this.election = new ElectionTimeout(parts, this.turn, this.ownMembership.isSoleVoter)
     this.view = viewOf(this)
   }

@@ -99,7 +99,7 @@ export class ReplicaNetwork extends SimNetwork {
       needsLink(from.membership, from.id, to.id) &&
       (from.located.get(to.id) ?? findMember(from.membership, to.id)?.address) === to.address
     const isKept = one.linked.has(other) &&
-      [one, other].some(({ membership }) => needsLink(membership, one.id, other.id))
+      (needsLink(one.membership, one.id, other.id) || needsLink(other.membership, other.id, one.id))
     const isLinked = super.isConnected(a, b) && (isKept || finds(one, other) || finds(other, one))
     for (const [from, to] of [[one, other], [other, one]] as const) from.linked[isLinked ? "add" : "delete"](to)
     return isLinked

@@ -48,6 +48,8 @@ export class Joining {
         `cannot join it yet. ${describeRemedy(state)}`
     }
     if (member.standing !== null) {
+      // Among many replicas, this answer may be old, and another's newer.
+      this.attempts++
       return `this replica is a member, but the leader has not reached it at ${state.address}`
     }
     if (state.parts.clock() >= this.pause.until) {

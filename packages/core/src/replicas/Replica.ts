@@ -14,7 +14,6 @@ import type { Meetings } from "../ports/Transport.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import { Answering } from "./Answering.ts"
-import { planSlowdown } from "./Crowd.ts"
 import { Founding } from "./Founding.ts"
 import { Joining } from "./Joining.ts"
 import { leave } from "./Leaving.ts"
@@ -155,11 +154,10 @@ class Replica {
     const usual = electionTimeout * (isWhole ? lasts.settled : lasts.searching)
     const isKnown = (answer: Answer) =>
       answer.publicKey === publicKey || (isLed && answer.from.id !== state.id && connected.has(answer.from.id))
-    const slowdown = planSlowdown(state, survey)
     return survey.refresh(usual, (answer) => {
-      if (answer !== null && isKnown(answer)) return lasts.known * electionTimeout
-      const isUnlinked = answer !== null && isLed && !needsLink(state.membership, state.id, answer.from.id)
-      return isUnlinked ? lasts.unlinked * electionTimeout : usual * slowdown(answer)
+      if (answer === null) return usual
+      if (isKnown(answer)) return lasts.known * electionTimeout
+      return isLed && !needsLink(state.membership, state.id, answer.from.id) ? lasts.unlinked * electionTimeout : usual
     })
   }
 

@@ -5,6 +5,7 @@ import type { Address, PublicKey } from "../domain/Identity.ts"
 import type { Discovery } from "../ports/Discovery.ts"
 import type { Meetings } from "../ports/Transport.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import { Crowd } from "./Crowd.ts"
 import { type Presence, type Question, type Reply, replyText, requestText } from "./Meeting.ts"
 import { readPresence } from "./Presence.ts"
 
@@ -60,6 +61,7 @@ export const meetingMs = (node: NodeState): number => Math.max(5000, 3 * node.pa
 export class Survey {
   private readonly parts: SurveyParts
   private readonly running: FiberMap.FiberMap<string>
+  private readonly crowd: Crowd
   private readonly names = new Map<string, Resolution>()
   private readonly findings = new Map<Address, Finding>()
   /** The addresses that discovery did not give, with the time until which they count. */
@@ -68,6 +70,7 @@ export class Survey {
   private constructor(parts: SurveyParts, running: FiberMap.FiberMap<string>) {
     this.parts = parts
     this.running = running
+    this.crowd = new Crowd(parts.node)
   }
 
   static make(parts: SurveyParts): Effect.Effect<Survey, never, Scope.Scope> {
@@ -121,6 +124,10 @@ export class Survey {
     return [...this.names.values()].some(({ addresses }) => addresses.includes(address))
   }
 
+  isAsking(address: Address): boolean {
+    return FiberMap.hasUnsafe(this.running, address)
+  }
+
   /** Treats an address as discovered for this long. */
   include(address: Address, forMs: number): void {
     this.others.set(address, this.parts.node.parts.clock() + forMs)
@@ -145,11 +152,13 @@ export class Survey {
       if (now - (this.names.get(name)?.at ?? Number.NEGATIVE_INFINITY) < lookUpMs) continue
       yield* FiberMap.run(running, `name ${name}`, this.lookUp(name), { onlyIfMissing: true })
     }
-    for (const address of addresses) {
+    const due = addresses.filter((address) => {
       const found = findings.get(address)
       // Slow meetings are a sign of busy processors, which more meetings would slow down further.
       const restMs = found === undefined ? 0 : Math.max(3 * found.tookMs, maxAgeMs(Result.getOrNull(found.result)))
-      if (found !== undefined && now - found.at < restMs) continue
+      return !this.isAsking(address) && (found === undefined || now - found.at >= restMs)
+    })
+    for (const address of this.crowd.choose(this, due)) {
       yield* FiberMap.run(running, address, Effect.ignore(this.ask(address, { _tag: "Greet" })), {
         onlyIfMissing: true
       })

@@ -62,8 +62,12 @@ it("a newcomer dials no learner, even before it has the log", () => {
   }, 20 * T)
 })
 
-it("many replicas without a leader do not all keep asking each other", () => {
+it("many replicas do not all ask each other, neither when some join nor without a leader", () => {
   const replicas = wholeCluster(20)
+  const atRest = replicas.network.meetingCount
+  replicas.add(5)
+  replicas.awaitWhole()
+  assert.isBelow(replicas.network.meetingCount - atRest, 120, "I89")
   for (const id of replicas.voters.slice(1)) replicas.lose(id)
   replicas.run(5 * T)
   const before = replicas.network.meetingCount

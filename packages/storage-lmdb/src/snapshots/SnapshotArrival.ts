@@ -9,7 +9,7 @@ export type NextBytes = () => Promise<Uint8Array | null>
 
 /** Number of bytes that are decoded at a time. */
 const pieceBytes = 128 * 1024
-const bufferBytes = 16 * 1024 * 1024
+const bufferBytes = 4 * 1024 * 1024
 
 export class SnapshotArrival<Result> {
   readonly #filled: Promise<Result>

@@ -25,7 +25,7 @@ import type { NextBytes } from "./SnapshotArrival.ts"
 
 /** Approximate size of one commit, in changes and in bytes. */
 const commitRows = 2000
-const commitBytes = 8 * 1024 * 1024
+const commitBytes = 2 * 1024 * 1024
 
 /** The metadata read from a snapshot. */
 export interface Filled {

@@ -12,8 +12,10 @@ import type { Base } from "./Record.ts"
 
 export const snapshotsPrefix = "snapshots/"
 
-/** The size of parts, and about that of the entries in one record. */
+/** About the size of the entries in one record. */
 export const objectBytes = 4 * 1024 * 1024
+/** `fetch` copies a part several times, and what outlives a few collections is freed late. So parts are small. */
+const partBytes = 1024 * 1024
 /** So many requests of one transfer are in flight. */
 export const concurrency = 3
 
@@ -37,7 +39,7 @@ const cutIntoParts = <E, R>(pieces: Stream.Stream<Uint8Array, E, R>): Stream.Str
     const add = (piece: Uint8Array): ReadonlyArray<Uint8Array> => {
       held.push(piece)
       size += piece.length
-      return size < objectBytes ? [] : take()
+      return size < partBytes ? [] : take()
     }
     return Stream.concat(
       Stream.flatMap(pieces, (piece) => Stream.fromIterable(add(piece))),

@@ -1,10 +1,11 @@
 /** An Express service without a signal handler. It embeds an ephemeral replica, and runs a job while it is elected. */
-import { open } from "distkv/promises"
+import { DistKvError, open } from "distkv/promises"
 import express from "express"
 import { randomBytes } from "node:crypto"
 import { once } from "node:events"
 import { flushCompileCache } from "node:module"
 import { hostname } from "node:os"
+import { setTimeout as sleep } from "node:timers/promises"
 import { recordJobEvent } from "../replicas/JobAudit.ts"
 
 const { BACKUP, DISTKV_EXPECT, DISTKV_OPERATOR_TOKEN_FILE, DISTKV_PEERS = "", DISTKV_SECRET } = process.env
@@ -28,6 +29,14 @@ const kv = await open({
 })
 flushCompileCache()
 
+/** A leader refuses writes while its checkpoints are far behind, as they get on a slow disk. */
+const setPatiently = (key: string, value: Uint8Array): Promise<unknown> =>
+  kv.set(key, value, { timeout: "60s" }).catch(async (error: unknown) => {
+    if (!(error instanceof DistKvError) || error.code !== "Overloaded") throw error
+    await sleep(100)
+    return setPatiently(key, value)
+  })
+
 express()
   .put("/v1/kv/:key", async ({ params: { key } }, response) => response.json(await kv.set(key, key)))
   .delete("/:prefix", async ({ params: { prefix } }, response) => response.json(await kv.deleteRange({ prefix })))
@@ -41,7 +50,7 @@ express()
     const value = randomBytes(Number(params.bytes))
     let next = 0
     await Promise.all(Array.from({ length: 32 }, async () => {
-      while (next < Number(params.count)) await kv.set(`load/${next++}`, value, { timeout: "60s" })
+      while (next < Number(params.count)) await setPatiently(`load/${next++}`, value)
     }))
     response.end()
   })

@@ -1,6 +1,7 @@
 /**
  * Looks at the first request of a connection before Node does, to find the clients whose authority must be mended
- * (`Authority.ts`). Only their connections go through a filter. Node reads all others directly, which is faster.
+ * (`Authority.ts`). Their connections go through a filter, and so do those whose first request is late. Node reads all
+ * others directly, which is faster.
  *
  * Go's client sends no request before it has the server's settings. So it gets empty ones from here, and their
  * acknowledgement is hidden from Node, which sends the real ones later.
@@ -24,6 +25,7 @@ const maxWaitMs = 1000
 class FrameFilter {
   /** True once there was a frame that Node must answer. */
   hasRequest = false
+  hasHeaders = false
   hasMended = false
   isAcknowledged = false
   /** The beginning of a frame that is needed whole. */
@@ -55,7 +57,8 @@ class FrameFilter {
         if (bytes.length < headBytes + length) break
         out.push(...this.#mend(take(headBytes), take(length)))
       } else this.#passing = headBytes + length
-      this.hasRequest ||= type === frameType.headers || type === frameType.ping
+      this.hasHeaders ||= type === frameType.headers
+      this.hasRequest ||= this.hasHeaders || type === frameType.ping
     }
     this.rest = bytes
     return out
@@ -107,7 +110,7 @@ export const greet = (socket: Duplex, ready: (stream: Duplex) => void): void => 
     stopTimer()
     socket.off("data", look).off("end", close).off("close", stopTimer).pause()
     // Node must not take over a socket in the middle of a write that it has not made.
-    if (filter !== null && (filter.hasMended || !filter.isAcknowledged || isWriting)) {
+    if (filter !== null && (filter.hasMended || !filter.hasHeaders || !filter.isAcknowledged || isWriting)) {
       ready(throughFilter(socket, filter, held))
     } else {
       socket.unshift(filter === null ? held : Buffer.concat([held, filter.rest]))

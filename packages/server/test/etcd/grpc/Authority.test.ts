@@ -93,13 +93,21 @@ describe("a request with an authority that Node would refuse", () => {
       }
     }, { etcd: true }))
 
-  it.live("does not keep the real settings from a client that makes no request", () =>
+  it.live("is served if it is late, and the client gets the real settings meanwhile", () =>
     onEtcd(function*({ port }) {
       const session = yield* open(port)
       while (session.remoteSettings?.maxConcurrentStreams !== 65_536) {
         yield* Effect.promise(() => once(session, "remoteSettings"))
       }
-      assert.strictEqual(yield* put(session, "a.test"), "0")
+      for (const authority of ["#initially=[a.test]", "a.test"]) assert.strictEqual(yield* put(session, authority), "0")
+    }))
+
+  it.live("is served after a ping", () =>
+    onEtcd(function*({ port }) {
+      const session = yield* open(port)
+      yield* Effect.promise(() => once(session, "remoteSettings"))
+      yield* Effect.promise(() => new Promise((resolve) => session.ping(resolve)))
+      assert.strictEqual(yield* put(session, "#initially=[a.test]"), "0")
     }))
 })
 

@@ -5,7 +5,7 @@
  * calls of its connection, and fill the memory that Node allows a connection.
  */
 import type { Status } from "./Status.ts"
-import type { Wire } from "./Wire.ts"
+import { smallBytes, type Wire } from "./Wire.ts"
 
 export const pieceBytes: number = 256 * 1024
 /** A stream should send no more while this much is waiting. */
@@ -23,6 +23,7 @@ export class Outbox {
   #queue: Array<Uint8Array> = []
   #writing = 0
   #isScheduled = false
+  #awaitsTurn = false
   #status: Status | null = null
 
   constructor(wire: Wire, onTaken: (bytes: number) => void) {
@@ -60,9 +61,18 @@ export class Outbox {
   }
 
   #write(): void {
-    if (this.#writing > 0) return
+    if (this.#writing > 0 || this.#awaitsTurn) return
+    if (this.#queue.length === 0 || this.size <= smallBytes || this.#wire.awaitTurn === undefined) {
+      return void this.#writePiece(pieceBytes)
+    }
+    this.#awaitsTurn = true
+    this.#wire.awaitTurn((maxBytes) => this.#writePiece(Math.min(maxBytes, pieceBytes)))
+  }
+
+  #writePiece(maxBytes: number): number {
+    this.#awaitsTurn = false
     const status = this.#status
-    const piece = this.#takePiece()
+    const piece = this.#takePiece(maxBytes)
     if (status !== null && this.#queue.length === 0) {
       this.#status = null
       this.#wire.end(status, piece)
@@ -70,6 +80,7 @@ export class Outbox {
       this.#writing = piece.length
       this.#wire.write(piece, () => this.#goOn())
     }
+    return piece?.length ?? 0
   }
 
   #goOn(): void {
@@ -85,16 +96,16 @@ export class Outbox {
     onDrained()
   }
 
-  #takePiece(): Uint8Array | null {
+  #takePiece(maxBytes: number): Uint8Array | null {
     const queue = this.#queue
     const first = queue[0]
     if (first === undefined) return null
-    if (first.length > pieceBytes) {
-      queue[0] = first.subarray(pieceBytes)
-      return first.subarray(0, pieceBytes)
+    if (first.length > maxBytes) {
+      queue[0] = first.subarray(maxBytes)
+      return first.subarray(0, maxBytes)
     }
     let [count, bytes] = [1, first.length]
-    while (count < queue.length && bytes + queue[count]!.length <= pieceBytes) bytes += queue[count++]!.length
+    while (count < queue.length && bytes + queue[count]!.length <= maxBytes) bytes += queue[count++]!.length
     const parts = queue.splice(0, count)
     return count === 1 ? first : Buffer.concat(parts, bytes)
   }

@@ -1,10 +1,18 @@
 /** The transport of one call: a stream of HTTP/2, or a request with JSON. */
 import type { Status } from "./Status.ts"
 
+/** A write of at most this size needs no turn. It is one frame of HTTP/2. */
+export const smallBytes: number = 16 * 1024
+
+/** Writes at most so many bytes, and returns their number. */
+export type Turn = (maxBytes: number) => number
+
 /** Its bytes are messages with gRPC's prefixes, cut anywhere. */
 export interface Wire {
   /** Calls `taken` when the connection has taken the bytes. There is one write at a time, of at most 256 KiB. */
   write(bytes: Uint8Array, taken: () => void): void
+  /** Calls `turn` when the other calls of the connection have had theirs. Absent if the call has it alone. */
+  awaitTurn?(turn: Turn): void
   /** Ends the response, after `last`. The transport then calls `Exchange.close` when the client has it, or is gone. */
   end(status: Status, last: Uint8Array | null): void
   /** Cuts the call off, because its client is stuck or a message cannot be completed. */

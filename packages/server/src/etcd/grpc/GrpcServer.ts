@@ -8,6 +8,7 @@ import { unimplemented } from "../calls/Status.ts"
 import { greet } from "./Greeting.ts"
 import { readArrival } from "./Metadata.ts"
 import { StreamWire } from "./StreamWire.ts"
+import { Turns } from "./Turns.ts"
 
 const sessionOptions: http2.ServerOptions = {
   // The admission limits the calls of a credential, on however many connections.
@@ -57,7 +58,8 @@ export class GrpcServer {
       if (!session.destroyed) session.setLocalWindowSize(connectionWindowBytes)
       if (this.#node.state.draining) session.close()
     })
-    session.on("stream", (stream, headers) => this.#serve(socket, stream, headers))
+    const turns = new Turns(session)
+    session.on("stream", (stream, headers) => this.#serve(socket, turns, stream, headers))
   }
 
   /** Sends `GOAWAY`, so that clients make their next calls elsewhere. A connection closes after its last call. */
@@ -70,12 +72,12 @@ export class GrpcServer {
     for (const session of this.#sessions.keys()) session.destroy()
   }
 
-  #serve(socket: Duplex, stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders): void {
+  #serve(socket: Duplex, turns: Turns, stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders): void {
     // A reset by the client is an error, and is followed by `close`.
     stream.on("error", ignore)
     if (stream.destroyed || stream.closed) return
     if (headers[":method"] !== "POST" || !isGrpc(headers["content-type"])) return refuseOther(stream)
-    const wire = new StreamWire(stream)
+    const wire = new StreamWire(stream, turns)
     const path = headers[":path"] ?? ""
     const method = this.#methods.get(path)
     if (method === undefined) return wire.end(unimplemented(`unknown method ${path}`), null)

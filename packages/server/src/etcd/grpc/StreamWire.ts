@@ -1,8 +1,9 @@
 /** The response of a call on a stream of HTTP/2. */
 import { constants, type ServerHttp2Stream } from "node:http2"
 import type { Status } from "../calls/Status.ts"
-import type { Wire } from "../calls/Wire.ts"
+import type { Turn, Wire } from "../calls/Wire.ts"
 import { writeStatus } from "./Metadata.ts"
+import type { Turns } from "./Turns.ts"
 
 const responseHeaders = { ":status": 200, "content-type": "application/grpc" } as const
 const withTrailers = { waitForTrailers: true, sendDate: false } as const
@@ -10,14 +11,23 @@ const withoutBody = { endStream: true, sendDate: false } as const
 
 export class StreamWire implements Wire {
   readonly #stream: ServerHttp2Stream
+  readonly #turns: Turns
+  #turn: Turn | null = null
 
-  constructor(stream: ServerHttp2Stream) {
+  constructor(stream: ServerHttp2Stream, turns: Turns) {
     this.#stream = stream
+    this.#turns = turns
   }
 
   /** Node throws at any use of such a stream. Its `close` event ends the call. */
   get #isGone(): boolean {
     return this.#stream.destroyed || this.#stream.closed
+  }
+
+  awaitTurn(turn: Turn): void {
+    if (this.#isGone) return
+    if (this.#turn === null) this.#stream.once("close", () => this.#turns.withdraw(this.#turn!))
+    this.#turns.await(this.#turn = turn)
   }
 
   write(bytes: Uint8Array, taken: () => void): void {

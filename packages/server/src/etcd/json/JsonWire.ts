@@ -1,4 +1,7 @@
-/** The response of a call as JSON: one object, or a line for each message of a stream. */
+/**
+ * The response of a call as JSON: one object, or a line for each message of a stream. Each line is one chunk of HTTP,
+ * because clients such as etcd3gw parse chunk by chunk.
+ */
 import { Effect, Result } from "effect"
 import { jsonAnswer } from "../../http/protocol/Answer.ts"
 import { hangUp } from "../../http/protocol/HangUp.ts"
@@ -17,6 +20,9 @@ const streamHeaders = { "Content-Type": "application/json", "Cache-Control": "no
 /** A client that has not stopped sending by then loses its connection. */
 const lingerMs = 1000
 
+/** A longer line is sent in several chunks, so that memory is bounded. */
+const maxChunkLength = 8 * 1024 * 1024
+
 export class JsonWire implements Wire {
   /** True while the call takes no requests. */
   isPaused = false
@@ -25,6 +31,8 @@ export class JsonWire implements Wire {
   readonly #method: Method
   readonly #http: JsonRequest
   readonly #transcoder: Transcoder
+  /** The beginning of a line that is not whole yet. */
+  #held = ""
 
   constructor(node: EtcdNode, method: Method, http: JsonRequest) {
     this.#node = node
@@ -40,12 +48,7 @@ export class JsonWire implements Wire {
   write(bytes: Uint8Array, taken: () => void): void {
     const text = this.#transcode(bytes)
     if (text === null) return
-    if (text === "") return queueMicrotask(taken)
-    this.#begin()
-    this.#http.response.write(text, (error) => {
-      this.#http.ticket.give(this.#pool)
-      if (error == null) taken()
-    })
+    this.#writeChunks(text, taken)
     this.#countSurplus(bytes)
   }
 
@@ -59,7 +62,8 @@ export class JsonWire implements Wire {
       this.#http.answer(isOk ? jsonAnswer(text, "") : answerError(status, this.#isStream))
     } else if (isOk || this.#isStream) {
       this.#begin()
-      response.end(isOk ? text : text + writeErrorLine(status))
+      this.#writeChunks(isOk ? text : text + writeErrorLine(status), () => undefined)
+      response.end()
     } else return this.reset()
     if (last !== null) this.#countSurplus(last)
   }
@@ -91,6 +95,33 @@ export class JsonWire implements Wire {
     return null
   }
 
+  #cutChunks(text: string): Array<string> {
+    if (!this.#isStream) return text === "" ? [] : [text]
+    const chunks: Array<string> = []
+    for (let start = 0, end = 0; start < text.length; start = end) {
+      end = text.indexOf("\n", start) + 1 || text.length
+      this.#held += text.slice(start, end)
+      if (text[end - 1] !== "\n" && this.#held.length < maxChunkLength) break
+      chunks.push(this.#held)
+      this.#held = ""
+    }
+    return chunks
+  }
+
+  #writeChunks(text: string, taken: () => void): void {
+    const { response, ticket } = this.#http
+    const chunks = this.#cutChunks(text)
+    const last = chunks.pop()
+    if (text !== "") this.#begin()
+    // Other work runs between the pieces of a long line.
+    if (last === undefined) return void setImmediate(taken)
+    for (const chunk of chunks) response.write(chunk)
+    response.write(last, (error) => {
+      ticket.give(this.#pool)
+      if (error == null) taken()
+    })
+  }
+
   #begin(): void {
     const { response } = this.#http
     if (!response.headersSent) response.writeHead(200, streamHeaders)
@@ -99,7 +130,8 @@ export class JsonWire implements Wire {
   /** The call counts its protobuf, but the JSON of small entries is several times as long. */
   #countSurplus(bytes: Uint8Array): void {
     const { response, ticket } = this.#http
-    const surplus = response.writableLength - bytes.length
+    const surplus = response.writableLength + this.#held.length - bytes.length
+    ticket.give(this.#pool)
     if (surplus > 0 && ticket.take(this.#pool, surplus, true) !== null) this.reset()
   }
 

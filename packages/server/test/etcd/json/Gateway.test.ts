@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as http from "node:http"
+import * as net from "node:net"
 import { send } from "../../access/Guarded.ts"
 import { until } from "../../network/ReachableNode.ts"
 import { administer } from "../access/Admin.ts"
@@ -24,7 +25,27 @@ const post = ({ port }: Etcd, path: string, body: string, headers: http.Outgoing
 const failure = (status: number, code: number, message: string): string =>
   `${status} ${JSON.stringify({ error: message, message, code, details: [] })}`
 
+/** Returns the chunks of a stream's response, once it ends with a line and has this text. */
+const readChunks = ({ port }: Etcd, path: string, body: string, last: string) =>
+  Effect.promise(async () => {
+    const socket = net.connect(port, "127.0.0.1")
+    socket.write(`POST ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: ${body.length}\r\n\r\n${body}`)
+    let text = ""
+    for await (const piece of socket) if ((text += piece).includes(last) && text.endsWith("\n\r\n")) break
+    return text.slice(text.indexOf("\r\n\r\n") + 4).split("\r\n").filter((chunk, i) => i % 2 === 1 && chunk !== "")
+  })
+
 describe("etcd's protocol in JSON", () => {
+  it.live("sends each message of a stream as one chunk, whether it is small or large", () =>
+    onEtcd(function*(etcd) {
+      yield* etcd.kv.setMany([["a", "x".repeat(700_000)], ["the-last!", ""]])
+      const watch = JSON.stringify({ create_request: { key: btoa("a"), range_end: btoa("z"), start_revision: 1 } })
+      const events = yield* readChunks(etcd, "/v3/watch", watch, btoa("the-last!"))
+      assert.deepStrictEqual(events.map((chunk) => JSON.parse(chunk).result.events?.length), [undefined, 2])
+      const renewals = yield* readChunks(etcd, "/v3/lease/keepalive", '{"ID":7}{"ID":8}', '"ID":"8"')
+      assert.deepStrictEqual(renewals.map((chunk) => JSON.parse(chunk).result.ID), ["7", "8"])
+    }))
+
   it.live("has etcd's paths, answers and errors", () =>
     onEtcd(function*(etcd) {
       const entry = '{"key":"YQ==","create_revision":"2","mod_revision":"2","version":"1","value":"MQ=="}'

@@ -10,6 +10,9 @@ const deletion = enums.EventType.indexOf("DELETE")
 /** A fragment has at most this many bytes, or one event. */
 const fragmentBytes = 1024 * 1024
 
+/** Revisions share a response up to this size. Most of gRPC's clients take 4 MiB, with the response's head. */
+export const joinedBytes: number = 4 * 1024 * 1024 - 1024
+
 export const toResponse = (event: WatchEvent, revision: number, previous: Entry | null): Sent<"WatchResponse"> => {
   const prev_kv = toOptionalKeyValue(previous)
   return {

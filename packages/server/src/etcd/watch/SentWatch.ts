@@ -6,9 +6,10 @@
  */
 import type { Changes, ServiceError, WatchEvent } from "@distkv/core"
 import { findReached, type ProgressMember, type WatchFeed } from "@distkv/core/internal"
+import { Effect } from "effect"
 import type { Int64, Sent } from "../wire/MessageTypes.ts"
 import type { Asked } from "./CreateRequests.ts"
-import { dropPrevious, encodeEvent, lacksPrevious, splitFragments } from "./Events.ts"
+import { dropPrevious, encodeEvent, joinedBytes, lacksPrevious, splitFragments } from "./Events.ts"
 import { type DatedEvent, sendLargeResponse } from "./LargeResponse.ts"
 import type { Responder } from "./Responder.ts"
 
@@ -133,11 +134,11 @@ export class SentWatch implements ProgressMember {
     const events = this.#select(changes)
     if (this.#asked.previous && events.some(lacksPrevious)) return false
     if (events.length === 0) return true
-    for (const event of events) {
-      const bytes = encodeEvent(event, changes.revision)
-      this.#gathered.push(bytes)
-      this.#bytes += bytes.length
-    }
+    const encoded = events.map((event) => encodeEvent(event, changes.revision))
+    const bytes = encoded.reduce((sum, { length }) => sum + length, 0)
+    if (!this.#asked.mayFragment && this.#bytes + bytes > joinedBytes) this.#flush()
+    for (const event of encoded) this.#gathered.push(event)
+    this.#bytes += bytes
     this.#revision = changes.revision
     this.#revisionCount++
     return true
@@ -178,13 +179,17 @@ export class SentWatch implements ProgressMember {
   #sendLarge(changes: ReadonlyArray<Changes>): void {
     const { call } = this.#out
     this.#flush()
-    const events = changes.flatMap((one) => this.#select(one).map((event) => ({ event, revision: one.revision })))
-    const bytes = events.reduce((sum, dated) => sum + weigh(dated), 0)
+    const revisions = changes.map((one) => this.#select(one).map((event) => ({ event, revision: one.revision })))
+      .filter((events) => events.length > 0)
+    const bytes = revisions.flat().reduce((sum, dated) => sum + weigh(dated), 0)
     const refusal = call.ticket.take("streamBytes", bytes, true)
     if (refusal !== null) return call.fail(refusal)
-    const head = this.#makeHead(events.at(-1)!.revision)
+    // Their sizes are not known yet, so each revision has a response of its own.
+    const responses = revisions.map((events) =>
+      sendLargeResponse(call, this.#makeHead(events[0]!.revision), events, this.#asked.mayFragment)
+    )
     this.#isSendingLarge = true
-    this.#out.reserve(sendLargeResponse(call, head, events, this.#asked.mayFragment), () => {
+    this.#out.reserve(Effect.all(responses, { discard: true }), () => {
       call.ticket.give("streamBytes", bytes)
       this.#isSendingLarge = this.#isQuiet = false
       this.#goOn()

@@ -35,8 +35,10 @@ export class WatchStream implements Receiver<"WatchRequest"> {
     else if (progress_request !== undefined) this.#out.progress.request()
   }
 
-  /** The watches go on without further requests. */
-  finish(): void {}
+  /** The watches go on without further requests. jetcd cancels its watch first, and never closes the stream itself. */
+  finish(): void {
+    if (this.#watches.size === 0) this.#call.end()
+  }
 
   #create(id: Int64, asked: Asked): void {
     const { backend, ticket, timeout } = this.#call

@@ -116,6 +116,17 @@ describe("a watch", () => {
       yield* w.expect(`#0 r${r + 1} a=1@${r + 1}`)
     }))
 
+  it.live("ends its stream if the client has cancelled it and sends no more", () =>
+    onEtcd(function*(etcd) {
+      const r = yield* begin(etcd)
+      const w = yield* openWatching(etcd, { timeoutMs: 30_000 })
+      yield* w.send({ create_request: { key: "a" } })
+      yield* w.send({ cancel_request: { watch_id: 0 } })
+      w.raw.end()
+      yield* w.expect(`#0 r${r} created`, `#0 r${r} canceled`)
+      assert.strictEqual((yield* Effect.flip(w.next)).code, 0)
+    }))
+
   it.live("keeps the first previous entry after a compaction of everything, as after a restore", () =>
     onEtcd(function*(etcd) {
       const r = yield* begin(etcd)
@@ -169,6 +180,17 @@ describe("large responses", () => {
       yield* w.expect(`#0 r${r + 3} ${events.join(" ")}`)
       yield* w.create({ ...all, start_revision: r + 1, fragment: true })
       yield* w.expect(...events.map((event, i) => `#1 r${r + 3} ${i < 2 ? "fragment " : ""}${event}`))
+    }))
+
+  it.live("join revisions only up to 4 MiB", () =>
+    onEtcd(function*(etcd) {
+      const r = yield* begin(etcd)
+      yield* fill(etcd, 8)
+      const w = yield* openWatching(etcd)
+      yield* w.create({ ...all, start_revision: r + 1 })
+      for (const some of [keys.slice(0, 3), keys.slice(3, 6), keys.slice(6, 8)]) {
+        assert.deepStrictEqual((yield* w.next).events.map(({ kv }: Message) => `${kv.key}`), some)
+      }
     }))
 
   it.live("have all previous values, and nothing comes between their pieces", () =>

@@ -1,4 +1,6 @@
 /** The service `Lease`. */
+import type { LeaseNotFound, Leases } from "@distkv/core"
+import { denyKey } from "@distkv/core/internal"
 import { Effect, Stream } from "effect"
 import { type Call, duplex, type Method, unary } from "../calls/Method.ts"
 import { beyondLimit, statuses } from "../calls/Status.ts"
@@ -37,10 +39,22 @@ const grant = Effect.fnUntraced(function*(call: Call<"LeaseGrantResponse">, requ
   return { header: node.header(present?.revision), ID: lease.id, TTL: toSeconds(lease.ttl) }
 })
 
+/** Looks for a lease among those of all credentials. An admin has done so already. */
+const findForeign = (
+  { caller, node, timeout }: Pick<Call<"HeaderResponse">, "caller" | "node" | "timeout">,
+  absent: LeaseNotFound
+): ReturnType<Leases["get"]> =>
+  caller.backend === node.backend ? Effect.fail(absent) : node.backend.kv.leases.get(absent.lease, { timeout })
+
 const revoke = (call: Call<"HeaderResponse">, { ID }: Received<"LeaseRevokeRequest">): void => {
   const id = toLeaseId(ID)
   if (id === null) return call.fail(statuses.leaseNotFound)
-  const revocation = call.backend.kv.leases.revoke(id, { timeout: call.timeout })
+  const revocation = call.backend.kv.leases.revoke(id, { timeout: call.timeout }).pipe(
+    Effect.catchTag(
+      "LeaseNotFound",
+      (absent) => Effect.andThen(findForeign(call, absent), Effect.fail(statuses.permissionDenied))
+    )
+  )
   call.fork(Effect.map(revocation, ({ revision }) => ({ header: call.node.header(revision) })))
 }
 
@@ -50,6 +64,12 @@ const describe = (call: Call<"LeaseTimeToLiveResponse">, { ID, keys }: Received<
   if (id === null) return call.reply(unknown())
   call.fork(
     call.backend.kv.leases.get(id, { timeout: call.timeout }).pipe(
+      // "Expired" would tell the client that another token's lock or registration has ended.
+      Effect.catchTag("LeaseNotFound", (absent) => findForeign(call, absent)),
+      Effect.filterOrFail(
+        (lease) => lease.keys.every((key) => denyKey(call.caller.rights, key) === null),
+        () => statuses.permissionDenied
+      ),
       Effect.map((lease) => ({
         header: call.node.header(),
         ID,

@@ -110,15 +110,27 @@ describe("etcd's leases", () => {
     }, { node: withLeases(() => ({ list: () => Effect.succeed(all) })) })
   })
 
-  it.live("do not exist for other tokens", () =>
+  it.live("are shown to other tokens that may read their keys, which neither renew nor revoke them", () =>
     onEtcd(function*(etcd) {
       const [ada, bob] = [yield* connectAs(etcd, "ada", "write"), yield* connectAs(etcd, "bob", "write")]
       const admin = yield* connectAs(etcd, "eve", "admin")
       const { ID } = yield* ada.call("Lease.LeaseGrant", { TTL: 60 })
       assert.deepStrictEqual(yield* Effect.forEach([ada, bob, admin], (one) => keepAlive(one, ID)), [60, 0, 60])
-      assert.strictEqual((yield* bob.call("Lease.LeaseTimeToLive", { ID })).TTL, -1)
+      yield* ada.call("KV.Put", { key: "a/1", lease: ID })
+      const [inside, outside] = [
+        yield* connectAs(etcd, "in", "read", "a/"),
+        yield* connectAs(etcd, "out", "read", "b/")
+      ]
+      const denied = { code: 7, details: "etcdserver: permission denied" }
+      for (const other of [bob, inside]) {
+        const { grantedTTL, keys } = yield* other.call("Lease.LeaseTimeToLive", { ID, keys: true })
+        assert.deepStrictEqual([grantedTTL, `${keys}`], [60, "a/1"])
+      }
+      assert.deepStrictEqual(yield* Effect.flip(outside.call("Lease.LeaseTimeToLive", { ID })), denied)
+      assert.strictEqual((yield* outside.call("Lease.LeaseTimeToLive", { ID: 5 })).TTL, -1)
       assert.deepStrictEqual((yield* bob.call("Lease.LeaseLeases")).leases, [])
-      assert.deepStrictEqual(yield* Effect.flip(bob.call("Lease.LeaseRevoke", { ID })), notFound)
+      assert.deepStrictEqual(yield* Effect.flip(bob.call("Lease.LeaseRevoke", { ID })), denied)
+      assert.deepStrictEqual(yield* Effect.flip(bob.call("Lease.LeaseRevoke", { ID: 5 })), notFound)
       assert.deepStrictEqual((yield* ada.call("Lease.LeaseLeases")).leases, [{ ID }])
     }))
 

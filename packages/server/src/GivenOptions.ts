@@ -13,7 +13,7 @@ const address = { host: true, port: true }
 const groups: { readonly [Name in Group]: Record<keyof NonNullable<ServerOptions[Name]>, unknown> } = {
   raft: address,
   http: address,
-  tls: { certFile: true, keyFile: true, clientCaFile: true },
+  tls: { certFile: true, keyFile: true, clientCaFile: true, clientRole: true },
   httpLimits,
   storage: {
     ...lmdbSettings,

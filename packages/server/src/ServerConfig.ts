@@ -20,6 +20,8 @@ export interface TlsFiles {
   readonly keyFile: string
   /** The authorities of client certificates. A certificate has the rights of the token that its common name names. */
   readonly clientCaFile?: string | undefined
+  /** The role, for all keys, of a certificate whose common name is not that of a token. Default: it is refused. */
+  readonly clientRole?: "read" | "write" | "admin" | undefined
 }
 
 /** `ServerOptions` with a value for each field. */

@@ -64,6 +64,8 @@ export interface HttpOptions {
       readonly keyFile: string
       /** The authorities of client certificates, whose common names select tokens. */
       readonly clientCaFile?: string | undefined
+      /** The role, for all keys, of a certificate whose common name is not that of a token. Default: it is refused. */
+      readonly clientRole?: "read" | "write" | "admin" | undefined
     }
     | undefined
   /** Serve other machines without TLS, because a proxy terminates it. Callers still need credentials. */

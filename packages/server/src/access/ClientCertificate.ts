@@ -1,5 +1,5 @@
 /** The certificate that the client of a TLS connection has sent. */
-import { Unauthorized } from "@distkv/core"
+import { type AccessRole, Unauthorized } from "@distkv/core"
 import type { TLSSocket } from "node:tls"
 
 export interface ClientCertificate {
@@ -7,6 +7,8 @@ export interface ClientCertificate {
   readonly name: string
   /** Milliseconds of the wall clock. */
   readonly expiresAt: number
+  /** Its role while the cluster has no token of that name; undefined if it is then refused. */
+  readonly role: AccessRole | undefined
   /** The answer while the cluster has no token of that name. */
   readonly unknown: Unauthorized
 }
@@ -24,7 +26,7 @@ const refusals: ReadonlyMap<string, Unauthorized> = new Map([
   ["INVALID_PURPOSE", refuse("is not for clients (clientAuth), or its issuer is not an authority")]
 ])
 
-const inspect = (socket: TLSSocket): ClientCertificate | Unauthorized | undefined => {
+const inspect = (socket: TLSSocket, role: AccessRole | undefined): ClientCertificate | Unauthorized | undefined => {
   const leaf = socket.getPeerX509Certificate()
   if (leaf === undefined) return undefined
   if (!socket.authorized) {
@@ -38,13 +40,15 @@ const inspect = (socket: TLSSocket): ClientCertificate | Unauthorized | undefine
   // Several common names come as an array.
   const name: unknown = leaf.toLegacyObject().subject?.CN
   if (typeof name !== "string") return refuse("must have exactly one common name: the name of a token")
-  const unknown = refuse(`names ${JSON.stringify(name)}, but the cluster has no such token: see distkv token create`)
-  return { name, expiresAt: leaf.validToDate.getTime(), unknown }
+  const unknown = refuse(
+    `names ${JSON.stringify(name)}, but the cluster has no such token: see distkv token create, or --tls-client-role`
+  )
+  return { name, expiresAt: leaf.validToDate.getTime(), role, unknown }
 }
 
 /** Call it after the handshake, before a server gets the connection. Returns the certificate if it is valid. */
-export const noteCertificate = (socket: TLSSocket): ClientCertificate | undefined => {
-  const found = inspect(socket)
+export const noteCertificate = (socket: TLSSocket, role: AccessRole | undefined): ClientCertificate | undefined => {
+  const found = inspect(socket, role)
   if (found !== undefined) noted.set(socket, found)
   return found instanceof Unauthorized ? undefined : found
 }

@@ -61,6 +61,8 @@ export class Gate {
   readonly #isLoopback: boolean
   /** By the hash of the secret. */
   readonly #tokens = new Map<string, Caller>()
+  /** The certificates that select no token, by their owner's id. */
+  readonly #certificates = new Map<string, Caller>()
   readonly #keys = new Map<string, Caller>()
   /** The last valid token of each connection, so that it is not hashed for each request. */
   readonly #last = new WeakMap<object, { readonly secret: string; readonly caller: Caller }>()
@@ -146,9 +148,15 @@ export class Gate {
     return this.#local ??= this.#makeCaller(local, this.#backend)
   }
 
-  #byCertificate({ expiresAt, name, unknown }: ClientCertificate): Identified {
+  #byCertificate({ expiresAt, name, role, unknown }: ClientCertificate): Identified {
     if (Date.now() > expiresAt) return expiredCertificate
     const token = this.#known?.findByName(name)
+    if (token === undefined && role !== undefined) {
+      const { rateLimit } = this.#options
+      const id = `CN:${hashSecret(name).slice(0, 60)}`
+      const rights = { name, role, prefixes: [] }
+      return this.#certificates.get(id) ?? this.#keep(this.#certificates, id, { rights, via: "certificate", rateLimit })
+    }
     if (token === undefined) {
       this.#unknown.add(unknown)
       return unknown
@@ -191,6 +199,11 @@ export class Gate {
         caller.end(`the token ${caller.rights.name} was revoked`)
         this.#tokens.delete(hash)
       }
+    }
+    for (const [id, caller] of this.#certificates) {
+      if (this.#known?.findByName(caller.rights.name) === undefined) continue
+      caller.end(`the certificate now has the rights of the token ${caller.rights.name}: connect again`)
+      this.#certificates.delete(id)
     }
     if (this.#isOpen) return
     this.#local?.end(noToken.message)

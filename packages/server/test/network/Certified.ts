@@ -11,13 +11,15 @@ import { issue, type Issued, writePair } from "./Certificates.ts"
 
 export type Pair = Pick<Issued, "cert" | "key">
 
-const start = Effect.fnUntraced(function*(options: HttpServerOptions) {
+type Setup = HttpServerOptions & { readonly clientRole?: AccessRole }
+
+const start = Effect.fnUntraced(function*({ clientRole, ...options }: Setup) {
   const dir = yield* temporaryDirectory
   const own = yield* issue()
   const authority = yield* issue({ isAuthority: true })
   const clientCaFile = path.join(dir, "clients.crt")
   fs.writeFileSync(clientCaFile, authority.cert)
-  const tls = { ...writePair(dir, own), clientCaFile }
+  const tls = { ...writePair(dir, own), clientCaFile, clientRole }
   const context = yield* Layer.build(
     HttpServer.layerBound({ port: 0, drainTimeout: 0, operatorToken: Redacted.make(operator), tls, ...options }).pipe(
       Layer.provideMerge(DistKvLayer.memory),
@@ -37,5 +39,5 @@ export type Certified = Effect.Success<ReturnType<typeof start>>
 
 export const onCertified = (
   body: (node: Certified) => Generator<Effect.Effect<unknown, unknown, Scope.Scope>, void, never>,
-  options: HttpServerOptions = {}
+  options: Setup = {}
 ): Effect.Effect<void, unknown> => Effect.scoped(Effect.flatMap(start(options), (node) => Effect.gen(() => body(node))))

@@ -194,3 +194,39 @@ describe("a client certificate", () => {
       assert.include(refused.message, `the TLS client CA ${keyFile} contains no certificate`)
     }))
 })
+
+describe("with a role for all certificates", () => {
+  const options = { clientRole: "write" } as const
+
+  it.live("any name of the authority has it, and nobody else", () =>
+    onCertified(function*(node) {
+      const ask = yield* browse(node, yield* node.certify("system:node:a"))
+      assert.match(yield* ask(), /^200 .*"system:node:a".*"write"/)
+      assert.match(yield* ask("/v1/tokens"), /^403 /)
+      assert.match(yield* askOnce(node, yield* issue({ subject: "CN=system:node:a" })), /^401 /)
+      assert.match(yield* askOnce(node), /^401 /)
+    }, options))
+
+  it.live("each name has leases of its own", () =>
+    onCertified(function*(node) {
+      const connectAs = Effect.fnUntraced(function*(name: string) {
+        const { cert, key } = yield* node.certify(name)
+        const layer = RemoteDistKv.layer({ endpoints: [node.url], ca: node.ca, cert, key })
+        return Context.get(yield* Layer.build(layer), DistKv)
+      })
+      const { id } = yield* (yield* connectAs("system:a")).leases.grant({ ttl: "1 hour" })
+      assert.strictEqual((yield* Effect.flip((yield* connectAs("system:b")).leases.revoke(id)))._tag, "LeaseNotFound")
+      yield* (yield* connectAs("system:a")).leases.revoke(id)
+    }, options))
+
+  it.live("a token of that name wins, also for a watch that is open", () =>
+    onCertified(function*(node) {
+      const pair = yield* node.certify("shop")
+      let text = ""
+      const watching = yield* connect(node, pair)
+      watching.on("data", (piece) => text += piece)
+      yield* node.create("shop", "read", "other/")
+      assert.match(yield* askOnce(node, pair), /^200 .*"read"/)
+      yield* Effect.promise(() => vi.waitFor(() => assert.include(text, "the rights of the token shop"), 60_000))
+    }, options))
+})

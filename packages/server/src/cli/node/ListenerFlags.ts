@@ -3,11 +3,11 @@ import type { HostPort } from "@distkv/core"
 import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { Command } from "effect/cli"
-import { flawOfExposure } from "../../http/listener/Exposure.ts"
+import { flawOfClientRole, flawOfExposure } from "../../http/listener/Exposure.ts"
 import { etcdSettings, httpLimits } from "../../HttpSettings.ts"
 import type { ServerOptions } from "../../ServerConfig.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
-import { orUndefined, settingFlags, toggle, valued } from "../Flags.ts"
+import { choice, orUndefined, settingFlags, toggle, valued } from "../Flags.ts"
 
 export const listenerFlags = {
   certFile: orUndefined(
@@ -18,6 +18,11 @@ export const listenerFlags = {
     "tls-client-ca",
     SettingText.file,
     "Accept client certificates of these authorities; the common name selects the token of that name"
+  )),
+  clientRole: orUndefined(choice(
+    "tls-client-role",
+    ["read", "write", "admin"],
+    "Give this role to each certificate of --tls-client-ca whose common name is not that of a token"
   )),
   insecureHttp: toggle("insecure-http", "Serve other machines without TLS, because a proxy terminates it"),
   advertiseHttp: orUndefined(valued(
@@ -42,13 +47,16 @@ type ListenerOptions = Pick<
 /** The server's options from these flags. */
 export const listenerOptions = Effect.fnUntraced(function*(
   { host }: HostPort,
-  { certFile, clientCaFile, keyFile, ...options }: Command.Command.Config.Infer<typeof listenerFlags>
+  { certFile, clientCaFile, clientRole, keyFile, ...options }: Command.Command.Config.Infer<typeof listenerFlags>
 ): Effect.fn.Return<ListenerOptions, CommandFailed> {
-  const tls = certFile === undefined || keyFile === undefined ? undefined : { certFile, keyFile, clientCaFile }
+  const tls = certFile === undefined || keyFile === undefined
+    ? undefined
+    : { certFile, keyFile, clientCaFile, clientRole }
   if (tls === undefined && certFile !== keyFile) return yield* misused("--tls-cert and --tls-key must be used together")
   if (tls === undefined && clientCaFile !== undefined) {
     return yield* misused("--tls-client-ca needs --tls-cert and --tls-key")
   }
+  if (tls === undefined && clientRole !== undefined) return yield* misused(flawOfClientRole)
   const flaw = flawOfExposure({ host, tls, insecure: options.insecureHttp, advertise: options.advertiseHttp })
   return flaw === undefined ? { ...options, tls } : yield* misused(flaw)
 })

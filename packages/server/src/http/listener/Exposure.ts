@@ -22,6 +22,11 @@ export const isWildcard = (host: string): boolean => host === "0.0.0.0" || host 
 /** The host of a URL, without the brackets of an IPv6 address. */
 export const hostOf = (url: string): string => URL.parse(url)?.hostname.replace(/^\[(.*)\]$/, "$1") ?? url
 
+const roles: ReadonlyArray<string> = ["read", "write", "admin"]
+
+export const flawOfClientRole: string = "--tls-client-role must be read, write or admin, and needs --tls-client-ca " +
+  "(tls.clientRole and tls.clientCaFile in code)"
+
 /** The reason to refuse these options, or undefined. */
 export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }: Exposure): string | undefined => {
   if (tls !== undefined && insecure === true) {
@@ -30,6 +35,9 @@ export const flawOfExposure = ({ advertise, host = "127.0.0.1", insecure, tls }:
   if (tls === undefined && insecure !== true && !isLoopback(host)) {
     return `cannot serve HTTP on ${host} without TLS, because it is not a loopback address: add --tls-cert and ` +
       "--tls-key, or --insecure-http if a proxy terminates TLS (tls or insecureHttp in code)"
+  }
+  if (tls?.clientRole !== undefined && (tls.clientCaFile === undefined || !roles.includes(tls.clientRole))) {
+    return flawOfClientRole
   }
   if (advertise === undefined) return undefined
   const url = parseNodeUrl(advertise)

@@ -30,7 +30,8 @@ const contentsOf = ({ certFile, clientCaFile, keyFile }: TlsFiles): Effect.Effec
   ])
 
 /** The process may change its working directory before the files are read again. */
-const resolveFiles = ({ certFile, clientCaFile, keyFile }: TlsFiles): TlsFiles => ({
+const resolveFiles = ({ certFile, clientCaFile, clientRole, keyFile }: TlsFiles): TlsFiles => ({
+  clientRole,
   certFile: resolve(certFile),
   keyFile: resolve(keyFile),
   clientCaFile: clientCaFile === undefined ? undefined : resolve(clientCaFile)
@@ -43,7 +44,7 @@ export class ServedCertificate {
   pair: CertificatePair
   failedReloads = 0
   failedHandshakes = 0
-  readonly clients: CertifiedClients = new CertifiedClients()
+  readonly clients: CertifiedClients
   readonly #files: TlsFiles
   readonly #turn = Semaphore.makeUnsafe(1)
   /** Stamps of the contents in use, of those at the last poll, and of those that were reported as invalid. */
@@ -53,6 +54,7 @@ export class ServedCertificate {
   #remindAtMs = 0
 
   private constructor(files: TlsFiles, pair: CertificatePair, stamp: string) {
+    this.clients = new CertifiedClients(files.clientRole)
     this.#files = files
     this.pair = pair
     this.#used = this.#seen = stamp

@@ -1,7 +1,7 @@
 /** distkv's nodes, from this checkout. */
 import { bundleProgram, programFile, spawnNode } from "@distkv/harness"
 import { randomBytes } from "node:crypto"
-import { readFileSync } from "node:fs"
+import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { readBody } from "../Http.ts"
 import { Mismatch } from "../Judge.ts"
@@ -21,6 +21,13 @@ interface ClusterView {
   readonly members: ReadonlyArray<{ readonly voter: boolean }>
 }
 
+/** etcd's tests expect an empty store at revision 1, and a cluster that replicas found begins at the clock. */
+const chooseStart = (members: ReadonlyArray<Member>, dataDir: string): ReadonlyArray<string> => {
+  const first = members[0]!
+  if (existsSync(dataDir)) return []
+  return dataDir === first.dataDir ? ["--bootstrap"] : ["--join", first.peer]
+}
+
 export const distkv: Product = {
   name: "distkv",
   install: async () => bundleProgram(),
@@ -30,7 +37,7 @@ export const distkv: Product = {
       dataDir,
       flags: [
         ...["--etcd", "--node-id", name, "--http", address, "--raft", peer],
-        ...["--expect", String(members.length), ...members.flatMap((member) => ["--peers", member.peer])],
+        ...chooseStart(members, dataDir),
         ...electionMs === undefined
           ? []
           : ["--election-timeout", `${electionMs}ms`, "--heartbeat", `${electionMs / 10}ms`],

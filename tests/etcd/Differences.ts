@@ -9,6 +9,8 @@ const rows = {
   keys: "UTF-8",
   writeSize: "size of a write",
   leaseIds: "lease id",
+  joinedRevisions: "only up to 4 MiB",
+  finishedStreams: "once it has no watch",
   peerUrls: "ssh://",
   members: "changes of members",
   users: "users and roles",

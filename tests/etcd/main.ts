@@ -4,6 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { parseArgs } from "node:util"
+import { coreDns } from "./clients/CoreDns.ts"
+import { etcd3gw } from "./clients/Etcd3gw.ts"
+import { slowLink } from "./clients/SlowLink.ts"
 import { manual } from "./Differences.ts"
 import { goJudges } from "./go/Suites.ts"
 import { type Judge, Score } from "./Judge.ts"
@@ -18,7 +21,20 @@ import { distkv } from "./stores/Distkv.ts"
 import { etcd } from "./stores/Etcd.ts"
 import { traefik } from "./traefik/Traefik.ts"
 
-const judges: ReadonlyArray<Judge> = [edges, json, etcdctl, twin, ...goJudges, traefik, patroni, kubernetes, manual]
+const judges: ReadonlyArray<Judge> = [
+  edges,
+  json,
+  etcdctl,
+  twin,
+  ...goJudges,
+  coreDns,
+  etcd3gw,
+  slowLink,
+  traefik,
+  patroni,
+  kubernetes,
+  manual
+]
 
 const help = `usage: npm run judges -- [NAME…] [options]     without a name, all judges run
 

@@ -55,6 +55,12 @@ export const exceptions: ReadonlyArray<Exception> = [
     difference: "writeSize"
   },
   {
+    tests: ["TestWatchFragmentDisable"],
+    reason: "it expects ten revisions of 1 MiB in one response",
+    output: /expected 10 events with watch fragmentation, got 3/,
+    difference: "joinedRevisions"
+  },
+  {
     tests: ["TestMaintenanceSnapshotErrorInflight"],
     reason: "it opens the database file of an etcd in its own process",
     output: /cannot open database/

@@ -14,6 +14,7 @@ const unimplemented = /^UNIMPLEMENTED/
 export const knownAnswers: ReadonlyMap<string, Known> = new Map([
   ...known("keys", /^INVALID_ARGUMENT.*key/, "limits: a key of 10,000 bytes", "limits: a key that is not UTF-8"),
   ...known("leaseIds", /^INVALID_ARGUMENT.*lease/, "limits: the largest lease id"),
+  ...known("finishedStreams", /watcher range is empty.*}}$/, "json-keys: a watch of an inverted range"),
   ...known("peerUrls", /n0, ssh:..<address>, http:..<address>, false/, "etcdctl: member list"),
   ...known(
     "peerUrls",

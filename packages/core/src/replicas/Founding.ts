@@ -9,12 +9,11 @@
  * Invariant: if any two sets of discovered addresses have one replica in common that keeps its disk, only one
  * membership is ever accepted by a whole set. A member of a cluster promises and accepts nothing.
  */
-import { Clock, Effect, Random } from "effect"
+import { Effect, Random } from "effect"
 import { type Address, type Ballot, compareBallots, type Pledge } from "../domain/Identity.ts"
 import { findMember, foundedClusterId, type Membership } from "../domain/Membership.ts"
-import { chooseFirstRevision } from "../domain/order/FirstRevision.ts"
-import type { Revision } from "../domain/Position.ts"
 import type { BucketFounder } from "../node/BackupHook.ts"
+import { chooseOrigin } from "../node/Origin.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Answering } from "./Answering.ts"
 import type { Question } from "./Meeting.ts"
@@ -30,17 +29,6 @@ const yieldsFor = 3
 
 const withoutOrigin = "some replicas run version 0.3.0, so this cluster begins at revision 1: if it replaces another " +
   "one, reset resources that keep fencing tokens"
-
-export const chooseOrigin = Effect.fnUntraced(function*(least: number): Effect.fn.Return<Revision> {
-  const first = chooseFirstRevision({ nowMs: yield* Clock.currentTimeMillis, chance: yield* Random.next })
-  if (first.isClockBehind) {
-    yield* Effect.logWarning(
-      "this machine's clock is before 2026, so a new cluster may begin below the revisions of an earlier one: set the " +
-        "clock, and reset resources that keep fencing tokens"
-    )
-  }
-  return Math.max(first.revision, least) as Revision
-})
 
 const isBallot = (given: Ballot | undefined, ballot: Ballot): boolean =>
   given !== undefined && compareBallots(given, ballot) === 0

@@ -256,6 +256,9 @@ it("a replica's status says that it restores while it does", () => {
     key.startsWith("snapshots/") ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
   world.add()
   assertWaiting(world, "is being restored")
+  world.bucket.script = () => undefined
+  world.awaitServing(120 * T)
+  assert.deepStrictEqual(keysOf(world), ["a"])
 })
 
 it("random deployments and faults keep the invariants", () => {

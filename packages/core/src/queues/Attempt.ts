@@ -1,9 +1,11 @@
 /** One run of a job's handler, and the ending that follows from it. */
 import { Cause, Deferred, Effect, type Exit, type Fiber, Random, Result } from "effect"
 import { runCodec } from "../collections/Codec.ts"
+import { InvalidRequest } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { maxTxnOperations } from "../domain/Command.ts"
-import { invalid, isObject } from "../requests/Checks.ts"
+import { invalid } from "../requests/Checks.ts"
+import { txnCommand } from "../requests/TxnChecks.ts"
 import type { Op } from "../Txn.ts"
 import type { Ending } from "./Claim.ts"
 import type { Taken } from "./Engine.ts"
@@ -31,7 +33,7 @@ const describeCause = (cause: Cause.Cause<unknown>): string =>
 export class Attempt<A> {
   readonly taken: Taken
   private readonly source: JobSource<A>
-  private readonly ops: Array<Op> = []
+  private ops: ReadonlyArray<Op> = []
   /** Whichever comes first. So a handler that returns because it was stopped has not completed its job. */
   private readonly outcome = Deferred.makeUnsafe<Exit.Exit<unknown, unknown> | StopReason>()
   private reason: StopReason | null = null
@@ -76,13 +78,15 @@ export class Attempt<A> {
     if (Deferred.isDoneUnsafe(this.outcome)) {
       throw invalid("commit was called after its handler had ended: await the work")
     }
-    if (!ops.every((op) => isObject(op) && Object.values(op).some(isObject) && !("get" in op || "list" in op))) {
-      throw invalid("commit takes operations that write, as in commit(Op.set(…), ...await queue.ops(…))")
-    }
-    if (this.ops.length + ops.length > maxCommitOps) {
+    const then = [...this.ops, ...capture(ops)]
+    if (then.length > maxCommitOps) {
       throw invalid(`a job can commit at most ${maxCommitOps} operations: split it into several jobs`)
     }
-    this.ops.push(...capture(ops))
+    // A mistake shows in the handler, and never reaches a txn that other jobs share.
+    const checked = txnCommand({ then }, Infinity)
+    if (checked instanceof InvalidRequest) throw invalid(`the job's commit is no valid txn: ${checked.message}`)
+    if (then.some((op) => "get" in op || "list" in op)) throw invalid("commit takes only operations that write")
+    this.ops = then
   }
 
   private conclude(exit: Exit.Exit<unknown, unknown>): Effect.Effect<Ending> {

@@ -22,7 +22,7 @@ import {
 } from "./Layout.ts"
 import { untilAvailable } from "./Outages.ts"
 import type { Candidate } from "./Search.ts"
-import type { SharedTxn, Write } from "./SharedTxns.ts"
+import { joinWrites, type SharedTxn, type Write } from "./SharedTxns.ts"
 
 /** `attempts` includes this one. */
 export interface Claim extends Ready {
@@ -71,11 +71,7 @@ export const claim = Effect.fnUntraced(function*(
     chosen.map((one, index) => ({ ...one, queue, lease, revision, stored: elements[index]?.value ?? new Uint8Array() }))
 
   const firstClaim = chosen.slice(0, 1).map(({ id }) => Op.get(queue.claim + id))
-  const txn = kv.txn({
-    if: [...guards, ...riders.flatMap((write) => write.if)],
-    then: [...gets, ...sets, ...riders.flatMap(({ then }) => then)],
-    else: firstClaim
-  })
+  const txn = kv.txn({ ...joinWrites([{ if: guards, then: [...gets, ...sets] }, ...riders]), else: firstClaim })
   const sent = Effect.catchIf(txn, isTransient, () => untilAvailable(kv, txn))
   const result = yield* riders.length === 0 ? sent : Effect.orElseSucceed(sent, () => null)
   if (result === null) return []

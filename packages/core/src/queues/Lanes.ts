@@ -39,6 +39,10 @@ export class Lanes {
     this.rivals.set(lease, { seenAt: now, revision, claims: known?.revision === revision ? known.claims + 1 : 1 })
   }
 
+  hasRivalSince(ownLease: number, since: number): boolean {
+    return [...this.rivals].some(([lease, { seenAt }]) => lease !== ownLease && seenAt >= since)
+  }
+
   choose(candidates: ReadonlyArray<Candidate>, wanted: number, ownLease: number, now: number): Choice {
     for (const [lease, { seenAt }] of this.rivals) if (now - seenAt > activeMs) this.rivals.delete(lease)
     const others = [...this.rivals].filter(([lease]) => lease !== ownLease)

@@ -1,6 +1,7 @@
 /** The settlements that wait to share the txn of their queue's next claim. */
 import { Deferred, Effect } from "effect"
-import { countValueBytes, maxSharedBytes, type Write } from "./SharedTxns.ts"
+import type { Op } from "../Txn.ts"
+import { countValueBytes, isSummable, maxSharedBytes, type Write } from "./SharedTxns.ts"
 
 export interface Rider {
   readonly write: Write
@@ -13,13 +14,29 @@ export const answerRiders = (riders: ReadonlyArray<Rider>, isDone: boolean): voi
   for (const rider of riders) Deferred.doneUnsafe(rider.isDone, Effect.succeed(isDone))
 }
 
-/** Returns the first riders that fit into so many operations, and sends the others away. */
+/** Null for a range. */
+const findKey = (op: Op): string | null =>
+  "set" in op ? op.set.key : "delete" in op ? op.delete.key : "increment" in op ? op.increment.key : null
+
+/** Returns the riders that fit into so many operations and cannot conflict, and sends the others away. */
 export const boardRiders = (riders: ReadonlyArray<Rider>, room: number): ReadonlyArray<Rider> => {
-  let operations = 0
-  let bytes = 0
-  const fitting = riders.filter(({ write }) =>
-    (operations += write.then.length) <= room && (bytes += countValueBytes(write)) <= maxSharedBytes
-  )
-  answerRiders(riders.slice(fitting.length), false)
-  return fitting
+  const left = { operations: room, bytes: maxSharedBytes }
+  const changes = new Map<string | null, Op>()
+  const mayJoin = (op: Op): boolean => {
+    const key = findKey(op)
+    const other = changes.get(key)
+    return key !== null && (other === undefined || (isSummable(op) && isSummable(other)))
+  }
+  return riders.filter((rider) => {
+    const { then } = rider.write
+    const bytes = countValueBytes(rider.write)
+    if (then.length > left.operations || bytes > left.bytes || !then.every(mayJoin)) {
+      answerRiders([rider], false)
+      return false
+    }
+    left.operations -= then.length
+    left.bytes -= bytes
+    for (const op of then) changes.set(findKey(op), op)
+    return true
+  })
 }

@@ -7,7 +7,7 @@ import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { maxTxnOperations } from "../domain/Command.ts"
 import { isTransient } from "../recipes/Store.ts"
-import type { Guards, Ops } from "../Txn.ts"
+import { type Guards, type IncrementOp, Op, type Ops } from "../Txn.ts"
 
 /** It must not depend on the order in which it and concurrent writes are executed. */
 export interface Write {
@@ -32,9 +32,32 @@ interface Batch {
 /** Roughly the most bytes of values in a shared txn. */
 export const maxSharedBytes: number = 256 * 1024
 
-/** The operations of a job's commit have not been checked yet. */
 export const countValueBytes = ({ then }: Write): number =>
-  then.reduce((sum, op) => sum + (Number((op as { set?: { value?: { length?: number } } }).set?.value?.length) || 0), 0)
+  then.reduce((sum, op) => sum + ("set" in op ? op.set.value.length : 0), 0)
+
+/** Amounts below 2^40 have an exact sum. */
+export const isSummable = (op: Op): op is IncrementOp => {
+  if (!("increment" in op)) return false
+  const { by = 1, window } = op.increment
+  return window === undefined && Math.abs(by) < 2 ** 40
+}
+
+/** A txn can change a key only once, so the increments with which several jobs commit to one counter are summed. */
+export const joinWrites = (writes: ReadonlyArray<Write>): Write => {
+  const then: Array<Op> = []
+  const sums = new Map<string, { readonly at: number; readonly by: number }>()
+  for (const op of writes.flatMap((write) => write.then)) {
+    if (!isSummable(op)) {
+      then.push(op)
+      continue
+    }
+    const { by = 1, key } = op.increment
+    const before = sums.get(key) ?? { at: then.length, by: 0 }
+    sums.set(key, { at: before.at, by: before.by + by })
+    then[before.at] = Op.increment(key, { by: before.by + by })
+  }
+  return { if: writes.flatMap((write) => write.if), then }
+}
 
 export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
   let open: Batch | null = null
@@ -44,7 +67,7 @@ export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
       if (open === batch) open = null
       const { writes } = batch
       if (writes.length === 1) return Effect.succeed(false)
-      return kv.txn({ if: writes.flatMap((write) => write.if), then: writes.flatMap(({ then }) => then) }).pipe(
+      return kv.txn(joinWrites(writes)).pipe(
         Effect.map(({ succeeded }) => succeeded),
         Effect.catch((error) => isTransient(error) ? Effect.fail(error) : Effect.succeed(false))
       )

@@ -41,7 +41,7 @@ export interface TakerParts {
 /** The loop ends after this time without takers. With takers it searches again, in case the wall clock has jumped. */
 const idleMs = 60_000
 /** The longest pause of a process that is ahead of the others. */
-const maxYieldMs = 50
+const maxYieldMs = 100
 const fullPauseMs = 1000
 
 export class Takers {
@@ -188,9 +188,10 @@ export class Takers {
         return this.lanes.choose(rest, this.wanted, lease, this.parts.now())
       }
       const { chosen, isAhead } = choose()
-      if (!isAhead) return chosen
-      // The leader's claims take half as long as those of the others.
-      yield* Effect.sleep(Math.min(maxYieldMs, this.claimMs))
+      // The leader's claims are much faster than those of the others. Processes with slow jobs are not waited for.
+      const pauseMs = Math.min(maxYieldMs, 4 * this.claimMs)
+      if (!isAhead || !this.lanes.hasRivalSince(lease, this.parts.now() - 2 * pauseMs)) return chosen
+      yield* Effect.sleep(pauseMs)
       return choose().chosen
     })
   }

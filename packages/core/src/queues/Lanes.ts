@@ -19,7 +19,7 @@ interface Rival {
 
 export interface Choice {
   readonly chosen: ReadonlyArray<Candidate>
-  /** True if this process has run out of its own elements, while the others have many left. */
+  /** True if this process has run out of its own elements, while the others have more than it wants. */
   readonly isAhead: boolean
 }
 
@@ -51,6 +51,6 @@ export class Lanes {
     if (own.length > 0) return { chosen: own.slice(0, wanted), isAhead: false }
     // It helps out behind the elements that the others will take next, or may have taken already.
     const reserved = (3 + rank) * others.reduce((sum, [, { claims }]) => sum + claims, 0) + rank * wanted
-    return { chosen: candidates.slice(0, reserved + wanted).slice(-wanted), isAhead: candidates.length > reserved }
+    return { chosen: candidates.slice(0, reserved + wanted).slice(-wanted), isAhead: candidates.length > wanted }
   }
 }

@@ -15,8 +15,7 @@ export const answerRiders = (riders: ReadonlyArray<Rider>, isDone: boolean): voi
 }
 
 /** Null for a range. */
-const findKey = (op: Op): string | null =>
-  "set" in op ? op.set.key : "delete" in op ? op.delete.key : "increment" in op ? op.increment.key : null
+const findKey = (op: Op): string | null => "set" in op ? op.set.key : "delete" in op ? op.delete.key : null
 
 /** Returns the riders that fit into so many operations and cannot conflict, and sends the others away. */
 export const boardRiders = (riders: ReadonlyArray<Rider>, room: number): ReadonlyArray<Rider> => {

@@ -37,9 +37,8 @@ export const countValueBytes = ({ then }: Write): number =>
 
 /** Amounts below 2^40 have an exact sum. */
 export const isSummable = (op: Op): op is IncrementOp => {
-  if (!("increment" in op)) return false
-  const { by = 1, window } = op.increment
-  return window === undefined && Math.abs(by) < 2 ** 40
+  const increment = (op as Partial<IncrementOp>).set?.increment
+  return increment !== undefined && increment.window === undefined && Math.abs(increment.by ?? 1) < 2 ** 40
 }
 
 /** A txn can change a key only once, so the increments with which several jobs commit to one counter are summed. */
@@ -51,7 +50,7 @@ export const joinWrites = (writes: ReadonlyArray<Write>): Write => {
       then.push(op)
       continue
     }
-    const { by = 1, key } = op.increment
+    const { increment: { by = 1 }, key } = op.set
     const before = sums.get(key) ?? { at: then.length, by: 0 }
     sums.set(key, { at: before.at, by: before.by + by })
     then[before.at] = Op.increment(key, { by: before.by + by })

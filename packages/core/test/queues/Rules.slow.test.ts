@@ -135,7 +135,6 @@ describe("a backlog", () => {
       for (const id of cluster.ids) shop.work(id, () => Effect.void, { concurrency })
       assert.lengthOf(shop.drain(), jobs)
       const shares = cluster.ids.map((id) => shop.runs.filter(({ node }) => node === id).length / jobs)
-      console.log(shares, (countEntries() - before) / jobs)
       assert.isAbove(Math.min(...shares), 0.25)
       assert.isBelow((countEntries() - before) / jobs, entriesPerJob)
     }

@@ -21,7 +21,8 @@ export const isHash = (text: string): boolean => /^%%[\w-]{43}$/.test(text)
 /** A segment for any name: escaped, or hashed if it is too long or malformed. Different names get different ones. */
 export const segment = (name: string): string => {
   const escaped = escape(name)
-  return escaped.isWellFormed() && countUtf8Bytes(escaped) <= maxSegmentBytes ? escaped : hash(name)
+  const fits = 3 * escaped.length <= maxSegmentBytes || countUtf8Bytes(escaped) <= maxSegmentBytes
+  return fits && escaped.isWellFormed() ? escaped : hash(name)
 }
 
 /** A time in milliseconds as 16 digits, which sort like the times. It is rounded up, and clamped to what fits. */

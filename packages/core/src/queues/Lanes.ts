@@ -23,7 +23,7 @@ export interface Choice {
   readonly isAhead: boolean
 }
 
-/** Jobs that were added in a row go to the lanes in turn. Those that were each the first of a process are spread too. */
+/** Jobs added in a row go to the lanes in turn. Those that were each the first of a process are spread too. */
 const findLane = ({ turn, visibleAt }: Candidate, lanes: number): number => (turn + visibleAt) % lanes
 
 export class Lanes {

@@ -138,7 +138,8 @@ export const makeProcessLease = Effect.fnUntraced(function*(
     abandon,
     awaitTrust,
     onDoubt: (id, listener) => {
-      const listeners = isTrusted(id) ? current?.listeners.add(listener) : void listener()
+      const listeners = isTrusted(id) ? current?.listeners.add(listener) : undefined
+      if (listeners === undefined) listener()
       return () => void listeners?.delete(listener)
     }
   }

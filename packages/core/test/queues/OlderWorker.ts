@@ -1,4 +1,4 @@
-/** A model of the txns of a worker of 0.3.0. It knows no lanes or suspects, and drops the fields that it does not know. */
+/** A model of the txns of a worker of 0.3.0. It knows no lanes or suspects, and drops unknown fields. */
 import { Effect } from "effect"
 import { DistKv, Guard, Op } from "../../src/index.ts"
 

@@ -52,9 +52,9 @@ describe("a worker", () => {
     const { cluster, runs } = shop
     const [cut, other] = followersOf(cluster)
     shop.add(1)
-    shop.work(cut!, ({ data }) => data === 0 ? Effect.never : Effect.void)
+    shop.work(cut, ({ data }) => data === 0 ? Effect.never : Effect.void)
     cluster.run(1000)
-    const second = shop.work(other!, () => Effect.void)
+    const second = shop.work(other, () => Effect.void)
     cluster.run(7000)
     assert.deepStrictEqual(runs.map(({ end }) => end), [Infinity])
     assert.hasAllKeys(JSON.parse(new TextDecoder().decode(shop.list("queue/q/claim/")[0]!.value)), [
@@ -62,7 +62,7 @@ describe("a worker", () => {
       "pid",
       "start"
     ])
-    cluster.isolate(cut!)
+    cluster.isolate(cut)
     shop.drain()
     assert.isBelow(runs[0]!.end, runs[1]!.start)
     cluster.together(() => second.interruptUnsafe())

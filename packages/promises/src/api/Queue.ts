@@ -114,7 +114,7 @@ export interface Queue<A, In = A> {
   ) => Promise<ReadonlyArray<AddedJob>>
   /** The two operations that add one job, for one successful txn or `commit`. */
   readonly ops: (data: In, options?: Pick<JobOptions, "delay">) => Promise<ReadonlyArray<SetOp>>
-  /** Runs the handler for each job, through any outage, until the worker is closed. If it throws, the job is retried. */
+  /** Runs the handler for each job, through any outage, until `close`. If it throws, the job is retried. */
   readonly work: (handler: (job: Job<A>) => unknown, options?: WorkOptions) => Worker
   /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */
   readonly cancel: (id: string, options?: Abortable) => Promise<boolean>

@@ -142,6 +142,7 @@ describe("an increment", () => {
     const errors = [
       ...[
         "no such route",
+        "Idempotency-Key is for writes under /v1/kv and /key",
         'not a transaction: Expected no excess property at ["then"][0]["set"]["increment"]',
         'then[0]: the operation set has the unknown option "increment"',
         'the key "no such route" is not within a prefix of web'
@@ -152,6 +153,6 @@ describe("an increment", () => {
       Effect.provideService(Counter.increment("n"), DistKv, { ...kv, txn: () => Effect.fail(error) })
     )
     const tags = calls.map((call) => tagOf(cluster.exit(follower, call)))
-    assert.deepStrictEqual(tags, ["success", "success", "success", "InvalidRequest", "OutcomeUnknown"])
+    assert.deepStrictEqual(tags, ["success", "success", "success", "success", "InvalidRequest", "OutcomeUnknown"])
   })
 })

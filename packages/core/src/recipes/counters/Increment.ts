@@ -32,7 +32,7 @@ const refusalsOfOlder: ReadonlyArray<RegExp> = [
   /^(this call needs every member|not every member)/,
   /^then\[0\]: the operation set has the unknown option "increment"/,
   /^not a transaction: /,
-  /^no such route/
+  /^(no such route|Idempotency-Key is for writes under)/
 ]
 
 const isUnsupported = ({ message }: InvalidRequest): boolean => refusalsOfOlder.some((words) => words.test(message))

@@ -12,6 +12,7 @@ import { etcdProtocol } from "./sections/etcd/protocol.ts"
 import { footprint } from "./sections/footprint.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
+import { jobs } from "./sections/jobs.ts"
 import { leases } from "./sections/leases.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
@@ -31,6 +32,7 @@ const everything: ReadonlyArray<Section> = [
   ttl,
   history,
   workflows,
+  jobs,
   footprint,
   cost,
   stress,

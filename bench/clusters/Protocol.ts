@@ -43,3 +43,14 @@ export type ClientReply =
   /** `ended` counts all watches of the process that have ended so far. */
   | { readonly answer: "watch"; readonly ended: number }
   | { readonly answer: "failed"; readonly message: string }
+
+/** A step of a replica in the section `jobs`. */
+export interface CountRequest {
+  readonly ask: string
+  readonly amount: number
+}
+
+export interface CountReply {
+  readonly answer: "count"
+  readonly count: number
+}

@@ -14,7 +14,16 @@ import { mergeHistograms, summarizeLatency } from "../load/Percentiles.ts"
 import type { EtcdCluster } from "./EtcdCluster.ts"
 import { defaultLimitMs, longLimitMs } from "./Limits.ts"
 import { ownPrograms, startScript } from "./Programs.ts"
-import type { Assignment, ClientReply, ClientRequest, NodeReport, ServiceReply, ServiceRequest } from "./Protocol.ts"
+import type {
+  Assignment,
+  ClientReply,
+  ClientRequest,
+  CountReply,
+  CountRequest,
+  NodeReport,
+  ServiceReply,
+  ServiceRequest
+} from "./Protocol.ts"
 
 /** n1, n2, … */
 export const nodeIds = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i + 1}`)
@@ -34,9 +43,9 @@ const launch = (assignment: Assignment, program = ownPrograms.service, env: Read
   startScript(program, [JSON.stringify(assignment)], env)
 
 /** Sends a request to a service or a client, and waits for the reply. A reply of failure becomes an error. */
-export const request = <Reply extends ServiceReply | ClientReply = ServiceReply>(
+export const request = <Reply extends ServiceReply | ClientReply | CountReply = ServiceReply>(
   child: ChildProcess,
-  message: ServiceRequest | ClientRequest,
+  message: ServiceRequest | ClientRequest | CountRequest,
   limitMs = longLimitMs
 ): Promise<Reply> =>
   new Promise((resolve, reject) => {

@@ -16,12 +16,12 @@ export interface Project {
   readonly entry: string
 }
 
-/** `spec` is what `npm install` takes. */
-export const install = async (root: string, spec: string): Promise<Project> => {
-  console.error(`installing ${spec}`)
+/** `specs` are what `npm install` takes. */
+export const install = async (root: string, ...specs: ReadonlyArray<string>): Promise<Project> => {
+  console.error(`installing ${specs.join(", ")}`)
   mkdirSync(root, { recursive: true })
   writeFileSync(join(root, "package.json"), '{ "private": true }\n')
-  await readOutput(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", spec], { cwd: root })
+  await readOutput(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", ...specs], { cwd: root })
   const project = { root, probe: join(root, "probe.mjs"), entry: join(root, "entry.mjs") }
   cpSync(join(import.meta.dirname, "probe.mjs"), project.probe)
   writeFileSync(project.entry, 'export * from "distkv/promises"\n')

@@ -1,6 +1,7 @@
 /** The performance targets, and tables that compare results with them. */
 import { release } from "../footprint/Installs.ts"
 import { findSampleRatio, findSize, startRatios } from "../footprint/Samples.ts"
+import { computeCostRatio, findInRow, findLeastShare, jobRows } from "../jobs/Turns.ts"
 import { findLatestEvent, findListMemoryRatio } from "./EtcdFigures.ts"
 import {
   cpuTime,
@@ -201,6 +202,13 @@ const targets: ReadonlyArray<Target> = [
       same(2),
       findRatioWithInterval(`reading, ${due}`, "short backlog", "long backlog")
     )
+  ),
+  ...Object.entries(jobRows).map(([row, { label, most }]) =>
+    atMost("jobs", `ratio of processor time, ${label}`, same(most), findInRow(row, computeCostRatio))
+  ),
+  atMost("jobs", "log entries for a job, one worker each", same(1.7), findInRow("single", ({ own }) => own.entries)),
+  ...(["backlog", "single"] as const).map((row) =>
+    atLeast("jobs", `least share of a replica, ${jobRows[row].label}`, same(0.25), findInRow(row, findLeastShare))
   ),
   ...startRatios.flatMap(([own, rival, cpu, memory]) => [
     atMost(

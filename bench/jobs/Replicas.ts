@@ -1,0 +1,60 @@
+/** Three replicas of a service: each with an embedded node, or all with one Redis. */
+import { drawPort, end, pidOf } from "@distkv/harness"
+import { randomUUID } from "node:crypto"
+import { join } from "node:path"
+import { startScript } from "../clusters/Programs.ts"
+import type { CountReply } from "../clusters/Protocol.ts"
+import { request } from "../clusters/Services.ts"
+import { cpuMicros } from "../clusters/Usage.ts"
+import { install, ioredis } from "../footprint/Installs.ts"
+import { type Redis, startRedis } from "../footprint/Redis.ts"
+import type { Place } from "./Backends.ts"
+import type { Step } from "./replica.ts"
+
+export const bullmq = "bullmq@6.9.0"
+
+export interface Replicas {
+  /** Has each replica take the step, and returns their answers. */
+  readonly ask: (step: Step["ask"], amount?: number) => Promise<ReadonlyArray<number>>
+  /** The processor time of all processes so far. */
+  readonly readMicros: () => number
+  readonly stop: () => Promise<void>
+}
+
+const startReplicas = (places: ReadonlyArray<Place>, redis?: Redis): Replicas => {
+  const script = new URL("replica.ts", import.meta.url)
+  const children = places.map((place, i) => startScript(script, [`${i}`], { BENCH_PLACE: JSON.stringify(place) }))
+  const pids = [...children.map(pidOf), ...redis === undefined ? [] : [redis.pid]]
+  return {
+    ask: (ask, amount = 0) =>
+      Promise.all(children.map(async (child) => (await request<CountReply>(child, { ask, amount })).count)),
+    readMicros: () => pids.reduce((sum, pid) => sum + cpuMicros(pid), 0),
+    stop: async () => {
+      await Promise.all(children.map((child) => end(child)))
+      await redis?.stop()
+    }
+  }
+}
+
+export const startEmbedded = async (folder: string): Promise<Replicas> => {
+  const host = "127.0.0.1"
+  const ports = [await drawPort(), await drawPort(), await drawPort()]
+  const common = { peers: ports.map((port) => `${host}:${port}`), expect: 3, secret: randomUUID(), signals: false }
+  return startReplicas(ports.map((port) => ({
+    node: { ...common, dataDir: join(folder, `${port}`), raft: { host, port }, logLevel: "error", timeout: "2m" }
+  })))
+}
+
+export const startWithRedis = async (project: string): Promise<Replicas> => {
+  await install(project, bullmq, ioredis)
+  // A rewrite of the file runs in a child process, whose time would not be counted.
+  const redis = await startRedis(project, [
+    "--appendonly",
+    "yes",
+    "--appendfsync",
+    "always",
+    "--auto-aof-rewrite-percentage",
+    "0"
+  ])
+  return startReplicas([1, 2, 3].map(() => ({ redisPort: redis.port, project })), redis)
+}

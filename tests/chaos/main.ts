@@ -17,6 +17,7 @@ import { host } from "./host/host.ts"
 import { platforms } from "./platforms/platforms.ts"
 import { replicas } from "./replicas/replicas.ts"
 import { UsageError } from "./run/Options.ts"
+import { service } from "./service/service.ts"
 import { shared } from "./shared/killOwners.ts"
 import { shop } from "./shop/shop.ts"
 
@@ -35,6 +36,7 @@ const commands = new Map([
   ["client", client],
   ["disks", disks],
   ["shop", shop],
+  ["service", service],
   ["access", access],
   ["limits", limits],
   ["flood", flood],

@@ -31,7 +31,7 @@ const limits = [["live", "liveMiB", 16], ["anonymous", "anonymousMiB", 64]] as c
 export const countRoundsWithoutKills = (rounds: number): number => rounds < minRounds ? 0 : Math.floor(rounds / 3)
 
 /** The amount by which all of the last third lie above all of the first third. Single peaks do not count. */
-const measureGrowth = (values: ReadonlyArray<number>): number => {
+export const measureGrowth = (values: ReadonlyArray<number>): number => {
   const third = Math.ceil(values.length / 3)
   return Math.max(0, minimum(values.slice(-third)) - maximum(values.slice(0, third)))
 }

@@ -27,11 +27,11 @@ export const packCheckout = (directory: string): string => {
   return join(directory, name)
 }
 
-export const installTarball = (directory: string, tarball: string): Project => {
+export const installTarball = (directory: string, tarball: string, others: ReadonlyArray<string> = []): Project => {
   createProject(directory)
   // `npm run` sets this variable, which would make the checkout the project.
   const env = { ...process.env, npm_config_local_prefix: undefined }
-  execFileSync("npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts", tarball], {
+  execFileSync("npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts", tarball, ...others], {
     cwd: directory,
     env,
     stdio: ["ignore", "ignore", 2]

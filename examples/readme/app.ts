@@ -1,16 +1,15 @@
 import { open } from "distkv/promises"
 import express from "express"
-import { setInterval } from "node:timers/promises"
 import { z } from "zod"
 
-const kv = await open({ dataDir: "./data" })
-const config = kv.collection("config/", z.object({ perMinute: z.number() }))
-const limits = await config.live("limits") // typed, and kept current in every replica
+const kv = await open({ dataDir: "./data", thread: true })
 
-void kv.whileLeader("scheduler", async ({ signal }) => { // on one replica, and on another if that is lost
-  for await (const _ of setInterval(1000, null, { signal })) console.log("tick", limits.get())
-}, { ttl: "10s", onError: console.error }) // after an error, it campaigns again
+const mails = kv.queue("mails", z.object({ to: z.email() })) // typed jobs, which no crash loses
+mails.work(({ data }) => console.log("mail to", data.to)) // retried if it throws
+
+kv.cron("report", "*/5 * * * * *", ({ scheduledAt }) => console.log("report", scheduledAt)) // once for all replicas
+
 express()
-  .put("/limits", express.json(), async (req, res) => res.json(await config.set("limits", req.body)))
+  .post("/mails", express.json(), async (req, res) => res.json(await mails.add(req.body)))
   .post("/invoices", (_, res) => kv.withLock("invoices", async ({ token }) => res.json({ token }))) // one at a time
   .listen(Number(process.env["PORT"] ?? 3000), "127.0.0.1")

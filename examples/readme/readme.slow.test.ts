@@ -50,42 +50,46 @@ it("the README shows the files of this folder", () => {
   assert.deepStrictEqual([app, withEffect], [read("app.ts"), read("effect.ts")])
 })
 
-it.live("the Express program ticks with the live value, and takes the lock", () =>
+it.live("the Express program runs its job and its schedule, and takes the lock", () =>
   Effect.gen(function*() {
     const { call, output } = yield* start(yield* makeProject(app))
-    yield* waitFor(Effect.sync(output), (text) => text.includes("tick null"))
-    yield* call("PUT", "/limits", { perMinute: 60 })
-    yield* waitFor(Effect.sync(output), (text) => text.includes("tick { perMinute: 60 }"))
+    yield* call("POST", "/mails", { to: "ann@example.com" })
+    yield* waitFor(Effect.sync(output), (text) => text.includes("mail to ann@example.com"))
     assert.isAbove((yield* call("POST", "/invoices")).token, 0)
+    yield* waitFor(Effect.sync(output), (text) => /^report .*[05]\.000Z$/m.test(text))
   }))
 
-it.live("it survives an error of its leader's body, and gives up the leadership on SIGTERM and SIGINT", () =>
+it.live("it retries a job that throws, and ends on SIGTERM and SIGINT", () =>
   Effect.gen(function*() {
-    const failing = app
-      .replace("  for await", '  if (runs++ === 0) throw "the first run fails"\n$&')
-      .replace("console.error", "console.log")
-      .replace('"10s"', '"1h"')
-    const folder = yield* makeProject(`let runs = 0\n${failing}`)
+    const failing = app.replace(
+      '({ data }) => console.log("mail to", data.to)',
+      '({ attempt }) => attempt === 1 ? Promise.reject("the first attempt fails") : console.log("retried")'
+    )
+    const folder = yield* makeProject(failing)
     for (const signal of ["SIGTERM", "SIGINT"] as const) {
-      const { child, ended, output } = yield* start(folder)
-      yield* waitFor(Effect.sync(output), (text) => text.includes("the first run fails\ntick null"))
+      const { call, child, ended, output } = yield* start(folder)
+      yield* call("POST", "/mails", { to: "ann@example.com" })
+      yield* waitFor(Effect.sync(output), (text) => text.includes("retried"))
       child.kill(signal)
       assert.deepStrictEqual(yield* ended, [null, signal])
     }
   }))
 
-it.live("as three replicas, they share the value, the lock and the leadership", () =>
+it.live("as three replicas, they share the lock, the queue and the schedule", () =>
   Effect.gen(function*() {
-    const folder = yield* makeProject(app.replace(/^const kv = await open.*\n/m, () => replicas))
+    // With the long lease, no pause of the machine makes a report run again.
+    const quick = app.replace("*/5", "*").replace("scheduledAt))", 'scheduledAt), { leaseTtl: "1h" })')
+    const folder = yield* makeProject(quick.replace(/^const kv = await open.*\n/m, () => replicas))
     const ports = yield* Effect.all([freePort, freePort, freePort])
     const shared = { SECRET: crypto.randomUUID(), PEERS: ports.map((port) => `127.0.0.1:${port}`).join() }
     const all = yield* Effect.forEach(ports, (RAFT) => start(folder, { ...shared, RAFT }))
     const tokens = yield* Effect.forEach(all, ({ call }) => Effect.map(call("POST", "/invoices"), ({ token }) => token))
     assert.isTrue(tokens[0] < tokens[1]! && tokens[1]! < tokens[2]!, tokens.join())
-    const others = all.filter(({ output }) => !output().includes("tick"))
-    yield* (others[0] ?? all[0]).call("PUT", "/limits", { perMinute: 60 })
-    const ticking = Effect.sync(() => all.filter(({ output }) => output().includes("tick { perMinute: 60 }")))
-    assert.lengthOf(yield* waitFor(ticking, ({ length }) => length > 0), 1)
+    yield* Effect.forEach(all, ({ call }, i) => call("POST", "/mails", { to: `user${i}@example.com` }))
+    const find = (line: RegExp) => Effect.sync(() => all.flatMap(({ output }) => output().match(line) ?? []))
+    yield* waitFor(find(/^mail to .*\n/gm), (mails) => new Set(mails).size === 3)
+    const reports = yield* waitFor(find(/^report .*\n/gm), ({ length }) => length >= 3)
+    assert.deepStrictEqual(reports, [...new Set(reports)])
   }))
 
 it.live("the Effect program runs both bodies, and ends", () =>

@@ -13,6 +13,9 @@ const read = (file: string): string => fs.readFileSync(path.join(import.meta.dir
 const [app = "", withEffect = "", replicas = ""] = [...read("../../README.md").matchAll(/^```ts\n(.*?)^```/gms)]
   .map(([, code]) => code)
 
+/** From the sources, a thread doubles the cost of a start. So only the first test keeps it. */
+const dropThread = (code: string): string => code.replace(", thread: true", "")
+
 const makeProject = (code: string) =>
   Effect.acquireRelease(
     Effect.sync(() => {
@@ -65,7 +68,7 @@ it.live("it retries a job that throws, and ends on SIGTERM and SIGINT", () =>
       '({ data }) => console.log("mail to", data.to)',
       '({ attempt }) => attempt === 1 ? Promise.reject("the first attempt fails") : console.log("retried")'
     )
-    const folder = yield* makeProject(failing)
+    const folder = yield* makeProject(dropThread(failing))
     for (const signal of ["SIGTERM", "SIGINT"] as const) {
       const { call, child, ended, output } = yield* start(folder)
       yield* call("POST", "/mails", { to: "ann@example.com" })
@@ -79,7 +82,7 @@ it.live("as three replicas, they share the lock, the queue and the schedule", ()
   Effect.gen(function*() {
     // With the long lease, no pause of the machine makes a report run again.
     const quick = app.replace("*/5", "*").replace("scheduledAt))", 'scheduledAt), { leaseTtl: "1h" })')
-    const folder = yield* makeProject(quick.replace(/^const kv = await open.*\n/m, () => replicas))
+    const folder = yield* makeProject(quick.replace(/^const kv = await open.*\n/m, () => dropThread(replicas)))
     const ports = yield* Effect.all([freePort, freePort, freePort])
     const shared = { SECRET: crypto.randomUUID(), PEERS: ports.map((port) => `127.0.0.1:${port}`).join() }
     const all = yield* Effect.forEach(ports, (RAFT) => start(folder, { ...shared, RAFT }))

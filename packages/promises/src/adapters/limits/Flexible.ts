@@ -19,7 +19,7 @@ export const flexibleLimiter = <Settings, Limiter>(
   options: LimiterOptions = {}
 ): new(settings: Omit<Settings, "storeClient">) => Limiter => {
   const counters = new Counters("flexibleLimiter", kv, options)
-  const { RateLimiterMemcache, RateLimiterRes } = (library as Partial<typeof library> | undefined) ?? {}
+  const { RateLimiterMemcache, RateLimiterRes } = { ...library }
   if (typeof RateLimiterMemcache !== "function" || typeof RateLimiterRes !== "function") {
     throw invalid("flexibleLimiter needs the module rate-limiter-flexible as its second argument")
   }

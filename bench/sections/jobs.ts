@@ -46,7 +46,7 @@ const makeTable = (raw: ReadonlyArray<Pair>): Table => ({
 const play = async (row: RowName, own: Replicas, rival: Replicas, plan: Plan): Promise<ReadonlyArray<Pair>> => {
   const take = (side: Replicas) => loads[row](side, plan.seconds)
   const pairs: Array<Pair> = []
-  const warmRounds = plan.warmUp === 0 ? 0 : row === "long" ? 8 : 2
+  const warmRounds = plan.warmUp === 0 ? 0 : row === "long" ? 5 : 2
   for (let round = 1 - warmRounds; round <= plan.rounds; round++) {
     const pair = round % 2 === 0
       ? { row, own: await take(own), rival: await take(rival) }

@@ -64,7 +64,7 @@ type GivenOp<Call extends (txn: never) => unknown> = Parameters<Call>[0] extends
   { then?: ReadonlyArray<infer O> | undefined } ? O : unknown
 
 /** Written as for 0.3.0. This and the next stop compiling if one of the released unions gains a member. */
-const nameOperation = (op: Op | Core.Op | GivenOp<DistKv["txn"]> | GivenOp<Core.DistKv["Service"]["txn"]>): string => {
+const nameOperation = (op: Op | Core.Op): string => {
   if ("set" in op) return `set of ${op.set.value.length} bytes, for ${typeof op.set.ttl}`
   return "delete" in op || "deleteRange" in op || "get" in op || "list" in op ? "other" : op satisfies never
 }
@@ -79,6 +79,8 @@ const readResponse = (response: (TxnResult | Core.TxnResult)["responses"][number
 it("the released unions of operations and responses gain no member, and an increment has its own types", async () => {
   const kv = await openForTest()
   const { responses } = await kv.txn({ then: [Op.increment("n"), Op.set("k", ""), Op.get("n")] })
+  expectTypeOf<GivenOp<DistKv["txn"]>>().toEqualTypeOf<Op>()
+  expectTypeOf<GivenOp<Core.DistKv["Service"]["txn"]>>().toEqualTypeOf<Core.Op>()
   expectTypeOf(responses[0].value).toEqualTypeOf<number>()
   expectTypeOf(responses[1]).not.toHaveProperty("value")
   expectTypeOf(responses[2]).toEqualTypeOf<Entry | null>()

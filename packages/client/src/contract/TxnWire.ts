@@ -130,7 +130,7 @@ export const parseTxn = (text: string): Result.Result<Txn, InvalidRequest> => {
 const previous = { previous: Schema.optionalKey(Schema.NullOr(EntryJson)) }
 
 /** The response to an increment has these too. Its type omits them, since programs know an entry by its `value`. */
-const counted: Record<never, never> = {
+const counted: object = {
   value: Schema.optionalKey(Schema.Int),
   endsInMs: Schema.optionalKey(Schema.NullOr(Schema.Int))
 }

@@ -34,8 +34,13 @@ export const parseInstants = (pattern: string, timeZone: string): Result.Result<
   if (Result.isFailure(parsed)) {
     return refuse(`${title} is invalid: ${String(parsed.failure).replace(/^\w*Error: (CronPattern: )?/, "")}`)
   }
-  const findNext = (after: number): number =>
-    parsed.success.nextRun(DateTime.toDateUtc(DateTime.makeUnsafe(after)))?.getTime() ?? Infinity
+  // A ticker asks many times between two instants.
+  const known = { after: 0, next: 0 }
+  const findNext = (after: number): number => {
+    if (after >= known.after && after < known.next) return known.next
+    known.after = after
+    return known.next = parsed.success.nextRun(DateTime.toDateUtc(DateTime.makeUnsafe(after)))?.getTime() ?? Infinity
+  }
   return findNext(0) === Infinity ? refuse(`${title} names a day that never comes`) : Result.succeed({ findNext })
 }
 

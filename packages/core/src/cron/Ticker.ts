@@ -2,8 +2,8 @@
  * Adds the jobs of one schedule. Every process that declares it does so, without an election: the txn that adds a job
  * also closes its instant, and is guarded by the revision of the record, so one of them wins.
  */
-import { DateTime, Effect, Latch, Option } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
+import { DateTime, Effect, Latch, Option, type Result } from "effect"
+import type { InvalidRequest, ServiceError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { makeAddOps } from "../queues/Adding.ts"
 import { wallTime } from "../queues/Layout.ts"
@@ -12,7 +12,7 @@ import type { ProcessLease } from "../queues/ProcessLease.ts"
 import { refuse } from "../recipes/Arguments.ts"
 import type { Alarm } from "../TimeSkips.ts"
 import { Guard, Op } from "../Txn.ts"
-import { parseInstants } from "./Instants.ts"
+import { type Instants, parseInstants } from "./Instants.ts"
 import { type Declaration, readSchedule, type ScheduleRecord, type StoredSchedule } from "./Layout.ts"
 import { applyDeclaration, type Due, findDue, findUpcoming, isFarBehind } from "./Timing.ts"
 
@@ -48,6 +48,7 @@ export class Ticker implements Alarm {
   /** The time of this process's declaration. From then on, it follows the store. */
   private since: number | null = null
   private presence: string | null = null
+  private parsed: { readonly text: string; readonly instants: Result.Result<Instants, InvalidRequest> } | null = null
   private lastWarning: string | null = null
 
   constructor(schedule: StoredSchedule, declaration: Declaration, lease: ProcessLease) {
@@ -89,13 +90,20 @@ export class Ticker implements Alarm {
       if (entry === null || record === null || this.since === null) return yield* this.store(entry, record, now)
       if (present == null) return yield* this.announce()
       this.since = Math.min(this.since, now)
-      const instants = yield* Effect.fromResult(parseInstants(record.pattern, record.timeZone))
+      const instants = yield* Effect.fromResult(this.parse(record))
       if (isFarBehind(record, now)) yield* this.warn("is over 10 minutes ahead of this process: check all clocks")
       else this.lastWarning = null
       const due = findDue(record, instants, now, this.since)
       if (due === null) return findUpcoming(record, instants, now)
       return yield* Effect.as(takeInstant(this.schedule, entry, due), null)
     })
+  }
+
+  /** Parsing is slow, and the pattern rarely changes. */
+  private parse(record: ScheduleRecord): Result.Result<Instants, InvalidRequest> {
+    const text = `${record.timeZone} ${record.pattern}`
+    if (this.parsed?.text !== text) this.parsed = { text, instants: parseInstants(record.pattern, record.timeZone) }
+    return this.parsed.instants
   }
 
   private store(entry: Entry | null, stored: ScheduleRecord | null, now: number): Effect.Effect<null, ServiceError> {

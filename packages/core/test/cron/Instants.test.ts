@@ -30,7 +30,8 @@ describe("the instants of a cron pattern", () => {
     // Replicas ask at different times, also within a repeated hour, and must agree.
     const asked = expected.flatMap((at) => [-1, 0, 1, 20 * 60_000, 45 * 60_000, 70 * 60_000].map((ms) => at + ms))
     for (const now of [start, ...asked].filter((at) => at < expected.at(-1)!)) {
-      assert.strictEqual(instants.findNext(now), expected.find((at) => at > now))
+      const { findNext } = Result.getOrThrow(parseInstants(pattern, zone))
+      assert.strictEqual(findNext(now), expected.find((at) => at > now))
       assert.strictEqual(findLatest(instants, start, now), expected.findLast((at) => at <= now) ?? null)
     }
   })

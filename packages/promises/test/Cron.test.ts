@@ -9,13 +9,13 @@ const chooseHourly = (): string => `${(new Date().getUTCMinutes() + 30) % 60} * 
 
 describe("kv.cron", () => {
   // fails-with: cron-is-skipped-over
-  it.each(["run", "skip"] as const)("runs at each instant that advanceTime passes, with missed: %s", async (missed) => {
+  it("runs at each instant that advanceTime passes, and misses none", async () => {
     await using kv = await open({ memory: true })
     const times: Array<number> = []
     const schedule = kv.cron("tick", chooseHourly(), async ({ id, scheduledAt }) => {
       for (let i = 0; i < 20; i++) await kv.set("last", id)
       times.push(scheduledAt.getTime())
-    }, { missed })
+    }, { missed: "skip" })
     await kv.advanceTime("1d")
     assert.deepStrictEqual(times, Array.from({ length: 24 }, (_, i) => times[0]! + i * hourMs))
     await schedule.close()

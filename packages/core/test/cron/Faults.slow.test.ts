@@ -8,7 +8,13 @@ import { Adversary, drawPlan } from "../../src/testing/internal.ts"
 
 const faults = new Set([...commonFaults, "close", "rolling", "clockRate", "clockJump", "strobe"])
 
-/** One node has another pattern, as during an update. */
+/** As if the process paused between each read and its txn. */
+const delayTxns = (kv: DistKv["Service"]): DistKv["Service"] => ({
+  ...kv,
+  txn: (txn, options) => Effect.delay(kv.txn(txn, options), 400)
+})
+
+/** One node has another pattern, as during an update, and one is late. */
 const app = Layer.unwrap(DistKv.use((kv) =>
   Effect.map(kv.status, ({ nodeId }) =>
     CronJob.layer(
@@ -19,7 +25,7 @@ const app = Layer.unwrap(DistKv.use((kv) =>
         return Effect.sleep(id.endsWith("4.000Z") ? 1500 : 0)
       },
       { leaseTtl: "3s" }
-    ))
+    ).pipe(Layer.provide(Layer.succeed(DistKv, nodeId === "n3" ? delayTxns(kv) : kv))))
 )).pipe(Layer.provide(Layer.succeed(References.MinimumLogLevel, "None")))
 
 /** Reads the whole history, and returns the number of commits. */

@@ -6,8 +6,7 @@ const toTime = (minute: string): number => Date.parse(`2026-${minute}Z`)
 
 describe("the instants of a cron pattern", () => {
   // Each row has the start and the instants after it, in UTC.
-  // fails-with: cron-repeats-listed-times
-  it.each([
+  const rows = [
     ["30 2 * * *", "UTC", "03-28T12:00 03-29T02:30 03-30T02:30"],
     ["30 2 * * *", "Europe/Berlin", "03-28T12:00 03-29T01:00 03-30T00:30"],
     ["30 2 * * *", "Europe/Berlin", "10-24T12:00 10-25T00:30 10-26T01:30"],
@@ -24,15 +23,20 @@ describe("the instants of a cron pattern", () => {
     ["45 1 * * *", "Australia/Lord_Howe", "04-04T12:00 04-04T14:45 04-05T15:15"],
     ["0 9 1 * MON", "UTC", "03-30T08:00 03-30T09:00 04-01T09:00"],
     ["0 0 L * *", "UTC", "02-27T12:00 02-28T00:00"]
-  ])("%s in %s: %s", (pattern, zone, times) => {
-    const instants = Result.getOrThrow(parseInstants(pattern, zone))
-    const [start = 0, ...expected] = times.split(" ").map(toTime)
-    // Replicas ask at different times, also within a repeated hour, and must agree.
-    const asked = expected.flatMap((at) => [-1, 0, 1, 20 * 60_000, 45 * 60_000, 70 * 60_000].map((ms) => at + ms))
-    for (const now of [start, ...asked].filter((at) => at < expected.at(-1)!)) {
-      const { findNext } = Result.getOrThrow(parseInstants(pattern, zone))
-      assert.strictEqual(findNext(now), expected.find((at) => at > now))
-      assert.strictEqual(findLatest(instants, start, now), expected.findLast((at) => at <= now) ?? null)
+  ] as const
+
+  // fails-with: cron-repeats-listed-times
+  it("are right on the days when clocks change", () => {
+    for (const [pattern, zone, times] of rows) {
+      const instants = Result.getOrThrow(parseInstants(pattern, zone))
+      const [start = 0, ...expected] = times.split(" ").map(toTime)
+      // Replicas ask at different times, also within a repeated hour, and must agree.
+      const asked = expected.flatMap((at) => [-1, 0, 1, 20 * 60_000, 45 * 60_000, 70 * 60_000].map((ms) => at + ms))
+      for (const now of [start, ...asked].filter((at) => at < expected.at(-1)!)) {
+        const { findNext } = Result.getOrThrow(parseInstants(pattern, zone))
+        assert.strictEqual(findNext(now), expected.find((at) => at > now), `${pattern} in ${zone}`)
+        assert.strictEqual(findLatest(instants, start, now), expected.findLast((at) => at <= now) ?? null, times)
+      }
     }
   })
 

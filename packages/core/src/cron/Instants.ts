@@ -18,7 +18,7 @@ const isZone = (timeZone: unknown): boolean =>
 
 export const parseInstants = (pattern: string, timeZone: string): Result.Result<Instants, InvalidRequest> => {
   if (!isZone(timeZone)) {
-    return refuse(`timeZone "${String(timeZone)}" is unknown: give an IANA name, such as "Europe/Berlin"`)
+    return refuse(`timeZone "${timeZone}" is unknown: give an IANA name, such as "Europe/Berlin"`)
   }
   if (!Predicate.isString(pattern) || pattern.length > maxPatternLength) {
     return refuse(`the cron pattern must be a string of at most ${maxPatternLength} characters, such as "30 2 * * *"`)

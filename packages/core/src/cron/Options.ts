@@ -37,7 +37,7 @@ const maxPrefixLength = 200
 export const checkSchedule = (name: string, pattern: string, options: CronOptions = {}): Checked<ScheduleTerms> => {
   const named = checkName("a schedule's name", name)
   if (named instanceof InvalidRequest) return named
-  if (!isObject(options as unknown)) return invalid("options must be an object")
+  if (!isObject(options)) return invalid("options must be an object")
   const unknown = findUnknownName(options, new Set(names))
   if (unknown !== undefined) {
     return invalid(`unknown option ${JSON.stringify(unknown)}; the options are: ${names.join(", ")}`)

@@ -8,27 +8,30 @@ const sole = { nodes: 1 }
 
 describe("a crash", () => {
   // fails-with: queue-blames-neighbours, queue-suspect-has-company
-  it.each([[1, 2], [10, 3]])("blames one job of all queues, with %i attempts after %i crashes", (attempts, crashes) => {
-    const shop = new Shop({ attempts }, sole)
-    shop.add(5)
-    shop.add(3, 5, "other")
-    const findPoison = () => shop.runs.filter(({ data }) => data === 2)
-    for (let life = 1; life <= crashes + 1; life++) {
-      for (const name of ["q", "other"]) shop.work("n1", () => Effect.sleep(500), { concurrency: 8 }, name)
-      if (life > crashes) break
-      shop.cluster.until("the poison", () => findPoison().length === life)
-      shop.cluster.run(200)
-      shop.kill("n1")
+  it.each([[1, 2], [10, 3]])(
+    "blames one job of all queues, which fails after its second loss alone at the latest",
+    (attempts, crashes) => {
+      const shop = new Shop({ attempts }, sole)
+      shop.add(5)
+      shop.add(3, 5, "other")
+      const findPoison = () => shop.runs.filter(({ data }) => data === 2)
+      for (let life = 1; life <= crashes + 1; life++) {
+        for (const name of ["q", "other"]) shop.work("n1", () => Effect.sleep(500), { concurrency: 8 }, name)
+        if (life > crashes) break
+        shop.cluster.until("the poison", () => findPoison().length === life)
+        shop.cluster.run(200)
+        shop.kill("n1")
+      }
+      shop.cluster.run(8000)
+      assert.sameMembers([...shop.drain()], [0, 1, 3, 4, 5, 6, 7])
+      assert.deepStrictEqual(shop.call((queue) => queue.failed()).jobs.map(({ id }) => id), ["2"])
+      assert.isEmpty(shop.runs.slice(8).flatMap((run) => shop.findNeighbours(run)))
+      assert.isEmpty(shop.runs.filter(({ attempt, data }) => data !== 2 && attempt > 1))
     }
-    shop.cluster.run(8000)
-    assert.sameMembers([...shop.drain()], [0, 1, 3, 4, 5, 6, 7])
-    assert.deepStrictEqual(shop.call((queue) => queue.failed()).jobs.map(({ id }) => id), ["2"])
-    assert.isEmpty(shop.runs.slice(8).flatMap((run) => shop.findNeighbours(run)))
-    assert.isEmpty(shop.runs.filter(({ attempt, data }) => data !== 2 && attempt > 1))
-  })
+  )
 
   // fails-with: queue-stalls-behind-suspects
-  it.each([300, 3_600_000])("does not stall the queue behind suspects that take %i ms", (ms) => {
+  it.each([300, 3_600_000])("does not stall the queue behind suspects, short or long", (ms) => {
     const shop = new Shop({}, sole)
     shop.add(40)
     shop.work("n1", () => Effect.never, { concurrency: 40 })
@@ -96,7 +99,7 @@ describe("a worker", () => {
     }
   })
 
-  // fails-with: queue-commit-harms-neighbours
+  // fails-with: queue-commit-harms-neighbours, queue-drops-riders
   it("fails only the job whose commit is refused", () => {
     const shop = new Shop({ attempts: 1 }, sole)
     const large = "x".repeat(900_000)
@@ -125,7 +128,7 @@ describe("a worker", () => {
 describe("a backlog", () => {
   // fails-with: queue-has-no-lanes, queue-settles-apart
   it.each([[1, 300, 1.3], [16, 1600, 0.15]])(
-    "is shared by replicas with %i workers",
+    "is shared by replicas, in few log entries",
     (concurrency, jobs, entriesPerJob) => {
       const shop = new Shop()
       const { cluster } = shop
@@ -194,13 +197,14 @@ describe("a full disk", () => {
   // fails-with: full-disk-refuses-claims
   it("lets new workers drain a backlog, with retries and commits, and lets another be dropped", () => {
     const shop = new Shop({ backoff: 10 })
-    shop.add(500)
+    shop.add(900)
     shop.add(100, 0, "other")
     fill(shop)
     const handle = ({ attempt, data }: Job<number>) =>
       data % 50 === 0 && attempt === 1 ? Effect.fail("no") : Effect.void
     for (const id of shop.cluster.ids) shop.work(id, handle, { concurrency: 16 })
-    assert.deepStrictEqual([shop.drain().length, shop.runs.length], [500, 510])
+    shop.cluster.until("all runs", () => shop.runs.length >= 918, 5000)
+    assert.deepStrictEqual([shop.drain().length, shop.runs.length], [900, 918])
     assert.isTrue(shop.call((queue) => Effect.tap(queue.cancel("7"), queue.clear), "other"))
     assert.isEmpty(shop.list("queue/"))
   })

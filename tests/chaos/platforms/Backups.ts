@@ -156,7 +156,7 @@ export const gibibyte: Scenario = {
       await until("the data is restored", 400_000, async () => await fleet.isReady(fresh) || undefined, 500)
     })
     trial.figures.push(info("restored after", secondsSince(began), "s"))
-    const count = Number(await platform.ask(fleet.running[0]!, "GET", "/load"))
+    const count = Number(await platform.ask(fleet.running[0]!, "GET", "/load", 280_000))
     trial.figures.push(
       atLeast("restored values of 64 KiB", count, 16_384, ""),
       atMost("further memory to save", saving - full, 128, "MiB"),

@@ -104,7 +104,7 @@ const wallClockReaders = [
   "node/ReplicaStart.ts",
   "queues/Layout.ts",
   "recipes/Holder.ts",
-  "replicas/Founding.ts"
+  "node/Origin.ts"
 ].map((path) => `packages/core/src/${path}`)
 const allowedNodeModules = ["node:buffer", "node:zlib"]
 

@@ -1,7 +1,10 @@
 /** The backup during an outage and after a mistake, and what it and many replicas cost. */
-import { pidOf, readMemory, readOutput, until } from "@distkv/harness"
+import { isAlive, pidOf, readMemory, readOutput, until } from "@distkv/harness"
+import { randomInt } from "node:crypto"
 import { readFileSync } from "node:fs"
+import { setPriority } from "node:os"
 import { setTimeout as sleep } from "node:timers/promises"
+import { readCluster } from "../replicas/Calls.ts"
 import { dataDirIn, distkv } from "../replicas/Fleet.ts"
 import type { Trial } from "../replicas/Trial.ts"
 import { atLeast, atMost, info, percentile } from "../run/Report.ts"
@@ -80,15 +83,31 @@ const measureIdleLeader = async (trial: Trial): Promise<number> => {
   return (readTicks() - before) / 10
 }
 
+/** All replicas share one machine, and a start takes seconds of its CPU time. */
+const startsAtOnce = 5
+
+/** Stands for a platform's reservation of CPU. An equal share of two cores is a third of what the idle leader needs. */
+const favourVoters = async ({ fleet }: Trial): Promise<void> => {
+  // The replica that is asked may be starting or stopping. The next call asks another.
+  const view = await readCluster(fleet.running[randomInt(fleet.running.length)]!).catch(() => null)
+  for (const { child, host } of fleet.running) {
+    const isVoter = view?.members.some(({ address, voter }) => voter && address.startsWith(`${host.ip}:`))
+    if (isVoter === true && isAlive(child)) setPriority(pidOf(child), -15)
+  }
+}
+
 export const thirty: Scenario = {
   description: "30 replicas form and are updated; the leader's idle processor time beside that with three",
   run: async (platform, trial) => {
     await platform.serve(3)
     trial.figures.push(info("idle leader of 3", await measureIdleLeader(trial), "% of a core"))
-    // All share one machine, on which 27 starts at once would starve the voters.
-    for (let i = 0; i < 3; i++) await platform.serve(9)
+    setInterval(() => void favourVoters(trial), 500).unref()
+    for (let left = 27; left > 0; left -= startsAtOnce) {
+      await trial.fleet.waitUntilReady(...await platform.start(Math.min(left, startsAtOnce)))
+    }
+    await platform.serve(0)
     trial.figures.push(info("idle leader of 30", await measureIdleLeader(trial), "% of a core"))
-    await platform.roll(true)
+    await platform.roll(true, startsAtOnce)
   }
 }
 
@@ -137,7 +156,8 @@ export const gibibyte: Scenario = {
   run: async (platform, trial) => {
     const { fleet } = trial
     const findPid = () => fleet.running[0]?.child.pid
-    platform.set({ DISTKV_EXPECT: "1" })
+    // The heap of the nodes in `deploy`. Without a limit, V8 sizes its garbage by the memory of the machine.
+    platform.set({ DISTKV_EXPECT: "1", NODE_OPTIONS: "--max-old-space-size=256" })
     trial.expectedVoters = 1
     const replica = (await platform.serve(1))[0]!
     const empty = await measurePeak(findPid, () => sleep(500))

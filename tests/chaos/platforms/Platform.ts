@@ -58,7 +58,7 @@ export class Platform {
   /**
    * A Deployment's default update: a quarter more, and a quarter unavailable. It does not wait for old pods to exit.
    */
-  async roll(hasProbe: boolean): Promise<void> {
+  async roll(hasProbe: boolean, startsAtOnce: number = Infinity): Promise<void> {
     const { fleet } = this.trial
     const old = [...fleet.running]
     const { length } = old
@@ -69,7 +69,7 @@ export class Platform {
       const surplus = old.length + available - (length - Math.floor(length / 4))
       stops.push(this.stop(old.splice(0, Math.max(0, surplus))))
       const room = Math.min(length + Math.ceil(length / 4) - old.length, length) - fresh.length
-      fresh.push(...await this.start(room))
+      fresh.push(...await this.start(Math.min(room, startsAtOnce)))
       // Without a probe, a pod is available as soon as its container runs.
       await (hasProbe ? fleet.waitUntilReady(...fresh.slice(available)) : sleep(500))
       available = fresh.length

@@ -198,7 +198,8 @@ describe("links", () => {
 
   it.live("a node that joins a cluster announces it on its existing connection", () =>
     Effect.gen(function*() {
-      const [near, far] = yield* makePair()
+      // The second node dials too if the first one's handshake takes two heartbeats.
+      const [near, far] = yield* makePair({ heartbeat: 10_000, electionTimeout: 60_000 })
       const one = yield* start(near.transport, identityOf("n1", clusterA))
       const fresh = yield* start(far.transport, identityOf("n2", null))
       yield* connect(one, fresh)

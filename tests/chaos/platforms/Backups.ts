@@ -156,8 +156,7 @@ export const gibibyte: Scenario = {
   run: async (platform, trial) => {
     const { fleet } = trial
     const findPid = () => fleet.running[0]?.child.pid
-    // The heap of the nodes in `deploy`. Without a limit, V8 sizes its garbage by the memory of the machine.
-    platform.set({ DISTKV_EXPECT: "1", NODE_OPTIONS: "--max-old-space-size=256" })
+    platform.set({ DISTKV_EXPECT: "1" })
     trial.expectedVoters = 1
     const replica = (await platform.serve(1))[0]!
     const empty = await measurePeak(findPid, () => sleep(500))

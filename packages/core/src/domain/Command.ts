@@ -5,6 +5,7 @@ import { NodeId } from "./Identity.ts"
 import { KeyRange, maxDeleteRange } from "./KeyRange.ts"
 import { LeaseId, LeaseOwner, Ttl } from "./Lease.ts"
 import { Membership } from "./Membership.ts"
+import { Forks, NestedSteps } from "./NestedTxn.ts"
 import { Revision, SessionId, Term } from "./Position.ts"
 import { Token, TokenName } from "./Token.ts"
 import { maxTxnEntries, PastReadSizes, SetFlaw, TxnGuard, TxnOperation } from "./Txn.ts"
@@ -45,6 +46,7 @@ export type Grant = typeof Grant.Type
  * - `GuardedTxn`: executes the operations of one of two branches at one revision: those of `whenHeld` if all guards
  *   hold. No key is set twice, nor both set and deleted. `pastReads` counts against the limits of the branch.
  *   If the guards hold, it also grants the lease `grant`, or is refused like a `GrantLease`.
+ * - `NestedTxn`: the same for a tree of txns. The `succeeded` of its outcome tells whether it has changed a key.
  * - `CutHistory`: drops the events of all revisions up to and including `revision`.
  * - `Compact`: the same for a caller, who is told if the revision does not exist or is already dropped.
  * - `Configure`: a config entry (thesis §4.1). The first one whose members all have `past` begins the readable past.
@@ -94,6 +96,7 @@ export const Command = Schema.TaggedUnion({
     grant: Schema.optionalKey(Grant),
     pastReads: Schema.optionalKey(PastReadSizes)
   },
+  NestedTxn: { forks: Forks, steps: NestedSteps },
   CutHistory: { revision: Revision },
   Configure: { membership: Membership },
   OpenSession: { owner: Schema.NullOr(SessionOwner) },
@@ -131,7 +134,8 @@ export const commandKind: Readonly<Record<Command["_tag"], number>> = {
   CreateToken: 20,
   RevokeToken: 21,
   OpenOwnedSession: 22,
-  GuardedTxn: 10
+  GuardedTxn: 10,
+  NestedTxn: 23
 }
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))

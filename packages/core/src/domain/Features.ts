@@ -64,6 +64,8 @@ export const feature = {
   placement: 8_388_608,
   /** A set in a txn can add to a counter (`increment`). */
   counters: 16_777_216,
+  /** Txns with nested txns, and with guards over ranges: their command. */
+  nestedTxns: 33_554_432,
   /** Replicas found a cluster at a revision from the clock (`origin` in a membership). */
   origin: 67_108_864
 } as const

@@ -54,7 +54,7 @@ const isComparison = (value: unknown): value is Comparison => Comparison.literal
 const isNumberTarget = (value: unknown): value is GuardedNumber =>
   GuardedNumber.literals.includes(value as GuardedNumber)
 
-const checkGuard = (guard: Guard): Checked<TxnGuard> => {
+export const checkGuard = (guard: Guard): Checked<TxnGuard> => {
   if (isObject(guard) && "empty" in guard) {
     const flaw = checkFields("a guard", guard, new Set(["empty"])) ??
       checkFields("the range of a guard", guard.empty, rangeNames)
@@ -82,7 +82,7 @@ const checkGuard = (guard: Guard): Checked<TxnGuard> => {
   return operand === null ? invalid("a guard needs an operand") : { _tag: "Number", key, target, comparison, operand }
 }
 
-const checkOperation = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
+export const checkOperation = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
   const names = isObject(op) && findUnknownName(op, operationNames) === undefined ? Object.keys(op) : []
   const name = names[0] ?? ""
   const known = Object.hasOwn(optionNames, name) ? optionNames[name] : undefined

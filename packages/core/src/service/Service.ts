@@ -21,6 +21,7 @@ import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
 import { LeaderReports } from "./LeaderReports.ts"
 import { keepAllAlive, makeLeaseCalls, makeLeaseQuestions } from "./LeaseCalls.ts"
+import { makeNestedCall } from "./NestedTxns.ts"
 import { memberStatuses, nextChange, readMetrics, readStatus } from "./NodeStatus.ts"
 import { makeDirectGet, makeRangeCopies, makeReads } from "./Reads.ts"
 import { makeDirectTxn, txnOver } from "./Txns.ts"
@@ -42,6 +43,7 @@ const makeNodeCalls = (
   others: ServerCalls & Pick<NodeCalls, "txn" | "withShare">
 ): NodeCalls => ({
   ...others,
+  nestedTxn: makeNestedCall(node, calls),
   holdsWrites: () => !calls.turns.isIdle,
   get: makeDirectGet(node, calls),
   set: (key, value, options, done) =>

@@ -42,7 +42,7 @@ import { txnCommand } from "../requests/TxnChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
 import { measurePastReads } from "../store/commands/PastReadSizes.ts"
-import { type FinishedTxn, TxnRun } from "../store/commands/TxnRun.ts"
+import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
@@ -66,23 +66,27 @@ interface Seen {
 
 const linearizable: ReadDemand = { consistency: "linearizable", minRevision: 0 as Revision, isPage: true }
 
-/** Executes a txn without changing anything: at the present revision, or again if it is `known`. */
-const txnLook = (node: NodeState, txn: Command, known?: Known): Look<Seen, Compacted> => {
+/** Executes a txn without changing anything. */
+export const runLook = (node: NodeState, begin: (mode: TxnMode) => Running): Look<Seen, Compacted> => {
   const { machine } = node
-  let run: TxnRun | null = null
+  let run: Running | null = null
   let readableFrom = 0 as Revision
   return measured<Seen, Compacted>(node, () => {
     // If the history was cut meanwhile, it begins again.
     if (run === null || readableFrom !== machine.readableFrom) {
       const { revision } = machine
       readableFrom = machine.readableFrom
-      run = new TxnRun(machine, txn, { at: revision, ...known, revision, readableFrom, tables: null })
+      run = begin({ at: revision, revision, readableFrom, tables: null })
     }
     if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))
     const finished = run.goOn(machine.hasPast ? workLimit(node) : Number.POSITIVE_INFINITY)
     return finished === null ? null : Exit.succeed({ end: finished.end, revision: run.at })
   })
 }
+
+/** At the present revision, or again if it is `known`. */
+const txnLook = (node: NodeState, txn: Command, known?: Known): Look<Seen, Compacted> =>
+  runLook(node, (mode) => new TxnRun(node.machine, txn, { ...mode, ...known }))
 
 /** Measures the reads of the past of a txn. */
 const sizesLook = (node: NodeState, txn: Command): Look<PastReadSizes, never> => {
@@ -107,7 +111,7 @@ const copied = (response: TxnResponse, copy: (entry: Entry) => Entry): TxnRespon
   return "previous" in response && response.previous ? { ...response, previous: copy(response.previous) } : response
 }
 
-const toResult = (
+export const toResult = (
   node: RaftNode,
   succeeded: boolean,
   revision: Revision,

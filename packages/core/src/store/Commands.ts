@@ -33,6 +33,7 @@ import { deleteRange } from "./commands/DeleteRange.ts"
 import { endLease } from "./commands/EndLease.ts"
 import { grantLease } from "./commands/GrantLease.ts"
 import { guardedTxn } from "./commands/GuardedTxn.ts"
+import { nestedTxn } from "./commands/nested/NestedTxn.ts"
 import { noOp } from "./commands/NoOp.ts"
 import { openOwnedSession } from "./commands/OpenOwnedSession.ts"
 import { openSession } from "./commands/OpenSession.ts"
@@ -58,7 +59,8 @@ const definitions: { readonly [Tag in Command["_tag"]]: Definition<CommandOf<Tag
   CreateToken: createToken,
   RevokeToken: revokeToken,
   OpenOwnedSession: openOwnedSession,
-  GuardedTxn: guardedTxn
+  GuardedTxn: guardedTxn,
+  NestedTxn: nestedTxn
 }
 
 export const definitionOf = (command: Command): Definition<Command> => definitions[command._tag]

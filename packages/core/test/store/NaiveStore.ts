@@ -76,6 +76,7 @@ export class NaiveStore {
           found: null
         }
       case "GuardedTxn":
+      case "NestedTxn":
         throw new Error("txns have a model of their own")
       case "CutHistory":
         if (command.revision > this.compactRevision) this.compactRevision = Math.min(command.revision, this.revision)

@@ -128,6 +128,11 @@ export interface Setup extends HttpServerOptions, HttpListenerOptions {
   readonly node?: Layer.Layer<DistKv, unknown>
 }
 
+/** A copy of a node's service. Like a cluster with an older member, it takes no nested txns. */
+export const wrappedNode: Layer.Layer<DistKv, unknown> = Layer.fresh(
+  Layer.provide(Layer.effect(DistKv, Effect.map(DistKv, (kv) => ({ ...kv }))), DistKvLayer.memory)
+)
+
 /** The server accepts the token `operator` of `access/Guarded.ts`. */
 export const onEtcd = (
   body: (etcd: Etcd) => Generator<Effect.Effect<unknown, unknown, Scope.Scope>, void, never>,

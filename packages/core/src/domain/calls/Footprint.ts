@@ -1,6 +1,8 @@
 /** The keys that decide which writes must keep their order. */
-import type { Command, CommandOf, KeyRange } from "../Command.ts"
+import type { Command, KeyRange } from "../Command.ts"
 import { type KeyInterval, keysWith } from "../KeyInterval.ts"
+import type { NestedGuard } from "../NestedTxn.ts"
+import type { TxnOperation } from "../Txn.ts"
 
 /** Two writes overlap if they have a key in common, unless both only read it. */
 export interface Footprint {
@@ -18,18 +20,21 @@ const toInterval = (range: KeyRange): KeyInterval =>
     : keysWith(range._tag === "All" ? "" : range.prefix)
 
 /** Lists are left out: each contender for a lock lists its queue, and they need not wait for each other. */
-const findTxnFootprint = ({ guards, otherwise, whenHeld }: CommandOf<"GuardedTxn">): Footprint | undefined => {
+const findTxnFootprint = (
+  guards: ReadonlyArray<NestedGuard>,
+  operations: ReadonlyArray<TxnOperation>
+): Footprint | undefined => {
   const changed: Array<string> = []
   const read: Array<string> = []
   const ranges: Array<KeyInterval> = []
-  for (const operation of [...whenHeld, ...otherwise]) {
+  for (const operation of operations) {
     if (operation._tag === "DeleteRange") ranges.push(toInterval(operation.range))
     else if (operation._tag === "Get") read.push(operation.key)
     else if (operation._tag !== "List") changed.push(operation.key)
   }
   if (changed.length === 0 && ranges.length === 0) return undefined
   for (const guard of guards) {
-    if (guard._tag === "Empty") ranges.push(toInterval(guard.range))
+    if ("range" in guard) ranges.push(toInterval(guard.range))
     else read.push(guard.key)
   }
   return { changed, read, ranges }
@@ -46,7 +51,12 @@ export const findFootprint = (command: Command): Footprint | undefined => {
     case "DeleteRange":
       return { changed: none, read: none, ranges: [toInterval(command.range)] }
     case "GuardedTxn":
-      return findTxnFootprint(command)
+      return findTxnFootprint(command.guards, [...command.whenHeld, ...command.otherwise])
+    case "NestedTxn":
+      return findTxnFootprint(
+        command.forks.flatMap(({ guards }) => guards),
+        command.steps.map(({ operation }) => operation)
+      )
     default:
       return undefined
   }

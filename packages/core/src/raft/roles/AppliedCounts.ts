@@ -13,6 +13,8 @@ export class AppliedCounts {
     if (kind === commandKind.GuardedTxn && outcome._tag === "TxnDone") {
       if (outcome.succeeded) this.txnsSucceeded++
       else this.txnsFailed++
+    } else if (kind === commandKind.NestedTxn && outcome._tag === "TxnDone") {
+      this.txnsSucceeded++
     } else if (kind === commandKind.AdvanceClock && outcome._tag === "Deleted") {
       this.ttlKeysExpired += outcome.deleted
     } else if (kind === commandKind.EndLease && outcome._tag === "Deleted") {

@@ -10,6 +10,7 @@ import type { Rights } from "../../domain/Rights.ts"
 import { leaseOver } from "../../recipes/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
+import { flattenNested } from "../../requests/NestedChecks.ts"
 import type { Ops, Txn } from "../../Txn.ts"
 import { serverCalls } from "../backend/Fallback.ts"
 import { findNodeCalls, type NodeCalls, withNodeCalls } from "../backend/NodeCalls.ts"
@@ -144,6 +145,13 @@ const restrictNodeCalls = (
           (rest) => resume(Exit.isExit(rest) && Exit.isSuccess(rest) ? rest : notingFailure(own, rest))
         )
         : resume(restricted.txn(txn, options)),
+    nestedTxn: (txn, options) => {
+      const flat = flattenNested(txn)
+      return unless(
+        denyRole(rights, "write") ?? denyTxn(rights, flat),
+        () => Effect.flatMap(own.checkLeases(findExisting(flat), options), (rest) => direct.nestedTxn(txn, rest))
+      )
+    },
     keepAlive: own.leasesWithin(rights, { leases: kv.leases, keepAlive: direct.keepAlive }).keepAllAlive,
     watch: restrictWatch(direct.watch, rights),
     feed: (range, options, served) => denyRange(rights, range) ?? direct.feed(range, options, served),

@@ -13,6 +13,7 @@ import { isAttaching } from "../../requests/AttachChecks.ts"
 import { type Access, accessOf } from "../access/Access.ts"
 import { restrict } from "../access/Restricted.ts"
 import type { CallDurations } from "../Durations.ts"
+import type { NestedCall } from "../NestedTxns.ts"
 import { type Callbacks, callInFibers, type Cancel, inFiber, type Run } from "./Callbacks.ts"
 import { pollCompactRevision, pollStatus, serverCalls } from "./Fallback.ts"
 import { findCurrent, findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
@@ -22,6 +23,8 @@ type Service = DistKv["Service"]
 export interface Backend extends Callbacks, ServerCalls {
   /** All calls as Effects. */
   readonly kv: Service
+  /** Undefined for a service that is not a node's own, whose members it would bypass. */
+  readonly nestedTxn: NestedCall | undefined
   /** The node's latest known state. Null until a service that is not a node's own has reported its first status. */
   readonly summary: () => NodeSummary | null
   /** The last revision whose events are gone, as far as this node knows. It comes as late as `summary`. */
@@ -80,6 +83,7 @@ const assemble = (
   const backend: Backend = {
     ...(own === undefined ? callInFibers(kv, run) : callDirectly(own, callInFibers(kv, run), run)),
     kv,
+    nestedTxn: own?.nestedTxn,
     keepAlive,
     feed,
     watch,

@@ -5,6 +5,7 @@ import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
 import type { CallDurations } from "../Durations.ts"
+import type { NestedCall } from "../NestedTxns.ts"
 
 /** The calls of a backend that return an Effect, a stream or a feed. */
 export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "watch"> {
@@ -15,6 +16,7 @@ export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "w
 }
 
 export interface NodeCalls extends DirectCalls, ServerCalls {
+  readonly nestedTxn: NestedCall
   /** True while writes wait to be proposed. A direct `set` or `delete` could overtake them. */
   readonly holdsWrites: () => boolean
   /** See `Backend`. A restricted service has none. */

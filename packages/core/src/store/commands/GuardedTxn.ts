@@ -14,11 +14,11 @@ import type { ByteReader } from "../../formats/ByteReader.ts"
 import { kindOf, newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { grantBytes, putGrant, readGrant, tryGrant } from "./GrantLease.ts"
-import { deleteEvent, nextRevision, nothing, putEvent } from "./KeyValue.ts"
+import { type Applied, deleteEvent, nextRevision, nothing, putEvent, type StoreCounters } from "./KeyValue.ts"
 import { putSizes, readSizes, sizesBytes } from "./PastReadSizes.ts"
 import { PreparedTxn } from "./PreparedTxn.ts"
 import { partBytes, partOfGuard, partOfOperation, putPart, readGuard, readOperation } from "./TxnParts.ts"
-import { runOnView } from "./TxnRun.ts"
+import { type Executed, type FinishedTxn, runOnView, TxnRun } from "./TxnRun.ts"
 
 type GuardedTxn = CommandOf<"GuardedTxn">
 
@@ -77,24 +77,18 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   addedBytes,
 
-  prepare: (command, source) => new PreparedTxn(source, command),
+  prepare: (command, source) => new PreparedTxn(source, (mode) => new TxnRun(source, command, mode)),
 
   apply: (view, counters, command, cluster) => {
-    const { changes, end } = view.txn ?? runOnView(view, counters, command, cluster)
+    const { changes, end } = view.txn ??
+      runOnView(view, counters, cluster, (source, mode) => new TxnRun(source, command, mode))
     if (end._tag !== "Executed") return nothing(end)
-    const { deleted, responses, succeeded } = end
+    const { succeeded } = end
     const refusal = succeeded && command.grant !== undefined
       ? tryGrant(command.grant, counters.revision, cluster)
       : null
     if (refusal !== null) return nothing(refusal)
-    const revision = changes.length === 0 ? counters.revision : nextRevision(counters)
-    const events = changes.map(({ attachment, before, entry }, position) =>
-      entry === null
-        ? deleteEvent(counters, revision, position, before)
-        : putEvent(counters, revision, position, entry.key, entry.value, attachment, before)
-    )
-    const outcome = { _tag: "TxnDone", revision, succeeded, deleted, responses } as const
-    return { outcome, events }
+    return makeChanges(counters, end, changes)
   },
 
   isForwardable: ({ otherwise, whenHeld }, maxValueBytes) =>
@@ -118,14 +112,29 @@ export const guardedTxn: Definition<GuardedTxn> = {
   freesSpaceWith: ({ otherwise, whenHeld }) => [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")
 }
 
-const readAll = <A>(reader: ByteReader, count: number, read: (reader: ByteReader) => A): ReadonlyArray<A> => {
+export const makeChanges = (
+  counters: StoreCounters,
+  { deleted, responses, succeeded, taken }: Executed,
+  changes: FinishedTxn["changes"]
+): Applied => {
+  const revision = changes.length === 0 ? counters.revision : nextRevision(counters)
+  const events = changes.map(({ attachment, before, entry }, position) =>
+    entry === null
+      ? deleteEvent(counters, revision, position, before)
+      : putEvent(counters, revision, position, entry.key, entry.value, attachment, before)
+  )
+  const outcome = { _tag: "TxnDone", revision, succeeded, deleted, responses } as const
+  return { outcome: taken === undefined ? outcome : Object.assign(outcome, { taken }), events }
+}
+
+export const readAll = <A>(reader: ByteReader, count: number, read: (reader: ByteReader) => A): ReadonlyArray<A> => {
   const all: Array<A> = []
   for (let i = 0; i < count && reader.flaw === null; i++) all.push(read(reader))
   return all
 }
 
-const fits = (maxValueBytes: number) => (operation: TxnOperation): boolean =>
+export const fits = (maxValueBytes: number) => (operation: TxnOperation): boolean =>
   operation._tag !== "Set" || operation.value.length <= maxValueBytes
 
-const changes = (isOne: (key: Key) => boolean) => (operation: TxnOperation): boolean =>
+export const changes = (isOne: (key: Key) => boolean) => (operation: TxnOperation): boolean =>
   operation._tag === "Set" || operation._tag === "Delete" ? isOne(operation.key) : operation._tag === "DeleteRange"

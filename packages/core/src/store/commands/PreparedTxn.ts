@@ -1,16 +1,15 @@
 /** Executes a txn over several turns. Applying it then only makes the changes. */
-import type { CommandOf } from "../../domain/Command.ts"
 import type { KeyValueView } from "./KeyValue.ts"
 import type { Prepared, PreparedSource } from "./Prepared.ts"
-import { type FinishedTxn, TxnRun } from "./TxnRun.ts"
+import type { FinishedTxn, Running, TxnMode } from "./TxnRun.ts"
 
 export class PreparedTxn implements Prepared {
-  private readonly run: TxnRun
+  private readonly run: Running
   private finished: FinishedTxn | null = null
 
-  constructor(source: PreparedSource, txn: CommandOf<"GuardedTxn">) {
+  constructor(source: PreparedSource, begin: (mode: TxnMode) => Running) {
     const { compactRevision: readableFrom, revision } = source.counters
-    this.run = new TxnRun(source, txn, { at: revision, revision, readableFrom, tables: source })
+    this.run = begin({ at: revision, revision, readableFrom, tables: source })
   }
 
   get isDone(): boolean {

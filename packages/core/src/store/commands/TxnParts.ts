@@ -5,6 +5,7 @@
 import { putBytes, putText, putU16, putU32, putU64 } from "../../domain/Bytes.ts"
 import { type KeyRange, maxDeleteRange } from "../../domain/KeyRange.ts"
 import { type LeaseId, maxTtlMs } from "../../domain/Lease.ts"
+import type { EntryTest, NestedGuard } from "../../domain/NestedTxn.ts"
 import type { Revision } from "../../domain/Position.ts"
 import {
   type Comparison,
@@ -108,8 +109,7 @@ export const partOfGuard = (guard: TxnGuard): Part => {
   }
 }
 
-export const readGuard = (reader: ByteReader): TxnGuard => {
-  const kind = reader.u8()
+export const readGuard = (reader: ByteReader, kind: number = reader.u8()): TxnGuard => {
   if (kind === emptyGuard) return { _tag: "Empty", range: readRange(reader, reader.flags(rangeFlags)) }
   if (kind > emptyGuard) reader.reject("an unknown guard")
   const comparison = comparisons[reader.flags(3)]!
@@ -126,6 +126,37 @@ export const readGuard = (reader: ByteReader): TxnGuard => {
   const keyLength = reader.u16()
   const valueLength = reader.u32()
   return { _tag: "Value", key: readKey(reader, keyLength), comparison, operand: reader.view(valueLength) }
+}
+
+/** A guard of a nested txn over a range has two parts: the range, and then a guard without a key. */
+const everyGuard = 6
+
+export const partsOfNestedGuard = (guard: NestedGuard): ReadonlyArray<Part> => {
+  if (guard._tag !== "Every") return [partOfGuard(guard)]
+  const { range, test } = guard
+  const operand = test._tag === "Number"
+    ? { kind: numbers.indexOf(test.target), numbers: [test.operand], value: null }
+    : { kind: valueGuard, numbers: noNumbers, value: test.operand }
+  return [
+    { kind: everyGuard, numbers: noNumbers, value: null, ...rangeParts(range) },
+    { ...operand, flags: comparisons.indexOf(test.comparison), texts: [] }
+  ]
+}
+
+const readTest = (reader: ByteReader): EntryTest => {
+  const kind = reader.u8()
+  if (kind > valueGuard) reader.reject("an unknown test")
+  const comparison = comparisons[reader.flags(3)]!
+  return kind === valueGuard
+    ? { _tag: "Value", comparison, operand: reader.view(reader.u32()) }
+    : { _tag: "Number", target: numbers[kind] ?? "version", comparison, operand: reader.u64() as Revision }
+}
+
+export const readNestedGuard = (reader: ByteReader): NestedGuard => {
+  const kind = reader.u8()
+  return kind === everyGuard
+    ? { _tag: "Every", range: readRange(reader, reader.flags(rangeFlags)), test: readTest(reader) }
+    : readGuard(reader, kind)
 }
 
 /** The kinds of operations, and their flags. */

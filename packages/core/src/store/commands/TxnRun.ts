@@ -8,19 +8,17 @@
  * Invariant: a txn that is applied depends on the log alone. Its reads, counts and deletes are within `maxTxnEntries`
  * and `maxTxnBytes`, or it is refused. Before the feature `measuredTxns`, this excludes its reads of earlier revisions.
  */
-import { compareBytes, utf8Length } from "../../domain/Bytes.ts"
+import { utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, Outcome } from "../../domain/Command.ts"
 import { addToCount, decodeCount, encodeCount } from "../../domain/counters/Count.ts"
 import type { Entry, Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import {
-  type Comparison,
   type Increment,
   maxTxnBytes,
   maxTxnEntries,
   type PastReadSizes,
   type SetFlaw,
-  type TxnGuard,
   type TxnIncrementResponse,
   type TxnListResponse,
   type TxnOperation,
@@ -35,6 +33,7 @@ import type { RangeSource } from "../keys/RangeAt.ts"
 import { attachCounter, type LeaseTables } from "../tables/Attachment.ts"
 import { rangeOf } from "./DeleteRange.ts"
 import type { KeyValueView, StoreCounters } from "./KeyValue.ts"
+import { evaluateGuard } from "./TxnGuards.ts"
 import { type KeyChange, TxnView } from "./TxnView.ts"
 
 type Txn = CommandOf<"GuardedTxn">
@@ -46,6 +45,8 @@ export interface Executed {
   readonly deleted: number
   /** Null if the branch reads earlier revisions, which is not done when it is applied. */
   readonly responses: ReadonlyArray<TxnResponse> | null
+  /** The sides that a nested txn has taken. */
+  readonly taken?: ReadonlySet<number>
 }
 
 export interface FinishedTxn {
@@ -65,6 +66,8 @@ export interface TxnMode {
   /** The leases, if the txn is applied. Null if only its answer is missing; then it also reads earlier revisions. */
   readonly tables: LeaseTables | null
 }
+
+export type Running = Pick<TxnRun, "at" | "goOn">
 
 export class TxnRun {
   readonly at: Revision
@@ -152,28 +155,10 @@ export class TxnRun {
 
   private *allHold(): Generator<void, boolean> {
     for (const guard of this.txn.guards) {
-      if (!(yield* this.holds(guard))) return false
+      if (!(yield* evaluateGuard(this.view, guard))) return false
       if (this.source.work >= this.view.most) yield
     }
     return true
-  }
-
-  private *holds(guard: TxnGuard): Generator<void, boolean> {
-    switch (guard._tag) {
-      case "Number": {
-        const entry = yield* this.view.metadata(guard.key)
-        return compares(numberIn(entry, guard.target) - guard.operand, guard.comparison)
-      }
-      case "Value": {
-        const entry = yield* this.view.before(guard.key, false)
-        return entry !== null && compares(compareBytes(entry.value, guard.operand), guard.comparison)
-      }
-      case "Empty": {
-        let isEmpty = true
-        yield* this.view.entries(rangeOf(guard.range), () => isEmpty = false)
-        return isEmpty
-      }
-    }
   }
 
   private *perform(operation: TxnOperation): Generator<void, TxnResponse> {
@@ -303,29 +288,12 @@ export class TxnRun {
 
 const weightOf = ({ key, value }: Entry): number => utf8Length(key) + value.length
 
-const numberIn = (entry: StoredMetadata | null, target: "version" | "createRevision" | "modRevision" | "lease") =>
-  entry === null ? 0 : target === "lease" ? entry.leaseId ?? 0 : entry[target]
-
-/** `order` is negative, zero or positive, as the entry's side is below, equal to or above the operand. */
-const compares = (order: number, comparison: Comparison): boolean => {
-  switch (comparison) {
-    case "=":
-      return order === 0
-    case "!=":
-      return order !== 0
-    case "<":
-      return order < 0
-    case ">":
-      return order > 0
-  }
-}
-
 /** Executes a txn in one step, on any view of the present state. */
 export const runOnView = (
   view: KeyValueView,
   { compactRevision, revision }: StoreCounters,
-  txn: Txn,
-  tables: LeaseTables
+  tables: LeaseTables,
+  begin: (source: RangeSource, mode: TxnMode) => Running
 ): FinishedTxn => {
   const source: RangeSource = {
     work: 0,
@@ -335,5 +303,5 @@ export const runOnView = (
     candidates: (scan) => candidatesOf(view.scan(scan))
   }
   const mode = { at: revision, revision, readableFrom: compactRevision, tables }
-  return new TxnRun(source, txn, mode).goOn(Number.POSITIVE_INFINITY)!
+  return begin(source, mode).goOn(Number.POSITIVE_INFINITY)!
 }

@@ -5,7 +5,7 @@
 import type { Command, CommandOf } from "../../domain/Command.ts"
 import { hasFeature } from "../../domain/Membership.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
-import { executeTxn } from "./SequentialTxn.ts"
+import { choosePath, executeTxn } from "./SequentialTxn.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
 
 /** A key that ends with a lease, or at a time. */
@@ -62,6 +62,8 @@ export class SequentialStore {
         return true
       case "GuardedTxn":
         return this.txn(command)
+      case "NestedTxn":
+        return this.txn(choosePath(command, this.entries, this.leaseOf).txn)
       case "Delete": {
         const current = this.entries.get(command.key)
         if (current === undefined) return false
@@ -89,6 +91,8 @@ export class SequentialStore {
     }
   }
 
+  private readonly leaseOf = (key: string): number => this.ends.find((end) => end.key === key)?.lease ?? 0
+
   private txn(command: CommandOf<"GuardedTxn">): boolean {
     const { compactRevision, entries, revision } = this
     const { from, to } = command.pastReads ?? { from: 0, to: revision }
@@ -99,7 +103,7 @@ export class SequentialStore {
       // What is read does not matter here, only whether it can be read.
       (at) => at >= Math.max(compactRevision, from) && at <= Math.min(revision, to) ? entries : null,
       (lease) => this.leases.has(lease),
-      (key) => this.ends.find((end) => end.key === key)?.lease ?? 0,
+      this.leaseOf,
       (key) => this.ends.some((end) => end.key === key && end.until !== null && end.until <= this.clockMs)
     )
     if (done?.succeeded === true && command.grant !== undefined) {

@@ -1,6 +1,8 @@
 /** Transactions in the simplest form, written independently of the production rule; see `SequentialStore.ts`. */
 import type { CommandOf } from "../../domain/Command.ts"
-import type { TxnGuard, TxnOperation, TxnOperationOf } from "../../domain/Txn.ts"
+import type { Key } from "../../domain/Entry.ts"
+import type { NestedGuard } from "../../domain/NestedTxn.ts"
+import type { TxnOperation, TxnOperationOf } from "../../domain/Txn.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
 
@@ -92,6 +94,22 @@ export const executeTxn = (
   return { succeeded, responses, changes, sets }
 }
 
+/** The sides that a nested txn takes, and the plain txn that their operations make. */
+export const choosePath = (
+  { forks, steps }: CommandOf<"NestedTxn">,
+  before: StoredEntries,
+  leaseOf: (key: string) => number = () => 0
+): { readonly taken: ReadonlySet<number>; readonly txn: CommandOf<"GuardedTxn"> } => {
+  const isTaken = (side: number): boolean => {
+    const fork = forks[Math.ceil(side / 2) - 1]
+    return fork === undefined ||
+      (isTaken(fork.side) && fork.guards.every((guard) => holds(guard, before, leaseOf)) === (side % 2 === 1))
+  }
+  const taken = new Set(Array.from({ length: 2 * forks.length + 1 }, (_, side) => side).filter(isTaken))
+  const whenHeld = steps.flatMap(({ operation, side }) => taken.has(side) ? [operation] : [])
+  return { taken, txn: { _tag: "GuardedTxn", guards: [], whenHeld, otherwise: [] } }
+}
+
 /** Null if the text or the sum is not a counter's. */
 const add = (text = "0", by: number): string | null => {
   if (!/^(0|-?[1-9]\d*)$/.test(text)) return null
@@ -110,7 +128,14 @@ const listed = (
   return `[${page.join()}] more ${page.length < keys.length}${count ? ` of ${keys.length}` : ""}`
 }
 
-const holds = (guard: TxnGuard, entries: StoredEntries, leaseOf: (key: string) => number): boolean => {
+const holds = (guard: NestedGuard, entries: StoredEntries, leaseOf: (key: string) => number): boolean => {
+  if (guard._tag === "Every") {
+    const within = [...entries.keys()].filter((key) => isIn(guard.range, key))
+    // The empty key is always absent.
+    return (within.length > 0 ? within : [""]).every((key) =>
+      holds({ ...guard.test, key: key as Key }, entries, leaseOf)
+    )
+  }
   if (guard._tag === "Empty") return [...entries.keys()].every((key) => !isIn(guard.range, key))
   const entry = entries.get(guard.key)
   if (guard._tag === "Value") {

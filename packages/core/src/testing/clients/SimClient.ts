@@ -45,6 +45,8 @@ export interface Workload {
   readonly recipes?: boolean | undefined
   /** True if each node also has the clients of `CounterLoad`. No seed draws this: their test sets it. */
   readonly counters?: boolean | undefined
+  /** The same for `NestedLoad`. */
+  readonly nested?: boolean | undefined
   /** Probability that a call is one of `TxnCalls` instead. */
   readonly txn?: number | undefined
   /** Probability that a client also watches. */

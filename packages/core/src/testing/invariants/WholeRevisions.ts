@@ -24,7 +24,7 @@ export const wholeRevisions = (world: GlobalView): Invariant => {
       // A snapshot may have brought thousands of revisions at once.
       for (let at = Math.max(last, readableFrom, revision - 20) + 1; at <= revision; at++) {
         const moment = model.moments[at]
-        if (moment?.made?.command._tag !== "GuardedTxn" && moment?.made?.command._tag !== "Txn") continue
+        if (moment?.made?.command._tag.endsWith("Txn") !== true) continue
         const found = [...model.keys].flatMap((key) => {
           const event = machine.eventAt(at as Revision, key as Key)
           return event === undefined ? [] : [event]

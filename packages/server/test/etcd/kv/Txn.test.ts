@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { type Message, onEtcd } from "../Etcd.ts"
+import { type Message, onEtcd, wrappedNode } from "../Etcd.ts"
 import { ask, compare, del, errors, expectAnswers, get, idleDeletes, put, send, txn } from "./Requests.ts"
 
 const times = <A>(count: number, make: (place: number) => A): ReadonlyArray<A> =>
@@ -8,43 +8,48 @@ const times = <A>(count: number, make: (place: number) => A): ReadonlyArray<A> =
 
 const run = (...operations: ReadonlyArray<Message>): Message => txn([], operations)
 
+const places = [{ place: "the state machine", setup: {} }, { place: "the server", setup: { node: wrappedNode } }]
+
 describe("etcd's Txn", () => {
-  it.live("compares keys and ranges, also in a nested txn", () =>
-    onEtcd(function*(etcd) {
-      yield* etcd.kv.leases.grant({ id: 7, ttl: "1 hour" })
-      for (const one of [put("a", "1"), put("b", "1", { lease: 7 }), put("a", "2")]) yield* send(etcd, one)
-      const rows: ReadonlyArray<readonly [Message, boolean]> = [
-        [compare("a", "version", "=", 2), true],
-        [compare("a", "version", "!=", 2), false],
-        [compare("a", "create_revision", "<", 2), false],
-        [compare("a", "mod_revision", ">", 3), true],
-        [compare("a", "mod_revision", ">", 4), false],
-        [compare("a", "value", ">", "1"), true],
-        [compare("a", "value", "=", "1"), false],
-        [compare("b", "lease", "=", 7), true],
-        [compare("x", "create_revision", "=", 0), true],
-        [compare("x", "value", "!=", "1"), false],
-        [compare("x", "value", "=", ""), false],
-        [compare("x", "version", ">", -1), true],
-        [compare("x", "version", "=", -1), false],
-        [compare("b", "lease", "<", "9223372036854775807"), true],
-        [{ key: "x", target: 2, version: 5 }, true],
-        [compare("a", "version", ">", 0, "c"), true],
-        [compare("a", "version", "=", 2, "c"), false],
-        [compare("a", "value", "<", "3", "c"), true],
-        [compare("a", "lease", "=", 0, "c"), false],
-        [compare("a", "create_revision", "=", 0, "c"), false],
-        [compare("c", "create_revision", "<", 1, "\0"), true],
-        [compare("c", "version", ">", 0, "\0"), false],
-        [compare("c", "value", "!=", "1", "\0"), false],
-        [compare("c", "version", "=", 0, "a"), true]
-      ]
-      for (const [condition, holds] of rows) {
-        const taken = `${holds ? "then" : "else"} {r4}`
-        const branching = txn([condition], [del("x")], [del("y")])
-        yield* expectAnswers(etcd, [[branching, `r4 ${taken}`], [run(branching), `r4 then {r0 ${taken}}`]])
-      }
-    }))
+  it.live.each(places)(
+    "compares keys and ranges in $place, also in a nested txn",
+    ({ setup }) =>
+      onEtcd(function*(etcd) {
+        yield* etcd.kv.leases.grant({ id: 7, ttl: "1 hour" })
+        for (const one of [put("a", "1"), put("b", "1", { lease: 7 }), put("a", "2")]) yield* send(etcd, one)
+        const rows: ReadonlyArray<readonly [Message, boolean]> = [
+          [compare("a", "version", "=", 2), true],
+          [compare("a", "version", "!=", 2), false],
+          [compare("a", "create_revision", "<", 2), false],
+          [compare("a", "mod_revision", ">", 3), true],
+          [compare("a", "mod_revision", ">", 4), false],
+          [compare("a", "value", ">", "1"), true],
+          [compare("a", "value", "=", "1"), false],
+          [compare("b", "lease", "=", 7), true],
+          [compare("x", "create_revision", "=", 0), true],
+          [compare("x", "value", "!=", "1"), false],
+          [compare("x", "value", "=", ""), false],
+          [compare("x", "version", ">", -1), true],
+          [compare("x", "version", "=", -1), false],
+          [compare("b", "lease", "<", "9223372036854775807"), true],
+          [{ key: "x", target: 2, version: 5 }, true],
+          [compare("a", "version", ">", 0, "c"), true],
+          [compare("a", "version", "=", 2, "c"), false],
+          [compare("a", "value", "<", "3", "c"), true],
+          [compare("a", "lease", "=", 0, "c"), false],
+          [compare("a", "create_revision", "=", 0, "c"), false],
+          [compare("c", "create_revision", "<", 1, "\0"), true],
+          [compare("c", "version", ">", 0, "\0"), false],
+          [compare("c", "value", "!=", "1", "\0"), false],
+          [compare("c", "version", "=", 0, "a"), true]
+        ]
+        for (const [condition, holds] of rows) {
+          const taken = `${holds ? "then" : "else"} {r4}`
+          const branching = txn([condition], [del("x")], [del("y")])
+          yield* expectAnswers(etcd, [[branching, `r4 ${taken}`], [run(branching), `r4 then {r0 ${taken}}`]])
+        }
+      }, setup)
+  )
 
   it.live("creates and updates as Kubernetes does", () =>
     onEtcd(function*(etcd) {
@@ -172,32 +177,44 @@ describe("etcd's Txn", () => {
       ])
     }))
 
-  it.live("names its limits for nested writes and compared ranges", () =>
-    onEtcd(function*(etcd) {
-      const many = (prefix: string) => run(...times(100, (i) => put(`${prefix}${i}`)))
-      assert.match(yield* ask(etcd, run(many("a"), many("b"))), /^12 distkv: a txn makes at most 128 puts and deletes/)
-      yield* send(etcd, many("a"))
-      const [holds, fails] = [compare("a", "version", "=", 1, "b"), compare("a", "version", "=", 2, "b")]
-      assert.match(yield* ask(etcd, txn([holds], [put("x")])), /^12 distkv: the compares of a txn that writes/)
-      yield* expectAnswers(etcd, [[txn([holds], [get("x")]), "r2 then {r2}"], [
-        txn([fails], [], [put("x")]),
-        "r3 else {r3}"
-      ]])
-    }))
+  it.live.each(places)(
+    "names its limits for nested writes, and for ranges compared in $place",
+    ({ setup }) =>
+      onEtcd(function*(etcd) {
+        const many = (prefix: string) => run(...times(100, (i) => put(`${prefix}${i}`)))
+        assert.match(
+          yield* ask(etcd, txn([compare("a", "version", "=", 0)], [many("a"), many("b")])),
+          /^12 distkv: a txn makes at most 128 puts and deletes/
+        )
+        yield* send(etcd, many("a"))
+        const [holds, fails] = [compare("a", "version", "=", 1, "b"), compare("a", "version", "=", 2, "b")]
+        assert.match(
+          yield* ask(etcd, txn([holds], [del("x")])),
+          "node" in setup ? /^12 distkv: the compares of a txn that writes/ : /^r2 then/
+        )
+        yield* expectAnswers(etcd, [[txn([holds], [get("x")]), "r2 then {r2}"], [
+          txn([fails], [], [put("x")]),
+          "r3 else {r3}"
+        ]])
+      }, setup)
+  )
 
-  it.live("lets one of many concurrent callers win a nested compare, or one over a range", () =>
-    onEtcd(function*(etcd) {
-      const race = (make: (i: number) => Message) =>
-        Effect.forEach(times(8, make), (one) => ask(etcd, one), { concurrency: "unbounded" })
-      const nested = yield* race((i) => run(txn([compare("a", "version", ">", 0)], [], [put("a", `${i}`)])))
-      assert.lengthOf(nested.filter((answer) => answer.includes("else")), 1)
-      for (const [prefix, end] of [["0", "b"], ["b", "d"], ["e", "f"]] as const) {
-        yield* send(etcd, put("c"))
-        const { header } = yield* send(etcd, get("a"))
-        const unchanged = compare(prefix, "mod_revision", "<", header.revision + 1, end)
-        const answers = yield* race((i) => txn([unchanged], [put(prefix === "b" ? `c${i}` : `${prefix}${i}`)]))
-        assert.lengthOf(answers.filter((answer) => answer.includes("then")), 1)
-        assert.lengthOf(answers.filter((answer) => answer.includes("else")), 7)
-      }
-    }))
+  it.live.each(places)(
+    "lets one of many callers win a nested compare in $place, or one over a range",
+    ({ setup }) =>
+      onEtcd(function*(etcd) {
+        const race = (make: (i: number) => Message) =>
+          Effect.forEach(times(8, make), (one) => ask(etcd, one), { concurrency: "unbounded" })
+        const nested = yield* race((i) => run(txn([compare("a", "version", ">", 0)], [], [put("a", `${i}`)])))
+        assert.lengthOf(nested.filter((answer) => answer.includes("else")), 1)
+        for (const [prefix, end] of [["0", "b"], ["b", "d"], ["e", "f"]] as const) {
+          yield* send(etcd, put("c"))
+          const { header } = yield* send(etcd, get("a"))
+          const unchanged = compare(prefix, "mod_revision", "<", header.revision + 1, end)
+          const answers = yield* race((i) => txn([unchanged], [put(prefix === "b" ? `c${i}` : `${prefix}${i}`)]))
+          assert.lengthOf(answers.filter((answer) => answer.includes("then")), 1)
+          assert.lengthOf(answers.filter((answer) => answer.includes("else")), 7)
+        }
+      }, setup)
+  )
 })

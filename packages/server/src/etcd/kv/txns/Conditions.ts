@@ -1,5 +1,6 @@
-/** The compares of a txn: as guards for the store if it has such guards, and otherwise evaluated here. */
+/** The compares of a txn: as guards for the store, or evaluated here. */
 import type { Comparison, Entry, Guard } from "@distkv/core"
+import type { ForkGuard } from "@distkv/core/internal"
 import { Effect, Stream } from "effect"
 import { type Failure, type Status, statuses } from "../../calls/Status.ts"
 import type { Int64, Received } from "../../wire/MessageTypes.ts"
@@ -71,12 +72,20 @@ const passes = ({ op, operand, target }: Test, entry: Entry | null): boolean => 
 const demandsAbsence = ({ op, operand, target }: Test): boolean =>
   target !== "value" && target !== "lease" && ((op === "=" && operand === 0) || (op === "<" && operand === 1))
 
-/** Null if the store has no such guard. */
+/** Null if a plain txn has no such guard. */
 export const toGuard = ({ keys, test }: Condition): Guard | null => {
   if (keys === null) return null
   if (keys.key !== undefined) return { key: keys.key, target: test.target, op: test.op, operand: test.operand } as Guard
   return demandsAbsence(test) ? { empty: keys } : null
 }
+
+/** Null if one of the conditions can never hold, because no valid key is among its keys. */
+export const toForkGuards = (conditions: ReadonlyArray<Condition>): ReadonlyArray<ForkGuard> | null =>
+  conditions.some(({ keys, test }) => keys === null && !passes(test, null))
+    ? null
+    : conditions.flatMap(({ keys, test }): ReadonlyArray<ForkGuard> =>
+      keys === null ? [] : [keys.key === undefined ? { every: keys, test } : { ...test, key: keys.key }]
+    )
 
 export interface Verdict {
   readonly holds: boolean

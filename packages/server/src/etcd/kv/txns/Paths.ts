@@ -2,28 +2,27 @@
  * Executes any txn, also one that the store cannot take as it is: with nested txns, compares over a range, reads of the
  * past, or large responses.
  *
- * All compares see the state before the txn. So they are evaluated at the present revision, which gives one path
- * through the branches. The store then executes the path's steps, with guards that hold only if the compares still have
- * the same results. If they fail, all begins again.
+ * A txn that compares and may write becomes a nested txn of the store (`Nested.ts`). One that only reads is evaluated
+ * here, at the present revision.
+ *
+ * So is one that the store does not take: while a member is too old for nested txns, behind a service that wraps the
+ * node's, or beyond a limit. That gives one path through the branches, or the error of that path. The store executes the
+ * path's steps with guards that hold only if the compares still have the same results. If they fail, all begins again.
  */
 import type { Consistency, Guard } from "@distkv/core"
+import { maxTxnEntries } from "@distkv/core/internal"
 import { Effect } from "effect"
-import { type Failure, statuses, unimplemented } from "../../calls/Status.ts"
+import { type Failure, Status, statuses, unimplemented } from "../../calls/Status.ts"
 import { encode } from "../../wire/Encode.ts"
 import { type Encoded, join, nest } from "../Encoded.ts"
 import { Lister, type Listing } from "../ranges/Lister.ts"
 import { checkRevision, type KvCall, type Present, readPresent, retryIfCompacted } from "../ranges/Sources.ts"
 import { addEntries, explainLoss, listParts, listSeen } from "./Answers.ts"
 import { joinPins, judgeAll, maxPins, type Verdict } from "./Conditions.ts"
+import { flatten } from "./Nested.ts"
 import { compile, interpret, type Outcome } from "./Program.ts"
 import type { Step } from "./Steps.ts"
-import { isWrite, maxOperations, type Tree } from "./Tree.ts"
-
-/** The branches that a txn takes. */
-export interface Path {
-  readonly succeeded: boolean
-  readonly items: ReadonlyArray<Step | Path>
-}
+import { isWrite, maxOperations, type Path, type Tree, visitAll } from "./Tree.ts"
 
 export interface Execution {
   readonly path: Path
@@ -34,8 +33,8 @@ export interface Execution {
 }
 
 const tooManyPins = unimplemented(
-  `the compares of a txn that writes may look at ${maxPins} keys, and each entry in a compared range counts twice; ` +
-    "compare single keys, or that a range is empty"
+  `the compares of a txn that writes may look at ${maxTxnEntries} keys and 16 MiB of values, or at ${maxPins} keys ` +
+    "while a member is older than 0.4.0; compare fewer keys, or that a range is empty"
 )
 const tooManyWrites = unimplemented(
   `a txn makes at most ${maxOperations} puts and deletes, those of nested txns included; use several txns`
@@ -93,6 +92,55 @@ const commit = (
   })
 }
 
+const namesNoLease = (step: Step): boolean => step._tag === "Put" && step.attachment === null
+
+/** Null if the store does not take it, and nothing was changed. */
+const commitNested = Effect.fnUntraced(function*(
+  call: KvCall,
+  tree: Tree,
+  returnsEntries: boolean
+): Effect.fn.Return<Pick<Execution, "outcome" | "path"> | null, Failure> {
+  const { nestedTxn } = call.backend
+  if (nestedTxn === undefined) return null
+  const { follow, txn } = flatten(tree, returnsEntries)
+  const result = yield* Effect.catchTag(
+    nestedTxn(txn, { timeout: call.timeout }),
+    // The lease of another credential may be on a side that is not taken.
+    ["InvalidRequest", "LeaseNotFound"],
+    () => Effect.succeed(null)
+  )
+  if (result === null) return returnsEntries ? yield* commitNested(call, tree, false) : null
+  if (result === "TooManyEntries") return null
+  if (typeof result === "string") {
+    return yield* Effect.fail(result === "CompareFailed" ? statuses.keyNotFound : statuses.leaseNotFound)
+  }
+  const path = follow(result.taken)
+  return { path, outcome: interpret(compile(listSteps(path), returnsEntries), result.responses, result.revision) }
+})
+
+/** Null if the txn needs no nested txn of the store, or if a step is faulty, which matters only on its path. */
+const attemptNested = Effect.fnUntraced(function*(
+  call: KvCall,
+  tree: Tree,
+  returnsEntries: boolean
+): Effect.fn.Return<Execution | null, Failure> {
+  const steps: Array<Step> = []
+  let compares = 0
+  visitAll(tree, (part) => "_tag" in part ? steps.push(part) : compares++)
+  if (compares === 0 || !steps.some(isWrite) || steps.some(namesNoLease)) return null
+  const lister = new Lister(call)
+  const listings = steps.some((step) => step._tag === "Range" && step.query.at !== undefined)
+    ? yield* Effect.catchIf(
+      Effect.flatMap(readPresent(call, "linearizable"), (present) => readPast(call, lister, steps, present)),
+      (failure) => failure instanceof Status,
+      () => Effect.succeed(null)
+    )
+    : new Map<Step, Listing>()
+  if (listings === null) return null
+  const done = yield* commitNested(call, tree, returnsEntries)
+  return done === null ? null : { ...done, lister, listings }
+})
+
 /** Null if a compare has changed its result meanwhile. */
 const attempt = Effect.fnUntraced(function*(
   call: KvCall,
@@ -103,7 +151,7 @@ const attempt = Effect.fnUntraced(function*(
   const present = yield* readPresent(call, consistency)
   const { path, pins } = yield* findPath(call, tree, present.revision)
   const steps = listSteps(path)
-  if (steps.some((step) => step._tag === "Put" && step.attachment === null)) {
+  if (steps.some(namesNoLease)) {
     return yield* Effect.fail(statuses.leaseNotFound)
   }
   const lister = new Lister(call)
@@ -125,11 +173,12 @@ export const execute = <A>(
 ): Effect.Effect<A, Failure> =>
   retryIfCompacted(Effect.gen(function*() {
     const deadline = performance.now() + call.timeout
-    while (performance.now() < deadline) {
-      const execution = yield* attempt(call, tree, options.consistency, options.returnsEntries)
-      if (execution !== null) return yield* Effect.mapError(finish(execution), explainLoss(execution.outcome))
+    let execution = yield* attemptNested(call, tree, options.returnsEntries)
+    while (execution === null) {
+      if (performance.now() >= deadline) return yield* Effect.fail(statuses.timedOut)
+      execution = yield* attempt(call, tree, options.consistency, options.returnsEntries)
     }
-    return yield* Effect.fail(statuses.timedOut)
+    return yield* Effect.mapError(finish(execution), explainLoss(execution.outcome))
   }))
 
 /** The `TxnResponse`. Nested ones have an empty header, as in etcd. */

@@ -16,6 +16,12 @@ export interface Tree {
 
 export type Branch = ReadonlyArray<Step | Tree>
 
+/** The branches that a txn takes. */
+export interface Path {
+  readonly succeeded: boolean
+  readonly items: ReadonlyArray<Step | Path>
+}
+
 /** The most compares, and the most operations of a branch. A nested txn has what its parents leave. */
 export const maxOperations = 128
 /** etcd's limit for a request. Here it applies to the values alone, so that the largest value fits into a txn. */

@@ -1,0 +1,86 @@
+/**
+ * A txn with nested txns, or with guards over ranges (`domain/NestedTxn.ts`). `NestedRun.ts` executes it.
+ *
+ * Payload: numbers of forks u16 and of steps u16; for each fork its side u16 and its number of guards u16; for each step
+ * its side u16; then all guards and operations as in `TxnParts.ts`.
+ */
+import { putU16 } from "../../../domain/Bytes.ts"
+import type { CommandOf } from "../../../domain/Command.ts"
+import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
+import { canBeNested, maxNestedParts } from "../../../domain/NestedTxn.ts"
+import type { ByteReader } from "../../../formats/ByteReader.ts"
+import { newRecord } from "../../../formats/RecordHeader.ts"
+import { type Definition, ordinary } from "../Definition.ts"
+import { changes, fits, makeChanges, readAll } from "../GuardedTxn.ts"
+import { nothing } from "../KeyValue.ts"
+import { PreparedTxn } from "../PreparedTxn.ts"
+import { partBytes, partOfOperation, partsOfNestedGuard, putPart, readNestedGuard, readOperation } from "../TxnParts.ts"
+import { runOnView } from "../TxnRun.ts"
+import { NestedRun } from "./NestedRun.ts"
+
+type NestedTxn = CommandOf<"NestedTxn">
+
+const maxSide = 2 * maxNestedParts
+
+/** True if a record can hold it. */
+export const isEncodable = ({ forks, steps }: NestedTxn): boolean =>
+  [forks, steps, ...forks.map(({ guards }) => guards)].every(({ length }) => length <= maxNestedParts) &&
+  [...forks, ...steps].every(({ side }) => Number.isInteger(side) && side >= 0 && side <= maxSide)
+
+const readUpTo = (reader: ByteReader, most: number): number => {
+  const number = reader.u16()
+  if (number > most) reader.reject("too many parts of a nested txn")
+  return number
+}
+
+export const nestedTxn: Definition<NestedTxn> = {
+  ...ordinary,
+
+  encode: (command) => {
+    if (!isEncodable(command)) throw new RangeError(`more than ${maxNestedParts} forks, guards or operations`)
+    const { forks, steps } = command
+    const numbers = [
+      forks.length,
+      steps.length,
+      ...forks.flatMap(({ guards, side }) => [side, guards.length]),
+      ...steps.map(({ side }) => side)
+    ]
+    const parts = [
+      ...forks.flatMap(({ guards }) => guards.flatMap(partsOfNestedGuard)),
+      ...steps.map(({ operation }) => partOfOperation(operation))
+    ]
+    const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), 2 * numbers.length))
+    let at = recordHeaderBytes
+    for (const number of numbers) at = putU16(record, at, number)
+    for (const part of parts) at = putPart(record, at, part)
+    return record
+  },
+
+  read: (reader) => {
+    const readCount = (): number => readUpTo(reader, maxNestedParts)
+    const readSide = (): number => readUpTo(reader, maxSide)
+    const [forks, steps] = [readCount(), readCount()]
+    const heads = readAll(reader, forks, () => ({ side: readSide(), count: readCount() }))
+    const sides = readAll(reader, steps, readSide)
+    return {
+      _tag: "NestedTxn",
+      forks: heads.map(({ count, side }) => ({ side, guards: readAll(reader, count, readNestedGuard) })),
+      steps: readAll(reader, sides.length, readOperation).map((operation, i) => ({ side: sides[i]!, operation }))
+    }
+  },
+
+  prepare: (command, source) => new PreparedTxn(source, (mode) => new NestedRun(source, command, mode)),
+
+  apply: (view, counters, command, cluster) => {
+    const { changes, end } = view.txn ??
+      runOnView(view, counters, cluster, (source, mode) => new NestedRun(source, command, mode))
+    return end._tag === "Executed" ? makeChanges(counters, end, changes) : nothing(end)
+  },
+
+  isForwardable: ({ steps }, maxValueBytes) =>
+    steps.every(({ operation }) => canBeNested(operation) && fits(maxValueBytes)(operation)),
+  // A program with this feature has all earlier ones.
+  featureOf: () => "nestedTxns",
+  mayChange: ({ steps }, isOne) => steps.some(({ operation }) => changes(isOne)(operation)),
+  freesSpaceWith: ({ steps }) => steps.every(({ operation }) => operation._tag !== "Set")
+}

@@ -1,0 +1,58 @@
+/** Nested txns on the nodes of a simulated cluster. `DISTKV_SEEDS` is the number of seeds. */
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { DistKv } from "../../src/DistKv.ts"
+import { feature, ownFeatures } from "../../src/domain/Features.ts"
+import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
+import { drawPlan } from "../../src/testing/SimPlan.ts"
+import { simulatePlan } from "../../src/testing/Simulation.ts"
+import { SimCluster } from "../../src/testing/world/SimCluster.ts"
+import { Guard, Op } from "../../src/Txn.ts"
+import { leaderOf, tagOf } from "./calls.ts"
+
+const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 30 : 2))
+const older = ownFeatures & ~feature.nestedTxns
+
+const create = DistKv.use((kv) =>
+  Effect.map(
+    findNodeCalls(kv)!.nestedTxn({
+      forks: [{ side: 0, guards: [Guard.absent("a")] }],
+      steps: [{ side: 1, op: Op.set("a", "1") }]
+    }, { timeout: 60_000 }),
+    (result) => typeof result === "string" ? result : [...result.taken, ...result.responses]
+  )
+)
+
+describe("a nested txn", () => {
+  it("enters the log only once all members know it", () => {
+    const cluster = SimCluster.make({ nodes: 3, features: older })
+    const leader = leaderOf(cluster)
+    assert.strictEqual(tagOf(cluster.exit(leader, create)), "InvalidRequest")
+    cluster.network.announced = ownFeatures
+    cluster.run(5000)
+    assert.deepStrictEqual(cluster.call(leader, create), [0, 1, { created: true }])
+    assert.deepStrictEqual(cluster.call(leader, create), [0, 2])
+  })
+
+  it.each([["this version", ownFeatures], ["older members", older]])(
+    "keeps I131 under faults, from %s",
+    (_, features) => {
+      let answered = 0
+      for (let seed = 1; seed <= seeds; seed++) {
+        const plan = drawPlan(seed + (features === older ? 1000 : 0), { nodes: 3, faultMs: 6000 })
+        const { happenings, timeline, violation } = simulatePlan({
+          ...plan,
+          features,
+          begin: "founded",
+          hasCalm: false,
+          classes: new Set([...plan.classes, "upgrade"]),
+          workload: { ...plan.workload, nested: true, thinkMs: 200 }
+        })
+        assert.isNull(violation, `seed ${seed}: ${JSON.stringify(violation)}\n${timeline}`)
+        answered += happenings["nested txn answered"] ?? 0
+      }
+      assert.isAbove(answered, 20)
+    },
+    900_000
+  )
+})

@@ -5,6 +5,7 @@ import type { EtcdNode } from "../calls/EtcdNode.ts"
 import { Exchange, windowBytes } from "../calls/Exchange.ts"
 import type { Method } from "../calls/Method.ts"
 import { unimplemented } from "../calls/Status.ts"
+import { Arrivals } from "./Arrivals.ts"
 import { greet } from "./Greeting.ts"
 import { readArrival } from "./Metadata.ts"
 import { StreamWire } from "./StreamWire.ts"
@@ -15,9 +16,9 @@ const sessionOptions: http2.ServerOptions = {
   settings: { maxConcurrentStreams: 65_536, initialWindowSize: windowBytes, maxHeaderListSize: 16 * 1024 },
   // In MiB. Above it, Node refuses new calls; the admission has refused them long before.
   maxSessionMemory: 1024,
-  // Each cancelled call is a reset, and Node's default allows only 33 a second.
+  // Each cancelled call is a reset. Beyond this rate, 33 a second by default, Node ends the connection with all its calls.
   streamResetBurst: 65_536,
-  streamResetRate: 4096
+  streamResetRate: 65_536
 }
 
 const connectionWindowBytes = 4 * 1024 * 1024
@@ -29,6 +30,12 @@ const ignore = (): void => undefined
 
 const isGrpc = (type: string | undefined): boolean =>
   type === "application/grpc" || /^application\/grpc(\+proto)?(;|$)/.test(type ?? "")
+
+interface Connection {
+  readonly socket: Duplex
+  readonly turns: Turns
+  readonly arrivals: Arrivals
+}
 
 export class GrpcServer {
   readonly #node: EtcdNode
@@ -58,8 +65,11 @@ export class GrpcServer {
       if (!session.destroyed) session.setLocalWindowSize(connectionWindowBytes)
       if (this.#node.state.draining) session.close()
     })
-    const turns = new Turns(session)
-    session.on("stream", (stream, headers) => this.#serve(socket, turns, stream, headers))
+    const connection = { socket, turns: new Turns(session), arrivals: new Arrivals() }
+    session.on("stream", (stream, headers) => {
+      // A reset by the client is an error, and is followed by `close`.
+      connection.arrivals.add(stream.on("error", ignore), () => this.#serve(connection, stream, headers))
+    })
   }
 
   /** Sends `GOAWAY`, so that clients make their next calls elsewhere. A connection closes after its last call. */
@@ -72,18 +82,22 @@ export class GrpcServer {
     for (const session of this.#sessions.keys()) session.destroy()
   }
 
-  #serve(socket: Duplex, turns: Turns, stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders): void {
-    // A reset by the client is an error, and is followed by `close`.
-    stream.on("error", ignore)
-    if (stream.destroyed || stream.closed) return
+  #serve(
+    { arrivals, socket, turns }: Connection,
+    stream: http2.ServerHttp2Stream,
+    headers: http2.IncomingHttpHeaders
+  ): void {
     if (headers[":method"] !== "POST" || !isGrpc(headers["content-type"])) return refuseOther(stream)
     const wire = new StreamWire(stream, turns)
     const path = headers[":path"] ?? ""
     const method = this.#methods.get(path)
     if (method === undefined) return wire.end(unimplemented(`unknown method ${path}`), null)
     const exchange = new Exchange(this.#node, method, wire, readArrival(socket, headers))
-    // After a reset without an error code, Node keeps a stream that is paused or has unsent bytes.
-    stream.on("aborted", () => setImmediate(() => stream.destroy())).on("close", () => exchange.close())
+    stream.on("close", () => exchange.close()).on("aborted", () => {
+      arrivals.noteCancellation()
+      // After a reset without an error code, Node keeps a stream that is paused or has unsent bytes.
+      setImmediate(() => stream.destroy())
+    })
     stream.on("data", (chunk: Buffer) => exchange.push(chunk)).on("end", () => stream.aborted || exchange.finish())
     exchange.begin()
   }

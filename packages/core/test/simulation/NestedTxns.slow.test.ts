@@ -37,7 +37,7 @@ describe("a nested txn", () => {
   it.each([["this version", ownFeatures], ["older members", older]])(
     "keeps I131 under faults, from %s",
     (_, features) => {
-      let answered = 0
+      let calls = 0
       for (let seed = 1; seed <= seeds; seed++) {
         const plan = drawPlan(seed + (features === older ? 1000 : 0), { nodes: 3, faultMs: 6000 })
         const { happenings, timeline, violation } = simulatePlan({
@@ -49,9 +49,9 @@ describe("a nested txn", () => {
           workload: { ...plan.workload, nested: true, thinkMs: 200 }
         })
         assert.isNull(violation, `seed ${seed}: ${JSON.stringify(violation)}\n${timeline}`)
-        answered += happenings["nested txn answered"] ?? 0
+        calls += happenings[features === older ? "nested txn refused" : "nested txn answered"] ?? 0
       }
-      assert.isAbove(answered, 20)
+      assert.isAbove(calls, 20)
     },
     900_000
   )

@@ -3,7 +3,7 @@ import { defineConfig } from "vitest/config"
 export default defineConfig({
   test: {
     name: "full",
-    include: ["full/*.test.ts"],
+    include: ["{full,fuzz}/*.test.ts"],
     maxWorkers: 3
   }
 })

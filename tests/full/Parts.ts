@@ -1,6 +1,7 @@
 /** The parts of the third tier of tests. */
 import { releases, system } from "@distkv/harness"
 import { join } from "node:path"
+import { targets } from "../fuzz/Targets.ts"
 
 export interface Part {
   readonly name: string
@@ -23,10 +24,12 @@ export const parts: ReadonlyArray<Part> = [
   { name: "sim-deployments", script: ["sim", "--deployments", "--seeds", "100"], drawsSeeds: true },
   { name: "sim-bucket", script: ["sim", "--bucket", "--seeds", "300"], drawsSeeds: true },
   { name: "sim-clients", script: ["sim", "--clients", "--seeds", "100"], drawsSeeds: true },
+  ...targets.map(({ name }): Part => ({ name: `fuzz-${name}`, script: ["fuzz", name] })),
   { name: "mutants", script: ["mutants"], keepsResults: true },
   { name: "scenarios", script: ["scenarios", "--prove"] },
   ...[...releases.keys()].map((old): Part => ({ name: `upgrade-${old}`, script: ["mixed", "--old", old] })),
   ...chaosCommands.map((name): Part => ({ name: `chaos-${name}`, script: ["chaos", name] })),
+  { name: "soak", script: ["chaos", "service", "--minutes", "60"] },
   { name: "judges", script: ["judges"] },
   { name: "runtimes", script: ["runtimes"] },
   { name: "toolchains", script: ["toolchains"] },

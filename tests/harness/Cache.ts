@@ -1,9 +1,9 @@
 /** The folder into which programs are installed. Nothing outside it changes. */
-import { Violation } from "@distkv/harness"
 import { createHash } from "node:crypto"
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
 import { homedir } from "node:os"
 import { delimiter, join } from "node:path"
+import { Violation } from "./Waiting.ts"
 
 export const cacheFolder: string = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "distkv-judges")
 

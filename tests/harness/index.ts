@@ -1,7 +1,9 @@
 /** Starts nodes and other processes for tests, chaos runs and benchmarks. This package is never published. */
+export * from "./Cache.ts"
 export * from "./Certificates.ts"
 export * from "./Checkout.ts"
 export * from "./Cleanup.ts"
+export * from "./Conda.ts"
 export * from "./Etcd.ts"
 export * from "./Extremes.ts"
 export * from "./Namespaces.ts"

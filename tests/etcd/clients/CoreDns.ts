@@ -1,11 +1,10 @@
 /** CoreDNS with its records in the store. Its client sends an invalid authority, and calls only when it is asked. */
-import { drawPort, readOutput, start } from "@distkv/harness"
+import { drawPort, installFromConda, readOutput, start } from "@distkv/harness"
 import { Resolver } from "node:dns/promises"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { eventually, expectSame, type Judge, type Score } from "../Judge.ts"
-import { installFromConda } from "../programs/Conda.ts"
 import { etcd, etcdctl } from "../stores/Etcd.ts"
 import { type Store, withStore } from "../stores/Store.ts"
 

@@ -1,8 +1,7 @@
 /** Builds etcd's tests from Debian's sources. Only their cluster is replaced: ours runs its members as processes. */
-import { readOutput } from "@distkv/harness"
+import { cacheFolder, fillOnce, readOutput } from "@distkv/harness"
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { cacheFolder, fillOnce } from "../programs/Cache.ts"
 import { unpackFromDebian } from "../programs/Debian.ts"
 
 export interface Built {

@@ -1,8 +1,7 @@
 /** An unmodified Kubernetes control plane, with a client certificate as its credential. */
-import { readOutput } from "@distkv/harness"
+import { installFromConda, readOutput } from "@distkv/harness"
 import { join } from "node:path"
 import { eventually, expectSame, type Judge, type Score } from "../Judge.ts"
-import { installFromConda } from "../programs/Conda.ts"
 import { withStore } from "../stores/Store.ts"
 import * as Controllers from "./Controllers.ts"
 import { type ControlPlane, prepareControlPlane } from "./ControlPlane.ts"

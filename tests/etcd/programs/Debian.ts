@@ -1,8 +1,7 @@
 /** Debian's packages, unpacked instead of installed. This needs no root, and starts no service. */
-import { readOutput, Violation } from "@distkv/harness"
+import { fillOnce, needTool, readOutput, Violation } from "@distkv/harness"
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { fillOnce, needTool } from "./Cache.ts"
 
 export interface Packages {
   readonly name: string

@@ -1,6 +1,5 @@
 /** An authority for one store, with a certificate for its nodes and one for a client. */
-import { type Identity, makeIdentity } from "@distkv/harness"
-import { needTool } from "../programs/Cache.ts"
+import { type Identity, makeIdentity, needTool } from "@distkv/harness"
 
 export interface Certificates {
   readonly ca: string

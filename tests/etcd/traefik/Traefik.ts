@@ -1,5 +1,5 @@
 /** Traefik with its routes in the store. `etcdctl` changes them, and requests show where they lead. */
-import { drawPort, end, readOutput, spawnChild, start } from "@distkv/harness"
+import { drawPort, end, installFromConda, readOutput, spawnChild, start } from "@distkv/harness"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
@@ -8,7 +8,6 @@ import { text } from "node:stream/consumers"
 import { setTimeout as sleep } from "node:timers/promises"
 import { exchange } from "../Http.ts"
 import { eventually, expectSame, type Judge, type Score } from "../Judge.ts"
-import { installFromConda } from "../programs/Conda.ts"
 import { etcd, etcdctl } from "../stores/Etcd.ts"
 import { type Store, user, withStore } from "../stores/Store.ts"
 

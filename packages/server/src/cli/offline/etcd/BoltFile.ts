@@ -69,7 +69,7 @@ export const readAt = (descriptor: number, at: number, length: number): Buffer =
 
 const readU64 = (bytes: Buffer, at: number): number => bytes.readUInt32LE(at + 4) * 2 ** 32 + bytes.readUInt32LE(at)
 
-const hashFnv = (bytes: Buffer): bigint =>
+export const hashFnv = (bytes: Buffer): bigint =>
   bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100_0000_01b3n), 0xcbf2_9ce4_8422_2325n)
 
 const parseMeta = (page: Buffer) => {

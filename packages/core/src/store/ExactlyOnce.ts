@@ -25,7 +25,7 @@ import { hasFeature, type Membership } from "../domain/Membership.ts"
 import type { LogIndex, Revision, SessionId } from "../domain/Position.ts"
 import { digestOf, sequenceOf, sessionOf, unacknowledgedOf } from "../formats/RecordCodec.ts"
 import { AnswerSearch, type PastSource, type Sought } from "./AnswerSearch.ts"
-import { definitionOf } from "./Commands.ts"
+import { decodeCommand, definitionOf } from "./Commands.ts"
 import type { KeyValueView, StoreCounters } from "./commands/KeyValue.ts"
 import type { SessionWindow } from "./tables/SessionWindow.ts"
 import type { Session, WriteSessions } from "./tables/WriteSessions.ts"
@@ -89,6 +89,18 @@ export const recall = (state: SessionState, attempt: Attempt): Outcome | null =>
   return resultAt(session, place, state, attempt)
 }
 
+/** The answer that a copy would get, without applying it. Null if it is no copy, or if the answer needs a search. */
+export const peekAnswer = (state: SessionState, record: Uint8Array): Outcome | null => {
+  if (!isCopy(state.sessions, record)) return null
+  const session = state.sessions.find(sessionOf(record))!
+  const { window } = session
+  const [place, command] = [window.find(sequenceOf(record)), decodeCommand(record)]
+  return window.digestAt(place) === digestIn(session, { command, record }) &&
+      findSought(window, place, command) === null
+    ? resultAt(session, place, state, { command, search: undefined })
+    : null
+}
+
 /** Remembers the outcome of a command that `recall` has let pass. */
 export const note = (sessions: WriteSessions, attempt: Attempt, outcome: Outcome): void => {
   const found = sessions.find(attempt.session)
@@ -100,7 +112,7 @@ export const note = (sessions: WriteSessions, attempt: Attempt, outcome: Outcome
 }
 
 /** A member never uses a number twice, so its writes need no digest. */
-const digestIn = (session: Session, { command, record }: Attempt): number => {
+const digestIn = (session: Session, { command, record }: Pick<Attempt, "command" | "record">): number => {
   if (session.owner !== null) return 0
   const added = definitionOf(command).addedBytes?.(command) ?? 0
   return digestOf(added === 0 ? record : record.subarray(0, -added))
@@ -116,7 +128,12 @@ const seal = (sessions: WriteSessions, session: Session, { record, revision }: A
 }
 
 /** The first answer again. */
-const resultAt = ({ window }: Session, place: number, state: SessionState, attempt: Attempt): Outcome => {
+const resultAt = (
+  { window }: Session,
+  place: number,
+  state: SessionState,
+  attempt: Pick<Attempt, "command" | "search">
+): Outcome => {
   const revision = window.revisionAt(place) as Revision
   const number = window.numberAt(place)
   const status = window.statusAt(place)

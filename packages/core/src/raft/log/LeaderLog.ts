@@ -16,6 +16,7 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
 import type { ClusterSpace } from "../space/ClusterSpace.ts"
 import { Overdraft } from "../space/Overdraft.ts"
+import { LargeCopies } from "../writes/LargeCopies.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 
@@ -24,6 +25,7 @@ export class LeaderLog {
   private readonly node: NodeState
   private readonly traces: WriteTraces
   private readonly space: ClusterSpace
+  private readonly copies: LargeCopies
   private readonly firstIndex: LogIndex
   /** The entry that last cut the history. The next cut waits until this one is applied. */
   private cutIndex = 0 as LogIndex
@@ -37,6 +39,7 @@ export class LeaderLog {
     this.space = space
     this.node = node
     this.traces = traces
+    this.copies = new LargeCopies(node)
     this.firstIndex = this.add({ _tag: "NoOp" })
   }
 
@@ -77,6 +80,7 @@ export class LeaderLog {
     const { machine, parts, term, writes } = this.node
     const { isOverrun, refusal } = this.space
     if (parts.permit !== undefined && !this.isPermitted(parts.permit, write)) return false
+    if (this.copies.absorb(write)) return false
     if (refusal === null) this.overdraft = null
     else if (!this.fitsFullDisk(write.record)) {
       if (this.space.giveUpNewest()) writes.park(write)
@@ -146,6 +150,7 @@ export class LeaderLog {
     const { log, term } = this.node
     const entry = stamp(record, term, (log.last + 1) as LogIndex)
     this.node.append(entry)
+    this.copies.note(entry)
     this.fresh.push(entry)
     this.uncommittedBytes += entry.record.length
     return entry

@@ -104,8 +104,8 @@ export class PendingWrites {
     write.phase = "Logged"
     write.index = index
     write.term = term
-    // This happens only if this node lost leadership and won it again. The earlier entry is gone from this log, but
-    // other logs may still hold it.
+    // Either this is a copy of that write (`LargeCopies.ts`), or this node lost leadership and won it again. The earlier
+    // entry is then gone from this log, but other logs may still hold it.
     const displaced = this.logged.get(index)
     if (displaced !== undefined) write.displaced = displaced
     if (index % entriesOfMap === 0) this.logged = new Map(this.logged)
@@ -289,7 +289,7 @@ export class PendingWrites {
     }
   }
 
-  /** The entry of `term` at `index` is committed. It belongs to at most one of the writes logged at this index. */
+  /** The entry of `term` at `index` is committed. It belongs to the writes that were logged there in that term. */
   private decide(first: PendingWrite, index: LogIndex, term: Term, outcome: Outcome): void {
     let write: PendingWrite | null = first
     while (write !== null) {

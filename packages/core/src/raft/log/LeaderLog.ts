@@ -20,6 +20,14 @@ import { LargeCopies } from "../writes/LargeCopies.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 
+/** Why a leader is overloaded. */
+const causes = {
+  callers: "too many were forwarded at once",
+  log: "the voters' disks or links do not keep up",
+  applying: "its CPU does not keep up",
+  checkpoints: "its disk does not keep up with the checkpoints"
+} as const
+
 export class LeaderLog {
   uncommittedBytes = 0
   private readonly node: NodeState
@@ -93,7 +101,7 @@ export class LeaderLog {
     // If the state's disk is slower than the writes, the changes would fill the memory. If applying is slower than
     // committing, callers would give up before their writes are applied.
     if (exceeds || isOverrun || machine.dirtyBytes > parts.maxDirtyBytes || this.node.applying.isBehind()) {
-      this.refuse(write)
+      this.refuse(write, exceeds ? causes.log : this.node.applying.isBehind() ? causes.applying : causes.checkpoints)
       return false
     }
     const { index } = this.append(write.record)
@@ -123,8 +131,8 @@ export class LeaderLog {
   }
 
   /** Refuses a write because the leader is overloaded. */
-  refuse(write: PendingWrite): void {
-    const message = "the leader has too many writes in progress; try again later"
+  refuse(write: PendingWrite, cause: string = causes.callers): void {
+    const message = `the leader has too many writes in progress, because ${cause}; try again later`
     this.node.writes.refuse(write, new Overloaded({ message, retryAfterMs: 100 }))
   }
 

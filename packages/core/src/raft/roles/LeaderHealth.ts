@@ -103,6 +103,10 @@ export class LeaderHealth {
     }
     if (pauses.areMany(node.now)) return { text: "its process keeps stalling", isBetterOff: everyone }
     if (!this.isLate && !node.diskIsStuckFor(electionTimeout / 2)) return null
+    // A successor would wait for this disk too, and begin the snapshot anew.
+    const helps = (id: NodeId) => id !== node.id && replication.progress.get(id)?.state !== "Snapshot"
+    const sendsSnapshot = [...replication.progress.keys()].some((id) => !helps(id))
+    if (sendsSnapshot && !isQuorum(node.membership, helps)) return null
     // Such a node has kept up for a while, and already holds entries that this disk lacks.
     const isBetterOff = (id: NodeId) =>
       node.now - replication.lateAt(id) >= 2 * electionTimeout && replication.match(id) > node.durable.index

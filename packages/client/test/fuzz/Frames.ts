@@ -10,7 +10,7 @@ import { Sender } from "../../src/frames/Sender.ts"
 import { readValue } from "../../src/frames/Values.ts"
 
 const readBody = (frame: FrameReader): void => {
-  const request = { name: requestNames[frame.id % requestNames.length], args: ["k"] } as FrameRequest
+  const request = { name: requestNames[frame.id % requestNames.length], args: ["k"] } as unknown as FrameRequest
   if (frame.kind === FrameKind.Call) readCall(frame, new SessionCache(), 1000)
   else if (frame.kind === FrameKind.Items) readValue(frame)
   else if (isError(frame.kind)) readError(frame, request)
@@ -56,6 +56,8 @@ const entry = {
 const listErrors = (): ReadonlyArray<contract.ServiceError> => {
   const fields = {
     message: "m",
+    session: "1",
+    sequence: "2",
     key: "k",
     revision: 3,
     compactRevision: 2,
@@ -65,14 +67,15 @@ const listErrors = (): ReadonlyArray<contract.ServiceError> => {
   }
   const names = "KeyNotFound CompareFailed InvalidRequest Compacted LeaseNotFound Overloaded NoLeader OutcomeUnknown " +
     "DeadlineExceeded SessionExpired StorageFull StorageFailed Shutdown"
-  return names.split(" ").map((name) => new contract[name as "NoLeader"]({ ...fields, session: "1", sequence: "2" }))
+  const classes = { ...contract }
+  return names.split(" ").map((name) => new classes[name as "NoLeader"](fields))
 }
 
 export const listSeeds = (): ReadonlyArray<Uint8Array> => {
   const head = { timeoutMs: 5000, idempotencyKey: { session: "5", sequence: 1 }, traceparent: "00" }
   const call = (name: string, args: ReadonlyArray<unknown>) =>
     record((sender) => {
-      const request = { name, args, options: { limit: 1.5, all: true, entry } } as FrameRequest
+      const request = { name, args, options: { limit: 1.5, all: true, entry } } as unknown as FrameRequest
       writeCall(sender.begin(FrameKind.Call, 1), request, head, new SessionCache())
     })
   const result = { ...entry, revision: 3, consistency: "stale", entries: [entry, null] }

@@ -1,11 +1,11 @@
 /** The commands of the replicated state machine, and the outcomes of applying them: equal on every node. */
 import { Schema } from "effect"
+import { Forks, NestedSteps } from "./calls/NestedTxn.ts"
 import { Entry, Key } from "./Entry.ts"
 import { NodeId } from "./Identity.ts"
 import { KeyRange, maxDeleteRange } from "./KeyRange.ts"
 import { LeaseId, LeaseOwner, Ttl } from "./Lease.ts"
 import { Membership } from "./Membership.ts"
-import { Forks, NestedSteps } from "./NestedTxn.ts"
 import { Revision, SessionId, Term } from "./Position.ts"
 import { Token, TokenName } from "./Token.ts"
 import { maxTxnEntries, PastReadSizes, SetFlaw, TxnGuard, TxnOperation } from "./Txn.ts"

@@ -1,8 +1,7 @@
 /** The arguments of a nested txn, and its command. Only servers make this call. */
 import { InvalidRequest } from "../DistKvError.ts"
+import { canBeNested, isEncodable, maxNestedParts, type NestedGuard } from "../domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../domain/Command.ts"
-import { canBeNested, maxNestedParts, type NestedGuard } from "../domain/NestedTxn.ts"
-import { isEncodable } from "../store/commands/nested/NestedTxn.ts"
 import type { Guard, Op, Txn } from "../Txn.ts"
 import { type Checked, invalid } from "./Checks.ts"
 import { checkGuard, checkOperation } from "./TxnChecks.ts"
@@ -15,7 +14,7 @@ export type ForkGuard = Guard | {
   readonly test: Omit<KeyGuard, "key">
 }
 
-/** `domain/NestedTxn.ts` explains forks and sides. */
+/** `domain/calls/NestedTxn.ts` explains forks and sides. */
 export interface NestedTxn {
   readonly forks: ReadonlyArray<{ readonly side: number; readonly guards: ReadonlyArray<ForkGuard> }>
   readonly steps: ReadonlyArray<{ readonly side: number; readonly op: Op }>

@@ -6,7 +6,7 @@
  */
 import { Effect } from "effect"
 import { DistKv } from "../DistKv.ts"
-import { sideAfter, trunk } from "../domain/NestedTxn.ts"
+import { sideAfter, trunk } from "../domain/calls/NestedTxn.ts"
 import { Comparison } from "../domain/Txn.ts"
 import type { ForkGuard, NestedTxn } from "../requests/NestedChecks.ts"
 import { findNodeCalls } from "../service/backend/NodeCalls.ts"

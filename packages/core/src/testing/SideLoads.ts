@@ -1,4 +1,6 @@
-/** The clients of a random run whose calls are not in its history: those of leases, tokens, counters and nested txns. */
+/**
+ * The clients of a random run whose calls are not in its history: those of leases, tokens, counters and nested txns.
+ */
 import { CounterLoad } from "./CounterLoad.ts"
 import { LeaseLoad } from "./LeaseLoad.ts"
 import { NestedLoad } from "./NestedLoad.ts"

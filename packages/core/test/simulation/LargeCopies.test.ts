@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
+import type { Revision } from "../../src/domain/Position.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { followersOf, leaderOf, record, set, status, tagOf } from "./calls.ts"
 
@@ -21,7 +22,7 @@ const start = () => {
     cluster.until("all answers", () => fibers.every((fiber) => fiber.pollUnsafe() !== undefined), 30_000)
     return fibers.map((fiber) => fiber.pollUnsafe()!)
   }
-  const created = Exit.succeed({ revision: before.revision + 1, created: true })
+  const created = Exit.succeed({ revision: (before.revision + 1) as Revision, created: true })
   return { cluster, leader, followers: followersOf(cluster), before, created, write, sendAll }
 }
 

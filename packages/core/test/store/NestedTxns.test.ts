@@ -1,8 +1,8 @@
 /** The bounds of a nested txn, on a state machine alone. */
 import { assert, describe, it } from "@effect/vitest"
+import { sideAfter, trunk } from "../../src/domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
-import { sideAfter, trunk } from "../../src/domain/NestedTxn.ts"
 import { maxTxnBytes, maxTxnEntries } from "../../src/domain/Txn.ts"
 import { type ForkGuard, nestedCommand } from "../../src/requests/NestedChecks.ts"
 import { encodeCommand, freesSpace } from "../../src/store/Commands.ts"

@@ -34,5 +34,7 @@ const watchBuffers = (): NodeJS.Timeout => {
 export const collectEagerly: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() =>
   "bun" in process.versions
     ? Effect.void
-    : Effect.asVoid(Effect.acquireRelease(Effect.sync(watchBuffers), (timer) => Effect.sync(() => clearInterval(timer))))
+    : Effect.asVoid(
+      Effect.acquireRelease(Effect.sync(watchBuffers), (timer) => Effect.sync(() => clearInterval(timer)))
+    )
 )

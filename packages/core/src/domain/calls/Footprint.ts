@@ -1,8 +1,8 @@
 /** The keys that decide which writes must keep their order. */
 import type { Command, KeyRange } from "../Command.ts"
 import { type KeyInterval, keysWith } from "../KeyInterval.ts"
-import type { NestedGuard } from "../NestedTxn.ts"
 import type { TxnOperation } from "../Txn.ts"
+import type { NestedGuard } from "./NestedTxn.ts"
 
 /** Two writes overlap if they have a key in common, unless both only read it. */
 export interface Footprint {

@@ -104,8 +104,8 @@ export class PendingWrites {
     write.phase = "Logged"
     write.index = index
     write.term = term
-    // Either this is a copy of that write (`LargeCopies.ts`), or this node lost leadership and won it again. The earlier
-    // entry is then gone from this log, but other logs may still hold it.
+    // Either this is a copy of that write (`LargeCopies.ts`), or this node lost leadership and won it again. The
+    // earlier entry is then gone from this log, but other logs may still hold it.
     const displaced = this.logged.get(index)
     if (displaced !== undefined) write.displaced = displaced
     if (index % entriesOfMap === 0) this.logged = new Map(this.logged)

@@ -1,7 +1,7 @@
 /** Evaluates guards on the state before a txn, over as many turns as that takes. */
 import { compareBytes } from "../../domain/Bytes.ts"
+import type { EntryTest, NestedGuard } from "../../domain/calls/NestedTxn.ts"
 import type { Entry } from "../../domain/Entry.ts"
-import type { EntryTest, NestedGuard } from "../../domain/NestedTxn.ts"
 import type { Comparison, GuardedNumber } from "../../domain/Txn.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
 import { rangeOf } from "./DeleteRange.ts"

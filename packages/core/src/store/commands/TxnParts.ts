@@ -3,9 +3,9 @@
  * the texts (u16 each), [length of the value u32], texts, value. Kind and flags tell how many of each there are.
  */
 import { putBytes, putText, putU16, putU32, putU64 } from "../../domain/Bytes.ts"
+import type { EntryTest, NestedGuard } from "../../domain/calls/NestedTxn.ts"
 import { type KeyRange, maxDeleteRange } from "../../domain/KeyRange.ts"
 import { type LeaseId, maxTtlMs } from "../../domain/Lease.ts"
-import type { EntryTest, NestedGuard } from "../../domain/NestedTxn.ts"
 import type { Revision } from "../../domain/Position.ts"
 import {
   type Comparison,

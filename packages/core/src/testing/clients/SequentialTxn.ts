@@ -1,7 +1,7 @@
 /** Transactions in the simplest form, written independently of the production rule; see `SequentialStore.ts`. */
+import type { NestedGuard } from "../../domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
-import type { NestedGuard } from "../../domain/NestedTxn.ts"
 import type { TxnOperation, TxnOperationOf } from "../../domain/Txn.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"

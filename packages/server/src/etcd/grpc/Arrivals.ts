@@ -2,8 +2,8 @@
  * Begins the calls of one connection, in their order.
  *
  * A caller that cancels does not wait for the node, so nothing slows it down. If the node began each of its calls, it
- * would fall ever further behind, and the calls of others would wait in the socket. So after a cancellation, calls begin
- * only when all that has arrived is read, and those that are cancelled by then are skipped.
+ * would fall ever further behind, and the calls of others would wait in the socket. So after a cancellation, calls
+ * begin only when all that has arrived is read, and those that are cancelled by then are skipped.
  */
 import type { ServerHttp2Stream } from "node:http2"
 

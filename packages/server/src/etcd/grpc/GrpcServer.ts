@@ -16,7 +16,8 @@ const sessionOptions: http2.ServerOptions = {
   settings: { maxConcurrentStreams: 65_536, initialWindowSize: windowBytes, maxHeaderListSize: 16 * 1024 },
   // In MiB. Above it, Node refuses new calls; the admission has refused them long before.
   maxSessionMemory: 1024,
-  // Each cancelled call is a reset. Beyond this rate, 33 a second by default, Node ends the connection with all its calls.
+  // Each cancelled call is a reset. Beyond this rate, 33 a second by default, Node ends the connection with all its
+  // calls.
   streamResetBurst: 65_536,
   streamResetRate: 65_536
 }

@@ -4,8 +4,8 @@
  * Invariant: its work is bounded. Its guards look at `maxTxnEntries` keys and `maxTxnBytes` of values at most, and its
  * path has the limits of a branch. Otherwise it is refused, on every replica alike.
  */
+import { type NestedGuard, sideAfter, trunk } from "../../../domain/calls/NestedTxn.ts"
 import { type CommandOf, maxTxnOperations } from "../../../domain/Command.ts"
-import { type NestedGuard, sideAfter, trunk } from "../../../domain/NestedTxn.ts"
 import type { Revision } from "../../../domain/Position.ts"
 import { conflictIn, maxTxnBytes, maxTxnEntries } from "../../../domain/Txn.ts"
 import type { RangeSource } from "../../keys/RangeAt.ts"

@@ -1,13 +1,13 @@
 /**
- * A txn with nested txns, or with guards over ranges (`domain/NestedTxn.ts`). `NestedRun.ts` executes it.
+ * A txn with nested txns, or with guards over ranges (`domain/calls/NestedTxn.ts`). `NestedRun.ts` executes it.
  *
- * Payload: numbers of forks u16 and of steps u16; for each fork its side u16 and its number of guards u16; for each step
- * its side u16; then all guards and operations as in `TxnParts.ts`.
+ * Payload: numbers of forks u16 and of steps u16; for each fork its side u16 and its number of guards u16; for each
+ * step its side u16; then all guards and operations as in `TxnParts.ts`.
  */
 import { putU16 } from "../../../domain/Bytes.ts"
+import { canBeNested, isEncodable, maxNestedParts, maxSide } from "../../../domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../../../domain/Command.ts"
 import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
-import { canBeNested, maxNestedParts } from "../../../domain/NestedTxn.ts"
 import type { ByteReader } from "../../../formats/ByteReader.ts"
 import { newRecord } from "../../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "../Definition.ts"
@@ -19,13 +19,6 @@ import { runOnView } from "../TxnRun.ts"
 import { NestedRun } from "./NestedRun.ts"
 
 type NestedTxn = CommandOf<"NestedTxn">
-
-const maxSide = 2 * maxNestedParts
-
-/** True if a record can hold it. */
-export const isEncodable = ({ forks, steps }: NestedTxn): boolean =>
-  [forks, steps, ...forks.map(({ guards }) => guards)].every(({ length }) => length <= maxNestedParts) &&
-  [...forks, ...steps].every(({ side }) => Number.isInteger(side) && side >= 0 && side <= maxSide)
 
 const readUpTo = (reader: ByteReader, most: number): number => {
   const number = reader.u16()

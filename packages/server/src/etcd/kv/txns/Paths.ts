@@ -6,8 +6,9 @@
  * here, at the present revision.
  *
  * So is one that the store does not take: while a member is too old for nested txns, behind a service that wraps the
- * node's, or beyond a limit. That gives one path through the branches, or the error of that path. The store executes the
- * path's steps with guards that hold only if the compares still have the same results. If they fail, all begins again.
+ * node's, or beyond a limit. That gives one path through the branches, or the error of that path. The store executes
+ * the path's steps with guards that hold only if the compares still have the same results. If they fail, all begins
+ * again.
  */
 import type { Consistency, Guard } from "@distkv/core"
 import { maxTxnEntries } from "@distkv/core/internal"

@@ -178,7 +178,11 @@ const decodeFields = <S extends Schema.ConstraintDecoder<unknown>>(schema: S, bo
  */
 export const errorOf = (text: string): ServiceError | undefined => {
   const problem = Option.getOrUndefined(decodeProblem(text))
-  if (problem === undefined) return undefined
+  // An error's constructor throws for fields that no node sends, such as an entry with a ttl of 0.
+  return problem && Option.getOrUndefined(Option.liftThrowable(makeError)(problem))
+}
+
+const makeError = (problem: typeof ProblemJson.Type): ServiceError | undefined => {
   const message = problem.detail
   switch (problem.code) {
     case "KeyNotFound": {

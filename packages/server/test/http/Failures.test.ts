@@ -187,6 +187,19 @@ describe("failures read back", () => {
     })
   }
 
+  it("a failure with an entry that no store can hold is none", () => {
+    const failure = (ttl: number): string => {
+      const current = { key: "k", value: "", createRevision: "1", modRevision: "2", version: 2, lease: null, ttl }
+      return JSON.stringify({
+        ...JSON.parse(problemOf(new Shutdown()).body),
+        code: "CompareFailed",
+        current,
+        revision: "3"
+      })
+    }
+    assert.deepStrictEqual([errorOf(failure(1))?._tag, errorOf(failure(0))], ["CompareFailed", undefined])
+  })
+
   it("text that is no failure of distkv's is none", () => {
     for (
       const text of ["", "<html>", "{}", "[]", "null", '{"code":"NoLeader"}', problemOf(new Shutdown()).body.slice(1)]

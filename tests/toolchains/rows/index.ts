@@ -1,6 +1,9 @@
 import { bundlers } from "./Bundlers.ts"
 import { frameworks } from "./Frameworks.ts"
+import { publishing } from "./Publishing.ts"
 import type { Row } from "./Row.ts"
 import { runtimes } from "./Runtimes.ts"
 
-export const rows: ReadonlyMap<string, Row> = new Map(Object.entries({ ...runtimes, ...bundlers, ...frameworks }))
+export const rows: ReadonlyMap<string, Row> = new Map(
+  Object.entries({ ...runtimes, ...bundlers, ...frameworks, ...publishing })
+)

@@ -29,12 +29,13 @@ const options = {
 const mostOpen = { orders: 500, seconds: 15 }
 /** Locks of shards, runners, and the cron job's runs of the last half minute. */
 const keysAtRest = 500
-const keysPerOrder = 25
+/** A finished order has this many until it is deleted. */
+const keysPerOrder = 30
 /**
- * The keys have levelled off if they never exceed those of the orders of this time: an order's sleep, its retention,
- * and the delays after kills. Unlike a fixed number, this also fits a machine whose speed changes.
+ * The keys have levelled off if they never exceed those of the orders that were unfinished within this time: their
+ * retention, and the delays after kills. The time counts from an order's end, because on a slow machine it waits long.
  */
-const levelSeconds = 90
+const levelSeconds = keepSeconds + 40
 
 interface Progress {
   placed: number
@@ -43,7 +44,9 @@ interface Progress {
   kills: number
   isOver: boolean
   /** The keys of Effect's cluster while orders were placed. The ledgers are the shop's data, and stay. */
-  readonly samples: Array<{ readonly at: number; readonly placed: number; readonly keys: number }>
+  readonly samples: Array<
+    { readonly at: number; readonly placed: number; readonly finished: number; readonly keys: number }
+  >
 }
 
 const isSoldOut = (id: number): boolean => id % 5 === 0
@@ -82,7 +85,7 @@ const sample = async (shop: Shop, progress: Progress, orders: number): Promise<v
     await sleep(2000)
     progress.lines = await shop.count("ledger/")
     const keys = await shop.count("cluster/")
-    progress.samples.push({ at: performance.now(), placed: progress.placed, keys })
+    progress.samples.push({ at: performance.now(), placed: progress.placed, finished: progress.lines / 2, keys })
     if (turn % 5 === 4) {
       console.log(`${progress.placed} orders, ${progress.lines} lines, ${keys} keys, ${progress.kills} kills`)
     }
@@ -104,10 +107,10 @@ const audit = async (shop: Shop, orders: number): Promise<void> => {
   throw new Violation(`${ledgers.size} ledgers for ${orders} orders, of which ${wrong.length} are wrong: ${examples}`)
 }
 
-/** The most keys that were stored for each order of the last `levelSeconds`. */
+/** The most keys that were stored for each order that was unfinished in the last `levelSeconds`. */
 const measureLevel = ({ samples }: Progress): number =>
   maximum(samples.map(({ at, keys, placed }) => {
-    const earlier = samples.findLast((one) => one.at <= at - 1000 * levelSeconds)?.placed ?? 0
+    const earlier = samples.findLast((one) => one.at <= at - 1000 * levelSeconds)?.finished ?? 0
     return (keys - keysAtRest) / Math.max(1, placed - earlier)
   }))
 
@@ -151,7 +154,12 @@ export const shop = async (args: ReadonlyArray<string>): Promise<void> => {
       atLeast("kills", progress.kills, 1, ""),
       info("most keys in the first half of the orders", first, ""),
       info("most keys in the second half", second, ""),
-      atMost(`keys for each order of the last ${levelSeconds} s`, measureLevel(progress), keysPerOrder, ""),
+      atMost(
+        `keys for each order that was open in the last ${levelSeconds} s`,
+        measureLevel(progress),
+        keysPerOrder,
+        ""
+      ),
       atMost("keys in the end, without the ledgers", keysLeft, keysAtRest, "")
     ],
     counts: {},

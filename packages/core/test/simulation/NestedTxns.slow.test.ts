@@ -1,6 +1,6 @@
 /** Nested txns on the nodes of a simulated cluster. `DISTKV_SEEDS` is the number of seeds. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
@@ -8,7 +8,7 @@ import { drawPlan } from "../../src/testing/SimPlan.ts"
 import { simulatePlan } from "../../src/testing/Simulation.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Guard, Op } from "../../src/Txn.ts"
-import { leaderOf, tagOf } from "./calls.ts"
+import { followersOf, leaderOf, record, set, tagOf } from "./calls.ts"
 
 const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 30 : 2))
 const older = ownFeatures & ~feature.nestedTxns
@@ -32,6 +32,26 @@ describe("a nested txn", () => {
     cluster.run(5000)
     assert.deepStrictEqual(cluster.call(leader, create), [0, 1, { created: true }])
     assert.deepStrictEqual(cluster.call(leader, create), [0, 2])
+  })
+
+  it("has its answer on a follower that gets a snapshot instead of its entry", () => {
+    const cluster = SimCluster.make({ nodes: 3, settings: { checkpointInterval: 100, limits: { logEntries: 5 } } })
+    const leader = leaderOf(cluster)
+    const [follower] = followersOf(cluster)
+    cluster.call(follower, set("b", ""))
+    record(cluster, ({ to }) => to === follower)
+    const calls = [cluster.fork(follower, create), cluster.fork(follower, create)]
+    for (let i = 0; i < 60; i++) {
+      cluster.run(100)
+      cluster.call(leader, set("b", `${i}`))
+    }
+    const packets = record(cluster)
+    cluster.until("the answers", () => calls.every((call) => call.pollUnsafe() !== undefined), 30_000)
+    assert.isTrue(packets.some(({ message }) => message._tag === "SnapshotReply"))
+    assert.deepStrictEqual(calls.map((call) => call.pollUnsafe()), [
+      Exit.succeed([0, 1, { created: true }]),
+      Exit.succeed([0, 2])
+    ])
   })
 
   it.each([["this version", ownFeatures], ["older members", older]])(

@@ -3,6 +3,7 @@ import { Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import { SimCluster } from "../../src/testing/world/SimCluster.ts"
+import { Op } from "../../src/Txn.ts"
 import { followersOf, leaderOf, record, set, status, tagOf } from "./calls.ts"
 
 /** Appends are lost until `deliver` is called. */
@@ -32,6 +33,16 @@ describe("a large write that a client repeats at other nodes", () => {
     assert.deepStrictEqual(sendAll([[leader], [a], [b]]), [created, created, created])
     for (const id of cluster.ids) assert.deepStrictEqual(cluster.exit(id, write()), created)
     assert.strictEqual(cluster.call(leader, status).commit, before.commit + 1)
+  })
+
+  it("gets its own answer on a follower that has yet to apply a later txn", () => {
+    const { cluster, created, followers: [a], leader, sendAll, write } = start()
+    sendAll([[leader]])
+    cluster.converge()
+    record(cluster, ({ message, to }) => to === a && message._tag === "AppendRequest")
+    cluster.call(leader, DistKv.use((kv) => kv.txn({ then: [Op.set("b", "")] })))
+    assert.deepStrictEqual(sendAll([[a]]), [created])
+    assert.deepStrictEqual(cluster.exit(a, write()), created)
   })
 
   it("does not answer another write with its number", () => {

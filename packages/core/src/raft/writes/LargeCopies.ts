@@ -5,7 +5,8 @@
  * sent to all followers again, just when the leader's link is too slow for one. So a copy waits for the entry of the
  * first, or gets the answer that the session remembers.
  *
- * Invariant: a copy gets the outcome of an entry with its session, sequence and command.
+ * Invariant: a copy gets the outcome and the index of an entry with its session and sequence. A follower takes the
+ * responses of a txn from its own execution of that index.
  */
 import { compareBytes } from "../../domain/Bytes.ts"
 import { type LogEntry, recordHeaderBytes } from "../../domain/LogEntry.ts"
@@ -20,6 +21,8 @@ import type { PendingWrite } from "./PendingWrite.ts"
 const largeBytes = 1024
 /** Copies stay in memory until the entry is applied. Further ones enter the log, which has a limit. */
 const maxWaiting = 8
+/** On a slow link, this many large writes take longer than a call may. */
+const maxNoted = 1024
 
 const nameIfLarge = (record: Uint8Array): string | null =>
   record.length < largeBytes || sessionOf(record) === 0 ? null : `${sessionOf(record)}:${sequenceOf(record)}`
@@ -29,7 +32,7 @@ const hasSameCommand = (a: Uint8Array, b: Uint8Array): boolean =>
 
 export class LargeCopies {
   private readonly node: NodeState
-  /** This leader's large entries that may not be applied yet, oldest first. */
+  /** This leader's latest large entries. */
   private readonly logged = new Map<string, { readonly index: LogIndex; waiting: number }>()
 
   constructor(node: NodeState) {
@@ -38,12 +41,9 @@ export class LargeCopies {
 
   note({ index, record }: LogEntry): void {
     const name = nameIfLarge(record)
-    if (name === null) return
-    for (const [old, entry] of this.logged) {
-      if (entry.index > this.node.machine.applied) break
-      this.logged.delete(old)
-    }
-    if (!this.logged.has(name)) this.logged.set(name, { index, waiting: 0 })
+    if (name === null || this.logged.has(name)) return
+    if (this.logged.size === maxNoted) this.logged.delete(this.logged.keys().next().value!)
+    this.logged.set(name, { index, waiting: 0 })
   }
 
   /** Returns true if the write needs no entry of its own. */
@@ -52,9 +52,10 @@ export class LargeCopies {
     if (name === null) return false
     const { log, machine, term, writes } = this.node
     const first = this.logged.get(name)
-    if (first === undefined || first.index <= machine.applied) {
+    if (first === undefined) return false
+    if (first.index <= machine.applied) {
       const outcome = peekAnswer(machine, write.record)
-      if (outcome !== null) writes.settle(write, { _tag: "Applied", index: machine.applied, outcome })
+      if (outcome !== null) writes.settle(write, { _tag: "Applied", index: first.index, outcome })
       return outcome !== null
     }
     const entry = log.entryAt(first.index)

@@ -52,7 +52,7 @@ const start = Effect.fn(function*(directory: string, raft: string, shared: Reado
     if (!line.includes(" INFO ")) console.log(`  ${name}: ${line}`)
   })
   yield* Effect.raceFirst(
-    waitFor(Effect.void, () => lines.some((line) => line.includes("Listening on"))),
+    waitFor(Effect.void, () => lines.some((line) => line.includes("Listening on http://"))),
     Effect.andThen(ended, Effect.die(`${name} could not start: see its output above`))
   )
   return { name, url: `http://${host}:${env.HTTP_PORT}`, lines, kill }

@@ -115,9 +115,11 @@ export const cost: Scenario = {
   description: "the rate of writes with the bucket, beside that of the same service without backup",
   run: async (platform, trial) => {
     const rates: Array<number> = []
-    for (const BACKUP of ["", platform.url]) {
+    // A machine's speed varies by more than the cost, so the two sides take turns.
+    const turns = ["-1", "-2", "-3", "-4", ""].flatMap((suffix) => ["", platform.url + suffix])
+    for (const BACKUP of turns) {
       await platform.stop(trial.fleet.running)
-      // The first cluster has no backup, so its data ends with it.
+      // Each cluster begins empty.
       trial.writes.forgetSince(0)
       platform.set({ BACKUP })
       await platform.serve(3)
@@ -130,12 +132,14 @@ export const cost: Scenario = {
       }
       rates.push(percentile(rounds, 50))
     }
-    const [without = 0, withBackup = 0] = rates
-    trial.expectedClusters++
+    const [without = [], withBackup = []] = [0, 1].map((side) => rates.filter((_, turn) => turn % 2 === side))
+    const costs = withBackup.map((rate, pair) => 100 * (1 - rate / without[pair]!))
+    trial.expectedClusters += turns.length - 1
     trial.figures.push(
-      info("writes without backup", Math.round(without), "/s"),
-      info("writes with backup", Math.round(withBackup), "/s"),
-      atMost("cost", 100 * (1 - withBackup / without), 10, "%")
+      info("writes without backup", Math.round(percentile(without, 50)), "/s"),
+      info("writes with backup", Math.round(percentile(withBackup, 50)), "/s"),
+      ...costs.map((one, pair) => info(`cost in pair ${pair + 1}`, one, "%")),
+      atMost("median cost", percentile(costs, 50), 10, "%")
     )
   }
 }

@@ -62,11 +62,11 @@ const findMisfit = (mutant) => {
   }
 }
 
-/** The existing copies. They are removed however the process ends. */
-const directories = /** @type {Set<string>} */ (new Set())
-process.once("exit", () => {
-  for (const directory of directories) rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
-})
+/** Holds a copy for each worker, and the compiled code. It is removed however the process ends. */
+const scratch = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
+process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 10 }))
+// Node keeps compiled code by path and content. A worker's copies share a path, so only changed files are compiled.
+process.env["NODE_COMPILE_CACHE"] = join(scratch, "compiled")
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
   process.once(signal, () => process.exit(128 + constants.signals[signal]))
 }
@@ -75,12 +75,11 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
 const findPackage = ({ fails: [file = "packages/core"] }) => file.split("/", 2).join("/")
 
 /**
- * A copy of the core, or of all packages if the test is in another one, with the mutant's changes.
+ * Makes a copy of the core, or of all packages if the test is in another one, with the mutant's changes.
  * @param {Mutant} mutant
+ * @param {string} directory
  */
-const copyWith = async (mutant) => {
-  const directory = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
-  directories.add(directory)
+const copyWith = async (mutant, directory) => {
   // The links between packages are relative, so the copies use each other.
   const filter = (/** @type {string} */ path) => !/^(packages|tests)\/[\w-]+\/dist$/.test(relative(root, path))
   for (const name of [findPackage(mutant) === "packages/core" ? "packages/core" : "packages", "tests/harness"]) {
@@ -91,7 +90,6 @@ const copyWith = async (mutant) => {
   }
   await symlink(join(root, "node_modules"), join(directory, "node_modules"))
   for (const [path, source] of applyMutant(mutant)) await writeFile(join(directory, path), source)
-  return directory
 }
 
 /**
@@ -106,6 +104,8 @@ const simulate = (mutant, directory, done, last = maxSeeds) =>
     const entry = pathToFileURL(join(directory, "packages/core/src/testing/index.ts")).href
     const worker = new Worker(new URL("./worker.mjs", import.meta.url), {
       workerData: { entry, from: done + 1, seeds: last - done, tail },
+      // Most objects of a run die young.
+      resourceLimits: { maxYoungGenerationSizeMb: 192 },
       stderr: true
     })
     let seeds = done
@@ -164,19 +164,25 @@ const test = async (mutant, directory, file) => {
   // A failing test is the expected result. Other failures show in the report, or leave none.
   await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 300_000 }).catch(() => {})
   const report = JSON.parse(await readFile(output, "utf8"))
-  /** @type {ReadonlyArray<{ status: string, fullName: string }>} */
+  /** @type {ReadonlyArray<{ status: string, fullName: string, failureMessages: ReadonlyArray<string> }>} */
   const tests = report.testResults.flatMap((/** @type {{ assertionResults: object }} */ each) => each.assertionResults)
   if (tests.length === 0) throw new Error(`${mutant.name}: ${file} has no tests`)
   const failed = tests.find(({ status }) => status === "failed")
-  return { mutant, by: failed === undefined ? null : file, seeds: 0, detail: failed?.fullName ?? "" }
+  if (failed === undefined) return { mutant, by: null, seeds: 0, detail: "" }
+  // The message shows whether the test failed because of the mutant.
+  const [message = ""] = failed.failureMessages
+  return { mutant, by: file, seeds: 0, detail: `${failed.fullName}: ${message.split("\n")[0]}` }
 }
 
-/** @param {Mutant} mutant */
-const judge = async (mutant) => {
+/**
+ * @param {Mutant} mutant
+ * @param {string} directory
+ */
+const judge = async (mutant, directory) => {
   const known = findings.of(mutant)
   if (known !== null && (known.by !== null || known.seeds >= maxSeeds)) return { mutant, ...known }
-  const directory = await copyWith(mutant)
   try {
+    await copyWith(mutant, directory)
     const [file] = mutant.fails
     const verdict = file === undefined
       ? await simulate(mutant, directory, known?.seeds ?? 0)
@@ -186,7 +192,6 @@ const judge = async (mutant) => {
     return verdict
   } finally {
     await rm(directory, { recursive: true, force: true })
-    directories.delete(directory)
   }
 }
 
@@ -222,16 +227,16 @@ const verdicts = []
 /** @type {Array<string>} */
 const broken = []
 const queue = chosen.filter(isTried).values()
-await Promise.all(Array.from({ length: workers }, async () => {
+await Promise.all(Array.from({ length: workers }, async (_, worker) => {
   for (const mutant of queue) {
     try {
-      const verdict = await judge(mutant)
+      const verdict = await judge(mutant, join(scratch, String(worker)))
       verdicts.push(verdict)
       const mark = verdict.by === null ? "✗" : isNamed(verdict) ? "✓" : "~"
       console.log(
         `${mark} ${mutant.name}: ${verdict.by ?? "not caught"} ` +
           `(expected ${expected(mutant).join(", ")})` +
-          `${verdict.seeds > 0 ? ` after ${verdict.seeds} seeds` : ""} ${verdict.detail.slice(0, 160)}`
+          `${verdict.seeds > 0 ? ` after ${verdict.seeds} seeds` : ""} ${verdict.detail.slice(0, 320)}`
       )
       if (!isNamed(verdict)) console.log(`  ${mutant.says}`)
     } catch (error) {

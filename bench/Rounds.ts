@@ -225,7 +225,8 @@ const turn = async (
   const measurement = { label: group.label, round, ...taken }
   console.error(
     `round ${round}, ${group.label}, ${contender.name}: ${Math.round(measurement.perSecond)}/s` +
-      (measurement.errors > 0 ? `, ${measurement.errors} errors` : "")
+      (measurement.errors > 0 ? `, ${measurement.errors} errors` : "") +
+      (measurement.firstError === undefined ? "" : `, first: ${measurement.firstError}`)
   )
   return measurement
 }

@@ -33,5 +33,7 @@ export const wrk = async (
   const printed = await readOutput(["wrk", ...args], { env }, onStart)
   const line = printed.split("\n").find((text) => text.startsWith("RESULT "))
   if (line === undefined) throw new Error(`wrk printed no result:\n${printed}`)
-  return JSON.parse(line.slice("RESULT ".length)) as LoadResult
+  const result = JSON.parse(line.slice("RESULT ".length)) as LoadResult
+  const firstError = /^ERROR (.*)/m.exec(printed)?.[1]
+  return firstError === undefined ? result : { ...result, firstError }
 }

@@ -1,6 +1,6 @@
 -- Reads and writes random keys, with one wrk thread per node, and prints one line of JSON at the end.
 local addresses = {}
-local threads = 0
+local threads = {}
 
 function setup(thread)
   if #addresses == 0 then
@@ -8,9 +8,9 @@ function setup(thread)
       addresses[#addresses + 1] = wrk.lookup(host, port)[1]
     end
   end
-  thread.addr = addresses[threads % #addresses + 1]
-  thread:set("seed", os.time() * 31 + threads)
-  threads = threads + 1
+  thread.addr = addresses[#threads % #addresses + 1]
+  thread:set("seed", os.time() * 31 + #threads)
+  threads[#threads + 1] = thread
 end
 
 -- The constant parts of requests are built once, since the generator shares the machine with the servers.
@@ -29,6 +29,12 @@ function init()
   local host = "Host: " .. wrk.host .. ":" .. wrk.port .. "\r\n"
   local body = string.rep("x", tonumber(os.getenv("BENCH_VALUE_BYTES")))
   layOut(host, os.getenv("BENCH_QUERY"), body)
+  -- Looking at every reply costs time, which is negligible only beside a large request.
+  if #body >= 65536 then
+    response = function(status, _, text)
+      if status >= 400 and firstError == nil then firstError = status .. " " .. text end
+    end
+  end
 end
 
 function request()
@@ -81,6 +87,9 @@ function done(summary, latency)
   local errors = summary.errors
   local failed = errors.connect + errors.read + errors.write + errors.status + errors.timeout
   local p = computePercentiles(summary, latency, { 0.5, 0.9, 0.99, 0.999, 1 })
+  for _, thread in ipairs(threads) do
+    if thread:get("firstError") then print("ERROR " .. thread:get("firstError")) end
+  end
   io.write(string.format(
     'RESULT {"operations":%d,"errors":%d,"seconds":%f,"latency":{"p50":%f,"p90":%f,"p99":%f,"p999":%f,"max":%f}}\n',
     summary.requests - errors.status - errors.timeout, failed, summary.duration / 1e6, p[1], p[2], p[3], p[4], p[5]))

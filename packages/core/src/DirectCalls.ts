@@ -34,6 +34,7 @@ export interface NodeSummary {
   readonly nodeId: NodeId
   readonly clusterId: ClusterId | null
   readonly term: Term
+  /** Also null if the node has long been unable to apply its leader's entries, so that clients go elsewhere. */
   readonly leader: NodeId | null
   readonly revision: Revision
 }

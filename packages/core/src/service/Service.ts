@@ -63,8 +63,8 @@ const makeNodeCalls = (
       done
     ),
   summary: () => {
-    const { clusterId, id, leader, machine, term } = node.state
-    return { nodeId: id, clusterId, term, leader, revision: machine.revision }
+    const { clusterId, id, isStalled, leader, machine, term } = node.state
+    return { nodeId: id, clusterId, term, leader: isStalled ? null : leader, revision: machine.revision }
   },
   compactRevision: () => node.state.machine.counters.compactRevision,
   durations: calls.counters.durations,

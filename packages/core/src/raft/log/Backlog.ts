@@ -15,14 +15,26 @@ export class Backlog {
   private targetAt = Number.NEGATIVE_INFINITY
   /** All entries that were committed at this time are applied. */
   private reachedAt = Number.NEGATIVE_INFINITY
+  /** The applied index at the last heartbeat, if that showed more; and the first and last heartbeat that found it. */
+  private stalledAt: LogIndex | null = null
+  private stalledSince = 0
+  private heardAt = 0
 
   /** The leader has committed up to `committed`, and this node has applied up to `applied`. */
   heard(committed: LogIndex, applied: LogIndex, now: number): void {
     if (committed > this.committed) this.committed = committed
+    if (applied !== this.stalledAt) this.stalledSince = now
+    this.stalledAt = applied < this.committed ? applied : null
+    this.heardAt = now
     if (applied < this.target) return
     this.reachedAt = this.targetAt
     this.target = this.committed
     this.targetAt = now
+  }
+
+  /** For how long this node has applied nothing, although it was told of more. */
+  measureStall(applied: LogIndex): number {
+    return applied === this.stalledAt ? this.heardAt - this.stalledSince : 0
   }
 
   /** True if all entries that were committed `ms` milliseconds ago are applied. */

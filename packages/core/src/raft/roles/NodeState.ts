@@ -51,6 +51,9 @@ import type { RaftListener } from "./RaftListener.ts"
 import { Turn, type TurnParts } from "./Turn.ts"
 import { viewOf } from "./viewOf.ts"
 
+/** A follower is stalled after this many election timeouts. */
+const stalledTimeouts = 3
+
 /** The dependencies and settings of a node, fixed for the life of the process. */
 export interface NodeParts extends Omit<OwnMembershipParts, "isReplica">, TurnParts, ElectionTimeoutParts {
   readonly incarnation: Incarnation
@@ -208,6 +211,15 @@ export class NodeState {
   /** True if this node heard from its leader less than an election timeout ago (thesis §4.2.3). */
   get hasFreshLeader(): boolean {
     return this.leader !== null && this.now - this.election.leaderContactAt < this.parts.electionTimeout
+  }
+
+  /**
+   * True if this node hears a leader but does not follow it: its disk is full or stuck, or a snapshot takes long. Its
+   * state is then as stale as if it were cut off.
+   */
+  get isStalled(): boolean {
+    return this.backlog.measureStall(this.machine.applied) > stalledTimeouts * this.parts.electionTimeout &&
+      this.role !== "Leader"
   }
 
   /** The leader has committed up to `committed`. */

@@ -27,7 +27,7 @@ export interface Watch {
   readonly since: Revision
   /** Deliver the replaced entries too. */
   readonly previous: boolean
-  /** The consumer can resume at another node, so the watch ends if this one has no leader. */
+  /** The consumer can resume at another node, so the watch ends if this one has no leader or is stalled. */
   readonly isRemote: boolean
   /** See `ServedWatch`. */
   readonly isRelayed?: boolean | undefined
@@ -312,10 +312,11 @@ export class Watches {
   }
 
   private checkLeader(): void {
-    const { leader, now, parts } = this.node
+    const { isStalled, leader, now, parts } = this.node
     if (leader !== null) this.ledAt = now
-    if (now - this.ledAt <= leaderlessTimeouts * parts.electionTimeout) return
-    const failure = new NoLeader({ message: "this node has no leader, so it may miss changes; watch another node" })
+    if (!isStalled && now - this.ledAt <= leaderlessTimeouts * parts.electionTimeout) return
+    const cause = leader === null ? "has no leader" : "waits for its disk or a snapshot"
+    const failure = new NoLeader({ message: `this node ${cause}, so it may miss changes; watch another node` })
     for (const watcher of this.remote) this.fail(watcher, failure)
     this.remote.clear()
   }

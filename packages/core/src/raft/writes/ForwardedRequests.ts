@@ -2,7 +2,7 @@
  * Forwards callers' requests to the leader, handles its replies, and handles the requests that peers forward. Writes
  * have rules of their own, in `Forwarding.ts`.
  */
-import { MembershipRejected, Overloaded } from "../../DistKvError.ts"
+import { MembershipRejected, NoLeader, Overloaded } from "../../DistKvError.ts"
 import { feature, missingFeatures } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { AdminCommand, AdminResult, Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
@@ -32,8 +32,19 @@ const askReadIndex = (node: NodeState, leader: NodeId): void => {
   if (sent) node.reads.ask(id, node.now)
 }
 
+/**
+ * A node without room may stay stalled for days. A process that waits there for a lock would not see its turn, and keep
+ * everybody behind it waiting for as long as its lease is renewed.
+ */
+const refusesRenewals = ({ diskSpace, isStalled, receiving }: NodeState): boolean =>
+  isStalled && (diskSpace.isFull || receiving.room.lacksRoom)
+
 const passOnAdmin = (node: NodeState, leader: NodeId, request: Administer): void => {
   if (request.hops >= maxHops) return request.done({ _tag: "NotLeader" })
+  if (request.command._tag === "LeaseTimes" && request.command.renews && refusesRenewals(node)) {
+    const message = `${node.id} cannot follow the leader, because its disk is full; free space, or use another member`
+    return request.done({ _tag: "Failed", error: new NoLeader({ message }) })
+  }
   if (!knowsCommand(node.parts.transport.features(leader) ?? 0, request.command)) {
     const reason = `the leader ${leader} runs an older version that does not support this; upgrade it first`
     return request.done({ _tag: "Failed", error: new MembershipRejected({ reason, final: false }) })

@@ -5,7 +5,7 @@
  * - after the node's start, because tokens may have changed while it was away;
  * - while its log has a change of tokens that is not applied. So a change holds on every node that has acknowledged
  *   its entry, even after a crash;
- * - while it has no leader, for calls that would wait for one anyway.
+ * - while it has no leader or is stalled, for calls that would wait for a leader anyway.
  */
 import { Effect } from "effect"
 import type { ReadError } from "../../DistKvError.ts"
@@ -55,7 +55,8 @@ export class KnownTokens {
 
   /** If this is false, `confirm` must succeed before a call is admitted. */
   get isCurrent(): boolean {
-    return this.hasCaughtUp && !this.isChanging && (this.state.leader !== null || this.isEmpty)
+    const follows = this.state.leader !== null && !this.state.isStalled
+    return this.hasCaughtUp && !this.isChanging && (follows || this.isEmpty)
   }
 
   /** Waits until the tokens are recent enough for a call. */

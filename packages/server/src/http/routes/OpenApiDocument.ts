@@ -72,7 +72,7 @@ const ofReply: Headers = {
   "Distkv-Term": header("The node's current term.", false),
   "Distkv-Served-By": header("The node's id.", false),
   "Distkv-Cluster": header("The cluster's id.", false),
-  "Distkv-Leader": header("The leader's id, if it is known.", false)
+  "Distkv-Leader": header("The leader's id, if this node follows one or leads.", false)
 }
 const ofRead: Headers = { "Distkv-Consistency": header("The consistency of the read: linearizable, lease or stale.") }
 const ofEntry: Headers = {

@@ -240,6 +240,20 @@ describe("slow unauthenticated connections", () => {
       yield* isUnharmed(target)
     }))
 
+  it.live("get no penalty for hanging up, with a reset or by refusing the host key", () =>
+    Effect.gen(function*() {
+      const target = yield* makeTarget()
+      const hasty = yield* plainSocket(target.port)
+      hasty.socket.write("SSH-2.0-hasty\r\n")
+      // By the end of a later key exchange, the node has read that line.
+      const wary = yield* dialSsh(target.port, { privateKey: target.trusted.pem, hostVerifier: () => false })
+      yield* settled(() => wary.closed())
+      hasty.socket.resetAndDestroy()
+      yield* settled(() => target.node.ssh.stats().unauthenticated === 0)
+      const { cutStrangers, unauthenticated } = target.node.ssh.stats()
+      assert.deepStrictEqual([cutStrangers, unauthenticated], [0, 0])
+    }))
+
   it.live("are closed if they start another key exchange before authentication", () =>
     Effect.gen(function*() {
       const target = yield* makeTarget()

@@ -55,6 +55,13 @@ export interface AcceptorEvents {
 /** Maximum number of sessions per connection; the control lane needs one. */
 const maxSessions = 4
 
+/**
+ * True for a reset, and for SSH's own goodbye, which ssh2 reports with the number of its reason. A client does that if
+ * it does not know the host key, or has got its answer elsewhere. A penalty would lock out everybody at its address.
+ */
+const isHangUp = ({ code, level }: Error & { readonly code?: unknown; readonly level?: unknown }): boolean =>
+  level === "socket" || typeof code === "number"
+
 export class Acceptor {
   private readonly settings: AcceptorSettings
   private readonly events: AcceptorEvents
@@ -176,6 +183,7 @@ export class Acceptor {
     connection.on("error", (error: Error) => {
       this.log("debug", `a connection from ${socket?.remoteAddress ?? "an unknown address"} failed: ${error.message}`)
       if (peer !== null) peer.destroy(error.message)
+      else if (isHangUp(error)) socket?.destroy()
       else if (socket !== undefined) this.limiter.cut(socket)
     })
     if (socket === undefined) return void connection.end()

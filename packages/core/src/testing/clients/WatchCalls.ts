@@ -9,6 +9,13 @@ import type { ClientParts } from "./SimClient.ts"
 import { WatchCheck } from "./WatchCheck.ts"
 import { runWatchStreams } from "./WatchStreamCalls.ts"
 
+/**
+ * True if the node cannot give replaced entries, which may last until the end of the run: its store keeps none, a member
+ * is older, or a member was lost before the cluster began to keep them.
+ */
+const lacksPast = ({ _tag, message }: ServiceError): boolean =>
+  _tag === "InvalidRequest" || /^this call needs every member .*(must be upgraded|cannot be reached)/.test(message)
+
 /** Watches a prefix as long as the node runs, with slow moments, and with streams that end and are resumed. */
 export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.Effect<never> => {
   const random = parts.random.fork("watch")
@@ -35,8 +42,7 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
       }),
       Effect.catch((error: ServiceError) => {
         if (parts.host.isDead) return Effect.never
-        // The store or an older member cannot give replaced entries, and that may last until the end of the run.
-        if (error._tag === "InvalidRequest" || error.message.includes("must be upgraded")) place.previous = false
+        if (lacksPast(error)) place.previous = false
         if (error._tag !== "Compacted") return Effect.sleep(50)
         if (place.next !== null && place.next > error.compactRevision) {
           check.violate(`fails, since all is dropped up to ${error.compactRevision}, although ${place.next} is next`)

@@ -1,6 +1,6 @@
 /** A schedule on every node, through kills, partitions, and clocks that are skewed and jump. */
 import { isFull, listSeeds } from "@distkv/harness"
-import { Effect, Layer, References, Stream } from "effect"
+import { Clock, Effect, Layer, References, Stream } from "effect"
 import { assert, describe, it } from "vitest"
 import { CronJob, DistKv, Op } from "../../src/index.ts"
 import { calmNetwork, commonFaults, faultClasses, makePrng, SimCluster } from "../../src/testing/index.ts"
@@ -67,13 +67,18 @@ describe("a schedule under random faults", () => {
         settings: { electionTimeout: plan.electionTimeoutMs, heartbeat: plan.electionTimeoutMs / 5 }
       })
       cluster.start()
+      const readClocks = () => Math.max(...cluster.ids.map((id) => cluster.call(id, Clock.currentTimeMillis)))
+      const declaredAt = readClocks()
       const adversary = new Adversary(cluster, plan, { onStart: () => {}, burst: () => {} })
       adversary.begin()
       cluster.run(plan.faultMs)
       adversary.end()
       Object.assign(cluster.network.faults, calmNetwork())
       cluster.mend()
-      cluster.until("a leader", () => cluster.leaderServes(), 60_000)
+      const allServe = () => cluster.ids.every((id) => cluster.node(id).services !== null)
+      cluster.until("a leader, and all nodes", () => cluster.leaderServes() && allServe(), 60_000)
+      // If all clocks have jumped back to before the declaration, no instant is open until one has caught up.
+      cluster.run(Math.max(0, declaredAt - readClocks()))
       const before = cluster.call("n1", judgeHistory)
       for (let waited = 0; cluster.call("n1", judgeHistory) < before + 3; waited += 5) {
         // A clock that has jumped back by less than ten minutes must catch up first.

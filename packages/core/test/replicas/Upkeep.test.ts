@@ -1,5 +1,7 @@
 /** The leader keeps the expected voters, and the membership small. */
 import { assert, describe, it } from "@effect/vitest"
+import { DistKv } from "../../src/DistKv.ts"
+import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
 import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { changesOf, followerOf, sparesOf, standingOf, waitingOf, wholeCluster } from "./worlds.ts"
 
@@ -131,6 +133,16 @@ describe("a voter that closes", () => {
     replicas.run(T)
     replicas.close(voter)
     assert.isTrue(spare.isRunning)
+    assert.isEmpty(changesOf(replicas))
+  })
+
+  it("does not give its vote to a healthy learner that expects to close", () => {
+    const replicas = wholeCluster(4)
+    const voter = followerOf(replicas)
+    replicas.node(sparesOf(replicas)[0]!).fork(DistKv.use((kv) => findNodeCalls(kv)!.expectClose!))
+    replicas.run(T)
+    replicas.close(voter)
+    replicas.run(3 * T)
     assert.isEmpty(changesOf(replicas))
   })
 

@@ -164,13 +164,13 @@ const test = async (mutant, directory, file) => {
   // A failing test is the expected result. Other failures show in the report, or leave none.
   await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 300_000 }).catch(() => {})
   const report = JSON.parse(await readFile(output, "utf8"))
-  /** @type {ReadonlyArray<{ status: string, fullName: string, failureMessages: ReadonlyArray<string> }>} */
+  /** @type {ReadonlyArray<{ status: string, fullName: string, failureMessages: ReadonlyArray<string | null> }>} */
   const tests = report.testResults.flatMap((/** @type {{ assertionResults: object }} */ each) => each.assertionResults)
   if (tests.length === 0) throw new Error(`${mutant.name}: ${file} has no tests`)
   const failed = tests.find(({ status }) => status === "failed")
   if (failed === undefined) return { mutant, by: null, seeds: 0, detail: "" }
-  // The message shows whether the test failed because of the mutant.
-  const [message = ""] = failed.failureMessages
+  // The message shows whether the test failed because of the mutant. A test that fails with a value has none.
+  const message = failed.failureMessages[0] ?? "it failed with a value that is no error"
   return { mutant, by: file, seeds: 0, detail: `${failed.fullName}: ${message.split("\n")[0]}` }
 }
 

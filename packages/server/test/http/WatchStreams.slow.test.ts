@@ -30,6 +30,29 @@ describe("a stream of watches", () => {
       }))
     ))
 
+  it.live("begins only some of its watches while its client does not read, and then all others", () =>
+    onNode((ask) =>
+      Effect.scoped(Effect.gen(function*() {
+        const [kv, { port }] = [yield* DistKv, yield* HttpServer]
+        yield* kv.set("large", "x".repeat(500_000))
+        const before = yield* fibers
+        // The first values fill the socket, so that no later watch gets through its beginning.
+        const connection = yield* many(
+          times(10_000, (id) => ({ id, key: Number(id) < 40 ? "large" : id, initial: true }))
+        )
+        connection.socket.pause()
+        // Each turn of the node begins 64 watches.
+        for (let turn = 0; turn < 200; turn++) yield* ask("GET /livez")
+        const waiting = (yield* fibers) - before
+        assert.isAbove(waiting, 1000)
+        assert.isBelow(waiting, 2200)
+        connection.socket.resume()
+        yield* untilMetric(port, "distkv_watches", 10_000)
+        const all = yield* messages(connection, 20_000)
+        assert.strictEqual(new Set(all.filter(({ type }) => type === "started").map(({ id }) => id)).size, 10_000)
+      }))
+    ))
+
   it.live("frees its watches if it ends while they begin", () =>
     onNode((ask) =>
       Effect.scoped(Effect.gen(function*() {

@@ -33,6 +33,8 @@ export const makePools = (
     pipelined: pool("pipelined requests", maxPipelined),
     /** Waiters for locks count too. */
     watches: pool("watches and waiters", 200_000),
+    /** Further watches that a shared stream begins at once. Each takes a fiber, and six times a watch's memory. */
+    beginnings: pool("watches that begin", 4096),
     /** Each holds a page in memory, and may keep a file. */
     lists: pool("streamed lists", 128),
     /** Each is a file as large as the store. Only admins take them. */

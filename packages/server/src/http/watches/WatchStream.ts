@@ -1,6 +1,6 @@
 /** The answer that carries the watches of one request. It ends when the last of them has. */
 import type { ServiceError } from "@distkv/core"
-import { Effect, Exit, Fiber, Stream } from "effect"
+import { Effect, Exit, Fiber, Latch, Stream } from "effect"
 import type { Account } from "../../access/admission/Account.ts"
 import { ReadAhead } from "../../access/admission/ReadAhead.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
@@ -34,6 +34,9 @@ class WatchStream implements Carrier, Source {
   #running: number
   /** Null once all watches have begun. */
   #beginning: Fiber.Fiber<void, ServiceError> | null = null
+  /** The number of watches that are in their beginning. All but one hold a permit of the caller. */
+  #beginningCount = 0
+  readonly #oneHasBegun = Latch.makeUnsafe()
   #isOver = false
 
   constructor(exchange: Exchange, asked: WatchRequest) {
@@ -84,17 +87,33 @@ class WatchStream implements Carrier, Source {
     return Effect.gen({ self: this }, function*() {
       const fibers: Array<Fiber.Fiber<void, ServiceError>> = []
       for (const watch of this.#watches) {
+        while (!this.#takePermit()) yield* this.#oneHasBegun.await
         if (this.#isOver) return
         const texts = Stream.suspend(() => watch.beginning(this.#exchange.serving.backend, served))
         const sent = Stream.runForEach(isHead ? Stream.take(texts, 1) : texts, (text) => sendPiece(this.answer, text))
-        const begun = Effect.onExit(
-          sent,
-          (exit) => Effect.sync(() => Exit.isSuccess(exit) && !isHead ? watch.goOn(null) : this.end(exit))
-        )
+        const begun = Effect.onExit(sent, (exit) =>
+          Effect.sync(() => {
+            if (Exit.isSuccess(exit) && !isHead) watch.goOn(null)
+            else this.end(exit)
+            this.#givePermit()
+          }))
         fibers.push(yield* Effect.forkChild(begun, { startImmediately: true }))
         if (fibers.length % beginsOfTurn === 0) yield* Effect.yieldNow
       }
       yield* Fiber.awaitAll(fibers)
     })
+  }
+
+  /** A beginning lasts as long as the client does not read. After a refusal, one of this stream has to end first. */
+  #takePermit(): boolean {
+    const isGranted = this.#beginningCount === 0 || this.#exchange.ticket.take("beginnings", 1) === null
+    if (isGranted) this.#beginningCount++
+    else this.#oneHasBegun.closeUnsafe()
+    return isGranted
+  }
+
+  #givePermit(): void {
+    if (--this.#beginningCount > 0) this.#exchange.ticket.give("beginnings", 1)
+    this.#oneHasBegun.openUnsafe()
   }
 }

@@ -60,7 +60,8 @@ const makeLeader = Effect.gen(function*() {
   }
   const term = Effect.map(ask(operator, "GET /v1/whoami"), ({ headers }) => headers.get("distkv-term"))
   const other = yield* create("other", "write", ["out/"])
-  return { ask, create, metrics, operator, other, term, firstTerm: yield* term, port: Number(new URL(url).port) }
+  const port = Number(new URL(url).port)
+  return { ask, create, logs: cluster.logs, metrics, operator, other, port, term, firstTerm: yield* term }
 })
 
 class Leader extends Context.Service<Leader, Effect.Success<typeof makeLeader>>()("test/Leader") {}
@@ -116,7 +117,7 @@ const withstand = Effect.fnUntraced(function*(
   }))
   yield* untilZero("distkv_http_requests_in_flight", "distkv_http_body_bytes", "distkv_http_reply_bytes")
   assert.strictEqual(yield* term, firstTerm)
-})
+}, Effect.onError(() => Leader.use(({ logs }) => Effect.logError(logs()))))
 
 /** The usual test strains several calls of the frames at once. */
 const frameGroups = Arr.chunksOf(requestNames, isFull ? 1 : 7)

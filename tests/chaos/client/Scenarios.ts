@@ -96,7 +96,8 @@ const oldNodes = (release: string): Scenario => ({
   run: async (trial, { current }) => {
     await trial.startLoads(current, ["direct"])
     await inflictOnLeader(trial, ["killed", "stopped"])
-    await trial.audit(release === "0.2.0" ? { unrepeatable: ["grant", "revoke"] } : {})
+    // At those nodes, a lock begins with a grant of its own.
+    await trial.audit(release === "0.2.0" ? { unrepeatable: ["grant", "revoke", "lock with its wait"] } : {})
   }
 })
 

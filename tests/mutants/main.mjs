@@ -31,7 +31,7 @@ import { isTried, mutate, readMutants } from "./list.mjs"
  */
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..")
-/** A seed that takes longer than this is stuck. */
+/** A seed that takes more CPU time than this is stuck. On a busy machine, the clock would blame healthy seeds. */
 const stuckAfterMs = 120_000
 /** Limits each run to 12 s of faults, the phase in which bugs show. */
 const tail = ".d12000"
@@ -110,15 +110,20 @@ const simulate = (mutant, directory, done, last = maxSeeds) =>
     })
     let seeds = done
     const end = (/** @type {string | null} */ by, /** @type {string} */ detail) => {
-      clearTimeout(timer)
+      clearInterval(timer)
       void worker.terminate()
       resolve({ mutant, by, seeds, detail })
     }
-    let timer = setTimeout(() => end("stuck", "a seed never ended"), stuckAfterMs)
+    let began = { seeds, atMs: 0 }
+    const checkProgress = (/** @type {NodeJS.CpuUsage} */ { system, user }) => {
+      const atMs = (system + user) / 1000
+      if (began.seeds !== seeds) began = { seeds, atMs }
+      else if (atMs - began.atMs > stuckAfterMs) end("stuck", "a seed never ended")
+    }
+    // A worker that has just exited has no CPU time. Its exit gives the verdict.
+    const timer = setInterval(() => void worker.cpuUsage().then(checkProgress, () => {}), 5000)
     worker.on("message", ({ token, violation }) => {
       seeds++
-      clearTimeout(timer)
-      timer = setTimeout(() => end("stuck", "a seed never ended"), stuckAfterMs)
       if (violation !== null) end(violation.invariant, `${token}: ${violation.message.split("\n")[0]}`)
     })
     worker.on("error", (error) => end("defect", error.message))

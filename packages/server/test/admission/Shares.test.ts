@@ -38,6 +38,16 @@ describe("a limit", () => {
     }
   })
 
+  it("admits no more watches than a small heap holds, and still has room for an admin", () => {
+    const fill = (heapMiB: number) => {
+      const pools = makePools({}, heapMiB * 1024 * 1024)
+      const standings = ["credential", "credential", "admin"] as const
+      return standings.map((standing) => exhaust(new Ticket(new Account(standing, standing, pools)), "watches"))
+    }
+    assert.deepStrictEqual(fill(304), [87_500, 2211, 12_816])
+    assert.deepStrictEqual(fill(472), [87_500, 43_750, 34_375])
+  })
+
   it("lets a single reply exceed it, but no body and nothing of a stranger", () => {
     assert.isNull(newNode().ticketFor("credential").take("replyBytes", 5000))
     assert.isNull(newNode().ticketFor("credential").take("bodyBytes", 1600))

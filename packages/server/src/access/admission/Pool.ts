@@ -27,18 +27,22 @@ export class Pool {
    * - `firstCome`: without shares.
    */
   readonly mode: "shared" | "elastic" | "firstCome"
+  /** The most that the process can hold, which may be below the limit. It shrinks no share until it is reached. */
+  readonly capacity: number
   used = 0
 
-  constructor(index: number, what: string, limit: number, mode: Pool["mode"]) {
+  constructor(index: number, what: string, limit: number, mode: Pool["mode"], capacity: number = Infinity) {
     this.index = index
     this.what = what
     this.limit = limit
     this.mode = mode
+    this.capacity = capacity
   }
 
   /** True if a credential that holds `held` may take `amount` more. */
   allows(standing: Standing, held: number, amount: number, isLenient: boolean): boolean {
     const { limit, mode, used } = this
+    if (used + amount > this.capacity * (standing === "admin" ? 1 : 1 - reserveShare)) return false
     if (mode === "firstCome") return used + amount <= limit
     const free = limit - used - amount - (standing === "admin" ? 0 : limit * reserveShare)
     if (standing === "anonymous") return free >= 0 && held + amount <= limit * anonymousShare

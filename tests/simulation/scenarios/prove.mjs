@@ -66,8 +66,11 @@ const linkDependencies = (from, to, ownPackage) => {
 
 const escaped = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
 
-/** Parts of a name that are computed at run time match anything, as does an unknown name. @param {Play} play */
-const makePattern = ({ name }) => name === "" ? ".*" : escaped(name).replace(/\\\$\\\{.*?\\\}/g, ".*")
+/**
+ * Parts of a name that are computed at run time match anything, as do placeholders of `it.each` and an unknown name.
+ * @param {Play} play
+ */
+const makePattern = ({ name }) => name === "" ? ".*" : escaped(name).replace(/\\\$\\\{.*?\\\}|%[sdifjo#]/g, ".*")
 
 /**
  * The command that runs some scripts, or some tests of one file.

@@ -44,6 +44,9 @@ withStore("a plain function that returns a Promise keeps the lock until that has
     const holder = yield* Effect.forkChild(refusal(guards(kv)[0]!(body)))
     yield* Effect.promise(() => started.promise)
     assert.strictEqual((yield* Effect.flip(Effect.scoped(kv.lock("l", { wait: "50ms" }))))._tag, "LockTimeout")
+    // On a busy machine, that wait also runs out if the lock is free.
+    assert.isTrue(Option.isNone(yield* Effect.scoped(kv.tryLock("l"))))
+    assert.isUndefined(holder.pollUnsafe())
     work[end]()
     assert.match(yield* Fiber.join(holder), /^InvalidRequest: .*was started.*"distkv\/promises"/)
     assert.isTrue(Option.isSome(yield* Effect.scoped(kv.tryLock("l"))))

@@ -140,10 +140,10 @@ describe("after a member was lost in an upgrade, before the cluster began to kee
     const history = new History()
     const place = { prefix: "k", previous: true, next: revision as number, at: null }
     history.watches.all.push(place)
-    const { host, runs, services } = cluster.node(leader)
+    const { host, id, runs, services } = cluster.node(leader)
     assert(host !== null && services !== null)
     const client = {
-      node: leader,
+      node: id,
       run: runs,
       host,
       kv: Context.get(services, DistKv),

@@ -10,8 +10,8 @@ import { WatchCheck } from "./WatchCheck.ts"
 import { runWatchStreams } from "./WatchStreamCalls.ts"
 
 /**
- * True if the node cannot give replaced entries, which may last until the end of the run: its store keeps none, a member
- * is older, or a member was lost before the cluster began to keep them.
+ * True if the node cannot give replaced entries, which may last until the end of the run: its store keeps none, a
+ * member is older, or a member was lost before the cluster began to keep them.
  */
 const lacksPast = ({ _tag, message }: ServiceError): boolean =>
   _tag === "InvalidRequest" || /^this call needs every member .*(must be upgraded|cannot be reached)/.test(message)

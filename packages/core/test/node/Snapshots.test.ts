@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect } from "effect"
+import { Deferred, Effect, Queue } from "effect"
+import { TestClock } from "effect/testing"
 import type { SnapshotHeader, SnapshotId } from "../../src/domain/Snapshot.ts"
 import * as Snapshots from "../../src/node/Snapshots.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
@@ -50,6 +51,39 @@ describe("the snapshot that is sent", () => {
       tasks.read(node(2), idAt(2), 0, 10)
       yield* heard(3)
       assert.deepStrictEqual(news, ["SnapshotBuilt", "SnapshotBuilt", "SnapshotRead"])
+    }))
+
+  // fails-with: builds-for-every-request
+  it.effect("reaches a leader that is elected again while its earlier build is slow to stop", () =>
+    Effect.gen(function*() {
+      const store = MemoryStateStore.make(new MemoryStateStore.MemoryState())
+      const built = { id: idAt(1), header: {} as SnapshotHeader, read: () => Effect.never }
+      const build = Effect.as(Effect.sleep(1000), built)
+      const slowToStop = [Effect.uninterruptible(build)]
+      const snapshot = () => slowToStop.shift() ?? build
+      const inbox = yield* Queue.unbounded<NodeMessage>()
+      const { counters, tasks, loops } = yield* Effect.provideService(
+        Snapshots.make({
+          offer: (message) => void Queue.offerUnsafe(inbox, message),
+          clusterId: () => null,
+          bytesPerSecond: Number.POSITIVE_INFINITY
+        }),
+        StateStore,
+        StateStore.of({ ...store, snapshot })
+      )
+      for (const loop of loops) yield* Effect.forkScoped(loop)
+      tasks.build()
+      yield* TestClock.adjust(100)
+      tasks.drop()
+      tasks.build()
+      // A leader asks again whenever a build has ended without a snapshot.
+      for (let ends = 0; ends < 2 && tasks.current() === null; ends++) {
+        yield* TestClock.adjust(1000)
+        yield* Queue.take(inbox)
+        if (tasks.current() === null) tasks.build()
+      }
+      assert.deepStrictEqual(tasks.current(), idAt(1))
+      assert.isFalse(counters.building)
     }))
 })
 

@@ -29,6 +29,8 @@ export interface ReplicaWorldOptions {
   readonly services?: SimNodeParts<never>["services"]
   /** The clocks of each new replica. */
   readonly clocks?: (() => SimHostOptions) | undefined
+  /** The free bytes of each new disk. A node that starts without a limit does not watch its space. */
+  readonly spaceLeft?: number | undefined
   readonly fuzz?: boolean | undefined
   readonly events?: number | undefined
   readonly replay?: string | undefined
@@ -105,6 +107,7 @@ export class ReplicaWorld {
         happened: view.coverage.happened.bind(view.coverage)
       }
     )
+    disk.spaceLeft = this.options.spaceLeft ?? null
     const start = { peers: ["kv:7000"], expect }
     const all = { electionTimeout: T, heartbeat, start, ...settings, ...own, nodeId: id }
     const parts = {

@@ -42,6 +42,7 @@ export const simulateReplicas = (seed: number, { events, foundingOnly = false }:
     events,
     settings: { replaceAfter, forgetAfter, limits },
     freshMs: T + 1,
+    spaceLeft: 1e9,
     fuzz: random.chance(0.3),
     replay: `npm run sim -- --replicas ${foundingOnly ? "--founding " : ""}--replay ${seed}`
   })

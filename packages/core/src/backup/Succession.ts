@@ -46,6 +46,10 @@ export class Succession implements BucketFounder {
     this.failures = new Problem(parts.node.state.parts.clock)
   }
 
+  get isFree(): boolean {
+    return this.freeSince !== null
+  }
+
   /** True for a record with which this node began a cluster that it then did not enter. */
   private isOwnClaim({ clusterId, term }: Link): boolean {
     return term === 0 && clusterId === foundedClusterId(soleMembership(this.parts.node, null))

@@ -18,6 +18,8 @@ export interface Verdict {
 export interface BucketFounder {
   /** As of the last look at the bucket, `claim` refuses a cluster that begins below this revision. */
   readonly leastOrigin: number
+  /** As of that look, no cluster holds the bucket: none has claimed it, or the last one has ended. */
+  readonly isFree: boolean
   /**
    * Looks at the bucket. If its cluster has ended and `isFirst`, or no other replica has done so for long, this
    * restores it, with the node as the sole voter.

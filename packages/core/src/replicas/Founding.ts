@@ -7,7 +7,8 @@
  * blocks nothing: the next one has a higher ballot, and continues its work.
  *
  * Invariant: if any two sets of discovered addresses have one replica in common that keeps its disk, only one
- * membership is ever accepted by a whole set. A member of a cluster promises and accepts nothing.
+ * membership is ever accepted by a whole set, unless a bucket decides between them. A member of a cluster promises and
+ * accepts nothing.
  */
 import { Effect, Random } from "effect"
 import { type Address, type Ballot, compareBallots, type Pledge } from "../domain/Identity.ts"
@@ -15,6 +16,7 @@ import { findMember, foundedClusterId, type Membership } from "../domain/Members
 import type { BucketFounder } from "../node/BackupHook.ts"
 import { chooseOrigin } from "../node/Origin.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import { isQuorum } from "../raft/rules/Quorum.ts"
 import type { Answering } from "./Answering.ts"
 import type { Question } from "./Meeting.ts"
 import { readPresence } from "./Presence.ts"
@@ -32,6 +34,9 @@ const withoutOrigin = "some replicas run version 0.3.0, so this cluster begins a
 
 const isBallot = (given: Ballot | undefined, ballot: Ballot): boolean =>
   given !== undefined && compareBallots(given, ballot) === 0
+
+const isIn = (membership: Membership, { from }: Answer): boolean =>
+  findMember(membership, from.id)?.incarnation === from.incarnation
 
 export class Founding {
   private readonly node: NodeState
@@ -99,11 +104,7 @@ export class Founding {
 
   private describeWait(answers: ReadonlyArray<Answer>): string {
     const { founded } = this
-    if (
-      founded === null || answers.some(({ from }) => findMember(founded, from.id)?.incarnation === from.incarnation)
-    ) {
-      return "the replicas are founding a cluster"
-    }
+    if (founded === null || answers.some((one) => isIn(founded, one))) return "the replicas are founding a cluster"
     return `a cluster was founded with the voters ${
       founded.members.map(({ id }) => id).join(", ")
     }, but none of them ` +
@@ -124,11 +125,10 @@ export class Founding {
     }
     const obstacle = findObstacle(promises, expect)
     if (obstacle !== null) return yield* Effect.fail(obstacle)
-    const [accepted, least] = [findAccepted(promises), this.bucket?.leastOrigin ?? 0]
-    // The bucket never takes a proposal that begins too low, so another may replace it.
-    const membership = accepted !== undefined && (accepted.origin ?? least) >= least
+    const accepted = findAccepted(promises)
+    const membership = accepted !== undefined && !this.mayReplace(accepted, promises)
       ? accepted
-      : propose(promises, expect, yield* chooseOrigin(least))
+      : propose(promises, expect, yield* chooseOrigin(this.bucket?.leastOrigin ?? 0))
     const votes = yield* this.askAll(addresses, { _tag: "Accept", ballot, membership })
     // An address may belong to another replica by now.
     const hasAccepted = ({ from, pledge }: Answer, place: number) =>
@@ -142,6 +142,18 @@ export class Founding {
     this.founded = membership
     yield* this.askAll(addresses, { _tag: "Founded", membership })
   })
+
+  /**
+   * A bucket lets only one cluster begin, whatever was accepted. So a proposal may be replaced if the bucket never takes
+   * it, because it begins too low, or if the bucket is free and the proposal has lost most of its voters.
+   */
+  private mayReplace(accepted: Membership, promises: ReadonlyArray<Answer>): boolean {
+    const { bucket } = this
+    if (bucket === null) return false
+    if (accepted.origin !== undefined && accepted.origin < bucket.leastOrigin) return true
+    return bucket.isFree &&
+      !isQuorum(accepted, (id) => promises.some((one) => one.from.id === id && isIn(accepted, one)))
+  }
 
   /** Asks this replica, then all addresses. Fails if one of them does not answer. */
   private readonly askAll = Effect.fnUntraced({ self: this }, function*(

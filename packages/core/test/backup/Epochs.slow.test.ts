@@ -87,6 +87,50 @@ describe("empty replicas", () => {
     assert.lengthOf(world.replicas.all.filter(({ disk }) => disk.identity?.clusterId != null), 1)
   })
 
+  for (const step of ["before", "after"]) {
+    // fails-with: waits-for-lost-founders
+    it(`found anew if the chosen voters are lost just ${step} their claim of the bucket`, () => {
+      const world = new BucketWorld({ settings: { takeoverAfter } })
+      const { network } = world.replicas
+      network.dropsMeeting = (_from, _to, text) => {
+        if (step === "before" && text.includes('"Accept"')) world.bucket.isAway = true
+        return text.includes('"Founded"')
+      }
+      world.add(4)
+      const findAccepted = () => world.replicas.all.map(({ disk }) => disk.identity?.pledge?.accepted?.membership)
+      world.replicas.until("a proposal", () => findAccepted().every((one) => one !== undefined), 30 * T)
+      const voters = findAccepted()[0]!.members.map(({ id }) => id)
+      if (step === "after") world.replicas.until("a claim", () => world.tail !== undefined, T)
+      else assert.isUndefined(world.tail)
+      world.kill(voters.map((id) => world.replicas.node(id)))
+      network.dropsMeeting = null
+      world.bucket.heal()
+      world.add(2)
+      world.awaitServing(5 * takeoverAfter)
+      write(world, "a")
+      assert.deepStrictEqual(keysOf(world), ["a"])
+    })
+  }
+
+  // fails-with: replaces-claimed-founders
+  it("keep the chosen voters that have claimed the bucket, while those are only out of sight", () => {
+    const world = new BucketWorld()
+    const { network } = world.replicas
+    network.dropsMeeting = (_from, _to, text) => text.includes('"Founded"')
+    world.add(6)
+    world.replicas.until("a claim", () => world.tail !== undefined, 30 * T)
+    world.replicas.run(2 * T)
+    const voters = world.replicas.all[0]!.disk.identity!.pledge!.accepted!.membership.members.map(({ id }) => id)
+    world.hidden = new Set(voters)
+    for (const id of voters) world.replicas.node(id).pause()
+    world.replicas.run(20 * T)
+    world.hidden = new Set()
+    for (const id of voters) world.replicas.node(id).resume()
+    network.dropsMeeting = null
+    world.awaitServing(30 * T)
+    assert.sameMembers([...world.replicas.voters], voters)
+  })
+
   it("wait for an operator if the chain is not sealed, even with takeoverAfter that its cluster lacked", () => {
     const world = backedUp()
     world.kill()

@@ -144,8 +144,8 @@ export class Founding {
   })
 
   /**
-   * A bucket lets only one cluster begin, whatever was accepted. So a proposal may be replaced if the bucket never takes
-   * it, because it begins too low, or if the bucket is free and the proposal has lost most of its voters.
+   * A bucket lets only one cluster begin, whatever was accepted. So a proposal may be replaced if the bucket never
+   * takes it, because it begins too low, or if the bucket is free and the proposal has lost most of its voters.
    */
   private mayReplace(accepted: Membership, promises: ReadonlyArray<Answer>): boolean {
     const { bucket } = this

@@ -21,7 +21,10 @@ export interface Place {
   readonly term?: number
 }
 
-/** The store of a state. Unlike a store on disk, it would find an entry from any revision, so it checks that. */
+/**
+ * The store of a state. Unlike a store on disk, it would find an entry from any revision, so it checks that. Like one
+ * on disk, it needs a second call for an entry that has changed since.
+ */
 const strict = (state: MemoryStateStore.MemoryState): StateStore["Service"] => {
   const store = MemoryStateStore.make(state)
   const past = store.past!
@@ -31,6 +34,8 @@ const strict = (state: MemoryStateStore.MemoryState): StateStore["Service"] => {
       ...past,
       entryAtUnsafe: (key, at, keysOnly, from) => {
         if (from !== undefined && from <= at) throw new Error(`a search for revision ${at} cannot begin at ${from}`)
+        const last = state.past.lastChange(key)
+        if (from === undefined && last !== undefined && last > at) return last
         return past.entryAtUnsafe(key, at, keysOnly, from)
       }
     }
@@ -86,9 +91,15 @@ export class Machine {
     this.frozen = this.inner.freeze()
   }
 
+  /** … lets the store write it, without telling the machine, … */
+  save(): void {
+    if (this.frozen !== null) Effect.runSync(this.store.checkpoint(this.frozen))
+    this.frozen = null
+  }
+
   /** … and ends it. */
   thaw(): void {
-    Effect.runSync(this.store.checkpoint(this.frozen!))
+    this.save()
     this.inner.thaw()
   }
 

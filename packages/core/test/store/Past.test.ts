@@ -16,6 +16,7 @@ const Step = Schema.TaggedUnion({
   Delete: { name: Name },
   DeleteSome: { prefix: Schema.Literals(["a", "b"]) },
   Freeze: {},
+  Save: {},
   Thaw: {},
   Compact: { back: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 6 })) }
 })
@@ -66,10 +67,10 @@ const world = (features = ownFeatures) => {
     note()
     return outcome
   }
-  return { machine: machine.inner, moments, run, freeze, thaw }
+  return { machine: machine.inner, moments, run, freeze, save: () => machine.save(), thaw }
 }
 
-const play = ({ freeze, machine, run, thaw }: ReturnType<typeof world>, steps: ReadonlyArray<Step>) => {
+const play = ({ freeze, machine, run, save, thaw }: ReturnType<typeof world>, steps: ReadonlyArray<Step>) => {
   for (const [i, step] of steps.entries()) {
     switch (step._tag) {
       case "Put":
@@ -84,6 +85,9 @@ const play = ({ freeze, machine, run, thaw }: ReturnType<typeof world>, steps: R
       case "Freeze":
         freeze()
         break
+      case "Save":
+        save()
+        break
       case "Thaw":
         thaw()
         break
@@ -96,7 +100,11 @@ const play = ({ freeze, machine, run, thaw }: ReturnType<typeof world>, steps: R
 /** Reads a key to the end, however many calls that takes. */
 const entryAt = (machine: Machine["inner"], key: string, at: number, keysOnly = false): Entry | null => {
   let found = machine.entryAt(key as Key, at as Revision, keysOnly)
-  while (typeof found === "number") found = machine.entryAt(key as Key, at as Revision, keysOnly, found)
+  while (typeof found === "number") {
+    const from = found
+    found = machine.entryAt(key as Key, at as Revision, keysOnly, from)
+    if (typeof found === "number") assert.isBelow(found, from, "the search does not advance")
+  }
   return found
 }
 
@@ -168,6 +176,19 @@ describe("the past", () => {
       run(put("a", `${changes}`))
       assert.strictEqual(entryAt(machine, "a", 2)?.modRevision, 2, `after ${changes} changes`)
     }
+  })
+
+  // fails-with: searches-in-a-circle
+  it("finds an old entry while the store has a checkpoint that the machine still holds", () => {
+    const { freeze, machine, run, save, thaw } = world()
+    run(put("a", "old"))
+    freeze()
+    thaw()
+    for (const value of ["frozen", "frozen too"]) run(put("a", value))
+    freeze()
+    run(put("a", "active"))
+    save()
+    assert.deepStrictEqual([2, 3, 4, 5].map((at) => entryAt(machine, "a", at)?.version), [1, 2, 3, 4])
   })
 
   it("begins a new cluster at revision 1, and cuts the history of one that is older", () => {

@@ -55,7 +55,7 @@ export class PastReads {
       // The store goes back from the revision that it is given, so that must be after `at`.
       if (before !== null && before > at && step >= stepsMost) return before
       const earlier = before === null ? undefined : this.overlay.changeOf(key, before)
-      if (earlier === undefined) return this.stored(key, at, keysOnly)
+      if (earlier === undefined) return this.storedBefore(event, at, keysOnly)
       event = earlier
     }
     if (!keysOnly) this.overlay.work += event.entry?.value.length ?? 0
@@ -115,6 +115,15 @@ export class PastReads {
     const unsaved = historyBytes -
       historyBytesAt((at) => this.overlay.eventAt(at), historyBytes, Math.max(revision, saved) as Revision)
     return unsaved + (revision < saved ? this.past.bytesAfterUnsafe(revision) : 0)
+  }
+
+  /**
+   * Continues a search in the store, after the oldest event that it has found in the layers. The store has the frozen
+   * layer before the overlay releases it. Its search then leads back into that layer, and would go round in a circle.
+   */
+  private storedBefore({ key, revision }: HistoryEvent, at: Revision, keysOnly: boolean): Entry | null | Revision {
+    const found = this.stored(key, at, keysOnly)
+    return typeof found === "number" && found >= revision ? this.stored(key, at, keysOnly, revision) : found
   }
 
   private stored(key: Key, at: Revision, keysOnly: boolean, from?: Revision): Entry | null | Revision {

@@ -3,7 +3,7 @@ import type { Entry, Key } from "../../domain/Entry.ts"
 import { isWithin } from "../../domain/KeyInterval.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { Scan } from "../../ports/StateStore.ts"
-import { RangeAt } from "../../store/keys/RangeAt.ts"
+import { type EntrySource, RangeAt } from "../../store/keys/RangeAt.ts"
 import { type CountedRange, RecentCounts } from "../../store/keys/RecentCounts.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import type { StoredEntry } from "../clients/StoredEntries.ts"
@@ -24,15 +24,30 @@ const shownAll = (entries: Iterable<readonly [string, StoredEntry | Entry]>): st
 const byBytes = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number =>
   Buffer.compare(Buffer.from(a), Buffer.from(b))
 
+/** The machine, with a check that each step of a search goes further back. A search that does not is ended. */
+const checkProgress = (machine: StateMachine, violate: (message: string) => void): EntrySource => ({
+  get work() {
+    return machine.work
+  },
+  order: (most) => machine.order(most),
+  candidates: (scan, at) => machine.candidates(scan, at),
+  entryAt: (key, at, keysOnly, from) => {
+    const found = machine.entryAt(key, at, keysOnly, from)
+    if (typeof found !== "number" || from === undefined || found < from) return found
+    violate(`its search for ${key} at ${at} goes from revision ${from} to ${found}, and never ends`)
+    return null
+  }
+})
+
 /** Reads a key in as many steps as it takes. */
-const readKey = (machine: StateMachine, key: Key, at: Revision): Entry | null => {
+const readKey = (machine: EntrySource, key: Key, at: Revision): Entry | null => {
   let found = machine.entryAt(key, at, false)
   while (typeof found === "number") found = machine.entryAt(key, at, false, found)
   return found
 }
 
 /** Reads a range in steps of limited work, as a node does. */
-const readRange = (machine: StateMachine, scan: Scan, at: Revision): ReadonlyArray<Entry> => {
+const readRange = (machine: EntrySource, scan: Scan, at: Revision): ReadonlyArray<Entry> => {
   const entries: Array<Entry> = []
   const range = new RangeAt(machine, scan, at)
   const take = (entry: Entry) => entries.push(entry) > 0
@@ -65,7 +80,7 @@ export const pastReads = (world: GlobalView): Invariant => {
   const model = new StoreMoments(world.applied.commands)
   const random = world.world.random.fork("I37")
 
-  const compareKeys = (node: string, machine: StateMachine, at: Revision) => {
+  const compareKeys = (node: string, machine: EntrySource, at: Revision) => {
     const entries = model.moments[at]?.entries
     for (const key of model.keys) {
       const [found, expected] = [shown(readKey(machine, key as Key, at)), shown(entries?.get(key))]
@@ -73,7 +88,7 @@ export const pastReads = (world: GlobalView): Invariant => {
     }
   }
 
-  const compareRange = (node: string, machine: StateMachine, at: Revision) => {
+  const compareRange = (node: string, machine: EntrySource, at: Revision) => {
     const [reverse, prefix] = [random.chance(0.5), random.pick([null, "k", "m/"])]
     const entries = [...model.moments[at]?.entries ?? []]
       .filter(([key]) => prefix === null || key.startsWith(prefix))
@@ -126,8 +141,9 @@ export const pastReads = (world: GlobalView): Invariant => {
       model.goOn()
       beginCount(machine)
       const pickAt = () => random.int(readableFrom, revision) as Revision
-      if (random.chance(0.5)) compareKeys(id, machine, pickAt())
-      else compareRange(id, machine, pickAt())
+      const source = checkProgress(machine, (message) => world.violate("I37", `${id}: ${message}`))
+      if (random.chance(0.5)) compareKeys(id, source, pickAt())
+      else compareRange(id, source, pickAt())
     }
   }
 }

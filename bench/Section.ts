@@ -28,7 +28,7 @@ export interface Section {
 export interface Comparison {
   readonly plan: Plan
   readonly groups: ReadonlyArray<Group>
-  /** True if each group has all its rounds before the next begins. */
+  /** True if each group has clusters of its own, and all its rounds before the next begins. */
   readonly isSequential?: boolean
   /** The clusters whose keys must be written first, because the load reads them. */
   readonly filled: ReadonlyArray<Cluster>
@@ -56,6 +56,11 @@ export const selectContenders = (groups: ReadonlyArray<Group>, options: Options)
 const listFailures = (summaries: ReadonlyArray<Summary>): ReadonlyArray<string> =>
   summaries.filter(({ errors }) => errors > 0)
     .map(({ contender, errors, label }) => `unreliable: ${contender} at ${label}, ${whole(errors)} calls failed`)
+
+const stopClusters = async (testbed: Testbed, groups: ReadonlyArray<Group>): Promise<void> => {
+  const clusters = new Set(groups.flatMap(({ contenders }) => contenders).flatMap((one) => one.clusters))
+  for (const cluster of clusters) await testbed.stop(cluster)
+}
 
 /** A section that compares contenders in rounds. */
 export const defineComparison = (
@@ -101,6 +106,8 @@ export const defineComparison = (
       const measurements: Array<Measurement> = []
       for (const some of comparison.isSequential === true ? groups.map((group) => [group]) : [groups]) {
         measurements.push(...await run(testbed, some, plan, (further) => conclude([...measurements, ...further])))
+        // Paused clusters keep their memory, and with large values an etcd node takes 3 GB.
+        if (comparison.isSequential === true && !options.quick) await stopClusters(testbed, some)
       }
       print(conclude(measurements))
     })

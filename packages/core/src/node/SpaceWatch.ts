@@ -1,5 +1,5 @@
 /** Checks the disk's free space every second, around each checkpoint, and earlier if much was written. */
-import { Duration, Effect, Equal, Queue } from "effect"
+import { Duration, Effect, Equal, Latch, Queue } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import { LogStore } from "../ports/LogStore.ts"
 import { StateStore } from "../ports/StateStore.ts"
@@ -22,7 +22,7 @@ const pause = ({ receiving }: NodeState): Duration.Duration =>
 export interface SpaceWatch {
   /** The log has grown by this many bytes. */
   readonly written: (bytes: number) => void
-  /** Measures now, and tells the node. Returns the bytes above the reserve; null without a limit. */
+  /** Measures now, and tells the node. Returns the bytes above the reserve; null if there never was a limit. */
   readonly measure: (state: NodeState) => Effect.Effect<number | null, StorageFailed>
   /** Runs forever. Reports how much space is left above its disk reserve. */
   readonly run: (state: NodeState) => Effect.Effect<never, StorageFailed>
@@ -35,10 +35,14 @@ export const make = Effect.fnUntraced(function*(
   const checks = yield* Queue.sliding<true>(1)
   let checkAfter = Number.POSITIVE_INFINITY
   const { space = Effect.succeed(null) } = yield* StateStore
+  // A store without a limit is asked only at checkpoints, until it reports one.
+  const hadLimit = Latch.makeUnsafe()
   const measure = Effect.fnUntraced(function*(node: NodeState) {
     const { checkpointed } = node.machine
-    const left = yield* store.spaceLeft
+    // The end of a limit is news too, or a node that was full would stay so.
+    const left = (yield* store.spaceLeft) ?? (hadLimit.isOpen() ? Number.MAX_SAFE_INTEGER : null)
     if (left === null) return null
+    hadLimit.openUnsafe()
     const state = yield* space
     const full = Math.min(left, countBelowQuota(state)) <= 0
     // The amount matters even if it suffices for writes, because a snapshot may need more.
@@ -58,9 +62,8 @@ export const make = Effect.fnUntraced(function*(
       Effect.gen(function*() {
         while (true) {
           const left = yield* measure(state)
-          if (left === null) return yield* Effect.never
-          if (left <= 0) {
-            yield* Effect.sleep(spaceEveryWhileTight)
+          if (left === null || left <= 0) {
+            yield* left === null ? hadLimit.await : Effect.sleep(spaceEveryWhileTight)
             continue
           }
           checkAfter = left / partsOfSpace

@@ -65,6 +65,22 @@ describe("storage", () => {
     assert.strictEqual(cluster.view.elections, elections, "no elections in a loop")
   })
 
+  // fails-with: ignores-a-late-limit, keeps-an-ended-limit
+  it("a node whose store reports a limit only after its start writes again once it has room, or no limit", () => {
+    for (const later of [1_000_000, null]) {
+      const cluster = SimCluster.make({ nodes: 1 })
+      const leader = leaderOf(cluster)
+      const { disk } = cluster.node(leader)
+      cluster.call(leader, set("k", "1"))
+      disk.spaceLeft = -1
+      cluster.run(10_000)
+      assert.strictEqual(tagOf(cluster.exit(leader, set("k", "2"))), "StorageFull")
+      disk.spaceLeft = later
+      cluster.run(2500)
+      assert.strictEqual(tagOf(cluster.exit(leader, set("k", "3"))), "success", `with ${later} bytes left`)
+    }
+  })
+
   it("no write is refused between the moment at which the leader finds its disk full and its hand-over", () => {
     const cluster = SimCluster.make({ nodes: 3, settings: {} })
     for (const node of cluster.nodes.values()) node.disk.spaceLeft = 1_000_000

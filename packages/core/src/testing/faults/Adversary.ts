@@ -55,7 +55,7 @@ export class Adversary<App = never> {
     if (!plan.classes.has("fullDisk")) return
     // Under an older leader no state is discarded, so a follower needs room for a snapshot beside its own.
     const mayDiscard = (plan.features & feature.space) !== 0
-    // A node that finds no limit at its start never looks again.
+    // A node that finds no limit at its start looks again only at its checkpoints.
     for (const { disk, id } of cluster.nodes.values()) {
       disk.spaceLeft = 1_000_000_000
       if (mayDiscard && cluster.world.random.fork(`volume of ${id}`).chance(0.6)) disk.volume.size = "cramped"

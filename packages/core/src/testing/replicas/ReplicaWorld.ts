@@ -29,7 +29,7 @@ export interface ReplicaWorldOptions {
   readonly services?: SimNodeParts<never>["services"]
   /** The clocks of each new replica. */
   readonly clocks?: (() => SimHostOptions) | undefined
-  /** The free bytes of each new disk. A node that starts without a limit does not watch its space. */
+  /** The free bytes of each new disk. A node that starts without a limit notices one only at a checkpoint. */
   readonly spaceLeft?: number | undefined
   readonly fuzz?: boolean | undefined
   readonly events?: number | undefined

@@ -97,7 +97,8 @@ export class SnapshotSending {
       if (quiet < 2 * node.parts.heartbeat) continue
       // No piece is lost only because its follower is far away, or its link is slow.
       const roundTripMs = transfer.window.estimateRoundTrip(node.parts.electionTimeout)
-      if (quiet >= backOff(transfer.repeats + 1, 2 * Math.max(node.parts.heartbeat, roundTripMs))) {
+      // These waits need no upper limit, since any answer to the empty piece below ends them.
+      if (quiet >= 2 ** (transfer.repeats + 1) * Math.max(node.parts.heartbeat, roundTripMs)) {
         transfer.repeats++
         transfer.sent = transfer.acknowledged
       }

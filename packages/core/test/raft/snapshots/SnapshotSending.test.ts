@@ -114,7 +114,7 @@ describe("a follower that finds its snapshot damaged", () => {
       }
       return again
     }
-    assert.deepStrictEqual(beats(20), [2, 4, 8, 16])
+    assert.deepStrictEqual(beats(600), [2, 4, 8, 16, 32, 64, 128, 256, 512])
     sending.receive(id(3), { ...said("done"), progress: "receiving", offset: 1 })
     sending.take({ _tag: "SnapshotRead", to: id(3), id: snapshot, offset: 1, data })
     harness.asked.length = 0

@@ -64,6 +64,16 @@ open({ memory: true }).then(async (kv) => {
 })
 `
 
+/** An exit gives up after 5 seconds if the node's thread does not answer. */
+const exiting = `import { open } from "distkv/promises"
+const kv = await open({ dataDir: process.argv.at(-1), thread: true })
+const calls = Array.from({ length: 1000 }, (_, i) => kv.set("k" + i, "v").then(() => kv.get("k" + i)))
+await Promise.race(calls)
+const began = performance.now()
+process.on("exit", () => console.log(performance.now() - began < 4900 ? "ok" : "the thread did not answer"))
+process.exit(0)
+`
+
 /**
  * A user's project, in which `command` has installed these packages. The run ends if that fails.
  * @param {string} name
@@ -76,6 +86,7 @@ const install = (name, command, packages) => {
   writeFileSync(join(project, "package.json"), '{ "private": true, "type": "module" }')
   writeFileSync(join(project, "tour.ts"), tour)
   writeFileSync(join(project, "required.cjs"), required)
+  writeFileSync(join(project, "exiting.mjs"), exiting)
   cpSync(join(root, "examples/express"), join(project, "express"), { recursive: true })
   if (!check(`${name}: installs`, project, [...command, ...packages])) process.exit(1)
   return project
@@ -101,6 +112,7 @@ for (const [name, command] of Object.entries(runtimes)) {
   const runTour = [...command, "tour.ts"]
   check(`${name}: a cluster of one, and a client`, project, [...runTour, `${name}-data`], "ok\n")
   check(`${name}: the same in a thread`, project, [...runTour, `${name}-thread`, "thread"], "ok\n")
+  check(`${name}: an exit beside a busy thread`, project, [...command, "exiting.mjs", `${name}-exit`], "ok\n")
   check(`${name}: require`, project, [...command, "required.cjs"], "ok\n")
   check(`${name}: the Express example`, project, [process.execPath, "express/demo.ts", ...command], output)
 }

@@ -76,7 +76,12 @@ export type Report = LogReport | SpanStart | SpanEnd
 /** The service confirms reports in batches of this size. */
 export const reportBatch = 256
 
-export type ToNode = RequestMessage | { readonly _tag: "ReportsTaken" } | { readonly _tag: "Close" }
+export type ToNode =
+  | RequestMessage
+  | { readonly _tag: "ReportsTaken" }
+  | { readonly _tag: "Close" }
+  /** The process exits, and waits until the thread is parked. */
+  | { readonly _tag: "Park" }
 
 export type ToService =
   | RequestMessage

@@ -67,6 +67,13 @@ export class NodeThread {
     return Effect.ensuring(Deferred.await(this.#ended), this.#terminate())
   })
 
+  /** Blocks until the exiting process may end the thread. */
+  park(gate: Int32Array): void {
+    if (!this.isRunning) return
+    this.#post({ _tag: "Park" })
+    shutGateSync(gate)
+  }
+
   #terminate(): Effect.Effect<void> {
     const leave = Effect.suspend(() => {
       this.#worker.unref()
@@ -151,7 +158,8 @@ export const startThread = Effect.fnUntraced(function*(
     hasDiscovery: Context.getOrUndefined(context, Discovery) !== undefined
   }
   const entry = yield* findEntry(readModuleUrl())
-  const onExit = () => shutGateSync(settings.gate)
+  let thread: NodeThread | undefined
+  const onExit = () => thread?.park(settings.gate)
   yield* Effect.acquireRelease(
     Effect.sync(() => process.on("exit", onExit)),
     () => Effect.sync(() => process.off("exit", onExit))
@@ -161,8 +169,8 @@ export const startThread = Effect.fnUntraced(function*(
     const [near, far] = openStatsLine()
     return Effect.map(
       spawn(entry, { ...settings, port: port2, stats: far }),
-      (worker) => new NodeThread(worker, port1, near, context, give)
+      (worker) => thread = new NodeThread(worker, port1, near, context, give)
     )
   })
-  return yield* Effect.acquireRelease(start, (thread) => thread.close)
+  return yield* Effect.acquireRelease(start, ({ close }) => close)
 })

@@ -1,7 +1,7 @@
 /** The entry point of a node's thread. It runs the node until the service closes it. */
 import { Discovery, DistKv, type StartError } from "@distkv/core"
 import { findNodeCalls } from "@distkv/core/internal"
-import { Disk, realDisk } from "@distkv/storage-lmdb/internal"
+import { awaitCommits, Disk, realDisk } from "@distkv/storage-lmdb/internal"
 import { Context, Effect, Exit, Layer, Logger, References, Scope, Tracer } from "effect"
 import { receiveMessageOnPort, workerData } from "node:worker_threads"
 import { serveTrusted } from "../frames/serveTrusted.ts"
@@ -10,7 +10,7 @@ import { nodeHere, serverHere } from "../ServerPlacement.ts"
 import type { NodePlan, ServerPlan } from "../ServerPlan.ts"
 import { httpListenerKey, httpServerKey, transportKey } from "../ServiceKeys.ts"
 import { askForKeys, withGiveKeys } from "./BucketKeys.ts"
-import { passGate, shutGate } from "./CommitGate.ts"
+import { markActive, markInactive, park, passGate, shutGate } from "./CommitGate.ts"
 import { type PackedFailure, packFailure } from "./Failures.ts"
 import type { Request, ToNode, ToService, WorkerData } from "./Messages.ts"
 import { unpack } from "./Options.ts"
@@ -75,13 +75,25 @@ const runNode = Effect.scoped(Effect.gen(function*() {
 
 process.once("uncaughtException", (error) => void shutGate(data.gate).then(() => Promise.reject(error)))
 
-// Before the start, the only possible message is `Close`.
-const node = run(receiveMessageOnPort(data.port) === undefined ? runNode : Effect.void)
+process.once("exit", () => markInactive(data.gate))
+
+const parkAfterCommits = async (): Promise<void> => {
+  await shutGate(data.gate)
+  // A commit thread may be starting.
+  awaitCommits()
+  park(data.gate)
+}
+
+// Before the start, the only possible messages are `Close` and `Park`.
+const isWanted = receiveMessageOnPort(data.port) === undefined
+if (isWanted && !markActive(data.gate)) park(data.gate)
+const node = run(isWanted ? runNode : Effect.void)
 node.addObserver((exit) => post({ _tag: "Closed", failure: findFailure(exit) }))
 
 data.port.on("message", (message: Uint8Array | ToNode) => {
   if (ArrayBuffer.isView(message)) channel.receive(message)
   else if (message._tag === "Close") node.interruptUnsafe()
+  else if (message._tag === "Park") void parkAfterCommits()
   else if (message._tag === "ReportsTaken") reporter.taken()
   else requests.receive(message)
 })

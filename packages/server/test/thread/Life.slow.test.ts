@@ -90,27 +90,34 @@ describe("a node's thread", () => {
       yield* assertUnlocked(dataDir)
     }))
 
-  it.live("lets its process exit during a commit, and starts despite options of Node that it must not inherit", () =>
-    Effect.gen(function*() {
-      const onlyInMain =
-        `import { isMainThread } from "node:worker_threads"; if (!isMainThread) throw new Error("again")`
-      const directory = yield* temporaryDirectory
-      const program = yield* spawnProgram([], {
-        file: path.join(directory, "data"),
-        env: {
-          NODE_OPTIONS: `--import=${pathToFileURL(findChild("slowBatches")).href}`,
-          BATCH_FILE: path.join(directory, "batch.mdb")
-        },
-        nodeFlags: [
-          `--import=data:text/javascript,${onlyInMain}`,
-          "--max-semi-space-size=16",
-          "--input-type=module",
-          `--eval=await import("${pathToFileURL(findChild("exiting")).href}")`
-        ]
+  it.live.each([
+    { during: "a commit", preload: "slowBatches" },
+    { during: "a read", preload: "slowReads" }
+  ])(
+    "lets its process exit during $during, and starts despite options that it must not inherit",
+    ({ preload }) =>
+      Effect.gen(function*() {
+        const onlyInMain =
+          `import { isMainThread } from "node:worker_threads"; if (!isMainThread) throw new Error("again")`
+        const directory = yield* temporaryDirectory
+        const program = yield* spawnProgram([], {
+          file: path.join(directory, "data"),
+          env: {
+            NODE_OPTIONS: `--import=${pathToFileURL(findChild(preload)).href}`,
+            BATCH_FILE: path.join(directory, "batch.mdb")
+          },
+          nodeFlags: [
+            `--import=data:text/javascript,${onlyInMain}`,
+            "--max-semi-space-size=16",
+            "--input-type=module",
+            `--eval=await import("${pathToFileURL(findChild("exiting")).href}")`
+          ]
+        })
+        const { status, stderr } = yield* program.ended
+        assert.strictEqual(status, 7, stderr)
+        assert.include(stderr, "finished")
       })
-      const { status, stderr } = yield* program.ended
-      assert.strictEqual(status, 7, stderr)
-    }))
+  )
 
   it.live("is refused for options that are not data, before anything is created", () =>
     Effect.gen(function*() {

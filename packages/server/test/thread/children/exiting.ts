@@ -1,4 +1,4 @@
-/** A service that exits during its node's first batch of LMDB (`slowBatches.ts`). Argument: the data directory. */
+/** A service that exits when `slowBatches.ts` or `slowReads.ts` tells it to. Argument: the data directory. */
 import { ServerLayer } from "@distkv/server"
 import { Effect, Layer } from "effect"
 import { BroadcastChannel } from "node:worker_threads"

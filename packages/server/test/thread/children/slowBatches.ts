@@ -4,6 +4,7 @@
  */
 import { realDisk } from "@distkv/storage-lmdb/internal"
 import { open } from "lmdb"
+import { writeSync } from "node:fs"
 import { BroadcastChannel, isMainThread } from "node:worker_threads"
 
 if (!isMainThread) {
@@ -14,6 +15,7 @@ if (!isMainThread) {
     for (let key = 0; key < 5000; key++) void rows.put(key, "value")
     batches.postMessage("begun")
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300)
+    writeSync(2, "finished\n")
   }
   Object.assign(realDisk, { commit: (run: () => Promise<void>) => rows.batch(writeSlowly).then(run) })
 }

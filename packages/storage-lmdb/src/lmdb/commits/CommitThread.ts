@@ -6,6 +6,7 @@ import { loadLmdb } from "../Library.ts"
 import { binary, rootOptions, unfinishedKey } from "../Opening.ts"
 import { commitThreadSource, type ThreadData } from "./CommitThreadSource.ts"
 import { changeHeadBytes, type Committed, type PackedBatch, putChange } from "./PackedBatch.ts"
+import { addRunning, removeRunning } from "./RunningThreads.ts"
 
 /** The changes of a batch: for each its table, its key or null, and its value or null. */
 export interface Changes<Table> {
@@ -18,24 +19,6 @@ export interface Changes<Table> {
 
 /** Larger memory is not kept for the next batch. */
 const keptBytes = 32 * 1024 * 1024
-/** A commit that takes longer at the exit of the process only waits for the disk. */
-const exitPatienceMs = 5000
-
-/** The `busy` words of all threads. They share one listener, because Node warns of more than ten. */
-const running = new Set<Int32Array>()
-
-/** Node would end a thread in the middle of its transaction, with LMDB's lock held. */
-const awaitCommits = (): void => {
-  for (const busy of running) Atomics.wait(busy, 0, 1, exitPatienceMs)
-}
-
-const addRunning = (busy: Int32Array): void => {
-  if (running.add(busy).size === 1) process.on("exit", awaitCommits)
-}
-
-const removeRunning = (busy: Int32Array): void => {
-  if (running.delete(busy) && running.size === 0) process.off("exit", awaitCommits)
-}
 
 export class CommitThread {
   readonly #worker: Worker

@@ -36,14 +36,14 @@ jobs:
           apt-get -qq update
           apt-get -qq install --no-install-recommends bubblewrap chromium fonts-dejavu-core iproute2 nginx \
             openssh-client prometheus strace systemd
-      - if: matrix.part == 'judges' || matrix.part == 'deploy' || startsWith(matrix.part, 'chaos')
+      - if: contains(fromJSON('["judges", "deploy", "long-forms"]'), matrix.part) || startsWith(matrix.part, 'chaos')
         uses: mamba-org/setup-micromamba@v2
       - if: matrix.part == 'deploy'
         run: |
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \
             kubernetes-client=1.34 kubernetes-server=1.34 minio-server
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
-      - if: startsWith(matrix.part, 'chaos')
+      - if: matrix.part == 'long-forms' || startsWith(matrix.part, 'chaos')
         run: |
           micromamba create -y -p "$RUNNER_TEMP/s3" -c conda-forge minio-server
           echo "$RUNNER_TEMP/s3/bin" >> "$GITHUB_PATH"

@@ -61,6 +61,10 @@ const { heads, server, url } = await tap(String(node.url))
 const client = await connect({ endpoints: [url], logLevel: "error" })
 await Promise.all([use(node, "node"), use(client, "client")])
 assert.ok(heads.includes("HTTP/1.1 101"), "the client uses a WebSocket")
+for (const key of ["node", "client"]) {
+  const list = await fetch(new URL(`/v1/kv?prefix=${key}`, node.url!), { headers: { Accept: "application/x-ndjson" } })
+  assert.match(await list.text(), new RegExp(`^{"key":"${key}".*"count":\\d+}\n$`, "s"), "HTTP streams an answer")
+}
 for (const kv of [client, node]) await kv.close({ timeout: "100ms" })
 server.close()
 

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { queryObjects } from "node:v8"
 import { HttpServer } from "../../src/http/HttpServer.ts"
 import { onNode, untilMetric } from "./Harness.ts"
+import { head } from "./RawClient.ts"
 import { begin, lines, messages } from "./WatchClient.ts"
 
 const many = (watches: ReadonlyArray<object>) => begin("POST /v1/watch", [lines], JSON.stringify({ watches }))
@@ -50,6 +51,27 @@ describe("a stream of watches", () => {
         yield* untilMetric(port, "distkv_watches", 10_000)
         const all = yield* messages(connection, 20_000)
         assert.strictEqual(new Set(all.filter(({ type }) => type === "started").map(({ id }) => id)).size, 10_000)
+      }))
+    ))
+
+  it.live("begins after the answers before it on its connection, as a streamed list does", () =>
+    onNode((ask) =>
+      Effect.scoped(Effect.gen(function*() {
+        const [kv, { port }] = [yield* DistKv, yield* HttpServer]
+        const { revision } = yield* kv.set("a", "old")
+        const connection = yield* begin(`GET /v1/kv/a?minRevision=${revision + 1}&timeout=60s`)
+        const streams = ["GET /v1/kv?prefix=a", "GET /v1/watch?key=a&initial=true", "GET /v1/watch?key=never"]
+        yield* connection.send(streams.map((line) => head(line, [lines])).join(""))
+        // The request for the metrics is in flight itself.
+        yield* untilMetric(port, "distkv_http_requests_in_flight", 5)
+        for (let turn = 0; turn < 10; turn++) yield* ask("GET /v1/kv/a")
+        yield* kv.set("a", "new")
+        const [listed, , present] = yield* messages(connection, 4)
+        assert.deepStrictEqual([listed.value, present.entries[0].value].map(atob), ["new", "new"])
+        yield* untilMetric(port, "distkv_watches", 1)
+        connection.socket.destroy()
+        yield* untilMetric(port, "distkv_http_requests_in_flight", 1)
+        yield* untilMetric(port, "distkv_watches", 0)
       }))
     ))
 

@@ -6,7 +6,7 @@ import { ReadAhead } from "../../access/admission/ReadAhead.ts"
 import type { HeaderLines } from "../protocol/Head.ts"
 import type { Exchange } from "../serving/Exchange.ts"
 import { OpenAnswer, type Source, streamHeaders } from "../serving/OpenAnswer.ts"
-import { sendPiece } from "../serving/StreamedAnswer.ts"
+import { awaitConnection, sendPiece } from "../serving/StreamedAnswer.ts"
 import { type Carrier, SentWatch, type Served } from "./SentWatch.ts"
 import type { Asked, Writer } from "./Writers.ts"
 
@@ -85,6 +85,7 @@ class WatchStream implements Carrier, Source {
 
   #beginAll(served: Served, isHead: boolean): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
+      yield* awaitConnection(this.#exchange)
       const fibers: Array<Fiber.Fiber<void, ServiceError>> = []
       for (const watch of this.#watches) {
         while (!this.#takePermit()) yield* this.#oneHasBegun.await

@@ -16,9 +16,13 @@ export interface Part {
 const chaosCommands = system(process.execPath, join(import.meta.dirname, "..", "chaos", "main.ts"), "--list").trim()
   .split("\n")
 
+/** Its long form needs the machine for itself. */
+const misuse = "admission/Misuse.slow.test.ts"
+
 /** In the order in which they run. */
 export const parts: ReadonlyArray<Part> = [
-  { name: "long-forms", script: ["test", "--full"] },
+  { name: "long-forms", script: ["test", "--full", `--exclude=**/${misuse}`] },
+  { name: "misuse", script: ["test", "--full", misuse] },
   { name: "sim-nodes", script: ["sim", "--seeds", "1000"], drawsSeeds: true, keepsResults: true },
   { name: "sim-replicas", script: ["sim", "--replicas", "--seeds", "100"], drawsSeeds: true },
   { name: "sim-deployments", script: ["sim", "--deployments", "--seeds", "100"], drawsSeeds: true },

@@ -81,6 +81,14 @@ export const burstsFor = (
   return [...valid, unfinished, ...[padded, ...bodies].map((body) => [start(first!, limit), body])]
 }
 
+/** A single shared stream, since the watches of pipelined ones do not begin. */
+export const openWatches = (token: string, count: number): Burst => {
+  const watches = Array.from({ length: count }, (_, i) => ({ id: `${i}`, key: "in/none", progress: "1ms" }))
+  const body = JSON.stringify({ watches })
+  const content = ["Content-Type: application/json", `Content-Length: ${body.length}`]
+  return [head("POST /v1/watch", [`Authorization: Bearer ${token}`, ...content]), body]
+}
+
 /** Opens the connections, and sends on all of them at once. They are closed with the scope. */
 export const flood = (
   port: number,

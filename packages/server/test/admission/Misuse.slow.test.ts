@@ -3,7 +3,8 @@
  * misuse the leader of three real nodes. Meanwhile another token is served, the operator revokes the first, the term
  * stays, and memory is bounded.
  *
- * `npm run test:full` makes the floods 20 times larger, and takes about a quarter of an hour.
+ * `npm run test:full -- misuse` makes the floods 20 times larger. That needs an idle machine, because a leader that
+ * other tests deprive of CPU time rightly hands over.
  */
 import { requestNames } from "@distkv/client/internal"
 import { isFull } from "@distkv/harness"
@@ -17,10 +18,12 @@ import { samples } from "../access/Samples.ts"
 import { floodFrames } from "../frames/Flood.ts"
 import { startCluster } from "../process/TestCluster.ts"
 import { eventually, patience, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
-import { burstsFor, flood, type Size } from "./Flood.ts"
+import { burstsFor, flood, openWatches, type Size } from "./Flood.ts"
 
 const MiB = 1024 * 1024
 const size: Size = isFull ? { connections: 32, pipelined: 40 } : { connections: 4, pipelined: 16 }
+/** The long form's streams take nearly a token's whole quota. */
+const watchesOfStream = 2700
 const limitMiB = 32
 /** The bound of `docs/operations/tuning.md`. */
 const boundBytes = (512 + 2 * limitMiB + 4 * limitMiB) * MiB
@@ -104,7 +107,7 @@ const routes = [...resources].flatMap(([path, { routes }]) =>
 /** `strain` gets the port and the tokens of the callers who misuse it. */
 const withstand = Effect.fnUntraced(function*(
   name: string,
-  strain: (port: number, tokens: ReadonlyArray<string | null>) => Effect.Effect<void, unknown, Scope.Scope>
+  strain: (port: number, tokens: ReadonlyArray<string | null>) => Effect.Effect<void, unknown, Leader | Scope.Scope>
 ) {
   const { ask, create, firstTerm, operator, port, term } = yield* Leader
   const reader = yield* create(name, "read", ["in/", "lock/in/", "election/in/"])
@@ -132,6 +135,20 @@ it.layer(Layer.effect(Leader, makeLeader), { excludeTestServices: true, timeout:
           (port, tokens) =>
             flood(port, tokens.flatMap((one) => burstsFor(line, route, samples[line]!, one, size)), size)
         ), testLimitMs)
+    )
+    it.effect(
+      "shared streams whose watches have all begun",
+      () =>
+        Leader.use(({ metrics }) =>
+          withstand("watcher", (port, [token]) =>
+            Effect.gen(function*() {
+              yield* flood(port, [openWatches(token!, watchesOfStream)], size)
+              const all = size.connections * watchesOfStream
+              const haveBegun = Effect.map(metrics, (metric) => metric("distkv_watches") === all || undefined)
+              yield* eventually(`${all} watches have begun`, patience, Effect.andThen(serveOther, haveBegun))
+            }))
+        ),
+      testLimitMs
     )
     frameGroups.forEach((names, i) =>
       it.effect(

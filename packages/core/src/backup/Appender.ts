@@ -92,7 +92,8 @@ export class Appender {
   readonly findTail: Effect.Effect<Link, AppendError> = Effect.gen({ self: this }, function*() {
     const { chain, node: { state }, takeoverMs } = this.parts
     while (!this.isTailSure) {
-      const tail = (yield* chain.readTail) ?? (yield* chain.append(headOfEpoch(null, state.clusterId!, takeoverMs)))
+      const tail = (yield* chain.readTail) ??
+        (yield* chain.append(headOfEpoch(null, state.clusterId!, takeoverMs, state.machine.revision)))
       if (tail === null) continue
       const replaced = findReplacement(chain, tail, state.clusterId)
       if (replaced !== null) return yield* replaced

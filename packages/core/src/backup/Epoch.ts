@@ -101,8 +101,9 @@ const prepare = Effect.fnUntraced(function*(
     return { leaseMs, nowMs, parts: yield* uploadParts(patient, tail.number + 1, pieces) }
   }))
   const { last: { index }, revision } = yield* incoming.prepare
-  const head = withBase(headOfEpoch(tail, clusterId, takeoverMs), { ...parts, index }, { at: nowMs, index, revision })
-  return { ...head, standing: isEphemeral ? "claimed" : "open", reached: revision, leaseMs }
+  const first = headOfEpoch(tail, clusterId, takeoverMs, revision)
+  const head = withBase(first, { ...parts, index }, { at: nowMs, index, revision })
+  return { ...head, standing: isEphemeral ? "claimed" : "open", leaseMs }
 })
 
 export const hasMoved: ChainUnusable = new ChainUnusable({

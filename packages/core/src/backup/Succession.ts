@@ -37,6 +37,7 @@ export class Succession implements BucketFounder {
   private silentMs = 0
   private last: { readonly verdict: Verdict; readonly until: number } | null = null
   private freeSince: number | null = null
+  private tail: Link | null = null
   leastOrigin = 0
 
   constructor(parts: EpochParts, chain: Chain, problem: Problem) {
@@ -48,6 +49,13 @@ export class Succession implements BucketFounder {
 
   get isFree(): boolean {
     return this.freeSince !== null
+  }
+
+  beginsTooLow(clusterId: ClusterId, origin: number | undefined): boolean {
+    const { leastOrigin, tail } = this
+    // A claim raises the least origin only for other clusters.
+    const isItsClaim = tail?.clusterId === clusterId && tail.term === 0 && tail.standing === "open"
+    return origin !== undefined && origin < (isItsClaim ? tail.reached : leastOrigin)
   }
 
   /** True for a record with which this node began a cluster that it then did not enter. */
@@ -75,6 +83,7 @@ export class Succession implements BucketFounder {
     yield* this.chain.probe
     const before = clock()
     const tail = yield* this.chain.readTail
+    this.tail = tail
     if (tail === null) return { tail, obstacle: null }
     // A cluster can serve, and end, before its first snapshot.
     if (tail.reached > 0) this.leastOrigin = aboveLostWrites(tail)
@@ -127,12 +136,14 @@ export class Succession implements BucketFounder {
   readonly claim = (clusterId: ClusterId, origin?: number): Effect.Effect<void, string> =>
     Effect.gen({ self: this }, function*() {
       const { obstacle, tail } = yield* this.look
-      if (tail?.clusterId === clusterId && tail.standing === "open") return null
+      const reached = origin ?? 0
+      const isClaimed = (link: Link | null) => link?.clusterId === clusterId && link.reached >= reached
+      if (isClaimed(tail) && tail?.standing === "open") return null
       if (tail?.base != null || obstacle !== null) return obstacle ?? "the bucket has data"
-      if (origin !== undefined && origin < this.leastOrigin) return "an earlier cluster has had higher revisions"
-      const head = headOfEpoch(tail, clusterId, this.parts.takeoverMs)
+      if (this.beginsTooLow(clusterId, origin)) return "an earlier cluster has had higher revisions"
+      const head = headOfEpoch(tail, clusterId, this.parts.takeoverMs, reached)
       const last = (yield* this.chain.append(head)) ?? (yield* this.chain.readTail)
-      return last?.clusterId === clusterId ? null : "another cluster has claimed the bucket"
+      return isClaimed(last) ? null : "another cluster has claimed the bucket"
     }).pipe(
       Effect.mapError(({ message }) => message),
       Effect.flatMap((refusal) => refusal === null ? Effect.void : Effect.fail(refusal))

@@ -16,8 +16,10 @@ export interface Verdict {
 
 /** The bucket's part in founding, for a node without a cluster. */
 export interface BucketFounder {
-  /** As of the last look at the bucket, `claim` refuses a cluster that begins below this revision. */
+  /** As of the last look at the bucket, a new cluster must not begin below this revision. */
   readonly leastOrigin: number
+  /** As of that look, `claim` refuses this cluster for its first revision. */
+  beginsTooLow(clusterId: ClusterId, origin: number | undefined): boolean
   /** As of that look, no cluster holds the bucket: none has claimed it, or the last one has ended. */
   readonly isFree: boolean
   /**

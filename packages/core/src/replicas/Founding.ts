@@ -150,7 +150,7 @@ export class Founding {
   private mayReplace(accepted: Membership, promises: ReadonlyArray<Answer>): boolean {
     const { bucket } = this
     if (bucket === null) return false
-    if (accepted.origin !== undefined && accepted.origin < bucket.leastOrigin) return true
+    if (bucket.beginsTooLow(foundedClusterId(accepted), accepted.origin)) return true
     return bucket.isFree &&
       !isQuorum(accepted, (id) => promises.some((one) => one.from.id === id && isIn(accepted, one)))
   }

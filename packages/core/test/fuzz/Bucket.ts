@@ -21,7 +21,7 @@ export const fuzz = (input: Buffer): boolean => {
 }
 
 export const listSeeds = (): ReadonlyArray<Uint8Array> => {
-  const first = headOfEpoch(null, clusterId, 30_000)
+  const first = headOfEpoch(null, clusterId, 30_000, 0)
   const mark = { at: 5, index: 3, revision: 2 }
   const base = { folder: "0000000000000001-ab", parts: 1, bytes: 9, checksum: 7, index: 3, from: 1 }
   const later = { ...withBase(first, base, mark), marks: [mark], ancestors: [clusterId] }

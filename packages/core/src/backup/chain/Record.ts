@@ -149,8 +149,16 @@ export const headAfter = ({ checksum, ...tail }: Link): Head => ({
 /** A cluster that was replaced more often than this sees only that the chain is another's. */
 const ancestorsKept = 32
 
-/** The head of the first record of an epoch that has no data yet. */
-export const headOfEpoch = (tail: Link | null, clusterId: ClusterId, takeoverMs: number | null): Head => ({
+/**
+ * The head of the first record of an epoch that has no data yet. It names the cluster's revision, since that may serve
+ * and end before its next record.
+ */
+export const headOfEpoch = (
+  tail: Link | null,
+  clusterId: ClusterId,
+  takeoverMs: number | null,
+  revision: number
+): Head => ({
   number: (tail?.number ?? 0) + 1,
   previous: tail?.checksum ?? 0,
   clusterId,
@@ -162,7 +170,7 @@ export const headOfEpoch = (tail: Link | null, clusterId: ClusterId, takeoverMs:
   last: { index: 0, checksum: null },
   marks: [],
   moment: { at: tail?.moment.at ?? 0, index: 0, revision: 0 },
-  reached: tail?.reached ?? 0,
+  reached: Math.max(tail?.reached ?? 0, revision),
   base: null,
   floor: tail?.floor ?? null,
   weight: 0,

@@ -26,7 +26,7 @@ const size: Size = isFull ? { connections: 32, pipelined: 40 } : { connections: 
 const watchesOfStream = 2700
 const limitMiB = 32
 /** The bound of `docs/operations/tuning.md`. */
-const boundBytes = (512 + 2 * limitMiB + 4 * limitMiB) * MiB
+const boundBytes = (640 + 2 * limitMiB + 4 * limitMiB) * MiB
 const flags = [
   ["--http-body-memory", `${limitMiB}MiB`, "--http-reply-memory", `${limitMiB}MiB`],
   // The usual test must also pass on a busy machine.

@@ -4,8 +4,13 @@
  *
  * A thread takes about 10 MiB, so there is only one until calls get in each other's way. A call that hangs delays the
  * others only until another thread has started.
+ *
+ * Inside a worker, Node ignores `trackUnmanagedFds: false`. A thread that ends then closes each number that it has
+ * opened and not closed itself, whoever has that number by now. So there, a file is closed by the thread that opened
+ * it, and that thread stays until then.
  */
 import { setTimeout } from "node:timers"
+import { isMainThread } from "node:worker_threads"
 import { FileThread, type Request } from "./FileThread.ts"
 import { runInSharedPool } from "./runInSharedPool.ts"
 
@@ -27,11 +32,18 @@ const retryMs = 5000
 /** The threads outlast their last holder for this long, since a node is often opened again at once. */
 const lingerMs = 1000
 
+const isCall = (request: Request, name: string): request is Extract<Request, { name: string }> =>
+  "name" in request && request.name === name
+
 export class FileThreads {
   /** Calls take the first idle one, so that the last one is unused if it is not needed. */
   #threads: Array<FileThread> = []
   readonly #used = new WeakSet<FileThread>()
   readonly #queue: Array<Job> = []
+  /** Inside a worker: the thread that has opened each descriptor, unless libuv's pool has. */
+  readonly #openers = new Map<unknown, FileThread>()
+  /** The closes that wait for their opener. */
+  readonly #closes = new Map<Job, FileThread>()
   readonly #start: () => Promise<FileThread>
   readonly #unusedMs: number
   #isStarting = false
@@ -49,7 +61,9 @@ export class FileThreads {
   /** Calls that overlap may run in any order. */
   run(request: Request): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      this.#queue.push({ request, resolve, reject })
+      const job = { request, resolve, reject }
+      if (!isMainThread && isCall(request, "close")) return this.#closeOnOpener(job, request.args[0])
+      this.#queue.push(job)
       this.#dispatch()
       if (this.#queue.length === 1) this.#countQueue()
     })
@@ -66,15 +80,37 @@ export class FileThreads {
     }
   }
 
+  #closeOnOpener(job: Job, descriptor: unknown): void {
+    const opener = this.#openers.get(descriptor)
+    if (opener === undefined) return job.resolve(runInSharedPool(job.request))
+    this.#openers.delete(descriptor)
+    this.#closes.set(job, opener)
+    this.#dispatch()
+    if (!this.#closes.has(job)) return
+    // The opener may hang in another call. Its late answer is not needed, since content that matters has been synced.
+    setTimeout(() => this.#closes.has(job) && job.resolve(undefined), stallMs)
+  }
+
+  #mayEnd(thread: FileThread): boolean {
+    return thread.isIdle && ![...this.#openers.values()].includes(thread)
+  }
+
   #endIfUnheld(): void {
     setTimeout(() => {
       if (this.#holders > 0) return
-      for (const thread of this.#threads) if (thread.isIdle && !thread.hasEnded) thread.end()
+      for (const thread of this.#threads) if (this.#mayEnd(thread) && !thread.hasEnded) thread.end()
       if (this.#countThreads() > 0 || this.#isStarting) this.#endIfUnheld()
     }, lingerMs).unref()
   }
 
   #dispatch(): void {
+    for (const [job, opener] of this.#closes) {
+      if (!opener.isIdle) continue
+      this.#closes.delete(job)
+      // A thread that has crashed has taken its files along.
+      if (opener.hasEnded) job.resolve(undefined)
+      else this.#assign(opener, job)
+    }
     for (const thread of this.#threads) {
       if (this.#queue.length === 0) return
       if (thread.isIdle && !thread.hasEnded) this.#assign(thread, this.#queue.shift()!)
@@ -89,8 +125,10 @@ export class FileThreads {
     try {
       thread.run(request, (answer) => {
         if (typeof answer === "number") resolve(answer)
-        else if ("value" in answer) resolve(answer.value)
-        else reject(Object.assign(new Error(answer.failure.message), answer.failure))
+        else if ("value" in answer) {
+          if (!isMainThread && isCall(request, "open")) this.#openers.set(answer.value, thread)
+          resolve(answer.value)
+        } else reject(Object.assign(new Error(answer.failure.message), answer.failure))
         this.#dispatch()
       })
     } catch (cause) {
@@ -142,7 +180,7 @@ export class FileThreads {
 
   #endIfUnused(thread: FileThread): void {
     setTimeout(() => {
-      if (this.#used.delete(thread) || !thread.isIdle) this.#endIfUnused(thread)
+      if (this.#used.delete(thread) || !this.#mayEnd(thread)) this.#endIfUnused(thread)
       else thread.end()
     }, this.#unusedMs).unref()
   }

@@ -18,7 +18,7 @@ export const startThread = async (name: string, source: string, workerData: unkn
     // Otherwise Node opens the standard streams of the process, which makes pipes non-blocking for its children too.
     stdout: true,
     stderr: true,
-    // Otherwise the files that a thread has opened are closed when it ends.
+    // Otherwise the files that a thread has opened are closed when it ends. Inside a worker, they are anyway.
     trackUnmanagedFds: false,
     resourceLimits: { maxYoungGenerationSizeMb: 8 },
     workerData

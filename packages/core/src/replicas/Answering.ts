@@ -30,6 +30,15 @@ const pledgeAfter = (pledge: Pledge, question: Question): Pledge => {
   return { promised: ballot, accepted }
 }
 
+/**
+ * True if the same voters have been proposed again with another first revision, as a bucket may demand. Both proposals
+ * have one cluster id, so nothing else would keep their logs apart.
+ */
+const isSuperseded = (founded: Membership, pledge: Pledge | null): boolean => {
+  const accepted = pledge?.accepted?.membership ?? founded
+  return foundedClusterId(accepted) === foundedClusterId(founded) && accepted.origin !== founded.origin
+}
+
 export class Answering {
   private readonly node: RaftNode
   /** Null if this replica founds no cluster. */
@@ -53,7 +62,9 @@ export class Answering {
     if (readClusterId(node.state) !== null || ("membership" in question && isIncomplete(question.membership))) {
       return reply()
     }
-    if (question._tag === "Founded") enterFounded(node, question.membership)
+    if (question._tag === "Founded" && !isSuperseded(question.membership, this.latest)) {
+      enterFounded(node, question.membership)
+    }
     const pledge = this.latest === null ? null : pledgeAfter(this.latest, question)
     if (pledge === null || pledge === this.latest) return reply()
     this.latest = pledge

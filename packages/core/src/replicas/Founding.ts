@@ -38,6 +38,9 @@ const isBallot = (given: Ballot | undefined, ballot: Ballot): boolean =>
 const isIn = (membership: Membership, { from }: Answer): boolean =>
   findMember(membership, from.id)?.incarnation === from.incarnation
 
+const hasQuorum = (membership: Membership, answers: ReadonlyArray<Answer>): boolean =>
+  isQuorum(membership, (id) => answers.some((one) => one.from.id === id && isIn(membership, one)))
+
 export class Founding {
   private readonly node: NodeState
   private readonly survey: Survey
@@ -134,6 +137,8 @@ export class Founding {
     const hasAccepted = ({ from, pledge }: Answer, place: number) =>
       isBallot(pledge?.accepted?.ballot, ballot) && from.incarnation === promises[place]?.from.incarnation
     if (!votes.every(hasAccepted)) return yield* Effect.fail("not all accepted")
+    // The bucket may have become free since the last look, and a cluster without a quorum would hold it for good.
+    if (this.bucket !== null && !hasQuorum(membership, votes)) return yield* Effect.fail("most voters are not found")
     if (this.bucket !== null) yield* this.bucket.claim(foundedClusterId(membership), membership.origin)
     if (this.founded === null) {
       yield* Effect.logInfo(`founding a cluster with the voters ${membership.members.map(({ id }) => id).join(", ")}`)
@@ -151,8 +156,7 @@ export class Founding {
     const { bucket } = this
     if (bucket === null) return false
     if (bucket.beginsTooLow(foundedClusterId(accepted), accepted.origin)) return true
-    return bucket.isFree &&
-      !isQuorum(accepted, (id) => promises.some((one) => one.from.id === id && isIn(accepted, one)))
+    return bucket.isFree && !hasQuorum(accepted, promises)
   }
 
   /** Asks this replica, then all addresses. Fails if one of them does not answer. */

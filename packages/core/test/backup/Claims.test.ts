@@ -1,6 +1,7 @@
 /** A chain that ends with the record by which a new cluster has claimed the bucket. */
 import { assert, it } from "@effect/vitest"
 import { recordsPrefix } from "../../src/backup/chain/Chain.ts"
+import { aboveLostWrites } from "../../src/backup/Epoch.ts"
 import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
 import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { write } from "./worlds.ts"
@@ -18,6 +19,23 @@ const claimed = (count: number): BucketWorld => {
   world.bucket.script = () => undefined
   for (const node of world.replicas.all) node.start()
   return world
+}
+
+const findProposedVoters = ({ replicas }: BucketWorld): ReadonlyArray<string> =>
+  replicas.all[0]!.disk.identity!.pledge!.accepted!.membership.members.map(({ id }) => id)
+
+/** The bucket becomes free after a founder has chosen its proposal, and before it claims. */
+const declareDeadDuringAttempt = (world: BucketWorld): void => {
+  let isAccepting = false
+  world.replicas.network.dropsMeeting = (_from, _to, text) => {
+    isAccepting ||= text.includes('"Accept"')
+    return false
+  }
+  world.bucket.script = ({ client }) =>
+    isAccepting && client !== "operator" ? { arrivalsMs: [T], end: { _tag: "Reply", to: 0, ms: 1 } } : undefined
+  world.replicas.until("another attempt", () => isAccepting, 30 * T)
+  world.declareDead()
+  world.bucket.script = () => undefined
 }
 
 for (const [who, own] of [["replicas", {}], ["nodes without peers", { start: "bootstrap" }]] as const) {
@@ -49,23 +67,50 @@ it("replicas go on with their claim if the founding is interrupted after it", ()
   assert.closeTo(write(world, "a"), reached, 100)
 })
 
-it("replicas do not renew a claim that is declared dead during their attempt", () => {
+it("replicas do not renew the claim of lost voters that is declared dead during their attempt", () => {
   const world = claimed(4)
-  const { network } = world.replicas
-  const { members } = world.replicas.all[0]!.disk.identity!.pledge!.accepted!.membership
-  world.kill(members.map(({ id }) => world.replicas.node(id)))
+  world.kill(findProposedVoters(world).map((id) => world.replicas.node(id)))
   world.add(2)
-  let isAccepting = false
-  network.dropsMeeting = (_from, _to, text) => {
-    isAccepting ||= text.includes('"Accept"')
-    return false
-  }
-  // The founder's next look at the bucket arrives after the operator's record.
-  world.bucket.script = ({ client }) =>
-    isAccepting && client !== "operator" ? { arrivalsMs: [T], end: { _tag: "Reply", to: 0, ms: 1 } } : undefined
-  world.replicas.until("another attempt", () => isAccepting, 30 * T)
-  world.declareDead()
-  world.bucket.script = () => undefined
+  declareDeadDuringAttempt(world)
   world.awaitServing()
   assert.lengthOf(world.epochs, 2)
+})
+
+it("voters that are still empty begin above their own claim if it is declared dead during their attempt", () => {
+  const world = claimed(3)
+  const dead = world.tail!
+  declareDeadDuringAttempt(world)
+  world.awaitServing()
+  assert.isAtLeast(write(world, "a"), aboveLostWrites(dead))
+})
+
+it("replicas do not claim for lost voters if another cluster is declared dead during their attempt", () => {
+  const world = claimed(3)
+  world.kill()
+  world.add(4)
+  world.replicas.run(10 * T)
+  world.kill(findProposedVoters(world).slice(1).map((id) => world.replicas.node(id)))
+  world.add(2)
+  world.replicas.run(10 * T)
+  declareDeadDuringAttempt(world)
+  world.awaitServing()
+  assert.lengthOf(world.epochs, 2)
+})
+
+it("voters ignore late news of a founding that they have since repeated with a higher first revision", () => {
+  const world = claimed(3)
+  const { replicas } = world
+  const { reached } = world.tail!
+  declareDeadDuringAttempt(world)
+  let lateCount = 0
+  replicas.network.changeMeeting = (_from, _to, text) => {
+    if (!text.includes('"Founded"')) return text
+    lateCount++
+    return text.replace(/"origin":\d+/, `"origin":${reached}`)
+  }
+  world.awaitServing()
+  const revision = write(world, "a")
+  replicas.run(T)
+  assert.isAbove(lateCount, 0)
+  assert.deepStrictEqual(replicas.all.map(({ id }) => replicas.status(id)!.revision), [revision, revision, revision])
 })

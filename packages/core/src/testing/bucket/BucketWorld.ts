@@ -159,7 +159,10 @@ export class BucketWorld {
     if (tail === undefined) return
     if (tail.base !== null && link.base === null) return fail("founded an empty store over data")
     if (link.clusterId !== tail.clusterId) return link.term === 0 ? undefined : fail("written to another's chain")
-    if (tail.standing === "dead") fail("continued a dead cluster")
+    // The same voters give the same id. They can found again only if none of them has entered the dead cluster.
+    const isFoundedAgain = tail.term === 0 && link.term === 0 && link.reached > tail.reached &&
+      this.replicas.all.every(({ disk }) => disk.identity?.clusterId !== link.clusterId)
+    if (tail.standing === "dead" && !isFoundedAgain) fail("continued a dead cluster")
     else if (link.term !== 0 && link.last.index < tail.last.index) fail("taken entries back")
   }
 }

@@ -18,6 +18,12 @@ it("orderly stops in any order lose neither the quorum nor a write", () => {
   for (const seed of [1, 2, 3]) assert.isAbove(simulateDeployments(seed).acknowledged, 5)
 })
 
+it("the audit waits for a power cut that comes after the last deployment", () => {
+  const { acknowledged, counts } = simulateDeployments(380953584)
+  assert.isAbove(acknowledged, 5)
+  assert.strictEqual(counts.get("crash"), 1)
+})
+
 it("a seed always gives the same run", () => {
   const [first, again, other] = [1, 1, 2].map((seed) => simulateReplicas(seed, { foundingOnly: true }).hash)
   assert.strictEqual(first, again)

@@ -31,6 +31,8 @@ class Deployments {
   private readonly kind: Kind
   private readonly hasZones: boolean
   private readonly hasFaults: boolean
+  /** The beginnings and ends of faults that are still to come. */
+  private pendingSteps = 0
 
   constructor(seed: number, events: number | undefined) {
     const random = this.random = makePrng(seed).fork("deployments")
@@ -62,6 +64,12 @@ class Deployments {
     replicas.until("a cluster that serves (I92)", () => this.isSettled(), 40 * T)
     platform.checkVotes()
     if (this.hasZones && this.kind !== "mixed") replicas.until("spread voters (I93)", () => this.isSpread(), 20 * T)
+  }
+
+  /** A fault can outlast its deployment, and a call ends with the replica that makes it. */
+  awaitCalm(): void {
+    const { replicas } = this
+    replicas.until("a cluster that serves (I92)", () => this.pendingSteps === 0 && this.isSettled(), 40 * T)
   }
 
   private surge(): void {
@@ -112,17 +120,25 @@ class Deployments {
     const spreadMs = random.pick([0, T / 5, T, 3 * T])
     for (const node of nodes) platform.stop(node, random.between(0, spreadMs))
     if (this.hasFaults && random.chance(0.6)) {
-      replicas.world.after(random.between(0, spreadMs + T), () => this.disturb())
+      this.schedule(random.between(0, spreadMs + T), () => this.disturb())
     }
     // Without `placement`, a leader does not say who else closes.
     if (this.kind === "mixed") platform.awaitStopped()
+  }
+
+  private schedule(ms: number, step: () => void): void {
+    this.pendingSteps++
+    this.replicas.world.after(ms, () => {
+      this.pendingSteps--
+      step()
+    })
   }
 
   /** A fault that ends well within the grace period, and takes no disk. */
   private disturb(): void {
     const { platform: { staying }, random, replicas: { all, network, world } } = this
     const fault = random.pick(["crash", "pause", "partition", "lossyLinks"] as const)
-    const later = (mend: () => void) => world.after(random.between(0, 3 * T), mend)
+    const later = (mend: () => void) => this.schedule(random.between(0, 3 * T), mend)
     if (fault === "crash" && staying.length === 0) return
     this.count(fault)
     world.timeline.record(world.now, null, fault)
@@ -176,6 +192,7 @@ export const simulateDeployments = (seed: number, events?: number): DeploymentsR
   const run = new Deployments(seed, events)
   const writer = new Writer(run.replicas, T / 4)
   for (let done = 0; done < 4; done++) run.deploy()
+  run.awaitCalm()
   writer.verify()
   return { acknowledged: writer.acknowledged.length, simulatedMs: run.replicas.now, counts: run.counts }
 }

@@ -116,7 +116,7 @@ class Deployments {
   }
 
   private stop(nodes: ReadonlyArray<SimNode>): void {
-    const { platform, random, replicas } = this
+    const { platform, random } = this
     const spreadMs = random.pick([0, T / 5, T, 3 * T])
     for (const node of nodes) platform.stop(node, random.between(0, spreadMs))
     if (this.hasFaults && random.chance(0.6)) {

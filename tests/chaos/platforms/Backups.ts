@@ -176,7 +176,8 @@ export const gibibyte: Scenario = {
     const began = performance.now()
     const restoring = await measurePeak(findPid, async () => {
       const fresh = (await platform.start(1))[0]!
-      await until("the data is restored", 400_000, async () => await fleet.isReady(fresh) || undefined, 500)
+      // The node is ready a moment before the service listens.
+      await until("the data is restored", 400_000, () => platform.ask(fresh, "GET", "/status"), 500)
     })
     trial.figures.push(info("restored after", secondsSince(began), "s"))
     const count = Number(await platform.ask(fleet.running[0]!, "GET", "/load", 280_000))

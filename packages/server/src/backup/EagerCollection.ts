@@ -8,7 +8,7 @@ import { Effect, type Scope } from "effect"
 import { getHeapStatistics } from "node:v8"
 
 const MiB = 1024 * 1024
-const toleratedBytes = 16 * MiB
+const toleratedBytes = 8 * MiB
 const triggerBytes = 64 * MiB
 const lookEveryMs = 2
 

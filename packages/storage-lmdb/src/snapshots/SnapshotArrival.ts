@@ -3,8 +3,9 @@
  * needs room for the new state alone. A bounded buffer lies between both, so that a commit does not hold up the leader.
  */
 import { SnapshotUnwritten } from "@distkv/core"
+import { freeBuffer } from "../io/freeBuffer.ts"
 
-/** Returns the next bytes of a snapshot, or null at its end. */
+/** Returns the next bytes of a snapshot, or null at its end. They are valid until the next call. */
 export type NextBytes = () => Promise<Uint8Array | null>
 
 /** Number of bytes that are decoded at a time. */
@@ -14,6 +15,7 @@ const bufferBytes = 4 * 1024 * 1024
 export class SnapshotArrival<Result> {
   readonly #filled: Promise<Result>
   readonly #pieces: Array<Uint8Array> = []
+  #lent: Uint8Array | null = null
   #bytes = 0
   #failure: { readonly cause: unknown } | null = null
   #isComplete = false
@@ -59,9 +61,11 @@ export class SnapshotArrival<Result> {
   }
 
   async #next(): Promise<Uint8Array | null> {
+    if (this.#lent !== null) freeBuffer(this.#lent)
+    this.#lent = null
     while (!this.#isComplete && this.#pieces.length === 0) await this.#change.promise
     if (this.#isCancelled()) throw new Error("it is no longer needed")
-    const piece = this.#pieces.shift() ?? null
+    const piece = this.#lent = this.#pieces.shift() ?? null
     this.#bytes -= piece?.length ?? 0
     this.#wake()
     return piece

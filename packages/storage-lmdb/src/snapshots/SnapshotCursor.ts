@@ -1,4 +1,5 @@
 /** A place in the stream of a snapshot. It only moves forward, and keeps the latest bytes for pieces that were lost. */
+import { freeBuffer } from "../io/freeBuffer.ts"
 import type { SnapshotEncoder } from "./SnapshotBuild.ts"
 
 export class SnapshotCursor {
@@ -24,7 +25,10 @@ export class SnapshotCursor {
       this.end += chunk.length
     }
     while (chunks.length > 0 && this.start + chunks[0]!.length <= offset - this.keptBytes) {
-      this.start += chunks.shift()!.length
+      const dropped = chunks.shift()!
+      this.start += dropped.length
+      // Each chunk has a buffer of its own, and readers get copies.
+      freeBuffer(dropped)
     }
   }
 

@@ -102,7 +102,7 @@ const wallClockReaders = [
   "backup/Marks.ts",
   "node/Offline.ts",
   "node/ReplicaStart.ts",
-  "queues/Layout.ts",
+  "jobs/Layout.ts",
   "recipes/Holder.ts",
   "node/Origin.ts"
 ].map((path) => `packages/core/src/${path}`)

@@ -36,8 +36,7 @@ const machinery = [
 const core = [
   ...machinery,
   "core/collections",
-  "core/queues",
-  "core/cron",
+  "core/jobs",
   "core/NamedSettings",
   "core/DistKvConfig",
   "core/DistKvLayer"
@@ -66,8 +65,7 @@ export const arrows = {
   "core/requests": contracts,
   "core/recipes": [...contracts, "core/requests"],
   "core/collections": [...contracts, "core/requests", "core/recipes"],
-  "core/queues": [...contracts, "core/requests", "core/recipes", "core/collections"],
-  "core/cron": [...contracts, "core/requests", "core/recipes", "core/queues"],
+  "core/jobs": [...contracts, "core/requests", "core/recipes", "core/collections"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
@@ -88,7 +86,7 @@ export const arrows = {
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": [...core, "core/deprecated"],
   "core/deprecated": ["core/internal"],
-  "core/contract": [...contracts, "core/requests", "core/recipes", "core/collections", "core/queues", "core/cron"],
+  "core/contract": [...contracts, "core/requests", "core/recipes", "core/collections", "core/jobs"],
   "core/internal": core,
   "core/testing": core,
   files: [],

@@ -19,7 +19,6 @@ export type {
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
 export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
-export { checkSchedule } from "./cron/Options.ts"
 export {
   type AddMember,
   type AtRevision,
@@ -96,8 +95,8 @@ export { AccessRole, type Rights } from "./domain/Rights.ts"
 export * as SettingText from "./domain/SettingText.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export type { Comparison, TxnResponse } from "./domain/Txn.ts"
-export type { Handler, StopReason } from "./queues/Attempt.ts"
-export { JobQueue } from "./queues/JobQueue.ts"
+export { checkSchedule } from "./jobs/cron/Options.ts"
+export { JobQueue } from "./jobs/JobQueue.ts"
 export type {
   AddedJob,
   FailedJob,
@@ -109,10 +108,11 @@ export type {
   JobWorker,
   QueueOptions,
   WorkOptions
-} from "./queues/JobQueueCalls.ts"
-export { checkCloseOptions, checkWorkOptions } from "./queues/Options.ts"
-export { Permanent } from "./queues/Permanent.ts"
-export { makeProducer } from "./queues/Producer.ts"
+} from "./jobs/JobQueueCalls.ts"
+export { checkCloseOptions, checkWorkOptions } from "./jobs/Options.ts"
+export { Permanent } from "./jobs/Permanent.ts"
+export { makeProducer } from "./jobs/Producer.ts"
+export type { Handler, StopReason } from "./jobs/worker/Attempt.ts"
 export { Counter } from "./recipes/counters/Counter.ts"
 export type { IncrementError, IncrementResult } from "./recipes/counters/Increment.ts"
 export { findSums, type IncrementOptions } from "./recipes/counters/Sums.ts"

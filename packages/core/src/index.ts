@@ -15,8 +15,6 @@ export type {
   UpdateResult
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
-export { CronJob, type CronRun } from "./cron/CronJob.ts"
-export type { CronOptions } from "./cron/Options.ts"
 export * from "./deprecated.ts"
 export {
   type AddMember,
@@ -207,6 +205,22 @@ export { decodeMessage, encodedSize, encodeMessage, MalformedMessage, SharedEnco
 export { entryAt, flawOfRecord, readRecord } from "./formats/RecordCodec.ts"
 export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.ts"
 export { SnapshotWriter } from "./formats/SnapshotWriter.ts"
+export { CronJob, type CronRun } from "./jobs/cron/CronJob.ts"
+export type { CronOptions } from "./jobs/cron/Options.ts"
+export { JobQueue } from "./jobs/JobQueue.ts"
+export type {
+  AddedJob,
+  FailedJob,
+  FailedJobs,
+  FailedJobsOptions,
+  Job,
+  JobCounts,
+  JobOptions,
+  JobWorker,
+  QueueOptions,
+  WorkOptions
+} from "./jobs/JobQueueCalls.ts"
+export { Permanent } from "./jobs/Permanent.ts"
 export { version } from "./node/RaftNode.ts"
 export { Discovery } from "./ports/Discovery.ts"
 export {
@@ -252,20 +266,6 @@ export {
   type Timing,
   Transport
 } from "./ports/Transport.ts"
-export { JobQueue } from "./queues/JobQueue.ts"
-export type {
-  AddedJob,
-  FailedJob,
-  FailedJobs,
-  FailedJobsOptions,
-  Job,
-  JobCounts,
-  JobOptions,
-  JobWorker,
-  QueueOptions,
-  WorkOptions
-} from "./queues/JobQueueCalls.ts"
-export { Permanent } from "./queues/Permanent.ts"
 export { Counter } from "./recipes/counters/Counter.ts"
 export type { IncrementError, IncrementResult } from "./recipes/counters/Increment.ts"
 export type { IncrementOptions } from "./recipes/counters/Sums.ts"

@@ -1,6 +1,6 @@
 import { Result } from "effect"
 import { assert, describe, it } from "vitest"
-import { findLatest, parseInstants } from "../../src/cron/Instants.ts"
+import { findLatest, parseInstants } from "../../src/jobs/cron/Instants.ts"
 
 const toTime = (minute: string): number => Date.parse(`2026-${minute}Z`)
 

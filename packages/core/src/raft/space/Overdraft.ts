@@ -1,6 +1,6 @@
 /**
  * Lets workers drain their queues on a full disk. A job must be claimed before it can be deleted, so a leader that
- * refuses data still accepts the txns that begin or end a claim (`queues/Layout.ts`).
+ * refuses data still accepts the txns that begin or end a claim (`jobs/Layout.ts`).
  *
  * Invariant: while one leader refuses data, these txns together add at most `limitBytes` to the keys and values. So a
  * txn that merely looks like a claim cannot use up the reserve.

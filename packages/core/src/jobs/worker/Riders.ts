@@ -1,7 +1,7 @@
 /** The settlements that wait to share the txn of their queue's next claim. */
 import { Deferred, Effect } from "effect"
-import type { Op } from "../Txn.ts"
-import { countValueBytes, isSummable, maxSharedBytes, type Write } from "./SharedTxns.ts"
+import type { Op } from "../../Txn.ts"
+import { countValueBytes, isSummable, maxSharedBytes, type Write } from "../SharedTxns.ts"
 
 export interface Rider {
   readonly write: Write

@@ -3,7 +3,7 @@ import { Effect, Stream } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import type { WatchMessage, WatchRange } from "../DistKvWatch.ts"
-import { pauseAfter } from "../recipes/Store.ts"
+import { pauseAfter } from "./Store.ts"
 
 /**
  * Repeats a call until it succeeds, or fails in a way that waiting cannot mend. It also repeats after `OutcomeUnknown`,

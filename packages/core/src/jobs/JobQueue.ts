@@ -8,7 +8,7 @@ import { refuse, schemaRule } from "../recipes/Arguments.ts"
 import type { JobQueueCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { checkWorkOptions } from "./Options.ts"
 import { makeProducer } from "./Producer.ts"
-import { startWorker } from "./Worker.ts"
+import { startWorker } from "./worker/Worker.ts"
 
 /** A durable queue of jobs with payloads of type `A`. Each job is delivered at least once. */
 export interface JobQueue<A> extends JobQueueCalls<A> {}

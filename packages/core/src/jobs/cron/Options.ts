@@ -1,11 +1,11 @@
 /** Checks the arguments of a schedule, and fills in their defaults. */
 import { Result } from "effect"
-import { InvalidRequest } from "../DistKvError.ts"
-import { findUnknownName } from "../domain/calls/Capture.ts"
-import type { QueueOptions, WorkOptions } from "../queues/JobQueueCalls.ts"
-import { defaultQueuePrefix } from "../queues/Layout.ts"
-import { checkName, checkQueueOptions, checkWorkOptions, type QueueTerms, type WorkTerms } from "../queues/Options.ts"
-import { type Checked, invalid, isObject } from "../requests/Checks.ts"
+import { InvalidRequest } from "../../DistKvError.ts"
+import { findUnknownName } from "../../domain/calls/Capture.ts"
+import { type Checked, invalid, isObject } from "../../requests/Checks.ts"
+import type { QueueOptions, WorkOptions } from "../JobQueueCalls.ts"
+import { defaultQueuePrefix } from "../Layout.ts"
+import { checkName, checkQueueOptions, checkWorkOptions, type QueueTerms, type WorkTerms } from "../Options.ts"
 import { parseInstants } from "./Instants.ts"
 import type { Declaration } from "./Layout.ts"
 

@@ -5,23 +5,22 @@
  * survives an outage of the whole cluster, and a test's clock may jump. It is only in doubt until the next renewal.
  */
 import { Clock, Effect, FiberSet, Latch, Random, type Scope, Semaphore } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import type { ServiceError, StorageFull } from "../DistKvError.ts"
-import type { Lease } from "../DistKvLeases.ts"
-import type { LeaseId } from "../domain/Lease.ts"
-import { type DurationInput, millisOf, monotonicMs } from "../domain/Milliseconds.ts"
-import { maxCallMs } from "../domain/PeerMessage.ts"
-import { revokeEventually } from "../recipes/Revocation.ts"
-import { now, sleepUntil } from "../recipes/Store.ts"
-import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
-import { Guard, Op } from "../Txn.ts"
-import type { StoredQueue } from "./Layout.ts"
-import { untilAvailable } from "./Outages.ts"
+import type { DistKv } from "../../DistKv.ts"
+import type { ServiceError, StorageFull } from "../../DistKvError.ts"
+import type { Lease } from "../../DistKvLeases.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import { type DurationInput, millisOf, monotonicMs } from "../../domain/Milliseconds.ts"
+import { maxCallMs } from "../../domain/PeerMessage.ts"
+import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
+import { Guard, Op } from "../../Txn.ts"
+import { untilAvailable } from "../Outages.ts"
+import { revokeEventually } from "../Revocation.ts"
+import { now, sleepUntil } from "../Store.ts"
 
 export interface ProcessLease {
   readonly id: Effect.Effect<LeaseId, ServiceError>
   /** The same, but it is also granted on a full disk. */
-  readonly idToClaim: (queue: StoredQueue) => Effect.Effect<LeaseId, ServiceError>
+  readonly idToClaim: (claimPrefix: string) => Effect.Effect<LeaseId, ServiceError>
   /** Stops using this lease and keeping it alive. */
   readonly abandon: (id: LeaseId) => Effect.Effect<void>
   /** Waits while the lease is in doubt. False if it has been abandoned. */
@@ -72,12 +71,13 @@ const keepAlive = (kv: DistKv["Service"], tenure: Tenure, isUsed: () => boolean)
 
 /** A full store grants a lease only with a claim (`raft/space/Overdraft.ts`). No element has the id of this one. */
 const grantWithClaim = Effect.fnUntraced(function*(
-  { claim, kv }: StoredQueue,
+  kv: DistKv["Service"],
+  claimPrefix: string,
   ttl: number,
   refusal: StorageFull
 ): Effect.fn.Return<Lease, ServiceError> {
   const id = (Math.abs(yield* Random.nextInt) || 1) as LeaseId
-  const key = `${claim}%lease-${id}`
+  const key = `${claimPrefix}%lease-${id}`
   const granting = kv.txn({ if: [Guard.absent(key)], then: [Op.set(key, "", { lease: id })], grant: { id, ttl } })
   if (!(yield* Effect.mapError(granting, () => refusal)).succeeded) return yield* refusal
   yield* kv.delete(key)
@@ -133,8 +133,10 @@ export const makeProcessLease = Effect.fnUntraced(function*(
     )
   return {
     id: obtain(grant),
-    idToClaim: (queue) =>
-      obtain(Effect.catchTag(grant, "StorageFull", (refusal) => grantWithClaim(queue, millisOf(ttl), refusal))),
+    idToClaim: (claimPrefix) =>
+      obtain(
+        Effect.catchTag(grant, "StorageFull", (refusal) => grantWithClaim(kv, claimPrefix, millisOf(ttl), refusal))
+      ),
     abandon,
     awaitTrust,
     onDoubt: (id, listener) => {

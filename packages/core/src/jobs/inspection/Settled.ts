@@ -1,9 +1,9 @@
 /** Forgets settled elements, and retries or drops failed ones. */
 import { Effect, Option, Result } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
-import { countUtf8Bytes } from "../requests/Values.ts"
-import { Guard, Op } from "../Txn.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { maxTxnOperations } from "../../domain/Command.ts"
+import { countUtf8Bytes } from "../../requests/Values.ts"
+import { Guard, Op } from "../../Txn.ts"
 import {
   decodeElement,
   encodeElement,
@@ -17,7 +17,7 @@ import {
   type StoredQueue,
   textOf,
   wallTime
-} from "./Layout.ts"
+} from "../Layout.ts"
 
 /** Forgets the elements that were settled up to a time. The guards protect an id that is being offered again. */
 export const forget = Effect.fnUntraced(function*(

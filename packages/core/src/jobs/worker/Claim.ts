@@ -1,13 +1,14 @@
 /** The two txns of an attempt: claiming elements, and ending a claim. Both are safe to repeat. */
 import { Effect } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
-import type { Entry } from "../domain/Entry.ts"
-import type { LeaseId } from "../domain/Lease.ts"
-import { LockHolder, maxHostLength } from "../recipes/Holder.ts"
-import { isTransient } from "../recipes/Store.ts"
-import { Guard, Op, type Ops } from "../Txn.ts"
-import { addFailure, causeLength, type Failure, shorten } from "./Failure.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { maxTxnOperations } from "../../domain/Command.ts"
+import type { Entry } from "../../domain/Entry.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import { LockHolder, maxHostLength } from "../../recipes/Holder.ts"
+import { untilAvailable } from "../../recipes/Outages.ts"
+import { isTransient } from "../../recipes/Store.ts"
+import { Guard, Op, type Ops } from "../../Txn.ts"
+import { addFailure, causeLength, type Failure, shorten } from "../Failure.ts"
 import {
   type Element,
   placeOf,
@@ -19,10 +20,9 @@ import {
   type StoredQueue,
   textOf,
   wallTime
-} from "./Layout.ts"
-import { untilAvailable } from "./Outages.ts"
+} from "../Layout.ts"
+import { joinWrites, type SharedTxn, type Write } from "../SharedTxns.ts"
 import type { Candidate } from "./Search.ts"
-import { joinWrites, type SharedTxn, type Write } from "./SharedTxns.ts"
 
 /** `attempts` includes this one. */
 export interface Claim extends Ready {

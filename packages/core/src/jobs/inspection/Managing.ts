@@ -1,14 +1,14 @@
 /** Counts, lists and removes the jobs of a queue. Removing only deletes, so it also works on a full disk. */
 import { Effect, Option, Result, Stream } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
-import type { Entry } from "../domain/Entry.ts"
-import { checkOptions, refuse } from "../recipes/Arguments.ts"
-import { Guard, Op } from "../Txn.ts"
-import { readFailure } from "./Failure.ts"
-import type { FailedJob, FailedJobs, FailedJobsOptions, JobCounts } from "./JobQueueCalls.ts"
-import { decodeElement, idIn, isStamp, readPlace, type StoredQueue, textOf, timeIn, wallTime } from "./Layout.ts"
-import { segment, sortable, unescape } from "./Segments.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { maxTxnOperations } from "../../domain/Command.ts"
+import type { Entry } from "../../domain/Entry.ts"
+import { checkOptions, refuse } from "../../recipes/Arguments.ts"
+import { Guard, Op } from "../../Txn.ts"
+import { readFailure } from "../Failure.ts"
+import type { FailedJob, FailedJobs, FailedJobsOptions, JobCounts } from "../JobQueueCalls.ts"
+import { decodeElement, idIn, isStamp, readPlace, type StoredQueue, textOf, timeIn, wallTime } from "../Layout.ts"
+import { segment, sortable, unescape } from "../Segments.ts"
 import { forget, resolveFailed } from "./Settled.ts"
 
 /** An element names its place, unless Effect's `PersistedQueue` has offered it, or an older version has moved it. */

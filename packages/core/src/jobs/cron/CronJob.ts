@@ -1,9 +1,9 @@
 /** Cron jobs that run once for all replicas. */
 import { DateTime, Effect, Layer, type Scope } from "effect"
-import { DistKv } from "../DistKv.ts"
-import { InvalidRequest } from "../DistKvError.ts"
-import type { Job, JobWorker } from "../queues/JobQueueCalls.ts"
-import { refuse } from "../recipes/Arguments.ts"
+import { DistKv } from "../../DistKv.ts"
+import { InvalidRequest } from "../../DistKvError.ts"
+import { refuse } from "../../recipes/Arguments.ts"
+import type { Job, JobWorker } from "../JobQueueCalls.ts"
 import { checkSchedule, type CronOptions } from "./Options.ts"
 import { startSchedule } from "./Start.ts"
 

@@ -6,9 +6,9 @@
  *     cron/<name>/succeeded          the id of the last job that succeeded, stored with its completion
  */
 import { type Option, Schema } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import { queueAt, type StoredQueue, textOf } from "../queues/Layout.ts"
-import { segment } from "../queues/Segments.ts"
+import type { DistKv } from "../../DistKv.ts"
+import { queueAt, type StoredQueue, textOf } from "../Layout.ts"
+import { segment } from "../Segments.ts"
 
 export interface StoredSchedule {
   readonly name: string

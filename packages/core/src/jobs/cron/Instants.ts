@@ -1,7 +1,7 @@
 /** The instants of a cron pattern in a time zone, in milliseconds since 1970. Croner only computes them. */
 import { Cron } from "croner"
 import { DateTime, Predicate, Result } from "effect"
-import { InvalidRequest } from "../DistKvError.ts"
+import { InvalidRequest } from "../../DistKvError.ts"
 
 export interface Instants {
   /** The first instant after a time, or Infinity. */

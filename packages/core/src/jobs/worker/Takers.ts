@@ -3,21 +3,21 @@
  * mostly collide, and a refused txn is a commit too.
  */
 import { type Cause, Deferred, Effect, Latch, Random } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import type { WatchEvent } from "../DistKvWatch.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
-import type { LeaseId } from "../domain/Lease.ts"
-import { warnSparingly } from "../requests/Warnings.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import type { WatchEvent } from "../../DistKvWatch.ts"
+import { maxTxnOperations } from "../../domain/Command.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
+import { keepWatching, untilAvailable } from "../../recipes/Outages.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
+import { readyKey, type StoredQueue, wallTime } from "../Layout.ts"
+import type { Write } from "../SharedTxns.ts"
 import { type Claim, claim, maxClaims, operationsPerClaim } from "./Claim.ts"
 import type { Isolation } from "./Isolation.ts"
 import { Lanes } from "./Lanes.ts"
-import { readyKey, type StoredQueue, wallTime } from "./Layout.ts"
 import { Lookahead } from "./Lookahead.ts"
-import { keepWatching, untilAvailable } from "./Outages.ts"
-import type { ProcessLease } from "./ProcessLease.ts"
 import { answerRiders, boardRiders, type Rider } from "./Riders.ts"
 import { type Candidate, isSuspect, maxLosses, noteEnded } from "./Search.ts"
-import type { Write } from "./SharedTxns.ts"
 
 export interface Taker {
   readonly given: Deferred.Deferred<Claim, ServiceError>
@@ -159,7 +159,7 @@ export class Takers {
       const { candidates, suspects } = ahead
       yield* untilAvailable(queue.kv, ahead.fill(this.wanted * this.lanes.count))
       const hasWork = candidates.size + suspects.size > 0
-      const leaseId = hasWork ? yield* untilAvailable(queue.kv, lease.idToClaim(queue)) : null
+      const leaseId = hasWork ? yield* untilAvailable(queue.kv, lease.idToClaim(queue.claim)) : null
       const others = leaseId === null ? [] : yield* this.chooseOthers(leaseId)
       const suspect = leaseId === null ? [] : this.lanes.choose([...suspects.values()], 1, leaseId, now()).chosen
       const { allows, until } = isolation.ask(this, { suspect: suspect.length > 0, others: others.length > 0 }, now())

@@ -1,15 +1,15 @@
 /** Takes elements and ends their claims, for the workers of job queues and for Effect's `PersistedQueue`. */
 import { Clock, Deferred, Effect, type Fiber, FiberSet, Result, type Scope } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { monotonicMs } from "../domain/Milliseconds.ts"
-import { isTransient } from "../recipes/Store.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { monotonicMs } from "../../domain/Milliseconds.ts"
+import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
+import { untilAvailable } from "../../recipes/Outages.ts"
+import { isTransient } from "../../recipes/Store.ts"
+import { decodeElement, type Element, type StoredQueue, textOf } from "../Layout.ts"
+import { makeSharedTxn, type SharedTxn } from "../SharedTxns.ts"
 import { type Claim, endClaim, type Ending } from "./Claim.ts"
 import { Isolation } from "./Isolation.ts"
-import { decodeElement, type Element, type StoredQueue, textOf } from "./Layout.ts"
-import { untilAvailable } from "./Outages.ts"
-import type { ProcessLease } from "./ProcessLease.ts"
 import { maxLosses } from "./Search.ts"
-import { makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"
 import { type Taker, type TakerParts, Takers } from "./Takers.ts"
 
 export interface Taken {

@@ -5,11 +5,11 @@
  * begins where the last one stopped, and goes back only to an element that the watches report as new or free.
  */
 import { Array as Arr, Effect } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
-import type { Entry } from "../domain/Entry.ts"
-import { Op, type TxnListOptions, type TxnListResponse } from "../Txn.ts"
-import { idIn, type Ready, readyOf, type StoredQueue, wallTime } from "./Layout.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { maxTxnOperations } from "../../domain/Command.ts"
+import type { Entry } from "../../domain/Entry.ts"
+import { Op, type TxnListOptions, type TxnListResponse } from "../../Txn.ts"
+import { idIn, type Ready, readyOf, type StoredQueue, wallTime } from "../Layout.ts"
 
 export interface Candidate extends Ready {
   /** The `modRevision` of its `ready` entry. */

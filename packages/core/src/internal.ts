@@ -80,6 +80,7 @@ export {
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export { maxTxnEntries } from "./domain/Txn.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
+export { idIn, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"
 export {
   checksumOf,

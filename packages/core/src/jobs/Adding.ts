@@ -1,9 +1,10 @@
 /** Adds elements to a queue. */
 import { Effect } from "effect"
 import type { ServiceError } from "../DistKvError.ts"
+import { defaultPriority, placeOf, readyKey, readyValue, textOf } from "../formats/JobRecord.ts"
 import { countUtf8Bytes } from "../requests/Values.ts"
 import { Guard, Op, type Ops, type SetOp } from "../Txn.ts"
-import { isStamp, placeOf, readyKey, readyValue, type StoredQueue, textOf } from "./Layout.ts"
+import { isStamp, type StoredQueue } from "./Layout.ts"
 import { segment } from "./Segments.ts"
 
 export interface NewJob {
@@ -14,22 +15,26 @@ export interface NewJob {
   readonly turn: number
   /** Milliseconds. */
   readonly remember?: number
+  readonly priority?: number
+  readonly attempts?: number | undefined
+  readonly addedAt?: number
 }
 
 /** The entries of a new element, whose `element` entry has this value. */
 export const makeElementOps = (
   queue: StoredQueue,
-  { id, turn, visibleAt }: Pick<NewJob, "id" | "turn" | "visibleAt">,
+  { id, priority = defaultPriority, turn, visibleAt }: Pick<NewJob, "id" | "priority" | "turn" | "visibleAt">,
   value: string
 ): ReadonlyArray<SetOp> => {
-  const ready = { id: segment(id), visibleAt, turn, attempts: 0, bytes: countUtf8Bytes(value) }
+  const ready = { id: segment(id), priority, visibleAt, turn, attempts: 0, bytes: countUtf8Bytes(value) }
   return [Op.set(queue.element + ready.id, value), Op.set(readyKey(queue, ready), readyValue(ready))]
 }
 
 /** The id must be free. `isCustomId` makes older workers remember it too. */
 export const makeAddOps = (queue: StoredQueue, job: NewJob): ReadonlyArray<SetOp> => {
-  const { id, json, remember = 0 } = job
-  const head = { place: placeOf(job), id, isCustomId: remember > 0, ...(remember > 0 && { remember }) }
+  const { addedAt, attempts, id, json, priority = defaultPriority, remember = 0, turn, visibleAt } = job
+  const place = placeOf({ priority, turn, visibleAt })
+  const head = { place, id, isCustomId: remember > 0, remember: remember || undefined, attempts, addedAt }
   return makeElementOps(queue, job, `${JSON.stringify(head).slice(0, -1)},"element":${json}}`)
 }
 

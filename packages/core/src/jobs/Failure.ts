@@ -1,6 +1,6 @@
 /** The cause of a failed attempt, as text that is stored with its element. */
 import { Option, Schema } from "effect"
-import { textOf } from "./Layout.ts"
+import { textOf } from "../formats/JobRecord.ts"
 
 export interface Failure {
   readonly attempts: number

@@ -24,7 +24,3 @@ export const segment = (name: string): string => {
   const fits = 3 * escaped.length <= maxSegmentBytes || countUtf8Bytes(escaped) <= maxSegmentBytes
   return fits && escaped.isWellFormed() ? escaped : hash(name)
 }
-
-/** A time in milliseconds as 16 digits, which sort like the times. It is rounded up, and clamped to what fits. */
-export const sortable = (millis: number): string =>
-  String(Math.min(Math.max(Math.ceil(millis), 0), Number.MAX_SAFE_INTEGER)).padStart(16, "0")

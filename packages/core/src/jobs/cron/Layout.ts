@@ -7,7 +7,8 @@
  */
 import { type Option, Schema } from "effect"
 import type { DistKv } from "../../DistKv.ts"
-import { queueAt, type StoredQueue, textOf } from "../Layout.ts"
+import { textOf } from "../../formats/JobRecord.ts"
+import { queueAt, type StoredQueue } from "../Layout.ts"
 import { segment } from "../Segments.ts"
 
 export interface StoredSchedule {

@@ -2,14 +2,13 @@
 import { Effect, Exit, Fiber, Schema, Scope } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
+import { textOf } from "../../formats/JobRecord.ts"
 import { makeProcessLease } from "../../recipes/leases/ProcessLease.ts"
 import { stopSkipsAt } from "../../TimeSkips.ts"
 import { Op } from "../../Txn.ts"
-import type { JobWorker } from "../JobQueueCalls.ts"
-import { textOf } from "../Layout.ts"
 import { checkCloseOptions } from "../Options.ts"
 import type { Handler } from "../worker/Attempt.ts"
-import { startWorker } from "../worker/Worker.ts"
+import { type RunningWorker, startWorker } from "../worker/Worker.ts"
 import { locateSchedule } from "./Layout.ts"
 import type { ScheduleTerms } from "./Options.ts"
 import { Ticker } from "./Ticker.ts"
@@ -27,7 +26,7 @@ export const startSchedule = Effect.fnUntraced(function*<R>(
   kv: DistKv["Service"],
   { declaration, prefix, queue: terms, work }: ScheduleTerms,
   handler: Handler<number, R>
-): Effect.fn.Return<JobWorker, never, Scope.Scope | R> {
+): Effect.fn.Return<RunningWorker, never, Scope.Scope | R> {
   const schedule = locateSchedule(kv, prefix, declaration.name)
   // This scope closes after the worker, since revoking a lease may have to wait for the store.
   const scope = yield* Scope.fork(yield* Effect.scope)
@@ -39,6 +38,7 @@ export const startSchedule = Effect.fnUntraced(function*<R>(
   const ticker = new Ticker(schedule, declaration, lease)
   const ticking = yield* Effect.forkScoped(Effect.raceFirst(stopSkipsAt(ticker, ticker.run()), kv.stopped))
   return {
+    ...worker,
     close: (options) => {
       const checked = checkCloseOptions(options)
       return checked instanceof InvalidRequest ? Effect.fail(checked) : Fiber.interrupt(ticking).pipe(

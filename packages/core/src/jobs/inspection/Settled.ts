@@ -2,20 +2,16 @@
 import { Effect, Option, Result } from "effect"
 import type { ServiceError } from "../../DistKvError.ts"
 import { maxTxnOperations } from "../../domain/Command.ts"
+import { defaultPriority, idIn, placeOf, readyKey, readyValue, textOf } from "../../formats/JobRecord.ts"
 import { countUtf8Bytes } from "../../requests/Values.ts"
 import { Guard, Op } from "../../Txn.ts"
 import {
   decodeElement,
   encodeElement,
-  idIn,
   type Outcome,
-  placeOf,
   readPlace,
-  readyKey,
-  readyValue,
   stampOf,
   type StoredQueue,
-  textOf,
   wallTime
 } from "../Layout.ts"
 
@@ -57,9 +53,9 @@ export const resolveFailed = Effect.fnUntraced(function*(queue: StoredQueue, han
     const value = Result.isSuccess(stored) ? yield* Effect.option(encodeElement(stored.success)) : Option.none()
     if (!isOwn || Option.isNone(value)) return "damaged" satisfies Resolution
     const visibleAt = yield* wallTime
-    const place = placeOf({ visibleAt, turn: 0 })
+    const place = placeOf({ priority: defaultPriority, visibleAt, turn: 0 })
     const text = readPlace(failed.value) === "" ? value.value : `{"place":"${place}",${value.value.slice(1)}`
-    const ready = { id, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(text) }
+    const ready = { id, priority: defaultPriority, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(text) }
     then.push(Op.set(element.key, text), Op.set(readyKey(queue, ready), readyValue(ready)))
   }
   const guards = [failed, ...isOwn ? [element] : []].map((one) => Guard.modRevision(one.key, "=", one.modRevision))

@@ -4,23 +4,13 @@ import type { ServiceError } from "../../DistKvError.ts"
 import { maxTxnOperations } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
+import { placeOf, type Ready, readyKey, readyValue, textOf } from "../../formats/JobRecord.ts"
 import { LockHolder, maxHostLength } from "../../recipes/Holder.ts"
 import { untilAvailable } from "../../recipes/Outages.ts"
 import { isTransient } from "../../recipes/Store.ts"
 import { Guard, Op, type Ops } from "../../Txn.ts"
 import { addFailure, causeLength, type Failure, shorten } from "../Failure.ts"
-import {
-  type Element,
-  placeOf,
-  readPlace,
-  type Ready,
-  readyKey,
-  readyValue,
-  stampOf,
-  type StoredQueue,
-  textOf,
-  wallTime
-} from "../Layout.ts"
+import { type Element, readPlace, stampOf, type StoredQueue, wallTime } from "../Layout.ts"
 import { joinWrites, type SharedTxn, type Write } from "../SharedTxns.ts"
 import type { Candidate } from "./Search.ts"
 

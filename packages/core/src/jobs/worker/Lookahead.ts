@@ -5,7 +5,8 @@
 import { Effect } from "effect"
 import type { ServiceError } from "../../DistKvError.ts"
 import type { WatchEvent } from "../../DistKvWatch.ts"
-import { idIn, type StoredQueue } from "../Layout.ts"
+import { idIn } from "../../formats/JobRecord.ts"
+import type { StoredQueue } from "../Layout.ts"
 import { type Candidate, makePosition, noteAdded, noteRemoved, type Position, search } from "./Search.ts"
 
 /** A search in a backlog finds enough for about this many claims of each process, within these bounds. */

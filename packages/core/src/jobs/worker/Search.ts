@@ -8,8 +8,9 @@ import { Array as Arr, Effect } from "effect"
 import type { ServiceError } from "../../DistKvError.ts"
 import { maxTxnOperations } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
+import { idIn, type Ready, readyOf } from "../../formats/JobRecord.ts"
 import { Op, type TxnListOptions, type TxnListResponse } from "../../Txn.ts"
-import { idIn, type Ready, readyOf, type StoredQueue, wallTime } from "../Layout.ts"
+import { type StoredQueue, wallTime } from "../Layout.ts"
 
 export interface Candidate extends Ready {
   /** The `modRevision` of its `ready` entry. */

@@ -15,6 +15,16 @@ import { Attempt, type Handler } from "./Attempt.ts"
 import { type Engine, makeEngine, type Taken } from "./Engine.ts"
 import { Isolation } from "./Isolation.ts"
 
+/** A worker, with the calls for a process that has been told to stop. */
+export interface RunningWorker extends JobWorker {
+  /** Stops claiming, and marks the running jobs as stopped in order. It ends when their results are stored. */
+  readonly drain: Effect.Effect<void>
+  /** Undoes `drain`. */
+  readonly resume: Effect.Effect<void>
+  /** After `close`, in a process that is about to end: returns the jobs whose handlers have not stopped. */
+  readonly giveBack: Effect.Effect<void>
+}
+
 /** A crash ends the jobs of all queues, so all workers of a store take turns with their suspects. */
 const isolations = new WeakMap<StoredQueue["kv"], Isolation>()
 
@@ -95,7 +105,7 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   source: JobSource<A>,
   handler: Handler<A, R>,
   terms: WorkTerms
-): Effect.fn.Return<JobWorker, never, Scope.Scope | R> {
+): Effect.fn.Return<RunningWorker, never, Scope.Scope | R> {
   const { kv } = source.queue
   if (!isolations.has(kv)) isolations.set(kv, new Isolation())
   const scope = Scope.makeUnsafe()
@@ -106,7 +116,9 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   const engine = yield* open(makeEngine(kv, lease, isolations.get(kv)))
   yield* open(Effect.forkScoped(cleanUp(source)))
   const crew: Crew<A, R> = { source, handler, terms, engine, lease, running: new Map() }
-  const slots = yield* Effect.replicateEffect(Effect.forkDetach(runSlot(crew)), terms.concurrency)
+  const context = yield* Effect.context<R>()
+  const startSlots = Effect.replicateEffect(Effect.forkDetach(runSlot(crew)), terms.concurrency)
+  let slots = yield* startSlots
   const handlersEnded = Effect.suspend(() => Fiber.awaitAll([...crew.running.values()]))
   const closed = Deferred.makeUnsafe<void>()
   const windUp = yield* Effect.cached(Effect.forkDetach(handlersEnded.pipe(
@@ -128,6 +140,13 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   })
   yield* Effect.addFinalizer(() => close(defaultTimeoutMs))
   return {
+    drain: Effect.suspend(() => Fiber.interruptAll(slots)),
+    resume: Effect.map(Effect.provideContext(startSlots, context), (started) => void (slots = started)),
+    giveBack: Effect.suspend(() =>
+      Effect.forEach(crew.running.keys(), ({ taken }) => engine.end(taken.claim, { _tag: "Released" }), {
+        discard: true
+      })
+    ),
     close: (options) => {
       const checked = checkCloseOptions(capture(options))
       return checked instanceof InvalidRequest ? Effect.fail(checked) : close(checked.timeout)

@@ -1,11 +1,12 @@
 /** Tells which calls can be repeated, and which need a leader. */
-import type { IdempotencyKey, Op, Txn } from "@distkv/core/internal/contract"
+import { findClaim, type IdempotencyKey, type Op, type Txn } from "@distkv/core/internal/contract"
 import type { Call } from "./Call.ts"
 import { type CallKind, callRows } from "./Rows.ts"
 
 const isRead = (op: Op): boolean => "get" in op || "list" in op
 
-export const onlyReads = (txn: Txn): boolean => (txn.then?.every(isRead) ?? true) && (txn.else?.every(isRead) ?? true)
+export const onlyReads = (txn: Txn): boolean =>
+  findClaim(txn) === undefined && (txn.then?.every(isRead) ?? true) && (txn.else?.every(isRead) ?? true)
 
 /** The caller's own idempotency key. */
 export const readKey = (call: Call): IdempotencyKey | undefined =>

@@ -2,9 +2,11 @@
 import {
   type Comparison,
   type Entry,
+  findClaim,
   type Guard,
   type IncrementOp,
   InvalidRequest,
+  JobClaim,
   Key,
   maxTxnOperations,
   millisOf,
@@ -88,7 +90,10 @@ export const TxnJson = Schema.Struct({
   grant: Schema.optionalKey(Schema.Struct({ id: LeaseInput, ttl: TtlInput }))
 })
 
-const decode = Schema.decodeUnknownResult(TxnJson, { onExcessProperty: "error" })
+/** Only our own workers send a claim, so the description of the API leaves it out. */
+const ClaimingTxnJson = Schema.Struct({ ...TxnJson.fields, claim: Schema.optionalKey(JobClaim) })
+
+const decode = Schema.decodeUnknownResult(ClaimingTxnJson, { onExcessProperty: "error" })
 
 /**
  * The first flaw and its place. A guard or an operation has a flaw for each kind that it is not, so the deepest place
@@ -135,6 +140,13 @@ const counted: object = {
   endsInMs: Schema.optionalKey(Schema.NullOr(Schema.Int))
 }
 
+/** The response to a worker's claim is a list with these fields. */
+const claimed: object = {
+  nextDueAt: Schema.optionalKey(Schema.NullOr(Schema.Int)),
+  hasSuspect: flag,
+  after: Schema.optionalKey(Schema.Array(Schema.String))
+}
+
 /** The responses of the executed branch. That to a `get` is the entry, or null. */
 export const TxnResultJson = Schema.Struct({
   succeeded: Schema.Boolean,
@@ -145,7 +157,8 @@ export const TxnResultJson = Schema.Struct({
       Schema.Struct({
         entries: Schema.Array(EntryJson),
         more: Schema.Boolean,
-        count: Schema.optionalKey(Schema.Int)
+        count: Schema.optionalKey(Schema.Int),
+        ...claimed
       }),
       Schema.Struct({ created: Schema.Boolean, ...previous, ...counted }),
       Schema.Struct({ deleted: Schema.Boolean, ...previous }),
@@ -182,6 +195,7 @@ export const txnText = (txn: Txn): string =>
     if: txn.if?.map(guardJson),
     then: txn.then?.map(opJson),
     else: txn.else?.map(opJson),
+    claim: findClaim(txn),
     grant: txn.grant && { id: txn.grant.id, ttl: Math.ceil(millisOf(txn.grant.ttl)) }
   })
 
@@ -194,9 +208,10 @@ const responseText = (response: TxnResponse): string => {
   if ("value" in response) return entryText(response)
   if ("created" in response) return `{"created":${response.created}${previousText(response.previous)}}`
   if ("entries" in response) {
-    const { count, entries, more } = response
-    return `{"entries":[${entries.map((entry) => entryText(entry)).join(",")}],"more":${more}` +
-      `${count === undefined ? "" : `,"count":${count}`}}`
+    const { entries, more, ...rest } = response
+    return `{"entries":[${entries.map((entry) => entryText(entry)).join(",")}],${
+      JSON.stringify({ more, ...rest }).slice(1)
+    }`
   }
   return "previous" in response
     ? `{"deleted":${response.deleted}${previousText(response.previous)}}`

@@ -1,5 +1,6 @@
 /** The commands of the replicated state machine, and the outcomes of applying them: equal on every node. */
 import { Schema } from "effect"
+import { JobClaim } from "./calls/JobClaim.ts"
 import { Forks, NestedSteps } from "./calls/NestedTxn.ts"
 import { Entry, Key } from "./Entry.ts"
 import { NodeId } from "./Identity.ts"
@@ -45,7 +46,7 @@ export type Grant = typeof Grant.Type
  * - `Txn`: several puts at one revision, no key twice.
  * - `GuardedTxn`: executes the operations of one of two branches at one revision: those of `whenHeld` if all guards
  *   hold. No key is set twice, nor both set and deleted. `pastReads` counts against the limits of the branch.
- *   If the guards hold, it also grants the lease `grant`, or is refused like a `GrantLease`.
+ *   If the guards hold, it also grants the lease `grant`, or is refused like a `GrantLease`, and ends with `claim`.
  * - `NestedTxn`: the same for a tree of txns. The `succeeded` of its outcome tells whether it has changed a key.
  * - `CutHistory`: drops the events of all revisions up to and including `revision`.
  * - `Compact`: the same for a caller, who is told if the revision does not exist or is already dropped.
@@ -94,6 +95,7 @@ export const Command = Schema.TaggedUnion({
     whenHeld: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
     otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
     grant: Schema.optionalKey(Grant),
+    claim: Schema.optionalKey(JobClaim),
     pastReads: Schema.optionalKey(PastReadSizes)
   },
   NestedTxn: { forks: Forks, steps: NestedSteps },
@@ -160,7 +162,7 @@ export const Outcome = Schema.TaggedUnion({
   DeletedFirst: { revision: Revision, deleted: count },
   CompareFailed: { revision: Revision, current: Schema.NullOr(Entry) },
   TooManyEntries: { revision: Revision, limit: count },
-  /** `deleted` counts all entries that the branch has deleted. */
+  /** `deleted` counts all entries that the branch has deleted, and those that its claim has returned. */
   TxnDone: {
     revision: Revision,
     succeeded: Schema.Boolean,

@@ -67,7 +67,9 @@ export const feature = {
   /** Txns with nested txns, and with guards over ranges: their command. */
   nestedTxns: 33_554_432,
   /** Replicas found a cluster at a revision from the clock (`origin` in a membership). */
-  origin: 67_108_864
+  origin: 67_108_864,
+  /** All that is newer than 0.4.0, since few bits are left: txns that claim jobs (`claim` in their record). */
+  level: 134_217_728
 } as const
 
 /**

@@ -123,6 +123,9 @@ export const readyKey = (queue: QueueKeys, ready: Place & Pick<Ready, "id">): st
 export const readyValue = ({ attempts, bytes, cause, claimed, excused, losses, lostOnce, sole }: Progress): string =>
   JSON.stringify({ attempts, bytes, cause, claimed, excused, losses, lostOnce, sole })
 
+/** A claim takes no further job once its payloads have this size, well below the limit for a response. */
+export const maxClaimedBytes: number = 4 * 1024 * 1024
+
 /** No worker writes a longer `Progress`. */
 const maxProgressBytes = 4096
 const damagedProgress: Progress = { attempts: 0, bytes: 1024 * 1024 }

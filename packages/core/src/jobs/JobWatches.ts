@@ -105,7 +105,9 @@ export class JobWatches {
   }
 
   private fail(name: string, watch: Watch, error: ServiceError): void {
-    if (error._tag === "Forbidden" && !name.endsWith("/")) return this.stopSharing()
+    if (error._tag === "InvalidRequest" && error.denied === "Forbidden" && !name.endsWith("/")) {
+      return this.stopSharing()
+    }
     for (const listeners of watch.listeners.values()) for (const listener of listeners) listener.onFailure(error)
   }
 

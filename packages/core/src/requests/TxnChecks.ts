@@ -1,6 +1,7 @@
 /** Checks the arguments of `txn`, and makes its command. */
 import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
+import { findClaim } from "../domain/calls/JobClaim.ts"
 import { isError } from "../domain/calls/Realms.ts"
 import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -8,6 +9,7 @@ import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation
 import type { Guard, Op, Txn, TxnIncrementOptions, TxnListOptions } from "../Txn.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import { type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
+import { checkClaim } from "./ClaimChecks.ts"
 import { grantOf } from "./GrantChecks.ts"
 import { checkIncrement, incrementNames } from "./IncrementChecks.ts"
 import { atOf, pageOf } from "./Requests.ts"
@@ -41,7 +43,7 @@ const optionNames: Readonly<Record<string, ReadonlySet<string>>> = {
 const operationNames = new Set(Object.keys(optionNames))
 const guardNames = new Set(["key", "target", "op", "operand"])
 const rangeNames = new Set(ranges)
-const txnNames = new Set(["if", "then", "else", "grant"])
+const txnNames = new Set(["if", "then", "else", "grant", "claim"])
 
 /** Refuses anything but an object with only these fields. */
 const checkFields = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
@@ -199,9 +201,11 @@ export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"
       )
     }
   }
-  if (txn.grant === undefined) return { _tag: "GuardedTxn", guards, whenHeld, otherwise }
-  const grant = checkGrant(txn.grant, whenHeld)
-  return grant instanceof InvalidRequest ? grant : { _tag: "GuardedTxn", guards, whenHeld, otherwise, grant }
+  const claim = findClaim(txn) === undefined ? undefined : checkClaim(findClaim(txn), whenHeld.length)
+  if (claim instanceof InvalidRequest) return claim
+  const grant = txn.grant === undefined ? undefined : checkGrant(txn.grant, whenHeld)
+  if (grant instanceof InvalidRequest) return grant
+  return { _tag: "GuardedTxn", guards, whenHeld, otherwise, ...(grant && { grant }), ...(claim && { claim }) }
 }
 
 /** The first revision after `revision` that the txn reads. */

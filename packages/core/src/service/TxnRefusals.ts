@@ -46,13 +46,11 @@ export const refusedTxn = (outcome: Refusal, command: Command): Refused => {
 /** The errors of `set`. */
 const refusedSet = (
   { flaw, place, revision, succeeded }: Extract<Refusal, { readonly _tag: "TxnRefused" }>,
-  { otherwise, whenHeld }: Command
+  { claim, otherwise, whenHeld }: Command
 ): Refused => {
   const set = (succeeded ? whenHeld : otherwise)[place]
-  if (flaw === "LeaseNotFound" && set?._tag === "Set" && set.leaseId !== null) {
-    const lease = set.leaseId
-    return answered(() => new LeaseNotFound({ lease }))
-  }
+  const lease = set?._tag === "Set" ? set.leaseId : claim?.lease ?? null
+  if (flaw === "LeaseNotFound" && lease !== null) return answered(() => new LeaseNotFound({ lease }))
   if (flaw !== "LeaseNotFound" && set?._tag === "Set" && set.increment !== undefined) {
     return new InvalidRequest({ message: describeCountFlaw(set.key, flaw) })
   }

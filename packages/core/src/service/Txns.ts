@@ -151,11 +151,15 @@ class TxnCall {
   /** Begins the call. Most txns that write need no preparation, and so no fiber. */
   begin(resume: Resume): void {
     const { calls: { turns }, command, node: { state: { membership } } } = this
-    const { otherwise, whenHeld } = command
-    if (whenHeld.every(isRead) && otherwise.every(isRead)) return resume(this.read())
+    const { claim, otherwise, whenHeld } = command
+    if (claim === undefined && whenHeld.every(isRead) && otherwise.every(isRead)) {
+      return resume(this.read(command, linearizable))
+    }
     const missing = missingFeature(command, membership)
-    // A member refuses this at once, so that the caller can use `modify` instead.
-    if (missing === "counters" && membership.members.length > 0) return this.write(command, resume)
+    // A member refuses these at once, so that the caller can do without them.
+    if ((missing === "counters" || missing === "level") && membership.members.length > 0) {
+      return this.write(command, resume)
+    }
     const isReady = missing === null && !whenHeld.some(readsPast) &&
       !otherwise.some(readsPast)
     if (isReady && turns.isIdle) return this.write(command, resume)
@@ -170,10 +174,10 @@ class TxnCall {
   }
 
   /** Executes a txn that only reads. */
-  private read(): Effect.Effect<TxnResult, ReadError | Refused> {
-    const { calls, command, node } = this
+  private read(command: Command, demand: ReadDemand): Effect.Effect<TxnResult, ReadError | Refused> {
+    const { calls, node } = this
     return Effect.flatMap(
-      Effect.suspend(() => calls.read(linearizable, this.left, txnLook(node.state, command))),
+      Effect.suspend(() => calls.read(demand, this.left, txnLook(node.state, command))),
       ({ end, revision }): Effect.Effect<TxnResult, ReadError | Refused> =>
         end._tag === "Executed"
           ? readTimes(node, () => toResult(node, end.succeeded, revision, end.responses ?? []))
@@ -203,11 +207,12 @@ class TxnCall {
 
   private write(command: Command, resume: Resume): void {
     const { calls, place } = this
-    calls.beginWrite<TxnDone, Refused>(
+    calls.beginWrite<TxnDone | Extract<Outcome, { readonly _tag: "Done" }>, Refused>(
       command,
       this.left,
       (outcome, record) => {
         switch (outcome._tag) {
+          case "Done":
           case "TxnDone":
             return Exit.succeed(outcome)
           case "LeaseExists":
@@ -228,6 +233,7 @@ class TxnCall {
       (exit) => {
         if (Exit.isFailure(exit)) return resume(Exit.failCause(exit.cause))
         const done = exit.value
+        if (done._tag === "Done") return resume(this.answerEmptyClaim(done.revision))
         resume(
           done.responses
             ? this.answer(done, done.responses)
@@ -245,13 +251,23 @@ class TxnCall {
     return Exit.mapError(result, (error) => this.lost(revision, error))
   }
 
+  /** The leader has found no job (`raft/writes/EmptyClaims.ts`). This node's state tells when to claim again. */
+  private answerEmptyClaim(minRevision: Revision): Effect.Effect<TxnResult, ReadError | Refused> {
+    const { command } = this
+    return this.read({ ...command, claim: { ...command.claim!, limit: 0 } }, {
+      ...linearizable,
+      consistency: "stale",
+      minRevision
+    })
+  }
+
   /** The responses of a txn that was executed before. */
   private again(
     { deleted, revision, succeeded }: TxnDone
   ): Effect.Effect<ReadonlyArray<TxnResponse>, OutcomeUnknown | SessionExpired> {
     const { calls, command, node } = this
     const branch = succeeded ? command.whenHeld : command.otherwise
-    if (branch.length === 0) return Effect.succeed([])
+    if (branch.length === 0 && command.claim === undefined) return Effect.succeed([])
     const hasChanged = deleted > 0 || branch.some(({ _tag }) => _tag === "Set")
     const known: Known = { succeeded, at: (hasChanged ? revision - 1 : revision) as Revision }
     const demand: ReadDemand = { consistency: "stale", minRevision: revision, isPage: true }

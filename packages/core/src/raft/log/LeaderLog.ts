@@ -15,7 +15,8 @@ import { awaitsLostLeases, grantedTtl, mayServe, type Permit } from "../leases/P
 import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
 import type { ClusterSpace } from "../space/ClusterSpace.ts"
-import { Overdraft } from "../space/Overdraft.ts"
+import { FullDiskAllowance } from "../space/FullDiskAllowance.ts"
+import { EmptyClaims } from "../writes/EmptyClaims.ts"
 import { LargeCopies } from "../writes/LargeCopies.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
@@ -34,13 +35,14 @@ export class LeaderLog {
   private readonly traces: WriteTraces
   private readonly space: ClusterSpace
   private readonly copies: LargeCopies
+  private readonly emptyClaims: EmptyClaims
   private readonly firstIndex: LogIndex
   /** The entry that last cut the history. The next cut waits until this one is applied. */
   private cutIndex = 0 as LogIndex
   /** New entries that the observer has not seen yet. */
   private fresh: Array<LogEntry> = []
   /** Null while data is accepted. */
-  private overdraft: Overdraft | null = null
+  private allowance: FullDiskAllowance | null = null
 
   /** Begins with an entry of the leader's own term, without which it can commit nothing (§5.4.2, thesis §6.4). */
   constructor(node: NodeState, traces: WriteTraces, space: ClusterSpace) {
@@ -48,6 +50,7 @@ export class LeaderLog {
     this.node = node
     this.traces = traces
     this.copies = new LargeCopies(node)
+    this.emptyClaims = new EmptyClaims(node)
     this.firstIndex = this.add({ _tag: "NoOp" })
   }
 
@@ -83,14 +86,19 @@ export class LeaderLog {
     this.cutIndex = this.add({ _tag: "CutHistory", revision: revision as Revision })
   }
 
+  /** Answers a claim that would find no job. Returns the index that its caller waits for, or null for other writes. */
+  answerEmptyClaim(write: PendingWrite): LogIndex | null {
+    return this.hasAppliedOwn ? this.emptyClaims.answer(write) : null
+  }
+
   /** Adds a write to the log, refuses it, or lets it wait for space. Returns true if it was added. */
   take(write: PendingWrite): boolean {
     const { machine, parts, term, writes } = this.node
     const { isOverrun, refusal } = this.space
     if (parts.permit !== undefined && !this.isPermitted(parts.permit, write)) return false
     if (this.copies.absorb(write)) return false
-    if (refusal === null) this.overdraft = null
-    else if (!this.fitsFullDisk(write.record)) {
+    if (refusal === null) this.allowance = null
+    else if (!this.fitsFullDisk(write)) {
       if (this.space.giveUpNewest()) writes.park(write)
       else writes.refuse(write, new StorageFull({ message: refusal }))
       return false
@@ -110,9 +118,9 @@ export class LeaderLog {
     return true
   }
 
-  private fitsFullDisk(record: Uint8Array): boolean {
+  private fitsFullDisk(write: PendingWrite): boolean {
     const { log, machine } = this.node
-    return (this.overdraft ??= new Overdraft()).admit(machine, record, log.last + 1, freesSpace(record))
+    return (this.allowance ??= new FullDiskAllowance()).admit(machine, write, log.last + 1, freesSpace(write.record))
   }
 
   /** Otherwise the write waits for the next record in the bucket, or is refused. */
@@ -159,6 +167,7 @@ export class LeaderLog {
     const entry = stamp(record, term, (log.last + 1) as LogIndex)
     this.node.append(entry)
     this.copies.note(entry)
+    this.emptyClaims.note(entry)
     this.fresh.push(entry)
     this.uncommittedBytes += entry.record.length
     return entry

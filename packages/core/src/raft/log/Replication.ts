@@ -110,7 +110,7 @@ export class Replication {
   /** A write forwarded by `id` is in the log at `index`. Its caller waits until `id` knows that it is committed. */
   awaited(id: NodeId, index: LogIndex): void {
     const progress = this.progress.get(id)
-    if (progress !== undefined) progress.awaited = index
+    if (progress !== undefined) progress.awaited = Math.max(progress.awaited, index) as LogIndex
     this.called(id)
   }
 

@@ -258,9 +258,10 @@ export class Leader implements Leadership, RoleBehaviour {
     // No write passes a parked one, which may have the same key.
     const waits = this.holdsWrites || node.writes.parkedCount > 0
     if (waits || (needsClock(write.record) && !this.leases.tellTime(write.record))) return node.writes.park(write)
-    if (!this.log.take(write)) return
-    this.catchingUp.spend(write.record.length)
-    if (write.origin !== null) this.replication.awaited(write.origin.from, write.index)
+    const answeredAt = this.log.answerEmptyClaim(write)
+    if (answeredAt === null && !this.log.take(write)) return
+    if (answeredAt === null) this.catchingUp.spend(write.record.length)
+    if (write.origin !== null) this.replication.awaited(write.origin.from, answeredAt ?? write.index)
   }
 
   private configure(membership: Membership): LogIndex {

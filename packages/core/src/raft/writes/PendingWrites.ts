@@ -180,8 +180,9 @@ export class PendingWrites {
     if (answered === undefined) return
     this.answered.delete(index)
     for (const each of answered) {
-      // The leader's answer to a txn has no responses, and this node's own outcome has.
-      if (each.phase === "Answered") this.finish(each, index, outcome._tag === "TxnDone" ? outcome : each.outcome!)
+      // The leader's answer to a txn has no responses, and this node's own outcome has. An empty claim has no entry.
+      const isOwn = outcome._tag === "TxnDone" && each.outcome!._tag !== "Done"
+      if (each.phase === "Answered") this.finish(each, index, isOwn ? outcome : each.outcome!)
     }
   }
 

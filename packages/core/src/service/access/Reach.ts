@@ -1,5 +1,6 @@
 /** The keys that rights reach. A range must lie within one prefix: nothing is ever filtered. */
 import { InvalidRequest } from "../../DistKvError.ts"
+import { findClaim, type JobClaim } from "../../domain/calls/JobClaim.ts"
 import { compareKeys } from "../../domain/Entry.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type AccessRole, hasRole, type Rights } from "../../domain/Rights.ts"
@@ -69,9 +70,12 @@ const denyOperation = (rights: Rights, op: Op): Denial => {
   return invalid("an operation must be one of: get, list, set, delete, deleteRange")
 }
 
+const denyClaim = (rights: Rights, claim: JobClaim | undefined): Denial =>
+  claim === undefined ? null : denyRole(rights, "write") ?? denyRange(rights, { prefix: `${claim.queue}/` })
+
 export const operationsOf = (txn: Txn): ReadonlyArray<Op> => [...txn.then ?? [], ...txn.else ?? []]
 
 /** Guards count as reads, and both branches count, whichever is taken. */
 export const denyTxn = (rights: Rights, txn: Txn): Denial =>
   denyAny(txn.if ?? [], (guard) => "empty" in guard ? denyRange(rights, guard.empty) : denyKey(rights, guard.key)) ??
-    denyAny(operationsOf(txn), (op) => denyOperation(rights, op))
+    denyAny(operationsOf(txn), (op) => denyOperation(rights, op)) ?? denyClaim(rights, findClaim(txn))

@@ -6,6 +6,7 @@ import { Cause, Effect, Exit, Option, Stream } from "effect"
 import type { DirectCalls, Done } from "../../DirectCalls.ts"
 import type { DistKv, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
 import { InvalidRequest, type ServiceError, type WriteError } from "../../DistKvError.ts"
+import { findClaim } from "../../domain/calls/JobClaim.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import { leaseOver } from "../../recipes/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
@@ -46,7 +47,8 @@ const findExisting = (
   txn: Txn
 ): ReadonlyArray<number> => [
   ...findLeases(txn.then ?? []).filter((id) => id !== txn.grant?.id),
-  ...findLeases(txn.else ?? [])
+  ...findLeases(txn.else ?? []),
+  ...[findClaim(txn)?.lease ?? []].flat()
 ]
 
 /** A txn with a grant goes to the node itself, and must not bypass a service that wraps the node's. */
@@ -138,7 +140,8 @@ const restrictNodeCalls = (
       return denial === null ? direct.delete(key, options, noting(done)) : done(Exit.fail(denial))
     },
     txn: (txn, options, resume) =>
-      accepts(options) && findLeases(operationsOf(txn)).length === 0 && denyTxn(rights, txn) === null
+      accepts(options) && findLeases(operationsOf(txn)).length === 0 && findClaim(txn) === undefined &&
+        denyTxn(rights, txn) === null
         ? direct.txn(
           txn,
           options,

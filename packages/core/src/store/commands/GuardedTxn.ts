@@ -3,17 +3,20 @@
  * revision. `store/commands/TxnRun.ts` executes it.
  *
  * Payload: numbers of guards u8, of operations of the first branch u8, of the second u8, flags u8 (1 sets a key with a
- * time to live, 2 grants a lease, 4 increments), the grant as in `GrantLease.ts`, then all guards and operations as in
- * `TxnParts.ts`. The sizes of its reads of the past may follow (`PastReadSizes.ts`).
+ * time to live, 2 grants a lease, 4 increments, 8 claims jobs), the grant as in `GrantLease.ts`, the claim as in
+ * `jobs/ClaimPart.ts`, then all guards and operations as in `TxnParts.ts`. The sizes of its reads of the past may
+ * follow (`PastReadSizes.ts`).
  */
+import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { commandKind, type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { conflictIn, isAttachingSet, isIncrement, isTimedSet, type TxnOperation } from "../../domain/Txn.ts"
-import type { ByteReader } from "../../formats/ByteReader.ts"
+import { ByteReader } from "../../formats/ByteReader.ts"
 import { kindOf, newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { grantBytes, putGrant, readGrant, tryGrant } from "./GrantLease.ts"
+import { partOfClaim, readClaim } from "./jobs/ClaimPart.ts"
 import { type Applied, deleteEvent, nextRevision, nothing, putEvent, type StoreCounters } from "./KeyValue.ts"
 import { putSizes, readSizes, sizesBytes } from "./PastReadSizes.ts"
 import { PreparedTxn } from "./PreparedTxn.ts"
@@ -27,15 +30,29 @@ const flagsAt = recordHeaderBytes + 3
 const timed = 1
 const granting = 2
 const counting = 4
+const claiming = 8
 
-const flagsOf = ({ grant, otherwise, whenHeld }: GuardedTxn): number =>
+const flagsOf = ({ claim, grant, otherwise, whenHeld }: GuardedTxn): number =>
   (whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0) | (grant === undefined ? 0 : granting) |
-  (whenHeld.some(isIncrement) || otherwise.some(isIncrement) ? counting : 0)
+  (whenHeld.some(isIncrement) || otherwise.some(isIncrement) ? counting : 0) | (claim === undefined ? 0 : claiming)
 
 export const isGranting = (record: Uint8Array): boolean => (record[flagsAt]! & granting) !== 0
 
 export const isCounting = (record: Uint8Array): boolean =>
   kindOf(record) === commandKind.GuardedTxn && (record[flagsAt]! & counting) !== 0
+
+/** True for a txn that has a claim, and neither guards nor operations. */
+export const isOnlyClaiming = (record: Uint8Array): boolean =>
+  kindOf(record) === commandKind.GuardedTxn && record[flagsAt] === claiming &&
+  record.subarray(recordHeaderBytes, flagsAt).every((count) => count === 0)
+
+/** The claim in a valid record of any kind, without decoding the rest. */
+export const peekClaim = (record: Uint8Array): JobClaim | null => {
+  if (kindOf(record) !== commandKind.GuardedTxn || (record[flagsAt]! & claiming) === 0) return null
+  const reader = new ByteReader(record, recordHeaderBytes + countsBytes)
+  if (isGranting(record)) readGrant(reader)
+  return readClaim(reader)
+}
 
 const addedBytes = ({ pastReads }: GuardedTxn): number => pastReads === undefined ? 0 : sizesBytes
 
@@ -43,12 +60,13 @@ export const guardedTxn: Definition<GuardedTxn> = {
   ...ordinary,
 
   encode: (command) => {
-    const { grant, guards, otherwise, pastReads, whenHeld } = command
+    const { claim, grant, guards, otherwise, pastReads, whenHeld } = command
     const counts = [guards.length, whenHeld.length, otherwise.length]
     if (Math.max(...counts) > maxTxnOperations) {
       throw new RangeError(`more than ${maxTxnOperations} guards or operations`)
     }
     const parts = [...guards.map(partOfGuard), ...whenHeld.map(partOfOperation), ...otherwise.map(partOfOperation)]
+    if (claim !== undefined) parts.unshift(partOfClaim(claim))
     const otherBytes = countsBytes + (grant === undefined ? 0 : grantBytes(grant)) + addedBytes(command)
     const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), otherBytes))
     record.set(counts, recordHeaderBytes)
@@ -62,11 +80,12 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   read: (reader) => {
     const counts = [reader.u8(), reader.u8(), reader.u8()] as const
-    const flags = reader.flags(timed | granting | counting)
+    const flags = reader.flags(timed | granting | counting | claiming)
     if (Math.max(...counts) > maxTxnOperations) reader.reject("too many guards or operations")
     const command: GuardedTxn = {
       _tag: "GuardedTxn",
       ...((flags & granting) !== 0 && { grant: readGrant(reader) }),
+      ...((flags & claiming) !== 0 && { claim: readClaim(reader) }),
       guards: readAll(reader, counts[0], readGuard),
       whenHeld: readAll(reader, counts[1], readOperation),
       otherwise: readAll(reader, counts[2], readOperation)
@@ -94,9 +113,11 @@ export const guardedTxn: Definition<GuardedTxn> = {
   isForwardable: ({ otherwise, whenHeld }, maxValueBytes) =>
     [whenHeld, otherwise].every((branch) => conflictIn(branch) === null && branch.every(fits(maxValueBytes))),
 
-  // A program with counters has all earlier features.
-  featureOf: ({ otherwise, pastReads, whenHeld }) =>
-    whenHeld.some(isIncrement) || otherwise.some(isIncrement)
+  // A program with one of these features has all earlier ones.
+  featureOf: ({ claim, otherwise, pastReads, whenHeld }) =>
+    claim !== undefined
+      ? "level"
+      : whenHeld.some(isIncrement) || otherwise.some(isIncrement)
       ? "counters"
       : pastReads === undefined
       ? "txn"
@@ -107,9 +128,11 @@ export const guardedTxn: Definition<GuardedTxn> = {
       : whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet)
       ? "leases"
       : null,
-  mayChange: ({ otherwise, whenHeld }, isOne) => whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
+  mayChange: ({ claim, otherwise, whenHeld }, isOne) =>
+    claim !== undefined || whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
   needsClock: (record) => (record[flagsAt]! & (timed | counting)) !== 0,
-  freesSpaceWith: ({ otherwise, whenHeld }) => [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")
+  freesSpaceWith: ({ claim, otherwise, whenHeld }) =>
+    claim === undefined && [...whenHeld, ...otherwise].every(({ _tag }) => _tag !== "Set")
 }
 
 export const makeChanges = (

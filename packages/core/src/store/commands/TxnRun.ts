@@ -9,7 +9,8 @@
  * and `maxTxnBytes`, or it is refused. Before the feature `measuredTxns`, this excludes its reads of earlier revisions.
  */
 import { utf8Length } from "../../domain/Bytes.ts"
-import type { CommandOf, Outcome } from "../../domain/Command.ts"
+import type { JobClaim } from "../../domain/calls/JobClaim.ts"
+import { type CommandOf, maxTxnOperations, type Outcome } from "../../domain/Command.ts"
 import { addToCount, decodeCount, encodeCount } from "../../domain/counters/Count.ts"
 import type { Entry, Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
@@ -32,6 +33,7 @@ import { candidatesOf } from "../keys/PastReads.ts"
 import type { RangeSource } from "../keys/RangeAt.ts"
 import { attachCounter, type LeaseTables } from "../tables/Attachment.ts"
 import { rangeOf } from "./DeleteRange.ts"
+import { claimJobs } from "./jobs/ClaimJobs.ts"
 import type { KeyValueView, StoreCounters } from "./KeyValue.ts"
 import { evaluateGuard } from "./TxnGuards.ts"
 import { type KeyChange, TxnView } from "./TxnView.ts"
@@ -127,12 +129,15 @@ export class TxnRun {
     this.bytes = past?.bytes ?? 0
     const responses: Array<TxnResponse> = []
     let isComplete = true
-    for (const [place, operation] of (succeeded ? this.txn.whenHeld : this.txn.otherwise).entries()) {
+    const { claim, otherwise, whenHeld } = this.txn
+    const branch = !succeeded ? otherwise : claim === undefined ? whenHeld : [...whenHeld, claim]
+    for (const [index, operation] of branch.entries()) {
+      const place = Math.min(index, maxTxnOperations - 1)
       const at = "at" in operation ? operation.at : null
       const refusal = at === null ? null : this.refusalAt(at)
       if (refusal !== null) return refusal
       if (at !== null && this.mode.tables !== null) isComplete = false
-      else responses.push(yield* this.perform(operation))
+      else responses.push(yield* "_tag" in operation ? this.perform(operation) : this.claim(operation))
       const { flaw } = this
       if (flaw !== null) return { _tag: "TxnRefused", revision: this.mode.revision, succeeded, place, flaw }
       if (this.entries > this.most) return this.excess(maxTxnEntries)
@@ -224,6 +229,18 @@ export class TxnRun {
     }
     view.set(key, encodeCount(value), before, attachment)
     return { created, value, endsInMs: attachment.ttl ?? null }
+  }
+
+  /** Its entries count as deleted, so that the outcome shows whether the txn has used a revision. */
+  private *claim(claim: JobClaim): Generator<void, TxnListResponse | null> {
+    const response = yield* claimJobs(this.view, claim)
+    if (typeof response === "string") {
+      this.flaw = response
+      return null
+    }
+    for (const entry of response.entries) this.returned(entry)
+    this.deleted += response.entries.length
+    return response
   }
 
   /** Counts an entry that is returned. */

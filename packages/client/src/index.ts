@@ -18,6 +18,7 @@ export {
   DecodeFailed,
   DistKv,
   type DurationInput,
+  type FailedAttempt,
   type FailedJob,
   type FailedJobs,
   type FailedJobsOptions,

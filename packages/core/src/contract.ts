@@ -100,6 +100,7 @@ export { checkSchedule } from "./jobs/cron/Options.ts"
 export { JobQueue } from "./jobs/JobQueue.ts"
 export type {
   AddedJob,
+  FailedAttempt,
   FailedJob,
   FailedJobs,
   FailedJobsOptions,

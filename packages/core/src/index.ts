@@ -210,6 +210,7 @@ export type { CronOptions } from "./jobs/cron/Options.ts"
 export { JobQueue } from "./jobs/JobQueue.ts"
 export type {
   AddedJob,
+  FailedAttempt,
   FailedJob,
   FailedJobs,
   FailedJobsOptions,

@@ -25,7 +25,7 @@ const setUp = Effect.gen(function*() {
   return { kv, prefix, process, claims, loseLease, keys: keysBelow(kv, prefix) }
 })
 
-const isClaim = ({ then = [] }: Txn): boolean => then.some((op) => "set" in op && op.set.lease !== undefined)
+const isClaim = (txn: Txn): boolean => "claim" in txn
 const isDelete = ({ then = [] }: Txn): boolean => then.some((op) => "delete" in op)
 
 /** A store that runs the first matching txn through `fault`. */
@@ -173,7 +173,8 @@ describe("a queue's resources", () => {
       assert.strictEqual(yield* countCommits(Arr.makeBy(20, (n) => offer(`${n}`, { id: `${n}` }))), 1)
       const held = yield* Effect.replicateEffect(hold, 20)
       assert.strictEqual(yield* countCommits(held.slice(2).map(({ complete }) => complete)), 1)
-      yield* kv.delete(`${prefix}q/claim/0`)
+      const ready = (yield* kv.list({ prefix: `${prefix}q/ready/` })).entries[0]!
+      yield* Effect.all([kv.delete(`${prefix}q/claim/0`), kv.set(ready.key, ready.value)])
       yield* Effect.all(held.slice(0, 2).map(({ complete }) => complete), atOnce)
       yield* Effect.all([offer("known", { id: "5" }), offer("a")], atOnce)
       yield* Effect.all(
@@ -236,7 +237,7 @@ describe("a queue's resources", () => {
       assert.deepStrictEqual(yield* keys, ["a"])
     }))
 
-  it.effect("renews its lease through an outage, and ends the watches of an unused queue", () =>
+  it.effect("renews its lease through an outage, and ends the watch of an unused queue", () =>
     Effect.gen(function*() {
       const { kv, process } = yield* setUp
       const counts = { renewals: 0, endedWatches: 0 }
@@ -245,9 +246,9 @@ describe("a queue's resources", () => {
           counts.renewals++ < 2 ? Effect.fail(new NoLeader({ message: "no leader" })) : kv.leases.keepAlive(id)
         )
       const watch: Kv["watch"] = (range) => Stream.ensuring(kv.watch(range), Effect.sync(() => counts.endedWatches++))
-      const { drain, hold, offer } = yield* process({ ...kv, watch, leases: { ...kv.leases, keepAlive } })
-      yield* Effect.all([offer("job"), hold])
-      while (counts.renewals < 5 || counts.endedWatches < 2) yield* TestClock.adjust("10 seconds")
+      const { drain, next, offer } = yield* process({ ...kv, watch, leases: { ...kv.leases, keepAlive } })
+      yield* Effect.all([offer("job"), next])
+      while (counts.renewals < 5 || counts.endedWatches < 1) yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(yield* drain, [])
     }))
 })

@@ -9,7 +9,7 @@ import { segment } from "./Segments.ts"
 
 export interface NewJob {
   readonly id: string
-  /** The payload. */
+  /** The payload; empty if the job has none. */
   readonly json: string
   readonly visibleAt: number
   readonly turn: number
@@ -35,7 +35,11 @@ export const makeAddOps = (queue: StoredQueue, job: NewJob): ReadonlyArray<SetOp
   const { addedAt, attempts, id, json, priority = defaultPriority, remember = 0, turn, visibleAt } = job
   const place = placeOf({ priority, turn, visibleAt })
   const head = { place, id, isCustomId: remember > 0, remember: remember || undefined, attempts, addedAt }
-  return makeElementOps(queue, job, `${JSON.stringify(head).slice(0, -1)},"element":${json}}`)
+  return makeElementOps(
+    queue,
+    job,
+    json === "" ? JSON.stringify(head) : `${JSON.stringify(head).slice(0, -1)},"element":${json}}`
+  )
 }
 
 /** Returns false if the id belongs to an unfinished element, or to a settled one whose stamp `blocks` it. */

@@ -16,14 +16,20 @@ export interface QueueOptions {
   readonly remember?: DurationInput | undefined
   /** How long failed jobs are kept. Default: 30 days. */
   readonly keepFailed?: DurationInput | undefined
+  /** How long completed jobs and their results are kept. This does not block their ids. Default: 0. */
+  readonly keepCompleted?: DurationInput | undefined
 }
 
 /** The options of one job. */
 export interface JobOptions {
   /** While a job with this id is unfinished or remembered, no other is added. Default: a new id. */
   readonly id?: string | undefined
-  /** The job runs no earlier than after this time. */
+  /** The job runs no earlier than after this time. A negative one means now. */
   readonly delay?: DurationInput | undefined
+  /** Among the jobs that are due, 1 starts first and 5 last. Default: 3. */
+  readonly priority?: number | undefined
+  /** Replaces the queue's `attempts` for this job. */
+  readonly attempts?: number | undefined
   /** Replaces the queue's `remember` for this job. It needs an `id`. */
   readonly remember?: DurationInput | undefined
 }
@@ -45,6 +51,16 @@ export interface Job<A> {
   readonly commit: (...ops: ReadonlyArray<Op>) => void
 }
 
+/** An attempt that has thrown, has taken too long, or was the last one and was lost with its process. */
+export interface FailedAttempt {
+  readonly id: string
+  /** The stored JSON. The schema is not applied, since it may be what the attempt has failed at. */
+  readonly data: unknown
+  readonly attempt: number
+  /** False if the job has failed for good. */
+  readonly willRetry: boolean
+}
+
 /** The options of a worker. */
 export interface WorkOptions {
   /** The most jobs that this worker runs at once, up to 1,000. Default: 1. */
@@ -53,6 +69,10 @@ export interface WorkOptions {
   readonly timeout?: DurationInput | undefined
   /** The jobs of a lost process run again after this time. Jobs may take longer. Default: 30 s. */
   readonly leaseTtl?: DurationInput | undefined
+  /** The most jobs of the queue that run at once in all replicas together, up to 10,000. Default: no limit. */
+  readonly maxRunning?: number | undefined
+  /** Gets every failed attempt, and is not waited for. Without it, failures are logged. */
+  readonly onError?: ((error: unknown, attempt: FailedAttempt) => Effect.Effect<unknown, unknown>) | undefined
 }
 
 /** A running worker. Closing its scope closes it. */
@@ -105,12 +125,19 @@ export interface ProducerCalls<In> {
   readonly name: string
   /** Succeeds when a majority of the cluster has the job. */
   readonly add: (data: In, options?: JobOptions) => Effect.Effect<AddedJob, ServiceError>
+  /** No replica starts a job until `resume`. Running jobs go on, and new ones can be added. */
+  readonly pause: Effect.Effect<void, ServiceError>
+  /** Ends a pause. */
+  readonly resume: Effect.Effect<void, ServiceError>
   /** Checks all jobs, and then adds them in several commits. After an error of the store, some may have been added. */
   readonly addMany: (
     jobs: ReadonlyArray<{ readonly data: In } & JobOptions>
   ) => Effect.Effect<ReadonlyArray<AddedJob>, ServiceError>
   /** The two operations that add one job, for one successful txn or `commit`. */
-  readonly ops: (data: In, options?: Pick<JobOptions, "delay">) => Effect.Effect<ReadonlyArray<SetOp>, InvalidRequest>
+  readonly ops: (
+    data: In,
+    options?: Pick<JobOptions, "attempts" | "delay" | "priority">
+  ) => Effect.Effect<ReadonlyArray<SetOp>, InvalidRequest>
   /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */
   readonly cancel: (id: string) => Effect.Effect<boolean, ServiceError>
   readonly counts: Effect.Effect<JobCounts, ServiceError>

@@ -8,6 +8,8 @@ export const defaultQueuePrefix = "queue/"
 /** Stored times are compared between processes, so they are those of the wall clock, in whole milliseconds. */
 export const wallTime: Effect.Effect<number> = Effect.map(Clock.currentTimeMillis, Math.floor)
 
+export const readWallTime = (clock: Clock.Clock): number => Math.floor(clock.currentTimeMillisUnsafe())
+
 export interface StoredQueue extends QueueKeys {
   readonly kv: DistKv["Service"]
 }

@@ -1,21 +1,26 @@
 /** Checks the options of queues, jobs and workers, and fills in their defaults. Times become milliseconds. */
 import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
+import { maxRunningLimit } from "../domain/calls/JobClaim.ts"
 import { maxTtlMs } from "../domain/Lease.ts"
 import { defaultTimeoutMs, type DurationInput } from "../domain/Milliseconds.ts"
+import { defaultPriority, priorities } from "../formats/JobRecord.ts"
 import { type Checked, invalid, isObject, readMillis } from "../requests/Checks.ts"
 import type { JobOptions, QueueOptions, WorkOptions } from "./JobQueueCalls.ts"
 
 export type QueueTerms = Readonly<Record<keyof QueueOptions, number>>
-export type WorkTerms = Readonly<Record<keyof WorkOptions, number>>
+export type WorkTerms = Readonly<Record<Exclude<keyof WorkOptions, "onError">, number>> & Pick<WorkOptions, "onError">
 
 export interface JobTerms {
   readonly id: string | undefined
   readonly delay: number
   readonly remember: number
+  readonly priority: number
+  readonly attempts: number | undefined
 }
 
 const hourMs = 3_600_000
+const maxAttempts = 1e9
 const maxConcurrency = 1000
 const maxNameLength = 1000
 
@@ -42,6 +47,12 @@ const checkTime = (name: string, input: DurationInput, least: number): Checked<n
 const checkLimit = (name: string, input: DurationInput, least: number): Checked<number> =>
   readMillis(name, input) === Infinity ? Infinity : checkTime(name, input, least)
 
+/** A delay is often a time minus now, and that time may have passed. */
+const checkDelay = (input: DurationInput): Checked<number> => {
+  const ms = readMillis("delay", input)
+  return typeof ms === "number" && ms < 0 ? 0 : checkTime("delay", input, 0)
+}
+
 const checkCount = (name: string, count: number, most: number): Checked<number> =>
   Number.isInteger(count) && count >= 1 && count <= most
     ? count
@@ -57,25 +68,33 @@ export const checkQueueOptions = (options?: QueueOptions): Checked<QueueTerms> =
     const backoff = checkTime("backoff", given.backoff ?? 1000, 0)
     const longest = typeof backoff === "number" ? Math.max(backoff, hourMs) : hourMs
     return {
-      attempts: checkCount("attempts", given.attempts ?? 10, 1e9),
+      attempts: checkCount("attempts", given.attempts ?? 10, maxAttempts),
       backoff,
       maxBackoff: checkTime("maxBackoff", given.maxBackoff ?? longest, 0),
       remember: checkTime("remember", given.remember ?? 0, 0),
-      keepFailed: checkLimit("keepFailed", given.keepFailed ?? 30 * 24 * hourMs, 0)
+      keepFailed: checkLimit("keepFailed", given.keepFailed ?? 30 * 24 * hourMs, 0),
+      keepCompleted: checkTime("keepCompleted", given.keepCompleted ?? 0, 0)
     }
   })
 
 export const checkWorkOptions = (options?: WorkOptions): Checked<WorkTerms> =>
-  checkAll<WorkOptions, WorkTerms>(options, ({ concurrency = 1, leaseTtl = 30_000, timeout = Infinity }) => ({
-    concurrency: checkCount("concurrency", concurrency, maxConcurrency),
-    timeout: checkLimit("timeout", timeout, 1),
-    leaseTtl: checkTime("leaseTtl", leaseTtl, 1)
-  }))
+  checkAll<WorkOptions, WorkTerms>(
+    options,
+    ({ concurrency = 1, leaseTtl = 30_000, maxRunning = Infinity, onError, timeout = Infinity }) => ({
+      concurrency: checkCount("concurrency", concurrency, maxConcurrency),
+      timeout: checkLimit("timeout", timeout, 1),
+      leaseTtl: checkTime("leaseTtl", leaseTtl, 1),
+      maxRunning: maxRunning === Infinity ? 0 : checkCount("maxRunning", maxRunning, maxRunningLimit),
+      onError: onError === undefined || typeof onError === "function" ? onError : invalid("onError must be a function")
+    })
+  )
 
 export const checkJobOptions = (options: JobOptions | undefined, queue: QueueTerms): Checked<JobTerms> =>
-  checkAll<JobOptions, JobTerms>(options, ({ delay = 0, id, remember }) => ({
+  checkAll<JobOptions, JobTerms>(options, ({ attempts, delay = 0, id, priority = defaultPriority, remember }) => ({
     id: id === undefined ? id : checkName("a job's id", id),
-    delay: checkTime("delay", delay, 0),
+    delay: checkDelay(delay),
+    priority: checkCount("priority", priority, priorities.length),
+    attempts: attempts === undefined ? attempts : checkCount("attempts", attempts, maxAttempts),
     remember: id !== undefined
       ? checkTime("remember", remember ?? queue.remember, 0)
       : remember === undefined

@@ -1,29 +1,35 @@
 /** All calls of a job queue but `work`, so that a process which only adds jobs loads no worker. */
 import { Array as Arr, Effect, Random } from "effect"
 import { type Codec, runCodec } from "../collections/Codec.ts"
-import { InvalidRequest } from "../DistKvError.ts"
+import { InvalidRequest, type ServiceError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
-import { textOf } from "../formats/JobRecord.ts"
+import { defaultPriority, textOf } from "../formats/JobRecord.ts"
 import { refuse } from "../recipes/Arguments.ts"
 import { type Checked, invalid, isObject } from "../requests/Checks.ts"
-import { Guard } from "../Txn.ts"
+import { Guard, Op } from "../Txn.ts"
 import { addUnlessKnown, makeAddOps } from "./Adding.ts"
 import { cancelJob, clearQueue, countJobs, listFailedJobs, resolveJob } from "./inspection/Managing.ts"
 import type { JobOptions, ProducerCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { defaultQueuePrefix, queueAt, type StoredQueue, timeIn, wallTime } from "./Layout.ts"
 import { checkJobOptions, checkName, checkQueueOptions, type JobTerms, type QueueTerms } from "./Options.ts"
+import { setPaused } from "./Pausing.ts"
 import { segment } from "./Segments.ts"
-import { makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"
+import { findCarriers, makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"
+import { requireStoreClaims } from "./StoreClaim.ts"
 
 /** What a worker needs of its queue. */
 export interface JobSource<A> {
   readonly queue: StoredQueue
   readonly decode: Codec<A>["decode"]
+  /** For a job without data. Otherwise that is decoded like null. */
+  readonly decodeAbsent?: () => Effect.Effect<A, string>
   readonly terms: QueueTerms
 }
 
 interface Draft extends JobTerms {
   readonly json: string
+  /** True if an earlier job with this id may be kept, whose result is not that of the new one. */
+  readonly replacesKept: boolean
 }
 
 interface Outlet {
@@ -47,14 +53,20 @@ const prepareJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft)
   const turn = findOutlet(queue).turn++
   // Ids that begin with the time lie together on disk.
   const id = draft.id ?? [now, turn, Math.abs(yield* Random.nextInt)].map((part) => part.toString(36)).join("-")
-  return { id, now, ops: makeAddOps(queue, { ...draft, id, turn, visibleAt: now + draft.delay }) }
+  return { id, now, ops: makeAddOps(queue, { ...draft, id, turn, addedAt: now, visibleAt: now + draft.delay }) }
 })
 
+const checkSupport = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): Effect.Effect<void, ServiceError> =>
+  drafts.every(({ priority }) => priority === defaultPriority) ? Effect.void : requireStoreClaims(queue, "priority")
+
 const addJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft) {
-  const { id, now, ops } = yield* prepareJob(queue, draft)
+  yield* checkSupport(queue, [draft])
+  const { id, now, ops: sets } = yield* prepareJob(queue, draft)
+  const ops = draft.replacesKept ? [...sets, Op.delete(queue.kept + segment(id))] : sets
   const blocks = (stamp: string): boolean =>
     stamp.startsWith("completed/") || (draft.remember > 0 && timeIn(stamp) + draft.remember > now)
-  const write = { if: [Guard.absent(queue.element + segment(id))], then: ops }
+  const carrier = draft.delay === 0 ? findCarriers(queue.kv).get(queue.base) : undefined
+  const write = { if: [Guard.absent(queue.element + segment(id))], then: ops, carrier }
   return { id, duplicate: !(yield* findOutlet(queue).sharedTxn(write, addUnlessKnown(queue, id, ops, blocks))) }
 })
 
@@ -63,8 +75,15 @@ const addJobs = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): ReturnType<P
   const groups = Arr.chunksOf(drafts, Math.min(inFlight.jobs, Math.ceil(inFlight.bytes / largest)))
   const addGroup = (group: ReadonlyArray<Draft>) =>
     Effect.forEach(group, (draft) => addJob(queue, draft), { concurrency: "unbounded" })
-  return Effect.map(Effect.forEach(groups, addGroup), Arr.flatten)
+  return Effect.andThen(checkSupport(queue, drafts), Effect.map(Effect.forEach(groups, addGroup), Arr.flatten))
 }
+
+/** `ops` fails only for invalid jobs. An outage is left to the txn that gets the operations. */
+const makeOps = (queue: StoredQueue, draft: Draft): ReturnType<ProducerCalls<never>["ops"]> =>
+  checkSupport(queue, [draft]).pipe(
+    Effect.catch((error) => error._tag === "InvalidRequest" ? Effect.fail(error) : Effect.void),
+    Effect.andThen(Effect.map(prepareJob(queue, draft), ({ ops }) => ops))
+  )
 
 const withId =
   <A, E>(call: (id: string) => Effect.Effect<A, E>) => (id: string): Effect.Effect<A, E | InvalidRequest> => {
@@ -89,11 +108,15 @@ export const makeProducer = <A, In>(
     const job = checkJobOptions(capture(options), terms)
     return job instanceof InvalidRequest ? Effect.fail(job) : Effect.mapBothEager(runCodec(codec.encode, data), {
       onFailure: (reason) => invalid(`the payload for the queue ${JSON.stringify(name)} is refused: ${reason}`),
-      onSuccess: (bytes) => ({ ...job, json: textOf(bytes) })
+      onSuccess: (bytes) => ({
+        ...job,
+        json: textOf(bytes),
+        replacesKept: job.id !== undefined && terms.keepCompleted > 0
+      })
     })
   }
   const makeListed = (job: { readonly data: In } & JobOptions, index: number): Effect.Effect<Draft, InvalidRequest> => {
-    if (!isObject(job) || !("data" in job)) {
+    if (!isObject(job)) {
       return refuse(`jobs[${index}] must be an object such as { data, id, delay }`)
     }
     const { data: _, ...options } = capture(job)
@@ -102,6 +125,8 @@ export const makeProducer = <A, In>(
   const calls: ProducerCalls<In> = {
     name,
     add: (data, options) => Effect.flatMap(makeDraft(data, options), (draft) => addJob(queue, draft)),
+    pause: setPaused(queue, true),
+    resume: setPaused(queue, false),
     addMany: (jobs) =>
       Array.isArray(jobs)
         ? Effect.flatMap(Effect.all(Array.from(jobs, makeListed)), (drafts) => addJobs(queue, drafts))
@@ -109,7 +134,7 @@ export const makeProducer = <A, In>(
     ops: (data, options) =>
       Effect.flatMap(makeDraft(data, options), (draft) =>
         draft.id === undefined
-          ? Effect.map(prepareJob(queue, draft), ({ ops }) => ops)
+          ? makeOps(queue, draft)
           : refuse("ops takes no id, since operations cannot detect a duplicate: use add, or give the txn a guard")),
     cancel: withId((id) => cancelJob(queue, id)),
     counts: countJobs(queue),

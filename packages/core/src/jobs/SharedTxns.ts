@@ -13,7 +13,22 @@ import { type Guards, type IncrementOp, Op, type Ops } from "../Txn.ts"
 export interface Write {
   readonly if: Guards
   readonly then: Ops
+  /** For a write that adds a due job, or ends one and so frees a slot: the fetcher of that queue in this process. */
+  readonly carrier?: Carrier | undefined
+  /** For the latter. The carrier calls it before it hands out the next jobs. */
+  readonly freeSlot?: (() => void) | undefined
 }
+
+export interface Carrier {
+  /** Sends the txn together with a claim, or returns null if it wants none. `writes` are those that name it. */
+  readonly carry: (txn: Write, writes: ReadonlyArray<Write>) => Effect.Effect<boolean, ServiceError> | null
+}
+
+const carriers = new WeakMap<DistKv["Service"], Map<string, Carrier>>()
+
+/** The fetchers of a store handle, by the bases of their queues. Its producers look them up here. */
+export const findCarriers = (kv: DistKv["Service"]): Map<string, Carrier> =>
+  carriers.get(kv) ?? carriers.set(kv, new Map()).get(kv)!
 
 /** Returns whether the guards held. `alone` replaces the txn that sends the write by itself. */
 export type SharedTxn = (
@@ -30,19 +45,19 @@ interface Batch {
 }
 
 /** Roughly the most bytes of values in a shared txn. */
-export const maxSharedBytes: number = 256 * 1024
+const maxSharedBytes = 256 * 1024
 
-export const countValueBytes = ({ then }: Write): number =>
+const countValueBytes = ({ then }: Write): number =>
   then.reduce((sum, op) => sum + ("set" in op ? op.set.value.length : 0), 0)
 
 /** Amounts below 2^40 have an exact sum. */
-export const isSummable = (op: Op): op is IncrementOp => {
+const isSummable = (op: Op): op is IncrementOp => {
   const increment = (op as Partial<IncrementOp>).set?.increment
   return increment !== undefined && increment.window === undefined && Math.abs(increment.by ?? 1) < 2 ** 40
 }
 
 /** A txn can change a key only once, so the increments with which several jobs commit to one counter are summed. */
-export const joinWrites = (writes: ReadonlyArray<Write>): Write => {
+const joinWrites = (writes: ReadonlyArray<Write>): Write => {
   const then: Array<Op> = []
   const sums = new Map<string, { readonly at: number; readonly by: number }>()
   for (const op of writes.flatMap((write) => write.then)) {
@@ -65,9 +80,11 @@ export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
     Effect.suspend(() => {
       if (open === batch) open = null
       const { writes } = batch
-      if (writes.length === 1) return Effect.succeed(false)
-      return kv.txn(joinWrites(writes)).pipe(
-        Effect.map(({ succeeded }) => succeeded),
+      const txn = joinWrites(writes)
+      const carrier = batch.operations < maxTxnOperations ? writes.find((one) => one.carrier)?.carrier : undefined
+      const carried = carrier?.carry(txn, writes.filter((one) => one.carrier === carrier)) ?? null
+      if (carried === null && writes.length === 1) return Effect.succeed(false)
+      return (carried ?? Effect.map(kv.txn(txn), ({ succeeded }) => succeeded)).pipe(
         Effect.catch((error) => isTransient(error) ? Effect.fail(error) : Effect.succeed(false))
       )
     })
@@ -75,7 +92,7 @@ export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
   const join = (write: Write): Effect.Effect<Batch> => {
     const operations = Math.max(write.if.length, write.then.length)
     const bytes = countValueBytes(write)
-    const fits = open !== null && open.operations + operations <= maxTxnOperations &&
+    const fits = open !== null && open.operations + operations < maxTxnOperations &&
       open.bytes + bytes <= maxSharedBytes
     const batch = open = fits ? open! : { writes: [], isDone: Deferred.makeUnsafe(), operations: 0, bytes: 0 }
     batch.writes.push(write)
@@ -89,7 +106,9 @@ export const makeSharedTxn = (kv: DistKv["Service"]): SharedTxn => {
     Effect.uninterruptible(Effect.suspend(() => join(write))).pipe(
       Effect.flatMap(({ isDone }) => Deferred.await(isDone)),
       Effect.flatMap((isDone) =>
-        isDone ? Effect.succeed(true) : alone ?? Effect.map(kv.txn(write), (result) => result.succeeded)
+        isDone
+          ? Effect.succeed(true)
+          : alone ?? Effect.map(kv.txn({ if: write.if, then: write.then }), (result) => result.succeeded)
       )
     )
 }

@@ -8,7 +8,9 @@ import type { Txn } from "../Txn.ts"
 import type { StoredQueue } from "./Layout.ts"
 
 export interface Claimed extends ClaimResponse {
+  /** The revision that was searched, and that of the claims. They differ only for the legacy claim. */
   readonly revision: number
+  readonly claimedAt: number
 }
 
 /** Makes the writes of `txn`, and then claims. Null if its guards do not hold. */
@@ -19,7 +21,8 @@ export const claimInStore = (
 ): Effect.Effect<Claimed | null, ServiceError> =>
   Effect.map(
     kv.txn({ if: txn.if, then: txn.then, claim } as Txn),
-    ({ responses, revision, succeeded }) => succeeded ? { ...responses.at(-1) as ClaimResponse, revision } : null
+    ({ responses, revision, succeeded }) =>
+      succeeded ? { ...responses.at(-1) as ClaimResponse, revision, claimedAt: revision } : null
   )
 
 /** For the error of a txn with only a claim. Older nodes refuse that in several words, but all as invalid. */

@@ -8,7 +8,7 @@ const sole = { nodes: 1 }
 
 describe("a crash", () => {
   // fails-with: queue-blames-neighbours, queue-suspect-has-company
-  it.each([[1, 2], [10, 3]])(
+  it.each([[1, 3], [10, 4]])(
     "blames one job of all queues, which fails after its second loss alone at the latest",
     (attempts, crashes) => {
       const shop = new Shop({ attempts }, sole)
@@ -25,7 +25,7 @@ describe("a crash", () => {
       shop.cluster.run(8000)
       assert.sameMembers([...shop.drain()], [0, 1, 3, 4, 5, 6, 7])
       assert.deepStrictEqual(shop.call((queue) => queue.failed()).jobs.map(({ id }) => id), ["2"])
-      assert.isEmpty(shop.runs.slice(8).flatMap((run) => shop.findNeighbours(run)))
+      assert.isEmpty(shop.runs.slice(16).flatMap((run) => shop.findNeighbours(run)))
       assert.isEmpty(shop.runs.filter(({ attempt, data }) => data !== 2 && attempt > 1))
     }
   )
@@ -34,9 +34,11 @@ describe("a crash", () => {
   it.each([300, 3_600_000])("does not stall the queue behind suspects, short or long", (ms) => {
     const shop = new Shop({}, sole)
     shop.add(40)
-    shop.work("n1", () => Effect.never, { concurrency: 40 })
-    shop.cluster.until("all claims", () => shop.runs.length === 40)
-    shop.kill("n1")
+    for (const runs of [40, 80]) {
+      shop.work("n1", () => Effect.never, { concurrency: 40 })
+      shop.cluster.until("all claims", () => shop.runs.length === runs)
+      shop.kill("n1")
+    }
     shop.cluster.run(4000)
     shop.add(60, 100)
     shop.runs.length = 0

@@ -1,6 +1,6 @@
 /** The queues below a prefix, with their numbers of elements. */
 import type { DistKv } from "@distkv/core"
-import { makePosition, queueAt, search, type StoredQueue } from "@distkv/core/internal"
+import { queueAt, readyOf, type StoredQueue } from "@distkv/core/internal"
 import { Clock, Effect, Predicate, Stream } from "effect"
 import { isHash, segment, unescape } from "../internal/Keys.ts"
 import { listFolders, skipFolder } from "../runs/Indexes.ts"
@@ -29,7 +29,11 @@ const describeQueue = Effect.fnUntraced(function*(queue: StoredQueue, name: stri
   const { entries } = yield* queue.kv.list({ prefix: queue.element, limit: 1, keysOnly: true })
   const failed = yield* count(`${queue.settled}failed/`)
   if (entries.length + failed === 0) return null
-  const { candidates: [oldest] } = yield* search(queue, makePosition(queue), 1)
+  const now = yield* Clock.currentTimeMillis
+  const { entries: first } = yield* queue.kv.list({ prefix: queue.ready })
+  const oldest = first.flatMap((entry) => readyOf(queue, entry) ?? []).find((one) =>
+    !one.claimed && one.visibleAt <= now
+  )
   const claimed = yield* count(queue.claim)
   const waiting = Math.max(0, (yield* count(queue.ready)) - claimed)
   const oldestDueMs = oldest === undefined ? null : Math.max(0, (yield* Clock.currentTimeMillis) - readDueTime(oldest))

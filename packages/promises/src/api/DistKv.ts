@@ -228,7 +228,8 @@ export interface DistKv extends AsyncDisposable {
     options?: CollectionOptions
   ) => Collection<A, In>
   /**
-   * A durable job queue, with payloads that the schema checks. Without a schema, any JSON is valid.
+   * A durable job queue, with payloads that the schema checks. Without a schema, any JSON is valid, and the options
+   * may come second.
    *
    * @example
    * ```ts
@@ -240,7 +241,7 @@ export interface DistKv extends AsyncDisposable {
    */
   readonly queue: <In = unknown, A = In>(
     name: string,
-    schema?: StandardSchema<In, A>,
+    schemaOrOptions?: StandardSchema<In, A> | QueueOptions,
     options?: QueueOptions
   ) => Queue<A, In>
   /**

@@ -15,14 +15,20 @@ export interface QueueOptions {
   readonly remember?: Duration | undefined
   /** How long failed jobs are kept. Default: 30 days. */
   readonly keepFailed?: Duration | undefined
+  /** How long completed jobs and their results are kept. This does not block their ids. Default: 0. */
+  readonly keepCompleted?: Duration | undefined
 }
 
 /** The options of one job. */
 export interface JobOptions {
   /** While a job with this id is unfinished or remembered, no other is added. Default: a new id. */
   readonly id?: string | undefined
-  /** The job runs no earlier than after this time. */
+  /** The job runs no earlier than after this time. A negative one means now. */
   readonly delay?: Duration | undefined
+  /** Among the jobs that are due, 1 starts first and 5 last. Default: 3. */
+  readonly priority?: number | undefined
+  /** Replaces the queue's `attempts` for this job. */
+  readonly attempts?: number | undefined
   /** Replaces the queue's `remember` for this job. It needs an `id`. */
   readonly remember?: Duration | undefined
 }
@@ -40,10 +46,23 @@ export interface Job<A> {
   readonly id: string
   /** The first attempt is 1. After a crash or `close`, a job may run again with the same number. */
   readonly attempt: number
-  /** Aborted at the `timeout`, by `close`, and before the job's claim can end. A result after that is ignored. */
+  /**
+   * Aborted at the `timeout`, by `cancel` and `close`, and before the job's claim can end. If the handler has read this
+   * field, a result after that is ignored.
+   */
   readonly signal: AbortSignal
   /** Notes writes that are stored together with the job's completion, exactly once. A failed attempt stores none. */
   readonly commit: (...ops: ReadonlyArray<Op>) => void
+}
+
+/** An attempt that has thrown, has taken too long, or was the last one and was lost with its process. */
+export interface FailedAttempt {
+  readonly id: string
+  /** The stored JSON. The schema is not applied, since it may be what the attempt has failed at. */
+  readonly data: unknown
+  readonly attempt: number
+  /** False if the job has failed for good. */
+  readonly willRetry: boolean
 }
 
 /** The options of a worker. */
@@ -54,6 +73,10 @@ export interface WorkOptions {
   readonly timeout?: Duration | undefined
   /** The jobs of a lost process run again after this time. Jobs may take longer. Default: 30 s. */
   readonly leaseTtl?: Duration | undefined
+  /** The most jobs of the queue that run at once in all replicas together, up to 10,000. Default: no limit. */
+  readonly maxRunning?: number | undefined
+  /** Gets every failed attempt, and is not waited for. Without it, failures are logged. */
+  readonly onError?: ((error: unknown, attempt: FailedAttempt) => unknown) | undefined
 }
 
 /** A running worker. Closing its store closes it too. */
@@ -106,14 +129,24 @@ export interface FailedJobs {
 export interface Queue<A, In = A> {
   readonly name: string
   /** Resolves when a majority of the cluster has the job. */
-  readonly add: (data: In, options?: JobOptions & Abortable) => Promise<AddedJob>
+  readonly add: (
+    data: In | (undefined extends In ? void : never),
+    options?: JobOptions & Abortable
+  ) => Promise<AddedJob>
+  /** No replica starts a job until `resume`. Running jobs go on, and new ones can be added. */
+  readonly pause: (options?: Abortable) => Promise<void>
+  /** Ends a pause. */
+  readonly resume: (options?: Abortable) => Promise<void>
   /** Checks all jobs, and then adds them in several commits. After an error of the store, some may have been added. */
   readonly addMany: (
     jobs: ReadonlyArray<{ readonly data: In } & JobOptions>,
     options?: Abortable
   ) => Promise<ReadonlyArray<AddedJob>>
   /** The two operations that add one job, for one successful txn or `commit`. */
-  readonly ops: (data: In, options?: Pick<JobOptions, "delay">) => Promise<ReadonlyArray<SetOp>>
+  readonly ops: (
+    data: In,
+    options?: Pick<JobOptions, "attempts" | "delay" | "priority">
+  ) => Promise<ReadonlyArray<SetOp>>
   /** Runs the handler for each job, through any outage, until `close`. If it throws, the job is retried. */
   readonly work: (handler: (job: Job<A>) => unknown, options?: WorkOptions) => Worker
   /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */

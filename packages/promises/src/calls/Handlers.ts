@@ -1,28 +1,40 @@
 /** Runs a caller's async function as the handler of a job. */
-import { type Handler, InvalidRequest, type StopReason } from "@distkv/core/internal/contract"
+import {
+  DeadlineExceeded,
+  type Handler,
+  InvalidRequest,
+  LeaseNotFound,
+  type StopReason
+} from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import { AsyncResource } from "node:async_hooks"
-import type { Job } from "../api/Queue.ts"
+import type { FailedAttempt, Job } from "../api/Queue.ts"
 import { type Failure, toError } from "../running/Failures.ts"
 
 const reasons: Readonly<Record<StopReason, Failure>> = {
   timeout: { _tag: "DeadlineExceeded", message: "the job has taken longer than its timeout", applied: null },
   lease: { _tag: "LockLost", message: "the job's claim may be lost, and another worker may run it", applied: null },
-  close: { _tag: "Shutdown", message: "the job's worker is being closed", applied: null }
+  close: { _tag: "Shutdown", message: "the job's worker is being closed", applied: null },
+  cancel: { _tag: "Aborted", message: "the job has been cancelled", applied: null }
 }
 
-/** A Promise cannot be interrupted, so an interruption aborts the job's signal and then waits for the function. */
+/**
+ * A Promise cannot be interrupted, so an interruption aborts the job's signal and then waits for the function. If that
+ * returns without ever having read the signal, it has done all its work.
+ */
 export const toHandler = <A>(f: (job: Job<A>) => unknown): Handler<A> => {
   const caller = new AsyncResource("distkv")
-  return ({ attempt, commit, data, id }, whyStopped) =>
-    Effect.callback<void>((resume) => {
+  return ({ attempt, commit, data, id }, stopping) =>
+    Effect.callback<unknown>((resume) => {
       const controller = new AbortController()
+      let hasReadSignal = false
       const job: Job<A> = {
         data,
         id,
         attempt,
         // Node makes a signal only when it is read.
         get signal() {
+          hasReadSignal = true
           return controller.signal
         },
         commit: (...ops) => {
@@ -35,12 +47,25 @@ export const toHandler = <A>(f: (job: Job<A>) => unknown): Handler<A> => {
       }
       // The function starts outside of this fiber, so that it cannot close its worker before the cleanup is in place.
       const settled = caller.runInAsyncScope(() => Promise.resolve(job).then(f)).then(
-        () => resume(Effect.void),
+        (result) =>
+          stopping.reason !== null && !hasReadSignal ? stopping.completeLate(result) : resume(Effect.succeed(result)),
         (error: unknown) => resume(Effect.die(error))
       )
       return Effect.promise(() => {
-        caller.runInAsyncScope(() => controller.abort(toError(reasons[whyStopped() ?? "close"])))
+        caller.runInAsyncScope(() => controller.abort(toError(reasons[stopping.reason ?? "close"])))
         return settled
       })
     })
+}
+
+const isOwnError = (error: unknown): error is DeadlineExceeded | InvalidRequest | LeaseNotFound =>
+  error instanceof DeadlineExceeded || error instanceof InvalidRequest || error instanceof LeaseNotFound
+
+/** The option `onError` as the engine takes it. Its errors are those of this API. */
+export const toErrorHandler = (
+  f: (error: unknown, attempt: FailedAttempt) => unknown
+): (error: unknown, attempt: FailedAttempt) => Effect.Effect<unknown> => {
+  const bound = AsyncResource.bind(f)
+  return (error, attempt) =>
+    Effect.promise(async () => await bound(isOwnError(error) ? toError(error) : error, attempt))
 }

@@ -1,5 +1,5 @@
 /** The twin of `JobQueue`, with a Standard Schema as its codec. */
-import { capture, checkWorkOptions, makeProducer } from "@distkv/core/internal/contract"
+import { capture, checkWorkOptions, type Codec, makeProducer, type WorkOptions } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { Queue, QueueOptions } from "../api/Queue.ts"
@@ -8,19 +8,48 @@ import type { SetOp } from "../api/Txn.ts"
 import { orThrow } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { ClockChecks } from "../schemas/ClockChecks.ts"
+import { makeValidate } from "../schemas/Validate.ts"
 import { makeCodec } from "./CollectionCalls.ts"
+import { toErrorHandler } from "./Handlers.ts"
 import { type Service, withoutOptions } from "./Service.ts"
 import { runWorker } from "./Workers.ts"
 
 const loadWorker = Effect.promise(() => import("../starting/parts/Worker.ts"))
 
+/** Without a schema, the options may come second. */
+const isOptions = (second: unknown): second is QueueOptions =>
+  Object.prototype.toString.call(second) === "[object Object]" && !("~standard" in (second as object)) &&
+  Object.getPrototypeOf(Object.getPrototypeOf(second) ?? Object.prototype) === null
+
+/** A job without data is stored without a payload, if its schema accepts undefined. */
+const openQueue = <In, A>(
+  kv: Service,
+  name: string,
+  schema: StandardSchema<In, A> | undefined,
+  settings: QueueOptions | undefined,
+  clockChecks: ClockChecks
+) => {
+  const { decode, encode } = makeCodec(schema, clockChecks)
+  const decodeAbsent = () => makeValidate(schema)(undefined)
+  const codec: Codec<A, In> = {
+    decode,
+    encode: (data) => data === undefined ? Effect.mapEager(decodeAbsent(), () => new Uint8Array()) : encode(data)
+  }
+  const { calls, source } = orThrow(makeProducer(kv, name, codec, settings))
+  return { calls, source: { ...source, decodeAbsent } }
+}
+
 export const makeQueueCall =
   (kv: Service, runner: Runner, clockChecks: ClockChecks = new ClockChecks()): DistKv["queue"] =>
-  <In, A>(name: string, schema?: StandardSchema<In, A>, settings?: QueueOptions): Queue<A, In> => {
-    const { calls, source } = orThrow(makeProducer(kv, name, makeCodec(schema, clockChecks), settings))
+  <In, A>(name: string, second?: StandardSchema<In, A> | QueueOptions, third?: QueueOptions): Queue<A, In> => {
+    const { calls, source } = third === undefined && isOptions(second)
+      ? openQueue<In, A>(kv, name, undefined, second, clockChecks)
+      : openQueue(kv, name, second as StandardSchema<In, A> | undefined, third, clockChecks)
     return {
       name,
-      add: (data, options) => runner.call("write", options, (rest) => calls.add(data, rest)),
+      add: (data, options) => runner.call("write", options, (rest) => calls.add(data as In, rest)),
+      pause: (options) => runner.call("write", options, withoutOptions(calls.pause)),
+      resume: (options) => runner.call("write", options, withoutOptions(calls.resume)),
       addMany: (jobs, options) => runner.call("write", options, (rest) => withoutOptions(calls.addMany(jobs))(rest)),
       ops: (data, options) =>
         runner.observe(undefined, () => calls.ops(data, options)) as Promise<ReadonlyArray<SetOp>>,
@@ -31,7 +60,8 @@ export const makeQueueCall =
       drop: (id, options) => runner.call("write", options, withoutOptions(calls.drop(id))),
       clear: (options) => runner.call("write", options, withoutOptions(calls.clear)),
       work: (f, options) => {
-        const terms = orThrow(checkWorkOptions(capture(options)))
+        const checked = orThrow(checkWorkOptions(capture(options) as WorkOptions | undefined))
+        const terms = { ...checked, onError: checked.onError && toErrorHandler(checked.onError) }
         return runWorker(
           runner,
           f,

@@ -94,8 +94,13 @@ describe("a queue", { timeout: 120_000 }, () => {
     const mistakes: ReadonlyArray<readonly [string, () => unknown]> = [
       ["name must be", () => kv.queue("")],
       ["attempts must be", () => kv.queue("q", undefined, { attempts: 0 })],
-      ['unknown option "priority"', () => queue.add("a", { priority: 1 } as never)],
-      ["delay must be", () => queue.add("a", { delay: -1 })],
+      ['unknown option "lifo"', () => queue.add("a", { lifo: true } as never)],
+      ['unknown option "tries"', () => kv.queue("q", { tries: 1 } as never)],
+      ["priority must be", () => queue.add("a", { priority: 6 })],
+      ["maxRunning must be", () => queue.work(() => 0, { maxRunning: 0 })],
+      ["onError must be", () => queue.work(() => 0, { onError: "log" as never })],
+      ["the payload", () => queue.add(undefined as never)],
+      ["delay must be", () => queue.add("a", { delay: NaN })],
       ["remember needs", () => queue.add("a", { remember: "1h" })],
       ["JSON cannot hold", () => kv.queue("q").add(new Map())],
       ["bytes", () => queue.add("x".repeat(2 ** 20))],
@@ -157,7 +162,7 @@ describe("a worker", { timeout: 120_000 }, () => {
     assert.include(await new Promise<object>((resolve) => queue.work(resolve)), { data: "long", attempt: 1 })
   })
 
-  it("keeps the claim of a handler that ignores close until it ends", async () => {
+  it("keeps the claim of a handler that ignores close, and counts its late completion", async () => {
     const { kv, queue, reach } = await setUp()
     const gate = Promise.withResolvers<void>()
     await queue.add("deaf")
@@ -166,7 +171,7 @@ describe("a worker", { timeout: 120_000 }, () => {
     await Promise.all([worker.close(), kv.advanceTime("1h")])
     assert.include(await queue.counts(), { running: 1 })
     gate.resolve()
-    await reach({ waiting: 1 })
+    await reach()
   })
 
   it("finishes its job when the store is closed", async () => {

@@ -13,7 +13,7 @@ import { segment, unescape } from "../Segments.ts"
 import { forget, resolveFailed } from "./Settled.ts"
 
 /** An element names its place, unless Effect's `PersistedQueue` has offered it, or an older version has moved it. */
-const findReady = Effect.fnUntraced(function*({ kv, ready }: StoredQueue, element: Entry, atRevision: number) {
+export const findReady = Effect.fnUntraced(function*({ kv, ready }: StoredQueue, element: Entry, atRevision: number) {
   const id = idIn(element.key)
   const { entries: [named] } = yield* kv.getMany([`${ready}${readPlace(element.value)}/${id}`], { atRevision })
   return named ?? Option.getOrNull(

@@ -1,7 +1,16 @@
-/** One run of a job's handler, and the ending that follows from it. */
-import { Cause, Deferred, Effect, type Exit, type Fiber, Random, Result } from "effect"
+/**
+ * One run of a job's handler, and the ending that follows from it.
+ *
+ *     stopped by   the ending                                                        the slot is free
+ *     nothing      by the handler's result                                           then
+ *     lease, close when the handler has ended: returned, or completed late           then
+ *     timeout      a failure, at once                                                when the handler has ended
+ *     cancel       none, since the job is gone                                       likewise, but after 2 s at most
+ */
+import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
 import { runCodec } from "../../collections/Codec.ts"
-import { InvalidRequest } from "../../DistKvError.ts"
+import { writeJson } from "../../collections/Json.ts"
+import { DeadlineExceeded, InvalidRequest } from "../../DistKvError.ts"
 import { capture } from "../../domain/calls/Capture.ts"
 import { maxTxnOperations } from "../../domain/Command.ts"
 import { invalid } from "../../requests/Checks.ts"
@@ -10,78 +19,142 @@ import type { Op } from "../../Txn.ts"
 import type { Job } from "../JobQueueCalls.ts"
 import { isPermanent } from "../Permanent.ts"
 import type { JobSource } from "../Producer.ts"
-import type { Ending } from "./Claim.ts"
-import type { Taken } from "./Engine.ts"
+import { countCompletionOps, type Ending } from "./Ending.ts"
+import type { Engine, Taken } from "./Engine.ts"
 
-export type StopReason = "timeout" | "lease" | "close"
+export type StopReason = "timeout" | "lease" | "close" | "cancel"
 
-/** `whyStopped` has an answer once the handler is interrupted. */
-export type Handler<A, R = never> = (
-  job: Job<A>,
-  whyStopped: () => StopReason | null
-) => Effect.Effect<unknown, unknown, R>
+/** For a handler that cannot be interrupted, such as an async function. */
+export interface Stopping {
+  /** It is set once the handler is interrupted. */
+  readonly reason: StopReason | null
+  /** Call it before the interruption ends, if the handler has done all its work although it was stopped. */
+  readonly completeLate: (result: unknown) => void
+}
 
-/** A completion takes up to four operations of its txn. */
-const maxCommitOps = maxTxnOperations - 4
+export type Handler<A, R = never> = (job: Job<A>, stopping: Stopping) => Effect.Effect<unknown, unknown, R>
+
+/** What the attempts of one worker share. */
+export interface AttemptParts<A, R> {
+  readonly source: JobSource<A>
+  readonly handler: Handler<A, R>
+  readonly timeout: number
+  readonly engine: Engine
+  readonly isStopping: boolean
+  readonly report: (taken: Taken, error: unknown, cause: string, willRetry: boolean) => void
+}
+
+/** The time that a stopped handler gets to end. */
+export const stopMs = 2000
 
 const encoder = new TextEncoder()
+const released: Effect.Effect<Ending> = Effect.succeed({ _tag: "Released" })
 
 /** A handler may throw anything, also what cannot be turned into text. */
 const describeCause = (cause: Cause.Cause<unknown>): string =>
   Result.getOrElse(Result.try(() => Cause.pretty(cause)), () => "the handler has thrown a value that cannot be shown")
 
-export class Attempt<A> {
-  readonly taken: Taken
-  private readonly source: JobSource<A>
-  private ops: ReadonlyArray<Op> = []
-  /** Whichever comes first. So a handler that returns because it was stopped has not completed its job. */
-  private readonly outcome = Deferred.makeUnsafe<Exit.Exit<unknown, unknown> | StopReason>()
-  private reason: StopReason | null = null
+const isShutdown = (error: unknown): boolean =>
+  Predicate.isTagged(error, "Shutdown") || (Predicate.hasProperty(error, "code") && error.code === "Shutdown")
 
-  constructor(source: JobSource<A>, taken: Taken) {
-    this.source = source
+/** A thrown value may be a proxy, or have getters, that throw in turn. */
+const holds = (test: (error: unknown) => boolean, error: unknown): boolean =>
+  Result.getOrElse(Result.try(() => test(error)), () => false)
+
+export class Attempt<A, R> implements Stopping {
+  readonly taken: Taken
+  /** Opens when the handler has ended, or is no longer waited for. */
+  readonly over: Latch.Latch = Latch.makeUnsafe()
+  reason: StopReason | null = null
+  private readonly parts: AttemptParts<A, R>
+  /** The first verdict counts. */
+  private readonly verdict = Deferred.makeUnsafe<Exit.Exit<unknown, unknown> | StopReason>()
+  private body: Fiber.Fiber<unknown, unknown> | null = null
+  private ops: ReadonlyArray<Op> = []
+  private cleanUp = (): void => undefined
+
+  constructor(parts: AttemptParts<A, R>, taken: Taken) {
+    this.parts = parts
     this.taken = taken
+    taken.claim.onStop = (reason) => this.stop(reason)
+  }
+
+  /** Runs the handler until the ending is decided. That is null for a cancelled job. */
+  run(): Effect.Effect<Ending | null, never, R> {
+    return Effect.forkDetach(Effect.suspend(() => this.runHandler())).pipe(
+      Effect.flatMap((body) => {
+        this.body = body
+        body.addObserver((exit) => {
+          this.cleanUp()
+          this.over.openUnsafe()
+          this.decide(this.reason ?? exit)
+        })
+        return Deferred.await(this.verdict)
+      }),
+      Effect.flatMap((verdict) => {
+        if (typeof verdict !== "string") return this.conclude(verdict)
+        if (verdict !== "timeout") return verdict === "cancel" ? Effect.succeed(null) : released
+        const message = `the attempt took longer than its timeout of ${this.parts.timeout} ms`
+        // A handler that obeys its signal has ended one turn later.
+        return Effect.flatMap(Effect.yieldNow, () => this.fail(new DeadlineExceeded({ message }), message))
+      })
+    )
   }
 
   stop(reason: StopReason): void {
-    if (Deferred.isDoneUnsafe(this.outcome)) return
-    this.reason = reason
-    Deferred.doneUnsafe(this.outcome, Effect.succeed(reason))
+    if (this.over.isOpen()) return
+    this.reason ??= reason
+    if (reason === "timeout" || reason === "cancel") this.decide(reason)
+    if (reason === "cancel") this.parts.engine.fork(Effect.delay(this.over.open, stopMs))
+    this.body?.interruptUnsafe()
+  }
+
+  /** Returns the job without waiting for its handler. */
+  abandon(): void {
+    this.stop("close")
+    this.over.openUnsafe()
+    this.decide("close")
+  }
+
+  completeLate(result: unknown): void {
+    this.over.openUnsafe()
+    this.decide(Exit.succeed(result))
+  }
+
+  private decide(verdict: Exit.Exit<unknown, unknown> | StopReason): void {
+    Deferred.doneUnsafe(this.verdict, Effect.succeed(verdict))
   }
 
   /** A payload that the schema rejects fails like a handler, since a newer worker may accept it. */
-  makeBody<R>(handler: Handler<A, R>): Effect.Effect<unknown, unknown, R> {
-    const { claim: { attempts: attempt }, element: { element = null, id } } = this.taken
-    return Effect.matchEffect(runCodec(this.source.decode, encoder.encode(JSON.stringify(element))), {
-      onFailure: (reason) => Effect.fail(`this worker's schema rejects the payload: ${reason}`),
-      onSuccess: (data) => handler({ data, id, attempt, commit: (...ops) => this.commit(ops) }, () => this.reason)
-    })
-  }
-
-  /** Waits until the body has ended, or has been told to stop. */
-  awaitEnding(body: Fiber.Fiber<unknown, unknown>, timeout: number): Effect.Effect<Ending> {
-    body.addObserver((exit) => Deferred.doneUnsafe(this.outcome, Effect.succeed(exit)))
-    const awaited = Deferred.await(this.outcome)
-    const orElse = () => Effect.andThen(Effect.sync(() => this.stop("timeout")), awaited)
-    const bounded = timeout === Infinity ? awaited : Effect.timeoutOrElse(awaited, { duration: timeout, orElse })
-    return Effect.flatMap(bounded, (outcome) => {
-      if (typeof outcome !== "string") return this.conclude(outcome)
-      body.interruptUnsafe()
-      return outcome === "timeout"
-        ? this.fail(`the attempt took longer than its timeout of ${timeout} ms`)
-        : Effect.succeed({ _tag: "Released" })
+  private runHandler(): Effect.Effect<unknown, unknown, R> {
+    const { parts: { engine, handler, source, timeout }, taken: { claim, element: { element, id } } } = this
+    return Effect.flatMap(engine.lease.awaitTrust(claim.lease), () => {
+      const stopListening = engine.lease.onDoubt(claim.lease, () => this.stop("lease"))
+      const timer = timeout === Infinity
+        ? null
+        : engine.fork(Effect.map(Effect.sleep(timeout), () => this.stop("timeout")))
+      const decoded = element === undefined && source.decodeAbsent
+        ? source.decodeAbsent()
+        : runCodec(source.decode, encoder.encode(JSON.stringify(element ?? null)))
+      this.cleanUp = () => {
+        stopListening()
+        timer?.interruptUnsafe()
+      }
+      return this.reason !== null ? Effect.void : Effect.matchEffect(decoded, {
+        onFailure: (reason) => Effect.fail(invalid(`this worker's schema rejects the payload: ${reason}`)),
+        onSuccess: (data) => handler({ data, id, attempt: claim.attempts, commit: (...ops) => this.commit(ops) }, this)
+      })
     })
   }
 
   private commit(ops: ReadonlyArray<Op>): void {
-    if (this.reason !== null) return
-    if (Deferred.isDoneUnsafe(this.outcome)) {
+    if (Deferred.isDoneUnsafe(this.verdict)) {
+      if (this.reason !== null) return
       throw invalid("commit was called after its handler had ended: await the work")
     }
     const then = [...this.ops, ...capture(ops)]
-    if (then.length > maxCommitOps) {
-      throw invalid(`a job can commit at most ${maxCommitOps} operations: split it into several jobs`)
-    }
+    const most = maxTxnOperations - countCompletionOps(this.parts.source.terms.keepCompleted > 0)
+    if (then.length > most) throw invalid(`a job can commit at most ${most} operations: split it into several jobs`)
     // A mistake shows in the handler, and never reaches a txn that other jobs share.
     const checked = txnCommand({ then }, Infinity)
     if (checked instanceof InvalidRequest) throw invalid(`the job's commit is no valid txn: ${checked.message}`)
@@ -90,16 +163,32 @@ export class Attempt<A> {
   }
 
   private conclude(exit: Exit.Exit<unknown, unknown>): Effect.Effect<Ending> {
-    if (exit._tag === "Failure") return this.fail(describeCause(exit.cause), isPermanent(Cause.squash(exit.cause)))
-    const { ops, taken: { element } } = this
-    const onRefusal = ({ message }: Error) => this.fail(`the store has refused the job's commit: ${message}`)
-    return Effect.succeed({ _tag: "Completed", element, commit: ops.length === 0 ? undefined : { ops, onRefusal } })
+    const { ops, parts: { isStopping, source: { terms: { keepCompleted: ttl } } }, taken: { element } } = this
+    if (exit._tag === "Failure") {
+      const error = Cause.squash(exit.cause)
+      return isStopping && holds(isShutdown, error) ? released : this.fail(error, describeCause(exit.cause))
+    }
+    const onRefusal = (error: Error) => this.fail(error, `the store has refused the job's commit: ${error.message}`)
+    const json = ttl === 0 ? undefined : Result.getOrUndefined(writeJson(exit.value))
+    const keep = ttl === 0 ? undefined : { ttl, element: element.element, result: json && JSON.parse(json) }
+    return Effect.succeed({
+      _tag: "Completed",
+      element,
+      keep,
+      commit: ops.length === 0 ? undefined : { ops, onRefusal }
+    })
   }
 
-  private fail(cause: string, isFinal = false): Effect.Effect<Ending> {
-    const { source: { terms }, taken: { claim: { attempts } } } = this
-    if (isFinal || attempts >= terms.attempts) return Effect.succeed({ _tag: "Failed", attempts, cause })
+  private fail(error: unknown, cause: string): Effect.Effect<Ending> {
+    const { parts: { source: { terms } }, taken: { claim: { attempts }, element } } = this
+    const willRetry = attempts < (element.attempts ?? terms.attempts) && !holds(isPermanent, error)
+    const failure = { cause, isHung: !this.over.isOpen() }
+    this.parts.report(this.taken, error, cause, willRetry)
+    if (!willRetry) return Effect.succeed({ _tag: "Failed", attempts, ...failure })
     const pause = Math.min(terms.maxBackoff, terms.backoff * 2 ** Math.min(attempts - 1, 64))
-    return Effect.map(Random.next, (drawn) => ({ _tag: "Retry", delayMs: Math.ceil(pause * (1 - drawn / 4)), cause }))
+    return Effect.map(
+      Random.next,
+      (drawn) => ({ _tag: "Retry", delayMs: Math.ceil(pause * (1 - drawn / 4)), ...failure })
+    )
   }
 }

@@ -1,152 +1,236 @@
-/** Takes elements and ends their claims, for the workers of job queues and for Effect's `PersistedQueue`. */
-import { Clock, Deferred, Effect, type Fiber, FiberSet, Result, type Scope } from "effect"
+/**
+ * Connects the consumers of jobs in a process to the store, on one lease. These are the workers of job queues, or the
+ * takers of Effect's `PersistedQueue`.
+ *
+ * A consumer calls `join`, gets jobs through its `start`, and must call `end` once for each.
+ */
+import { Cause, Clock, Deferred, Effect, Exit, Fiber, FiberSet, Iterable, Option, Result, type Scope } from "effect"
 import type { ServiceError } from "../../DistKvError.ts"
+import type { Key } from "../../domain/Entry.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { textOf } from "../../formats/JobRecord.ts"
+import { describeExhaustion, isLastChance, isSuspect } from "../../formats/JobState.ts"
+import { LockHolder, maxHostLength } from "../../recipes/Holder.ts"
 import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
-import { isTransient } from "../../recipes/Store.ts"
-import { decodeElement, type Element, type StoredQueue } from "../Layout.ts"
-import { makeSharedTxn, type SharedTxn } from "../SharedTxns.ts"
-import { type Claim, endClaim, type Ending } from "./Claim.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
+import { acquireJobWatches, type JobWatches } from "../JobWatches.ts"
+import { decodeElement, type Element, readWallTime, type StoredQueue } from "../Layout.ts"
+import { findCarriers, makeSharedTxn, type SharedTxn, type Write } from "../SharedTxns.ts"
+import { type Claim, nameClaim } from "./Claim.ts"
+import { keepTrying, storeEnding } from "./Completer.ts"
+import type { Ending } from "./Ending.ts"
+import { Fetcher } from "./Fetcher.ts"
 import { Isolation } from "./Isolation.ts"
-import { maxLosses } from "./Search.ts"
-import { type Taker, type TakerParts, Takers } from "./Takers.ts"
 
 export interface Taken {
   readonly claim: Claim
   readonly element: Element
 }
 
-type Fork = <A, E>(effect: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
-type Restore = <A, E>(effect: Effect.Effect<A, E>) => Effect.Effect<A, E>
-
-/** There is one attempt too many if the last one died with its worker, or if `maxAttempts` was lowered. */
-const describeExhaustion = ({ attempts, cause, losses = 0 }: Claim, maxAttempts: number): string | null => {
-  const before = cause === undefined ? "" : `; the last known failure: ${cause}`
-  if (losses >= maxLosses) return `it has twice ended with its worker's process or lease while it ran alone${before}`
-  if (attempts <= maxAttempts) return null
-  return `no attempt is left, and the last one may have ended with its worker's process or lease${before}`
+export interface Consumer {
+  readonly maxAttempts: number
+  /** 0 for no limit. */
+  readonly maxRunning: number
+  readonly countFree: () => number
+  /** Takes a slot at once, and runs the job in a later turn. */
+  readonly start: (taken: Taken) => void
+  /** A job has failed without a run, because its last attempt was lost. */
+  readonly onExhausted?: (taken: Taken, cause: string) => void
+  /** No jobs can be claimed for now, and waiting alone does not mend that. */
+  readonly fail: (error: ServiceError) => void
 }
 
-const keyOf = ({ id, queue }: Claim): string => queue.claim + id
-const nameOf = ({ id, queue }: Claim): string => JSON.stringify(queue.element + id)
+interface Parts {
+  readonly lease: ProcessLease
+  readonly watches: JobWatches
+  readonly clock: Clock.Clock
+  readonly holder: LockHolder
+  readonly fork: (effect: Effect.Effect<unknown>) => Fiber.Fiber<unknown>
+  readonly shared: Isolation | undefined
+}
+
+interface UsedQueue {
+  readonly fetcher: Fetcher
+  readonly close: () => void
+  usedAt: number
+}
+
+/** A fetcher is kept this long without consumers, for the next `take` and for claims that arrive late. */
+const idleMs = 60_000
+/** The longest time that closing waits for the store. */
+const closeMs = 1000
+
+const logDefect = (defect: unknown): Effect.Effect<void> => Effect.logError("a worker has failed", Cause.die(defect))
 
 export class Engine {
-  private readonly served = new Map<string, Takers>()
-  /** By the keys of their `claim` entries. */
-  private readonly held = new Map<string, Claim>()
+  readonly lease: ProcessLease
+  readonly isolation: Isolation
+  /** The id of the lease while it is trusted. */
+  leaseId: LeaseId | null = null
+  private readonly parts: Parts
   private readonly sharedTxn: SharedTxn
-  private readonly parts: TakerParts
-  private readonly fork: Fork
+  private readonly queues = new Map<string, UsedQueue>()
+  private readonly endings = new Set<Fiber.Fiber<unknown>>()
+  private stopDoubting = (): void => undefined
 
-  constructor(kv: StoredQueue["kv"], parts: Pick<TakerParts, "lease" | "now">, fork: Fork, shared?: Isolation) {
+  constructor(kv: StoredQueue["kv"], parts: Parts) {
+    this.parts = parts
+    this.lease = parts.lease
+    this.isolation = parts.shared ?? new Isolation()
     this.sharedTxn = makeSharedTxn(kv)
-    this.fork = fork
-    const isolation = shared ?? new Isolation()
-    const noteGone = (key: string, revision: number): void => {
-      const claim = this.held.get(key)
-      if (claim !== undefined && claim.revision < revision) this.letGo(claim)
-    }
-    const hold = (claim: Claim): void => {
-      noteGone(keyOf(claim), claim.revision)
-      this.held.set(keyOf(claim), claim)
-      isolation.enter(claim)
-    }
-    const isSole = (): boolean =>
-      shared === undefined && [...this.served.values()].reduce((sum, { wanted }) => sum + wanted, this.held.size) === 1
-    this.parts = {
-      ...parts,
-      isolation,
-      hold,
-      noteGone,
-      isSole,
-      release: (claim) => this.end(claim, { _tag: "Released" })
-    }
+    this.fork(Effect.forever(Effect.map(Effect.sleep(idleMs), () => this.closeUnused())))
   }
 
-  /** Waits for an element. The caller must be uninterruptible until it has seen to the claim's end. */
-  take(queue: StoredQueue, maxAttempts: number, restore: Restore): Effect.Effect<Taken, ServiceError> {
-    return Effect.gen({ self: this }, function*() {
-      while (true) {
-        const taker: Taker = { given: Deferred.makeUnsafe(), maxAttempts }
-        const takers = this.enter(queue, taker)
-        const claim = yield* Effect.onInterrupt(restore(Deferred.await(taker.given)), () => takers.remove(taker))
-        const decoded = decodeElement(textOf(claim.stored))
-        const cause = Result.isFailure(decoded)
-          ? `the stored element is damaged or missing: ${decoded.failure.message}`
-          : describeExhaustion(claim, maxAttempts)
-        if (cause === null) return { claim, element: Result.getOrThrow(decoded) }
-        yield* this.end(claim, { _tag: "Failed", attempts: claim.attempts - 1, cause })
-      }
+  readonly now = (): number => monotonicMs(this.parts.clock)
+  readonly wallNow = (): number => readWallTime(this.parts.clock)
+
+  fork(effect: Effect.Effect<unknown>): Fiber.Fiber<unknown> {
+    return this.parts.fork(Effect.tapDefect(effect, logDefect))
+  }
+
+  join(queue: StoredQueue, consumer: Consumer): Fetcher {
+    const used = this.queues.get(queue.base) ?? this.open(queue)
+    used.usedAt = this.now()
+    used.fetcher.consumers.add(consumer)
+    if (this.parts.shared !== undefined) findCarriers(queue.kv).set(queue.base, used.fetcher)
+    used.fetcher.wake()
+    return used.fetcher
+  }
+
+  /**
+   * Ends a claim in the background, through any outage. With `freeSlot`, the same txn may claim the next job. `tried`
+   * ends after the first try, and `stored` after the last.
+   */
+  end(claim: Claim, ending: Ending, freeSlot?: () => void): Record<"tried" | "stored", Effect.Effect<unknown>> {
+    const { base, kv } = claim.queue
+    const fetcher = this.queues.get(base)?.fetcher
+    const tried = Deferred.makeUnsafe<void>()
+    claim.isEnding = true
+    const send = (write: Write) => this.sharedTxn(freeSlot ? { ...write, carrier: fetcher, freeSlot } : write)
+    const store = Effect.tapError(storeEnding(claim, ending, send), () => Deferred.done(tried, Exit.void))
+    const fiber = this.fork(Effect.flatMap(keepTrying(claim.queue, "store the end of a job", store), (stored) => {
+      fetcher?.held.remove(claim)
+      // The job is the next one again, also before the watch has reported it.
+      if (stored._tag === "Released") fetcher?.searchAgain()
+      if (stored._tag !== "Failed") return Effect.void
+      return warnSparingly(kv, `${base} failed`, `giving up on ${nameClaim(claim)}: ${stored.cause}`)
+    }))
+    this.endings.add(fiber)
+    fiber.addObserver(() => {
+      this.endings.delete(fiber)
+      Deferred.doneUnsafe(tried, Exit.void)
     })
+    return { tried: Deferred.await(tried), stored: Fiber.await(fiber) }
   }
 
-  /** Waits for one try. A claim that stayed on a living lease would block its element, so the background tries on. */
-  end(claim: Claim, ending: Ending): Effect.Effect<void> {
-    return Effect.catch(
-      this.store(claim, ending, this.sharedTxn),
-      () => Effect.sync(() => void this.settle(claim, ending))
+  /** Gives each job to a consumer with a free slot, or else back to the queue. */
+  handOut(fetcher: Fetcher, claims: ReadonlyArray<Claim>): void {
+    for (const claim of claims) {
+      fetcher.held.add(claim)
+      this.isolation.enter(claim)
+      const ending = this.give(fetcher, claim)
+      if (ending !== null) this.end(claim, ending)
+    }
+  }
+
+  /** Waits for the claims that are on their way, and then for the endings. */
+  flush(fetchers: ReadonlyArray<Fetcher>): Effect.Effect<unknown> {
+    return Effect.suspend(() => Effect.forEach(fetchers.flatMap(({ requests }) => [...requests]), Deferred.await)).pipe(
+      Effect.andThen(Effect.suspend(() => Fiber.awaitAll([...this.endings])))
     )
   }
 
-  /** Ends a claim in the background, through any outage, and in the txn of the next claim if one follows at once. */
-  settle(claim: Claim, ending: Ending): Fiber.Fiber<void> {
-    let takers = this.served.get(claim.queue.ready)
-    const send: SharedTxn = (write) => {
-      const carried = takers?.carry(write) ?? Effect.succeed(false)
-      // A write that has failed once must not spoil further claims.
-      takers = undefined
-      return Effect.flatMap(carried, (isDone) => isDone ? Effect.succeed(true) : this.sharedTxn(write))
-    }
-    const giveUp = ({ message }: ServiceError) =>
-      Effect.logWarning(`cannot settle ${nameOf(claim)}, which may run again: ${message}`).pipe(
-        Effect.andThen(this.parts.lease.abandon(claim.lease)),
-        Effect.map(() => this.letGo(claim))
-      )
-    return this.fork(Effect.catch(untilAvailable(claim.queue.kv, this.store(claim, ending, send)), giveUp))
+  obtainLease(queue: StoredQueue): Effect.Effect<LeaseId, ServiceError> {
+    return this.leaseId !== null ?
+      Effect.succeed(this.leaseId) :
+      Effect.map(this.lease.idToClaim(queue.claim), (id) => {
+        this.stopDoubting()
+        this.leaseId = id
+        this.stopDoubting = this.lease.onDoubt(id, () => void (this.leaseId = null))
+        return id
+      })
   }
 
-  /** Other engines of the process must not wait for the claims of a closed one. */
-  letAllGo(): void {
-    for (const claim of this.held.values()) this.letGo(claim)
+  /** The value of `claim` entries. */
+  describeClaimant(start: number): Key {
+    const { host, pid } = this.parts.holder
+    return JSON.stringify({ host: host?.slice(0, maxHostLength), pid, start }) as Key
   }
 
-  private letGo(claim: Claim): void {
-    if (this.held.get(keyOf(claim)) === claim) this.held.delete(keyOf(claim))
-    this.parts.isolation.leave(claim, this.parts.now())
+  /** See `Progress.sole`. */
+  isSole(): boolean {
+    return this.parts.shared === undefined &&
+      [...this.queues.values()].reduce(
+          (sum, { fetcher }) => sum + fetcher.consumers.size + fetcher.held.claims.size,
+          0
+        ) ===
+        1
   }
 
-  private store(claim: Claim, ending: Ending, send: SharedTxn): Effect.Effect<void, ServiceError> {
-    return Effect.matchEffect(endClaim(send, claim, ending), {
-      onSuccess: () => {
-        if (ending._tag === "Released") this.served.get(claim.queue.ready)?.noteReleased(claim)
-        this.letGo(claim)
-        return ending._tag === "Failed"
-          ? Effect.logWarning(`giving up on ${nameOf(claim)}: ${ending.cause}`)
-          : Effect.void
-      },
-      onFailure: (error) =>
-        ending._tag !== "Completed" || ending.commit === undefined || isTransient(error) || error._tag === "StorageFull"
-          ? Effect.fail(error)
-          : Effect.flatMap(ending.commit.onRefusal(error), (instead) => this.store(claim, instead, send))
+  close(): Effect.Effect<void> {
+    const fetchers = Array.from(this.queues.values(), ({ fetcher }) => fetcher)
+    for (const { consumers } of fetchers) consumers.clear()
+    return Effect.flatMap(Effect.timeoutOption(this.flush(fetchers), closeMs), ({ _tag }) => {
+      for (const { close } of this.queues.values()) close()
+      this.stopDoubting()
+      // Claims may be left. Other users of a shared lease would keep them alive for good.
+      const isUnfinished = _tag === "None" || fetchers.some(({ isUncertain }) => isUncertain)
+      const leases = isUnfinished && this.parts.shared !== undefined ? fetchers.flatMap(({ lease }) => lease ?? []) : []
+      return Effect.forEach(leases, this.lease.abandon, { discard: true })
     })
   }
 
-  private enter(queue: StoredQueue, taker: Taker): Takers {
-    const running = this.served.get(queue.ready)
-    const takers = running ?? new Takers(queue, this.parts)
-    takers.add(taker)
-    if (running !== undefined) return takers
-    this.served.set(queue.ready, takers)
-    const retire = (): void => {
-      if (this.served.get(queue.ready) === takers) this.served.delete(queue.ready)
+  /** Returns the ending of a job that must not run. */
+  private give(fetcher: Fetcher, claim: Claim): Ending | null {
+    const consumer = Option.getOrNull(Iterable.findFirst(fetcher.consumers, (one) => one.countFree() > 0))
+    if (consumer === null) return { _tag: "Released" }
+    const decoded = decodeElement(textOf(claim.stored))
+    const failure = { _tag: "Failed", attempts: claim.attempts - 1 } as const
+    if (Result.isFailure(decoded)) {
+      return { ...failure, cause: `the stored element is damaged or missing: ${decoded.failure.message}` }
     }
-    this.fork(takers.run(retire)).addObserver((exit) => {
-      retire()
-      if (exit._tag === "Failure") takers.failAll(exit.cause)
-    })
-    return takers
+    const taken = { claim, element: decoded.success }
+    const maxAttempts = taken.element.attempts ?? consumer.maxAttempts
+    const cause = describeExhaustion(claim, maxAttempts)
+    if (cause !== null) {
+      consumer.onExhausted?.(taken, cause)
+      return { ...failure, cause }
+    }
+    if (
+      isSuspect(claim) && !this.isolation.startSuspect(fetcher, claim, isLastChance(claim, maxAttempts), this.now())
+    ) {
+      return { _tag: "Released" }
+    }
+    // Consumers take turns.
+    fetcher.consumers.delete(consumer)
+    fetcher.consumers.add(consumer)
+    consumer.start(taken)
+    return null
+  }
+
+  private open(queue: StoredQueue): UsedQueue {
+    const fetcher = new Fetcher(queue, this)
+    const unsubscribe = this.parts.watches.subscribe(queue, fetcher)
+    this.isolation.listeners.add(fetcher.wake)
+    const close = (): void => {
+      unsubscribe()
+      this.queues.delete(queue.base)
+      this.isolation.listeners.delete(fetcher.wake)
+      this.isolation.withdraw(fetcher)
+      for (const claim of fetcher.held.claims.values()) fetcher.held.remove(claim)
+      if (findCarriers(queue.kv).get(queue.base) === fetcher) findCarriers(queue.kv).delete(queue.base)
+    }
+    return this.queues.set(queue.base, { fetcher, close, usedAt: 0 }).get(queue.base)!
+  }
+
+  private closeUnused(): void {
+    for (const used of this.queues.values()) {
+      const { consumers, held, isUncertain, requests } = used.fetcher
+      if (isUncertain || consumers.size + requests.size + held.claims.size + held.hung.size > 0) {
+        used.usedAt = this.now()
+      } else if (this.now() - used.usedAt > idleMs) used.close()
+    }
   }
 }
 
@@ -156,13 +240,9 @@ export const makeEngine = Effect.fnUntraced(function*(
   lease: ProcessLease,
   shared?: Isolation
 ): Effect.fn.Return<Engine, never, Scope.Scope> {
-  const clock = yield* Clock.Clock
-  yield* Effect.addFinalizer(() => Effect.sync(() => engine.letAllGo()))
-  const engine: Engine = new Engine(
-    kv,
-    { lease, now: () => monotonicMs(clock) },
-    yield* FiberSet.makeRuntime(),
-    shared
-  )
+  const watches = yield* acquireJobWatches(kv)
+  const fork = yield* FiberSet.makeRuntime()
+  const engine = new Engine(kv, { lease, watches, fork, shared, clock: yield* Clock.Clock, holder: yield* LockHolder })
+  yield* Effect.addFinalizer(() => engine.close())
   return engine
 }, Effect.uninterruptible)

@@ -1,5 +1,5 @@
 /**
- * Lets suspects run alone, so that the next crash blames one job. A suspect is a job that was lost with its process.
+ * Lets suspects run alone, so that the next crash blames one job. A suspect is a job that was lost twice in a row.
  *
  * In a suspect's turn, the process claims nothing else in any queue. It waits for its running jobs, and then runs the
  * suspect. Both waits are bounded, and other jobs get as much time between turns, so that a queue never stalls. Those
@@ -34,7 +34,7 @@ export class Isolation {
   private turn: Turn | null = null
   private nextTurnAt = -Infinity
 
-  /** What the takers of a queue may claim now, given what they have found. */
+  /** What the fetcher of a queue may claim now, given what it has found. */
   ask(owner: object, found: { readonly suspect: boolean; readonly others: boolean }, now: number): Permit {
     if (!found.suspect) this.withdraw(owner)
     if (now >= (this.turn?.run?.until ?? Infinity)) this.turn = null
@@ -56,8 +56,11 @@ export class Isolation {
     this.notify()
   }
 
-  startSuspect(claim: object, isLastChance: boolean, now: number): void {
-    this.turn!.run = { claim, since: now, until: isLastChance ? Infinity : now + soleSuspectMs }
+  /** Returns false if it is not the owner's turn. */
+  startSuspect(owner: object, claim: object, isLastChance: boolean, now: number): boolean {
+    if (this.turn?.owner !== owner || this.turn.run !== null) return false
+    this.turn.run = { claim, since: now, until: isLastChance ? Infinity : now + soleSuspectMs }
+    return true
   }
 
   enter(work: object): void {

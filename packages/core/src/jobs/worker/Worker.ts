@@ -1,18 +1,23 @@
-/** A worker of a job queue: one fiber for each job that it may run at once, and the cleanup of failed jobs. */
-import { Deferred, Effect, Exit, Fiber, Scope } from "effect"
+/** A worker of a job queue: its slots, its shutdown, and the cleanup of failed jobs. */
+import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
 import { InvalidRequest, type ServiceError } from "../../DistKvError.ts"
 import { capture } from "../../domain/calls/Capture.ts"
 import { defaultTimeoutMs } from "../../domain/Milliseconds.ts"
-import { makeProcessLease, type ProcessLease } from "../../recipes/leases/ProcessLease.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
+import { acquireSharedLease } from "../../recipes/leases/SharedLease.ts"
+import { PerStore } from "../../recipes/PerStore.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
+import { Op } from "../../Txn.ts"
 import { forget } from "../inspection/Settled.ts"
 import type { JobWorker } from "../JobQueueCalls.ts"
 import { type StoredQueue, wallTime } from "../Layout.ts"
 import { checkCloseOptions, type WorkTerms } from "../Options.ts"
 import type { JobSource } from "../Producer.ts"
-import { Attempt, type Handler } from "./Attempt.ts"
-import { type Engine, makeEngine, type Taken } from "./Engine.ts"
+import { Attempt, type AttemptParts, type Handler, stopMs } from "./Attempt.ts"
+import { findHungKey, nameClaim } from "./Claim.ts"
+import { keepTrying, storeMark } from "./Completer.ts"
+import type { Ending } from "./Ending.ts"
+import { type Consumer, type Engine, makeEngine, type Taken } from "./Engine.ts"
+import type { Fetcher } from "./Fetcher.ts"
 import { Isolation } from "./Isolation.ts"
 
 /** A worker, with the calls for a process that has been told to stop. */
@@ -25,128 +30,188 @@ export interface RunningWorker extends JobWorker {
   readonly giveBack: Effect.Effect<void>
 }
 
+type Fork<R> = (effect: Effect.Effect<unknown, never, R>) => Fiber.Fiber<unknown>
+
 /** A crash ends the jobs of all queues, so all workers of a store take turns with their suspects. */
-const isolations = new WeakMap<StoredQueue["kv"], Isolation>()
+const isolations = new PerStore<null, Isolation>()
+const engines = new PerStore<number, Engine>()
 
-const pauseAfterRefusalMs = 5000
-const cleanupMs = { least: 1000, most: 3_600_000 }
-/** How long `close` waits for stopped handlers, and then for the store. */
-const windUpMs = 2000
-
-/** Starts a task again after any error, until the store stops: even refused credentials may be replaced. */
-const keepTrying = <R>(
-  { element, kv }: StoredQueue,
-  task: Effect.Effect<unknown, ServiceError, R>
-): Effect.Effect<void, never, R> => {
-  const name = JSON.stringify(element.slice(0, -"/element/".length))
-  const warn = ({ message }: ServiceError) => warnSparingly(kv, name, `a worker of ${name} cannot work: ${message}`)
-  const pause = Effect.raceFirst(
-    Effect.andThen(Effect.exit(kv.stopped), Effect.interrupt),
-    Effect.sleep(pauseAfterRefusalMs)
+const acquireEngine = (kv: StoredQueue["kv"], leaseTtl: number): Effect.Effect<Engine, never, Scope.Scope> =>
+  engines.acquire(
+    kv,
+    leaseTtl,
+    Effect.flatMap(
+      Effect.all([acquireSharedLease(kv, leaseTtl), isolations.acquire(kv, null, Effect.sync(() => new Isolation()))]),
+      ([lease, isolation]) => makeEngine(kv, lease, isolation)
+    )
   )
-  return Effect.forever(Effect.catch(task, (error) => Effect.andThen(warn(error), pause)))
-}
+
+const cleanupMs = { least: 1000, most: 3_600_000, afterRefusal: 60_000 }
 
 const cleanUp = <A>({ queue, terms }: JobSource<A>): Effect.Effect<void> => {
   const keptMs = Math.max(terms.keepFailed, terms.remember)
   const sweep = Effect.flatMap(wallTime, (now) => forget(queue, "failed", now - keptMs))
   const pause = Effect.sleep(Math.min(cleanupMs.most, Math.max(cleanupMs.least, keptMs / 10)))
-  return keepTrying(queue, Effect.andThen(untilAvailable(queue.kv, sweep), pause))
+  return Effect.forever(
+    Effect.andThen(keepTrying(queue, "delete old failed jobs", sweep, cleanupMs.afterRefusal), pause)
+  )
 }
 
-interface Crew<A, R> {
+class Worker<A, R> implements AttemptParts<A, R>, Consumer {
   readonly source: JobSource<A>
   readonly handler: Handler<A, R>
-  readonly terms: WorkTerms
   readonly engine: Engine
-  readonly lease: ProcessLease
-  readonly running: Map<Attempt<A>, Fiber.Fiber<unknown, unknown>>
+  readonly timeout: number
+  readonly maxAttempts: number
+  readonly maxRunning: number
+  /** A job keeps its slot until its ending is stored. So the next one sees its commit, and results do not pile up. */
+  readonly attempts = new Set<Attempt<A, R>>()
+  isStopping = false
+  private readonly terms: WorkTerms
+  private readonly fork: Fork<R>
+  private fetcher: Fetcher
+
+  constructor(source: JobSource<A>, handler: Handler<A, R>, terms: WorkTerms, engine: Engine, fork: Fork<R>) {
+    this.source = source
+    this.handler = handler
+    this.terms = terms
+    this.engine = engine
+    this.fork = fork
+    this.timeout = terms.timeout
+    this.maxAttempts = source.terms.attempts
+    this.maxRunning = terms.maxRunning
+    this.fetcher = engine.join(source.queue, this)
+    this.fetcher.searchAgain()
+  }
+
+  countFree(): number {
+    return this.terms.concurrency - this.attempts.size
+  }
+
+  start(taken: Taken): void {
+    const attempt = new Attempt(this, taken)
+    this.attempts.add(attempt)
+    this.fork(Effect.flatMap(attempt.run(), (ending) => this.finish(attempt, ending))).addObserver(() => {
+      this.attempts.delete(attempt)
+      this.fetcher.wake()
+    })
+  }
+
+  fail({ message }: ServiceError): void {
+    this.warn("refused", `a worker of ${JSON.stringify(this.source.queue.base)} cannot work: ${message}`)
+  }
+
+  onExhausted({ claim, element }: Taken, cause: string): void {
+    this.report({ claim: { ...claim, attempts: claim.attempts - 1 }, element }, new Error(cause), cause, false)
+  }
+
+  /** The engine logs a job's last failure. */
+  report({ claim, element: { element: data, id } }: Taken, error: unknown, cause: string, willRetry: boolean): void {
+    const { onError } = this.terms
+    if (onError !== undefined) {
+      const call = Effect.suspend(() => onError(error, { id, data, attempt: claim.attempts, willRetry }))
+      this.fork(
+        Effect.forkDetach(
+          Effect.catchCause(call, (failure) => Effect.logError(`onError has failed for ${nameClaim(claim)}`, failure))
+        )
+      )
+    } else if (willRetry) {
+      this.warn(
+        "retry",
+        `attempt ${claim.attempts} at ${nameClaim(claim)} has failed, and it will be retried: ${cause}`
+      )
+    }
+  }
+
+  setStopping(isStopping: boolean): void {
+    if (isStopping === this.isStopping) return
+    this.isStopping = isStopping
+    if (isStopping) this.fetcher.consumers.delete(this)
+    else this.fetcher = this.engine.join(this.source.queue, this)
+    this.fetcher.searchAgain()
+    for (const { taken } of this.attempts) this.engine.fork(storeMark(taken.claim, isStopping))
+  }
+
+  awaitHandlers(): Effect.Effect<void> {
+    return Effect.suspend(() => Effect.forEach([...this.attempts], ({ over }) => over.await, { discard: true }))
+  }
+
+  flush(): Effect.Effect<unknown> {
+    return this.engine.flush([this.fetcher])
+  }
+
+  private finish(attempt: Attempt<A, R>, ending: Ending | null): Effect.Effect<unknown> {
+    const { engine, fetcher: { held } } = this
+    const { over, taken: { claim } } = attempt
+    if (ending === null) return Effect.andThen(Effect.sync(() => held.remove(claim)), over.await)
+    if (!("isHung" in ending && ending.isHung)) {
+      return engine.end(claim, ending, this.isStopping ? undefined : () => void this.attempts.delete(attempt)).stored
+    }
+    const [{ queue }, key] = [claim, findHungKey(claim)]
+    const warning = `the handler of ${nameClaim(claim)} goes on after its timeout, and keeps one of its worker's ` +
+      `${this.terms.concurrency} slots: pass it the job's signal, or call cancel(id, { running: true })`
+    held.hung.set(key, claim)
+    return engine.end(claim, ending).stored.pipe(
+      Effect.andThen(Effect.timeoutOption(over.await, stopMs)),
+      Effect.map(() => over.isOpen() || this.warn("hung", warning)),
+      Effect.andThen(over.await),
+      Effect.map(() => held.hung.delete(key)),
+      Effect.flatMap(() =>
+        Fiber.await(
+          engine.fork(keepTrying(queue, "note the end of a handler", queue.kv.txn({ then: [Op.delete(key)] })))
+        )
+      )
+    )
+  }
+
+  private warn(topic: string, message: string): void {
+    const { base, kv } = this.source.queue
+    this.fork(warnSparingly(kv, `${base} ${topic}`, message))
+  }
 }
 
-/** Ends when the handler has ended, and returns the settlement, which may still be on its way. */
-const runJob = Effect.fnUntraced(function*<A, R>(
-  { engine, handler, lease, running, source, terms }: Crew<A, R>,
-  taken: Taken
-): Effect.fn.Return<Fiber.Fiber<void>, never, R> {
-  const attempt = new Attempt(source, taken)
-  const body = yield* Effect.forkDetach(Effect.suspend(() => attempt.makeBody(handler)), { startImmediately: true })
-  running.set(attempt, body)
-  const stopListening = lease.onDoubt(taken.claim.lease, () => attempt.stop("lease"))
-  const ending = yield* attempt.awaitEnding(body, terms.timeout)
-  stopListening()
-  // A timeout counts at once, since the handler may hang. Otherwise the claim protects it for as long as it can.
-  if (ending._tag === "Released") yield* Fiber.await(body)
-  const settling = engine.settle(taken.claim, ending)
-  yield* Fiber.await(body)
-  running.delete(attempt)
-  return settling
-})
-
-/** It can be interrupted only between jobs, and then waits for its last settlement. */
-const runSlot = <A, R>(crew: Crew<A, R>): Effect.Effect<void, never, R> =>
-  Effect.suspend(() => {
-    const { engine, lease, source: { queue, terms } } = crew
-    let settled: Effect.Effect<unknown> = Effect.void
-    const work = Effect.uninterruptibleMask(Effect.fnUntraced(function*(restore) {
-      while (true) {
-        const taken = yield* engine.take(queue, terms.attempts, restore)
-        const release = () => engine.end(taken.claim, { _tag: "Released" })
-        // A job sees the commit of the one before it, and results that cannot be stored do not pile up.
-        const mayRun = Effect.andThen(settled, lease.awaitTrust(taken.claim.lease))
-        if (yield* Effect.onInterrupt(restore(mayRun), release)) settled = Fiber.await(yield* runJob(crew, taken))
-        else yield* release()
-      }
-    }))
-    return Effect.onExit(keepTrying(queue, work), () => settled)
-  })
-
-/** The worker's lease is kept until the last handler has ended, even if `close` has stopped waiting for that. */
+/** The worker keeps its engine, and so its lease, until the last handler has ended, even after `close` has returned. */
 export const startWorker = Effect.fnUntraced(function*<A, R>(
   source: JobSource<A>,
   handler: Handler<A, R>,
   terms: WorkTerms
 ): Effect.fn.Return<RunningWorker, never, Scope.Scope | R> {
-  const { kv } = source.queue
-  if (!isolations.has(kv)) isolations.set(kv, new Isolation())
   const scope = Scope.makeUnsafe()
-  // The calls of a worker would otherwise fill the trace in which it was started, without end.
-  const open = <Part>(part: Effect.Effect<Part, never, Scope.Scope>) =>
-    Scope.provide(Effect.withTracerEnabled(part, false), scope)
-  const lease = yield* open(makeProcessLease(kv, terms.leaseTtl))
-  const engine = yield* open(makeEngine(kv, lease, isolations.get(kv)))
-  yield* open(Effect.forkScoped(cleanUp(source)))
-  const crew: Crew<A, R> = { source, handler, terms, engine, lease, running: new Map() }
-  const context = yield* Effect.context<R>()
-  const startSlots = Effect.replicateEffect(Effect.forkDetach(runSlot(crew)), terms.concurrency)
-  let slots = yield* startSlots
-  const handlersEnded = Effect.suspend(() => Fiber.awaitAll([...crew.running.values()]))
-  const closed = Deferred.makeUnsafe<void>()
-  const windUp = yield* Effect.cached(Effect.forkDetach(handlersEnded.pipe(
-    Effect.andThen(Effect.timeoutOption(Fiber.awaitAll(slots), windUpMs)),
-    Effect.andThen(Effect.suspend(() => Scope.close(scope, Exit.void))),
-    Deferred.into(closed)
-  )))
+  const engine = yield* Scope.provide(acquireEngine(source.queue.kv, terms.leaseTtl), scope)
+  const jobs = yield* Scope.provide(FiberSet.make<unknown, never>(), scope)
+  const worker = new Worker(source, handler, terms, engine, yield* FiberSet.runtime(jobs)<R>())
+  const cleaning = engine.fork(cleanUp(source))
+  const stored = Effect.suspend(() => Effect.andThen(worker.flush(), FiberSet.awaitEmpty(jobs)))
+  let isClosing = false
+  const windUp = yield* Effect.cached(Effect.forkDetach(
+    worker.awaitHandlers().pipe(
+      Effect.andThen(Effect.timeoutOption(stored, stopMs)),
+      Effect.andThen(Effect.suspend(() => Scope.close(scope, Exit.void)))
+    )
+  ))
   let isAbandoned = false
   const close = Effect.fnUntraced(function*(timeoutMs: number) {
     if (isAbandoned) return
-    for (const slot of slots) slot.interruptUnsafe()
-    yield* Effect.uninterruptible(windUp)
-    yield* Effect.timeoutOption(handlersEnded, timeoutMs)
-    for (const attempt of crew.running.keys()) attempt.stop("close")
-    isAbandoned = (yield* Effect.timeoutOption(handlersEnded, windUpMs))._tag === "None"
+    isClosing = true
+    worker.setStopping(true)
+    cleaning.interruptUnsafe()
+    const closing = yield* Effect.uninterruptible(windUp)
+    yield* Effect.timeoutOption(worker.awaitHandlers(), timeoutMs)
+    for (const attempt of worker.attempts) attempt.stop("close")
+    isAbandoned = (yield* Effect.timeoutOption(worker.awaitHandlers(), stopMs))._tag === "None"
     yield* isAbandoned
-      ? Effect.logWarning("a job's handler did not stop when its worker was closed, and keeps its job until it does")
-      : Deferred.await(closed)
+      ? Effect.logWarning(`a handler of ${JSON.stringify(source.queue.base)} did not stop when its worker was closed`)
+      : Fiber.await(closing)
   })
   yield* Effect.addFinalizer(() => close(defaultTimeoutMs))
   return {
-    drain: Effect.suspend(() => Fiber.interruptAll(slots)),
-    resume: Effect.map(Effect.provideContext(startSlots, context), (started) => void (slots = started)),
-    giveBack: Effect.suspend(() =>
-      Effect.forEach(crew.running.keys(), ({ taken }) => engine.end(taken.claim, { _tag: "Released" }), {
-        discard: true
-      })
-    ),
+    drain: Effect.andThen(Effect.sync(() => worker.setStopping(true)), stored),
+    resume: Effect.sync(() => worker.setStopping(isClosing)),
+    giveBack: Effect.suspend(() => {
+      worker.setStopping(true)
+      for (const attempt of worker.attempts) attempt.abandon()
+      return Effect.asVoid(Effect.timeoutOption(isClosing ? Effect.flatMap(windUp, Fiber.await) : stored, stopMs))
+    }),
     close: (options) => {
       const checked = checkCloseOptions(capture(options))
       return checked instanceof InvalidRequest ? Effect.fail(checked) : close(checked.timeout)

@@ -4,6 +4,7 @@ import type { CommandOf } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import type { TxnOperation, TxnOperationOf } from "../../domain/Txn.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
+import { listClaimSets } from "./SequentialClaim.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
 
 export type StoredEntries = ReadonlyMap<string, StoredEntry>
@@ -44,14 +45,14 @@ export const executeTxn = (
       changes.set(key, null)
     }
   }
-  for (const operation of succeeded ? txn.whenHeld : txn.otherwise) {
+  for (const operation of succeeded ? listHeld(txn, before, now) : txn.otherwise) {
     const at = "at" in operation ? operation.at : null
     const entries = at === null ? now : entriesAt(at)
     if (entries === null) return null
     switch (operation._tag) {
       case "Set": {
         const { increment, keepLease, keepValue, key, leaseId, previous } = operation
-        const replaced = now.get(key)
+        const replaced = before.get(key)
         if (replaced === undefined && (keepLease === true || keepValue === true)) return null
         if (leaseId !== null && !hasLease(leaseId) && !(succeeded && leaseId === txn.grant?.lease)) return null
         const value = increment !== undefined
@@ -92,6 +93,25 @@ export const executeTxn = (
     }
   }
   return { succeeded, responses, changes, sets }
+}
+
+/** The operations of the first branch, and then the sets of the claim, which depend on what those have left in `now`. */
+function* listHeld(
+  { claim, whenHeld }: CommandOf<"GuardedTxn">,
+  before: StoredEntries,
+  now: StoredEntries
+): Generator<TxnOperation> {
+  yield* whenHeld
+  if (claim === undefined) return
+  for (const { isLeased, key, value } of listClaimSets(claim, before, now)) {
+    yield {
+      _tag: "Set",
+      key: key as Key,
+      value: Buffer.from(value),
+      previous: false,
+      leaseId: isLeased ? claim.lease : null
+    }
+  }
 }
 
 /** The sides that a nested txn takes, and the plain txn that their operations make. */

@@ -1,7 +1,7 @@
 /** `take`: waits for a claim, and ends it according to how the taker's scope closes. */
 import type { ServiceError } from "@distkv/core"
-import type { Element, Ending, Engine, StoredQueue } from "@distkv/core/internal"
-import { Cause, Duration, Effect, Exit, Predicate, type Scope } from "effect"
+import type { Consumer, Element, Ending, Engine, StoredQueue, Taken } from "@distkv/core/internal"
+import { Cause, Deferred, Duration, Effect, Exit, Predicate, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 
 type StoreTake = PersistedQueue.PersistedQueueStore["Service"]["take"]
@@ -37,12 +37,43 @@ const orRetry = (ending: Exit.Exit<Ending>, attempt: Exit.Exit<unknown, unknown>
     ? ending.value
     : { _tag: "Retry", delayMs: 0, cause: describeCause(Exit.isFailure(attempt) ? attempt.cause : ending.cause) }
 
+/** Waits for one element. The caller must be uninterruptible until it has seen to the claim's end. */
+const awaitElement = (
+  engine: Engine,
+  queue: StoredQueue,
+  maxAttempts: number,
+  restore: <A, E>(effect: Effect.Effect<A, E>) => Effect.Effect<A, E>
+): Effect.Effect<Taken, ServiceError> => {
+  const given = Deferred.makeUnsafe<Taken, ServiceError>()
+  let taken: Taken | null = null
+  const answer = (exit: Exit.Exit<Taken, ServiceError>): void => {
+    fetcher.consumers.delete(taker)
+    Deferred.doneUnsafe(given, exit)
+  }
+  const taker: Consumer = {
+    maxAttempts,
+    maxRunning: 0,
+    countFree: () => 1,
+    start: (one) => answer(Exit.succeed(taken = one)),
+    fail: (error) => answer(Exit.fail(error))
+  }
+  const fetcher = engine.join(queue, taker)
+  return Effect.onInterrupt(restore(Effect.onExit(Deferred.await(given), () => Effect.yieldNow)), () => {
+    fetcher.consumers.delete(taker)
+    fetcher.wake()
+    return taken === null ? Effect.void : Effect.asVoid(engine.end(taken.claim, { _tag: "Released" }).tried)
+  })
+}
+
 export const makeTake = (engine: Engine): Take => (queue, options) =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function*(restore) {
-    const { claim, element } = yield* engine.take(queue, options.maxAttempts, restore)
+    const { claim, element } = yield* awaitElement(engine, queue, options.maxAttempts, restore)
     const { attempts } = claim
     yield* Effect.addFinalizer((exit) =>
-      Effect.onExit(endingOf(exit, element, attempts, options), (ending) => engine.end(claim, orRetry(ending, exit)))
+      Effect.onExit(
+        endingOf(exit, element, attempts, options),
+        (ending) => Effect.asVoid(engine.end(claim, orRetry(ending, exit)).tried)
+      )
     )
     // Handlers tell by this number that an element may have run before.
     return { id: element.id, attempts: attempts + (claim.excused ?? 0), element: element.element }

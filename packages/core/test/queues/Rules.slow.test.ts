@@ -77,8 +77,7 @@ describe("a worker", () => {
     assert.deepStrictEqual([shop.drain(), runs[2]?.node], [[0, 1], cut])
   })
 
-  // fails-with: queue-accepts-late-result
-  it("cannot commit once its claim is gone", () => {
+  it("is stopped once its claim is gone", () => {
     const shop = new Shop({}, sole)
     shop.add(1)
     shop.work("n1", () => Effect.sleep(1000), { concurrency: 2 })
@@ -101,7 +100,7 @@ describe("a worker", () => {
     }
   })
 
-  // fails-with: queue-commit-harms-neighbours, queue-drops-riders
+  // fails-with: queue-commit-harms-neighbours, queue-drops-carried-writes
   it("fails only the job whose commit is refused", () => {
     const shop = new Shop({ attempts: 1 }, sole)
     const large = "x".repeat(900_000)
@@ -128,7 +127,7 @@ describe("a worker", () => {
 })
 
 describe("a backlog", () => {
-  // fails-with: queue-has-no-lanes, queue-settles-apart
+  // fails-with: queue-settles-apart
   it.each([[1, 300, 1.3], [16, 1600, 0.15]])(
     "is shared by replicas, in few log entries",
     (concurrency, jobs, entriesPerJob) => {
@@ -145,18 +144,13 @@ describe("a backlog", () => {
     }
   )
 
-  // fails-with: queue-riders-conflict, queue-sum-drops-increments
-  it("keeps sharing txns if all jobs commit to one counter, and keeps claiming if they set one key", () => {
+  // fails-with: queue-sum-drops-increments
+  it("keeps sharing txns if all jobs commit to one counter, and stores them singly if they set one key", () => {
     const drainWith = (op: Op) => {
       const shop = new Shop({}, sole)
-      let refusedClaims = 0
-      shop.adapt = (kv) => ({
-        ...kv,
-        txn: (txn) => Effect.tapError(kv.txn(txn), () => Effect.sync(() => txn.else && refusedClaims++))
-      })
       shop.add(160)
       shop.work("n1", ({ commit }) => Effect.sync(() => commit(op)), { concurrency: 16 })
-      assert.deepStrictEqual([shop.drain().length, shop.runs.length, refusedClaims], [160, 160, 0])
+      assert.deepStrictEqual([shop.drain().length, shop.runs.length], [160, 160])
       return shop.list("sent")[0]!
     }
     const { value, version } = drainWith(Op.increment("sent", { by: 2 }))
@@ -172,6 +166,17 @@ describe("a backlog", () => {
     shop.work("n2", () => Effect.void, { concurrency: 4 })
     shop.cluster.run(4000)
     assert.lengthOf(shop.runs, 300)
+  })
+
+  // fails-with: queue-limit-never-wakes
+  it("goes on under maxRunning when the job of a closing worker ends", () => {
+    const shop = new Shop()
+    shop.add(2)
+    const first = shop.work("n1", () => Effect.sleep(2000), { maxRunning: 1 })
+    shop.cluster.run(500)
+    shop.work("n2", () => Effect.void, { maxRunning: 1 })
+    shop.cluster.together(() => first.interruptUnsafe())
+    assert.deepStrictEqual([shop.drain(), shop.findNeighbours(shop.runs[0]!)], [[0, 1], []])
   })
 
   // fails-with: queue-cancel-scans
@@ -211,7 +216,21 @@ describe("a full disk", () => {
     assert.isEmpty(shop.list("queue/"))
   })
 
-  // fails-with: overdraft-has-no-limit
+  // fails-with: full-disk-accepts-claimed-adds, full-disk-forgets-store-claims
+  it("refuses an add that carries a claim, and accepts only a fixed amount of claims", () => {
+    const shop = new Shop({}, sole)
+    shop.add(200)
+    const { id: lease } = shop.call((_, kv) => kv.leases.grant({ ttl: "1h" }))
+    const then = shop.call((queue) => queue.ops(200))
+    fill(shop)
+    const usual = { queue: "queue/q", now: 9e14, maxRunning: 0, suspects: "stop", sole: false, after: [] }
+    const claim = { ...usual, lease, limit: 20, claimant: "x".repeat(1000) }
+    const send = (txn: object) => shop.call((_, kv) => Effect.isSuccess(kv.txn(txn)))
+    assert.isFalse(send({ then, claim }))
+    assert.lengthOf(Array.from({ length: 10 }, () => send({ claim })).filter(Boolean), 6)
+  })
+
+  // fails-with: full-disk-allowance-has-no-limit
   it("accepts only a fixed amount of txns that look like claims", () => {
     const shop = new Shop({}, sole)
     fill(shop)

@@ -2,6 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, Schema, Stream } from "effect"
 import { DistKv, type Job, JobQueue, Op, type QueueOptions, type WorkOptions } from "../../src/index.ts"
+import type { RunningWorker } from "../../src/jobs/worker/Worker.ts"
 import { SimCluster, type SimClusterOptions } from "../../src/testing/world/SimCluster.ts"
 
 export interface Run {
@@ -15,6 +16,8 @@ export interface Run {
 export class Shop {
   readonly cluster: SimCluster
   readonly runs: Array<Run> = []
+  /** The worker that was started last. */
+  worker: RunningWorker | null = null
   /** Changes the store that later calls and workers get. */
   adapt = (kv: DistKv["Service"]): DistKv["Service"] => kv
   private readonly options: QueueOptions
@@ -54,7 +57,8 @@ export class Shop {
       return Effect.ensuring(Effect.suspend(() => body(job)), Effect.sync(() => run.end = cluster.now))
     }
     const worker = this.use((queue) => queue.work(handle, { leaseTtl: 2000, ...options }), name)
-    return cluster.fork(node, Effect.scoped(Effect.andThen(worker, Effect.never)))
+    const noted = Effect.map(worker, (started) => this.worker = started as RunningWorker)
+    return cluster.fork(node, Effect.scoped(Effect.andThen(noted, Effect.never)))
   }
 
   /** Cuts a node's power, and starts it again without workers. */

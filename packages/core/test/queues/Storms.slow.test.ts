@@ -4,16 +4,20 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { makePrng } from "../../src/testing/world/Prng.ts"
+import { checkClaims } from "./ClaimRules.ts"
 import { runOlderWorker } from "./OlderWorker.ts"
 import { Shop } from "./Shop.ts"
 
 const featuresOfThirdRelease = 2 * feature.wideSnapshots - 1
 
-const runStorm = (seed: number) => {
+const maxRunning = 5
+
+/** With `isControlled`, all members and workers are new, and use pauses, priorities and `maxRunning`. */
+const runStorm = (seed: number, isControlled: boolean) => {
   const { chance, int, pick } = makePrng(seed)
   const shop = new Shop({ attempts: 100, backoff: 50 }, {
     seed,
-    features: pick([featuresOfThirdRelease, ownFeatures]),
+    features: isControlled ? ownFeatures : pick([featuresOfThirdRelease, ownFeatures & ~feature.level, ownFeatures]),
     fuzz: seed % 2 === 0 ? { preemptEvery: int(20, 200) } : undefined,
     clocks: () => ({ wallOffsetMs: int(-3000, 3000), rate: int(98, 102) / 100 })
   })
@@ -25,17 +29,20 @@ const runStorm = (seed: number) => {
     const data = serial++
     if (chance(0.2)) yield* kv.txn({ then: yield* queue.ops(data) })
     else {
-      const { id } = yield* queue.add(data, { delay: pick([0, 0, 700]) })
+      const { id } = yield* queue.add(data, { delay: pick([0, 0, 700]), priority: isControlled ? int(1, 5) : 3 })
       if (chance(0.1) && (yield* queue.cancel(id))) return cancelled.push(data)
     }
     return acknowledged.push(data)
   }))
   const handle = () => Effect.delay(chance(0.15) ? Effect.fail("no") : Effect.void, chance(0.03) ? 3000 : int(0, 200))
   const start = (id: string) =>
-    id === "n3" && chance(0.6) ? cluster.fork(id, runOlderWorker) : shop.work(id, handle, { concurrency: int(1, 8) })
+    !isControlled && id === "n3" && chance(0.6)
+      ? cluster.fork(id, runOlderWorker)
+      : shop.work(id, handle, { concurrency: int(1, 8), ...isControlled && { maxRunning } })
   const workers = new Map(cluster.ids.map((id) => [id, start(id)]))
   for (let round = 0; round < 10; round++) {
     for (let n = int(5, 40); n > 0; n--) cluster.fork(pick(cluster.ids), Effect.delay(produce, int(0, 300)))
+    if (isControlled) cluster.fork(pick(cluster.ids), shop.use((queue) => round % 3 === 0 ? queue.pause : queue.resume))
     cluster.run(int(50, 400))
     const victim = (chance(0.4) ? cluster.leader() : null) ?? pick(cluster.ids)
     const fault = pick(["kill", "kill", "isolate", "isolate", "close"])
@@ -48,13 +55,17 @@ const runStorm = (seed: number) => {
     if (round === 5) cluster.network.announced = ownFeatures
   }
   cluster.run(6000)
+  shop.call((queue) => queue.resume)
   return { shop, acknowledged, cancelled }
 }
 
-it.each(listSeeds(isFull ? 100 : 2))("seed %i: no job is lost, and each commits once", (seed) => {
-  const { acknowledged, cancelled, shop } = runStorm(seed)
+const storms = listSeeds(isFull ? 100 : 2).flatMap((seed) => [[seed, false], [seed, true]] as const)
+
+// fails-with: claim-ignores-pause, claim-ignores-priority, claim-exceeds-max-running
+it.each(storms)("seed %i: no job is lost, and each commits once (controlled: %s)", (seed, isControlled) => {
+  const { acknowledged, cancelled, shop } = runStorm(seed, isControlled)
   shop.drain()
-  // A job that three faults in a row have hit is kept as failed.
+  // A job that four faults in a row have hit is kept as failed.
   for (const { cause, id } of shop.call((queue) => queue.failed()).jobs) {
     assert.include(cause, "while it ran alone")
     shop.call((queue) => queue.retry(id))
@@ -66,4 +77,5 @@ it.each(listSeeds(isFull ? 100 : 2))("seed %i: no job is lost, and each commits 
   const doubles = shop.runs.filter((run) => shop.findNeighbours(run).some(({ data }) => data === run.data))
   assert.deepStrictEqual(doubles, [], "I122: one handler at a time")
   assert.deepStrictEqual(shop.list("queue/"), [], "I123: no key is left")
+  if (isControlled) assert.notInclude(Object.values(checkClaims(shop.cluster, maxRunning)), 0, "each rule was tried")
 })

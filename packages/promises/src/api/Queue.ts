@@ -130,7 +130,7 @@ export interface Queue<A, In = A> {
   readonly name: string
   /** Resolves when a majority of the cluster has the job. */
   readonly add: (
-    data: In | (undefined extends In ? void : never),
+    data: In,
     options?: JobOptions & Abortable
   ) => Promise<AddedJob>
   /** No replica starts a job until `resume`. Running jobs go on, and new ones can be added. */

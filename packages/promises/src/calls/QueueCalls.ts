@@ -47,7 +47,7 @@ export const makeQueueCall =
       : openQueue(kv, name, second as StandardSchema<In, A> | undefined, third, clockChecks)
     return {
       name,
-      add: (data, options) => runner.call("write", options, (rest) => calls.add(data as In, rest)),
+      add: (data, options) => runner.call("write", options, (rest) => calls.add(data, rest)),
       pause: (options) => runner.call("write", options, withoutOptions(calls.pause)),
       resume: (options) => runner.call("write", options, withoutOptions(calls.resume)),
       addMany: (jobs, options) => runner.call("write", options, (rest) => withoutOptions(calls.addMany(jobs))(rest)),

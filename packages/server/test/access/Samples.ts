@@ -39,7 +39,19 @@ const ranges = (sample: (range: Range, query: string) => Sample, all: Range = { 
   ]
 }
 
+export const claim = {
+  lease: null,
+  limit: 1,
+  now: 0,
+  maxRunning: 0,
+  suspects: "stop",
+  sole: false,
+  claimant: "{}",
+  after: []
+}
+
 const txns: ReadonlyArray<Sample> = [
+  write("/v1/txn", { body: { claim: { ...claim, queue: "AREA/q" } } }),
   read("/v1/txn", { body: { if: [{ key, target: "value", op: "<", operand: value }] } }),
   read("/v1/txn", { body: { if: [{ key, target: "version", op: "=", operand: 1 }] } }),
   ...ranges((empty) => read("/v1/txn", { body: { if: [{ empty }] } })),

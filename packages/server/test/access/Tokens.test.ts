@@ -7,6 +7,7 @@ import { RemoteDistKv } from "../../src/client.ts"
 import { assertProblem } from "../http/Harness.ts"
 import { exchange, head, open, type RawConnection } from "../http/RawClient.ts"
 import { onGuarded, operator } from "./Guarded.ts"
+import { claim } from "./Samples.ts"
 
 const bearer = (token: string): string => `Authorization: Bearer ${token}`
 
@@ -165,6 +166,7 @@ describe("to other tokens, admins apart", () => {
           ask(other, `POST /v1/leases/${lease}/keepalive`),
           ask(other, `PUT /v1/kv/k?lease=${lease}`),
           ask(other, "POST /v1/txn", { body: { then: [{ set: { key: "k", value: "", lease } }] } }),
+          ask(other, "POST /v1/txn", { body: { claim: { ...claim, queue: "q", lease } } }),
           ask(other, "POST /v1/locks/l", { body: { lease } }),
           ask(other, "POST /v1/elections/e", { body: { lease, value: "" } })
         ])

@@ -1,7 +1,9 @@
 /** A job that this process has claimed. */
+import type { Effect } from "effect"
 import type { Entry } from "../../domain/Entry.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { type Ready, readyOf } from "../../formats/JobRecord.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
 import type { StoredQueue } from "../Layout.ts"
 
 /** `attempts` includes this one. */
@@ -42,3 +44,6 @@ export const findHungKey = ({ id, queue, revision }: Claim): string => `${queue.
 
 /** For log lines. */
 export const nameClaim = ({ id, queue }: Claim): string => JSON.stringify(queue.element + id)
+
+export const warnOfFailedJob = (claim: Claim, cause: string): Effect.Effect<void> =>
+  warnSparingly(claim.queue.kv, `${claim.queue.base} failed`, `giving up on ${nameClaim(claim)}: ${cause}`)

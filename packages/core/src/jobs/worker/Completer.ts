@@ -49,15 +49,15 @@ const guardUntouched = (claim: Claim): Guards => [
 const isRefusal = (error: ServiceError): boolean =>
   !isTransient(error) && error._tag !== "StorageFull" && !("denied" in error && error.denied === "Unauthorized")
 
-/** One try. It returns the ending that it has sent in the end. */
+/** One try. If the store refuses a part of the ending, it sends what is left. */
 export const storeEnding = (
   claim: Claim,
   ending: Ending,
   send: (write: Write) => Effect.Effect<boolean, ServiceError>
-): Effect.Effect<Ending, ServiceError> =>
+): Effect.Effect<unknown, ServiceError> =>
   Effect.flatMap(wallTime, (now) => {
     const then = [...listChanges(claim, ending, now), Op.delete(claim.queue.claim + claim.id)]
-    // A job that is returned after its claim was lost keeps that loss. A mark may have an unknown revision.
+    // A job that is returned after its claim was lost keeps that loss. After a mark, `readyRevision` may be outdated.
     const triesHeld = ending._tag === "Released" || claim.mark !== null
     const sent = Effect.flatMap(
       send({ if: triesHeld ? guardHeld(claim) : guardUntouched(claim), then }),
@@ -66,7 +66,7 @@ export const storeEnding = (
           ? Effect.void
           : send({ if: triesHeld ? guardUntouched(claim) : guardHeld(claim), then })
     )
-    return Effect.catch(Effect.as(sent, ending), (error) => {
+    return Effect.catch(sent, (error) => {
       const reduced = reduceEnding(ending, error)
       if (reduced !== null) return storeEnding(claim, reduced, send)
       return ending._tag === "Completed" && ending.commit !== undefined && isRefusal(error)
@@ -75,7 +75,7 @@ export const storeEnding = (
     })
   })
 
-/** A marked job keeps its claim, but is stored as if it had been returned. So the end of its process costs it nothing. */
+/** A marked job keeps its claim, but is stored as if it had been returned. So a kill costs it nothing. */
 export const storeMark = Effect.fnUntraced(function*(claim: Claim, isWanted: boolean): Effect.fn.Return<void> {
   if (claim.isEnding) return
   const { queue } = claim

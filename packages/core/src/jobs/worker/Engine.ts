@@ -13,11 +13,10 @@ import { textOf } from "../../formats/JobRecord.ts"
 import { describeExhaustion, isLastChance, isSuspect } from "../../formats/JobState.ts"
 import { LockHolder, maxHostLength } from "../../recipes/Holder.ts"
 import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
-import { warnSparingly } from "../../requests/Warnings.ts"
 import { acquireJobWatches, type JobWatches } from "../JobWatches.ts"
 import { decodeElement, type Element, readWallTime, type StoredQueue } from "../Layout.ts"
 import { findCarriers, makeSharedTxn, type SharedTxn, type Write } from "../SharedTxns.ts"
-import { type Claim, nameClaim } from "./Claim.ts"
+import { type Claim, warnOfFailedJob } from "./Claim.ts"
 import { keepTrying, storeEnding } from "./Completer.ts"
 import type { Ending } from "./Ending.ts"
 import { Fetcher } from "./Fetcher.ts"
@@ -103,18 +102,15 @@ export class Engine {
    * ends after the first try, and `stored` after the last.
    */
   end(claim: Claim, ending: Ending, freeSlot?: () => void): Record<"tried" | "stored", Effect.Effect<unknown>> {
-    const { base, kv } = claim.queue
-    const fetcher = this.queues.get(base)?.fetcher
+    const fetcher = this.queues.get(claim.queue.base)?.fetcher
     const tried = Deferred.makeUnsafe<void>()
     claim.isEnding = true
     const send = (write: Write) => this.sharedTxn(freeSlot ? { ...write, carrier: fetcher, freeSlot } : write)
     const store = Effect.tapError(storeEnding(claim, ending, send), () => Deferred.done(tried, Exit.void))
-    const fiber = this.fork(Effect.flatMap(keepTrying(claim.queue, "store the end of a job", store), (stored) => {
+    const fiber = this.fork(Effect.map(keepTrying(claim.queue, "store the end of a job", store), () => {
       fetcher?.held.remove(claim)
       // The job is the next one again, also before the watch has reported it.
-      if (stored._tag === "Released") fetcher?.searchAgain()
-      if (stored._tag !== "Failed") return Effect.void
-      return warnSparingly(kv, `${base} failed`, `giving up on ${nameClaim(claim)}: ${stored.cause}`)
+      if (ending._tag === "Released") fetcher?.searchAgain()
     }))
     this.endings.add(fiber)
     fiber.addObserver(() => {
@@ -130,6 +126,7 @@ export class Engine {
       fetcher.held.add(claim)
       this.isolation.enter(claim)
       const ending = this.give(fetcher, claim)
+      if (ending?._tag === "Failed") this.fork(warnOfFailedJob(claim, ending.cause))
       if (ending !== null) this.end(claim, ending)
     }
   }

@@ -13,7 +13,7 @@ import { type StoredQueue, wallTime } from "../Layout.ts"
 import { checkCloseOptions, type WorkTerms } from "../Options.ts"
 import type { JobSource } from "../Producer.ts"
 import { Attempt, type AttemptParts, type Handler, stopMs } from "./Attempt.ts"
-import { findHungKey, nameClaim } from "./Claim.ts"
+import { findHungKey, nameClaim, warnOfFailedJob } from "./Claim.ts"
 import { keepTrying, storeMark } from "./Completer.ts"
 import type { Ending } from "./Ending.ts"
 import { type Consumer, type Engine, makeEngine, type Taken } from "./Engine.ts"
@@ -102,24 +102,15 @@ class Worker<A, R> implements AttemptParts<A, R>, Consumer {
   }
 
   onExhausted({ claim, element }: Taken, cause: string): void {
-    this.report({ claim: { ...claim, attempts: claim.attempts - 1 }, element }, new Error(cause), cause, false)
+    this.callOnError({ claim: { ...claim, attempts: claim.attempts - 1 }, element }, new Error(cause), false)
   }
 
-  /** The engine logs a job's last failure. */
-  report({ claim, element: { element: data, id } }: Taken, error: unknown, cause: string, willRetry: boolean): void {
-    const { onError } = this.terms
-    if (onError !== undefined) {
-      const call = Effect.suspend(() => onError(error, { id, data, attempt: claim.attempts, willRetry }))
-      this.fork(
-        Effect.forkDetach(
-          Effect.catchCause(call, (failure) => Effect.logError(`onError has failed for ${nameClaim(claim)}`, failure))
-        )
-      )
-    } else if (willRetry) {
-      this.warn(
-        "retry",
-        `attempt ${claim.attempts} at ${nameClaim(claim)} has failed, and it will be retried: ${cause}`
-      )
+  report(taken: Taken, error: unknown, cause: string, willRetry: boolean): void {
+    const { claim } = taken
+    this.callOnError(taken, error, willRetry)
+    if (!willRetry) this.fork(warnOfFailedJob(claim, cause))
+    else if (this.terms.onError === undefined) {
+      this.warn("retry", `attempt ${claim.attempts} at ${nameClaim(claim)} has failed, and will be retried: ${cause}`)
     }
   }
 
@@ -161,6 +152,16 @@ class Worker<A, R> implements AttemptParts<A, R>, Consumer {
           engine.fork(keepTrying(queue, "note the end of a handler", queue.kv.txn({ then: [Op.delete(key)] })))
         )
       )
+    )
+  }
+
+  private callOnError({ claim, element: { element: data, id } }: Taken, error: unknown, willRetry: boolean): void {
+    const { onError } = this.terms
+    if (onError === undefined) return
+    Effect.suspend(() => onError(error, { id, data, attempt: claim.attempts, willRetry })).pipe(
+      Effect.catchCause((failure) => Effect.logError(`onError has failed for ${nameClaim(claim)}`, failure)),
+      Effect.forkDetach,
+      this.fork
     )
   }
 

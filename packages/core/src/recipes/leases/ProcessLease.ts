@@ -69,7 +69,7 @@ const keepAlive = (kv: DistKv["Service"], tenure: Tenure, isUsed: () => boolean)
   return Effect.raceFirst(keepRenewing, keepDoubting)
 }
 
-/** A full store grants a lease only with a claim (`raft/space/FullDiskAllowance.ts`). No element has the id of this one. */
+/** A full store grants a lease only with a claim (`raft/space/FullDiskAllowance.ts`). No job has the id of this one. */
 const grantWithClaim = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   claimPrefix: string,

@@ -95,7 +95,7 @@ export const executeTxn = (
   return { succeeded, responses, changes, sets }
 }
 
-/** The operations of the first branch, and then the sets of the claim, which depend on what those have left in `now`. */
+/** The operations of the first branch, and then the sets of the claim, which see what those have left in `now`. */
 function* listHeld(
   { claim, whenHeld }: CommandOf<"GuardedTxn">,
   before: StoredEntries,

@@ -1,6 +1,14 @@
 /** `take`: waits for a claim, and ends it according to how the taker's scope closes. */
 import type { ServiceError } from "@distkv/core"
-import type { Consumer, Element, Ending, Engine, StoredQueue, Taken } from "@distkv/core/internal"
+import {
+  type Consumer,
+  type Element,
+  type Ending,
+  type Engine,
+  type StoredQueue,
+  type Taken,
+  warnOfFailedJob
+} from "@distkv/core/internal"
 import { Cause, Deferred, Duration, Effect, Exit, Predicate, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 
@@ -69,9 +77,10 @@ export const makeTake = (engine: Engine): Take => (queue, options) =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function*(restore) {
     const { claim, element } = yield* awaitElement(engine, queue, options.maxAttempts, restore)
     const { attempts } = claim
+    const warn = (ending: Ending) => ending._tag === "Failed" ? warnOfFailedJob(claim, ending.cause) : Effect.void
     yield* Effect.addFinalizer((exit) =>
       Effect.onExit(
-        endingOf(exit, element, attempts, options),
+        Effect.tap(endingOf(exit, element, attempts, options), warn),
         (ending) => Effect.asVoid(engine.end(claim, orRetry(ending, exit)).tried)
       )
     )

@@ -118,7 +118,7 @@ export class Overloaded extends Schema.TaggedError<Overloaded>()("Overloaded", {
   }
 }
 
-/** Free disk space is below the reserve. Deletes are still accepted. */
+/** The disk or its quota is full, or too nearly so for a cache entry or a new job. Deletes are still accepted. */
 export class StorageFull
   extends Schema.TaggedError<StorageFull>()("StorageFull", detail, { httpApiStatus: httpStatus.StorageFull })
 {

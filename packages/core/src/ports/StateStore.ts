@@ -229,6 +229,11 @@ export interface StateSpace {
   readonly reusableBytes: number
   /** Kept for readers of snapshots and copies until they end. */
   readonly lentBytes: number
+  /**
+   * How much more the events of the history take than the most that a cut leaves of them. It is negative in a young
+   * store. Without this field, caches and new jobs are refused only when all writes are.
+   */
+  readonly historySurplusBytes?: number | undefined
   readonly reserveBytes: number
   /** The limit of `usedBytes`; null if there is none. */
   readonly quotaBytes: number | null

@@ -157,6 +157,11 @@ export class Environment {
     return [...this.tables.values()]
   }
 
+  /** Those of them whose names match. */
+  findRows(names: RegExp): ReadonlyArray<Rows> {
+    return [...this.tables].filter(([name]) => names.test(name)).map(([, rows]) => rows)
+  }
+
   rows(name: string): Rows {
     let rows = this.tables.get(name)
     if (rows === undefined) {

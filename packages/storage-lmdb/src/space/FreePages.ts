@@ -41,6 +41,7 @@ export class FreePages {
   private readonly environment: Environment
   /** Null after a commit, until it is asked for. */
   private used: number | null = null
+  private history: number | null = null
   /** An upper estimate of all bytes that were freed while there were pins. */
   private freed = 0
   /** Oldest first. */
@@ -57,6 +58,11 @@ export class FreePages {
 
   get usedBytes(): number {
     return this.used ??= countUsedBytes(this.environment.allRows)
+  }
+
+  /** The part of `usedBytes` for the events of both generations, without their large values. */
+  get historyBytes(): number {
+    return this.history ??= countUsedBytes(this.environment.findRows(/^history\b/))
   }
 
   get pinnedBytes(): number {
@@ -91,6 +97,7 @@ export class FreePages {
     const wasPinned = this.pins.size > 0
     return () => {
       this.used = null
+      this.history = null
       const added = this.usedBytes - usedBytes
       const grown = this.environment.fileBytes - fileBytes
       const unused = Math.min(this.freeBeforeLast, freeBytes, this.freeBytes)

@@ -7,6 +7,7 @@
 import { SnapshotUnwritten, type StateSpace } from "@distkv/core"
 import type { DiskFunctions } from "../io/Disk.ts"
 import type { Batch, Environment } from "../lmdb/Environment.ts"
+import { linkBytes } from "../tables/Links.ts"
 import { FreePages } from "./FreePages.ts"
 
 export interface VolumeOptions {
@@ -66,7 +67,8 @@ export class Volume {
     const { free: freeBytes, options: { quotaBytes, reserveBytes } } = this
     const { pageBytes, pinnedBytes, reusableBytes, usedBytes } = this.pages
     const lentBytes = [...this.borrowers].reduce((sum, { bytes = 0 }) => sum + bytes, pinnedBytes)
-    return { freeBytes, usedBytes, reusableBytes, lentBytes, reserveBytes, quotaBytes, pageBytes }
+    const historySurplusBytes = this.pages.historyBytes - linkBytes
+    return { freeBytes, usedBytes, reusableBytes, lentBytes, historySurplusBytes, reserveBytes, quotaBytes, pageBytes }
   }
 
   /** Returns `left`, after borrowers have given way if need be. */

@@ -1,6 +1,6 @@
 /**
  * A leader's view of the disk space of all members. As room runs out, the history gives way first, then writes wait for
- * checkpoints, and at last only deletes are accepted.
+ * checkpoints, then caches and new jobs are refused (`Headroom.ts`), and at last only deletes are accepted.
  *
  * Invariant: data is accepted only if the leader and a quorum had room at their last report. An entry that no quorum
  * can store would block the deletes behind it.
@@ -11,6 +11,7 @@ import type { SpaceReport } from "../../domain/PeerMessage.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { majority } from "../rules/Quorum.ts"
+import { Headroom } from "./Headroom.ts"
 import { countBelowQuota, limitBacklog } from "./OwnSpace.ts"
 import { StalledFollowers } from "./StalledFollowers.ts"
 
@@ -30,6 +31,7 @@ export class ClusterSpace {
   refusal: string | null = null
   /** The history may take as much as the fullest voter has left. */
   historyBytes = Number.POSITIVE_INFINITY
+  readonly headroom: Headroom
   private readonly node: NodeState
   private readonly replication: Replication
   private readonly resume: () => void
@@ -47,12 +49,14 @@ export class ClusterSpace {
     this.resume = resume
     this.node = node
     this.replication = replication
+    this.headroom = new Headroom(node)
     this.stalled = new StalledFollowers(node, replication.progress)
     this.update()
   }
 
   /** True if writes must wait until a checkpoint shows whether there is room for them. */
   get holdsWrites(): boolean {
+    if (this.headroom.holdsWrites) return true
     return this.refusal === null ? this.node.log.totalBytes > this.logLimit : this.awaitsCut
   }
 
@@ -68,7 +72,7 @@ export class ClusterSpace {
   spareNewest(): boolean {
     const { machine: { revision }, now } = this.node
     if (this.spared.revision !== revision) this.spared = { revision, until: now + sparedMs }
-    return now < this.spared.until
+    return now < this.spared.until && !this.headroom.holdsWrites
   }
 
   /** A write is about to be refused. Returns true if it should wait instead, until the newest revision is cut. */
@@ -107,8 +111,11 @@ export class ClusterSpace {
       findInQuorum(({ checkpointed, room }) => limitBacklog(room) - log.bytesAfter(checkpointed))
     this.refusal = this.explain(findInQuorum(({ room }) => room) > 0)
     if (this.refusal === null) this.hadRoomAt = now
+    const rooms = collect(voters).map(({ room }) => Number.isFinite(room) ? room : own.room).sort((a, b) => b - a)
+    this.headroom.update(rooms[majority(voters.length) - 1] ?? own.room)
     const keepers = collect(membership.members.filter(({ standing }) => standing !== "learner").map(({ id }) => id))
-    this.historyBytes = Math.max(leastHistoryBytes, Math.min(own.room, ...keepers.map(({ room }) => room)))
+    const leastRoom = Math.min(own.room, ...keepers.map(({ room }) => room))
+    this.historyBytes = Math.max(leastHistoryBytes, Math.min(leastRoom, this.headroom.historyBytes))
     const { historyBytes, historyCutBytes } = machine.counters
     if (historyBytes - historyCutBytes > this.historyBytes) this.cutAt = now
     this.awaitsCut = now - Math.min(this.hadRoomAt, this.cutAt) < reliefMs

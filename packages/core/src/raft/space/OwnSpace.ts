@@ -45,6 +45,8 @@ const ownKinds: ReadonlySet<number> = new Set([commandKind.NoOp, commandKind.Con
 export class OwnSpace {
   /** True if the leader should hear of a change before the next regular report. */
   isNews = false
+  /** True if a write waits for the measurement after the next checkpoint. */
+  isCheckpointAwaited = false
   private readonly node: NodeState
   /** The bytes of entries that may still be taken: of any kind, and of those that add data. */
   private forLog = Number.POSITIVE_INFINITY
@@ -72,7 +74,7 @@ export class OwnSpace {
   get wantsCheckpoint(): boolean {
     const { diskSpace, log, machine } = this.node
     if (diskSpace.state === null) return false
-    return diskSpace.isFull || this.changesExceed(changesShare / 2) ||
+    return diskSpace.isFull || this.isCheckpointAwaited || this.changesExceed(changesShare / 2) ||
       log.bytesAfter(machine.checkpointed) > limitBacklog(this.room) / 2
   }
 
@@ -86,6 +88,7 @@ export class OwnSpace {
     const { node } = this
     const { checkpointed, isFull } = node.diskSpace
     this.isNews ||= space.isFull !== isFull || (space.state !== null && space.checkpointed !== checkpointed)
+    this.isCheckpointAwaited &&= space.checkpointed === checkpointed
     node.diskSpace = space
     if (space.state === null) return
     const { freeBytes, reserveBytes, reusableBytes } = space.state

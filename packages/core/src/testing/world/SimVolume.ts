@@ -87,6 +87,7 @@ export class SimVolume {
     if (freeBytes < 0) {
       this.observer?.broken("I77", `${disk.node} has written ${-freeBytes} bytes more than its disk holds`)
     }
-    return { ...nothing, freeBytes, usedBytes, reserveBytes: size.reserveBytes, quotaBytes: size.quotaBytes ?? null }
+    const { quotaBytes = null, reserveBytes } = size
+    return { ...nothing, freeBytes, usedBytes, historySurplusBytes: 0, reserveBytes, quotaBytes }
   }
 }

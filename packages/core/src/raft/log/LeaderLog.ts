@@ -97,6 +97,7 @@ export class LeaderLog {
     const { isOverrun, refusal } = this.space
     if (parts.permit !== undefined && !this.isPermitted(parts.permit, write)) return false
     if (this.copies.absorb(write)) return false
+    if (!this.space.headroom.admit(write)) return false
     if (refusal === null) this.allowance = null
     else if (!this.fitsFullDisk(write)) {
       if (this.space.giveUpNewest()) writes.park(write)

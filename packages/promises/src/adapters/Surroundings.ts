@@ -1,16 +1,22 @@
-/** The clock and the log of a store, which its public calls do not offer. */
+/** The clock, the log and the closing of a store, which its public calls do not offer. */
 import type { DistKv } from "../api/DistKv.ts"
 
 export interface Surroundings {
   /** The wall clock, with all that `advanceTime` has skipped. */
   readonly now: () => number
   readonly warn: (message: string) => void
+  /** The store's `close` waits for this work, within its timeout, before it refuses calls. It must not reject. */
+  readonly delayClose: (work: Promise<void>) => void
 }
 
 /** The adapters are a bundle of their own, so the symbol is a global one. */
 export const surroundingsKey: symbol = Symbol.for("distkv.surroundings")
 
 /** For an application's own wrapper of a store. */
-const plain: Surroundings = { now: () => Date.now(), warn: (message) => process.emitWarning(message) }
+const plain: Surroundings = {
+  now: () => Date.now(),
+  warn: (message) => process.emitWarning(message),
+  delayClose: () => undefined
+}
 
 export const findSurroundings = (kv: DistKv): Surroundings => Reflect.get(kv, surroundingsKey) ?? plain

@@ -24,6 +24,7 @@ export class Runner {
   started: Promise<unknown> = Promise.resolve()
   private readonly forkCall: Fork
   private readonly tasks = new Set<Task>()
+  private readonly delays = new Set<Promise<void>>()
   private calls = 0
   private onIdle: (() => void) | null = null
   private takesTasks = true
@@ -100,6 +101,12 @@ export class Runner {
     return task
   }
 
+  /** `close` takes calls until this work has ended, or its time is over. The work must not reject. */
+  delayClose(work: Promise<void>): void {
+    this.delays.add(work)
+    void work.then(() => this.delays.delete(work))
+  }
+
   noteStart(start: Promise<unknown>): void {
     this.started = this.started.then(() => start)
   }
@@ -123,6 +130,7 @@ export class Runner {
     const stopAll = (isHeld: boolean) =>
       Promise.all([...this.tasks].filter((task) => task.isHeld === isHeld).map((task) => task.stop(closedMeanwhile)))
     await Promise.race([late, stopAll(false)])
+    if (this.delays.size > 0) await Promise.race([late, Promise.all(this.delays)])
     this.takesCalls = false
     if (this.calls > 0) await Promise.race([late, new Promise<void>((resolve) => void (this.onIdle = resolve))])
     timer.interruptUnsafe()

@@ -137,11 +137,12 @@ const makeRunner = (
   return new Runner(adapt(Effect.runForkWith(context)), adapt(Effect.runForkWith(forCalls)))
 }
 
-const makeSurroundings = (context: Context.Context<never>): Surroundings => {
+const makeSurroundings = (context: Context.Context<never>, runner: Runner): Surroundings => {
   const clock = Context.get(context, Clock.Clock)
   return {
     now: () => clock.currentTimeMillisUnsafe(),
-    warn: (message) => void Effect.runForkWith(context)(Effect.logWarning(message))
+    warn: (message) => void Effect.runForkWith(context)(Effect.logWarning(message)),
+    delayClose: (work) => runner.delayClose(work)
   }
 }
 
@@ -175,7 +176,7 @@ export const start = async (
   // A span needs the fiber that direct calls do without.
   const twin = spans?.wrap(makeTwin({ ...started, direct: null }, runner, service)) ??
     makeTwin(started, runner, service)
-  Object.defineProperty(twin, surroundingsKey, { value: makeSurroundings(timed) })
+  Object.defineProperty(twin, surroundingsKey, { value: makeSurroundings(timed, runner) })
   return skipper === undefined
     ? Object.defineProperty(twin, "advanceTime", { value: refuseToSkip })
     : Object.assign(twin, { advanceTime: skipper.makeCall(started.kv, runner) })

@@ -1,5 +1,6 @@
 /** Effect's `Persistence`, for `PersistedCache` and `RequestResolver.persisted`: caches that all processes share. */
-import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp } from "@distkv/core"
+import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp, StorageFull } from "@distkv/core"
+import { cacheMark, warnSparingly } from "@distkv/core/internal"
 import { Array as Arr, Clock, Duration, Effect, Layer, Result, Schema } from "effect"
 import { Persistence } from "effect/persistence"
 import { deletePrefix } from "./internal/DeletePrefix.ts"
@@ -47,6 +48,16 @@ const readAll = (
           : Effect.fail(error))
     ), { concurrency: 8 }).pipe(Effect.map((chunks) => chunks.flat()))
 
+/** Deletes the values that a failed write should have replaced. The caller gets the error of that write. */
+const dropOutdated = (kv: DistKv["Service"], keys: ReadonlyArray<string>): Effect.Effect<void> =>
+  Effect.forEach(
+    Arr.chunksOf(keys, maxTxnOperations),
+    (chunk) => kv.txn({ then: chunk.map((key) => Op.delete(key)) }),
+    {
+      discard: true
+    }
+  ).pipe(Effect.catch(({ message }) => warnSparingly(kv, "outdated", `a cache may keep old values: ${message}`)))
+
 const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): Persistence.BackingPersistenceStore => {
   const keyOf = (key: string) => prefix + segment(key)
   const failsTo = (action: string, key: string) =>
@@ -59,7 +70,7 @@ const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): P
     Effect.flatMap(toJson(value), () => {
       const now = clock.currentTimeMillisUnsafe()
       const encoded = codec.encode({ expires: now + Duration.toMillis(ttl ?? Duration.infinity), value }, now)
-      return Effect.map(Effect.fromResult(encoded), ({ ttl, value }) => Op.set(keyOf(key), value, { ttl }))
+      return Effect.map(Effect.fromResult(encoded), ({ ttl, value }) => Op.set(keyOf(key), cacheMark + value, { ttl }))
     })
   return {
     get: (key) =>
@@ -78,12 +89,14 @@ const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): P
       encode([key, value, ttl]).pipe(
         Effect.flatMap(({ set }) => kv.set(set.key, set.value, { ttl: set.ttl })),
         Effect.asVoid,
+        Effect.tapError(() => dropOutdated(kv, [keyOf(key)])),
         failsTo("write", keyOf(key))
       ),
     setMany: (items) => {
       const lastOfEachKey = [...new Map(items.map((item) => [item[0], item])).values()]
       return Effect.forEach(lastOfEachKey, encode).pipe(
         Effect.flatMap((sets) => Effect.forEach(batchesOf(sets), (then) => kv.txn({ then }), { discard: true })),
+        Effect.tapError(() => dropOutdated(kv, lastOfEachKey.map(([key]) => keyOf(key)))),
         failsTo("write to", prefix)
       )
     },
@@ -104,6 +117,25 @@ export const layerBacking = (options?: PrefixOption): Layer.Layer<Persistence.Ba
     }))
   )
 
+/** `PersistedCache` fails a lookup whose result it cannot store. A full cache must only miss, so this logs instead. */
+const skipWritesWhenFull: Layer.Layer<Persistence.BackingPersistence, never, Persistence.BackingPersistence> = Layer
+  .effect(
+    Persistence.BackingPersistence,
+    Effect.map(Persistence.BackingPersistence, (backing) => {
+      const skip = Effect.catch((error: Persistence.PersistenceError) =>
+        error.cause instanceof StorageFull ? warnSparingly(backing, "full", error.message) : Effect.fail(error)
+      )
+      return {
+        make: (storeId) =>
+          Effect.map(backing.make(storeId), (store): Persistence.BackingPersistenceStore => ({
+            ...store,
+            set: (key, value, ttl) => skip(store.set(key, value, ttl)),
+            setMany: (items) => skip(store.setMany(items))
+          }))
+      }
+    })
+  )
+
 /** Provides `Persistence`. Default prefix: `persistence/`. */
 export const layer = (options?: PrefixOption): Layer.Layer<Persistence.Persistence, never, DistKv> =>
-  Layer.provide(Layer.fresh(Persistence.layer), layerBacking(options))
+  Layer.provide(Layer.fresh(Layer.provide(Persistence.layer, skipWritesWhenFull)), layerBacking(options))

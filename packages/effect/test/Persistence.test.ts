@@ -134,6 +134,16 @@ describe("persistence", () => {
       })
   )
 
+  it.effect("drops the values that a refused write should have replaced", () =>
+    Effect.gen(function*() {
+      const { store } = yield* open
+      const large = ["x".repeat(2 ** 20)]
+      yield* store.setMany([["a", {}, second], ["b", {}, second], ["c", {}, second], ["d", {}, second]])
+      yield* Effect.flip(store.set("a", large, second))
+      yield* Effect.flip(store.setMany([["b", large, second], ["c", { n: 1 }, second]]))
+      assert.deepStrictEqual(yield* store.getMany(["a", "b", "c", "d"]), [undefined, undefined, undefined, {}])
+    }))
+
   it.effect("refuses an object that is too large or not JSON", () =>
     Effect.gen(function*() {
       const { store } = yield* open

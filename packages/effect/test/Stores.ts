@@ -16,12 +16,12 @@ export interface Store {
   readonly other: Layer.Layer<DistKv>
 }
 
-const temporaryDirectory = Effect.acquireRelease(
+export const temporaryDirectory = Effect.acquireRelease(
   Effect.sync(() => fs.mkdtempSync(path.join(os.tmpdir(), "distkv-effect-"))),
   (directory) => Effect.sync(() => fs.rmSync(directory, { recursive: true, force: true }))
 )
 
-const anyPort = { host: "127.0.0.1", port: 0 }
+export const anyPort = { host: "127.0.0.1", port: 0 }
 
 const startNode = Effect.fnUntraced(function*(dataDir: string, member?: string) {
   const start = member === undefined ? { bootstrap: true } : { join: [member] }

@@ -30,12 +30,15 @@ export const checkChoice = <Choice extends string>(name: string, given: Choice, 
   throw invalid(`${name} must be one of: ${all.join(", ")}`)
 }
 
-const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const shortUnits = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const { d: day, h: hour, m: minute, s: second } = shortUnits
+const longUnits = { nano: 1e-6, micro: 1e-3, milli: 1, second, minute, hour, day, week: 7 * day }
 
+/** Reads the texts that the store's own calls read, such as "5m" and "5 minutes". Returns NaN for others. */
 const toMillis = (duration: Duration): number => {
   if (typeof duration === "number") return duration
-  const [, amount, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(duration) ?? []
-  return Number(amount) * units[unit as keyof typeof units]
+  const [, amount, short, long] = /^(\d+(?:\.\d+)?)(?:([a-z]+)|\s+([a-z]+?)s?)$/.exec(duration) ?? []
+  return Number(amount) * (shortUnits[short as keyof typeof shortUnits] ?? longUnits[long as keyof typeof longUnits])
 }
 
 const longestTtl = "3650d"

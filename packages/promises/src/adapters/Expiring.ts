@@ -22,12 +22,51 @@ export const encodeExpiring = (
   return { value: JSON.stringify({ key, deadline: now + ttl, value } satisfies Expiring), ttl }
 }
 
+/** The store refuses values that begin with this before all others (`core/src/formats/CacheMark.ts`). */
+const cacheMark = "\t\r \r\t"
+const maxValueBytes = 1024 * 1024
+/** The last field of an entry whose text is not escaped. */
+const jsonField = ',"json":'
+
+const isJson = (text: string): boolean => {
+  try {
+    JSON.parse(text)
+    return text.isWellFormed()
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Encodes a cache entry. JSON that would be too large once it is escaped is embedded as it is. Its deadline is then in
+ * `until`, and `deadline` is 0, so that 0.4.0 takes the entry for expired.
+ */
+export const encodeCached = (
+  key: string,
+  text: string,
+  lifeMs: number,
+  now: number
+): ReturnType<typeof encodeExpiring> => {
+  const { ttl, value } = encodeExpiring(key, text, lifeMs, now)
+  if (cacheMark.length + Buffer.byteLength(value) <= maxValueBytes || !isJson(text)) {
+    return { value: cacheMark + value, ttl }
+  }
+  const head = JSON.stringify({ key, deadline: 0, until: now + ttl }).slice(0, -1)
+  return { value: `${cacheMark}${head}${jsonField}${text}}`, ttl }
+}
+
+const parseExpiring = (text: string): Expiring => {
+  const found = JSON.parse(text) as Expiring & { readonly until?: number }
+  if (found.until === undefined) return found
+  return { key: found.key, deadline: found.until, value: text.slice(text.indexOf(jsonField) + jsonField.length, -1) }
+}
+
 /** Null if there is no entry, or if its time is over. */
 export const decodeExpiring = (entry: Entry | null | undefined, now: number): Expiring | null => {
   if (entry == null) return null
   let cause: unknown
   try {
-    const found = entry.json() as Expiring
+    const found = parseExpiring(entry.text())
     if (typeof found.deadline === "number") return found.deadline > now ? found : null
   } catch (error) {
     cause = error

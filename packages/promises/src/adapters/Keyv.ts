@@ -2,8 +2,10 @@
 import type { DistKv } from "../api/DistKv.ts"
 import type { Consistency, Duration, ReadOptions } from "../api/Keys.ts"
 import { checkArguments, checkChoice, invalid, readDuration } from "./Checks.ts"
-import { clearPrefix, decodeExpiring, encodeExpiring } from "./Expiring.ts"
+import { clearPrefix, decodeExpiring, encodeCached } from "./Expiring.ts"
+import { makeWarn, type Warn } from "./Failures.ts"
 import { toKeyPart } from "./Keys.ts"
+import { isOutage, OutdatedKeys } from "./OutdatedKeys.ts"
 import { findSurroundings } from "./Surroundings.ts"
 
 /** The options of `keyvStore`. */
@@ -57,6 +59,8 @@ class DistKvCache implements KeyvStore {
   readonly #now: () => number
   readonly #prefix: string
   readonly #ttlMs: number
+  readonly #warn: Warn
+  readonly #outdated: OutdatedKeys
   #freshness: ReadOptions
   #isVersion6 = false
 
@@ -67,6 +71,8 @@ class DistKvCache implements KeyvStore {
     this.#ttlMs = readDuration("ttl", ttl)
     checkChoice("consistency", consistency, ["stale", "lease", "linearizable"])
     this.#freshness = { consistency }
+    this.#warn = makeWarn(kv, prefix)
+    this.#outdated = new OutdatedKeys(async (place) => this.#noteWrite((await kv.delete(place)).revision), this.#warn)
   }
 
   /** Only Keyv 6 asks for this, before its first call. No argument tells the versions apart. */
@@ -76,19 +82,13 @@ class DistKvCache implements KeyvStore {
   }
 
   async get<Value>(key: string): Promise<Value | undefined> {
-    const entry = await this.#kv.get(this.#locate(key), this.#freshness)
-    return decodeExpiring(entry, this.#now())?.value as Value | undefined
+    const place = this.#locate(key)
+    if (this.#outdated.has(place)) return undefined
+    return decodeExpiring(await this.#kv.get(place, this.#freshness), this.#now())?.value as Value | undefined
   }
 
   async set(key: string, text: unknown, time?: number): Promise<boolean> {
-    if (typeof text !== "string") throw invalid("keyvStore stores text: give Keyv a serializer that returns a string")
-    const lifeMs = time == null ? this.#ttlMs : this.#isVersion6 ? time - Date.now() : time
-    if (lifeMs <= 0) await this.delete(key)
-    else {
-      const { ttl, value } = encodeExpiring(key, text, lifeMs, this.#now())
-      this.#noteWrite((await this.#kv.set(this.#locate(key), value, { ttl })).revision)
-    }
-    return true
+    return await this.#outdated.write(this.#locate(key), () => this.#set(key, text, time))
   }
 
   async has(key: string): Promise<boolean> {
@@ -96,9 +96,7 @@ class DistKvCache implements KeyvStore {
   }
 
   async delete(key: string): Promise<boolean> {
-    const { previous, revision } = await this.#kv.delete(this.#locate(key), { previous: true })
-    this.#noteWrite(revision)
-    return decodeExpiring(previous, this.#now()) !== null
+    return await this.#outdated.write(this.#locate(key), () => this.#delete(key))
   }
 
   getMany(keys: ReadonlyArray<string>): Promise<Array<unknown>> {
@@ -106,7 +104,7 @@ class DistKvCache implements KeyvStore {
   }
 
   setMany(entries: ReadonlyArray<NewEntry>): Promise<Array<boolean>> {
-    return mapInSteps(entries, ({ expires, key, ttl, value }) => this.set(key, value, expires ?? ttl))
+    return this.#writeMany(entries, ({ expires, key, ttl, value }) => this.#set(key, value, expires ?? ttl))
   }
 
   hasMany(keys: ReadonlyArray<string>): Promise<Array<boolean>> {
@@ -114,12 +112,17 @@ class DistKvCache implements KeyvStore {
   }
 
   async deleteMany(keys: ReadonlyArray<string>): Promise<Array<boolean> | boolean> {
-    const results = await mapInSteps(keys, (key) => this.delete(key))
+    const results = await this.#writeMany(keys.map((key) => ({ key })), ({ key }) => this.#delete(key))
     return this.#isVersion6 ? results : results.every(Boolean)
   }
 
   async clear(): Promise<void> {
-    this.#noteWrite(await clearPrefix(this.#kv, this.#locate("")))
+    try {
+      this.#noteWrite(await clearPrefix(this.#kv, this.#locate("")))
+    } catch (error) {
+      this.#warn("a cache could not be cleared", error)
+      throw error
+    }
   }
 
   /** It reads pages, so an iterator that is abandoned holds nothing. */
@@ -130,7 +133,7 @@ class DistKvCache implements KeyvStore {
       const { entries, more } = await this.#kv.list({ ...this.#freshness, prefix, after })
       for (const entry of entries) {
         const found = decodeExpiring(entry, this.#now())
-        if (found !== null) yield [found.key, found.value]
+        if (found !== null && !this.#outdated.has(entry.key)) yield [found.key, found.value]
       }
       after = more ? entries.at(-1)?.key : undefined
     } while (after !== undefined)
@@ -138,6 +141,42 @@ class DistKvCache implements KeyvStore {
 
   on(): this {
     return this
+  }
+
+  async #set(key: string, text: unknown, time: number | undefined): Promise<boolean> {
+    if (typeof text !== "string") throw invalid("keyvStore stores text: give Keyv a serializer that returns a string")
+    const lifeMs = time == null ? this.#ttlMs : this.#isVersion6 ? time - Date.now() : time
+    if (lifeMs <= 0) await this.#delete(key)
+    else {
+      const { ttl, value } = encodeCached(key, text, lifeMs, this.#now())
+      this.#noteWrite((await this.#kv.set(this.#locate(key), value, { ttl })).revision)
+    }
+    return true
+  }
+
+  async #delete(key: string): Promise<boolean> {
+    const { previous, revision } = await this.#kv.delete(this.#locate(key), { previous: true })
+    this.#noteWrite(revision)
+    return decodeExpiring(previous, this.#now()) !== null
+  }
+
+  /** Rejects only at the end, so that no key keeps its old value. In an outage, the remaining writes fail untried. */
+  async #writeMany<Item extends { readonly key: string }>(
+    items: ReadonlyArray<Item>,
+    write: (item: Item) => Promise<boolean>
+  ): Promise<Array<boolean>> {
+    let failure: Error | undefined
+    const results = await mapInSteps(
+      items,
+      (item) =>
+        this.#outdated.write(this.#locate(item.key), () => isOutage(failure) ? Promise.reject(failure) : write(item))
+          .catch((error: Error) => {
+            failure = error
+            return false
+          })
+    )
+    if (failure !== undefined) throw failure
+    return results
   }
 
   #locate(key: string): string {

@@ -96,3 +96,28 @@ it("lets two servers share a cache of cache-manager", async () => {
   await kv.advanceTime("1h")
   expect([await askB(), await askA()]).toEqual([2, 2])
 })
+
+it("stores nearly 1 MiB of JSON exactly, in a form that 0.4.0 misses, and smaller entries as 0.4.0 does", async () => {
+  const kv = await openMemory()
+  const store = keyvStore(withoutExpiry(kv))
+  const key = 'a,"json":'
+  const large = ` {"n": 1.0,"json":${JSON.stringify('"\\é'.repeat(174_700))}}\n`
+  await store.set(key, large, hour)
+  await store.set("b", '"small"', hour)
+  expect(await store.get(key) === large).toBe(true)
+  const [first, second] = (await kv.list()).entries.map((entry) => entry.json() as { deadline: number })
+  expect([first!.deadline, second]).toEqual([0, { key: "b", deadline: expect.any(Number), value: '"small"' }])
+  await rejection("InvalidRequest", store.set("c", '"'.repeat(600_000)))
+  await kv.advanceTime("1h")
+  expect(await store.has(key)).toBe(false)
+})
+
+it.each(["5 minutes", "1 minute", "1.5  hours", "2 weeks", "90000 millis", "3 days", "90 seconds"])(
+  "reads %j as the store does",
+  async (text) => {
+    const kv = await openMemory()
+    const ttl = text as "1s"
+    await Promise.all([keyvStore(kv, { ttl }).set("a", "1"), kv.set("plain", "", { ttl })])
+    expect((await kv.get("cache//a"))!.ttl).toBe((await kv.get("plain"))!.ttl)
+  }
+)

@@ -5,4 +5,4 @@ export { type FastifyRateLimitStore, fastifyRateLimitStore } from "./limits/Fast
 export { flexibleLimiter } from "./limits/Flexible.ts"
 export type { LimiterOptions } from "./limits/Options.ts"
 export { sessionStore, type SessionStoreOptions } from "./Sessions.ts"
-export { socketIoAdapter, type SocketIoAdapterOptions } from "./SocketIo.ts"
+export { socketIoAdapter, type SocketIoAdapterOptions } from "./sockets/SocketIo.ts"

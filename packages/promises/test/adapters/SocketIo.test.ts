@@ -7,11 +7,11 @@ import { socketIoAdapter } from "../../src/adapters/index.ts"
 import { type DistKv, DistKvError } from "../../src/index.ts"
 import { listen, listKeys, openMemory, readRevision, replaceCalls, waitFor } from "./Setup.ts"
 
-/** A server with one client. There are no heartbeats, so only greetings tell the servers of each other. */
+/** A server with one client. Heartbeats are rare, so greetings tell the servers of each other. */
 const serve = async (kv: DistKv, index: number) => {
   const http = createServer()
   const io = new Server(http, {
-    adapter: socketIoAdapter(kv, ClusterAdapterWithHeartbeat, { heartbeatInterval: "1h" })
+    adapter: socketIoAdapter(kv, ClusterAdapterWithHeartbeat, { heartbeatInterval: "50s" })
   })
   const client = connect(await listen(http), { transports: ["websocket"], forceNew: true, timeout: 60_000 })
   onTestFinished(async () => {
@@ -30,7 +30,7 @@ const serveThree = async (kv: DistKv, last: DistKv = kv) => {
   return all
 }
 
-it("delivers each broadcast once and in order, as one commit on one key", async () => {
+it("delivers each broadcast once and in order, and a loop of them as one commit", async () => {
   const kv = await openMemory()
   const all = await serveThree(kv)
   await all[0].io.timeout(60_000).fetchSockets()
@@ -38,7 +38,7 @@ it("delivers each broadcast once and in order, as one commit on one key", async 
   const sent = Array.from({ length: 50 }, (_, i) => i >> 1)
   for (const one of sent) all[0].io.emit("news", one)
   for (const { heard } of all) await waitFor(() => expect(heard).toEqual(sent))
-  expect([await readRevision(kv) - before, await listKeys(kv)]).toEqual([50, ["channel/%2F"]])
+  expect([await readRevision(kv) - before, await listKeys(kv)]).toEqual([1, ["channel/#all"]])
 })
 
 it("gives the clients of other servers the same data as its own", async () => {
@@ -77,6 +77,7 @@ it("logs a message that is too large, a foreign value and a failing listener, an
   const [a, b] = await serveThree(kv)
   b.io.on("task", () => expect.fail("a listener throws"))
   a.io.to("nobody").emit("news", "x".repeat(2 ** 20))
+  await waitFor(() => expect(warnings.join()).toContain("may not have reached"))
   await kv.set("channel/%2F", "not JSON")
   a.io.serverSideEmit("task")
   a.io.emit("news", "after")
@@ -105,4 +106,22 @@ it.each([false, true])("watches again after a failure; history is compacted: %s"
   a.io.emit("news", "second")
   await waitFor(() => expect(c.heard).toEqual(compacts ? ["second"] : ["first", "second"]))
   expect(warnings.join().includes("may be missed")).toBe(compacts)
+})
+
+it("acts on its own clients at once, and sends data as it was at the call", async () => {
+  const [a, b] = await serveThree(await openMemory())
+  const socket = a.io.sockets.sockets.get(a.client.id!)!
+  a.io.to("room").emit("news", "before")
+  a.io.socketsJoin("room")
+  expect(socket.rooms).toContain("room")
+  const reused = [1]
+  a.io.to("room").emit("news", reused)
+  reused.length = 0
+  a.io.socketsLeave("room")
+  a.io.to("room").emit("news", "after")
+  a.io.local.emit("news", "local")
+  a.io.disconnectSockets()
+  expect(socket.connected).toBe(false)
+  await waitFor(() => expect([a.client.connected, b.client.connected]).toEqual([false, false]))
+  expect([a.heard, b.heard]).toEqual([[[1], "local"], [[1]]])
 })

@@ -95,11 +95,17 @@ it("counts on locally after 250 ms, lets no other request wait, and returns to t
   expect(warnings.filter((line) => line.includes("this process alone"))).toHaveLength(1)
 })
 
-it("fails instead, if it is told to refuse", async () => {
-  const { hit } = makeLimiter((await makeSilent()).kv, 100, { whenUnavailable: "refuse" })
-  const [error] = await Promise.all([rejection("DeadlineExceeded", hit()), vi.advanceTimersByTimeAsync(250)])
-  expect(error.message).toContain("250 ms")
-})
+it.each([[undefined, 5000], [250, 250]])(
+  "fails instead if it must refuse: timeout %s waits %d ms",
+  async (timeout, ms) => {
+    const { answer, kv } = await makeSilent()
+    const { hit } = makeLimiter(kv, 100, { whenUnavailable: "refuse", timeout })
+    const [hits] = await Promise.all([hit(), vi.advanceTimersByTimeAsync(ms - 1).then(() => answer(1))])
+    expect(hits).toBe(1)
+    const [error] = await Promise.all([rejection("DeadlineExceeded", hit()), vi.advanceTimersByTimeAsync(ms)])
+    expect(error.message).toContain(`${ms} ms`)
+  }
+)
 
 it("ends a window during an outage too", async () => {
   const kv = await openMemory()

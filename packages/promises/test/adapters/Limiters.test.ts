@@ -126,3 +126,13 @@ it.each([{}, { duration: 0 }, { blockDuration: 3 * 3600 }])("rate-limiter-flexib
   expect((await limiter.consume("new")).isFirstInDuration).toBe(false)
   await rejection("InvalidRequest", limiter.consume("k", 0.5))
 })
+
+it("rate-limiter-flexible shares a penalty on a refused key", async () => {
+  const kv = await openMemory()
+  const make = () => new (flexibleLimiter(kv, flexible, patient))({ points: 1, duration: 3600 })
+  const limiter = make()
+  await expect(limiter.consume("k", 2)).rejects.toMatchObject({ consumedPoints: 2 })
+  await limiter.penalty("k", 10)
+  await limiter.penalty("k")
+  expect((await make().get("k"))!.consumedPoints).toBe(13)
+})

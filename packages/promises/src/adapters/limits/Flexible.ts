@@ -4,7 +4,11 @@ import { invalid } from "../Checks.ts"
 import { type Count, Counters } from "./Counters.ts"
 import type { LimiterOptions } from "./Options.ts"
 
-type StoreAbstract = new(settings: object) => { readonly points: number; readonly blockOnConsumed?: number }
+type StoreAbstract = new(settings: object) => {
+  readonly points: number
+  readonly blockOnConsumed?: number
+  penalty(name: string, points?: number, options?: object): Promise<unknown>
+}
 
 /**
  * A class of limiters for rate-limiter-flexible, which is the second argument. It takes the options of that library's
@@ -25,10 +29,22 @@ export const flexibleLimiter = <Settings, Limiter>(
   }
   // The library declares `RateLimiterStoreAbstract`, but exports only its subclasses.
   return class RateLimiterDistKv extends (Object.getPrototypeOf(RateLimiterMemcache) as StoreAbstract) {
-    _upsert(name: string, points: number, durationMs: number, replaces: boolean): Promise<Count> {
+    /** The library passes the options on to `_upsert`, which could not otherwise tell a penalty from a request. */
+    override penalty(name: string, points?: number, given?: object): Promise<unknown> {
+      return super.penalty(name, points, { ...given, isPenalty: true })
+    }
+
+    _upsert(
+      name: string,
+      points: number,
+      durationMs: number,
+      replaces: boolean,
+      given?: { readonly isPenalty?: true }
+    ): Promise<Count> {
       const key = counters.locate(name)
       const windowMs = durationMs > 0 ? durationMs : Infinity
       if (replaces) return counters.put(key, points, windowMs)
+      if (given?.isPenalty === true) return counters.add(key, points, windowMs, Infinity)
       return counters.add(key, points, windowMs, Math.max(this.points, this.blockOnConsumed ?? 0))
     }
 

@@ -4,7 +4,7 @@ import type { Duration } from "../../api/Keys.ts"
 export interface LimiterOptions {
   /** Limiters with the same prefix share their counters. Default: `limit/`. */
   readonly prefix?: string | undefined
-  /** How long a request waits for the store. Default: 250 ms. */
+  /** How long a request waits for the store. Default: 250 ms, or 5 s with `whenUnavailable: "refuse"`. */
   readonly timeout?: Duration | undefined
   /** Without an answer, `count` (the default) counts in this process alone, and `refuse` gives an error. */
   readonly whenUnavailable?: "count" | "refuse" | undefined

@@ -16,9 +16,10 @@ export class Patience {
   #unanswered = 0
   #warnedAt = -Infinity
 
-  constructor({ timeout = 250, whenUnavailable = "count" }: LimiterOptions, warn: (message: string) => void) {
-    this.#timeoutMs = readDuration("timeout", timeout, "60s")
+  constructor({ timeout, whenUnavailable = "count" }: LimiterOptions, warn: (message: string) => void) {
     this.#refuses = checkChoice("whenUnavailable", whenUnavailable, ["count", "refuse"]) === "refuse"
+    // A refusal fails the request, so that mode waits out a pause of the process or an election.
+    this.#timeoutMs = readDuration("timeout", timeout ?? (this.#refuses ? 5000 : 250), "60s")
     this.#warn = warn
   }
 

@@ -1,9 +1,9 @@
 /**
- * A store for express-session. It touches a session at every request, and each write stays in the history. So a write
- * adds a tenth to the session's life, and touches write nothing until that tenth is used up.
+ * A store for express-session and `@fastify/session`. The former touches a session at every request, and each write
+ * stays in the history. So a write adds a tenth to the session's life, and touches write nothing until that is used up.
  */
 import type { DistKv } from "../api/DistKv.ts"
-import type { Duration } from "../api/Keys.ts"
+import type { Duration, Entry } from "../api/Keys.ts"
 import { checkArguments, invalid, readDuration, toTtl } from "./Checks.ts"
 import { clearPrefix, decodeExpiring, encodeExpiring, type Expiring } from "./Expiring.ts"
 import { toKeyPart } from "./Keys.ts"
@@ -13,13 +13,16 @@ import { findSurroundings } from "./Surroundings.ts"
 export interface SessionStoreOptions {
   /** Default: `session/`. */
   readonly prefix?: string | undefined
-  /** How long an unused session lives if its cookie has no `maxAge`. Default: 1 day. */
+  /** How long an unused session lives if its cookie has no `maxAge`. A number means milliseconds. Default: 1 day. */
   readonly ttl?: Duration | undefined
 }
 
 interface Session {
   readonly cookie?: { readonly originalMaxAge?: number | false | null; readonly expires?: Date | string | false | null }
+  readonly __fastifySessionMetadata?: { readonly generation?: string }
 }
+
+type Change = ReturnType<typeof encodeExpiring> | null
 
 type Callback<A> = (error: Error | null, result?: A) => void
 
@@ -36,6 +39,17 @@ const needsWrite = ({ deadline }: Expiring, lifeMs: number, now: number): boolea
   const usedMs = toTtl(lifeMs * (1 + spare)) - (deadline - now)
   return Math.abs(usedMs) > lifeMs * spare
 }
+
+/** connect-redis counts `ttl` in seconds. As milliseconds, its usual values are very short, or no whole minutes. */
+const looksLikeSeconds = (ttl: number): boolean => ttl < 300_000 || ttl % 60_000 !== 0
+
+/** Returns the change that replaces a session of this generation. Its result is false if there is no such session. */
+const replaceGeneration =
+  (id: string, generation: string, next: Change, now: () => number) => (entry: Entry | null): [boolean, Change] => {
+    const current = decodeExpiring(entry, now())?.value as Session | undefined
+    const matches = current !== undefined && (current.__fastifySessionMetadata?.generation ?? id) === generation
+    return [matches, matches ? next : null]
+  }
 
 const makeCalls = (kv: DistKv, prefix: string, ttlMs: number): object => {
   const { now, warn } = findSurroundings(kv)
@@ -63,6 +77,13 @@ const makeCalls = (kv: DistKv, prefix: string, ttlMs: number): object => {
     })
   }
 
+  const compareAndSet = async (id: string, generation: string, session: Session): Promise<void> => {
+    const next = encodeExpiring(id, session, (readLife(session) ?? ttlMs) * (1 + spare), now())
+    const { result: isSaved } = await kv.modify(locate(id), replaceGeneration(id, generation, next, now))
+    if (isSaved) return
+    throw Object.assign(new Error("the session has ended, or another request has regenerated it"), { code: "ENOENT" })
+  }
+
   const mapAll = async <A>(f: (found: Expiring) => A): Promise<Array<A>> => {
     const results: Array<A> = []
     for await (const entry of kv.entries({ prefix })) {
@@ -80,6 +101,8 @@ const makeCalls = (kv: DistKv, prefix: string, ttlMs: number): object => {
     get: (id: string, done?: Callback<unknown>) => callBack(get(id), done),
     set: (id: string, session: Session, done?: Callback<void>) => callBack(set(id, session), done),
     touch: (id: string, session: Session, done?: Callback<void>) => callBack(touch(id, session), done),
+    compareAndSet: (id: string, generation: string, session: Session, done?: Callback<void>) =>
+      callBack(compareAndSet(id, generation, session), done),
     destroy: (id: string, done?: Callback<void>) => callBack(destroy(id), done),
     all: (done?: Callback<unknown>) => callBack(mapAll(({ key, value }) => ({ ...value!, id: key })), done),
     length: (done?: Callback<number>) => callBack(mapAll(() => null).then(({ length }) => length), done),
@@ -87,15 +110,35 @@ const makeCalls = (kv: DistKv, prefix: string, ttlMs: number): object => {
   }
 }
 
+/** A store for `@fastify/session`: `app.register(session, { store: sessionStore(kv, session), secret })`. */
+export function sessionStore<Store extends { readonly compareAndSet: unknown }>(
+  kv: DistKv,
+  session: { readonly Store: Store },
+  options?: SessionStoreOptions
+): Store
 /** A store for express-session: `session({ store: sessionStore(kv, session), secret })`. */
-export const sessionStore = <Store extends object>(
+export function sessionStore<Store extends object>(
   kv: DistKv,
   session: { readonly Store: abstract new() => Store },
+  options?: SessionStoreOptions
+): Store & Required<Store>
+export function sessionStore(
+  kv: DistKv,
+  session?: { readonly Store: unknown },
   options: SessionStoreOptions = {}
-): Store & Required<Store> => {
+): object {
   checkArguments("sessionStore", kv, options, ["ttl"])
-  const Base = (session as Partial<typeof session> | undefined)?.Store
-  if (typeof Base !== "function") throw invalid("sessionStore needs the module express-session as its second argument")
+  const Base = session?.Store
+  if (typeof Base !== "function") {
+    throw invalid("sessionStore needs the module express-session or @fastify/session as its second argument")
+  }
   const { prefix = "session/", ttl = "1d" } = options
-  return Object.assign(Reflect.construct(Base, []), makeCalls(kv, prefix, readDuration("ttl", ttl)))
+  const calls = makeCalls(kv, prefix, readDuration("ttl", ttl))
+  if (typeof ttl === "number" && looksLikeSeconds(ttl)) {
+    findSurroundings(kv).warn(
+      `sessionStore reads ttl: ${ttl} as milliseconds, so sessions end after ${ttl / 1000} s. ` +
+        `Write "${ttl}s" for seconds, as in connect-redis, or "${ttl}ms" to end this warning`
+    )
+  }
+  return Object.assign(Reflect.construct(Base, []), calls)
 }

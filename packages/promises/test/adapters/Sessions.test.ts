@@ -120,3 +120,12 @@ it("passes a failure to the callback, or else to the store's log", async () => {
   sessionStore(replaceCalls(kv, { delete: () => Promise.reject(new Error("no leader")) }), session).destroy("a")
   await waitFor(() => expect(warnings.join()).toContain("no leader"))
 })
+
+it("warns of a ttl that looks like the seconds of connect-redis", async () => {
+  const warnings: Array<string> = []
+  const kv = await openMemory(warnings)
+  for (const ttl of [3600, 86_400, 2_592_000, 900_000, 24 * hour, "86400ms"] as const) {
+    sessionStore(kv, session, { ttl })
+  }
+  expect(warnings.join().match(/"\d+s"/g)).toEqual(['"3600s"', '"86400s"', '"2592000s"'])
+})

@@ -97,15 +97,25 @@ export * as SettingText from "./domain/SettingText.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export type { Comparison, TxnResponse } from "./domain/Txn.ts"
 export { checkSchedule } from "./jobs/cron/Options.ts"
+export { describeCause, shorten } from "./jobs/Failure.ts"
+export { JobFailed } from "./jobs/inspection/JobFailed.ts"
+export type {
+  CancelJobOptions,
+  FailedJob,
+  FailedJobs,
+  FailedJobsOptions,
+  JobCounts,
+  JobDetails,
+  JobPage,
+  JobState,
+  ListJobsOptions,
+  ManagementCalls
+} from "./jobs/inspection/ManagementCalls.ts"
 export { JobQueue } from "./jobs/JobQueue.ts"
 export type {
   AddedJob,
   FailedAttempt,
-  FailedJob,
-  FailedJobs,
-  FailedJobsOptions,
   Job,
-  JobCounts,
   JobOptions,
   JobWorker,
   QueueOptions,
@@ -131,6 +141,7 @@ export { capturing, withCapturedArguments } from "./requests/CapturedCalls.ts"
 export { type Checked, readMillis } from "./requests/Checks.ts"
 export { checkKeepAlives } from "./requests/KeepAliveChecks.ts"
 export { checkLeaseList } from "./requests/LeaseListChecks.ts"
+export { escapeLogText } from "./requests/LogText.ts"
 export * as Requests from "./requests/Requests.ts"
 export { txnCommand } from "./requests/TxnChecks.ts"
 export { warnOfUnknownOptions, warnSparingly } from "./requests/Warnings.ts"

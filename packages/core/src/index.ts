@@ -207,15 +207,23 @@ export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.t
 export { SnapshotWriter } from "./formats/SnapshotWriter.ts"
 export { CronJob, type CronRun } from "./jobs/cron/CronJob.ts"
 export type { CronOptions } from "./jobs/cron/Options.ts"
+export { JobFailed } from "./jobs/inspection/JobFailed.ts"
+export type {
+  CancelJobOptions,
+  FailedJob,
+  FailedJobs,
+  FailedJobsOptions,
+  JobCounts,
+  JobDetails,
+  JobPage,
+  JobState,
+  ListJobsOptions
+} from "./jobs/inspection/ManagementCalls.ts"
 export { JobQueue } from "./jobs/JobQueue.ts"
 export type {
   AddedJob,
   FailedAttempt,
-  FailedJob,
-  FailedJobs,
-  FailedJobsOptions,
   Job,
-  JobCounts,
   JobOptions,
   JobWorker,
   QueueOptions,

@@ -104,6 +104,8 @@ it("every option has its twin", () => {
       MissingOptions<typeof Core.Op, typeof Plain.Op, keyof typeof Core.Op>,
       Missing<Core.QueueOptions, Plain.QueueOptions>,
       MissingOptions<Core.JobQueue<number>, Plain.Queue<number>, "add" | "ops" | "work" | "failed">,
+      Missing<Core.ListJobsOptions, Plain.ListJobsOptions>,
+      Missing<Core.CancelJobOptions, Plain.CancelJobOptions>,
       Missing<Core.Txn, Plain.Txn>,
       Missing<Core.WatchRange, Plain.WatchRange>,
       Missing<ClientOptions, Plain.ConnectOptions>,
@@ -122,6 +124,7 @@ it("every field of a result has its twin", () => {
       MissingFields<Service, Plain.DistKv, DataCalls | "status" | "metrics" | "join" | "transferLeadership">,
       MissingFields<Core.Leases, Plain.Leases, keyof Core.Leases>,
       MissingFields<Values, PlainValues, "list" | "entries" | "watch">,
+      Lacks<Core.JobPage, Plain.JobPage>,
       Lacks<Core.ElectedLeader, Plain.ElectedLeader>,
       Missing<Core.LiveValueState<number>, Plain.LiveValueState<number>>
     ][number]

@@ -3,6 +3,7 @@ import type { Effect, Scope } from "effect"
 import type { InvalidRequest, ServiceError } from "../DistKvError.ts"
 import type { DurationInput } from "../domain/Milliseconds.ts"
 import type { Op, SetOp } from "../Txn.ts"
+import type { ManagementCalls } from "./inspection/ManagementCalls.ts"
 
 /** The rules of a queue. They are not stored: producers apply `remember`, and workers the others. */
 export interface QueueOptions {
@@ -84,44 +85,7 @@ export interface JobWorker {
   readonly close: (options?: { readonly timeout?: DurationInput | undefined }) => Effect.Effect<void, InvalidRequest>
 }
 
-/** The numbers of a queue's jobs, at one revision. */
-export interface JobCounts {
-  /** Due, and not yet running. */
-  readonly waiting: number
-  /** Not yet due, because of a delay or the pause before a retry. */
-  readonly delayed: number
-  readonly running: number
-  readonly failed: number
-}
-
-/** A job that has been given up. */
-export interface FailedJob {
-  readonly id: string
-  /** The stored JSON. The schema is not applied, since it may be what the job has failed at. */
-  readonly data: unknown
-  /** Milliseconds since 1970. */
-  readonly failedAt: number
-  /** Null, like `cause`, if the payload has left no room for it. */
-  readonly attempts: number | null
-  readonly cause: string | null
-}
-
-/** Selects a page of failed jobs. */
-export interface FailedJobsOptions {
-  /** Default: 100. */
-  readonly limit?: number | undefined
-  /** The `next` of the previous page. */
-  readonly after?: string | undefined
-}
-
-/** A page of failed jobs, the latest first. */
-export interface FailedJobs {
-  readonly jobs: ReadonlyArray<FailedJob>
-  /** Null on the last page. */
-  readonly next: string | null
-}
-
-export interface ProducerCalls<In> {
+export interface ProducerCalls<In> extends ManagementCalls {
   readonly name: string
   /** Succeeds when a majority of the cluster has the job. */
   readonly add: (data: In, options?: JobOptions) => Effect.Effect<AddedJob, ServiceError>
@@ -138,16 +102,6 @@ export interface ProducerCalls<In> {
     data: In,
     options?: Pick<JobOptions, "attempts" | "delay" | "priority">
   ) => Effect.Effect<ReadonlyArray<SetOp>, InvalidRequest>
-  /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */
-  readonly cancel: (id: string) => Effect.Effect<boolean, ServiceError>
-  readonly counts: Effect.Effect<JobCounts, ServiceError>
-  readonly failed: (options?: FailedJobsOptions) => Effect.Effect<FailedJobs, ServiceError>
-  /** Lets a failed job start over, with all its attempts. False if no failed job has this id. */
-  readonly retry: (id: string) => Effect.Effect<boolean, ServiceError>
-  /** Deletes a failed job. False if no failed job has this id. */
-  readonly drop: (id: string) => Effect.Effect<boolean, ServiceError>
-  /** Deletes all jobs and remembered ids. The results of running jobs are refused. */
-  readonly clear: Effect.Effect<void, ServiceError>
 }
 
 export interface JobQueueCalls<A> extends ProducerCalls<A> {

@@ -8,7 +8,7 @@ import { refuse } from "../recipes/Arguments.ts"
 import { type Checked, invalid, isObject } from "../requests/Checks.ts"
 import { Guard, Op } from "../Txn.ts"
 import { addUnlessKnown, makeAddOps } from "./Adding.ts"
-import { cancelJob, clearQueue, countJobs, listFailedJobs, resolveJob } from "./inspection/Managing.ts"
+import { makeManagementCalls } from "./inspection/Management.ts"
 import type { JobOptions, ProducerCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { defaultQueuePrefix, queueAt, type StoredQueue, timeIn, wallTime } from "./Layout.ts"
 import { checkJobOptions, checkName, checkQueueOptions, type JobTerms, type QueueTerms } from "./Options.ts"
@@ -85,12 +85,6 @@ const makeOps = (queue: StoredQueue, draft: Draft): ReturnType<ProducerCalls<nev
     Effect.andThen(Effect.map(prepareJob(queue, draft), ({ ops }) => ops))
   )
 
-const withId =
-  <A, E>(call: (id: string) => Effect.Effect<A, E>) => (id: string): Effect.Effect<A, E | InvalidRequest> => {
-    const checked = checkName("a job's id", id)
-    return checked instanceof InvalidRequest ? Effect.fail(checked) : call(id)
-  }
-
 /** Payloads are encoded, and options read, when a call is made. The codec must write JSON. */
 export const makeProducer = <A, In>(
   kv: StoredQueue["kv"],
@@ -136,12 +130,7 @@ export const makeProducer = <A, In>(
         draft.id === undefined
           ? makeOps(queue, draft)
           : refuse("ops takes no id, since operations cannot detect a duplicate: use add, or give the txn a guard")),
-    cancel: withId((id) => cancelJob(queue, id)),
-    counts: countJobs(queue),
-    failed: (options) => listFailedJobs(queue, capture(options)),
-    retry: withId((id) => resolveJob(queue, id, "retry")),
-    drop: withId((id) => resolveJob(queue, id, "drop")),
-    clear: clearQueue(queue)
+    ...makeManagementCalls(queue, terms)
   }
   return { calls, source: { queue, decode: codec.decode, terms } }
 }

@@ -1,11 +1,9 @@
 /** Effect's `ClusterCron` catches the failure of a run before the storage sees it. So the run itself must record it. */
 import { DistKv, Op } from "@distkv/core"
-import { defaultQueuePrefix, queueAt, segment, shorten, stampOf } from "@distkv/core/internal"
+import { defaultQueuePrefix, describeCause, queueAt, segment, stampOf } from "@distkv/core/internal"
 import { Cause, Clock, DateTime, Effect, Exit } from "effect"
 import { CurrentScheduledTime } from "effect/cluster/ClusterCron"
 import type { PrefixOption } from "../internal/Keys.ts"
-
-const causeLength = 8192
 
 const storeOutcome = Effect.fnUntraced(function*(base: string, exit: Exit.Exit<unknown, unknown>) {
   if (Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause)) return
@@ -15,7 +13,7 @@ const storeOutcome = Effect.fnUntraced(function*(base: string, exit: Exit.Exit<u
   const { element, settled } = queueAt(kv, base)
   const id = DateTime.formatIso(yield* CurrentScheduledTime)
   const stamp = stampOf("failed", yield* Clock.currentTimeMillis)
-  const failure = { attempts: 1, cause: shorten(Cause.pretty(exit.cause), causeLength) }
+  const failure = { attempts: 1, cause: describeCause(exit.cause) }
   const kept = JSON.stringify({ id, isCustomId: false, element: id, failure })
   yield* kv.txn({ then: [Op.set(element + id, stamp), Op.set(`${settled}${stamp}/${id}`, kept)] })
 })

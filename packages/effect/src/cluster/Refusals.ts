@@ -3,7 +3,8 @@
  * without end. So a refusal that will never pass becomes a defect for whoever waits.
  */
 import type { InvalidRequest } from "@distkv/core"
-import { Cause, Effect } from "effect"
+import { describeCause } from "@distkv/core/internal"
+import { Effect } from "effect"
 import type { PersistenceError } from "effect/cluster/ClusterError"
 import type * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Reply from "effect/cluster/Reply"
@@ -52,7 +53,7 @@ const makeReplyDefect = <R extends Rpc.Any>({ reply }: Reply.ReplyWithContext<R>
     reply._tag === "Chunk"
       ? "a chunk of the stream"
       : reply.exit._tag === "Failure"
-      ? `the failure ${JSON.stringify(shorten(Cause.pretty(reply.exit.cause), 200))}`
+      ? `the failure ${JSON.stringify(shorten(describeCause(reply.exit.cause), 200))}`
       : "the reply",
     cause
   )

@@ -1,33 +1,40 @@
-/** Lists the failed elements of a queue. */
-import type { Entry } from "@distkv/core"
-import { decodeElement, idIn, isStamp, type StoredQueue, textOf } from "@distkv/core/internal"
-import { Effect, Option, Result, Schema } from "effect"
-import { unescape } from "../internal/Keys.ts"
-import { shorten } from "../internal/Refusals.ts"
+/** Shapes the failed jobs of a queue for the command line and the dashboard. */
+import type { Entry, ServiceError } from "@distkv/core"
+import {
+  describeFailed,
+  idIn,
+  listJobs,
+  readEntries,
+  shorten,
+  type StoredJob,
+  type StoredQueue,
+  toFailedPrefix,
+  unescape
+} from "@distkv/core/internal"
+import { Effect } from "effect"
 import { toText } from "./Outcomes.ts"
 import { toSegment } from "./Queues.ts"
-import type { FailedElement, Page } from "./Reports.ts"
+import type { FailedElement, JobReport, Page } from "./Reports.ts"
 
-const decodeFailure = Schema.decodeOption(
-  Schema.fromJsonString(Schema.Struct({ failure: Schema.Struct({ attempts: Schema.Int, cause: Schema.String }) }))
-)
+/** An id that is too long is shown as it is in the key, so that it still finds its job. */
+export const shortenTexts = (
+  { damaged, job: { cause, data, host, id }, key }: StoredJob,
+  length: number
+): Pick<JobReport, "id" | "payload" | "cause" | "host"> => ({
+  id: id.length > length ? unescape(idIn(key)) : id,
+  payload: toText(damaged ?? data, length),
+  cause: cause && shorten(cause, length),
+  host: host && shorten(host, length)
+})
 
-const toFolder = ({ settled }: StoredQueue): string => `${settled}failed/`
-
-export const describeElement = (queue: StoredQueue, { key, value }: Entry, length: number): FailedElement => {
-  const text = textOf(value)
-  const handle = key.slice(toFolder(queue).length)
-  const stored = Result.getOrUndefined(decodeElement(text))
-  const failure = Option.getOrUndefined(decodeFailure(text))?.failure
-  return {
-    handle,
-    id: stored === undefined || stored.id.length > length ? unescape(idIn(key)) : stored.id,
-    failedAt: /^\d{16}\//.test(handle) ? Number(handle.slice(0, 16)) : null,
-    attempts: failure?.attempts ?? null,
-    cause: failure === undefined ? null : shorten(failure.cause, length),
-    payload: toText(stored === undefined ? text : stored.element, length)
-  }
+const toReport = (queue: StoredQueue, stored: StoredJob, length: number): FailedElement => {
+  const { job: { attempts, times }, key } = stored
+  const { cause, id, payload } = shortenTexts(stored, length)
+  return { handle: key.slice(toFailedPrefix(queue).length), id, failedAt: times.finishedAt, attempts, cause, payload }
 }
+
+export const describeElement = (queue: StoredQueue, entry: Entry, length: number): FailedElement =>
+  toReport(queue, describeFailed(queue, entry), length)
 
 export interface FailedQuery {
   readonly after?: string | undefined
@@ -36,17 +43,12 @@ export interface FailedQuery {
   readonly textLength: number
 }
 
-/** The latest first. So an element that is retried, and fails again, does not appear on a later page. */
-export const listFailed = Effect.fnUntraced(function*(queue: StoredQueue, { after, limit, textLength }: FailedQuery) {
-  const prefix = toFolder(queue)
-  const { entries, more } = yield* queue.kv.list({ prefix, after: after && prefix + after, limit, reverse: true })
-  const items = entries.map((entry) => describeElement(queue, entry, textLength))
-  return { items, next: more ? items.at(-1)?.handle ?? null : null } satisfies Page<FailedElement>
-})
+export const listFailed = (queue: StoredQueue, query: FailedQuery): Effect.Effect<Page<FailedElement>, ServiceError> =>
+  Effect.map(
+    listJobs(queue, "failed", query),
+    ({ jobs, next }) => ({ items: jobs.map((job) => toReport(queue, job, query.textLength)), next })
+  )
 
-/** The handle of the failed element with this id, or null. */
-export const findFailed = Effect.fnUntraced(function*({ element, kv }: StoredQueue, id: string) {
-  const { entries: [entry] } = yield* kv.getMany([element + toSegment(id)])
-  const stamp = entry == null ? "" : textOf(entry.value)
-  return isStamp(stamp) && stamp.startsWith("failed/") ? `${stamp.slice("failed/".length)}/${toSegment(id)}` : null
-})
+/** The handle of the failed job with this id, or null. */
+export const findFailed = (queue: StoredQueue, id: string): Effect.Effect<string | null, ServiceError> =>
+  Effect.map(readEntries(queue, toSegment(id)), ({ handle }) => handle)

@@ -2,6 +2,7 @@
  * The results of inspection, as JSON. Times are milliseconds since 1970. Names, payloads, results and causes are text
  * from the store, which may hold any character.
  */
+import type { QueueSummary } from "@distkv/core/internal"
 
 export type RunState = "running" | "suspended" | "succeeded" | "failed" | "interrupted" | "unreadable"
 
@@ -71,15 +72,9 @@ export interface OldestDue {
   readonly entityId: string
 }
 
-export interface QueueReport {
+export interface QueueReport extends QueueSummary {
   /** A name that is too long for a key is shown as its hash, which can be used in its place. */
   readonly name: string
-  /** Not settled and not claimed. This includes elements that are delayed. */
-  readonly waiting: number
-  readonly running: number
-  readonly failed: number
-  /** The age of the oldest element that a worker could take. */
-  readonly oldestDueMs: number | null
 }
 
 export interface FailedElement {
@@ -99,6 +94,7 @@ export type OpenState = "waiting" | "delayed" | "running"
 export interface JobReport {
   readonly id: string
   readonly payload: string
+  readonly priority: number
   /** These three are null while it runs. */
   readonly dueAt: number | null
   readonly attempts: number | null

@@ -1,5 +1,6 @@
 /** Job queues. */
 /// <reference lib="esnext.disposable" preserve="true" />
+import type { JobManagement } from "./JobManagement.ts"
 import type { Abortable, Duration } from "./Keys.ts"
 import type { Op, SetOp } from "./Txn.ts"
 
@@ -88,45 +89,8 @@ export interface Worker extends AsyncDisposable {
   readonly close: (options?: { readonly timeout?: Duration | undefined }) => Promise<void>
 }
 
-/** The numbers of a queue's jobs, at one revision. */
-export interface JobCounts {
-  /** Due, and not yet running. */
-  readonly waiting: number
-  /** Not yet due, because of a delay or the pause before a retry. */
-  readonly delayed: number
-  readonly running: number
-  readonly failed: number
-}
-
-/** A job that has been given up. */
-export interface FailedJob {
-  readonly id: string
-  /** The stored JSON. The schema is not applied, since it may be what the job has failed at. */
-  readonly data: unknown
-  /** Milliseconds since 1970. */
-  readonly failedAt: number
-  /** Null, like `cause`, if the payload has left no room for it. */
-  readonly attempts: number | null
-  readonly cause: string | null
-}
-
-/** Selects a page of failed jobs. */
-export interface FailedJobsOptions extends Abortable {
-  /** Default: 100. */
-  readonly limit?: number | undefined
-  /** The `next` of the previous page. */
-  readonly after?: string | undefined
-}
-
-/** A page of failed jobs, the latest first. */
-export interface FailedJobs {
-  readonly jobs: ReadonlyArray<FailedJob>
-  /** Null on the last page. */
-  readonly next: string | null
-}
-
 /** A durable queue of jobs, which are added as `In` and handled as `A`. Each is delivered at least once. */
-export interface Queue<A, In = A> {
+export interface Queue<A, In = A> extends JobManagement {
   readonly name: string
   /** Resolves when a majority of the cluster has the job. */
   readonly add: (
@@ -149,16 +113,6 @@ export interface Queue<A, In = A> {
   ) => Promise<ReadonlyArray<SetOp>>
   /** Runs the handler for each job, through any outage, until `close`. If it throws, the job is retried. */
   readonly work: (handler: (job: Job<A>) => unknown, options?: WorkOptions) => Worker
-  /** Removes a waiting or delayed job. False if there is none with this id, or if it is running. */
-  readonly cancel: (id: string, options?: Abortable) => Promise<boolean>
-  readonly counts: (options?: Abortable) => Promise<JobCounts>
-  readonly failed: (options?: FailedJobsOptions) => Promise<FailedJobs>
-  /** Lets a failed job start over, with all its attempts. False if no failed job has this id. */
-  readonly retry: (id: string, options?: Abortable) => Promise<boolean>
-  /** Deletes a failed job. False if no failed job has this id. */
-  readonly drop: (id: string, options?: Abortable) => Promise<boolean>
-  /** Deletes all jobs and remembered ids. The results of running jobs are refused. */
-  readonly clear: (options?: Abortable) => Promise<void>
 }
 
 /** A handler throws it if no further attempt can succeed. The job then counts as failed at once. */

@@ -11,6 +11,7 @@ import { ClockChecks } from "../schemas/ClockChecks.ts"
 import { makeValidate } from "../schemas/Validate.ts"
 import { makeCodec } from "./CollectionCalls.ts"
 import { toErrorHandler } from "./Handlers.ts"
+import { makeJobManagement } from "./ManagementCalls.ts"
 import { type Service, withoutOptions } from "./Service.ts"
 import { runWorker } from "./Workers.ts"
 
@@ -53,12 +54,7 @@ export const makeQueueCall =
       addMany: (jobs, options) => runner.call("write", options, (rest) => withoutOptions(calls.addMany(jobs))(rest)),
       ops: (data, options) =>
         runner.observe(undefined, () => calls.ops(data, options)) as Promise<ReadonlyArray<SetOp>>,
-      cancel: (id, options) => runner.call("write", options, withoutOptions(calls.cancel(id))),
-      counts: (options) => runner.call("read", options, withoutOptions(calls.counts)),
-      failed: (options) => runner.call("read", options, calls.failed),
-      retry: (id, options) => runner.call("write", options, withoutOptions(calls.retry(id))),
-      drop: (id, options) => runner.call("write", options, withoutOptions(calls.drop(id))),
-      clear: (options) => runner.call("write", options, withoutOptions(calls.clear)),
+      ...makeJobManagement(calls, runner),
       work: (f, options) => {
         const checked = orThrow(checkWorkOptions(capture(options) as WorkOptions | undefined))
         const terms = { ...checked, onError: checked.onError && toErrorHandler(checked.onError) }

@@ -1,5 +1,5 @@
 /** The log of a store: plain lines on standard error, or entries for the caller's function. */
-import { isError } from "@distkv/core/internal/contract"
+import { describeCause, escapeLogText, isError, shorten } from "@distkv/core/internal/contract"
 import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, Predicate, References } from "effect"
 import { AsyncResource } from "node:async_hooks"
 import type { LogEntry, LogLevel, StartOptions } from "../api/StartOptions.ts"
@@ -21,11 +21,11 @@ const levels: Partial<Record<EffectLevel.LogLevel, LogLevel>> = {
 }
 
 const toText = (part: unknown): string =>
-  typeof part === "string" ? part : isError(part) ? part.stack ?? String(part) : Formatter.format(part)
+  typeof part === "string" ? part : isError(part) ? describeCause(Cause.fail(part)) : Formatter.format(part)
 
 const toEntry = ({ cause, fiber, logLevel, message }: Logger.Options<unknown>): LogEntry => ({
   level: levels[logLevel] ?? "debug",
-  message: [message, cause.reasons.length === 0 ? [] : Cause.pretty(cause)].flat().map(toText).join(" "),
+  message: [message, cause.reasons.length === 0 ? [] : describeCause(cause)].flat().map(toText).join(" "),
   fields: { ...fiber.getRef(References.CurrentLogAnnotations) }
 })
 
@@ -39,10 +39,13 @@ const allowLostLine = (): void => {
   setTimeout(() => stream.off("error", ignore), 0)
 }
 
+/** A message can quote a whole response or payload. The function `log` gets it uncut. */
+const maxPrintedLength = 4000
+
 const plain = Logger.withConsoleError(Logger.make((options) => {
   allowLostLine()
   const { level, message } = toEntry(options)
-  return `distkv ${level}: ${message}`
+  return `distkv ${level}: ${shorten(escapeLogText(message.slice(0, maxPrintedLength + 1)), maxPrintedLength)}`
 }))
 
 /** An error of the caller's function, thrown or rejected, must not stop the node. */

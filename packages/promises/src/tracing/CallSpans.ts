@@ -3,6 +3,7 @@ import { warnSparingly } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, Exit, Predicate, Record, Tracer } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { DistKvError } from "../api/DistKvError.ts"
+import { JobFailed } from "../api/JobManagement.ts"
 import type { Tracer as OtelTracer } from "../api/Tracer.ts"
 import type { Fork } from "../running/Task.ts"
 import { Bridge } from "./Bridge.ts"
@@ -77,7 +78,7 @@ export class CallSpans {
     try {
       return await result
     } catch (error) {
-      outcome = error instanceof DistKvError ? error.code : "Defect"
+      outcome = error instanceof DistKvError || error instanceof JobFailed ? error.code : "Defect"
       throw error
     } finally {
       call.isOver = true

@@ -2,9 +2,31 @@
 import { assert, vi } from "vitest"
 import { z } from "zod"
 import { Permanent } from "../../src/index.ts"
+import { aborted } from "../Stores.ts"
 import type { Steps } from "./Step.ts"
 
 export const queueSteps: Steps = {
+  jobs: async ({ kv, own, see }) => {
+    const queue = kv.queue(own, z.int(), { keepCompleted: "1h" })
+    await queue.addMany([1, 2, 3].map((data) => ({ data, id: `é/${data}`, delay: "1h", priority: 4 - data })))
+    const { jobs, next } = await queue.list({ state: "delayed", limit: 2 })
+    const rest = await queue.list({ state: "delayed", after: next! })
+    await see([...jobs, ...rest.jobs].map(({ data, id, priority }) => [id, data, priority]))
+    const running = Promise.withResolvers<void>()
+    const worker = queue.work(async ({ data, signal }) => {
+      if (data === 1) return { data }
+      running.resolve()
+      return await aborted(signal)
+    }, { leaseTtl: "1h" })
+    await see(Promise.all([queue.result("é/1"), queue.runNow("é/1")]))
+    await queue.runNow("é/2")
+    await running.promise
+    for (const id of ["é/1", "é/2", "é/3", "none"]) await see((await queue.get(id))?.state)
+    await see([await queue.cancel("é/2"), await queue.cancel("é/2", { running: true })])
+    await see(queue.result("é/2"))
+    await worker.close({ timeout: "60s" })
+    await queue.clear()
+  },
   queues: async ({ Op, draw, kv, own, see }) => {
     const queue = kv.queue(own, z.object({ n: z.int() }), { attempts: 2, backoff: 0 })
     await see(queue.add({ n: 0.5 }))

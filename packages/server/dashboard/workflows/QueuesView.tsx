@@ -1,7 +1,8 @@
 /** The queues and schedules, and the jobs of one queue. */
 import type { FailedElement, Page, QueueReport } from "@distkv/effect/internal"
-import type { VNode } from "preact"
+import type { ComponentChild, VNode } from "preact"
 import { useState } from "preact/hooks"
+import { listConditions } from "../../src/workflows/JobStates.ts"
 import { call } from "../api/Http.ts"
 import { count, duration, visible } from "../model/Format.ts"
 import { linkTo, type Place } from "../state/Place.ts"
@@ -76,6 +77,24 @@ const FailedList = ({ place: { name, prefix } }: { readonly place: Place }): VNo
   )
 }
 
+const toCells = (queue: QueueReport, { name: chosen, prefix }: Place): Array<ComponentChild> => {
+  const { delayed, failed, name, oldestDueMs, oldestRunningMs, running, waiting } = queue
+  return [
+    <div class="row">
+      <a href={linkTo("queues", { prefix, name })} aria-current={name === chosen}>{visible(name)}</a>
+      {listConditions(queue).map(({ text, tone }) => <Badge key={text} tone={tone}>{text}</Badge>)}
+    </div>,
+    count(waiting),
+    count(delayed),
+    <div>
+      {count(running)}
+      {oldestRunningMs !== null && <div class="hint">oldest {duration(oldestRunningMs)}</div>}
+    </div>,
+    failed === 0 ? 0 : <Badge tone="bad">{count(failed)}</Badge>,
+    oldestDueMs === null ? "–" : duration(oldestDueMs)
+  ]
+}
+
 export const QueuesView = ({ place }: { readonly place: Place }): VNode => {
   const { prefix } = place
   const [loaded, pager] = usePages(
@@ -89,18 +108,9 @@ export const QueuesView = ({ place }: { readonly place: Place }): VNode => {
         <Progress of={loaded} />
         {loaded.value !== undefined && (
           <Table
-            columns={["Queue", "Waiting or delayed", "Running", "Failed", "Oldest due"]}
+            columns={["Queue", "Waiting", "Delayed", "Running", "Failed", "Oldest due"]}
             empty="No queues are stored below this prefix."
-            rows={loaded.value.items.map(({ failed, name, oldestDueMs, running, waiting }) => ({
-              id: name,
-              cells: [
-                <a href={linkTo("queues", { prefix, name })} aria-current={name === place.name}>{visible(name)}</a>,
-                count(waiting),
-                count(running),
-                failed === 0 ? 0 : <Badge tone="bad">{count(failed)}</Badge>,
-                oldestDueMs === null ? "–" : duration(oldestDueMs)
-              ]
-            }))}
+            rows={loaded.value.items.map((queue) => ({ id: queue.name, cells: toCells(queue, place) }))}
           />
         )}
         {pager}

@@ -28,7 +28,7 @@ type Call = (serving: Serving, query: Query) => Effect.Effect<Answer, ServiceErr
 const rowsPerPage = 20
 /** The command line shows longer texts whole. */
 const textLength = 4096
-/** Each queue adds three series to the metrics. */
+/** Each queue adds ten series to the metrics. */
 const maxMeasuredQueues = 500
 
 const answerJson = (
@@ -107,7 +107,14 @@ const metrics: Call = Effect.fnUntraced(function*({ kv }, query) {
     "Age of the oldest element that a worker could take.",
     (q) => (q.oldestDueMs ?? 0) / 1000
   )
-  measure("waiting_elements", "Elements that wait for a worker or for their time.", ({ waiting }) => waiting)
+  measure("waiting_elements", "The sum of the waiting and the delayed jobs.", (q) => q.waiting + q.delayed)
+  measure("waiting_jobs", "Jobs that are due, and wait for a worker.", ({ waiting }) => waiting)
+  measure("delayed_jobs", "Jobs that wait for their time, or for their next attempt.", ({ delayed }) => delayed)
+  measure("running_jobs", "Jobs that a worker has claimed.", ({ running }) => running)
+  measure("retrying_jobs", "Unfinished jobs with a failed attempt. A lower bound in a long queue.", (q) => q.retrying)
+  measure("hung_handlers", "Handlers that go on after their timeout, and occupy a slot.", ({ hung }) => hung)
+  measure("oldest_running_seconds", "Age of the oldest running attempt.", (q) => (q.oldestRunningMs ?? 0) / 1000)
+  measure("paused", "1 if the queue is paused.", ({ paused }) => Number(paused))
   measure("failed_elements", "Elements that have no attempt left.", ({ failed }) => failed)
   return { status: 200, headers: `Content-Type: ${prometheusType}\r\n${noCache}`, body: out.text }
 })

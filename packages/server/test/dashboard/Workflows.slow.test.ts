@@ -46,7 +46,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard's workflows and queues
     await button(failed, "Previous").click()
     await button(failed, "Drop").first().click()
     await button(failed, "Drop for good").click()
-    await expectText(region(page, "Queues"), "shop/mail 1 0 19")
+    await expectText(region(page, "Queues"), "shop/mail 1 0 0 19")
   })
 
   it("shows schedules, and waiting, delayed and running jobs, all as text on a phone", async () => {
@@ -58,6 +58,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard's workflows and queues
       region(page, "Schedules"),
       /invoices.*failed.*<img.*report.*succeeded.*sitemap.*no process declares/
     )
+    await expectText(region(page, "Queues"), /mails 1 retrying 1 1 1 oldest /)
     const texts = { waiting: `welcome-${markup}`, delayed: /after 1 attempt.*<img/, running: "shop-2, pid 41" }
     for (const [state, text] of Object.entries(texts)) {
       await button(page, state).click()

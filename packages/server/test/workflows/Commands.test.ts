@@ -108,7 +108,12 @@ describe("distkv queues", () => {
       waiting: 0,
       running: 0,
       failed: 4,
-      oldestDueMs: null
+      delayed: 0,
+      retrying: 0,
+      hung: 0,
+      paused: false,
+      oldestDueMs: null,
+      oldestRunningMs: null
     }])
     expect((await runJson("queues", "shop/mail")).at(-1)).toMatchObject(
       { id: "a/1", attempts: 1, payload: `"to a/1"`, cause: expect.stringContaining(`${hostile} a/1`) }
@@ -195,8 +200,29 @@ describe("distkv queues, for job queues and schedules", () => {
       { name: "sitemap", declared: false, nextAt: null, lastAt: null, outcome: null }
     ])
     const { stdout } = await run("queues")
-    assert.match(stdout, /^QUEUE .*\nmails +141 +1 +0 .*\n\nSCHEDULE .*failed: Error.*no process declares it/s)
+    assert.match(
+      stdout,
+      /^QUEUE .*\nmails +140 +1 +0 +\S+s +1 +\S+s +1 retrying\n\nSCHEDULE .*failed: Error.*no process declares it/s
+    )
     assert.notMatch(stdout, /[^\P{Cc}\n]/u)
     assert.isTrue((await runJson("queues")).every((line) => "waiting" in line))
+  })
+
+  // fails-with: hung-handler-hides-with-its-queue
+  it("shows delays, retries, hung handlers and pauses, also for a queue that has nothing else", async () => {
+    await runtime.runPromise(DistKv.use((kv) => kv.setMany([["queue/a/paused", ""], ["queue/b/hung/x/7", "{}"]])))
+    assert.match((await run("queues")).stdout, /\na +0 .* paused\nb +0 .* 1 hung\n/)
+    const metrics = await (await fetch(`${url}/metrics/workflows`)).text()
+    assert.isAbove(Number(/^distkv_queue_oldest_running_seconds.*"mails"} (.*)/m.exec(metrics)?.[1]), 0)
+    assert.includeMembers(metrics.split("\n"), [
+      `distkv_queue_paused{queue="a"} 1`,
+      `distkv_queue_paused{queue="b"} 0`,
+      `distkv_queue_hung_handlers{queue="b"} 1`,
+      `distkv_queue_waiting_elements{queue="mails"} 141`,
+      `distkv_queue_waiting_jobs{queue="mails"} 140`,
+      `distkv_queue_delayed_jobs{queue="mails"} 1`,
+      `distkv_queue_running_jobs{queue="mails"} 1`,
+      `distkv_queue_retrying_jobs{queue="mails"} 1`
+    ])
   })
 })

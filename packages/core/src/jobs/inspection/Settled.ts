@@ -2,7 +2,7 @@
 import { Effect, Option, Result } from "effect"
 import type { ServiceError } from "../../DistKvError.ts"
 import { maxTxnOperations } from "../../domain/Command.ts"
-import { defaultPriority, idIn, placeOf, readyKey, readyValue, textOf } from "../../formats/JobRecord.ts"
+import { defaultPriority, idIn, parsePlace, placeOf, readyKey, readyValue, textOf } from "../../formats/JobRecord.ts"
 import { countUtf8Bytes } from "../../requests/Values.ts"
 import { Guard, Op } from "../../Txn.ts"
 import {
@@ -53,9 +53,10 @@ export const resolveFailed = Effect.fnUntraced(function*(queue: StoredQueue, han
     const value = Result.isSuccess(stored) ? yield* Effect.option(encodeElement(stored.success)) : Option.none()
     if (!isOwn || Option.isNone(value)) return "damaged" satisfies Resolution
     const visibleAt = yield* wallTime
-    const place = placeOf({ priority: defaultPriority, visibleAt, turn: 0 })
+    const priority = parsePlace(readPlace(failed.value))?.priority ?? defaultPriority
+    const place = placeOf({ priority, visibleAt, turn: 0 })
     const text = readPlace(failed.value) === "" ? value.value : `{"place":"${place}",${value.value.slice(1)}`
-    const ready = { id, priority: defaultPriority, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(text) }
+    const ready = { id, priority, visibleAt, turn: 0, attempts: 0, bytes: countUtf8Bytes(text) }
     then.push(Op.set(element.key, text), Op.set(readyKey(queue, ready), readyValue(ready)))
   }
   const guards = [failed, ...isOwn ? [element] : []].map((one) => Guard.modRevision(one.key, "=", one.modRevision))

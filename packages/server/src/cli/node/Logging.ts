@@ -1,4 +1,5 @@
 /** The node's log. It goes to standard error, as standard output is for results. */
+import { escapeLogText } from "@distkv/core/internal/contract"
 import { Cause, Context, Formatter, Layer, Logger, type LogLevel, References, Tracer } from "effect"
 import { escapeControls } from "../streams/Escaping.ts"
 
@@ -16,16 +17,6 @@ const collectIds = ({ id }: LoggedNode, { fiber }: Logger.Options<unknown>): Rea
   }
 }
 
-/**
- * Messages can quote peers and files. Such text must not control a terminal or look like another record, so control
- * characters are escaped and further lines are indented.
- */
-const printable = (text: string): string =>
-  text.replaceAll(
-    /\p{Cc}/gu,
-    (char) => char === "\n" ? "\n  " : `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`
-  )
-
 /** `2026-01-31T12:00:00.000Z INFO  node=n1 following n2 in term 3`, followed by the cause, if there is one. */
 const textLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
   Logger.make((options) => {
@@ -40,7 +31,7 @@ const textLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
       )
     // The message comes last, because some messages end with a command to copy.
     const line = [date.toISOString(), logLevel.toUpperCase().padEnd(5), ...fields, ...words].join(" ")
-    return printable(cause.reasons.length === 0 ? line : `${line}\n${Cause.pretty(cause)}`)
+    return escapeLogText(cause.reasons.length === 0 ? line : `${line}\n${Cause.pretty(cause)}`)
   })
 
 const jsonLine = (node: LoggedNode): Logger.Logger<unknown, string> =>

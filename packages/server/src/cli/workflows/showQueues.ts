@@ -2,7 +2,7 @@
 import type { DistKv } from "@distkv/core"
 import * as Inspection from "@distkv/effect/internal"
 import { Effect, Stream } from "effect"
-import type { JobState } from "../../workflows/JobStates.ts"
+import { type JobState, listConditions } from "../../workflows/JobStates.ts"
 import { failed, misused } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"
 import { noteLine, printJson, printLine, whileOutputIsOpen } from "../Output.ts"
@@ -65,8 +65,19 @@ const showOverview = Effect.fnUntraced(function*(kv: DistKv["Service"], flags: F
   if (!flags.schedules) {
     yield* printItems(
       Stream.take(queues, limit),
-      ["QUEUE", "WAITING", "RUNNING", "FAILED", "OLDEST DUE"],
-      (queue) => [queue.name, queue.waiting, queue.running, queue.failed, formatAge(queue.oldestDueMs)]
+      ["QUEUE", "WAITING", "RUNNING", "FAILED", "OLDEST DUE", "DELAYED", "OLDEST RUNNING", "STATE"],
+      (
+        queue
+      ) => [
+        queue.name,
+        queue.waiting,
+        queue.running,
+        queue.failed,
+        formatAge(queue.oldestDueMs),
+        queue.delayed,
+        formatAge(queue.oldestRunningMs),
+        listConditions(queue).map(({ text }) => text).join(", ") || null
+      ]
     )
     if (yield* Json) return
     // The caller's token may cover only the queues.

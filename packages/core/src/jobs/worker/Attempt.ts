@@ -16,6 +16,7 @@ import { maxTxnOperations } from "../../domain/Command.ts"
 import { invalid } from "../../requests/Checks.ts"
 import { txnCommand } from "../../requests/TxnChecks.ts"
 import type { Op } from "../../Txn.ts"
+import { describeCause } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
 import { isPermanent } from "../Permanent.ts"
 import type { JobSource } from "../Producer.ts"
@@ -49,10 +50,6 @@ export const stopMs = 2000
 
 const encoder = new TextEncoder()
 const released: Effect.Effect<Ending> = Effect.succeed({ _tag: "Released" })
-
-/** A handler may throw anything, also what cannot be turned into text. */
-const describeCause = (cause: Cause.Cause<unknown>): string =>
-  Result.getOrElse(Result.try(() => Cause.pretty(cause)), () => "the handler has thrown a value that cannot be shown")
 
 const isShutdown = (error: unknown): boolean =>
   Predicate.isTagged(error, "Shutdown") || (Predicate.hasProperty(error, "code") && error.code === "Shutdown")

@@ -2,6 +2,7 @@
 import type { ServiceError } from "@distkv/core"
 import {
   type Consumer,
+  describeCause,
   type Element,
   type Ending,
   type Engine,
@@ -20,9 +21,9 @@ type Take = (
 ) => Effect.Effect<Effect.Success<ReturnType<StoreTake>>, ServiceError, Scope.Scope>
 
 /** Effect wraps the error of the queue's schema in an object without a message. */
-const describeCause = (cause: Cause.Cause<unknown>): string => {
+const describeFailure = (cause: Cause.Cause<unknown>): string => {
   const wrapper = PersistedQueue.isDeadLetterCause(cause) ? Cause.squash(cause) : undefined
-  return Cause.pretty(Predicate.hasProperty(wrapper, "cause") && Cause.isCause(wrapper.cause) ? wrapper.cause : cause)
+  return describeCause(Predicate.hasProperty(wrapper, "cause") && Cause.isCause(wrapper.cause) ? wrapper.cause : cause)
 }
 
 const endingOf = Effect.fnUntraced(function*(
@@ -33,7 +34,7 @@ const endingOf = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Ending> {
   if (Exit.isSuccess(exit)) return { _tag: "Completed", element }
   if (Cause.hasInterruptsOnly(exit.cause)) return { _tag: "Released" }
-  const cause = describeCause(exit.cause)
+  const cause = describeFailure(exit.cause)
   const isLast = attempts >= maxAttempts || PersistedQueue.isDeadLetterCause(exit.cause)
   if (isLast) return { _tag: "Failed", attempts, cause }
   return { _tag: "Retry", delayMs: Duration.toMillis(yield* retryDelay(attempts)), cause }
@@ -43,7 +44,7 @@ const endingOf = Effect.fnUntraced(function*(
 const orRetry = (ending: Exit.Exit<Ending>, attempt: Exit.Exit<unknown, unknown>): Ending =>
   Exit.isSuccess(ending)
     ? ending.value
-    : { _tag: "Retry", delayMs: 0, cause: describeCause(Exit.isFailure(attempt) ? attempt.cause : ending.cause) }
+    : { _tag: "Retry", delayMs: 0, cause: describeFailure(Exit.isFailure(attempt) ? attempt.cause : ending.cause) }
 
 /** Waits for one element. The caller must be uninterruptible until it has seen to the claim's end. */
 const awaitElement = (

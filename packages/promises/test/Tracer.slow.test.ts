@@ -81,6 +81,19 @@ describe("the option tracer", { timeout: 60_000 }, () => {
     ])
   })
 
+  it("covers the wait for a job, and names its failure", async () => {
+    const { paths, spans, tracer, within } = record()
+    const queue = (await openForTest({ memory: true, logLevel: "none", tracer }))
+      .queue("q", undefined, { attempts: 1, keepCompleted: "1h" })
+    queue.work(() => assert.fail("no answer"))
+    const { id } = await queue.add(1)
+    await within("a", () => Promise.allSettled([queue.result(id), queue.get(id)]))
+    assert.includeMembers(paths(), ["a > distkv.queue.result", "a > distkv.queue.get"])
+    assert.include(spans().find(({ name }) => name === "distkv.queue.result")?.attributes, {
+      "error.type": "JobFailed"
+    })
+  })
+
   it("marks a span as failed for a fault, and not for a failed condition", async () => {
     const { spans, tracer } = record()
     const kv = await openKind("memory", tracer)

@@ -19,7 +19,9 @@ export const queueSteps: Steps = {
       return await aborted(signal)
     }, { leaseTtl: "1h" })
     await see(Promise.all([queue.result("é/1"), queue.runNow("é/1")]))
-    await queue.runNow("é/2")
+    await queue.pause()
+    await see([await queue.runNow("é/2"), await queue.counts()])
+    await queue.resume()
     await running.promise
     for (const id of ["é/1", "é/2", "é/3", "none"]) await see((await queue.get(id))?.state)
     await see([await queue.cancel("é/2"), await queue.cancel("é/2", { running: true })])

@@ -94,7 +94,7 @@ export interface JobManagement {
   readonly get: (id: string, options?: Abortable) => Promise<JobDetails | null>
   /** Waiting and delayed jobs come by priority and due time, running ones by id, and of the others the latest first. */
   readonly list: (options: ListJobsOptions) => Promise<JobPage>
-  /** Waits for the handler's value. It needs `keepCompleted`, and fails with `JobFailed`, or `NotFound` without a job. */
+  /** Waits for the handler's value. It needs `keepCompleted`, and fails with `JobFailed` or `NotFound`. */
   readonly result: (id: string, options?: Abortable) => Promise<unknown>
   /** Makes a delayed job due. False if no delayed job has this id. */
   readonly runNow: (id: string, options?: Abortable) => Promise<boolean>

@@ -118,7 +118,8 @@ describe("result", { timeout: 120_000 }, () => {
     ]
     await settle()
     controller.abort()
-    await Promise.all([...waits, kv.close()])
+    await kv.close()
+    expect(await Promise.all(waits)).toMatchObject([{ name: "AbortError" }, { message: "the store is being closed" }])
   })
 })
 

@@ -95,7 +95,7 @@ export interface ManagementCalls {
   readonly get: (id: string) => Effect.Effect<JobDetails | null, ServiceError>
   /** Waiting and delayed jobs come by priority and due time, running ones by id, and of the others the latest first. */
   readonly list: (options: ListJobsOptions) => Effect.Effect<JobPage, ServiceError>
-  /** Waits for the handler's value. It needs `keepCompleted`, and fails with `JobFailed`, or `NotFound` without a job. */
+  /** Waits for the handler's value. It needs `keepCompleted`, and fails with `JobFailed` or `NotFound`. */
   readonly result: (id: string) => Effect.Effect<unknown, ServiceError | JobFailed>
   /** Makes a delayed job due. False if no delayed job has this id. */
   readonly runNow: (id: string) => Effect.Effect<boolean, ServiceError>

@@ -1,5 +1,5 @@
 /** The node's log. It goes to standard error, as standard output is for results. */
-import { escapeLogText } from "@distkv/core/internal/contract"
+import { escapeLogText } from "@distkv/core/internal"
 import { Cause, Context, Formatter, Layer, Logger, type LogLevel, References, Tracer } from "effect"
 import { escapeControls } from "../streams/Escaping.ts"
 

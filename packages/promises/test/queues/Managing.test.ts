@@ -197,6 +197,16 @@ describe("managing", { timeout: 120_000 }, () => {
     )
   })
 
+  it("a logger of the application gets causes without control characters", async () => {
+    const lines: Array<string> = []
+    const kv = await openForTest({ memory: true, logLevel: "warn", log: ({ message }) => void lines.push(message) })
+    const queue = kv.queue("q", z.string(), { attempts: 2, backoff: 0 })
+    queue.work(({ data }) => assert.fail(data))
+    await queue.add("\u001b[2J")
+    await vi.waitFor(() => expect(lines).toHaveLength(2), { timeout: 60_000 })
+    for (const line of lines) assert.include(line, "\\x1b[2J")
+  })
+
   it("the default log cuts and escapes a cause", async () => {
     const printed = vi.spyOn(console, "error").mockImplementation(() => {})
     onTestFinished(() => printed.mockRestore())

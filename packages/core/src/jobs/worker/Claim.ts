@@ -3,6 +3,7 @@ import type { Effect } from "effect"
 import type { Entry } from "../../domain/Entry.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { type Ready, readyOf } from "../../formats/JobRecord.ts"
+import { escapeLogText } from "../../requests/LogText.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
 import type { StoredQueue } from "../Layout.ts"
 
@@ -46,4 +47,8 @@ export const findHungKey = ({ id, queue, revision }: Claim): string => `${queue.
 export const nameClaim = ({ id, queue }: Claim): string => JSON.stringify(queue.element + id)
 
 export const warnOfFailedJob = (claim: Claim, cause: string): Effect.Effect<void> =>
-  warnSparingly(claim.queue.kv, `${claim.queue.base} failed`, `giving up on ${nameClaim(claim)}: ${cause}`)
+  warnSparingly(
+    claim.queue.kv,
+    `${claim.queue.base} failed`,
+    `giving up on ${nameClaim(claim)}: ${escapeLogText(cause)}`
+  )

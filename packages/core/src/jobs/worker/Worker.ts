@@ -5,6 +5,7 @@ import { capture } from "../../domain/calls/Capture.ts"
 import { defaultTimeoutMs } from "../../domain/Milliseconds.ts"
 import { acquireSharedLease } from "../../recipes/leases/SharedLease.ts"
 import { PerStore } from "../../recipes/PerStore.ts"
+import { escapeLogText } from "../../requests/LogText.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
 import { Op } from "../../Txn.ts"
 import { forget } from "../inspection/Settled.ts"
@@ -110,7 +111,10 @@ class Worker<A, R> implements AttemptParts<A, R>, Consumer {
     this.callOnError(taken, error, willRetry)
     if (!willRetry) this.fork(warnOfFailedJob(claim, cause))
     else if (this.terms.onError === undefined) {
-      this.warn("retry", `attempt ${claim.attempts} at ${nameClaim(claim)} has failed, and will be retried: ${cause}`)
+      this.warn(
+        "retry",
+        `attempt ${claim.attempts} at ${nameClaim(claim)} has failed, and will be retried: ${escapeLogText(cause)}`
+      )
     }
   }
 

@@ -83,6 +83,18 @@ it("result notices a completion that precedes the start of its watch", () => {
   assert.strictEqual(shop.call((queue) => queue.result("0")), "done")
 })
 
+// fails-with: result-lost-to-a-later-job
+it("result gives the value of its own job, although the id is used again before the watch reports", () => {
+  const shop = new Shop({ keepCompleted: "1h" })
+  shop.add(1)
+  shop.work("n1", ({ data }) => Effect.as(Effect.sleep(500), data))
+  shop.adapt = (kv) => ({ ...kv, watch: (range) => Stream.tap(kv.watch(range), () => Effect.sleep(2000)) })
+  const results = shop.call((queue) =>
+    Effect.all([queue.result("0"), Effect.delay(queue.add(7, { id: "0" }), 1000)], { concurrency: 2 })
+  )
+  assert.deepStrictEqual(results, [0, { id: "0", duplicate: false }])
+})
+
 it("result fails if its watch is refused", () => {
   const shop = new Shop({ keepCompleted: "1h" })
   shop.add(1)

@@ -12,7 +12,9 @@ const setUp = async (options?: QueueOptions) => {
     const { jobs, next } = await queue.list({ state, limit, after })
     return [jobs.map(({ id }) => id), ...next === null ? [] : await listPages(state, limit, next)]
   }
-  return { kv, queue, listPages, settle: () => kv.advanceTime("1s") }
+  // A producer without `keepCompleted` leaves the kept completion of an id that it uses again.
+  const producer = kv.queue("q", z.string())
+  return { kv, queue, producer, listPages, settle: () => kv.advanceTime("1s") }
 }
 
 const hang = (): Promise<never> => new Promise(() => {})
@@ -70,11 +72,11 @@ describe("get and list", { timeout: 120_000 }, () => {
 
   // fails-with: list-repeats-a-reused-id
   it("show the latest job of an id", async () => {
-    const { listPages, queue, settle } = await setUp()
+    const { listPages, producer, queue, settle } = await setUp()
     queue.work(({ data }) => data === "good" || Promise.reject(new Permanent("never")))
     for (const id of ["a", "b", "a"]) await queue.add("good", { id }).then(settle)
     assert.deepStrictEqual(await listPages("completed", 1), [["a"], ["b"]])
-    await queue.addMany([{ data: "bad", id: "a" }, { data: "good", id: "b", delay: "1h" }]).then(settle)
+    await producer.addMany([{ data: "bad", id: "a" }, { data: "good", id: "b", delay: "1h" }]).then(settle)
     expect([await queue.get("a"), await queue.get("b")]).toMatchObject([{ state: "failed" }, { state: "delayed" }])
   })
 })
@@ -92,15 +94,15 @@ describe("result", { timeout: 120_000 }, () => {
 
   // fails-with: result-of-an-earlier-job
   it("fails for a job that fails or is cancelled, although its id has completed before", async () => {
-    const { queue, settle } = await setUp()
+    const { producer, queue, settle } = await setUp()
     queue.work(({ data }) => data === "good" ? 1n : Promise.reject(new Permanent("never")))
     await queue.add("good", { id: "a" })
     assert.isUndefined(await queue.result("a"))
-    await queue.add("bad", { id: "a" })
+    await producer.add("bad", { id: "a" })
     const error = await queue.result("a").catch((error: unknown) => error)
     assert.instanceOf(error, JobFailed)
     assert.include(error, { code: "JobFailed", id: "a", message: 'the job "a" has failed: Permanent: never' })
-    await queue.add("good", { id: "a", delay: "1h" })
+    await producer.add("good", { id: "a", delay: "1h" })
     const cancelled = rejection("NotFound", queue.result("a"))
     await settle()
     await queue.cancel("a")

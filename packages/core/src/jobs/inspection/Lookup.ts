@@ -44,13 +44,15 @@ interface JobEntries {
 
 export const readEntries = Effect.fnUntraced(function*(
   queue: StoredQueue,
-  id: string
+  id: string,
+  atRevision?: number
 ): Effect.fn.Return<JobEntries, ServiceError> {
-  const { entries, revision } = yield* queue.kv.getMany([queue.element + id, queue.claim + id, queue.kept + id])
+  const keys = [queue.element + id, queue.claim + id, queue.kept + id]
+  const { entries, revision } = yield* queue.kv.getMany(keys, { atRevision })
   const [element = null, claim = null, kept = null] = entries
   const stamp = element === null ? "" : textOf(element.value.subarray(0, 64))
   const handle = isStamp(stamp) && stamp.startsWith("failed/") ? `${stamp.slice("failed/".length)}/${id}` : null
-  return { unfinished: isStamp(stamp) ? null : element, claim, handle, kept, revision }
+  return { unfinished: isStamp(stamp) ? null : element, claim, handle, kept, revision: atRevision ?? revision }
 })
 
 /** An unfinished or failed job goes before a kept completion, which is older. */

@@ -13,8 +13,8 @@ import { JobFailed } from "./JobFailed.ts"
 import { readDetails, readEntries } from "./Lookup.ts"
 import type { JobDetails } from "./ManagementCalls.ts"
 
-/** Gets null when its job may have changed, or the error of the watch. */
-type Waiter = Queue.Queue<ServiceError | null>
+/** Gets the revisions at which its job may have settled, or the error of the watch. */
+type Waiter = Queue.Queue<ServiceError | number>
 
 /** The waiters of a queue share one listener, so that an event costs the same however many there are. */
 interface Waiters {
@@ -27,13 +27,16 @@ const shared = new PerStore<string, Waiters>()
 
 const makeWaiters = Effect.fnUntraced(function*(queue: StoredQueue): Effect.fn.Return<Waiters, never, Scope.Scope> {
   const byId: Waiters["byId"] = new Map()
-  const wake = (ids: Iterable<string>, error: ServiceError | null = null): void => {
-    for (const id of ids) for (const waiter of byId.get(id) ?? []) Queue.offerUnsafe(waiter, error)
+  const wake = (ids: Iterable<string>, news: ServiceError | number): void => {
+    for (const id of ids) for (const waiter of byId.get(id) ?? []) Queue.offerUnsafe(waiter, news)
   }
   const listener: QueueListener = {
-    onChanges: (events) =>
-      wake(events.flatMap((event) => event._tag !== "Put" && event.key.startsWith(queue.ready) ? idIn(event.key) : [])),
-    onStart: () => wake(byId.keys()),
+    onChanges: (events, revision) =>
+      wake(
+        events.flatMap((event) => event._tag !== "Put" && event.key.startsWith(queue.ready) ? idIn(event.key) : []),
+        revision
+      ),
+    onStart: (revision) => wake(byId.keys(), revision),
     onFailure: (error) => wake(byId.keys(), error)
   }
   const unsubscribe = (yield* acquireJobWatches(queue.kv)).subscribe(queue, listener)
@@ -44,7 +47,7 @@ const makeWaiters = Effect.fnUntraced(function*(queue: StoredQueue): Effect.fn.R
 const addWaiter = ({ byId }: Waiters, id: string): Effect.Effect<Waiter, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.tap(
-      Queue.sliding<ServiceError | null>(1),
+      Queue.unbounded<ServiceError | number>(),
       (waiter) => Effect.sync(() => byId.set(id, (byId.get(id) ?? new Set()).add(waiter)))
     ),
     (waiter) => Effect.sync(() => byId.get(id)?.size === 1 ? byId.delete(id) : byId.get(id)?.delete(waiter))
@@ -57,9 +60,10 @@ const addWaiter = ({ byId }: Waiters, id: string): Effect.Effect<Waiter, never, 
 const readOutcome = Effect.fnUntraced(function*(
   queue: StoredQueue,
   id: string,
-  since: number | null
+  since: number | null,
+  atRevision: number | undefined
 ): Effect.fn.Return<JobDetails | number | null, ServiceError> {
-  const entries = yield* readEntries(queue, id)
+  const entries = yield* readEntries(queue, id, atRevision)
   const { kept, revision, unfinished } = entries
   if (since !== null && kept !== null && kept.modRevision > since) return describeKept(kept)?.job ?? null
   if (unfinished !== null) return revision
@@ -90,16 +94,19 @@ export const awaitResult = Effect.fnUntraced(function*(
 ): Effect.fn.Return<unknown, ServiceError | JobFailed, Scope.Scope> {
   const waiters = yield* shared.acquire(queue.kv, queue.base, makeWaiters(queue))
   const waiter = yield* addWaiter(waiters, segment(id))
-  const read = (since: number | null): ReturnType<typeof readOutcome> =>
+  const read = (since: number | null, at?: number): ReturnType<typeof readOutcome> =>
     Effect.catch(
-      readOutcome(queue, segment(id), since),
-      (error) => Effect.flatMap(pauseAfter(queue.kv, error), () => read(since))
+      readOutcome(queue, segment(id), since, at),
+      (error) =>
+        Effect.flatMap(pauseAfter(queue.kv, error), () => read(since, error._tag === "Compacted" ? undefined : at))
     )
-  for (let since: number | null = null;;) {
-    const outcome: JobDetails | number | null = yield* waiters.reads.withPermit(read(since))
-    if (typeof outcome !== "number") return yield* conclude(id, outcome, since !== null)
-    since = outcome
-    const error = yield* Queue.take(waiter)
-    if (error !== null) return yield* error
+  let outcome = yield* waiters.reads.withPermit(read(null))
+  const wasSeen = typeof outcome === "number"
+  while (typeof outcome === "number") {
+    const news = yield* Queue.take(waiter)
+    if (typeof news !== "number") return yield* news
+    // It reads at the revision of the change, since a new job with this id may have replaced the result by now.
+    if (news > outcome) outcome = yield* waiters.reads.withPermit(read(outcome, news))
   }
+  return yield* conclude(id, outcome, wasSeen)
 }, Effect.scoped)

@@ -1,4 +1,4 @@
-import { InvalidRequest, NoLeader, OutcomeUnknown, type Txn, type WriteError } from "@distkv/core"
+import { InvalidRequest, NoLeader, OutcomeUnknown, Shutdown, type Txn, type WriteError } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Duration, Effect, Fiber, Latch, Schedule, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
@@ -138,6 +138,23 @@ describe("a queue during faults", () => {
       yield* kv.setMany([[`${prefix}q/element/damaged`, "{"], [`${prefix}q/ready/0`, "foreign"]])
       yield* Effect.all([kv.delete(`${prefix}q/element/deleted`), Effect.exit(fail)])
       assert.deepStrictEqual(yield* drain, ["good#2"])
+    }))
+
+  it.live("fails a taker that comes after the store has stopped", () =>
+    Effect.gen(function*() {
+      const { kv, process } = yield* setUp
+      const stop = yield* Latch.make()
+      const refusal = Effect.andThen(stop.await, Effect.fail(new Shutdown({ message: "it has stopped" })))
+      const { drain, next } = yield* process({
+        ...kv,
+        stopped: stop.await,
+        txn: (txn) => stop.isOpen() ? refusal : kv.txn(txn),
+        watch: (range) => Stream.merge(kv.watch(range), Stream.fromEffect(refusal))
+      })
+      yield* Effect.all([drain, drain, stop.open])
+      for (const error of yield* Effect.replicateEffect(Effect.flip(Effect.timeout(next, "30 seconds")), 2)) {
+        assert.include(error.message, "it has stopped")
+      }
     }))
 
   it.live("fails with the store's error if waiting cannot help, and never repeats an offer", () =>

@@ -21,7 +21,7 @@ describe.each(listSeeds(isFull ? 10 : 1))("seed %i:", (seed) => {
   it("a careful caller passes all steps, which make every call of the API", async () => {
     await (reference ??= playCarefully())
     // These two are no part of the API. The adapters use them, and are tried on all kinds in a test of their own.
-    const hidden = ["now", "warn"].map((name) => `kv.Symbol(distkv.surroundings).${name}`)
+    const hidden = ["now", "warn", "delayClose"].map((name) => `kv.Symbol(distkv.surroundings).${name}`)
     // Only a store in memory can skip time, so no other could give the same result.
     assert.deepStrictEqual(careful.listUnusedCalls(), ["kv.advanceTime", ...hidden])
   })

@@ -11,6 +11,7 @@ import { type JobClaim, maxClaimedJobs } from "../../domain/calls/JobClaim.ts"
 import type { Key } from "../../domain/Entry.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { untilAvailable } from "../../recipes/Outages.ts"
+import { isTransient } from "../../recipes/Store.ts"
 import type { QueueListener } from "../JobWatches.ts"
 import type { StoredQueue } from "../Layout.ts"
 import type { Carrier, Write } from "../SharedTxns.ts"
@@ -83,7 +84,9 @@ export class Fetcher implements Carrier, QueueListener {
     this.wake()
   }
 
+  /** Without a watch, nothing is known. So the next consumer tries a claim, and does not wait in vain. */
   onFailure(error: ServiceError): void {
+    this.availability.reset()
     for (const consumer of this.consumers) consumer.fail(error)
   }
 
@@ -145,6 +148,8 @@ export class Fetcher implements Carrier, QueueListener {
     const pause = (error: ServiceError): void => {
       this.onFailure(error)
       if (this.consumers.size > 0 || this.needsRecovery) this.pausedUntil = this.engine.now() + pauseMs.afterRefusal
+      // A transient error only gets here if the store has stopped.
+      if (this.consumers.size > 0 && isTransient(error)) this.pausedUntil = Infinity
     }
     // Slots that become free in the same turn share one claim.
     this.engine.fork(Effect.yieldNow.pipe(

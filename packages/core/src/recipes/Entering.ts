@@ -11,9 +11,9 @@ import type { Leases } from "../DistKv.ts"
 import type { LockError } from "../DistKvRecipes.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
-import { awaitRevocation, type LockLease } from "./LockLease.ts"
+import { awaitRevocation, type LockLease } from "./leases/LockLease.ts"
+import { revokeUntilStopped } from "./leases/Revocation.ts"
 import { type Claim, type EnterError, lockLost, type Place, type Queues } from "./Queues.ts"
-import { revokeUntilStopped } from "./Revocation.ts"
 import { now, retryUntil, type Store } from "./Store.ts"
 
 interface Entered {

@@ -11,7 +11,7 @@ import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
-import { grantLease, keepRenewing, nextRenewal, renew } from "./LockLease.ts"
+import { grantLease, keepRenewing, nextRenewal, renew } from "./leases/LockLease.ts"
 import {
   type Claim,
   entryGone,

@@ -6,7 +6,7 @@ import type { GrantOptions, Leases } from "../../src/DistKv.ts"
 import { LeaseNotFound, NoLeader, OutcomeUnknown, Shutdown, type WriteError } from "../../src/DistKvError.ts"
 import type { LeaseId } from "../../src/domain/Lease.ts"
 import type { Revision } from "../../src/domain/Position.ts"
-import { leaseOver } from "../../src/recipes/HeldLease.ts"
+import { leaseOver } from "../../src/recipes/leases/HeldLease.ts"
 
 const lease = { id: 7 as LeaseId, ttl: 3000 }
 

@@ -4,7 +4,7 @@ import { Effect, Exit, Fiber, Latch, Scheduler } from "effect"
 import { TestClock } from "effect/testing"
 import { NoLeader } from "../../src/DistKvError.ts"
 import { type LeaseId, maxLeasesAtOnce } from "../../src/domain/Lease.ts"
-import { KeepAliveBatch, maxWaitingLeases, unanswered } from "../../src/recipes/KeepAliveBatch.ts"
+import { KeepAliveBatch, maxWaitingLeases, unanswered } from "../../src/recipes/leases/KeepAliveBatch.ts"
 import { SimWorld } from "../../src/testing/world/SimWorld.ts"
 import { tagOf } from "../simulation/calls.ts"
 

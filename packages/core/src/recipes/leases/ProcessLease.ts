@@ -14,8 +14,8 @@ import { maxCallMs } from "../../domain/PeerMessage.ts"
 import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
 import { Guard, Op } from "../../Txn.ts"
 import { untilAvailable } from "../Outages.ts"
-import { revokeEventually } from "../Revocation.ts"
 import { now, sleepUntil } from "../Store.ts"
+import { revokeEventually } from "./Revocation.ts"
 
 export interface ProcessLease {
   readonly id: Effect.Effect<LeaseId, ServiceError>

@@ -2,7 +2,7 @@
 import type { DistKv } from "../../DistKv.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
-import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
+import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
 import { leastTtl } from "../LeaseCalls.ts"
 import type { KnownTokens } from "./KnownTokens.ts"

@@ -11,7 +11,7 @@ import { InvalidRequest, LeaseNotFound, type ReadError } from "../../DistKvError
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
-import type { KeepAliveBatch } from "../../recipes/KeepAliveBatch.ts"
+import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import { leaseOf } from "../../requests/Checks.ts"
 import { checkKeepAlives } from "../../requests/KeepAliveChecks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"

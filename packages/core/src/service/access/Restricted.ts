@@ -8,7 +8,7 @@ import type { DistKv, LeaseOption, Leases, SetOptions, WriteOptions } from "../.
 import { InvalidRequest, type ServiceError, type WriteError } from "../../DistKvError.ts"
 import { findClaim } from "../../domain/calls/JobClaim.ts"
 import type { Rights } from "../../domain/Rights.ts"
-import { leaseOver } from "../../recipes/HeldLease.ts"
+import { leaseOver } from "../../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import { flattenNested } from "../../requests/NestedChecks.ts"

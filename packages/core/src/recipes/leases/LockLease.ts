@@ -3,13 +3,13 @@
  * before the end.
  */
 import { Effect, Result, type Scope } from "effect"
-import type { Lease } from "../DistKv.ts"
-import type { LeaseNotFound, ReadError } from "../DistKvError.ts"
-import type { LockError } from "../DistKvRecipes.ts"
-import { maxCallMs } from "../domain/PeerMessage.ts"
-import { warnSparingly } from "../requests/Warnings.ts"
+import type { Lease } from "../../DistKv.ts"
+import type { LeaseNotFound, ReadError } from "../../DistKvError.ts"
+import type { LockError } from "../../DistKvRecipes.ts"
+import { maxCallMs } from "../../domain/PeerMessage.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
+import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "../Store.ts"
 import { limitWait, type Revocation, revokeUntilStopped } from "./Revocation.ts"
-import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 
 /** A holder stops after two thirds of the ttl, so this rate lets it outlast an outage of half the ttl. */
 const renewalsPerTtl = 6

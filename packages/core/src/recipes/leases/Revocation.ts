@@ -1,9 +1,9 @@
 /** Revokes a lease after its use. Others may be waiting for its keys, so one attempt is not enough. */
 import { Effect, Fiber, Result } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import type { ServiceError } from "../DistKvError.ts"
-import { maxCallMs } from "../domain/PeerMessage.ts"
-import { isTransient } from "./Store.ts"
+import type { DistKv } from "../../DistKv.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { maxCallMs } from "../../domain/PeerMessage.ts"
+import { isTransient } from "../Store.ts"
 
 export interface Revoker {
   readonly leases: Pick<DistKv["Service"]["leases"], "revoke">

@@ -1,11 +1,11 @@
 /** `DistKv.lease`, built on the service's own calls, so that nodes and remote clients share it. */
 import { Clock, Deferred, Effect, Fiber, Result } from "effect"
-import type { DistKv, HoldLease, Lease } from "../DistKv.ts"
-import type { ServiceError } from "../DistKvError.ts"
-import { monotonicMs } from "../domain/Milliseconds.ts"
-import { maxCallMs } from "../domain/PeerMessage.ts"
-import { warnSparingly } from "../requests/Warnings.ts"
-import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
+import type { DistKv, HoldLease, Lease } from "../../DistKv.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import { monotonicMs } from "../../domain/Milliseconds.ts"
+import { maxCallMs } from "../../domain/PeerMessage.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
+import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
 import { revokeEventually, type Revoker } from "./Revocation.ts"
 
 type Calls = Pick<DistKv["Service"]["leases"], "grant" | "keepAlive" | "revoke">

@@ -6,8 +6,8 @@
  * overlap it. The first answer counts.
  */
 import { Cause, Deferred, Effect, Exit, Fiber, Option } from "effect"
-import { DeadlineExceeded, LeaseNotFound, Overloaded, type ReadError } from "../DistKvError.ts"
-import { type LeaseId, maxLeasesAtOnce } from "../domain/Lease.ts"
+import { DeadlineExceeded, LeaseNotFound, Overloaded, type ReadError } from "../../DistKvError.ts"
+import { type LeaseId, maxLeasesAtOnce } from "../../domain/Lease.ts"
 
 /** The time that each lease has left in milliseconds; null if there is none. */
 type Times = ReadonlyArray<number | null>

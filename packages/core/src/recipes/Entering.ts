@@ -11,13 +11,14 @@ import type { Leases } from "../DistKv.ts"
 import type { LockError } from "../DistKvRecipes.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
-import { awaitRevocation, type LockLease } from "./leases/LockLease.ts"
+import { awaitRevocation } from "./leases/LockLease.ts"
+import type { RenewedLease } from "./leases/Renewal.ts"
 import { revokeUntilStopped } from "./leases/Revocation.ts"
 import { type Claim, type EnterError, lockLost, type Place, type Queues } from "./Queues.ts"
 import { now, retryUntil, type Store } from "./Store.ts"
 
 interface Entered {
-  readonly lease: LockLease
+  readonly lease: RenewedLease
   readonly place: Place
 }
 
@@ -58,7 +59,7 @@ const makeFence = ({ leases }: Store) => {
 /** The attempts of one contender. */
 class Attempts {
   /** The lease of the latest txn, unless it is known not to exist. */
-  private lease: LockLease | null = null
+  private lease: RenewedLease | null = null
   /** Not null while the outcome of that txn is unknown. */
   private fence: ReturnType<typeof makeFence> | null = null
   private latest: Fiber.Fiber<Entered, EnterError> | null = null

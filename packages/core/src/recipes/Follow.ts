@@ -5,7 +5,7 @@ import type { ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import { inTurn, type Queued, toContender, toQueue } from "./Contenders.ts"
-import { pauseAfter, type Store } from "./Store.ts"
+import { pauseAfter, pauseAsHolder, type Store } from "./Store.ts"
 
 export interface Update {
   readonly revision: Revision
@@ -77,5 +77,5 @@ export const whenRemoved = (kv: Store, prefix: string, own: Queued): Effect.Effe
   follow(kv, { key: own.key }).pipe(
     Stream.takeUntil(({ entries }) => !entries.some((entry) => toContender(prefix, entry)?.token === own.token)),
     Stream.runDrain,
-    Effect.catch((error) => Effect.flatMap(pauseAfter(kv, error), () => whenRemoved(kv, prefix, own)))
+    Effect.catch((error) => Effect.flatMap(pauseAsHolder(kv, error), () => whenRemoved(kv, prefix, own)))
   )

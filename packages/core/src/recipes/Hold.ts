@@ -11,7 +11,8 @@ import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
-import { grantLease, keepRenewing, nextRenewal, renew } from "./leases/LockLease.ts"
+import { grantLease } from "./leases/LockLease.ts"
+import { keepRenewing, nextRenewal, renew, renewalTimings, type RenewedLease, trustedUntil } from "./leases/Renewal.ts"
 import {
   type Claim,
   entryGone,
@@ -36,9 +37,13 @@ type End = ReadError | LockLost | LeaseNotFound | "released" | "overdue"
 
 type Check = () => Effect.Effect<never, End>
 
-const toLockLost = (claim: Claim, end: End): LockLost => {
+const timing = renewalTimings.lock
+
+const toLockLost = (claim: Claim, { failure }: RenewedLease, end: End): LockLost => {
   if (end === "released") return lockLost(claim, "it was released")
-  if (end === "overdue") return lockLost(claim, "its lease could not be renewed in time")
+  if (end === "overdue") {
+    return lockLost(claim, `its lease could not be renewed in time${failure ? `: ${failure.message}` : ""}`)
+  }
   return end._tag === "LockLost" ? end : end._tag === "LeaseNotFound" ? entryGone(claim) : lockLost(claim, end.message)
 }
 
@@ -84,9 +89,9 @@ export const hold = Effect.fnUntraced(function*(
   const deadline = startedAt + timeout
   const ended = yield* Deferred.make<End>()
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
-  const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, end))
   const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
+  const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
   const skips = yield* TimeSkips
   if (skips !== null) {
     yield* Scope.provide(keepThroughSkips(skips, { id: lease.id, onSkip: (ms) => lease.renewedAt += ms }), scope)
@@ -94,9 +99,9 @@ export const hold = Effect.fnUntraced(function*(
   // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   const enteredAt = yield* now
-  const monitor = yield* makeMonitor(Math.min(enteredAt + unwatchedMs.holder, nextRenewal(lease)), ended, scope)
+  const monitor = yield* makeMonitor(Math.min(enteredAt + unwatchedMs.holder, nextRenewal(lease, timing)), ended, scope)
   // Renewals continue after a loss: they may still protect a body that is slow to stop.
-  yield* monitor(() => keepRenewing(kv, lease))
+  yield* monitor(() => keepRenewing(kv, lease, timing))
 
   // The reply that granted the lock may be older than the lease's end.
   const isStale = (at: number) => at > lease.renewedAt + lease.ttl / 2
@@ -108,7 +113,7 @@ export const hold = Effect.fnUntraced(function*(
     )
   const refresh: Effect.Effect<void, ReadError | LeaseNotFound> = Effect.flatMap(
     now,
-    (at) => isStale(at) ? Effect.andThen(renew(kv, lease), refresh) : Effect.void
+    (at) => isStale(at) ? Effect.andThen(renew(kv, lease, timing), refresh) : Effect.void
   )
   const own = entered !== null && isHolding(entered.place) && !isStale(enteredAt) && !Deferred.isDoneUnsafe(ended)
     ? entered.place.own
@@ -120,12 +125,12 @@ export const hold = Effect.fnUntraced(function*(
       )
     )
 
-  const safeUntil = () => lease.renewedAt + lease.ttl * 2 / 3
+  const safeUntil = () => trustedUntil(lease, timing)
   const heldAt = yield* now
   yield* monitor(() => overdue(safeUntil))
   yield* monitor(() => queues.removal(claim, own, heldAt + unwatchedMs.holder))
   // A blocked event loop also blocks the timer, so the clock is read before and after the body.
-  const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : toLockLost(claim, "overdue"))
+  const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : toLockLost(claim, lease, "overdue"))
   return {
     own,
     lock: {

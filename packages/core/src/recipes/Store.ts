@@ -33,17 +33,32 @@ const transient: ReadonlySet<ServiceError["_tag"]> = new Set([
 /** True if a later attempt may succeed. */
 export const isTransient = ({ _tag }: ServiceError): boolean => transient.has(_tag)
 
+/** True if the server does not know the caller's credentials. They may be replaced, as when a token is rotated. */
+export const isUnauthorized = (error: ServiceError): boolean =>
+  error._tag === "Unauthorized" || ("denied" in error && error.denied === "Unauthorized")
+
 const pauseMs = 100
+const refusedPauseMs = 1000
 
-const choosePause = (error: ServiceError): number =>
-  error._tag === "Overloaded" ? Math.max(pauseMs, error.retryAfterMs) : pauseMs
+/** The milliseconds between an error and the next attempt. */
+export const choosePause = (error: ServiceError): number =>
+  error._tag === "Overloaded" ? Math.max(pauseMs, error.retryAfterMs) : isTransient(error) ? pauseMs : refusedPauseMs
 
-const sleepUnlessStopped = <E>(kv: Pick<Store, "stopped">, error: E, ms: number): Effect.Effect<void, E> =>
+/** Fails with the error as soon as the store has stopped. */
+export const sleepUnlessStopped = <E>(
+  kv: { readonly stopped: Effect.Effect<void, unknown> },
+  error: E,
+  ms: number
+): Effect.Effect<void, E> =>
   Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(ms))
 
 /** Pauses before another attempt. Fails with the error if no attempt can succeed. */
 export const pauseAfter = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
   isTransient(error) ? sleepUnlessStopped(kv, error, choosePause(error)) : Effect.fail(error)
+
+/** The same for the holder of a lock or a job, who also waits for new credentials while its lease lasts. */
+export const pauseAsHolder = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
+  isUnauthorized(error) ? sleepUnlessStopped(kv, error, refusedPauseMs) : pauseAfter(kv, error)
 
 /** Repeats an idempotent call until the deadline. Each attempt gets the time that is left. */
 export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>(

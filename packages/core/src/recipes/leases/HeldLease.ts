@@ -1,19 +1,16 @@
 /** `DistKv.lease`, built on the service's own calls, so that nodes and remote clients share it. */
-import { Clock, Deferred, Effect, Fiber, Result } from "effect"
-import type { DistKv, HoldLease, Lease } from "../../DistKv.ts"
+import { Clock, Deferred, Effect, Fiber } from "effect"
+import type { DistKv, HoldLease } from "../../DistKv.ts"
 import type { ServiceError } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
-import { maxCallMs } from "../../domain/PeerMessage.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
 import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
+import { sleepUntil } from "../Store.ts"
+import { keepRenewing, renewalTimings, type RenewedLease, trustedUntil } from "./Renewal.ts"
 import { revokeEventually, type Revoker } from "./Revocation.ts"
 
 type Calls = Pick<DistKv["Service"]["leases"], "grant" | "keepAlive" | "revoke">
 
-/** A lease is kept alive this often in its time to live. */
-const perTtl = 3
-/** The pause after a failed call, in milliseconds. */
-const pauseMs = 50
 /** The longest time that closing the scope waits, in milliseconds. The revocation then goes on in the background. */
 const revokeMs = 2000
 
@@ -23,11 +20,12 @@ export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease
     const skips = yield* TimeSkips
     const clock = skips?.steady ?? (yield* Clock.Clock)
     const now = () => monotonicMs(clock)
-    const renewed = { at: now() }
+    const renewedAt = now()
     const lost = yield* Deferred.make<void>()
-    const revoke = ({ id, ttl }: Lease) => {
+    const revoke = (lease: RenewedLease) => {
+      const { id } = lease
       // Once the lease has ended, another caller may have chosen the same id.
-      const isOwn = () => options.id === undefined || now() < renewed.at + ttl
+      const isOwn = () => options.id === undefined || now() < findEnd(lease)
       const mayRepeat = ({ applied }: ServiceError) => isOwn() && (options.id === undefined || applied === "no")
       if (!isOwn()) return Effect.void
       return Effect.flatMap(
@@ -38,9 +36,10 @@ export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease
             : warnSparingly(calls, "revocation", `could not revoke lease ${id}, so its keys may stay: ${reason}`)
       )
     }
+    const grant = Effect.map(calls.grant(options, callOptions), (lease): RenewedLease => ({ ...lease, renewedAt }))
     // The grant goes on if the caller is interrupted, so that its lease can be revoked.
     const granting = yield* Effect.acquireRelease(
-      Effect.forkDetach(calls.grant(options, callOptions), { startImmediately: true }),
+      Effect.forkDetach(grant, { startImmediately: true }),
       (granting) =>
         Deferred.succeed(lost, undefined).pipe(
           Effect.andThen(Effect.forkDetach(Effect.flatMap(Fiber.join(granting), revoke), { startImmediately: true })),
@@ -49,39 +48,28 @@ export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease
     )
     const lease = yield* Fiber.join(granting)
     if (skips !== null) yield* keepThroughSkips(skips, lease)
-    const keeping = Effect.provideService(keepAlive(calls, lease, renewed, now), Clock.Clock, clock)
+    const keeping = Effect.provideService(keepUntilLost(calls, stopped, lease, now), Clock.Clock, clock)
     yield* Effect.forkScoped(Effect.flatMap(keeping, () => {
-      renewed.at = Number.NEGATIVE_INFINITY
+      lease.renewedAt = Number.NEGATIVE_INFINITY
       return Deferred.succeed(lost, undefined)
     }))
-    return { ...lease, lost: Deferred.await(lost) }
+    return { id: lease.id, ttl: lease.ttl, lost: Deferred.await(lost) }
   })
 
-/** Keeps the lease alive, and ends when it may have ended. `renewed.at` is when the last successful call was sent. */
-const keepAlive = Effect.fnUntraced(function*(
+const findEnd = (lease: RenewedLease): number => trustedUntil(lease, renewalTimings.lease)
+
+/** Ends when the lease may have ended. A store that stops does not end it before its time. */
+const keepUntilLost = (
   calls: Calls,
-  { id, ttl }: Lease,
-  renewed: { at: number },
+  stopped: Revoker["stopped"],
+  lease: RenewedLease,
   now: () => number
-): Effect.fn.Return<void> {
-  let deadline = renewed.at + ttl
-  let pause = renewed.at + ttl / perTtl - now()
-  while (true) {
-    yield* Effect.sleep(Math.max(0, Math.min(pause, deadline - now())))
-    const at = now()
-    const left = deadline - at
-    if (left <= 0) return
-    // Within this time, `keepAlive` makes several attempts.
-    const timeout = Math.min(maxCallMs, Math.max(1, left))
-    const called = Effect.result(calls.keepAlive(id, { timeout }))
-    // The call may take a little longer than its timeout, and the lease does not.
-    const result = yield* Effect.raceFirst(called, Effect.as(Effect.sleep(left), null))
-    if (result === null) return
-    if (Result.isSuccess(result)) {
-      renewed.at = at
-      deadline = at + result.success.ttl
-      pause = at + result.success.ttl / perTtl - now()
-    } else if (result.failure._tag === "LeaseNotFound") return
-    else pause = Math.min(pauseMs, left / 2)
-  }
-})
+): Effect.Effect<void> => {
+  // After a pause of the process, no keep-alive is sent past the end, since the id may be another's by then.
+  const keepAlive: Calls["keepAlive"] = (id, options) =>
+    now() < findEnd(lease) ? calls.keepAlive(id, options) : Effect.never
+  return keepRenewing({ leases: { keepAlive }, stopped: stopped ?? Effect.never }, lease, renewalTimings.lease).pipe(
+    Effect.catch(({ _tag }) => _tag === "LeaseNotFound" ? Effect.void : Effect.never),
+    Effect.raceFirst(sleepUntil(() => findEnd(lease)))
+  )
+}

@@ -10,11 +10,10 @@ import type { ServiceError, StorageFull } from "../../DistKvError.ts"
 import type { Lease } from "../../DistKvLeases.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { type DurationInput, millisOf, monotonicMs } from "../../domain/Milliseconds.ts"
-import { maxCallMs } from "../../domain/PeerMessage.ts"
 import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
 import { Guard, Op } from "../../Txn.ts"
-import { untilAvailable } from "../Outages.ts"
-import { now, sleepUntil } from "../Store.ts"
+import { sleepUntil } from "../Store.ts"
+import { keepRenewing, renewalTimings, type RenewedLease, trustedUntil } from "./Renewal.ts"
 import { revokeEventually } from "./Revocation.ts"
 
 export interface ProcessLease {
@@ -29,44 +28,32 @@ export interface ProcessLease {
   readonly onDoubt: (id: LeaseId, listener: () => void) => () => void
 }
 
-interface Tenure extends Lease {
-  /** When the last successful grant or renewal was sent. */
-  renewedAt: number
+interface Tenure extends RenewedLease {
   /** Released with each renewal, and opened when the lease is abandoned. */
   readonly changed: Latch.Latch
+  readonly abandoned: Latch.Latch
   readonly listeners: Set<() => void>
 }
 
-const renewalsPerTtl = 3
-/** The rest of the ttl is for late timers, clocks of different speeds, and handlers that take a moment to stop. */
-const trustedShare = 0.9
 /** The longest time that closing the scope waits, in milliseconds. The revocation then goes on in the background. */
 const revokeMs = 2000
 
-const findDoubtTime = ({ renewedAt, ttl }: Tenure): number => renewedAt + trustedShare * ttl
+const findDoubtTime = (tenure: Tenure): number => trustedUntil(tenure, renewalTimings.process)
 
 const raiseDoubt = ({ listeners }: Tenure): void => listeners.forEach((listener) => listener())
 
 /** Ends when the lease is lost or no longer used. */
-const keepAlive = (kv: DistKv["Service"], tenure: Tenure, isUsed: () => boolean): Effect.Effect<void> => {
-  const { changed, id, ttl } = tenure
-  const renew = Effect.gen(function*() {
-    const sentAt = yield* now
-    yield* kv.leases.keepAlive(id, { timeout: Math.min(ttl, maxCallMs) })
-    tenure.renewedAt = sentAt
-    yield* changed.release
-  })
-  const keepRenewing = sleepUntil(() => tenure.renewedAt + ttl / renewalsPerTtl).pipe(
-    Effect.andThen(untilAvailable(kv, renew)),
-    Effect.repeat({ while: isUsed }),
+const keepAlive = (kv: DistKv["Service"], tenure: Tenure): Effect.Effect<void> => {
+  const { changed } = tenure
+  const renewing = keepRenewing(kv, tenure, renewalTimings.process, changed.release).pipe(
     Effect.catch(({ message }) => Effect.logWarning(`this process has lost its lease: ${message}`))
   )
-  const keepDoubting = sleepUntil(() => findDoubtTime(tenure)).pipe(
+  const doubting = sleepUntil(() => findDoubtTime(tenure)).pipe(
     Effect.map(() => raiseDoubt(tenure)),
     Effect.andThen(changed.await),
-    Effect.repeat({ while: isUsed })
+    Effect.forever
   )
-  return Effect.raceFirst(keepRenewing, keepDoubting)
+  return Effect.raceAllFirst([tenure.abandoned.await, renewing, doubting])
 }
 
 /** A full store grants a lease only with a claim (`raft/space/FullDiskAllowance.ts`). No job has the id of this one. */
@@ -106,6 +93,7 @@ export const makeProcessLease = Effect.fnUntraced(function*(
       const tenure = current
       if (tenure?.id !== id) return
       current = null
+      tenure.abandoned.openUnsafe()
       tenure.changed.openUnsafe()
       raiseDoubt(tenure)
     })
@@ -118,9 +106,10 @@ export const makeProcessLease = Effect.fnUntraced(function*(
         ...(yield* call),
         renewedAt,
         changed: Latch.makeUnsafe(),
+        abandoned: Latch.makeUnsafe(),
         listeners: new Set()
       }
-      const keeping = Effect.andThen(keepAlive(kv, tenure, () => current === tenure), abandon(tenure.id))
+      const keeping = Effect.andThen(keepAlive(kv, tenure), abandon(tenure.id))
       fork(skips === null ? keeping : Effect.scoped(Effect.andThen(keepThroughSkips(skips, tenure), keeping)))
       return tenure.id
     }))

@@ -5,8 +5,8 @@
  * call that waits with a key that it found writes it again, and a key is deleted only if nobody has done so.
  */
 import { type Entry, Guard, Op } from "@distkv/core"
-import { defaultTimeoutMs, pauseAfter } from "@distkv/core/internal"
-import { Effect, Exit, Schedule, type Scope } from "effect"
+import { defaultTimeoutMs, keepRenewing, monotonicNow, pauseAfter, renewalTimings } from "@distkv/core/internal"
+import { Effect, Exit, type Scope } from "effect"
 import type { Call } from "../calls/Method.ts"
 import type { Failure, Status } from "../calls/Status.ts"
 import { chooseTtl, grantAnyId, toLeaseId } from "../leases/Leases.ts"
@@ -53,11 +53,12 @@ const undoOnFailure = (call: Contending, undo: Effect.Effect<unknown, Failure>) 
 /** The lease is kept alive during the wait. */
 const grantOwnLease = Effect.fnUntraced(function*(call: Contending) {
   const { backend, backend: { kv: { leases } } } = call
+  const renewedAt = yield* monotonicNow
   const { id, ttl } = yield* grantAnyId(backend, chooseTtl(backend, ownTtlSeconds), timeout)
   yield* undoOnFailure(call, Effect.catchTag(leases.revoke(id), "LeaseNotFound", () => Effect.void))
   // If renewals keep failing, the lease ends, and the waiter finds its key gone.
-  const renewal = Effect.delay(Effect.ignore(leases.keepAlive(id)), ttl / 6)
-  yield* Effect.forkScoped(Effect.interruptible(Effect.repeat(renewal, Schedule.forever)))
+  const renewing = keepRenewing(backend.kv, { id, ttl, renewedAt }, renewalTimings.lock)
+  yield* Effect.forkScoped(Effect.interruptible(Effect.ignore(renewing)))
   return id
 }, Effect.uninterruptible)
 

@@ -1,5 +1,5 @@
 /**
- * The exports of 0.2.0, and those that 0.3.0 added, as recorded from these versions. None may be removed, and the
+ * The exports of 0.2.0, and those that each later release added, as recorded from them. None may be removed, and the
  * programs of the releases use each of them. `ExportedTypes.ts` lists a release's types; the programs for commands and
  * routes check their own coverage.
  *
@@ -9,11 +9,12 @@ import { assert, it } from "@effect/vitest"
 import { globSync, readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
+import fourth from "./fourthRelease/recorded/values.json" with { type: "json" }
 import second from "./secondRelease/recorded/values.json" with { type: "json" }
 import third from "./thirdRelease/recorded/values.json" with { type: "json" }
 
 const packages = join(import.meta.dirname, "..", "..")
-const values = Object.entries({ second, third }).flatMap(([release, recorded]) =>
+const values = Object.entries({ second, third, fourth }).flatMap(([release, recorded]) =>
   Object.entries(recorded).map(([entry, names]) => ({ release, entry, names: names.split(" ") }))
 )
 

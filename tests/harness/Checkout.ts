@@ -12,7 +12,8 @@ export const repository: string = join(import.meta.dirname, "..", "..")
 export const releases: ReadonlyMap<string, string> = new Map([
   ["0.1.0", "12486c8"],
   ["0.2.0", "6eca871b"],
-  ["0.3.0", "efcc8405"]
+  ["0.3.0", "efcc8405"],
+  ["0.4.0", "fdad8aea"]
 ])
 
 /** The path is the same in all releases. */

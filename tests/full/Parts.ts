@@ -1,6 +1,7 @@
 /** The parts of the third tier of tests. */
 import { releases, system } from "@distkv/harness"
 import { join } from "node:path"
+import { scenarios } from "../chaos/service/Scenarios.ts"
 import { targets } from "../fuzz/Targets.ts"
 
 export interface Part {
@@ -33,6 +34,10 @@ export const parts: ReadonlyArray<Part> = [
   { name: "scenarios", script: ["scenarios", "--prove"] },
   ...[...releases.keys()].map((old): Part => ({ name: `upgrade-${old}`, script: ["mixed", "--old", old] })),
   ...chaosCommands.map((name): Part => ({ name: `chaos-${name}`, script: ["chaos", name] })),
+  ...[...scenarios.keys()].map((name): Part => ({
+    name: `jobs-${name}`,
+    script: ["chaos", "service", "--only", name]
+  })),
   { name: "soak", script: ["chaos", "service", "--minutes", "60"] },
   { name: "judges", script: ["judges"] },
   { name: "runtimes", script: ["runtimes"] },

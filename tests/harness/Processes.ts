@@ -21,6 +21,7 @@ export const spawnChild = ([name, ...args]: Command, options: SpawnOptions): Chi
 }
 
 export interface StartOptions {
+  readonly cwd?: string
   /** Added to the environment of this process. */
   readonly env?: Readonly<Record<string, string>> | undefined
   /** Opens an IPC channel, by which a node notices that this process was killed, and exits. Default: true. */
@@ -28,9 +29,10 @@ export interface StartOptions {
 }
 
 /** Starts a process that appends its output to the file `log`. */
-export const start = (command: Command, log: string, { env, ipc = true }: StartOptions = {}): ChildProcess => {
+export const start = (command: Command, log: string, { cwd, env, ipc = true }: StartOptions = {}): ChildProcess => {
   const out = openSync(log, "a")
   const child = spawnChild(command, {
+    cwd,
     stdio: ipc ? ["ignore", out, out, "ipc"] : ["ignore", out, out],
     env: { ...process.env, ...env }
   })

@@ -1,9 +1,10 @@
-/** Three processes of `examples/mailer`, in a project that has installed the tarball. */
+/** Three processes of a service, in a project that has installed the tarball. */
 import { drawPort, end, isAlive, repository, start, until, Violation } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
-import { readFileSync, writeFileSync } from "node:fs"
+import { cpSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { installTarball } from "../client/Projects.ts"
+import { isCrash, readRuns } from "./Runs.ts"
 
 /** Something must happen within this time. No bound depends on how much happens. */
 export const stallMs = 120_000
@@ -15,44 +16,40 @@ export const password = "sesame"
 const host = "127.0.0.1"
 const probe = join(import.meta.dirname, "..", "cluster", "memory-probe.mjs")
 
-/** With the defaults, history and log would grow for hours before they level off. */
-const smallHistory = "settings: { limits: { historyRevisions: 10_000, logEntries: 5000 } },"
-
-const readExample = (file: string): string => readFileSync(join(repository, "examples", file), "utf8")
-
-const insertAfter = (source: string, place: string, code: string): string => {
-  if (!source.includes(place)) throw new Error(`the example no longer contains ${place}`)
-  return source.replace(place, `${place} ${code}`)
-}
-
 export class Replica {
   readonly name: string
   readonly url: string
   readonly storeUrl: string
   readonly dataDir: string
+  readonly project: string
+  /** The ids of the processes that `kill` has ended. */
+  readonly killed: Set<number> = new Set()
+  /** The program of its next start. */
+  source: string
   child: ChildProcess | null = null
   readonly #env: Readonly<Record<string, string>>
-  #source: string
-  #updates = 0
 
   constructor(name: string, project: string, source: string, env: Readonly<Record<string, string>>) {
     this.name = name
     this.url = `http://${host}:${env["PORT"]}`
     this.storeUrl = `http://${host}:${env["DASHBOARD_PORT"]}`
     this.dataDir = join(project, name)
+    this.project = project
+    this.source = source
     this.#env = { ...env, DATA_DIR: this.dataDir }
-    this.#source = source
   }
 
   async start(): Promise<void> {
-    const main = `${this.dataDir}.ts`
-    writeFileSync(main, this.#source)
-    this.child = start([process.execPath, "--expose-gc", "--import", probe, main], `${this.dataDir}.log`, {
-      env: this.#env
-    })
+    writeFileSync(`${this.dataDir}.ts`, this.source)
+    this.#spawn()
+    await this.awaitServing()
+  }
+
+  /** Any answer counts, since the programs listen only once their store is open. */
+  async awaitServing(): Promise<void> {
     await until(`${this.name} serves`, stallMs, async () => {
       this.checkAlive()
-      return (await fetch(`${this.url}/health`)).json()
+      return (await fetch(`${this.url}/health`)).text()
     }, 200)
   }
 
@@ -61,12 +58,14 @@ export class Replica {
   }
 
   async kill(): Promise<void> {
-    await end(this.#takeChild())
+    const child = await this.#takeChild()
+    this.killed.add(child.pid!)
+    await end(child)
   }
 
-  /** Stops it as a deployment does. Its next version has one more field in its mails. */
-  async stopForUpdate(): Promise<void> {
-    const child = this.#takeChild()
+  /** Stops it as a deployment does. A program without a listener of its own ends by the signal. */
+  async stopForUpdate(expected: 0 | "SIGTERM"): Promise<void> {
+    const child = await this.#takeChild()
     child.disconnect()
     child.kill("SIGTERM")
     const status = await until(
@@ -74,27 +73,41 @@ export class Replica {
       stallMs,
       () => child.exitCode ?? child.signalCode ?? undefined
     )
-    if (status !== 0) throw new Violation(`${this.name} has ended with ${status} on SIGTERM`)
-    this.#source = insertAfter(this.#source, "const Mail = z.object({", `v${++this.#updates}: z.int().default(0),`)
+    if (status !== expected && !this.#wasCrashedByJob(child)) {
+      throw new Violation(`${this.name} has ended with ${status} on SIGTERM`)
+    }
   }
 
-  #takeChild(): ChildProcess {
-    this.checkAlive()
+  /** A process that a job has crashed is started again, as by a supervisor. */
+  #spawn(): void {
+    const command = [process.execPath, "--expose-gc", "--import", probe, `${this.dataDir}.ts`] as const
+    const child = this.child = start(command, `${this.dataDir}.log`, { cwd: this.project, env: this.#env })
+    child.once("exit", () => {
+      if (this.child === child && !child.killed && this.#wasCrashedByJob(child)) this.#spawn()
+    })
+  }
+
+  #wasCrashedByJob({ pid, signalCode }: ChildProcess): boolean {
+    return signalCode === "SIGKILL" && readRuns(this.project).some((run) => isCrash(run) && run.pid === pid)
+  }
+
+  async #takeChild(): Promise<ChildProcess> {
+    await this.awaitServing()
     const child = this.child!
     this.child = null
     return child
   }
 }
 
-export const startReplicas = async (
-  project: string,
-  tarball: string,
-  isLong: boolean
-): Promise<ReadonlyArray<Replica>> => {
-  const { dependencies } = JSON.parse(readExample("package.json"))
+export const installService = (project: string, tarball: string): void => {
+  const { dependencies } = JSON.parse(readFileSync(join(repository, "examples", "package.json"), "utf8"))
   const libraries = ["express", "express-rate-limit", "express-session", "zod"]
   installTarball(project, tarball, libraries.map((name) => `${name}@${dependencies[name]}`))
-  const source = insertAfter(readExample("mailer/main.ts"), "await open({", isLong ? smallHistory : "")
+  cpSync(join(import.meta.dirname, "programs"), project, { recursive: true })
+}
+
+/** They get the variables of both programs, and the names that the README gives to its directories. */
+export const startReplicas = async (project: string, source: string): Promise<ReadonlyArray<Replica>> => {
   const draw = async (): Promise<string> => String(await drawPort())
   const ports = [await draw(), await draw(), await draw()]
   const shared = {
@@ -107,9 +120,9 @@ export const startReplicas = async (
     KEEP_SECONDS: String(keepMs / 1000),
     NODE_COMPILE_CACHE: join(project, "compiled")
   }
-  return await Promise.all(ports.map(async (RAFT_PORT, i) => {
-    const env = { ...shared, RAFT_PORT, PORT: await draw(), DASHBOARD_PORT: await draw() }
-    const replica = new Replica(`mailer${i + 1}`, project, source, env)
+  return await Promise.all(ports.map(async (RAFT) => {
+    const env = { ...shared, RAFT, RAFT_PORT: RAFT, PORT: await draw(), DASHBOARD_PORT: await draw() }
+    const replica = new Replica(`n${RAFT}`, project, source, env)
     await replica.start()
     return replica
   }))

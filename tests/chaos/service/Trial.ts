@@ -3,7 +3,9 @@ import { until, Violation } from "@distkv/harness"
 import type { DistKv } from "distkv/promises"
 import { setTimeout as sleep } from "node:timers/promises"
 import { Ledger } from "./Ledger.ts"
+import { edit } from "./Programs.ts"
 import { keepMs, type Replica, reportMs, stallMs } from "./Replicas.ts"
+import { TimedJobs } from "./TimedJobs.ts"
 import { Users } from "./Users.ts"
 
 const userCount = 8
@@ -13,6 +15,7 @@ const patient = { timeout: "60s" } as const
 export class Trial {
   readonly ledger: Ledger = new Ledger(reportMs)
   readonly users: Users
+  readonly timed: TimedJobs
   readonly counts = { "jobs": 0, "kills": 0, "updates": 0, "keys at first": 0, "most keys": 0, "keys in the end": 0 }
   readonly #kv: DistKv
   readonly #replicas: ReadonlyArray<Replica>
@@ -23,6 +26,7 @@ export class Trial {
     this.#kv = kv
     this.#replicas = replicas
     this.users = new Users(replicas)
+    this.timed = new TimedJobs(kv, replicas)
   }
 
   /** Counts the keys of the idle service, right after a report. Returns that revision. */
@@ -48,7 +52,10 @@ export class Trial {
       for (const event of message.type === "Changes" ? message.events : []) {
         if (event.type !== "Put") continue
         const { entry, key } = event
+        const id = key.slice(key.lastIndexOf("/") + 1)
         if (key.startsWith("sent/")) this.ledger.noteMail(Number(key.split("-")[1]), Date.now())
+        else if (key.startsWith("timed/")) this.timed.noteCommit(id)
+        else if (/^queue\/timed.*\/settled\/failed\//.test(key)) this.timed.noteFailure(id, entry.text())
         else if (key.includes("/settled/failed/")) throw new Violation(`a job has failed: ${key} ${entry.text()}`)
         else if (/^queue\/cron.*report\/element\//.test(key) && entry.version === 1) this.ledger.noteReportJob()
         else if (key === "report") this.ledger.noteReport(Date.parse(JSON.parse(entry.text()).scheduledAt), Date.now())
@@ -77,6 +84,7 @@ export class Trial {
       await this.#awaitZero("unfinished jobs", () => Math.ceil(from + (upTo - from) / 10) - ledger.mails.size)
       if (hasFault) await this.#replaceNext()
     }
+    await this.timed.addRound()
     await Promise.all([...this.#cookies.map(visit), disturb()])
     counts["most keys"] = Math.max(counts["most keys"], await this.#countKeys())
   }
@@ -84,6 +92,8 @@ export class Trial {
   async finish(): Promise<void> {
     const { counts, ledger, users } = this
     await this.#awaitZero("unfinished or lost jobs", () => counts.jobs - ledger.mails.size)
+    await this.#awaitZero("unfinished or lost timed jobs", () => this.timed.unfinished)
+    await this.timed.finish()
     await Promise.all(this.#cookies.map((cookie) => users.logOut(cookie)))
     // These would expire after a week.
     const { deleted } = await this.#kv.deleteRange({ prefix: "session/", ...patient })
@@ -99,11 +109,14 @@ export class Trial {
     if (total !== String(counts.jobs)) throw new Violation(`${counts.jobs} jobs have counted up to ${total}`)
   }
 
-  /** In six turns, each replica is killed once and updated once. */
+  /** In six turns, each replica is killed once and updated once. An update adds a field to its mails. */
   async #replaceNext(): Promise<void> {
     const turn = this.counts.kills + this.counts.updates
     const replica = this.#replicas[turn % this.#replicas.length]!
-    await (turn % 2 === 0 ? replica.kill() : replica.stopForUpdate())
+    await (turn % 2 === 0 ? replica.kill() : replica.stopForUpdate(0))
+    if (turn % 2 === 1) {
+      replica.source = edit(replica.source, "const Mail = z.object({", `$& v${turn}: z.int().default(0),`)
+    }
     this.counts[turn % 2 === 0 ? "kills" : "updates"]++
     await replica.start()
   }

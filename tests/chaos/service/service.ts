@@ -7,8 +7,11 @@ import { packCheckout } from "../client/Projects.ts"
 import { parsePositive, readOwnOptions, UsageError } from "../run/Options.ts"
 import { conclude, type Figure, isPassed } from "../run/Report.ts"
 import { makeDirectory, removeLeftovers } from "../run/Resources.ts"
+import { checkNames } from "../sandbox/Series.ts"
 import { auditFootprints, type Footprint, formatFootprints, measureFootprint } from "./Footprint.ts"
-import { type Replica, startReplicas } from "./Replicas.ts"
+import { makeMailer } from "./Programs.ts"
+import { installService, type Replica, startReplicas } from "./Replicas.ts"
+import { scenarios } from "./Scenarios.ts"
 import { Trial } from "./Trial.ts"
 
 const longRoundMs = 20_000
@@ -23,11 +26,15 @@ const help = `npm run chaos -- service [options]: three replicas of examples/mai
                          disk space level off. A fault comes every 40 s, but not in the last third. It needs Linux
   --tarball FILE         install this file, instead of packing the checkout
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
+  --only NAME            instead, play one of these scenarios with the README's program:
+
+${[...scenarios].map(([name, { description }]) => `  ${name.padEnd(22)} ${description}`).join("\n")}
 `
 
 const options = {
   jobs: { type: "string" },
   minutes: { type: "string" },
+  only: { type: "string" },
   tarball: { type: "string" },
   dir: { type: "string", default: tmpdir() }
 } as const
@@ -48,7 +55,8 @@ const play = async (
     const hasFault = isStormy && (!isLong || round % 2 === 0)
     await trial.playRound(Math.round(jobs * round / rounds), isLong ? longRoundMs : 0, hasFault)
     console.log(`round ${round} of ${rounds}: ${trial.counts.jobs} jobs added, ${trial.ledger.mails.size} committed`)
-    if (!isLong) continue
+    // While a job still crashes processes, one may end during its measurement.
+    if (!isLong || trial.timed.mayCrash) continue
     const footprints = await Promise.all(replicas.map((replica) => measureFootprint(replica, isStormy)))
     console.log(`  ${formatFootprints(footprints)}`)
     if (round > warmUpRounds) samples.push(...footprints)
@@ -60,6 +68,11 @@ const play = async (
 export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOwnOptions(args, options, help)
   if (values === undefined) return
+  if (values.only !== undefined) checkNames("scenario", [values.only], [...scenarios.keys()])
+  const scenario = scenarios.get(values.only ?? "")
+  if (scenario !== undefined && (values.jobs ?? values.minutes) !== undefined) {
+    throw new UsageError("a scenario has its own jobs: leave out --jobs and --minutes")
+  }
   const minutes = values.minutes === undefined ? 0 : parsePositive(values.minutes, "minutes")
   if (minutes > 0 && minutes < leastMinutes) throw new UsageError(`--minutes must be at least ${leastMinutes}`)
   const jobs = parsePositive(values.jobs ?? String(minutes > 0 ? minutes * 60 * 50 : 100_000), "jobs")
@@ -70,13 +83,18 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   const directory = makeDirectory(resolve(values.dir), () => !isPassed({ figures, problems }))
   const tarball = resolve(values.tarball ?? packCheckout(join(directory, "packed")))
   const began = performance.now()
-  try {
-    const replicas = await startReplicas(join(directory, "project"), tarball, minutes > 0)
+  const playMailer = async (project: string): Promise<ReadonlyArray<Figure>> => {
+    const replicas = await startReplicas(project, makeMailer(minutes > 0))
     const { connect } = await import("distkv/promises")
     await using kv = await connect({ endpoints: replicas.map(({ storeUrl }) => storeUrl), logLevel: "error" })
     trial = new Trial(kv, replicas)
     const observed = trial.observe(await trial.begin()).then(() => Promise.reject(new Error("the watch has ended")))
-    figures = await Promise.race([observed, play(trial, replicas, jobs, minutes)])
+    return await Promise.race([observed, play(trial, replicas, jobs, minutes)])
+  }
+  try {
+    const project = join(directory, "project")
+    installService(project, tarball)
+    figures = await (scenario?.play ?? playMailer)(project)
   } catch (error) {
     problems.push(describeError(error))
   }
@@ -85,9 +103,11 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   const counts = trial === undefined ? {} : {
     ...trial.counts,
     ...trial.users.counts,
+    ...trial.timed.counts,
     "jobs committed once": trial.ledger.mails.size,
     "instants committed once": trial.ledger.reports.size,
     "instants skipped during a job or an outage": trial.ledger.skipped
   }
-  conclude({ command: "service", seed: null, seconds: (performance.now() - began) / 1000, figures, counts, problems })
+  const command = scenario === undefined ? "service" : `service-${values.only}`
+  conclude({ command, seed: null, seconds: (performance.now() - began) / 1000, figures, counts, problems })
 }

@@ -1,0 +1,32 @@
+/** The programs of the replicas, made from the manual's own text. */
+import { repository } from "@distkv/harness"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { timedWorkers } from "./TimedJobs.ts"
+
+/** With the defaults, history and log would grow for hours before they level off. */
+const smallHistory = "settings: { limits: { historyRevisions: 10_000, logEntries: 5000 } },"
+const importPerform = 'import { perform } from "./perform.ts"\n'
+
+const read = (file: string): string => readFileSync(join(repository, file), "utf8")
+
+/** In `code`, `$&` stands for what it replaces. */
+export const edit = (source: string, place: string | RegExp, code: string): string => {
+  const edited = source.replace(place, code)
+  if (edited === source) throw new Error(`the program no longer contains ${place}`)
+  return edited
+}
+
+/** `examples/mailer`, with the workers of the timed jobs. */
+export const makeMailer = (isLong: boolean): string => {
+  const source = importPerform + edit(read("examples/mailer/main.ts"), "// The schedule.", `${timedWorkers}$&`)
+  return isLong ? edit(source, "await open({", `$& ${smallHistory}`) : source
+}
+
+/** The README's program for three replicas. Its handler performs the timed job that the mail's address names. */
+export const makeReadmeProgram = (concurrency?: number): string => {
+  const blocks = [...read("README.md").matchAll(/^```ts\n(.*?)^```/gms)].map(([, code]) => code!)
+  const source = edit(blocks[0]!, /^const kv = await open.*\n/m, blocks.find((code) => code.includes("PEERS"))!)
+  const options = concurrency === undefined ? "" : `, { concurrency: ${concurrency} }`
+  return importPerform + edit(source, 'console.log("mail to", data.to)', `perform(data.to.split("@")[0])${options}`)
+}

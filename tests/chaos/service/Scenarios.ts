@@ -1,0 +1,180 @@
+/** The jobs of the README's program, through rolling updates, a kill, and crashes that a job causes. */
+import { readOutput, until, Violation } from "@distkv/harness"
+import { join } from "node:path"
+import { atLeast, atMost, type Figure } from "../run/Report.ts"
+import { edit, makeReadmeProgram } from "./Programs.ts"
+import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
+import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
+
+export interface Scenario {
+  readonly description: string
+  readonly play: (project: string) => Promise<ReadonlyArray<Figure>>
+}
+
+/** The default of `shutdownTimeout`, and the time that Kubernetes gives a process after SIGTERM. */
+const shutdownMs = 20_000
+const graceMs = 30_000
+
+/** The queue of the replicas. The program has no route to read it, so that takes the installed command. */
+class Mails {
+  readonly #replicas: ReadonlyArray<Replica>
+  readonly #project: string
+  readonly #added: Array<string> = []
+
+  constructor(replicas: ReadonlyArray<Replica>) {
+    this.#replicas = replicas
+    this.#project = replicas[0]!.project
+  }
+
+  /** Returns the job's name. A request is never repeated, because that could add the job twice. */
+  async add(kind: number | "crash", replica: Replica = this.#replicas[0]!): Promise<string> {
+    const job = `${kind}-${this.#added.length}`
+    this.#added.push(job)
+    const body = JSON.stringify({ to: `${job}@example.com` })
+    const headers = { "content-type": "application/json", connection: "close" }
+    const response = await fetch(`${replica.url}/mails`, { method: "POST", headers, body })
+    const text = await response.text()
+    if (!response.ok) throw new Violation(`${replica.name} does not add ${job}: ${text}`)
+    return job
+  }
+
+  awaitRuns<A>(what: string, find: (runs: ReadonlyArray<Run>) => A | undefined): Promise<A> {
+    return until(what, stallMs, () => {
+      for (const replica of this.#replicas) replica.checkAlive()
+      return find(readRuns(this.#project))
+    }, 100)
+  }
+
+  /** Waits until the queue is empty. Only a job that crashes may have failed, and all others must have ended. */
+  async drain(): Promise<ReadonlyArray<Run>> {
+    const program = join(this.#project, "node_modules", ".bin", "distkv")
+    const listed = await until("an empty queue", 2 * stallMs, async () => {
+      for (const replica of this.#replicas) replica.checkAlive()
+      const text = await readOutput([
+        process.execPath,
+        program,
+        "list",
+        "queue/",
+        "--data-dir",
+        this.#replicas[0]!.dataDir
+      ])
+      return text.includes("queue/mails/ready/") ? undefined : text
+    }, 3000)
+    const failed = listed.split("\n").filter((line) => line.includes("/settled/failed/"))
+    const sound = failed.find((line) => !line.includes("crash-"))
+    if (sound !== undefined) throw new Violation(`a sound job has failed: ${sound}`)
+    const runs = readRuns(this.#project)
+    const lost = this.#added.filter((name) =>
+      !runs.some(({ end, job }) => job === name && end !== null) && !failed.some((line) => line.includes(name))
+    )
+    if (lost.length > 0) throw new Violation(`neither completed nor failed: ${lost.join(", ")}`)
+    return runs
+  }
+}
+
+const countRepeats = (runs: ReadonlyArray<Run>): number => runs.length - new Set(runs.map(({ job }) => job)).size
+
+/** Each update begins at the replica that has just started a job of this length. */
+const jobsAtUpdates = [4000, 19_000, 1000, 25_000, 8000, 2000, 12_000, 6000, 60_000, 3000]
+
+const updateInTurn = async (project: string): Promise<ReadonlyArray<Figure>> => {
+  const replicas = await startReplicas(project, makeReadmeProgram())
+  const mails = new Mails(replicas)
+  const stops = new Map<number, { readonly at: number; readonly ms: number }>()
+  for (const [update, ms] of jobsAtUpdates.entries()) {
+    const name = await mails.add(ms)
+    const { pid } = await mails.awaitRuns(`${name} starts`, (runs) => runs.find(({ job }) => job === name))
+    const first = replicas.findIndex(({ child }) => child?.pid === pid)
+    for (const replica of [...replicas.slice(first), ...replicas.slice(0, first)]) {
+      for (const short of [100, 500, 1500]) await mails.add(short, replica)
+      const [stopped, at] = [replica.child!.pid!, Date.now()]
+      await replica.stopForUpdate("SIGTERM")
+      stops.set(stopped, { at, ms: Date.now() - at })
+      await replica.start()
+    }
+    console.log(`update ${update + 1} of ${jobsAtUpdates.length}: ${readRuns(project).length} runs`)
+  }
+  const runs = await mails.drain()
+  const short = runs.filter(({ job }) => Number.parseInt(job) < shutdownMs)
+  const afterSignal = runs.map(({ end, pid }) => (end ?? 0) - (stops.get(pid)?.at ?? Infinity))
+  return [
+    atMost("repeated runs of jobs below 20 s", countRepeats(short), 0, ""),
+    atMost("repeated runs of finished jobs", countRepeats(runs.filter(({ end }) => end !== null)), 0, ""),
+    atLeast("runs that an update cut short", runs.filter(({ end }) => end === null).length, 2, ""),
+    atLeast("latest end of a job after SIGTERM", Math.max(...afterSignal), 15_000, "ms"),
+    atMost("longest stop", Math.max(...[...stops.values()].map(({ ms }) => ms)), graceMs, "ms")
+  ]
+}
+
+const killWithLongJobs = async (project: string): Promise<ReadonlyArray<Figure>> => {
+  const count = 100
+  const makeSource = (concurrency: number): string =>
+    edit(makeReadmeProgram(concurrency), "await open({", "$& http: { port: Number(process.env.DASHBOARD_PORT) },")
+  const startWorker = async (replica: Replica, concurrency: number): Promise<void> => {
+    await replica.stopForUpdate("SIGTERM")
+    replica.source = makeSource(concurrency)
+    await replica.start()
+  }
+  // The survivors get their workers only when the victim has all jobs, and each has room for half of them.
+  const replicas = await startReplicas(project, edit(makeSource(1), /^mails\.work.*/m, ""))
+  const [victim, survivors] = [replicas[2]!, replicas.slice(0, 2)]
+  const mails = new Mails(replicas)
+  await startWorker(victim, count)
+  await Promise.all(Array.from({ length: count }, () => mails.add(60_000)))
+  await mails.awaitRuns("all jobs start", (runs) => runs[count - 1])
+  for (const survivor of survivors) await startWorker(survivor, count / 2)
+
+  const { connect } = await import("distkv/promises")
+  await using kv = await connect({ endpoints: survivors.map(({ storeUrl }) => storeUrl), logLevel: "error" })
+  await victim.kill()
+  const killedAt = Date.now()
+  const claims = await kv.list({ prefix: "queue/mails/claim/", limit: count, timeout: "60s" })
+  const since = { sinceRevision: claims.revision + 1, signal: AbortSignal.timeout(stallMs) }
+  for await (const { type } of kv.watch({ prefix: "queue/mails/claim/" }, since)) if (type === "Changes") break
+  const endedAt = Date.now()
+  const last = await mails.awaitRuns("all jobs start again", (runs) => runs[2 * count - 1])
+  return [
+    atLeast("claims at the kill", claims.entries.length, count, ""),
+    atMost("from the kill to the lease's end", endedAt - killedAt, 45_000, "ms"),
+    atMost("from there to the last restart", last.start - endedAt, 5000, "ms"),
+    atMost("repeated runs", countRepeats(await mails.drain()), count, "")
+  ]
+}
+
+const crashAmongNeighbours = async (project: string): Promise<ReadonlyArray<Figure>> => {
+  const replicas = await startReplicas(project, makeReadmeProgram(8))
+  const mails = new Mails(replicas)
+  // At first all 24 slots are taken, so that the job has neighbours wherever it runs, and no request meets a crash.
+  const durations = Array.from({ length: 24 }, (_, n) => 5000 + 1000 * n)
+  await Promise.all(durations.map((ms) => mails.add(ms)))
+  await mails.add("crash")
+  for (let crashes = 0; crashes < fatalLosses; crashes++) {
+    const { pid } = await mails.awaitRuns("the next crash", (runs) => runs.filter(isCrash)[crashes])
+    await mails.awaitRuns("its restart", () => replicas.every(({ child }) => child?.pid !== pid) || undefined)
+    for (const replica of replicas) await replica.awaitServing()
+    // These still run when the lease has ended, and the job comes back.
+    for (let n = 0; n < 12 && crashes < fatalLosses - 1; n++) await mails.add(35_000, replicas[n % replicas.length])
+  }
+  const runs = await mails.drain()
+  return [
+    atMost("crashes", runs.filter(isCrash).length, fatalLosses, ""),
+    atLeast(
+      "runs of neighbours that they cut short",
+      runs.filter((run) => !isCrash(run) && run.end === null).length,
+      1,
+      ""
+    )
+  ]
+}
+
+export const scenarios: ReadonlyMap<string, Scenario> = new Map([
+  ["updates", { description: "ten rolling updates fail no job, and repeat none below 20 s", play: updateInTurn }],
+  ["kill", {
+    description: "after kill -9, 100 long jobs restart within 5 s of their lease's end",
+    play: killWithLongJobs
+  }],
+  ["crash", {
+    description: "a job that crashes its process fails, and its neighbours complete",
+    play: crashAmongNeighbours
+  }]
+])

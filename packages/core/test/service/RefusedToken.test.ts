@@ -111,7 +111,7 @@ it("a holder notices after a refusal that its entry was deleted", () => {
   assert.isDefined(holding.pollUnsafe())
 })
 
-it.each([["after", 40_000]])("a job that ends %s a refusal of 11 s runs once", (_, jobMs) => {
+it.each([["during", 5000], ["after", 40_000]])("a job that ends %s a refusal of 11 s runs once", (_, jobMs) => {
   const { cluster, refuseFor, shop } = makeScene()
   shop.add(1)
   shop.work("n1", () => Effect.sleep(jobMs), { leaseTtl: ttl })

@@ -18,6 +18,7 @@ export {
 } from "./DistKvSettings.ts"
 export { capture, wasHidden } from "./domain/calls/Capture.ts"
 export { sideAfter, trunk } from "./domain/calls/NestedTxn.ts"
+export { trackHandle } from "./domain/calls/OpenHandles.ts"
 export { describeThrown, isByteArray, isError } from "./domain/calls/Realms.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
 export { isBound, keyRule, maxBoundBytes } from "./domain/Entry.ts"

@@ -149,7 +149,7 @@ const writers = {
  */
 const every = (ms: number, check: () => void): Effect.Effect<unknown, never, Scope.Scope> =>
   Effect.acquireRelease(
-    Effect.sync(() => setInterval(check, Math.min(ms, maxTimerMs))),
+    Effect.sync(() => setInterval(check, Math.min(ms, maxTimerMs)).unref()),
     (timer) => Effect.sync(() => clearInterval(timer))
   )
 

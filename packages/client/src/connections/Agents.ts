@@ -1,7 +1,8 @@
 /** Pools of Node's sockets to one node: direct, through a proxy, through an SSH tunnel, or to a local socket. */
-import type { HostPort } from "@distkv/core/internal/contract"
+import { type HostPort, trackHandle } from "@distkv/core/internal/contract"
 import type * as http from "node:http"
 import type { LookupFunction } from "node:net"
+import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import { builtin } from "./Builtins.ts"
 import type { Tunnels } from "./ClientOptions.ts"
@@ -50,10 +51,12 @@ export const makeAgent = (route: Route, readTrust: () => Trust | undefined): htt
   const dial = async (signal: AbortSignal | undefined): Promise<Duplex> => {
     if (tunnels !== undefined) return await tunnels.open(node, { address, signal }) as Duplex
     const socket = await openProxyTunnel(proxy!, node, signal)
-    return protocol === "https:" ? await secure(socket, node, readTrust(), signal) : socket
+    return trackHandle((protocol === "https:" ? await secure(socket, node, readTrust(), signal) : socket) as Socket)
   }
   agent.createConnection = (options: http.ClientRequestArgs & DialOptions, done) => {
-    if (tunnels === undefined && proxy === undefined) return connect({ ...options, ...readTrust() }, done)
+    if (tunnels === undefined && proxy === undefined) {
+      return trackHandle(connect({ ...options, ...readTrust() }, done) as Socket)
+    }
     dial(options.makeDialSignal?.()).then((socket) => done?.(null, socket), (cause) => done?.(cause, undefined!))
     return undefined
   }

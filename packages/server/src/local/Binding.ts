@@ -1,5 +1,5 @@
 /** Listens on a new local socket. */
-import { describeThrown } from "@distkv/core/internal"
+import { describeThrown, trackHandle } from "@distkv/core/internal"
 import { chmodSync } from "node:fs"
 import { createServer, type Server, type Socket } from "node:net"
 import { listPlaces, makeSocketFolder, removeSocketFolder } from "./SocketFolder.ts"
@@ -27,14 +27,14 @@ const listen = (server: Server, path: string): Promise<void> =>
 
 const bindIn = async (place: string, { accept, fail }: Acceptor): Promise<Bound> => {
   const path = makeSocketFolder(place)
-  const server = createServer(accept)
+  const server = createServer((socket) => accept(trackHandle(socket)))
   const close = (): void => {
     if (server.listening) server.close()
     removeSocketFolder(path)
   }
   try {
     await listen(server, path)
-    server.on("error", fail)
+    trackHandle(server).on("error", fail)
     chmodSync(path, 0o600)
     return { path, close }
   } catch (cause) {

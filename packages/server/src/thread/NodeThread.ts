@@ -1,6 +1,6 @@
 /** A node's thread, as the service's thread sees it: from its start to its end, whether that is graceful or not. */
 import { Discovery, type StartError, StorageFailed } from "@distkv/core"
-import { describeThrown, Spans } from "@distkv/core/internal"
+import { describeThrown, Spans, trackHandle } from "@distkv/core/internal"
 import { Cause, Context, Deferred, Effect, Exit, References, type Scope } from "effect"
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from "node:worker_threads"
 import type { NodePlan } from "../ServerPlan.ts"
@@ -45,8 +45,8 @@ export class NodeThread {
           : run(answerKeys(give!))
     )
     this.stats = stats
-    this.#worker = worker
-    this.#port = port
+    this.#worker = trackHandle(worker, "exit")
+    this.#port = trackHandle(port)
     this.#replay = new Replay(context)
     this.#run = run
     port.on("message", (message: Uint8Array | ToService) => this.#receive(message))

@@ -2,7 +2,7 @@
  * Accepts connections: limits unauthenticated ones, runs the SSH server, and opens channels for authenticated peers.
  */
 import { InvalidRequest, type StorageFailed } from "@distkv/core"
-import { isLoopback } from "@distkv/core/internal"
+import { isLoopback, trackHandle } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { createServer, type Server as NetServer, type Socket } from "node:net"
 import type { Duplex } from "node:stream"
@@ -90,10 +90,11 @@ export class Acceptor {
     this.server = createServer({ noDelay: true }, (socket) => {
       const name = `${socket.remoteAddress}:${socket.remotePort}`
       if (this.sockets.has(name)) return void socket.destroy()
-      this.sockets.set(name, socket)
+      this.sockets.set(name, trackHandle(socket))
       socket.once("close", () => this.sockets.delete(name))
       this.limiter.admit(socket)
     })
+    this.server.once("listening", () => trackHandle(this.server))
   }
 
   get unauthenticated(): number {

@@ -1,5 +1,6 @@
 /** A client's SSH connection to one node. It carries any number of HTTP connections, and ends with the last one. */
 import { Forbidden, type HostPort } from "@distkv/core"
+import { trackHandle } from "@distkv/core/internal"
 import { connect, type Socket } from "node:net"
 import ssh2, { type AnyAuthMethod, type ClientChannel } from "ssh2"
 import { lookUpForSocket } from "../names/Names.ts"
@@ -37,7 +38,7 @@ export class TunnelConnection {
       "error",
       (error) => this.fail(error)
     )
-    this.carrier = new Carrier(this.socket)
+    this.carrier = new Carrier(trackHandle(this.socket))
     let agentFailure = ""
     client.on("error", (error) => {
       // After a failure of the agent, ssh2 tries the next key.

@@ -1,6 +1,6 @@
 /** Connects to another node: TCP, then SSH with a check of the host key, then the lanes. */
 import type { HostPort } from "@distkv/core"
-import { describeThrown } from "@distkv/core/internal"
+import { describeThrown, trackHandle } from "@distkv/core/internal"
 import { connect, type Socket } from "node:net"
 import ssh2, { type ClientErrorExtensions } from "ssh2"
 import { maxUnauthenticatedBytes, sourceAddress } from "../accepting/LoginLimiter.ts"
@@ -81,6 +81,7 @@ export const logIn = (request: LoginRequest, ready: Ready): () => void => {
     noDelay: true,
     lookup: lookUpForSocket
   })
+  trackHandle(socket)
   const login = new Login(request)
   let done = false
   let failLater: ReturnType<Ready> | null = null
@@ -101,7 +102,7 @@ export const logIn = (request: LoginRequest, ready: Ready): () => void => {
     receivedBytes += chunk.length
     if (receivedBytes > maxUnauthenticatedBytes) fail("it sent more data than a handshake needs")
   }
-  const failAfter = (ms: number) => setTimeout(() => fail(`it did not answer within ${ms} ms`), ms)
+  const failAfter = (ms: number) => setTimeout(() => fail(`it did not answer within ${ms} ms`), ms).unref()
   let timer = failAfter(request.connectTimeoutMs)
   socket.once("connect", () => {
     clearTimeout(timer)

@@ -54,7 +54,7 @@ export class MemberDialer {
     this.timer = setTimeout(() => {
       this.timer = null
       this.begin()
-    }, delay * (0.75 + Math.random() / 2))
+    }, delay * (0.75 + Math.random() / 2)).unref()
   }
 
   private begin(): void {

@@ -77,7 +77,9 @@ export class WatchStream implements Receiver<"WatchRequest"> {
     const id = chosen === anyId ? this.#drawId() : chosen
     const watch = new SentWatch(id, asked, feed, this.#out)
     this.#watches.set(id, watch)
-    if (asked.notifiesProgress) this.#progressTimer ??= setInterval(this.#notifyProgress, node.limits.progressMs)
+    if (asked.notifiesProgress) {
+      this.#progressTimer ??= setInterval(this.#notifyProgress, node.limits.progressMs).unref()
+    }
     this.#out.send({ header: node.header(revision), watch_id: id, created: true })
     return this.#call.isOver ? null : watch
   }

@@ -4,6 +4,7 @@
  */
 import { framesPath, problemOf } from "@distkv/client/internal"
 import { InvalidRequest, NoLeader } from "@distkv/core"
+import { trackHandle } from "@distkv/core/internal"
 import { findListenAddress } from "@distkv/transport-ssh/internal"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { createServer, IncomingMessage, type Server, type ServerResponse } from "node:http"
@@ -164,8 +165,9 @@ const admitting = (
     parse(secure)
   })
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {
-    if (connections.admit(socket, socket.remoteAddress ?? "")) begin(socket)
+    if (connections.admit(socket, socket.remoteAddress ?? "")) begin(trackHandle(socket))
   })
+  server.once("listening", () => trackHandle(server))
   return {
     connections,
     tunnel: (socket, client) => {

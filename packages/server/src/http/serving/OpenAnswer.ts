@@ -152,6 +152,7 @@ export class OpenAnswer {
     const { heartbeat } = this.#source
     if (heartbeat === undefined) return
     this.#heartbeat = setInterval(() => response.writableLength > 0 || response.write(heartbeat), shared.heartbeatMs)
+      .unref()
   }
 
   readonly #flushed = (): void => {

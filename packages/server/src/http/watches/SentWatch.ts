@@ -98,7 +98,7 @@ export class SentWatch {
     if (this.#timer !== null && ms === this.#timerMs) return void this.#timer.refresh()
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timerMs = ms
-    this.#timer = setTimeout(() => this.#onQuiet(), ms)
+    this.#timer = setTimeout(() => this.#onQuiet(), ms).unref()
   }
 
   readonly #onNews = (): void => {

@@ -171,8 +171,6 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly zone?: string | undefined
   /** With a secret: only replicas with the same name meet, even if others have the secret too. Default: no name. */
   readonly cluster?: string | undefined
-  /** Hand over votes, leadership and locks on SIGTERM and SIGINT. Default: true. */
-  readonly signals?: boolean | undefined
   /** Back up continuously to this bucket: `s3://bucket/prefix` or `file:///path`. Empty replicas start from it. */
   readonly backup?: string | BucketOptions | undefined
   /** Every moment of this long a past can be restored from the bucket. Default: 7 days. */

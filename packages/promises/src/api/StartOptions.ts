@@ -21,6 +21,10 @@ export interface StartOptions {
   readonly awaitReady?: boolean | undefined
   /** The limit of that wait, after which the start fails with `NoLeader` and the reason. Default: no limit. */
   readonly timeout?: Duration | undefined
+  /** On SIGTERM and SIGINT, finish the running jobs, and hand over votes, leadership and locks. Default: true. */
+  readonly signals?: boolean | undefined
+  /** How long running jobs may go on after such a signal, before they are aborted. Default: 20 s. */
+  readonly shutdownTimeout?: Duration | undefined
   /** The holder that the entries of locks name, for `distkv locks` and the dashboard. Default: this process. */
   readonly holder?: {
     /** The name of its machine. */

@@ -7,6 +7,7 @@ import type * as Locks from "../api/Locks.ts"
 import { Body, type DescribeEnd, type Thrown } from "../running/Bodies.ts"
 import { Readable } from "../running/Entries.ts"
 import { closedMeanwhile, type Failure, findFailure, invalid, toError, unwrap } from "../running/Failures.ts"
+import { keepAlive } from "../running/KeepAlive.ts"
 import type { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
 import { iterate } from "../running/Streams.ts"
@@ -116,7 +117,7 @@ const makeElection = (kv: Service, runner: Runner, name: string, options?: Locks
       ),
     resign: async () => {
       const tasks = [...won]
-      await runner.observe(undefined, () => election.resign)
+      await keepAlive(runner.observe(undefined, () => election.resign))
       await Promise.all(tasks.map((task) => task.stop()))
     }
   }
@@ -140,6 +141,7 @@ async <A>(
   const { onError, ...rest } = given
   if (onError !== undefined && typeof onError !== "function") throw toError(invalid("onError must be a function"))
   const task = runner.begin(signal)
+  task.isEndless = true
   const body = new Body<A>(runner, task, describeEnd("leadership", name))
   // The call goes on after a loss, so no caller gets an error that the body throws while it stops.
   const logThrown = Effect.suspend(() => {

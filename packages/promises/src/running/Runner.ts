@@ -3,8 +3,10 @@ import { capture } from "@distkv/core/internal/contract"
 import { Cause, Deferred, Effect, Exit, type Fiber, type Scope } from "effect"
 import type { Abortable } from "../api/Keys.ts"
 import { abortedBy, closedBefore, closedMeanwhile, type Failure, unwrap } from "./Failures.ts"
+import { beginWork, endWork } from "./KeepAlive.ts"
 import { addAbortListener, hasSignal, removeAbortListener, type Rest, splitSignal } from "./Signals.ts"
 import { awaitExit, type Fork, Task } from "./Task.ts"
+import { WorkerGroup } from "./WorkerGroup.ts"
 
 /** A write may take effect although it was aborted. A `sum` is a write that waits to be joined by others. */
 export type Kind = "read" | "write" | "sum"
@@ -22,12 +24,14 @@ export class Runner {
   closeTimeoutMs = 0
   /** Resolves when the workers that were asked for have been loaded and started. */
   started: Promise<unknown> = Promise.resolve()
+  /** False once `close` has begun. */
+  takesTasks = true
+  readonly workers: WorkerGroup = new WorkerGroup()
   private readonly forkCall: Fork
   private readonly tasks = new Set<Task>()
   private readonly delays = new Set<Promise<void>>()
   private calls = 0
   private onIdle: (() => void) | null = null
-  private takesTasks = true
   private takesCalls = true
 
   /** `forkCall` starts the calls that have a deadline, and `fork` all else. */
@@ -125,6 +129,7 @@ export class Runner {
   async close(service: Task, timeoutMs: number): Promise<Exit.Exit<void>> {
     this.takesTasks = false
     this.closeTimeoutMs = timeoutMs
+    for (const worker of this.workers.members) worker.unregister()
     const timer = this.forkCall(Effect.sleep(timeoutMs))
     const late = awaitExit(timer)
     const stopAll = (isHeld: boolean) =>
@@ -144,10 +149,12 @@ export class Runner {
     return new Promise((resolve) => {
       begin((exit) => {
         if (--this.calls === 0) this.onIdle?.()
+        endWork()
         resolve(exit)
       })
       // A call whose arguments throw is not counted.
       this.calls++
+      beginWork()
     })
   }
 

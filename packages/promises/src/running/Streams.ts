@@ -26,6 +26,7 @@ const makeIterable = <Options extends Abortable, A, B>(
     async function* read(): AsyncGenerator<B, void> {
       const [signal, rest] = splitSignal(options)
       task = runner.begin(signal)
+      task.isEndless = length === "endless"
       try {
         const opened = await task.run(Effect.suspend(() => Stream.toPull(make(rest))))
         if (isEnd(findFailure(opened))) return

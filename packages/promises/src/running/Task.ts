@@ -1,6 +1,7 @@
 /** Work that outlasts one call, with its own scope: a stream, a body, a held lock, or the store itself. */
 import { Cause, Effect, Exit, Fiber, Scope } from "effect"
 import { abortedBy, type Failure } from "./Failures.ts"
+import { keepAlive } from "./KeepAlive.ts"
 import { addAbortListener, removeAbortListener } from "./Signals.ts"
 
 export type Fork = <A, E>(effect: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
@@ -18,6 +19,8 @@ export class Task {
   isHeld = false
   /** If false, `stop` waits for the running Effect instead of interrupting it. */
   isInterruptible = true
+  /** True if it lasts as long as its store, like a watch. After a stop signal, the process does not wait for it. */
+  isEndless = false
   /** Called when the task is stopped, before its scope closes. */
   onStop: ((reason: Failure) => void) | null = null
   /** Resolves when the scope is closed. */
@@ -43,10 +46,11 @@ export class Task {
   async run<A, E>(effect: Effect.Effect<A, E, Scope.Scope>): Promise<Exit.Exit<A, E | Failure>> {
     if (this.reason !== null) return Exit.fail(this.reason)
     // The Effect may stop this task before `fork` returns.
-    const exit = await awaitExit(this.fork(Effect.withFiber((fiber) => {
+    const running = awaitExit(this.fork(Effect.withFiber((fiber) => {
       this.fiber = fiber
       return Scope.provide(effect, this.scope)
     })))
+    const exit = await (this.isEndless ? running : keepAlive(running))
     const isStopped = exit._tag === "Failure" && Cause.hasInterrupts(exit.cause)
     return isStopped && this.reason !== null ? Exit.fail(this.reason) : exit
   }
@@ -73,6 +77,6 @@ export class Task {
     const { fiber } = this
     const idle = fiber === null ? Effect.void : this.isInterruptible ? Fiber.interrupt(fiber) : Fiber.await(fiber)
     this.fork(Effect.andThen(idle, Effect.suspend(() => Scope.close(this.scope, Exit.void)))).addObserver(this.end)
-    return this.ended
+    return keepAlive(this.ended)
   }
 }

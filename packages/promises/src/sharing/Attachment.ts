@@ -44,7 +44,8 @@ export class Attachment {
     const dialPatiently = Effect.retry(Effect.andThen(this.#isThere.await, dial), redialing)
     const open = (signal: AbortSignal) => Effect.runPromise(dialPatiently, { signal })
     const kv = yield* serviceOverChannels(name, open, Deferred.await(this.#stopped))
-    return { kv, direct: findCallbacks(kv) ?? null, url: this.#first.http?.url ?? null }
+    const isEphemeral = this.terms.ephemeral === true
+    return { kv, direct: findCallbacks(kv) ?? null, url: this.#first.http?.url ?? null, isEphemeral }
   })
 
   /** Finds the next node, and ends when that has gone. */

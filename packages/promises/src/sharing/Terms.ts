@@ -8,7 +8,7 @@ import { resolve } from "node:path"
 import type { BucketOptions, NodeOptions } from "../api/Options.ts"
 import type { StartOptions } from "../api/StartOptions.ts"
 
-export type Terms = Omit<NodeOptions, keyof StartOptions | "dataDir" | "shared" | "signals" | "thread" | "secretFile">
+export type Terms = Omit<NodeOptions, keyof StartOptions | "dataDir" | "shared" | "thread" | "secretFile">
 
 /** JSON has no infinity. */
 const infinity = "\0Infinity"

@@ -34,7 +34,8 @@ const build = (options: ConnectOptions): Build =>
       : undefined
     const context = yield* Layer.build(RemoteDistKv.layer({ ...own, ssh: tunnels }))
     const kv = Context.get(context, ServiceKey)
-    return { kv, direct: findCallbacks(kv) ?? null, url: null }
+    const storeName = { kind: "remote", id: own.endpoints.toSorted().join(" ") } as const
+    return { kv, direct: findCallbacks(kv) ?? null, url: null, storeName }
   })
 
 /**

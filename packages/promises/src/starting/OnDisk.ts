@@ -44,7 +44,6 @@ const nodeNames: Names<NodeOptions> = {
   ephemeral: true,
   zone: true,
   cluster: true,
-  signals: true,
   backup: true,
   backupKeep: true,
   takeoverAfter: true,
@@ -61,10 +60,9 @@ const isListen = (value: unknown): value is Listen =>
 
 /** The first flaw that the server's own checks do not find. */
 const findFlaw = (options: NodeOptions): string | undefined => {
-  const { dataDir, http = false, raft, shared = false, signals = true } = options
+  const { dataDir, http = false, raft, shared = false } = options
   if (typeof dataDir !== "string") return "open needs dataDir, the path of a directory, or memory: true"
   if (typeof shared !== "boolean") return "shared must be true or false"
-  if (typeof signals !== "boolean") return "signals must be true or false"
   if (raft !== undefined && !isListen(raft)) return "raft must be an address such as { port: 12000 }"
   if (http !== false) {
     return http === true || isListen(http)
@@ -88,7 +86,7 @@ const buildNode = (options: NodeOptions, terms: string | null): Build =>
   Effect.gen(function*() {
     const flaw = findFlaw(options)
     if (flaw !== undefined) return yield* invalid(flaw)
-    const { http = false, raft, shared: _, signals = true, ...own } = omitStartOptions(options)
+    const { http = false, raft, shared: _, ...own } = omitStartOptions(options)
     const isAlone = own.peers === undefined && own.join === undefined
     const { host, port } = raft ?? { port: isAlone ? 0 : undefined }
     // Unlike `raft`, the transport's options can set a port and leave the choice of the interface to the server.
@@ -101,12 +99,12 @@ const buildNode = (options: NodeOptions, terms: string | null): Build =>
     const listen = typeof http === "boolean" ? undefined : { host: http.host ?? "127.0.0.1", port: http.port }
     const { expectClose, openNode } = yield* Effect.promise(loadOpenedNode)
     const { context, url } = yield* openNode({ ...node, http: listen }, http !== false, terms)
-    if (signals) {
+    if (options.signals !== false) {
       const fork = Effect.runForkWith(yield* Effect.context())
       const add = Effect.sync(() => findListener().addNode(() => fork(expectClose(context))))
       yield* Effect.acquireRelease(add, (remove) => Effect.sync(remove))
     }
-    return yield* toStarted(context, url, own.thread === true)
+    return { ...yield* toStarted(context, url, own.thread === true), isEphemeral: own.ephemeral === true }
   })
 
 const suggestSharing = (failure: Failure): Failure =>

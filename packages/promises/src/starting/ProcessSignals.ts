@@ -1,6 +1,6 @@
 /**
- * SIGTERM and SIGINT for the stores that `open` has started on disk. If the application listens too, their nodes only
- * hand over their votes. Otherwise the stores close, and the process ends as it would have without this listener.
+ * The process's one listener for SIGTERM and SIGINT. If the application listens too, it only passes the signal on.
+ * Otherwise the stores close, and the process ends as it would have without this listener. `Shutdown.ts` has the rest.
  */
 import { Predicate } from "effect"
 import { constants } from "node:os"
@@ -20,8 +20,9 @@ type Action = () => unknown
 
 /** Copies of this module share one, also across releases, or each would take the others for the application. */
 interface Listening {
-  /** Each `add` returns the function that undoes it. */
+  /** Listens, and calls `close` if the application does not. Each `add` returns the function that undoes it. */
   readonly addStore: (close: () => Promise<unknown>) => () => void
+  /** Calls `expectClose` for each signal, before any `close`. */
   readonly addNode: (expectClose: Action) => () => void
 }
 
@@ -34,7 +35,7 @@ const countPassive = (): number =>
   readCount(Reflect.get(globalThis, Symbol.for("signal-exit emitter")))
 
 /** Calls fail once the store closes. An application that does not expect this must not cut the hand-over short. */
-const outlast = (error: unknown): void => {
+export const outlast = (error: unknown): void => {
   const isShutdown = Predicate.hasProperty(error, "code") && error.code === "Shutdown"
   if (!isShutdown && process.listenerCount("uncaughtException") === 1) process.stderr.write(`${inspect(error)}\n`)
 }

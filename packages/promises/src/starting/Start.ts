@@ -24,18 +24,24 @@ import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
 import { makeQueueCall } from "../calls/QueueCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
 import { closedMeanwhile, type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
+import { keepAlive, storeClock } from "../running/KeepAlive.ts"
 import { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
 import { Task } from "../running/Task.ts"
+import type { StoreName } from "../running/WorkerGroup.ts"
 import type { Skipper } from "../time/Skipper.ts"
 import type { CallSpans } from "../tracing/CallSpans.ts"
 import { makeLogContext } from "./Logs.ts"
-import { findListener } from "./ProcessSignals.ts"
+import { shutdown, type Store } from "./Shutdown.ts"
 
 export interface Started {
   readonly kv: Service
   readonly direct: Direct | null
   readonly url: string | null
+  /** Absent if the store can have no other handle. */
+  readonly storeName?: StoreName
+  /** True if the node has the option `ephemeral`. */
+  readonly isEphemeral?: boolean
 }
 
 export type Build = Effect.Effect<Started, Failure, Scope.Scope>
@@ -47,6 +53,8 @@ export const startNames: Names<StartOptions> = {
   signal: true,
   awaitReady: true,
   timeout: true,
+  signals: true,
+  shutdownTimeout: true,
   holder: true,
   log: true,
   logLevel: true,
@@ -80,13 +88,31 @@ const warnOfNested = (options: object): Effect.Effect<void> =>
     { discard: true }
   )
 
-const readCloseTimeout = (options: CloseOptions = {}): number => {
-  checkNames("close", options, { timeout: true } satisfies Names<CloseOptions>)
-  const ms = readMillis("timeout", options.timeout ?? defaultTimeoutMs)
+const readWait = (name: string, duration: NonNullable<CloseOptions["timeout"]>): number => {
+  const ms = readMillis(name, duration)
   if (typeof ms !== "number") throw toError(ms)
-  if (ms < 0) throw toError(invalid("timeout must be a duration of 0 or more"))
+  if (ms < 0) throw toError(invalid(`${name} must be a duration of 0 or more`))
   return ms
 }
+
+const readCloseTimeout = (options: CloseOptions = {}): number => {
+  checkNames("close", options, { timeout: true } satisfies Names<CloseOptions>)
+  return readWait("timeout", options.timeout ?? defaultTimeoutMs)
+}
+
+const readShutdownTimeout = ({ shutdownTimeout, signals = true }: StartOptions): number | undefined => {
+  if (typeof signals !== "boolean") throw toError(invalid("signals must be true or false"))
+  if (shutdownTimeout === undefined) return undefined
+  if (signals) return readWait("shutdownTimeout", shutdownTimeout)
+  throw toError(invalid("shutdownTimeout has no effect with signals: false; give the worker's close a timeout instead"))
+}
+
+/** True for the only voter of an ephemeral cluster. A node that cannot answer cannot save the data either. */
+const checkLastHolder = (started: Started | undefined): Effect.Effect<boolean> =>
+  started?.isEphemeral !== true ? Effect.succeed(false) : Effect.matchCause(started.kv.status, {
+    onFailure: () => false,
+    onSuccess: ({ members, nodeId }) => members.every(({ id, standing }) => (standing === "voter") === (id === nodeId))
+  })
 
 /** The type of other stores lacks the call, so only JavaScript gets here. */
 const refuseToSkip = async (): Promise<never> => {
@@ -98,7 +124,7 @@ const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): 
   const close = async (options?: CloseOptions): Promise<void> => {
     const timeoutMs = readCloseTimeout(options)
     // Closing begins after the assignment, because it aborts signals whose listeners may call `close` again.
-    unwrap(await (closed ??= Promise.resolve().then(() => runner.close(service, timeoutMs))))
+    unwrap(await (closed ??= keepAlive(Promise.resolve().then(() => runner.close(service, timeoutMs)))))
   }
   return {
     ...makeReads(kv, runner, direct),
@@ -152,14 +178,15 @@ export const start = async (
   waitsByDefault: boolean,
   build: Build,
   skipper?: Skipper,
-  onBegin?: (service: Task) => void
+  isOnDisk: boolean = false
 ): Promise<DistKv> => {
   const { awaitReady: waits = waitsByDefault, holder, timeout, tracer } = options
   if (typeof waits !== "boolean") throw toError(invalid("awaitReady must be true or false"))
   if (!waits && timeout !== undefined) {
     throw toError(invalid("timeout limits the wait for the store, and needs awaitReady: true; calls have their own"))
   }
-  const logs = makeLogContext(options)
+  const timeoutMs = readShutdownTimeout(options)
+  const logs = Context.add(makeLogContext(options), Clock.Clock, storeClock)
   if (holder !== undefined) checkNames("holder", holder, { host: true, pid: true } satisfies Names<LockHolder>)
   const named = holder === undefined ? logs : Context.add(logs, LockHolder, holder)
   const timed = skipper === undefined ? named : Context.merge(named, skipper.context)
@@ -167,7 +194,16 @@ export const start = async (
   const context = spans?.context ?? timed
   const runner = makeRunner(context, spans, skipper)
   const service = new Task(Effect.runForkWith(context), splitSignal({ signal: options.signal })[0])
-  onBegin?.(service)
+  const opened: { started?: Started; twin?: DistKv } = {}
+  const store: Store = {
+    workers: runner.workers,
+    timeoutMs,
+    fork: Effect.runForkWith(logs),
+    isLastHolder: Effect.suspend(() => checkLastHolder(opened.started)),
+    close: () => opened.twin?.close() ?? service.stop(closedMeanwhile)
+  }
+  // A store that ignores signals keeps the process alive, also when another store has got one.
+  void (options.signals === false ? keepAlive(service.ended) : service.ended.then(shutdown.add(store, isOnDisk)))
   const ready = ({ kv }: Started) =>
     waits ? Effect.provideService(awaitReady({ timeout }), ServiceKey, kv) : Effect.void
   const started: Started = unwrap(
@@ -176,17 +212,14 @@ export const start = async (
   // A span needs the fiber that direct calls do without.
   const twin = spans?.wrap(makeTwin({ ...started, direct: null }, runner, service)) ??
     makeTwin(started, runner, service)
+  Object.assign(opened, { started, twin })
+  runner.workers.storeName = started.storeName
   Object.defineProperty(twin, surroundingsKey, { value: makeSurroundings(timed, runner) })
   return skipper === undefined
     ? Object.defineProperty(twin, "advanceTime", { value: refuseToSkip })
     : Object.assign(twin, { advanceTime: skipper.makeCall(started.kv, runner) })
 }
 
-/** Like `start`, for a store that a signal closes. Its node may have a vote before it is ready. */
-export const startOnDisk = async (options: NodeOptions, build: Build): Promise<DistKv> => {
-  if (options.signals === false) return await start(options, true, build)
-  let kv: DistKv | undefined
-  const listen = (service: Task): void =>
-    void service.ended.then(findListener().addStore(() => kv?.close() ?? service.stop(closedMeanwhile)))
-  return kv = await start(options, true, build, undefined, listen)
-}
+/** Like `start`, for a store that listens for signals at once. Its node may have a vote before it is ready. */
+export const startOnDisk = (options: NodeOptions, build: Build): Promise<DistKv> =>
+  start(options, true, build, undefined, true)

@@ -4,6 +4,7 @@ import { Clock, Context, Duration, Effect, Scheduler } from "effect"
 import type { MemoryDistKv } from "../api/MemoryDistKv.ts"
 import { type Service, withoutOptions } from "../calls/Service.ts"
 import { invalid, toError, unwrap } from "../running/Failures.ts"
+import { storeClock } from "../running/KeepAlive.ts"
 import type { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
 import { Settling } from "./Settling.ts"
@@ -38,7 +39,7 @@ const readSkip = (duration: Parameters<typeof readMillis>[1]): number => {
 
 export class Skipper {
   /** For the node. */
-  readonly steady: Clock.Clock = Context.get(Context.empty(), Clock.Clock)
+  readonly steady: Clock.Clock = storeClock
   /** For all fibers of the store. */
   readonly context: Context.Context<never>
   /** For calls that have a deadline, such as `modify`: a skip must not end one that happens to be in progress. */

@@ -5,11 +5,14 @@ import { once } from "node:events"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
-import type { DistKv, NodeOptions, open } from "../../src/index.ts"
+import type { connect, DistKv, NodeOptions, open } from "../../src/index.ts"
 
 /** What a function finds in that process. */
 export interface Kit {
   readonly open: typeof open
+  readonly connect: typeof connect
+  /** Evaluates the package a second time, as a bundler or a hot reload does. */
+  readonly loadCopy: () => Promise<Pick<Kit, "open" | "connect">>
   readonly logged: Array<string>
   kv: DistKv
 }

@@ -78,6 +78,8 @@ export interface WorkOptions {
   readonly maxRunning?: number | undefined
   /** Gets every failed attempt, and is not waited for. Without it, failures are logged. */
   readonly onError?: ((error: unknown, attempt: FailedAttempt) => unknown) | undefined
+  /** Replaces this process's earlier workers of the queue, as a hot reload needs. Their running jobs finish. */
+  readonly replace?: boolean | undefined
 }
 
 /** A running worker. Closing its store closes it too. */

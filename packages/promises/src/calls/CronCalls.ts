@@ -14,6 +14,7 @@ export const makeCronCall = (kv: Service, runner: Runner): DistKv["cron"] => (na
   if (typeof f !== "function") throw toError(invalid("the handler must be a function, such as async (run) => …"))
   return runWorker<number>(
     runner,
+    { name, prefix: terms.prefix, replace: true },
     ({ data, ...job }) => f({ ...job, scheduledAt: new Date(data) }),
     (handler) => Effect.flatMap(loadSchedule, ({ startSchedule }) => startSchedule(kv, terms, handler))
   )

@@ -1,5 +1,5 @@
 /** The twin of `JobQueue`, with a Standard Schema as its codec. */
-import { capture, checkWorkOptions, type Codec, makeProducer, type WorkOptions } from "@distkv/core/internal/contract"
+import { checkWorkOptions, type Codec, makeProducer, type WorkOptions } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { Queue, QueueOptions } from "../api/Queue.ts"
@@ -13,7 +13,7 @@ import { makeCodec } from "./CollectionCalls.ts"
 import { toErrorHandler } from "./Handlers.ts"
 import { makeJobManagement } from "./ManagementCalls.ts"
 import { type Service, withoutOptions } from "./Service.ts"
-import { runWorker } from "./Workers.ts"
+import { runWorker, splitReplace } from "./Workers.ts"
 
 const loadWorker = Effect.promise(() => import("../starting/parts/Worker.ts"))
 
@@ -56,10 +56,12 @@ export const makeQueueCall =
         runner.observe(undefined, () => calls.ops(data, options)) as Promise<ReadonlyArray<SetOp>>,
       ...makeJobManagement(calls, runner),
       work: (f, options) => {
-        const checked = orThrow(checkWorkOptions(capture(options) as WorkOptions | undefined))
+        const [replace, rest] = splitReplace(options)
+        const checked = orThrow(checkWorkOptions(rest as WorkOptions | undefined))
         const terms = { ...checked, onError: checked.onError && toErrorHandler(checked.onError) }
         return runWorker(
           runner,
+          { name, replace },
           f,
           (handler) => Effect.flatMap(loadWorker, ({ startWorker }) => startWorker(source, handler, terms))
         )

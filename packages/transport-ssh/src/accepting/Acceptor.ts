@@ -29,6 +29,7 @@ import {
   sshUser
 } from "../wire/SshWire.ts"
 import { authenticate } from "./Authentication.ts"
+import { replaceKeepalive } from "./KeepalivePings.ts"
 import { LoginLimiter, type LoginLimiterEvents, type LoginLimits, sourceAddress } from "./LoginLimiter.ts"
 
 export interface AcceptorSettings extends LoginLimits {
@@ -188,6 +189,7 @@ export class Acceptor {
       else if (socket !== undefined) this.limiter.cut(socket)
     })
     if (socket === undefined) return void connection.end()
+    replaceKeepalive(connection, socket)
     const isAllowedBeforeLogin = filterBeforeLogin()
     let client: Carrier | null = null
     filterMessages(connection, (type) => {

@@ -50,17 +50,22 @@ export class WorkerTask {
     await Promise.race([awaitExit(fiber), this.ended])
   }
 
-  /** Like `close`, but the task lasts as long as a handler does, so that a process that ends can give its job back. */
+  /** Like `close`, when no caller has asked for it. */
   async retire(timeout: number): Promise<void> {
     await this.run((worker) => worker.close({ timeout }))
-    void this.run((worker) => worker.drain).then(() => this.#task.stop())
+    this.#stopAfterHandlers()
   }
 
   async close(timeout: number): Promise<void> {
     try {
       unwrap(await awaitExit(this.#runner.fork(unwrap(await this.#started).close({ timeout }))))
     } finally {
-      unwrap(await this.#task.stop())
+      this.#stopAfterHandlers()
     }
+  }
+
+  /** A handler may outlast `close`. A process that ends must still store its result, or give its job back. */
+  #stopAfterHandlers(): void {
+    void this.run((worker) => worker.drain).then(() => this.#task.stop())
   }
 }

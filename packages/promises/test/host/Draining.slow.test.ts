@@ -84,6 +84,15 @@ describe("without a listener of the application", () => {
     await expectSent(await inspect(), 0)
   })
 
+  it("workers that were closed or replaced do not delay the end", async () => {
+    const { user } = await startKind("frames", { shutdownTimeout: "1h" })
+    await user.run(async ({ kv }) => {
+      await kv.queue("closed").work(() => {}).close()
+      for (const leaseTtl of ["10s", "20s"] as const) kv.cron("report", "0 0 1 1 *", () => {}, { leaseTtl })
+    })
+    assert.strictEqual(await terminate(user), "SIGTERM")
+  })
+
   it("a second signal does not wait for the jobs", async () => {
     const { user } = await startKind("frames", { shutdownTimeout: "1h" })
     await startJob(user, forEver)
@@ -192,6 +201,23 @@ describe("beside a listener of the application", () => {
     const { inspect, user } = await startKind("disk", { shutdownTimeout: "100ms" })
     await listenAndRest(user)
     await startJob(user, 15_000, true)
+    assert.strictEqual(await terminate(user), 0)
+    await expectSent(await inspect(), 0)
+  })
+
+  it("a job that ignores its abort still completes", async () => {
+    const { inspect, user } = await startKind("frames", { shutdownTimeout: 0 })
+    await listenAndRest(user)
+    await startJob(user, 4000)
+    assert.strictEqual(await terminate(user), 0)
+    await expectSent(await inspect(), 1)
+  })
+
+  it("a job whose call fails because the application closes the store uses no attempt", async () => {
+    const { inspect, user } = await startKind("frames")
+    await listenAndRest(user)
+    await user.run(({ kv }) => void process.on("SIGTERM", () => void kv.close({ timeout: "1m" })))
+    await startJob(user, 100)
     assert.strictEqual(await terminate(user), 0)
     await expectSent(await inspect(), 0)
   })

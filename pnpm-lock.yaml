@@ -580,6 +580,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:harness
+      '@distkv/promises':
+        specifier: workspace:*
+        version: link:../packages/promises
     devDependencies:
       vitest:
         specifier: 5.1.1

@@ -1,10 +1,13 @@
 /** A small project of a user, outside the checkout, in which the packed package is installed. */
-import { type Command, drawPort, end, isAlive, readOutput, spawnChild, until, Violation } from "@distkv/harness"
+import { type Command, drawPort, isAlive, readOutput, spawnChild, until, Violation } from "@distkv/harness"
+import { once } from "node:events"
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { delimiter, dirname, join } from "node:path"
 
 const templates = join(import.meta.dirname, "projects")
 const commandLimitMs = 900_000
+/** The grace period that the manual asks for. */
+const stopLimitMs = 40_000
 
 /** What `exercise.mjs` answers. */
 export const exercised = "open, thread and connect work"
@@ -23,6 +26,8 @@ const shellVariables = Object.fromEntries(
 )
 
 export interface Server {
+  /** Its working directory. */
+  readonly directory: string
   readonly post: (path: string) => Promise<string>
   /** Sends SIGTERM, and waits for the end of the process. */
   readonly stop: () => Promise<void>
@@ -94,10 +99,19 @@ export class Project {
     expectText(command.join(" "), await this.run(command, {}, cwd), expected)
   }
 
+  /** Runs a program that calls `exercise`: first until it gets SIGTERM during a job, and then to its end. */
+  async expectExercise(command: Command, cwd: string = this.directory): Promise<void> {
+    const env = { ...this.#variables, EXERCISE: "stop" }
+    const child = spawnChild(command, { cwd, env, stdio: "inherit", timeout: commandLimitMs, killSignal: "SIGKILL" })
+    const [status, signal] = await once(child, "exit")
+    expectText(`the end of ${command.join(" ")}`, String(signal ?? status), "SIGTERM")
+    expectText(command.join(" "), await this.run(command, { EXERCISE: "restart" }, cwd), exercised)
+  }
+
   /** Starts a server, which gets its port as `PORT`, and waits until it accepts requests. */
   async serve(command: Command, cwd = this.directory): Promise<Server> {
     const port = await drawPort()
-    const env = { ...this.#variables, PORT: String(port), HOSTNAME: "127.0.0.1" }
+    const env = { ...this.#variables, PORT: String(port), HOST: "127.0.0.1", HOSTNAME: "127.0.0.1" }
     const child = spawnChild(command, { cwd, env, stdio: ["ignore", "pipe", "pipe"] })
     let output = ""
     for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", (text) => output += text)
@@ -105,7 +119,7 @@ export class Project {
     const request = (path: string): Promise<Response> =>
       fetch(`http://127.0.0.1:${port}${path}`, {
         method: "POST",
-        headers: { connection: "close" },
+        headers: { "connection": "close", "content-type": "application/json" },
         signal: AbortSignal.timeout(commandLimitMs)
       })
     await until(`${command.join(" ")} serves`, commandLimitMs, async () => {
@@ -113,6 +127,7 @@ export class Project {
       return await (await request("/api/pid")).text()
     }, 200)
     return {
+      directory: cwd,
       post: async (path) => {
         const response = await request(path)
         const text = await response.text()
@@ -121,7 +136,10 @@ export class Project {
         }
         return text
       },
-      stop: () => end(child, "SIGTERM")
+      stop: async () => {
+        child.kill("SIGTERM")
+        await until(`${command.join(" ")} ends after SIGTERM`, stopLimitMs, () => !isAlive(child) || undefined)
+      }
     }
   }
 }

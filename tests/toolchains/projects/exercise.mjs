@@ -15,9 +15,36 @@ const use = async ({ DistKvError, Guard, Op }, kv, key) => {
   check((await kv.get(key)).text() === "hi", "a read sees a write")
   const error = await kv.set("", "").catch((cause) => cause)
   check(error instanceof DistKvError && error.code === "InvalidRequest", "an empty key gives a DistKvError")
+  const queue = kv.queue(key)
+  const schedule = kv.cron(key, "* * * * * *", () => queue.add("scheduled"))
+  const { data } = await new Promise((resolve) => queue.work(resolve))
+  check(data === "scheduled", "a worker gets the job of a schedule")
+  await schedule.close()
+}
+
+/** The process ends by the signal, so this never resolves. */
+const stopDuringJob = async ({ open }, folder) => {
+  const kv = await open({ dataDir: `${folder}/stopped` })
+  const mails = kv.queue("mails")
+  kv.cron("report", "* * * * * *", () => mails.add(null, { id: "report", remember: "1h" }))
+  mails.work(async ({ signal }) => {
+    process.kill(process.pid, "SIGTERM")
+    await new Promise((resolve) => setTimeout(resolve, 3000))
+    await kv.set("sent", "", { signal })
+  })
+  await new Promise(() => {})
+}
+
+const checkStoppedJob = async ({ open }, folder) => {
+  const kv = await open({ dataDir: `${folder}/stopped` })
+  const { running, waiting } = await kv.queue("mails").counts()
+  check(await kv.get("sent") !== null && running + waiting === 0, "a job completes after SIGTERM")
+  await kv.close()
 }
 
 export const exercise = async (distkv, folder) => {
+  if (process.env.EXERCISE === "stop") await stopDuringJob(distkv, folder)
+  if (process.env.EXERCISE === "restart") await checkStoppedJob(distkv, folder)
   const warnings = []
   const logs = { logLevel: "warn", log: ({ message }) => warnings.push(message) }
   for (const thread of [false, true]) {
@@ -55,3 +82,13 @@ export const keepRealTime = async (distkv, folder, skip) => {
   await kv.close()
   return "time is real"
 }
+
+/** The handlers of a server's worker and schedule. They leave their version in the store, for `Jobs.ts`. */
+export const makeHandlers = (kv, version) => ({
+  sendMail: async ({ id }) => {
+    await kv.increment(`runs/${id}`)
+    while (await kv.get(`hold/${id}`) !== null) await new Promise((resolve) => setTimeout(resolve, 100))
+    await kv.set(`sent/${id}`, version)
+  },
+  report: () => kv.set("reported", version)
+})

@@ -2,7 +2,7 @@
 import { drawPort, end, spawnChild, until, Violation } from "@distkv/harness"
 import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { exercised, type Project } from "../Project.ts"
+import type { Project } from "../Project.ts"
 import type { Row, Rows } from "./Row.ts"
 
 /** Bundles the program of this name into the folder `out`, and returns the name of the result. */
@@ -54,7 +54,7 @@ const checkNode = async (project: Project, bundle: Bundle): Promise<void> => {
   for (const name of nativeFolders) {
     cpSync(join(hidden, name), join(dirname(file), "node_modules", name), { recursive: true })
   }
-  await project.expect(["node", file], exercised, dirname(file))
+  await project.expectExercise(["node", file], dirname(file))
   renameSync(hidden, modules)
 }
 
@@ -113,7 +113,7 @@ export const bundlers: Rows = {
     tools: ["tsup@9.0.0", "typescript@5.9.3"],
     check: async (project) => {
       await project.run(["tsup", "main.mjs"])
-      await project.expect(["node", "dist/main.js"], exercised)
+      await project.expectExercise(["node", "dist/main.js"])
     }
   },
   jest: {

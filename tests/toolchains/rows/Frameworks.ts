@@ -1,6 +1,7 @@
 /** Frameworks and process managers. They evaluate a module several times, or in several processes. */
 import { until } from "@distkv/harness"
-import { cpSync, readFileSync, renameSync } from "node:fs"
+import { cpSync, readFileSync, renameSync, rmSync } from "node:fs"
+import { expectNewHandlers, expectOrderlyStop } from "../Jobs.ts"
 import { exercised, expectText, type Project, type Server } from "../Project.ts"
 import type { Rows } from "./Row.ts"
 
@@ -29,9 +30,10 @@ const expectReloads = async (project: Project, server: Server, file: string): Pr
     }, 200)
   }
   await project.expect(["distkv", "get", "counters/visits", "--data-dir", "data"], /^30000\d\d/)
-  await server.stop()
 }
 
+/** Without this, Next exits as soon as its requests have ended. */
+const leaveSignals = ["env", "NEXT_MANUAL_SIG_HANDLE=true"] as const
 const nextStart = ["next", "start", "--hostname", "127.0.0.1"] as const
 
 /** Builds the standalone output, and moves it to a folder that has no node_modules above it. */
@@ -41,15 +43,19 @@ const serveStandalone = async (project: Project): Promise<Server> => {
   const folder = `${project.directory}-deployed`
   cpSync(project.path(".next", "standalone"), folder, { recursive: true, verbatimSymlinks: true })
   renameSync(project.path("node_modules"), project.path("hidden"))
-  return await project.serve(["node", "server.js"], folder)
+  return await project.serve([...leaveSignals, "node", "server.js"], folder)
 }
 
 export const frameworks: Rows = {
   "next-dev": {
     description: "next dev, through hot reloads",
     template: "next",
-    check: async (project) =>
-      expectReloads(project, await project.serve(["next", "dev", "--hostname", "127.0.0.1"]), "lib/kv.ts")
+    check: async (project) => {
+      const server = await project.serve(["next", "dev", "--hostname", "127.0.0.1"])
+      await expectReloads(project, server, "lib/kv.ts")
+      await expectNewHandlers(project, server, "lib/handlers.ts", "/api/jobs")
+      await server.stop()
+    }
   },
   "next-build": {
     description: "next build and next start, with Turbopack and with webpack",
@@ -57,9 +63,9 @@ export const frameworks: Rows = {
     check: async (project) => {
       for (const [i, flags] of [[], ["--webpack"]].entries()) {
         await project.run(["next", "build", ...flags])
-        const server = await project.serve(nextStart)
+        const server = await project.serve([...leaveSignals, ...nextStart])
         await expectServing(server, i + 1)
-        await server.stop()
+        await expectOrderlyStop(server)
       }
     }
   },
@@ -69,7 +75,7 @@ export const frameworks: Rows = {
     check: async (project) => {
       const server = await serveStandalone(project)
       await expectServing(server, 1)
-      await server.stop()
+      await expectOrderlyStop(server)
     }
   },
   "next-pnpm": {
@@ -81,6 +87,8 @@ export const frameworks: Rows = {
       const server = await project.serve(nextStart)
       await expectServing(server, 1)
       await server.stop()
+      // It opens the store at the start, so this server would not get to answer.
+      rmSync(project.path("instrumentation.ts"))
       const standalone = await serveStandalone(project)
       expectText("the exercise", await standalone.post("/api/exercise"), /add the line "nodeLinker: hoisted"/)
       await standalone.stop()
@@ -94,7 +102,7 @@ export const frameworks: Rows = {
     check: async (project) => {
       const server = await serveStandalone(project)
       await expectServing(server, 1)
-      await server.stop()
+      await expectOrderlyStop(server)
     }
   },
   "nest": {
@@ -105,7 +113,7 @@ export const frameworks: Rows = {
       for (const visits of [1, 2]) {
         const server = await project.serve(["node", "dist/main.js"])
         await expectServing(server, visits)
-        await server.stop()
+        await expectOrderlyStop(server)
       }
     }
   },
@@ -113,13 +121,40 @@ export const frameworks: Rows = {
     description: "Vite's SSR, through hot reloads",
     template: "vite",
     isQuick: true,
-    check: async (project) => expectReloads(project, await project.serve(["node", "server.js"]), "store.js")
+    check: async (project) => {
+      const server = await project.serve(["node", "server.js"])
+      await expectReloads(project, server, "store.js")
+      await expectNewHandlers(project, server, "store.js")
+      await expectOrderlyStop(server)
+    }
+  },
+  "sveltekit-dev": {
+    description: "SvelteKit's development server, through hot reloads",
+    template: "sveltekit",
+    check: async (project) => {
+      const server = await project.serve(["vite", "dev"])
+      await expectReloads(project, server, "src/lib/server/kv.js")
+      await expectNewHandlers(project, server, "src/lib/server/handlers.js")
+      await server.stop()
+    }
+  },
+  "sveltekit-build": {
+    description: "SvelteKit's server for Node, which only closes its port on SIGTERM",
+    template: "sveltekit",
+    check: async (project) => {
+      await project.run(["vite", "build"])
+      for (const visits of [1, 2]) {
+        const server = await project.serve(["node", "build"])
+        await expectServing(server, visits)
+        await expectOrderlyStop(server)
+      }
+    }
   },
   "pm2": {
     description: "three workers of pm2 through a reload, with a seed script beside them",
     template: "pm2",
     check: async (project) => {
-      const server = await project.serve(["pm2-runtime", "server.js", "-i", "3"])
+      const server = await project.serve(["pm2-runtime", "ecosystem.config.js"])
       const findWorkers = async (old: ReadonlySet<string>): Promise<ReadonlySet<string>> => {
         const pids = new Set<string>()
         return await until("three new workers answer", 120_000, async () => {
@@ -134,7 +169,8 @@ export const frameworks: Rows = {
       await project.run(["pm2", "reload", "all"])
       await findWorkers(workers)
       for (const visits of [104, 105, 106]) await expectVisit(server, visits)
-      await server.stop()
+      await expectOrderlyStop(server, () => project.run(["pm2", "reload", "all"]))
+      await expectOrderlyStop(server)
     }
   }
 }

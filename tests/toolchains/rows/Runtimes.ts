@@ -2,7 +2,7 @@
 import { drawPort, repository } from "@distkv/harness"
 import { rmSync } from "node:fs"
 import { join } from "node:path"
-import { exercised, expectText, type Project } from "../Project.ts"
+import { expectText, type Project } from "../Project.ts"
 import type { Row, Rows } from "./Row.ts"
 
 /** Under another name, so that npm does not put it on the PATH. */
@@ -10,7 +10,7 @@ const nodeTool = (version: string): string => `other-node@npm:node-${process.pla
 const otherNode = (project: Project): string => project.path("node_modules", "other-node", "bin", "node")
 
 const checkNode = async (project: Project, node: string): Promise<void> => {
-  await project.expect([node, "main.js", "data/main"], exercised)
+  await project.expectExercise([node, "main.js", "data/main"])
   const ports = await Promise.all([drawPort(), drawPort(), drawPort()])
   await project.expect([node, "failover.js", "data/failover", ...ports.map(String)], "true 1")
   await project.expect([node, "effect.js", "data/effect"], "1 promises effect")
@@ -83,7 +83,7 @@ export const runtimes: Rows = {
         const compilerOptions = { strict: true, target: "es2022", module, moduleResolution }
         project.write("tsconfig.json", JSON.stringify({ compilerOptions, files: ["main.ts"] }))
         await project.run(["tsc"])
-        await project.expect(["node", "main.js"], exercised)
+        await project.expectExercise(["node", "main.js"])
         rmSync(project.path("data"), { recursive: true })
       }
     }
@@ -95,7 +95,7 @@ export const runtimes: Rows = {
     isQuick: true,
     check: async (project) => {
       await project.run(["npm", "ls"])
-      await project.expect(["node", "main.js"], exercised)
+      await project.expectExercise(["node", "main.js"])
     }
   }
 }

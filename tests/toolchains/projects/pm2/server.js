@@ -1,8 +1,10 @@
 const distkv = require("distkv/promises")
 const { createServer } = require("node:http")
-const { exercise } = require("./exercise.cjs")
+const { exercise, makeHandlers } = require("./exercise.cjs")
 
 void distkv.open({ dataDir: "./data", shared: true }).then((kv) => {
+  const { report, sendMail } = makeHandlers(kv, "original")
+  const workers = [kv.queue("mails").work(sendMail), kv.cron("report", "* * * * * *", report)]
   const routes = {
     "/api/exercise": () => exercise(distkv, `exercises/${crypto.randomUUID()}`),
     "/api/pid": async () => String(process.pid),
@@ -14,5 +16,11 @@ void distkv.open({ dataDir: "./data", shared: true }).then((kv) => {
   const server = createServer((request, response) => {
     routes[request.url]().then((text) => response.end(text), (error) => response.writeHead(500).end(String(error)))
   }).listen(Number(process.env.PORT), "127.0.0.1")
-  process.once("SIGINT", () => server.close(() => void kv.close().then(() => process.exit())))
+  const shutDown = async () => {
+    await new Promise((resolve) => server.close(resolve))
+    await Promise.all(workers.map((worker) => worker.close({ timeout: "20s" })))
+    await kv.close()
+    process.exit()
+  }
+  process.once("SIGINT", () => void shutDown())
 })

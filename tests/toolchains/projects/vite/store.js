@@ -1,7 +1,10 @@
 import * as distkv from "distkv/promises"
-import { exercise } from "./exercise.mjs"
+import { exercise, makeHandlers } from "./exercise.mjs"
 
 const kv = await distkv.open({ dataDir: "./data", shared: true })
+const { report, sendMail } = makeHandlers(kv, "original")
+kv.queue("mails").work(sendMail, { replace: true })
+kv.cron("report", "* * * * * *", report)
 
 export const routes = {
   "/api/exercise": () => exercise(distkv, `exercises/${crypto.randomUUID()}`),

@@ -2,6 +2,7 @@ import { Controller, Module, Post } from "@nestjs/common"
 import { NestFactory } from "@nestjs/core"
 import * as distkv from "distkv/promises"
 import { exercise } from "../exercise.cjs"
+import { JobsService } from "./jobs.service"
 import { StoreModule } from "./store.module"
 import { VisitsController } from "./visits.controller"
 
@@ -13,7 +14,7 @@ class ExerciseController {
   }
 }
 
-@Module({ imports: [StoreModule], controllers: [ExerciseController, VisitsController] })
+@Module({ imports: [StoreModule], controllers: [ExerciseController, VisitsController], providers: [JobsService] })
 class AppModule {}
 
 const bootstrap = async (): Promise<void> => {

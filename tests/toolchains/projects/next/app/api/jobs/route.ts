@@ -1,0 +1,3 @@
+import "../../../lib/jobs"
+
+export const POST = (): Response => new Response("loaded")

@@ -13,7 +13,7 @@ spec:
         app.kubernetes.io/name: shop
     spec:
       automountServiceAccountToken: false
-      # After preStop, the voters hand over their votes, and the last one seals the backup.
+      # After preStop, the voters hand over their votes, jobs get 20 s, and the last voter seals the backup.
       terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true

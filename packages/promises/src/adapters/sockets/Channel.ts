@@ -47,7 +47,7 @@ export class Channel {
     this.#older = new OlderServers(kv, prefix, heartbeatTimeout)
     this.#older.search()
     this.outbox = new Outbox(kv, prefix, this.#older, this.#warn)
-    this.#heartbeats = setInterval(() => this.#sendHeartbeats(), heartbeatInterval)
+    this.#heartbeats = setInterval(() => this.#sendHeartbeats(), heartbeatInterval).unref()
     void this.#watch().then(() => clearInterval(this.#heartbeats))
   }
 

@@ -2,6 +2,11 @@
 import { once } from "node:events"
 import { Worker } from "node:worker_threads"
 
+let observer: ((worker: Worker) => void) | null = null
+
+/** Sets the one function that gets each thread that starts from now on, while it is still referenced. */
+export const observeThreads = (observe: (worker: Worker) => void): void => void (observer = observe)
+
 /**
  * Resolves at the worker's first message. `source` is CommonJS. It is text, and not a function, because bundlers and
  * coverage tools put calls of their own helpers into functions.
@@ -23,6 +28,7 @@ export const startThread = async (name: string, source: string, workerData: unkn
     resourceLimits: { maxYoungGenerationSizeMb: 8 },
     workerData
   })
+  observer?.(worker)
   await once(worker, "message")
   return worker
 }

@@ -21,6 +21,7 @@ import { channelOverStream } from "./StreamChannel.ts"
 import { beginVisit, type Visit } from "./Visit.ts"
 
 export { readSecrets } from "@distkv/transport-ssh/internal"
+export { trackDiskThreads } from "./trackDiskThreads.ts"
 
 const cannotUse = (directory: string) => (cause: unknown): StorageFailed =>
   new StorageFailed({ message: `the directory ${directory} cannot be used: ${describeThrown(cause)}`, cause })

@@ -8,6 +8,7 @@ import type { ServerOptions } from "../ServerConfig.ts"
 import { nodeLayer, serverLayer } from "../ServerPlacement.ts"
 import { planNode, planServer } from "../ServerPlan.ts"
 import { expectCloseKey, httpServerKey } from "../ServiceKeys.ts"
+import { trackDiskThreads } from "./trackDiskThreads.ts"
 
 export interface OpenedNode {
   readonly context: Context.Context<DistKv>
@@ -31,6 +32,7 @@ export const openNode = Effect.fnUntraced(function*(
   servesHttp: boolean,
   terms: string | null
 ): Effect.fn.Return<OpenedNode, StartError, Scope.Scope> {
+  trackDiskThreads()
   const options = yield* takeOptions(given)
   const local = { terms: terms === null ? null : Redacted.make(terms) }
   if (!servesHttp) {

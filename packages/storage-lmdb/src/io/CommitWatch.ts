@@ -26,7 +26,7 @@ export const watched = async (
     timer = setInterval(() => {
       if (++checks * checkMs < commitTimeoutMs) return
       reject(failStop.fail(`a commit to the ${name} has taken more than ${commitTimeoutMs} ms: the disk is stuck`))
-    }, checkMs)
+    }, checkMs).unref()
   })
   try {
     await Promise.race([committed, stuck])

@@ -21,7 +21,7 @@ export const keepAlive = <A>(promise: Promise<A>): Promise<A> => {
   return promise
 }
 
-/** Calls `onIdle` when neither work nor the application keeps the process alive. Returns the function that undoes it. */
+/** Calls `onIdle` when neither work nor the application keeps the process alive. Its result undoes it. */
 export const awaitIdleProcess = (onIdle: () => void): () => void => {
   const timer = workTimer = setInterval(() => undefined, maxTimerMs)
   if (work === 0) timer.unref()

@@ -97,6 +97,7 @@ describe("without a listener of the application", () => {
     const { user } = await startKind("frames", { shutdownTimeout: "1h" })
     await startJob(user, forEver)
     await until("the process ends", 30_000, () => user.child.signalCode ?? void user.child.kill("SIGTERM"), 200)
+    assert.strictEqual(user.child.signalCode, "SIGTERM")
   })
 
   // fails-with: drains-each-copy-by-itself

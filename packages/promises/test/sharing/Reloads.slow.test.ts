@@ -14,7 +14,11 @@ it.for(["shared", "connect"])("the new handlers take over, until their handle is
         const options = { logLevel: "error" } as const
         const kv = await (url ? connect({ ...options, endpoints: [url] }) : open({ ...options, dataDir, shared: true }))
         kv.queue<string>("mails").work(({ data }) => runs.push(`${data} ${version}`), { replace: true })
-        kv.cron("tick", "* * * * * *", () => kv.queue("mails").addMany(Array(5).fill({ data: version })))
+        kv.cron(
+          "tick",
+          "* * * * * *",
+          () => kv.queue("mails").addMany(Array.from({ length: 5 }, () => ({ data: version })))
+        )
         return kv
       }
       /** The first runs may stem from before the change. */

@@ -1,4 +1,4 @@
-// oxlint-disable-next-line import/no-unassigned-import -- the import declares the worker and the schedule
-import "../../../lib/jobs"
-
-export const POST = (): Response => new Response("loaded")
+export const POST = async (): Promise<Response> => {
+  await import("../../../lib/jobs")
+  return new Response("loaded")
+}

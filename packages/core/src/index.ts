@@ -205,6 +205,7 @@ export { decodeMessage, encodedSize, encodeMessage, MalformedMessage, SharedEnco
 export { entryAt, flawOfRecord, readRecord } from "./formats/RecordCodec.ts"
 export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.ts"
 export { SnapshotWriter } from "./formats/SnapshotWriter.ts"
+export type { CronSchedule } from "./jobs/cron/Controls.ts"
 export { CronJob, type CronRun } from "./jobs/cron/CronJob.ts"
 export type { CronOptions } from "./jobs/cron/Options.ts"
 export { JobFailed } from "./jobs/inspection/JobFailed.ts"

@@ -95,6 +95,7 @@ export {
 } from "./formats/RecordCodec.ts"
 export { addUnlessKnown, makeElementOps } from "./jobs/Adding.ts"
 export { parseInstants } from "./jobs/cron/Instants.ts"
+export { measureLateness } from "./jobs/cron/Lateness.ts"
 export { locateSchedule, readSchedule, toCronPrefix } from "./jobs/cron/Layout.ts"
 export { startSchedule } from "./jobs/cron/Start.ts"
 export { findUpcoming } from "./jobs/cron/Timing.ts"

@@ -1,4 +1,4 @@
-import { assert, describe, expect, it } from "vitest"
+import { assert, describe, expect, it, vi } from "vitest"
 import { type CronOptions, DistKvError, open } from "../src/index.ts"
 import { aborted } from "./Stores.ts"
 
@@ -30,6 +30,35 @@ describe("kv.cron", () => {
     await kv.advanceTime("2h")
     const failure = { attempts: 1, cause: expect.stringContaining("timeout") }
     expect((await kv.queue("cron/slow").failed()).jobs).toMatchObject([failure, failure])
+  })
+
+  it("runs now, pauses and resumes, also right after its declaration", async () => {
+    await using kv = await open({ memory: true })
+    let runs = 0
+    const schedule = kv.cron("tick", chooseHourly(), () => void runs++)
+    assert.isTrue(await schedule.runNow())
+    await vi.waitUntil(() => kv.get("cron/tick/succeeded"), 60_000)
+    await schedule.pause()
+    await kv.advanceTime("3h")
+    await schedule.resume()
+    await kv.advanceTime("2h")
+    assert.strictEqual(runs, 3)
+    await expect(schedule.pause({ signal: AbortSignal.abort() })).rejects.toMatchObject({ applied: "no" })
+  })
+
+  // fails-with: cron-reads-the-signal
+  it("completes a run that ends after its close, if it has not read its signal", async () => {
+    await using kv = await open({ memory: true, logLevel: "none" })
+    const [started, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const schedule = kv.cron("tick", chooseHourly(), () => {
+      started.resolve()
+      return mayEnd.promise
+    })
+    await schedule.runNow()
+    await started.promise
+    await Promise.all([schedule.close({ timeout: 0 }), kv.advanceTime("5s")])
+    mayEnd.resolve()
+    await vi.waitUntil(() => kv.get("cron/tick/succeeded"), 10_000)
   })
 
   it("refuses bad arguments when they are given", async () => {

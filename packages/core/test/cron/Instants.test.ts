@@ -1,6 +1,8 @@
+import { Cron } from "croner"
 import { Result } from "effect"
 import { assert, describe, it } from "vitest"
 import { findLatest, parseInstants } from "../../src/jobs/cron/Instants.ts"
+import { checkSchedule } from "../../src/jobs/cron/Options.ts"
 
 const toTime = (minute: string): number => Date.parse(`2026-${minute}Z`)
 
@@ -48,7 +50,29 @@ describe("the instants of a cron pattern", () => {
     assert.isBelow(asked.length, 100)
   })
 
+  // fails-with: cron-stores-short-forms
+  it("are stored in a form that 0.4.0 parses", () => {
+    const forms = {
+      "@daily": "0 0 * * *",
+      " @Weekly ": "0 0 * * 0",
+      "@hourly": "0 * * * *",
+      "@monthly": "0 0 1 * *",
+      "@annually": "0 0 1 1 *",
+      "0/15 * * * *": "0-59/15 * * * *",
+      "1,5/20,2-9/3 /6 2/10 feb/3 MON/2": "1,5-59/20,2-9/3 */6 2-31/10 feb-12/3 MON-6/2",
+      "7/10 0 7/8 ? * 7/3": "7-59/10 0 7-23/8 ? * 0-6/3",
+      " */5  10-20/2 * * MON-FRI/2": " */5  10-20/2 * * MON-FRI/2"
+    }
+    for (const [given, stored] of Object.entries(forms)) {
+      assert.nestedPropertyVal(checkSchedule("a", given), "declaration.pattern", stored)
+      assert.isNotNull(new Cron(stored.trim()).nextRun())
+    }
+  })
+
   it.each([
+    ["@reboot", "UTC", /"@reboot" is unknown.*@daily/],
+    ["60/5 * * * *", "UTC", /"60\/5 .* is invalid/],
+    ["0/0 * * * *", "UTC", /is invalid: .*step/],
     ["* * * *", "UTC", /five fields/],
     ["* * * * * * 2030", "UTC", /five fields/],
     ["Jan 1 2030 10:00 GMT", "UTC", /five fields/],

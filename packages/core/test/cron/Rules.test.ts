@@ -6,7 +6,7 @@ import { startWorld } from "./World.ts"
 const every10s = "*/10 * * * * *"
 
 describe("a schedule", () => {
-  // fails-with: cron-runs-at-its-declaration, cron-stays-declared
+  // fails-with: cron-runs-at-its-declaration
   it("runs nothing at once, each instant once for all replicas, and nothing when none declares it", () => {
     const { cluster, declare, listKeys, runs, runUntil } = startWorld(3)
     const stops = cluster.ids.map((id) => declare(id, every10s))
@@ -22,7 +22,7 @@ describe("a schedule", () => {
     const { declare, runs, runUntil } = startWorld()
     declare("n1", "50 * * * * *")
     runUntil(15)
-    declare("n1", "10,20,25 * * * * *")()
+    declare("n1", "10,20,25 * * * * *")
     runUntil(55)
     assert.deepStrictEqual(runs, [20, 25])
   })
@@ -38,13 +38,14 @@ describe("a schedule", () => {
     }
   })
 
-  // fails-with: cron-piles-up-jobs
-  it("skips the instants at which its last job is unfinished", () => {
+  // fails-with: cron-skips-in-silence
+  it("skips the instants at which its last job is unfinished, and warns of the first", () => {
     const { declare, logs, runs, runUntil } = startWorld()
     for (let i = 0; i < 2; i++) declare("n1", every10s, {}, () => Effect.sleep("25 seconds"))
     runUntil(45)
     assert.deepStrictEqual(runs, [10, 40])
-    assert.lengthOf(logs.filter((line) => line.includes("is unfinished")), 2)
+    const skips = logs.filter((line) => line.includes("is unfinished"))
+    assert.deepStrictEqual(skips.map((line) => line.slice(0, 4)), ["Warn", "Info"])
   })
 
   // fails-with: cron-makes-up-for-all, cron-never-skips
@@ -65,10 +66,11 @@ describe("a schedule", () => {
   // fails-with: cron-sleeps-through-jumps
   it("notices a jump forward within 30 seconds, as an outage", () => {
     for (const [missed, expected] of [["run", [3 * 3600]], ["skip", []]] as const) {
-      const { cluster, declare, jump, runs } = startWorld()
+      const { cluster, declare, jump, logs, runs } = startWorld()
       declare("n1", "0 * * * *", { missed })
       jump("n1", 3.5 * 3600)
       cluster.run(31_000)
+      assert.lengthOf(logs.filter((line) => /^Warn.*"tick" makes up for .* 18\d\d s late/.test(line)), expected.length)
       assert.deepStrictEqual(runs, [...expected])
     }
   })
@@ -105,6 +107,18 @@ describe("a schedule", () => {
     cluster.crash("n2")
     runUntil(60)
     assert.deepStrictEqual([runs, listKeys("queue/"), listKeys("cron/tick/declared/").length], [[10, 10], [], 1])
+  })
+
+  // fails-with: cron-sleeps-through-a-jump-back
+  it("notices a jump back while it sleeps for a distant instant", () => {
+    const { declare, jump, runs, runUntil } = startWorld()
+    declare("n1", "2 0 * * *", { missed: "skip" })
+    jump("n1", 3600)
+    declare("n1", "2 0 * * *", { missed: "skip" })
+    runUntil(40)
+    jump("n1", -3600)
+    runUntil(125)
+    assert.deepStrictEqual(runs, [120])
   })
 
   it("leaves a foreign value alone, says so once, and begins when that is deleted", () => {

@@ -1,6 +1,7 @@
 /** Simulated nodes that declare one schedule. Their clocks begin at midnight, and times are seconds since then. */
 import { Effect, Fiber, Logger } from "effect"
-import { CronJob, type CronOptions, type CronRun, DistKv } from "../../src/index.ts"
+import { textOf } from "../../src/formats/JobRecord.ts"
+import { CronJob, type CronOptions, type CronRun, type CronSchedule, DistKv } from "../../src/index.ts"
 import { SimCluster } from "../../src/testing/index.ts"
 
 const midnight = Date.parse("2026-01-01T00:00Z")
@@ -10,8 +11,16 @@ export const startWorld = (nodes = 1) => {
   cluster.start()
   const runs: Array<number> = []
   const logs: Array<string> = []
-  const logger = Logger.layer([Logger.make(({ message }) => logs.push(String(message)))])
+  const logger = Logger.layer([Logger.make(({ logLevel, message }) => logs.push(`${logLevel}: ${String(message)}`))])
+  const schedules: Array<CronSchedule> = []
+  const call = <A, E>(f: (kv: DistKv["Service"]) => Effect.Effect<A, E>): A => cluster.call("n1", DistKv.use(f))
+  let wrapped: DistKv["Service"] | null = null
   return {
+    call,
+    schedules,
+    /** Later declarations, which must be on `n1`, use this handle. */
+    wrapStore: (wrap: (kv: DistKv["Service"]) => DistKv["Service"]) => void (wrapped = wrap(call(Effect.succeed))),
+    readPattern: (): string => JSON.parse(textOf(call((kv) => kv.getMany(["cron/tick"])).entries[0]!.value)).pattern,
     cluster,
     runs,
     logs,
@@ -25,7 +34,7 @@ export const startWorld = (nodes = 1) => {
       const started = CronJob.start("tick", pattern, (run) => {
         runs.push((run.scheduledAt.epochMilliseconds - midnight) / 1000)
         return body(run)
-      }, options)
+      }, options).pipe(Effect.map((one) => schedules.push(one)), Effect.updateService(DistKv, (kv) => wrapped ?? kv))
       const fiber = cluster.fork(
         node,
         started.pipe(Effect.andThen(Effect.never), Effect.scoped, Effect.provide(logger))

@@ -1,10 +1,21 @@
 /** Cron jobs that run once for all replicas. */
-import type { Job, QueueOptions, WorkOptions } from "./Queue.ts"
+import type { Abortable } from "./Keys.ts"
+import type { Job, QueueOptions, Worker, WorkOptions } from "./Queue.ts"
 
 /** One attempt at the job of an instant. Its `id` is the instant in ISO 8601. */
 export interface CronRun extends Omit<Job<unknown>, "data"> {
   /** The instant of the pattern, which is earlier than now after an outage or a retry. */
   readonly scheduledAt: Date
+}
+
+/** A declared schedule. */
+export interface CronSchedule extends Worker {
+  /** Adds a job now, without waiting for it to run. False if the schedule is paused, or its last job is unfinished. */
+  readonly runNow: (options?: Abortable) => Promise<boolean>
+  /** Stops the schedule in all replicas, also through restarts. A running job goes on. */
+  readonly pause: (options?: Abortable) => Promise<void>
+  /** Ends a pause. The instants within it are not made up for. */
+  readonly resume: (options?: Abortable) => Promise<void>
 }
 
 /** The options of a schedule. */

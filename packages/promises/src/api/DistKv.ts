@@ -3,12 +3,12 @@
 import type { JoinOptions, Member, Members, NodeMetrics, Status } from "./Cluster.ts"
 import type { Collection, CollectionOptions } from "./Collection.ts"
 import type { IncrementOptions, IncrementResult } from "./Counters.ts"
-import type { CronOptions, CronRun } from "./Cron.ts"
+import type { CronOptions, CronRun, CronSchedule } from "./Cron.ts"
 import type * as Keys from "./Keys.ts"
 import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
 import type * as Locks from "./Locks.ts"
-import type { Queue, QueueOptions, Worker } from "./Queue.ts"
+import type { Queue, QueueOptions } from "./Queue.ts"
 import type { StandardSchema } from "./StandardSchema.ts"
 import type { Guards, Ops, Txn, TxnResult } from "./Txn.ts"
 import type { WatchMessage, WatchOptions, WatchRange } from "./Watch.ts"
@@ -253,7 +253,7 @@ export interface DistKv extends AsyncDisposable {
    * await using report = kv.cron("report", "30 2 * * *", ({ id }) => kv.set("reported", id))
    * ```
    */
-  readonly cron: (name: string, pattern: string, handler: (run: CronRun) => unknown, options?: CronOptions) => Worker
+  readonly cron: (name: string, pattern: string, handler: (run: CronRun) => unknown, options?: CronOptions) => CronSchedule
   /** The state of the node and its cluster. */
   readonly status: (options?: Keys.Abortable) => Promise<Status>
   /** The counters and gauges of the node. */

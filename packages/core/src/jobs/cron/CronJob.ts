@@ -3,7 +3,8 @@ import { DateTime, Effect, Layer, type Scope } from "effect"
 import { DistKv } from "../../DistKv.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { refuse } from "../../recipes/Arguments.ts"
-import type { Job, JobWorker } from "../JobQueueCalls.ts"
+import type { Job } from "../JobQueueCalls.ts"
+import { type CronSchedule, makeScheduleControls } from "./Controls.ts"
 import { checkSchedule, type CronOptions } from "./Options.ts"
 import { startSchedule } from "./Start.ts"
 
@@ -18,14 +19,16 @@ const start = <E, R>(
   pattern: string,
   handler: (run: CronRun) => Effect.Effect<unknown, E, R>,
   options?: CronOptions
-): Effect.Effect<JobWorker, InvalidRequest, DistKv | Scope.Scope | R> => {
+): Effect.Effect<CronSchedule, InvalidRequest, DistKv | Scope.Scope | R> => {
   const terms = checkSchedule(name, pattern, options)
   if (terms instanceof InvalidRequest) return Effect.fail(terms)
   if (typeof handler !== "function" || Object.prototype.toString.call(handler) === "[object AsyncFunction]") {
     return refuse('the handler must be a function that returns an Effect; for Promises, use "distkv/promises"')
   }
   return DistKv.use((kv) =>
-    startSchedule(kv, terms, ({ data, ...job }) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) }))
+    startSchedule(kv, terms, ({ data, ...job }) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) })).pipe(
+      Effect.map(({ close }) => ({ ...makeScheduleControls(kv, terms), close }))
+    )
   )
 }
 

@@ -2,6 +2,7 @@
 import { Cron } from "croner"
 import { DateTime, Predicate, Result } from "effect"
 import { InvalidRequest } from "../../DistKvError.ts"
+import { expandPattern, nicknames } from "./Patterns.ts"
 
 export interface Instants {
   /** The first instant after a time, or Infinity. */
@@ -16,21 +17,35 @@ const isZone = (timeZone: unknown): boolean =>
   timeZone === "UTC" ||
   (Predicate.isString(timeZone) && Result.isSuccess(Result.try(() => new Intl.DateTimeFormat("en", { timeZone }))))
 
+/** A `Cron` takes 80 KB, so only the latest few are kept, and no schedule holds its own. */
+const compiled = new Map<string, Cron>()
+const maxCompiled = 8
+
+/** Throws if the pattern is invalid. */
+const compile = (pattern: string, timeZone: string): Cron => {
+  const key = `${timeZone} ${pattern}`
+  const zone = timeZone === "UTC" ? { utcOffset: 0 } : { timezone: timeZone }
+  const cron = compiled.get(key) ?? new Cron(pattern, { ...zone, fixedTimeRule: "no-wildcard" })
+  if (compiled.set(key, cron).size > maxCompiled) compiled.delete(compiled.keys().next().value!)
+  return cron
+}
+
 export const parseInstants = (pattern: string, timeZone: string): Result.Result<Instants, InvalidRequest> => {
   if (!isZone(timeZone)) {
     return refuse(`timeZone "${timeZone}" is unknown: give an IANA name, such as "Europe/Berlin"`)
   }
-  if (!Predicate.isString(pattern) || pattern.length > maxPatternLength) {
+  if (!Predicate.isString(pattern) || expandPattern(pattern).length > maxPatternLength) {
     return refuse(`the cron pattern must be a string of at most ${maxPatternLength} characters, such as "30 2 * * *"`)
   }
   const title = `the cron pattern ${JSON.stringify(pattern)}`
-  const fields = pattern.trim().split(/\s+/)
+  const fields = expandPattern(pattern).trim().split(/\s+/)
+  const text = fields.join(" ")
+  if (text.startsWith("@")) return refuse(`${title} is unknown: the names are ${[...nicknames.keys()].join(", ")}`)
   // Croner would take a text with a colon for a date.
   if (fields.length < 5 || fields.length > 6 || pattern.includes(":")) {
     return refuse(`${title} must have five fields (minute, hour, day, month, weekday), or six with seconds first`)
   }
-  const zone = timeZone === "UTC" ? { utcOffset: 0 } : { timezone: timeZone }
-  const parsed = Result.try(() => new Cron(fields.join(" "), { ...zone, fixedTimeRule: "no-wildcard" }))
+  const parsed = Result.try(() => void compile(text, timeZone))
   if (Result.isFailure(parsed)) {
     return refuse(`${title} is invalid: ${String(parsed.failure).replace(/^\w*Error: (CronPattern: )?/, "")}`)
   }
@@ -39,7 +54,8 @@ export const parseInstants = (pattern: string, timeZone: string): Result.Result<
   const findNext = (after: number): number => {
     if (after >= known.after && after < known.next) return known.next
     known.after = after
-    return known.next = parsed.success.nextRun(DateTime.toDateUtc(DateTime.makeUnsafe(after)))?.getTime() ?? Infinity
+    const next = compile(text, timeZone).nextRun(DateTime.toDateUtc(DateTime.makeUnsafe(after)))
+    return known.next = next?.getTime() ?? Infinity
   }
   return findNext(0) === Infinity ? refuse(`${title} names a day that never comes`) : Result.succeed({ findNext })
 }

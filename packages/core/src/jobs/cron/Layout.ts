@@ -1,11 +1,12 @@
 /**
  * The entries of a schedule. Its jobs are in the queue `cron/<name>`, and have their instants as ids and payloads.
  *
- *     cron/<name>                    the declaration, and the instants that are closed
- *     cron/<name>/declared/<lease>   empty, on the lease of a process that declares it
- *     cron/<name>/succeeded          the id of the last job that succeeded, stored with its completion
+ *     cron/<name>                             the declaration that holds, and the instants that are closed
+ *     cron/<name>/declared/<lease>-<random>   the `Presence` of one declaration, on the lease of its process
+ *     cron/<name>/declared/<lease>            empty, on the lease of a process of 0.4.0 that declares it
+ *     cron/<name>/succeeded                   the id of the last job that succeeded, stored with its completion
  */
-import { type Option, Schema } from "effect"
+import { Option, Schema } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { textOf } from "../../formats/JobRecord.ts"
 import { queueAt, type StoredQueue } from "../Layout.ts"
@@ -32,20 +33,38 @@ export const locateSchedule = (kv: DistKv["Service"], queuePrefix: string, name:
 /** Within the range of a `Date`. */
 const Time = Schema.Int.check(Schema.isBetween({ minimum: -8e15, maximum: 8e15 }))
 
-const ScheduleRecord = Schema.Struct({
+const Declaration = Schema.Struct({
   /** A long name is hashed in the key. */
   name: Schema.String,
   pattern: Schema.String,
   timeZone: Schema.String,
-  missed: Schema.Literals(["run", "skip"]),
+  missed: Schema.Literals(["run", "skip"])
+})
+export type Declaration = typeof Declaration.Type
+
+const ScheduleRecord = Schema.Struct({
+  ...Declaration.fields,
   /** The last instant that was taken, or the time of the declaration. */
   last: Time,
   /** Times before `last` in which no instant was taken, without their ends. See `Timing.ts`. */
   gaps: Schema.Array(Schema.Struct({ from: Time, to: Time }))
 })
 export type ScheduleRecord = typeof ScheduleRecord.Type
-export type Declaration = Omit<ScheduleRecord, "last" | "gaps">
 
 const decodeRecord = Schema.decodeOption(Schema.fromJsonString(ScheduleRecord))
 
 export const readSchedule = (value: Uint8Array): Option.Option<ScheduleRecord> => decodeRecord(textOf(value))
+
+const Presence = Schema.Struct({
+  declaration: Schema.optional(Declaration),
+  /** The revision that created its first entry, if this is a later one. */
+  order: Schema.optional(Schema.Int),
+  /** What the processes of 0.4.0 had declared before it. */
+  legacy: Schema.optional(Declaration)
+})
+export type Presence = typeof Presence.Type
+
+const decodePresence = Schema.decodeOption(Schema.fromJsonString(Presence))
+
+/** That of 0.4.0 has no fields. */
+export const readPresence = (value: Uint8Array): Presence => Option.getOrElse(decodePresence(textOf(value)), () => ({}))

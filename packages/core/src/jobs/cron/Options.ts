@@ -8,6 +8,7 @@ import { defaultQueuePrefix } from "../Layout.ts"
 import { checkName, checkQueueOptions, checkWorkOptions, type QueueTerms, type WorkTerms } from "../Options.ts"
 import { parseInstants } from "./Instants.ts"
 import type { Declaration } from "./Layout.ts"
+import { expandPattern } from "./Patterns.ts"
 
 /** The options of a schedule. */
 export interface CronOptions
@@ -54,5 +55,5 @@ export const checkSchedule = (name: string, pattern: string, options: CronOption
   if (queue instanceof InvalidRequest) return queue
   const work = checkWorkOptions({ leaseTtl, timeout })
   if (work instanceof InvalidRequest) return work
-  return { declaration: { name, pattern, timeZone, missed }, prefix, queue, work }
+  return { declaration: { name, pattern: expandPattern(pattern), timeZone, missed }, prefix, queue, work }
 }

@@ -1,17 +1,24 @@
 /** Starts the two parts of a schedule: the ticker that adds its jobs, and an ordinary worker of their queue. */
 import { Effect, Exit, Fiber, Schema, Scope } from "effect"
 import type { DistKv } from "../../DistKv.ts"
-import { InvalidRequest } from "../../DistKvError.ts"
+import { InvalidRequest, type ServiceError } from "../../DistKvError.ts"
 import { textOf } from "../../formats/JobRecord.ts"
-import { makeProcessLease } from "../../recipes/leases/ProcessLease.ts"
-import { stopSkipsAt } from "../../TimeSkips.ts"
+import { acquireSharedLease } from "../../recipes/leases/SharedLease.ts"
+import { untilAvailable } from "../../recipes/Outages.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
 import { Op } from "../../Txn.ts"
 import { checkCloseOptions } from "../Options.ts"
 import type { Handler } from "../worker/Attempt.ts"
 import { type RunningWorker, startWorker } from "../worker/Worker.ts"
-import { locateSchedule } from "./Layout.ts"
+import { locateSchedule, type StoredSchedule } from "./Layout.ts"
 import type { ScheduleTerms } from "./Options.ts"
+import { OwnDeclaration } from "./OwnDeclaration.ts"
 import { Ticker } from "./Ticker.ts"
+import { acquireWakeups } from "./Wakeups.ts"
+
+/** How long closing waits for the store to delete the declaration. The attempts then go on in the background. */
+const withdrawMs = 2000
+const pauseAfterRefusalMs = 30_000
 
 const decodeInstant = Schema.decodeEffect(Schema.fromJsonString(Schema.DateTimeUtcFromString))
 
@@ -20,6 +27,17 @@ const decode = (payload: Uint8Array): Effect.Effect<number, string> =>
     onFailure: () => "the payload of a schedule's job must be an instant in ISO 8601",
     onSuccess: ({ epochMilliseconds }) => epochMilliseconds
   })
+
+/** It tries until the store stops, because the handle's other workers may keep the declaration's lease alive. */
+const keepWithdrawing = ({ name, queue: { kv } }: StoredSchedule, own: OwnDeclaration): Effect.Effect<unknown> => {
+  const report = ({ message }: ServiceError): Effect.Effect<void> =>
+    warnSparingly(kv, "withdrawal", `the closed schedule ${JSON.stringify(name)} may still be declared: ${message}`)
+  const attempts = untilAvailable(kv, own.withdraw()).pipe(
+    Effect.tapError((error) => Effect.andThen(report(error), Effect.sleep(pauseAfterRefusalMs))),
+    Effect.eventually
+  )
+  return Effect.withTracerEnabled(Effect.raceFirst(Effect.exit(kv.stopped), attempts), false)
+}
 
 /** The handler's `data` is the instant, in milliseconds since 1970. */
 export const startSchedule = Effect.fnUntraced(function*<R>(
@@ -30,18 +48,30 @@ export const startSchedule = Effect.fnUntraced(function*<R>(
   const schedule = locateSchedule(kv, prefix, declaration.name)
   // This scope closes after the worker, since revoking a lease may have to wait for the store.
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const lease = yield* Scope.provide(Effect.withTracerEnabled(makeProcessLease(kv, work.leaseTtl), false), scope)
-  const worker = yield* startWorker({ queue: schedule.queue, decode, terms }, (job, whyStopped) => {
+  const lease = yield* Scope.provide(acquireSharedLease(kv, work.leaseTtl), scope)
+  const own = new OwnDeclaration(schedule, declaration, lease)
+  const ticker = new Ticker(schedule, own, yield* Scope.provide(acquireWakeups(kv), scope))
+  const worker = yield* startWorker({ queue: schedule.queue, decode, terms }, (job, control) => {
     job.commit(Op.set(schedule.succeeded, job.id))
-    return handler(job, whyStopped)
+    return handler(job, control)
   }, work)
-  const ticker = new Ticker(schedule, declaration, lease)
-  const ticking = yield* Effect.forkScoped(Effect.raceFirst(stopSkipsAt(ticker, ticker.run()), kv.stopped))
+  const ticking = yield* Effect.forkDetach(Effect.withTracerEnabled(ticker.run(), false))
+  // The declaration is withdrawn while the worker closes, so that their waits for the store do not add up.
+  const leave = yield* Fiber.interrupt(ticking).pipe(
+    Effect.andThen(() => Effect.forkDetach(keepWithdrawing(schedule, own))),
+    Effect.flatMap((withdrawal) => Effect.timeoutOption(Fiber.await(withdrawal), withdrawMs)),
+    Effect.forkDetach({ startImmediately: true }),
+    Effect.cached
+  )
+  yield* Scope.addFinalizer(scope, Effect.flatMap(leave, Fiber.await))
+  yield* Effect.addFinalizer(() => leave)
   return {
     ...worker,
+    drain: Effect.andThen(Effect.sync(() => ticker.setTicking(false)), worker.drain),
+    resume: Effect.andThen(Effect.sync(() => ticker.setTicking(true)), worker.resume),
     close: (options) => {
       const checked = checkCloseOptions(options)
-      return checked instanceof InvalidRequest ? Effect.fail(checked) : Fiber.interrupt(ticking).pipe(
+      return checked instanceof InvalidRequest ? Effect.fail(checked) : Effect.uninterruptible(leave).pipe(
         Effect.andThen(worker.close(checked)),
         Effect.andThen(Effect.suspend(() => Scope.close(scope, Exit.void)))
       )

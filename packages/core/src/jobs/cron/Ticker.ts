@@ -1,101 +1,124 @@
 /**
- * Adds the jobs of one schedule. Every process that declares it does so, without an election: the txn that adds a job
- * also closes its instant, and is guarded by the revision of the record, so one of them wins.
+ * Adds the jobs of one schedule. Every process that declares it may do so, without an election: the txn that adds a job
+ * also closes its instant, and is guarded by the revision of the record, so only one succeeds.
+ *
+ * To save the txns that would fail, only the newest declarer and the one that closed the last instant act at once. The
+ * others act as if their clocks lagged, and so normally find the instant closed.
  */
-import { DateTime, Effect, Latch, Option, type Result } from "effect"
+import { Effect, Latch, Random, type Result } from "effect"
 import type { InvalidRequest, ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { refuse } from "../../recipes/Arguments.ts"
-import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
-import { keepWatching, untilAvailable } from "../../recipes/Outages.ts"
-import type { Alarm } from "../../TimeSkips.ts"
-import { Guard, Op } from "../../Txn.ts"
-import { makeAddOps } from "../Adding.ts"
+import { untilAvailable } from "../../recipes/Outages.ts"
+import { warnSparingly } from "../../requests/Warnings.ts"
 import { wallTime } from "../Layout.ts"
+import { chooseLag } from "./Declarers.ts"
 import { type Instants, parseInstants } from "./Instants.ts"
-import { type Declaration, readSchedule, type ScheduleRecord, type StoredSchedule } from "./Layout.ts"
-import { applyDeclaration, type Due, findDue, findUpcoming, isFarBehind } from "./Timing.ts"
+import type { ScheduleRecord, StoredSchedule } from "./Layout.ts"
+import type { OwnDeclaration } from "./OwnDeclaration.ts"
+import { formatInstant, makeJobTxn, readView, type ScheduleView, writeRecord } from "./Records.ts"
+import { type Due, findDue, findUpcoming, graceMs, isFarBehind } from "./Timing.ts"
+import type { Wakeups } from "./Wakeups.ts"
 
-/** The wall clock may jump during a sleep. */
-const longestSleepMs = 30_000
+const pauseAfterRefusalMs = 5000
+/** Of the instants that are skipped within this time, only the first is logged as a warning. */
+const skipWarningMs = 600_000
 
-const formatTime = (ms: number): string => DateTime.formatIso(DateTime.makeUnsafe(ms))
-
-/** If a job is unfinished, the instant is closed without one. */
-const takeInstant = Effect.fnUntraced(function*({ key, name, queue }: StoredSchedule, entry: Entry, due: Due) {
-  const unchanged = Guard.modRevision(key, "=", entry.modRevision)
-  const close = Op.set(key, JSON.stringify(due.record))
-  const id = formatTime(due.instant)
-  // A job that waited for a clock that was ahead would hold up all later ones, so it is due at any time.
-  const add = makeAddOps(queue, { id, json: JSON.stringify(id), visibleAt: 0, turn: 0 })
-  const added = yield* queue.kv.txn({
-    if: [unchanged, Guard.empty({ prefix: queue.ready }), Guard.absent(queue.element + id)],
-    then: [close, ...add],
-    else: [Op.get(key)]
-  })
-  if (added.succeeded || added.responses[0]?.modRevision !== entry.modRevision) return
-  const { succeeded } = yield* queue.kv.txn({ if: [unchanged], then: [close] })
-  if (succeeded) yield* Effect.logInfo(`the schedule ${JSON.stringify(name)} skips ${id}: its last job is unfinished`)
-})
-
-export class Ticker implements Alarm {
-  /** The instant for which it sleeps. */
-  dueAt = Infinity
+export class Ticker {
   private readonly schedule: StoredSchedule
-  private readonly declaration: Declaration
-  private readonly lease: ProcessLease
-  private readonly changed = Latch.makeUnsafe()
-  /** The time of this process's declaration. From then on, it follows the store. */
-  private since: number | null = null
-  private presence: string | null = null
+  private readonly own: OwnDeclaration
+  private readonly wakeups: Wakeups
+  private readonly woken = Latch.makeUnsafe()
+  private isTicking = true
+  /** The times of its first and its latest view. */
+  private since = Infinity
+  private viewedAt = -Infinity
+  private jitter: number | null = null
+  /** The revision at which it last closed an instant. */
+  private closedAt: number | null = null
   private parsed: { readonly text: string; readonly instants: Result.Result<Instants, InvalidRequest> } | null = null
   private lastWarning: string | null = null
+  private warnedOfSkipAt = -Infinity
 
-  constructor(schedule: StoredSchedule, declaration: Declaration, lease: ProcessLease) {
+  constructor(schedule: StoredSchedule, own: OwnDeclaration, wakeups: Wakeups) {
     this.schedule = schedule
-    this.declaration = declaration
-    this.lease = lease
+    this.own = own
+    this.wakeups = wakeups
   }
 
   /** Runs until it is interrupted. What waiting cannot mend, such as a missing right, is logged and tried again. */
   run(): Effect.Effect<never> {
-    const { key, queue: { kv } } = this.schedule
-    const tick = Effect.gen({ self: this }, function*() {
-      this.changed.closeUnsafe()
-      this.dueAt = Infinity
-      const next = yield* Effect.catch(
-        untilAvailable(kv, this.step()),
-        ({ message }) => Effect.as(this.warn(`adds no jobs, and tries again: ${message}`), Infinity)
-      )
-      if (next === null) return
-      this.dueAt = next
-      const waitMs = Math.min(longestSleepMs, next - (yield* wallTime))
-      if (waitMs > 0) yield* Effect.timeoutOption(this.changed.await, waitMs)
-    })
-    // The watch only saves time. A step meets the same failure, and reports it.
-    const watch = Effect.catch(keepWatching(kv, { key }, () => this.changed.open), () => Effect.sleep(longestSleepMs))
-    return Effect.withTracerEnabled(Effect.raceFirst(Effect.forever(tick), Effect.forever(watch)), false)
+    const { schedule: { key }, wakeups, woken } = this
+    const sleep = (until: number): Effect.Effect<void> => wakeups.sleep(woken, this.viewedAt, until)
+    return Effect.acquireUseRelease(
+      Effect.sync(() => wakeups.subscribe(key, woken)),
+      () => Effect.forever(Effect.suspend(() => Effect.flatMap(this.tick(), sleep))),
+      () => Effect.sync(() => wakeups.unsubscribe(key, woken))
+    )
   }
 
-  /** Returns the next instant, or null if the record must be read again. It is safe to repeat. */
+  /** While it is not ticking, it leaves the instants to other processes. */
+  setTicking(isTicking: boolean): void {
+    this.isTicking = isTicking
+    this.woken.openUnsafe()
+  }
+
+  /** Does all that is due, and returns the time of the next tick. */
+  private tick(): Effect.Effect<number> {
+    const { kv } = this.schedule.queue
+    const steps: Effect.Effect<number, ServiceError> = Effect.flatMap(
+      this.step(),
+      (next) => next === null ? steps : Effect.succeed(next)
+    )
+    const report = ({ message }: ServiceError): Effect.Effect<number> =>
+      this.warn(`adds no jobs, and tries again: ${message}`).pipe(
+        Effect.andThen(wallTime),
+        Effect.map((now) => (this.viewedAt = now) + pauseAfterRefusalMs)
+      )
+    return Effect.raceFirst(
+      Effect.andThen(Effect.exit(kv.stopped), Effect.interrupt),
+      Effect.catch(this.wakeups.permits.withPermit(untilAvailable(kv, steps)), report)
+    )
+  }
+
+  /** Returns the time of the next step, or null if it follows at once. It is safe to repeat. */
   private step(): Effect.Effect<number | null, ServiceError> {
     return Effect.gen({ self: this }, function*() {
-      const { key, queue: { kv } } = this.schedule
-      const { entries: [entry = null, present] } = yield* kv.getMany(this.presence ? [key, this.presence] : [key])
-      const record = entry && Option.getOrUndefined(readSchedule(entry.value))
-      if (record === undefined) {
-        return yield* refuse(`the key ${JSON.stringify(key)} holds something else: delete it, or choose another name`)
-      }
-      const now = yield* wallTime
-      if (entry === null || record === null || this.since === null) return yield* this.store(entry, record, now)
-      if (present == null) return yield* this.announce()
+      const { own, schedule } = this
+      this.woken.closeUnsafe()
+      this.viewedAt = -Infinity
+      if (!this.isTicking) return Infinity
+      const view = yield* readView(schedule)
+      const { now, record } = view
+      this.viewedAt = now
       this.since = Math.min(this.since, now)
+      const rank = own.findRank(view)
+      if (record === null || rank === null) return yield* Effect.as(own.announce(view), null)
+      const correction = own.findCorrection(record, view)
+      if (correction !== null && correction.at <= now) {
+        return yield* Effect.as(writeRecord(schedule, view, correction.record), null)
+      }
       const instants = yield* Effect.fromResult(this.parse(record))
+      const lagMs = view.modRevision === this.closedAt ? 0 : chooseLag(rank, this.jitter ??= yield* Random.next)
+      const due = findDue(record, instants, now - lagMs, this.since)
+      if (due !== null) return yield* Effect.as(this.closeInstant(view, due), null)
       if (isFarBehind(record, now)) yield* this.warn("is over 10 minutes ahead of this process: check all clocks")
       else this.lastWarning = null
-      const due = findDue(record, instants, now, this.since)
-      if (due === null) return findUpcoming(record, instants, now)
-      return yield* Effect.as(takeInstant(this.schedule, entry, due), null)
+      return Math.min(findUpcoming(record, instants, now - lagMs) + lagMs, correction?.at ?? Infinity)
+    })
+  }
+
+  /** During a pause, or while a job is unfinished, the instant is closed without a job. */
+  private closeInstant(view: ScheduleView, { instant, record }: Due): Effect.Effect<void, ServiceError> {
+    return Effect.gen({ self: this }, function*() {
+      const { schedule } = this
+      const { hasUnfinishedJob, isPaused, now } = view
+      if (!isPaused && !hasUnfinishedJob) {
+        this.closedAt = yield* writeRecord(schedule, view, record, makeJobTxn(schedule, instant, now))
+        if (this.closedAt !== null) return yield* this.warnIfLate(instant, now)
+        // If the record is unchanged, a pause or another job has come between, or a failed job has the id.
+        if ((yield* readView(schedule)).modRevision !== view.modRevision) return
+      }
+      this.closedAt = yield* writeRecord(schedule, view, record)
+      if (this.closedAt !== null && hasUnfinishedJob && !isPaused) yield* this.logSkip(instant)
     })
   }
 
@@ -106,33 +129,27 @@ export class Ticker implements Alarm {
     return this.parsed.instants
   }
 
-  private store(entry: Entry | null, stored: ScheduleRecord | null, now: number): Effect.Effect<null, ServiceError> {
-    const { key, queue: { kv } } = this.schedule
-    const txn = kv.txn({
-      if: [Guard.modRevision(key, "=", entry?.modRevision ?? 0)],
-      then: [Op.set(key, JSON.stringify(applyDeclaration(stored, this.declaration, now)))]
-    })
-    return Effect.map(txn, ({ succeeded }) => {
-      if (succeeded) this.since = now
-      return null
-    })
+  private warnIfLate(instant: number, now: number): Effect.Effect<void> {
+    if (now - instant <= graceMs) return Effect.void
+    const trouble = `makes up for ${formatInstant(instant)}, ${Math.round((now - instant) / 1000)} s late`
+    return warnSparingly(this.schedule.queue.kv, "late schedule", this.describe(trouble))
   }
 
-  /** Shows that a living process declares the schedule. */
-  private announce(): Effect.Effect<null, ServiceError> {
-    return Effect.flatMap(this.lease.id, (lease) => {
-      this.presence = this.schedule.declared + lease
-      return this.schedule.queue.kv.txn({ then: [Op.set(this.presence, "", { lease })] }).pipe(
-        Effect.catchTag("LeaseNotFound", () => this.lease.abandon(lease)),
-        Effect.as(null)
-      )
-    })
+  private logSkip(instant: number): Effect.Effect<void> {
+    const message = this.describe(`skips ${formatInstant(instant)}: its last job is unfinished`)
+    if (Math.abs(instant - this.warnedOfSkipAt) < skipWarningMs) return Effect.logInfo(message)
+    this.warnedOfSkipAt = instant
+    return Effect.logWarning(`${message}; if its handler hangs, set the option timeout and obey the signal`)
   }
 
   /** Logs a trouble once while it lasts. */
   private warn(trouble: string): Effect.Effect<void> {
     if (trouble === this.lastWarning) return Effect.void
     this.lastWarning = trouble
-    return Effect.logWarning(`the schedule ${JSON.stringify(this.schedule.name)} ${trouble}`)
+    return Effect.logWarning(this.describe(trouble))
+  }
+
+  private describe(trouble: string): string {
+    return `the schedule ${JSON.stringify(this.schedule.name)} ${trouble}`
   }
 }

@@ -9,7 +9,7 @@ import { findLatest, type Instants } from "./Instants.ts"
 import type { Declaration, ScheduleRecord } from "./Layout.ts"
 
 /** An instant that is later than this was missed. */
-const graceMs = 60_000
+export const graceMs = 60_000
 /** Clocks that differ by less than this only wait for each other. */
 const skewMs = 600_000
 const maxGaps = 4
@@ -19,12 +19,19 @@ export const isFarBehind = ({ last }: ScheduleRecord, now: number): boolean => n
 const addGap = ({ gaps, last }: ScheduleRecord, to: number): ScheduleRecord["gaps"] =>
   to - last > skewMs ? [...gaps, { from: last, to }].slice(-maxGaps) : gaps
 
+/** Closes all instants up to now. */
+export const closeUntil = (stored: ScheduleRecord, now: number): ScheduleRecord => ({
+  ...stored,
+  last: Math.max(stored.last, now),
+  gaps: addGap(stored, now)
+})
+
 /** A new pattern or zone begins now, so that it runs nothing at once. */
 export const applyDeclaration = (stored: ScheduleRecord | null, declared: Declaration, now: number): ScheduleRecord => {
   if (stored === null) return { ...declared, last: now, gaps: [] }
   return stored.pattern === declared.pattern && stored.timeZone === declared.timeZone
     ? { ...stored, ...declared }
-    : { ...stored, ...declared, last: Math.max(stored.last, now), gaps: addGap(stored, now) }
+    : closeUntil({ ...stored, ...declared }, now)
 }
 
 export interface Due {

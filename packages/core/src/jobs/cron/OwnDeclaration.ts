@@ -1,0 +1,106 @@
+/**
+ * Keeps one declaration of this process in the store, and the newest living one in the schedule's record.
+ *
+ * Call `findRank` with each view, and `announce` if it finds none. Otherwise call `findCorrection`. `withdraw` is last.
+ */
+import { Effect, Random } from "effect"
+import type { ServiceError } from "../../DistKvError.ts"
+import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
+import { isTransient } from "../../recipes/Store.ts"
+import { Op } from "../../Txn.ts"
+import { type Declarer, findLegacy, findSuccessor, isSameDeclaration } from "./Declarers.ts"
+import type { Declaration, Presence, ScheduleRecord, StoredSchedule } from "./Layout.ts"
+import { readView, type ScheduleView, writeRecord } from "./Records.ts"
+import { applyDeclaration } from "./Timing.ts"
+
+/** A stored pattern of unknown origin stays for this long, because 0.4.0 writes its `declared` entry afterwards. */
+const unannouncedMs = 5000
+
+export interface Correction {
+  readonly record: ScheduleRecord
+  /** The time from which it is to be stored. */
+  readonly at: number
+}
+
+export class OwnDeclaration {
+  private readonly schedule: StoredSchedule
+  private readonly declaration: Declaration
+  private readonly lease: ProcessLease
+  /** Tells it from other declarations of the name on the same lease. */
+  private suffix: string | null = null
+  private key: string | null = null
+  /** True while a txn that writes the entry may still be on its way. */
+  private isUnconfirmed = false
+  /** Its entry, as it was last read. */
+  private self: Declarer | undefined
+  /** The newest declarer when the record last needed no correction. */
+  private previous: Declarer | undefined
+  private wrongSince = Infinity
+
+  constructor(schedule: StoredSchedule, declaration: Declaration, lease: ProcessLease) {
+    this.schedule = schedule
+    this.declaration = declaration
+    this.lease = lease
+  }
+
+  /** The number of newer declarations, or null if this one is not stored. */
+  findRank({ declarers }: ScheduleView): number | null {
+    const rank = declarers.findIndex(({ key }) => key === this.key)
+    if (rank < 0) return null
+    this.self = declarers[rank]
+    this.isUnconfirmed = false
+    return rank
+  }
+
+  /** After the loss of a lease, the declaration keeps its order, and so replaces no newer one. */
+  announce(view: ScheduleView): Effect.Effect<unknown, ServiceError> {
+    return Effect.gen({ self: this }, function*() {
+      const { declaration, schedule, self } = this
+      const { declarers, now, record } = view
+      const lease = yield* this.lease.id
+      this.suffix ??= Math.abs(yield* Random.nextInt).toString(36)
+      this.key = `${schedule.declared}${lease}-${this.suffix}`
+      this.isUnconfirmed = true
+      const legacy = self === undefined ? findLegacy(record, declarers) : self.legacy
+      const presence: Presence = { declaration, order: self?.order, legacy }
+      const newer = declarers.find(({ order }) => order > (self?.order ?? Infinity))
+      const holding = newer === undefined ? declaration : newer.declaration ?? record ?? declaration
+      const then = [Op.set(this.key, JSON.stringify(presence), { lease })]
+      yield* writeRecord(schedule, view, applyDeclaration(record, holding, now), { if: [], then }).pipe(
+        Effect.catchTag("LeaseNotFound", () => this.lease.abandon(lease))
+      )
+    })
+  }
+
+  /** Null if the record has the declaration that holds. */
+  findCorrection(record: ScheduleRecord, { declarers, now }: ScheduleView): Correction | null {
+    const successor = findSuccessor(record, declarers, this.previous)
+    this.wrongSince = successor === null ? Infinity : Math.min(this.wrongSince, now)
+    if (successor === null) this.previous = declarers[0]
+    const waitMs = isSameDeclaration(record, this.previous?.declaration) ? 0 : unannouncedMs
+    return successor && { record: applyDeclaration(record, successor, now), at: this.wrongSince + waitMs }
+  }
+
+  /** Deletes the entry, whose lease may live on, and stores the declaration that holds then. It is safe to repeat. */
+  withdraw(): Effect.Effect<void, ServiceError> {
+    const { declaration, key, schedule } = this
+    if (key === null) return Effect.void
+    const deleteEntry = Effect.suspend(() => Effect.asVoid(schedule.queue.kv.delete(key)))
+    const handOver = Effect.gen({ self: this }, function*() {
+      for (let isDone = false; !isDone;) {
+        const view = yield* readView(schedule)
+        const { declarers, now, record } = view
+        this.findRank(view)
+        const others = declarers.filter((one) => one.key !== key)
+        const isInForce = record !== null && isSameDeclaration(record, declaration)
+        const successor = isInForce ? findSuccessor(record, others, this.self) : null
+        if (successor === null && !this.isUnconfirmed) return yield* deleteEntry
+        // Any write of the record also fails the guard of an announcement that arrives late.
+        const next = applyDeclaration(record, successor ?? record ?? declaration, now)
+        isDone = (yield* writeRecord(schedule, view, next, { if: [], then: [Op.delete(key)] })) !== null
+      }
+    })
+    // A full disk or a damaged record still allows the deletion.
+    return Effect.tapError(handOver, (error) => isTransient(error) ? Effect.void : deleteEntry)
+  }
+}

@@ -116,4 +116,13 @@ export interface ScheduleReport {
   readonly lastAt: number | null
   readonly outcome: "succeeded" | "failed" | null
   readonly cause: string | null
+  /** The first of these that applies. `hung` means that a handler goes on after its timeout. */
+  readonly state: "hung" | "paused" | "undeclared" | "late" | "running" | "waiting" | "idle"
+  readonly paused: boolean
+  /** The time for which a late schedule should have begun a run, or 0. */
+  readonly lateMs: number
+  /** When the running job began. */
+  readonly startedAt: number | null
+  /** The instant of the last job that succeeded. */
+  readonly lastSuccessAt: number | null
 }

@@ -1,7 +1,7 @@
 /** The schedules that belong to the queues below a prefix. */
 import { type DistKv, type Entry, Op } from "@distkv/core"
-import { findUpcoming, locateSchedule, parseInstants, readSchedule, textOf, toCronPrefix } from "@distkv/core/internal"
-import { Clock, Effect, Option, Predicate, Result } from "effect"
+import { findUpcoming, locateSchedule, measureLateness, parseInstants, readClaimant, readSchedule, readyOf, textOf, toCronPrefix, wallTime } from "@distkv/core/internal"
+import { Effect, Option, Predicate, Result } from "effect"
 import { describeElement, type FailedQuery } from "./FailedElements.ts"
 import type { Page, ScheduleReport } from "./Reports.ts"
 
@@ -15,11 +15,15 @@ const describeSchedule = Effect.fnUntraced(
     const { name, pattern, timeZone } = record
     const { declared, key, queue, succeeded } = locateSchedule(kv, prefix, name)
     if (key !== entry.key) return null
-    const { responses: [processes, success, { entries: [failure] }] } = yield* kv.txn({
+    const { responses: [processes, success, { entries: [failure] }, pause, jobs, claims, hung] } = yield* kv.txn({
       then: [
         Op.list({ prefix: declared, limit: 1 }),
         Op.get(succeeded),
-        Op.list({ prefix: `${queue.settled}failed/`, reverse: true, limit: 1 })
+        Op.list({ prefix: `${queue.settled}failed/`, reverse: true, limit: 1 }),
+        Op.get(queue.paused),
+        Op.list({ prefix: queue.ready, limit: 1 }),
+        Op.list({ prefix: queue.claim, limit: 1 }),
+        Op.list({ prefix: queue.hung, limit: 1 })
       ]
     })
     const failed = failure && failure.modRevision > (success?.modRevision ?? 0)
@@ -27,15 +31,33 @@ const describeSchedule = Effect.fnUntraced(
       : null
     const isDeclared = processes.entries.length > 0
     const instants = isDeclared ? Result.getOrNull(parseInstants(pattern, timeZone)) : null
+    const [[job], [claim], now] = [jobs.entries, claims.entries, yield* wallTime]
+    const lateMs = instants === null || pause !== null
+      ? 0
+      : measureLateness(record, instants, job === undefined ? null : readyOf(queue, job), now)
+    const states: ReadonlyArray<readonly [ScheduleReport["state"], boolean]> = [
+      ["hung", hung.entries.length > 0],
+      ["paused", pause !== null],
+      ["undeclared", !isDeclared],
+      ["late", lateMs > 0],
+      ["running", claim !== undefined],
+      ["waiting", job !== undefined]
+    ]
+    const lastSuccessAt = success && orNull(Date.parse(textOf(success.value)))
     return {
       name,
       pattern,
       timeZone,
       declared: isDeclared,
-      nextAt: instants && orNull(findUpcoming(record, instants, Math.floor(yield* Clock.currentTimeMillis))),
-      lastAt: orNull(Date.parse(failed?.id ?? (success === null ? "" : textOf(success.value)))),
+      nextAt: instants && orNull(findUpcoming(record, instants, now)),
+      lastAt: failed === null ? lastSuccessAt : orNull(Date.parse(failed.id)),
       outcome: failed === null ? success && "succeeded" : "failed",
-      cause: failed?.cause ?? null
+      cause: failed?.cause ?? null,
+      state: states.find(([, applies]) => applies)?.[0] ?? "idle",
+      paused: pause !== null,
+      lateMs,
+      startedAt: claim === undefined ? null : readClaimant(claim.value).start ?? null,
+      lastSuccessAt
     } satisfies ScheduleReport
   }
 )

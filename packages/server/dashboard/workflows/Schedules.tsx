@@ -1,6 +1,6 @@
 /** The schedules of `kv.cron`. */
 import type { Page, ScheduleReport } from "@distkv/effect/internal"
-import type { VNode } from "preact"
+import type { ComponentChildren, VNode } from "preact"
 import { call } from "../api/Http.ts"
 import { visible } from "../model/Format.ts"
 import { linkTo, type Place } from "../state/Place.ts"
@@ -9,7 +9,43 @@ import { Badge, Progress } from "../ui/Notices.tsx"
 import { usePages } from "./Pages.tsx"
 import { formatTime, Text } from "./Parts.tsx"
 
-export const Schedules = ({ place: { name: chosen, prefix } }: { readonly place: Place }): VNode => {
+const tones = { hung: "bad", late: "bad", paused: "warn", running: "plain", waiting: "plain" } as const
+
+/** A success is shown only while the schedule rests, and is green only if it will run again. */
+const State = ({ of: { cause, outcome, startedAt, state } }: { readonly of: ScheduleReport }): VNode => (
+  <div>
+    {state !== "idle" && state !== "undeclared"
+      ? <div><Badge tone={tones[state]}>{state}</Badge></div>
+      : outcome === "succeeded"
+      ? <Badge tone={state === "idle" ? "good" : "plain"}>succeeded</Badge>
+      : outcome === null && "–"}
+    {startedAt !== null && <div class="hint">Its job began {formatTime(startedAt)}</div>}
+    {outcome === "failed" && <Badge tone="bad">failed</Badge>}
+    {cause !== null && <Text of={cause.split("\n")[0] ?? null} />}
+  </div>
+)
+
+const toCells = (schedule: ScheduleReport, { name: chosen, prefix }: Place): Array<ComponentChildren> => {
+  const { declared, lastAt, lastSuccessAt, name, nextAt, outcome, pattern, paused, timeZone } = schedule
+  return [
+    <a href={linkTo("queues", { prefix, name: `cron/${name}` })} aria-current={chosen === `cron/${name}`}>
+      {visible(name)}
+    </a>,
+    <div>
+      <span class="mono">{visible(pattern)}</span>
+      <div class="hint">{visible(timeZone)}</div>
+    </div>,
+    declared ? formatTime(paused ? null : nextAt) : <Badge tone="warn">no process declares it</Badge>,
+    <div>
+      {formatTime(lastAt)}
+      {outcome === "failed" && lastSuccessAt !== null && <div class="hint">Last success: {formatTime(lastSuccessAt)}</div>}
+    </div>,
+    <State of={schedule} />
+  ]
+}
+
+export const Schedules = ({ place }: { readonly place: Place }): VNode => {
+  const { prefix } = place
   const [loaded, pager] = usePages(
     (after, signal) => call<Page<ScheduleReport>>("dashboard/queues/schedules", { prefix, after }, { signal }),
     [prefix]
@@ -19,28 +55,9 @@ export const Schedules = ({ place: { name: chosen, prefix } }: { readonly place:
       <Progress of={loaded} />
       {loaded.value !== undefined && (
         <Table
-          columns={["Schedule", "Pattern", "Next", "Last", "Outcome"]}
+          columns={["Schedule", "Pattern", "Next", "Last", "State"]}
           empty="No schedules are stored."
-          rows={loaded.value.items.map(({ cause, declared, lastAt, name, nextAt, outcome, pattern, timeZone }) => ({
-            id: name,
-            cells: [
-              <a href={linkTo("queues", { prefix, name: `cron/${name}` })} aria-current={chosen === `cron/${name}`}>
-                {visible(name)}
-              </a>,
-              <div>
-                <span class="mono">{visible(pattern)}</span>
-                <div class="hint">{visible(timeZone)}</div>
-              </div>,
-              declared ? formatTime(nextAt) : <Badge tone="warn">no process declares it</Badge>,
-              formatTime(lastAt),
-              outcome === null ? "–" : (
-                <div>
-                  <Badge tone={outcome === "failed" ? "bad" : "good"}>{outcome}</Badge>
-                  {cause !== null && <Text of={cause.split("\n")[0] ?? null} />}
-                </div>
-              )
-            ]
-          }))}
+          rows={loaded.value.items.map((one) => ({ id: one.name, cells: toCells(one, place) }))}
         />
       )}
       {pager}

@@ -10,6 +10,7 @@ import type { Query } from "../http/protocol/RequestTarget.ts"
 import type { Serving } from "../http/serving/Serving.ts"
 import { openStates } from "./JobStates.ts"
 import { runFilters } from "./RunStates.ts"
+import { measureSchedules } from "./ScheduleMetrics.ts"
 
 export interface Overview {
   readonly names: ReadonlyArray<string>
@@ -116,6 +117,7 @@ const metrics: Call = Effect.fnUntraced(function*({ kv }, query) {
   measure("oldest_running_seconds", "Age of the oldest running attempt.", (q) => (q.oldestRunningMs ?? 0) / 1000)
   measure("paused", "1 if the queue is paused.", ({ paused }) => Number(paused))
   measure("failed_elements", "Elements that have no attempt left.", ({ failed }) => failed)
+  if (prefix !== "") yield* measureSchedules(kv, prefix, out)
   return { status: 200, headers: `Content-Type: ${prometheusType}\r\n${noCache}`, body: out.text }
 })
 

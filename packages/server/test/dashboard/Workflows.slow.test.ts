@@ -1,7 +1,7 @@
 import { DistKv } from "@distkv/core"
 import { Effect, Layer } from "effect"
 import { assert, describe, it } from "vitest"
-import { openOffice } from "../workflows/Office.ts"
+import { openOffice, storeLateSchedule } from "../workflows/Office.ts"
 import { failMail, layerShop, placeOrder } from "../workflows/Shop.ts"
 import { chromiumFile } from "./Chromium.ts"
 import { button, expectText, expectTexts, memoryNode, region, sharedBrowser } from "./Visits.ts"
@@ -53,10 +53,11 @@ describe.runIf(chromiumFile !== undefined)("the dashboard's workflows and queues
     const { kv, run, url } = await memoryNode()
     const markup = `<img src=x>${"w".repeat(100)}`
     await run(Effect.provideService(openOffice(markup, [markup]), DistKv, kv))
+    await run(Effect.provideService(storeLateSchedule, DistKv, kv))
     const page = await visit(`${url}/#/queues?name=mails`, { viewport: { width: 340, height: 700 } })
     await expectText(
       region(page, "Schedules"),
-      /invoices.*failed.*<img.*report.*succeeded.*sitemap.*no process declares/
+      /invoices.*failed.*<img.*report.*succeeded.*sitemap.*no process declares.*stock(?!.*succeeded).*late/
     )
     await expectText(region(page, "Queues"), /mails 1 retrying 1 1 1 oldest /)
     const texts = { waiting: `welcome-${markup}`, delayed: /after 1 attempt.*<img/, running: "shop-2, pid 41" }

@@ -1,10 +1,10 @@
 /** `distkv workflows`, `distkv queues` and their metrics, on what Effect's real engine has stored. */
 import { DistKv, DistKvLayer } from "@distkv/core"
 import { Effect, Layer, ManagedRuntime, Scope } from "effect"
-import { afterAll, assert, beforeAll, describe, expect, it } from "vitest"
+import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from "vitest"
 import { HttpServer } from "../../src/http/HttpServer.ts"
 import { runInProcess } from "../cli/InProcess.ts"
-import { openOffice } from "./Office.ts"
+import { openOffice, storeLateSchedule } from "./Office.ts"
 import { failMail, layerShop, mail, Order, placeOrder, Transfer } from "./Shop.ts"
 
 const runtime = ManagedRuntime.make(
@@ -224,5 +224,27 @@ describe("distkv queues, for job queues and schedules", () => {
       `distkv_queue_running_jobs{queue="mails"} 1`,
       `distkv_queue_retrying_jobs{queue="mails"} 1`
     ])
+  })
+
+  // fails-with: cron-is-never-late
+  it("shows a late, paused or hung schedule as such, also in the metrics", async () => {
+    const keys = ["cron/stock", "queue/cron%2Fstock/"]
+    onTestFinished(() =>
+      runtime.runPromise(DistKv.use((kv) => Effect.forEach(keys, (prefix) => kv.deleteRange({ prefix }), { discard: true })))
+    )
+    await runtime.runPromise(storeLateSchedule)
+    const lastAt = "2020-01-01T00:00:00.000Z"
+    const steps = [["late", null, "late_seconds"], ["paused", "paused", "paused"], ["hung", "hung/x/1", "hung"]]
+    for (const [state, key, metric] of steps) {
+      if (key !== null) await runtime.runPromise(DistKv.use((kv) => kv.set(`queue/cron%2Fstock/${key}`, "{}")))
+      assert.include((await runJson("queues", "--schedules")).at(-1), { state, outcome: "succeeded", lastAt, lastSuccessAt: lastAt })
+      assert.match((await run("queues", "--schedules")).stdout, new RegExp(`Z +${state}.*began at 2021\\S*$`, "m"))
+      const metrics = await (await fetch(`${url}/metrics/workflows`)).text()
+      assert.match(metrics, new RegExp(`^distkv_schedule_${metric}{schedule="stock"} [1-9]`, "m"))
+      assert.includeMembers(metrics.split("\n"), [
+        `distkv_schedule_${metric}{schedule="report"} 0`,
+        `distkv_schedule_last_success_timestamp_seconds{schedule="stock"} 1577836800`
+      ])
+    }
   })
 })

@@ -14,6 +14,20 @@ const storeSchedule = (name: string, pattern: string, timeZone: string) =>
     kv.set(`cron/${name}`, JSON.stringify({ name, pattern, timeZone, missed: "run", last: 0, gaps: [] }))
   )
 
+/** Stores the yearly schedule `stock`, which succeeded in 2020, and whose job of 2021 still runs. */
+export const storeLateSchedule = Effect.andThen(
+  storeSchedule("stock", "0 0 1 1 *", "UTC"),
+  DistKv.use((kv) => {
+    const [id, zero] = ["2021-01-01T00:00:00.000Z", "0".repeat(16)]
+    return kv.setMany([
+      ["cron/stock/declared/1", ""],
+      ["cron/stock/succeeded", "2020-01-01T00:00:00.000Z"],
+      [`queue/cron%2Fstock/ready/${zero}/${zero}/${id}`, JSON.stringify({ attempts: 1, bytes: 1, claimed: true })],
+      [`queue/cron%2Fstock/claim/${id}`, JSON.stringify({ start: Date.parse(id) })]
+    ])
+  })
+)
+
 /** `cause` is that of all failures. The queue `mails` gets a waiting job for each name. */
 export const openOffice = Effect.fnUntraced(
   function*(cause: string, names: ReadonlyArray<string>) {

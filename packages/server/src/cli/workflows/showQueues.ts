@@ -7,6 +7,7 @@ import { failed, misused } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"
 import { noteLine, printJson, printLine, whileOutputIsOpen } from "../Output.ts"
 import { formatAge, formatTime, openStore, printItems, readPages, type StoreFlags } from "./Listing.ts"
+import { scheduleHeading, toScheduleRow } from "./ScheduleRows.ts"
 
 interface Flags extends StoreFlags {
   readonly schedules: boolean
@@ -89,18 +90,7 @@ const showOverview = Effect.fnUntraced(function*(kv: DistKv["Service"], flags: F
     if (first._tag === "None") return
     yield* printLine("")
   }
-  yield* printItems(
-    Stream.take(schedules, limit),
-    ["SCHEDULE", "PATTERN", "ZONE", "NEXT", "LAST", "OUTCOME"],
-    ({ cause, declared, lastAt, name, nextAt, outcome, pattern, timeZone }) => [
-      name,
-      pattern,
-      timeZone,
-      declared ? formatTime(nextAt) : "no process declares it",
-      formatTime(lastAt),
-      cause === null ? outcome : `${outcome}: ${cutFirstLine(cause)}`
-    ]
-  )
+  yield* printItems(Stream.take(schedules, limit), scheduleHeading, toScheduleRow)
 })
 
 const showJobs = Effect.fnUntraced(function*(queue: Queue, { limit = Infinity, state = "failed" }: Flags) {

@@ -360,6 +360,8 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'distkv_schedule_late_seconds{job="bad",instance="n1",schedule="report"}', values: 0+60x30 }
+      - { series: 'distkv_schedule_late_seconds{job="good",instance="n1",schedule="report"}', values: 0x18 30 0x11 }
       - { series: 'distkv_workflow_oldest_due_seconds{job="bad",instance="n1"}', values: 0+60x30 }
       - { series: 'distkv_workflow_oldest_due_seconds{job="bad",instance="n2"}', values: 0+60x30 }
       - { series: 'distkv_workflow_oldest_due_seconds{job="good",instance="n1"}', values: 2x18 9000 2x11 }
@@ -368,6 +370,13 @@ tests:
       - { series: 'distkv_queue_failed_elements{job="bad",instance="n1",queue="mail"}', values: 0 2x30 }
       - { series: 'distkv_queue_failed_elements{job="good",instance="n1",queue="mail"}', values: 0x30 }
     alert_rule_test:
+      - alertname: DistkvScheduleLate
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad, schedule: report }
+            exp_annotations:
+              summary: "The schedule report has been late for 10 minutes."
+              description: "distkv queues --schedules shows its state. Check that its handler ends."
       - alertname: DistkvWorkflowMessageOverdue
         eval_time: 19m
         exp_alerts:

@@ -232,6 +232,14 @@ groups:
           summary: "A message to a workflow or entity in {{ $labels.job }} has had no reply for over 10 minutes."
           description: "distkv workflows names it. Check that a runner has its handler, and that the handler ends."
 
+      - alert: DistkvScheduleLate
+        expr: max by (job, schedule) (distkv_schedule_late_seconds) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The schedule {{ $labels.schedule }} has been late for 10 minutes."
+          description: "distkv queues --schedules shows its state. Check that its handler ends."
+
       - alert: DistkvQueueElementOverdue
         expr: max by (job, queue) (distkv_queue_oldest_due_seconds) > 600
         for: 5m

@@ -58,7 +58,8 @@ describe("kv.cron", () => {
     await started.promise
     await Promise.all([schedule.close({ timeout: 0 }), kv.advanceTime("5s")])
     mayEnd.resolve()
-    await vi.waitUntil(() => kv.get("cron/tick/succeeded"), 10_000)
+    await vi.waitUntil(() => kv.get("cron/tick/succeeded"), 30_000)
+    assert.isEmpty((await kv.list({ prefix: "queue/" })).entries)
   })
 
   it("refuses bad arguments when they are given", async () => {

@@ -31,6 +31,8 @@ const scrapeWorkflows = async (): Promise<string> => {
   const { calls } = await load<{ calls: { metrics: Scrape } }>("server/src/workflows/Calls.ts")
   return await Effect.gen(function*() {
     yield* (yield* PersistedQueue.make({ name: "mails", schema: Schema.String })).offer("hello")
+    const schedule = { name: "report", pattern: "0 0 * * *", timeZone: "UTC", missed: "run", last: 0, gaps: [] }
+    yield* DistKv.use((kv) => kv.set("cron/report", JSON.stringify(schedule)))
     return (yield* calls.metrics({ kv: yield* DistKv }, new Map())).body
   }).pipe(Effect.provide(Layer.provideMerge(DistKvPersistedQueue.layer(), DistKvLayer.memory)), Effect.runPromise)
 }

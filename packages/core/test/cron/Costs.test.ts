@@ -18,7 +18,7 @@ describe("the costs of schedules", () => {
       }
       const [before, after] = [15, 55].map((time) => {
         runUntil(time)
-        return call((kv) => kv.status).commitIndex
+        return call((kv) => kv.status).commit
       })
       assert.deepStrictEqual(runs, [10, 20, 30, 40, 50])
       return after! - before!
@@ -29,7 +29,7 @@ describe("the costs of schedules", () => {
   // fails-with: cron-waits-for-the-dead
   it("are a short delay of one instant when the seven newest declarers have died", () => {
     const { cluster, declare, runUntil } = startWorld(3)
-    const [living, dying] = cluster.ids.filter((id) => id !== cluster.call(id, DistKv.use((kv) => kv.status)).leaderId)
+    const [living, dying] = cluster.ids.filter((id) => id !== cluster.call(id, DistKv.use((kv) => kv.status)).leader)
     const starts: Array<number> = []
     declare(living!, every10s, {}, () => Effect.sync(() => starts.push(cluster.now)))
     for (let i = 0; i < 7; i++) declare(dying!, every10s, { leaseTtl: "1h" })

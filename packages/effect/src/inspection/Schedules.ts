@@ -1,6 +1,17 @@
 /** The schedules that belong to the queues below a prefix. */
 import { type DistKv, type Entry, Op } from "@distkv/core"
-import { findUpcoming, locateSchedule, measureLateness, parseInstants, readClaimant, readSchedule, readyOf, textOf, toCronPrefix, wallTime } from "@distkv/core/internal"
+import {
+  findUpcoming,
+  locateSchedule,
+  measureLateness,
+  parseInstants,
+  readClaimant,
+  readSchedule,
+  readyOf,
+  textOf,
+  toCronPrefix,
+  wallTime
+} from "@distkv/core/internal"
 import { Effect, Option, Predicate, Result } from "effect"
 import { describeElement, type FailedQuery } from "./FailedElements.ts"
 import type { Page, ScheduleReport } from "./Reports.ts"

@@ -253,7 +253,12 @@ export interface DistKv extends AsyncDisposable {
    * await using report = kv.cron("report", "30 2 * * *", ({ id }) => kv.set("reported", id))
    * ```
    */
-  readonly cron: (name: string, pattern: string, handler: (run: CronRun) => unknown, options?: CronOptions) => CronSchedule
+  readonly cron: (
+    name: string,
+    pattern: string,
+    handler: (run: CronRun) => unknown,
+    options?: CronOptions
+  ) => CronSchedule
   /** The state of the node and its cluster. */
   readonly status: (options?: Keys.Abortable) => Promise<Status>
   /** The counters and gauges of the node. */

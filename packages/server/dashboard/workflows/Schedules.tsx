@@ -15,7 +15,11 @@ const tones = { hung: "bad", late: "bad", paused: "warn", running: "plain", wait
 const State = ({ of: { cause, outcome, startedAt, state } }: { readonly of: ScheduleReport }): VNode => (
   <div>
     {state !== "idle" && state !== "undeclared"
-      ? <div><Badge tone={tones[state]}>{state}</Badge></div>
+      ? (
+        <div>
+          <Badge tone={tones[state]}>{state}</Badge>
+        </div>
+      )
       : outcome === "succeeded"
       ? <Badge tone={state === "idle" ? "good" : "plain"}>succeeded</Badge>
       : outcome === null && "–"}
@@ -38,7 +42,9 @@ const toCells = (schedule: ScheduleReport, { name: chosen, prefix }: Place): Arr
     declared ? formatTime(paused ? null : nextAt) : <Badge tone="warn">no process declares it</Badge>,
     <div>
       {formatTime(lastAt)}
-      {outcome === "failed" && lastSuccessAt !== null && <div class="hint">Last success: {formatTime(lastSuccessAt)}</div>}
+      {outcome === "failed" && lastSuccessAt !== null && (
+        <div class="hint">Last success: {formatTime(lastSuccessAt)}</div>
+      )}
     </div>,
     <State of={schedule} />
   ]

@@ -42,7 +42,10 @@ export const measureSchedules = (
   out: Exposition
 ): Effect.Effect<void, ServiceError> =>
   readSchedules(kv, queuePrefix).pipe(
-    Effect.catchTag("InvalidRequest", (error) => error.denied === "Forbidden" ? Effect.succeed([]) : Effect.fail(error)),
+    Effect.catchTag(
+      "InvalidRequest",
+      (error) => error.denied === "Forbidden" ? Effect.succeed([]) : Effect.fail(error)
+    ),
     Effect.map((schedules) => {
       for (const [name, help, read] of gauges) {
         out.labelled(`schedule_${name}`, "gauge", help, "schedule", schedules.map((one) => [one.name, read(one)]))

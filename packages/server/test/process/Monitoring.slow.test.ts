@@ -32,11 +32,11 @@ const scrape = ({ ready }: NodeProcess, ca: string, route = "/metrics"): Effect.
     })
   )
 
-const put = ({ ready }: NodeProcess, ca: string, key: string): Effect.Effect<string> =>
+const put = ({ ready }: NodeProcess, ca: string, key: string, value = ""): Effect.Effect<string> =>
   Effect.promise(() =>
     new Promise<string>((resolve, reject) => {
       https.request(`${ready.http}/v1/kv/${key}`, { ca, method: "PUT" }, (reply) => resolve(textOf(reply)))
-        .on("error", reject).end()
+        .on("error", reject).end(value)
     })
   )
 
@@ -68,6 +68,8 @@ beforeAll(() =>
     page = yield* eventually("a leader", patience, Effect.map(pages, (all) => all.find(isComplete)), logs)
     // An element makes a queue, so that the page has the metrics of queues.
     yield* put(nodes[0]!, pair.cert, "queue/mail/element/1")
+    const schedule = { name: "report", pattern: "0 0 * * *", timeZone: "UTC", missed: "run", last: 0, gaps: [] }
+    yield* put(nodes[0]!, pair.cert, "cron/report", JSON.stringify(schedule))
     page += yield* scrape(nodes[0]!, pair.cert, "/metrics/workflows")
   }))), testLimitMs)
 

@@ -230,14 +230,21 @@ describe("distkv queues, for job queues and schedules", () => {
   it("shows a late, paused or hung schedule as such, also in the metrics", async () => {
     const keys = ["cron/stock", "queue/cron%2Fstock/"]
     onTestFinished(() =>
-      runtime.runPromise(DistKv.use((kv) => Effect.forEach(keys, (prefix) => kv.deleteRange({ prefix }), { discard: true })))
+      runtime.runPromise(
+        DistKv.use((kv) => Effect.forEach(keys, (prefix) => kv.deleteRange({ prefix }), { discard: true }))
+      )
     )
     await runtime.runPromise(storeLateSchedule)
     const lastAt = "2020-01-01T00:00:00.000Z"
     const steps = [["late", null, "late_seconds"], ["paused", "paused", "paused"], ["hung", "hung/x/1", "hung"]]
     for (const [state, key, metric] of steps) {
       if (key !== null) await runtime.runPromise(DistKv.use((kv) => kv.set(`queue/cron%2Fstock/${key}`, "{}")))
-      assert.include((await runJson("queues", "--schedules")).at(-1), { state, outcome: "succeeded", lastAt, lastSuccessAt: lastAt })
+      assert.include((await runJson("queues", "--schedules")).at(-1), {
+        state,
+        outcome: "succeeded",
+        lastAt,
+        lastSuccessAt: lastAt
+      })
       assert.match((await run("queues", "--schedules")).stdout, new RegExp(`Z +${state}.*began at 2021\\S*$`, "m"))
       const metrics = await (await fetch(`${url}/metrics/workflows`)).text()
       assert.match(metrics, new RegExp(`^distkv_schedule_${metric}{schedule="stock"} [1-9]`, "m"))

@@ -1,4 +1,5 @@
 /** Decides whether a schedule that is declared and not paused is late. */
+import { DateTime, Option } from "effect"
 import type { Ready } from "../../formats/JobRecord.ts"
 import type { Instants } from "./Instants.ts"
 import type { ScheduleRecord } from "./Layout.ts"
@@ -17,7 +18,8 @@ export const measureLateness = (
   const measureWait = (dueAt: number): number => now - dueAt > graceMs ? now - dueAt : 0
   // With "skip", a missed instant stays open on purpose.
   if (job === null) return missed === "skip" ? 0 : measureWait(findNext(last))
+  const instant = Option.getOrNull(DateTime.make(job.id))?.epochMilliseconds ?? 0
   // A failed job that was retried by hand counts from then.
-  const dueAt = Math.min(now, Math.max(Date.parse(job.id) || 0, job.cause === undefined ? job.visibleAt : 0))
+  const dueAt = Math.min(now, Math.max(instant, job.cause === undefined ? job.visibleAt : 0))
   return Math.max(0, now - findNext(dueAt), job.attempts === 0 ? measureWait(dueAt) : 0)
 }

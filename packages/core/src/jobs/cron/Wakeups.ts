@@ -40,7 +40,7 @@ export class Wakeups implements Alarm {
   }
 
   get dueAt(): number {
-    return this.sleeps.values().reduce((first, { until }) => Math.min(first, until), Infinity)
+    return [...this.sleeps.values()].reduce((first, { until }) => Math.min(first, until), Infinity)
   }
 
   /** Waits for the latch, which is opened when the wall clock reaches `until`, or has jumped to before `from`. */

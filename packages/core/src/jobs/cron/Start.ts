@@ -50,28 +50,37 @@ export const startSchedule = Effect.fnUntraced(function*<R>(
   const scope = yield* Scope.fork(yield* Effect.scope)
   const lease = yield* Scope.provide(acquireSharedLease(kv, work.leaseTtl), scope)
   const own = new OwnDeclaration(schedule, declaration, lease)
-  const ticker = new Ticker(schedule, own, yield* Scope.provide(acquireWakeups(kv), scope))
+  const wakeups = yield* Scope.provide(acquireWakeups(kv), scope)
   const worker = yield* startWorker({ queue: schedule.queue, decode, terms }, (job, control) => {
     job.commit(Op.set(schedule.succeeded, job.id))
     return handler(job, control)
   }, work)
-  const ticking = yield* Effect.forkDetach(Effect.withTracerEnabled(ticker.run(), false))
+  const context = yield* Effect.context()
+  const ticker = new Ticker(schedule, own, wakeups, context)
+  let leaving: Fiber.Fiber<unknown> | undefined
   // The declaration is withdrawn while the worker closes, so that their waits for the store do not add up.
-  const leave = yield* Fiber.interrupt(ticking).pipe(
-    Effect.andThen(() => Effect.forkDetach(keepWithdrawing(schedule, own))),
-    Effect.flatMap((withdrawal) => Effect.timeoutOption(Fiber.await(withdrawal), withdrawMs)),
-    Effect.forkDetach({ startImmediately: true }),
-    Effect.cached
-  )
-  yield* Scope.addFinalizer(scope, Effect.flatMap(leave, Fiber.await))
-  yield* Effect.addFinalizer(() => leave)
+  const leave = (): Effect.Effect<unknown> =>
+    leaving !== undefined ? Effect.void : ticker.stop().pipe(
+      Effect.andThen(() => Effect.forkDetach(keepWithdrawing(schedule, own))),
+      Effect.flatMap((withdrawal) => Effect.timeoutOption(Fiber.await(withdrawal), withdrawMs)),
+      Effect.forkDetach({ startImmediately: true }),
+      Effect.flatMap((fiber) => Scope.addFinalizer(scope, Fiber.await(leaving = fiber))),
+      Effect.uninterruptible
+    )
+  yield* Effect.addFinalizer(leave)
   return {
     ...worker,
-    drain: Effect.andThen(Effect.sync(() => ticker.setTicking(false)), worker.drain),
-    resume: Effect.andThen(Effect.sync(() => ticker.setTicking(true)), worker.resume),
+    drain: Effect.suspend(() => {
+      ticker.setTicking(false)
+      return worker.drain
+    }),
+    resume: Effect.suspend(() => {
+      ticker.setTicking(true)
+      return worker.resume
+    }),
     close: (options) => {
       const checked = checkCloseOptions(options)
-      return checked instanceof InvalidRequest ? Effect.fail(checked) : Effect.uninterruptible(leave).pipe(
+      return checked instanceof InvalidRequest ? Effect.fail(checked) : Effect.suspend(leave).pipe(
         Effect.andThen(worker.close(checked)),
         Effect.andThen(Effect.suspend(() => Scope.close(scope, Exit.void)))
       )

@@ -5,7 +5,7 @@
  * To save the txns that would fail, only the newest declarer and the one that closed the last instant act at once. The
  * others act as if their clocks lagged, and so normally find the instant closed.
  */
-import { Effect, Latch, Random, type Result } from "effect"
+import { type Context, Effect, Fiber, Random, type Result } from "effect"
 import type { InvalidRequest, ServiceError } from "../../DistKvError.ts"
 import { untilAvailable } from "../../recipes/Outages.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
@@ -16,21 +16,28 @@ import type { ScheduleRecord, StoredSchedule } from "./Layout.ts"
 import type { OwnDeclaration } from "./OwnDeclaration.ts"
 import { formatInstant, makeJobTxn, readView, type ScheduleView, writeRecord } from "./Records.ts"
 import { type Due, findDue, findUpcoming, graceMs, isFarBehind } from "./Timing.ts"
-import type { Wakeups } from "./Wakeups.ts"
+import type { Sleeper, Wakeups } from "./Wakeups.ts"
 
 const pauseAfterRefusalMs = 5000
 /** Of the instants that are skipped within this time, only the first is logged as a warning. */
 const skipWarningMs = 600_000
 
-export class Ticker {
+/** It runs from its construction until `stop`. While it sleeps, it has no fiber and makes no calls. */
+export class Ticker implements Sleeper {
+  dueAt: number = Infinity
+  viewedAt: number = -Infinity
   private readonly schedule: StoredSchedule
   private readonly own: OwnDeclaration
   private readonly wakeups: Wakeups
-  private readonly woken = Latch.makeUnsafe()
+  /** That of its declarer, for the logger. */
+  private readonly context: Context.Context<never>
+  private fiber: Fiber.Fiber<unknown> | null = null
+  /** True if it was woken since its last read began. */
+  private isWoken = false
+  private isStopped = false
   private isTicking = true
-  /** The times of its first and its latest view. */
+  /** The time of its first view. */
   private since = Infinity
-  private viewedAt = -Infinity
   private jitter: number | null = null
   /** The revision at which it last closed an instant. */
   private closedAt: number | null = null
@@ -38,30 +45,43 @@ export class Ticker {
   private lastWarning: string | null = null
   private warnedOfSkipAt = -Infinity
 
-  constructor(schedule: StoredSchedule, own: OwnDeclaration, wakeups: Wakeups) {
+  constructor(schedule: StoredSchedule, own: OwnDeclaration, wakeups: Wakeups, context: Context.Context<never>) {
     this.schedule = schedule
     this.own = own
     this.wakeups = wakeups
+    this.context = context
+    wakeups.subscribe(schedule.key, this)
+    this.wake()
   }
 
-  /** Runs until it is interrupted. What waiting cannot mend, such as a missing right, is logged and tried again. */
-  run(): Effect.Effect<never> {
-    const { schedule: { key }, wakeups, woken } = this
-    const sleep = (until: number): Effect.Effect<void> => wakeups.sleep(woken, this.viewedAt, until)
-    return Effect.acquireUseRelease(
-      Effect.sync(() => wakeups.subscribe(key, woken)),
-      () => Effect.forever(Effect.suspend(() => Effect.flatMap(this.tick(), sleep))),
-      () => Effect.sync(() => wakeups.unsubscribe(key, woken))
-    )
+  wake(): void {
+    this.isWoken = true
+    if (this.fiber !== null || this.isStopped) return
+    this.dueAt = Infinity
+    const tick = Effect.provideContext(Effect.withTracerEnabled(this.tick(), false), this.context)
+    this.fiber = this.wakeups.fork(Effect.map(Effect.andThen(Effect.yieldNow, tick), (dueAt) => {
+      this.fiber = null
+      this.dueAt = dueAt
+      if (this.isWoken) this.wake()
+      else this.wakeups.setTimer(this)
+    }))
+  }
+
+  stop(): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      this.isStopped = true
+      this.wakeups.unsubscribe(this.schedule.key, this)
+      return this.fiber === null ? Effect.void : Fiber.interrupt(this.fiber)
+    })
   }
 
   /** While it is not ticking, it leaves the instants to other processes. */
   setTicking(isTicking: boolean): void {
     this.isTicking = isTicking
-    this.woken.openUnsafe()
+    this.wake()
   }
 
-  /** Does all that is due, and returns the time of the next tick. */
+  /** Does all that is due, and returns the time of the next tick. A refusal is logged, and tried again. */
   private tick(): Effect.Effect<number> {
     const { kv } = this.schedule.queue
     const steps: Effect.Effect<number, ServiceError> = Effect.flatMap(
@@ -73,17 +93,14 @@ export class Ticker {
         Effect.andThen(wallTime),
         Effect.map((now) => (this.viewedAt = now) + pauseAfterRefusalMs)
       )
-    return Effect.raceFirst(
-      Effect.andThen(Effect.exit(kv.stopped), Effect.interrupt),
-      Effect.catch(this.wakeups.permits.withPermit(untilAvailable(kv, steps)), report)
-    )
+    return Effect.catch(this.wakeups.permits.withPermit(untilAvailable(kv, steps)), report)
   }
 
   /** Returns the time of the next step, or null if it follows at once. It is safe to repeat. */
   private step(): Effect.Effect<number | null, ServiceError> {
     return Effect.gen({ self: this }, function*() {
       const { own, schedule } = this
-      this.woken.closeUnsafe()
+      this.isWoken = false
       this.viewedAt = -Infinity
       if (!this.isTicking) return Infinity
       const view = yield* readView(schedule)

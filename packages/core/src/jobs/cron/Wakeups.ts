@@ -9,9 +9,17 @@ import { type Alarm, stopSkipsAt } from "../../TimeSkips.ts"
 import { findEventKey } from "../JobWatches.ts"
 import { wallTime } from "../Layout.ts"
 
+export interface Sleeper {
+  /** It is woken when the wall clock reaches `dueAt`, or has jumped to before `viewedAt`. */
+  readonly dueAt: number
+  readonly viewedAt: number
+  /** Must not call `Wakeups` in the same turn. */
+  wake(): void
+}
+
 interface Watch {
   /** By the keys of their records. */
-  readonly latches: Map<string, Set<Latch.Latch>>
+  readonly sleepers: Map<string, Set<Sleeper>>
   readonly fiber: Fiber.Fiber<unknown>
 }
 
@@ -24,8 +32,9 @@ export class Wakeups implements Alarm {
   /** Tickers call the store with a permit, so that thousands do not flood it at one instant or during an outage. */
   readonly permits: Semaphore.Semaphore = Semaphore.makeUnsafe(maxActiveTickers)
   private readonly kv: DistKv["Service"]
-  private readonly fork: (effect: Effect.Effect<unknown>) => Fiber.Fiber<unknown>
-  private readonly sleeps = new Map<Latch.Latch, { readonly from: number; readonly until: number }>()
+  /** The effect ends with the store, or with its last schedule. */
+  readonly fork: (effect: Effect.Effect<unknown>) => Fiber.Fiber<unknown>
+  private readonly sleeping = new Set<Sleeper>()
   private readonly hasEarlierSleep = Latch.makeUnsafe()
   private timerEndsAt = Infinity
   /** By the prefix of the records, which ends with a slash, or by the key of one. */
@@ -40,43 +49,43 @@ export class Wakeups implements Alarm {
   }
 
   get dueAt(): number {
-    return [...this.sleeps.values()].reduce((first, { until }) => Math.min(first, until), Infinity)
+    return [...this.sleeping].reduce((first, { dueAt }) => Math.min(first, dueAt), Infinity)
   }
 
-  /** Waits for the latch, which is opened when the wall clock reaches `until`, or has jumped to before `from`. */
-  sleep(latch: Latch.Latch, from: number, until: number): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      this.sleeps.set(latch, { from, until })
-      if (until < this.timerEndsAt) this.hasEarlierSleep.openUnsafe()
-      return latch.await
-    }).pipe(Effect.ensuring(Effect.sync(() => this.sleeps.delete(latch))))
+  /** Call it whenever a sleeper has chosen its times. */
+  setTimer(sleeper: Sleeper): void {
+    this.sleeping.add(sleeper)
+    if (sleeper.dueAt < this.timerEndsAt) this.hasEarlierSleep.openUnsafe()
   }
 
-  /** Opens the latch whenever the record with this key or its `declared` entries may have changed. */
-  subscribe(key: string, latch: Latch.Latch): void {
+  /** Wakes the sleeper whenever the record with this key or its `declared` entries may have changed. */
+  subscribe(key: string, sleeper: Sleeper): void {
     const name = this.findName(key)
-    const watch: Watch = this.watches.get(name) ?? { latches: new Map(), fiber: this.fork(this.follow(name)) }
-    watch.latches.set(key, (watch.latches.get(key) ?? new Set()).add(latch))
+    const watch: Watch = this.watches.get(name) ?? { sleepers: new Map(), fiber: this.fork(this.follow(name)) }
+    watch.sleepers.set(key, (watch.sleepers.get(key) ?? new Set()).add(sleeper))
     this.watches.set(name, watch)
   }
 
-  unsubscribe(key: string, latch: Latch.Latch): void {
+  unsubscribe(key: string, sleeper: Sleeper): void {
+    this.sleeping.delete(sleeper)
     const name = this.findName(key)
     const watch = this.watches.get(name)
-    const latches = watch?.latches.get(key)
-    if (watch === undefined || latches?.delete(latch) !== true) return
-    if (latches.size === 0) watch.latches.delete(key)
-    if (watch.latches.size > 0) return
+    const sleepers = watch?.sleepers.get(key)
+    if (watch === undefined || sleepers?.delete(sleeper) !== true) return
+    if (sleepers.size === 0) watch.sleepers.delete(key)
+    if (watch.sleepers.size > 0) return
     this.watches.delete(name)
     watch.fiber.interruptUnsafe()
   }
 
   private runTimer(now: number): Effect.Effect<unknown> {
-    const ended = [...this.sleeps].filter(([, { from, until }]) => until <= now || now < from)
-    for (const [latch] of ended) this.sleeps.delete(latch)
+    const ended = [...this.sleeping].filter(({ dueAt, viewedAt }) => dueAt <= now || now < viewedAt)
+    for (const sleeper of ended.toSorted((a, b) => a.dueAt - b.dueAt)) {
+      this.sleeping.delete(sleeper)
+      sleeper.wake()
+    }
     this.hasEarlierSleep.closeUnsafe()
     this.timerEndsAt = Math.min(this.dueAt, now + longestSleepMs)
-    for (const [latch] of ended.toSorted(([, a], [, b]) => a.until - b.until)) latch.openUnsafe()
     return Effect.timeoutOption(this.hasEarlierSleep.await, this.timerEndsAt - now)
   }
 
@@ -98,15 +107,15 @@ export class Wakeups implements Alarm {
   private deliver(name: string, message: WatchMessage): void {
     if (message._tag === "Started") this.wakeAll(name)
     if (message._tag !== "Changes") return
-    const latches = this.watches.get(name)?.latches
+    const sleepers = this.watches.get(name)?.sleepers
     for (const key of message.events.map(findEventKey)) {
-      const found = latches?.get(key) ?? latches?.get(key.replace(/\/declared\/[^/]*$/, ""))
-      for (const latch of found ?? []) latch.openUnsafe()
+      const found = sleepers?.get(key) ?? sleepers?.get(key.replace(/\/declared\/[^/]*$/, ""))
+      for (const sleeper of found ?? []) sleeper.wake()
     }
   }
 
   private wakeAll(name: string): void {
-    for (const latches of this.watches.get(name)?.latches.values() ?? []) for (const one of latches) one.openUnsafe()
+    for (const sleepers of this.watches.get(name)?.sleepers.values() ?? []) for (const one of sleepers) one.wake()
   }
 
   /** Without a watch, the tickers read their records. If they are refused too, they report it. */
@@ -116,7 +125,7 @@ export class Wakeups implements Alarm {
     if (!isTooWide || watch === undefined) return this.wakeAll(name)
     this.forbidden.add(name)
     this.watches.delete(name)
-    for (const [key, latches] of watch.latches) for (const latch of latches) this.subscribe(key, latch)
+    for (const [key, sleepers] of watch.sleepers) for (const sleeper of sleepers) this.subscribe(key, sleeper)
     watch.fiber.interruptUnsafe()
   }
 }

@@ -7,6 +7,14 @@ interface Shared<Part> {
   users: number
 }
 
+/** It is made outside of `acquire`, so that it does not keep each user's `make` in memory. */
+const makeLeave =
+  <Key, Part>(parts: Map<Key, Shared<Part>>, key: Key, shared: Shared<Part>) => (): Effect.Effect<void> => {
+    if (--shared.users > 0) return Effect.void
+    parts.delete(key)
+    return Scope.close(shared.scope, Exit.void)
+  }
+
 /** A part is made for its first user, with that user's logger and clock, and closed with the scope of its last one. */
 export class PerStore<Key, Part> {
   private readonly stores = new WeakMap<object, Map<Key, Shared<Part>>>()
@@ -24,11 +32,7 @@ export class PerStore<Key, Part> {
       const open = shared.users++ > 0
         ? Effect.void
         : Deferred.into(Scope.provide(Effect.withTracerEnabled(make, false), shared.scope), shared.part)
-      const leave = (): Effect.Effect<void> => {
-        if (--shared.users > 0) return Effect.void
-        parts.delete(key)
-        return Scope.close(shared.scope, Exit.void)
-      }
+      const leave = makeLeave(parts, key, shared)
       return open.pipe(Effect.andThen(Effect.addFinalizer(leave)), Effect.andThen(Deferred.await(shared.part)))
     }))
   }

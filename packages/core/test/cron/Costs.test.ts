@@ -64,7 +64,7 @@ describe("the costs of schedules", () => {
           Scope.provide(Scope.makeUnsafe())
         )
       )
-    startTen((name) => CronJob.start(name, yearly, () => Effect.void))
+    startTen((name) => CronJob.start(name, yearly, () => Effect.void, { keepFailed: "1m" }))
     runUntil(10)
     calls = 0
     runUntil(200)

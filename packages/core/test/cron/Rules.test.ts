@@ -38,6 +38,19 @@ describe("a schedule", () => {
     }
   })
 
+  it("deletes the failed job of a process that has left, after keepFailed", () => {
+    const { declare, listKeys, runUntil, wrapStore } = startWorld()
+    const stop = declare("n1", "10 0 * * * *", {}, () => Effect.delay(Effect.fail("broken"), 5000))
+    runUntil(12)
+    wrapStore((kv) => ({ ...kv }))
+    declare("n1", "10 0 * * * *", { keepFailed: "20s" })
+    runUntil(30)
+    stop()
+    assert.lengthOf(listKeys("queue/cron%2Ftick/settled/failed/"), 1)
+    runUntil(40)
+    assert.isEmpty(listKeys("queue/"))
+  })
+
   // fails-with: cron-skips-in-silence
   it("skips the instants at which its last job is unfinished, and warns of the first", () => {
     const { declare, logs, runs, runUntil } = startWorld()

@@ -65,6 +65,7 @@ const logDefect = (defect: unknown): Effect.Effect<void> => Effect.logError("a w
 export class Engine {
   readonly lease: ProcessLease
   readonly isolation: Isolation
+  readonly watches: JobWatches
   /** The id of the lease while it is trusted. */
   leaseId: LeaseId | null = null
   private readonly parts: Parts
@@ -76,6 +77,7 @@ export class Engine {
   constructor(kv: StoredQueue["kv"], parts: Parts) {
     this.parts = parts
     this.lease = parts.lease
+    this.watches = parts.watches
     this.isolation = parts.shared ?? new Isolation()
     this.sharedTxn = makeSharedTxn(kv)
     this.fork(Effect.forever(Effect.map(Effect.sleep(idleMs), () => this.closeUnused())))

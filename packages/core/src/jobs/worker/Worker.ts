@@ -8,13 +8,13 @@ import { PerStore } from "../../recipes/PerStore.ts"
 import { escapeLogText } from "../../requests/LogText.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
 import { Op } from "../../Txn.ts"
-import { forget } from "../inspection/Settled.ts"
 import type { JobWorker } from "../JobQueueCalls.ts"
-import { type StoredQueue, wallTime } from "../Layout.ts"
+import type { StoredQueue } from "../Layout.ts"
 import { checkCloseOptions, type WorkTerms } from "../Options.ts"
 import type { JobSource } from "../Producer.ts"
 import { Attempt, type AttemptParts, type Handler, stopMs } from "./Attempt.ts"
 import { findHungKey, nameClaim, warnOfFailedJob } from "./Claim.ts"
+import { Cleanup } from "./Cleanup.ts"
 import { keepTrying, storeMark } from "./Completer.ts"
 import type { Ending } from "./Ending.ts"
 import { type Consumer, type Engine, makeEngine, type Taken } from "./Engine.ts"
@@ -46,17 +46,6 @@ const acquireEngine = (kv: StoredQueue["kv"], leaseTtl: number): Effect.Effect<E
       ([lease, isolation]) => makeEngine(kv, lease, isolation)
     )
   )
-
-const cleanupMs = { least: 1000, most: 3_600_000, afterRefusal: 60_000 }
-
-const cleanUp = <A>({ queue, terms }: JobSource<A>): Effect.Effect<void> => {
-  const keptMs = Math.max(terms.keepFailed, terms.remember)
-  const sweep = Effect.flatMap(wallTime, (now) => forget(queue, "failed", now - keptMs))
-  const pause = Effect.sleep(Math.min(cleanupMs.most, Math.max(cleanupMs.least, keptMs / 10)))
-  return Effect.forever(
-    Effect.andThen(keepTrying(queue, "delete old failed jobs", sweep, cleanupMs.afterRefusal), pause)
-  )
-}
 
 class Worker<A, R> implements AttemptParts<A, R>, Consumer {
   readonly source: JobSource<A>
@@ -185,7 +174,7 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   const engine = yield* Scope.provide(acquireEngine(source.queue.kv, terms.leaseTtl), scope)
   const jobs = yield* Scope.provide(FiberSet.make<unknown, never>(), scope)
   const worker = new Worker(source, handler, terms, engine, yield* FiberSet.runtime(jobs)<R>())
-  const cleaning = engine.fork(cleanUp(source))
+  const cleanup = new Cleanup(source.queue, source.terms, engine)
   const stored = Effect.suspend(() => Effect.andThen(worker.flush(), FiberSet.awaitEmpty(jobs)))
   let isClosing = false
   const windUp = yield* Effect.cached(Effect.forkDetach(
@@ -199,7 +188,7 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
     if (isAbandoned) return
     isClosing = true
     worker.setStopping(true)
-    cleaning.interruptUnsafe()
+    cleanup.stop()
     const closing = yield* Effect.uninterruptible(windUp)
     yield* Effect.timeoutOption(worker.awaitHandlers(), timeoutMs)
     for (const attempt of worker.attempts) attempt.stop("close")

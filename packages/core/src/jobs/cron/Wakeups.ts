@@ -1,5 +1,5 @@
 /** Wakes the tickers of one store handle, with one timer, and one watch for each prefix of their records. */
-import { Effect, type Fiber, FiberSet, Latch, type Scope, Semaphore } from "effect"
+import { Cause, Effect, type Fiber, FiberSet, Latch, type Scope, Semaphore } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import type { ServiceError } from "../../DistKvError.ts"
 import type { WatchMessage } from "../../DistKvWatch.ts"
@@ -28,6 +28,8 @@ const longestSleepMs = 30_000
 const pauseAfterRefusalMs = 30_000
 const maxActiveTickers = 32
 
+const logDefect = (defect: unknown): Effect.Effect<void> => Effect.logError("a schedule has failed", Cause.die(defect))
+
 export class Wakeups implements Alarm {
   /** Tickers call the store with a permit, so that thousands do not flood it at one instant or during an outage. */
   readonly permits: Semaphore.Semaphore = Semaphore.makeUnsafe(maxActiveTickers)
@@ -44,7 +46,7 @@ export class Wakeups implements Alarm {
 
   constructor(kv: DistKv["Service"], fork: Wakeups["fork"]) {
     this.kv = kv
-    this.fork = (effect) => fork(Effect.raceFirst(Effect.exit(kv.stopped), effect))
+    this.fork = (effect) => fork(Effect.raceFirst(Effect.exit(kv.stopped), Effect.tapDefect(effect, logDefect)))
     this.fork(stopSkipsAt(this, Effect.forever(Effect.flatMap(wallTime, (now) => this.runTimer(now)))))
   }
 

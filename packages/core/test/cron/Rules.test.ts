@@ -112,6 +112,19 @@ describe("a schedule", () => {
     assert.lengthOf(logs.filter((line) => line.includes("check all clocks")), 1)
   })
 
+  // fails-with: cron-forgets-short-jumps
+  it("goes on when a clock got far ahead in several short jumps", () => {
+    const { declare, jump, runs, runUntil } = startWorld()
+    declare("n1", every10s)
+    for (const time of [15, 25]) {
+      jump("n1", 500)
+      runUntil(time)
+    }
+    jump("n1", -1000)
+    runUntil(45)
+    assert.deepStrictEqual(runs, [510, 1020, 30, 40])
+  })
+
   it("gives the job of a killed replica to another, although it has only one attempt", () => {
     const { cluster, declare, listKeys, runs, runUntil } = startWorld(3)
     declare("n2", "10 0 * * * *", { leaseTtl: "6s" }, () => Effect.never)

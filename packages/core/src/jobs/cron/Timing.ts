@@ -12,12 +12,18 @@ import type { Declaration, ScheduleRecord } from "./Layout.ts"
 export const graceMs = 60_000
 /** Clocks that differ by less than this only wait for each other. */
 const skewMs = 600_000
-const maxGaps = 4
+const maxGaps = { long: 4, short: 8 }
 
 export const isFarBehind = ({ last }: ScheduleRecord, now: number): boolean => now < last - skewMs
 
-const addGap = ({ gaps, last }: ScheduleRecord, to: number): ScheduleRecord["gaps"] =>
-  to - last > skewMs ? [...gaps, { from: last, to }].slice(-maxGaps) : gaps
+/** Short gaps are kept too, since several short jumps can take a clock far ahead. They never displace a long one. */
+const addGap = ({ gaps, last }: ScheduleRecord, end: number): ScheduleRecord["gaps"] => {
+  if (end - last <= graceMs) return gaps
+  const all = [...gaps, { from: last, to: end }]
+  const long = all.filter(({ from, to }) => to - from > skewMs).slice(-maxGaps.long)
+  const short = all.filter(({ from, to }) => to - from <= skewMs).slice(-maxGaps.short)
+  return all.filter((gap) => long.includes(gap) || short.includes(gap))
+}
 
 /** Closes all instants up to now. */
 export const closeUntil = (stored: ScheduleRecord, now: number): ScheduleRecord => ({

@@ -112,17 +112,19 @@ describe("a schedule", () => {
     assert.lengthOf(logs.filter((line) => line.includes("check all clocks")), 1)
   })
 
-  // fails-with: cron-forgets-short-jumps
-  it("goes on when a clock got far ahead in several short jumps", () => {
-    const { declare, jump, runs, runUntil } = startWorld()
-    declare("n1", every10s)
-    for (const time of [15, 25]) {
-      jump("n1", 500)
-      runUntil(time)
+  // fails-with: cron-forgets-short-jumps, cron-cuts-a-gap
+  it("goes on when a clock got far ahead, or came back, in several jumps", () => {
+    for (const [first, second] of [[500, 500], [7000, -3000]] as const) {
+      const { declare, jump, runs, runUntil } = startWorld()
+      declare("n1", every10s)
+      jump("n1", first)
+      runUntil(15)
+      jump("n1", second)
+      runUntil(25)
+      jump("n1", -first - second)
+      runUntil(45)
+      assert.deepStrictEqual(runs, [first + 10, first + second + 20, 30, 40])
     }
-    jump("n1", -1000)
-    runUntil(45)
-    assert.deepStrictEqual(runs, [510, 1020, 30, 40])
   })
 
   it("gives the job of a killed replica to another, although it has only one attempt", () => {

@@ -17,9 +17,9 @@ const maxGaps = { long: 4, short: 8 }
 export const isFarBehind = ({ last }: ScheduleRecord, now: number): boolean => now < last - skewMs
 
 /** Short gaps are kept too, since several short jumps can take a clock far ahead. They never displace a long one. */
-const addGap = ({ gaps, last }: ScheduleRecord, end: number): ScheduleRecord["gaps"] => {
+const addGap = ({ gaps, last }: Pick<ScheduleRecord, "gaps" | "last">, end: number): ScheduleRecord["gaps"] => {
   if (end - last <= graceMs) return gaps
-  const all = [...gaps, { from: last, to: end }]
+  const all = [...gaps, { from: last, to: end }].toSorted((a, b) => a.from - b.from)
   const long = all.filter(({ from, to }) => to - from > skewMs).slice(-maxGaps.long)
   const short = all.filter(({ from, to }) => to - from <= skewMs).slice(-maxGaps.short)
   return all.filter((gap) => long.includes(gap) || short.includes(gap))
@@ -52,9 +52,13 @@ export const findDue = (record: ScheduleRecord, instants: Instants, now: number,
   const punctual = Math.max(since, now - graceMs)
   if (isFarBehind(record, now)) {
     const gap = gaps.find(({ from, to }) => from < now && now < to)
-    const instant = gap === undefined ? null : findLatest(instants, Math.max(gap.from, punctual), now)
+    if (gap === undefined) return null
+    const instant = findLatest(instants, Math.max(gap.from, punctual), now)
     if (instant === null) return null
-    return { instant, record: { ...record, gaps: gaps.map((one) => one === gap ? { ...one, from: instant } : one) } }
+    const rest = gaps.map((one) => one === gap ? { ...one, from: instant } : one)
+    // This clock may be ahead too, so the instants that it has passed stay open.
+    const isSplit = instants.findNext(gap.from) < instant
+    return { instant, record: { ...record, gaps: isSplit ? addGap({ gaps: rest, last: gap.from }, instant) : rest } }
   }
   const instant = findLatest(instants, missed === "skip" ? Math.max(last, punctual) : last, now)
   if (instant === null) return null

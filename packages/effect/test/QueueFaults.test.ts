@@ -144,7 +144,7 @@ describe("a queue during faults", () => {
     Effect.gen(function*() {
       const { kv, process } = yield* setUp
       const stop = yield* Latch.make()
-      const refusal = Effect.andThen(stop.await, Effect.fail(new Shutdown({ message: "it has stopped" })))
+      const refusal = Effect.andThen(stop.await, Effect.fail(new Shutdown({ detail: "it has stopped" })))
       const { drain, next } = yield* process({
         ...kv,
         stopped: stop.await,

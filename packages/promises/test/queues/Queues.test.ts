@@ -100,7 +100,7 @@ describe("a queue", { timeout: 120_000 }, () => {
       ["maxRunning must be", () => queue.work(() => 0, { maxRunning: 0 })],
       ["onError must be", () => queue.work(() => 0, { onError: "log" as never })],
       ["the payload", () => queue.add(undefined as never)],
-      ["delay must be", () => queue.add("a", { delay: NaN })],
+      ["delay must be", () => queue.add("a", { delay: "9999d" })],
       ["remember needs", () => queue.add("a", { remember: "1h" })],
       ["JSON cannot hold", () => kv.queue("q").add(new Map())],
       ["bytes", () => queue.add("x".repeat(2 ** 20))],

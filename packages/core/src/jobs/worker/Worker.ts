@@ -164,7 +164,7 @@ class Worker<A, R> implements AttemptParts<A, R>, Consumer {
   }
 }
 
-/** The worker keeps its engine, and so its lease, until the last handler has ended, even after `close` has returned. */
+/** The worker keeps its engine, and so its lease, until its last handler or the store has ended, even after `close`. */
 export const startWorker = Effect.fnUntraced(function*<A, R>(
   source: JobSource<A>,
   handler: Handler<A, R>,
@@ -178,7 +178,7 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   const stored = Effect.suspend(() => Effect.andThen(worker.flush(), FiberSet.awaitEmpty(jobs)))
   let isClosing = false
   const windUp = yield* Effect.cached(Effect.forkDetach(
-    worker.awaitHandlers().pipe(
+    Effect.raceFirst(worker.awaitHandlers(), Effect.exit(source.queue.kv.stopped)).pipe(
       Effect.andThen(Effect.timeoutOption(stored, stopMs)),
       Effect.andThen(Effect.suspend(() => Scope.close(scope, Exit.void)))
     )

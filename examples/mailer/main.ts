@@ -120,7 +120,8 @@ const server = app.use(answerError).listen(env.PORT, env.HOST, (error) => {
 
 const shutDown = async (): Promise<void> => {
   server.maxRequestsPerSocket = 1 // or a busy connection would keep the server open
-  await Promise.all([new Promise((resolve) => server.close(resolve)), worker.close(), schedule.close()])
+  const jobsEnded = [worker, schedule].map((one) => one.close({ timeout: "20s" }))
+  await Promise.all([new Promise((resolve) => server.close(resolve)), ...jobsEnded])
   await kv.close()
 }
 for (const name of ["SIGTERM", "SIGINT"]) process.once(name, () => void shutDown())

@@ -186,13 +186,13 @@ describe("beside a listener of the application", () => {
     await listenAndRest(user)
     await user.run(({ kv }) => {
       kv.queue("mails").work(() => {})
-      process.on("SIGTERM", () =>
-        void setTimeout(async () => {
-          for (let i = 0; i < 20; i++) await kv.set("count", String(i))
-          await (await kv.lock("last")).release()
-          await kv.collection("none/").entries()[Symbol.asyncIterator]().next()
-          await kv.withLock("last", () => kv.set("count", "all"))
-        }, 500))
+      const finish = async (): Promise<void> => {
+        for (let i = 0; i < 20; i++) await kv.set("count", String(i))
+        await (await kv.lock("last")).release()
+        await kv.collection("none/").entries()[Symbol.asyncIterator]().next()
+        await kv.withLock("last", () => kv.set("count", "all"))
+      }
+      process.on("SIGTERM", () => void setTimeout(() => void finish(), 500))
     })
     assert.strictEqual(await terminate(user), 0)
     assert.strictEqual((await (await inspect()).get("count"))?.text(), "all")
@@ -247,11 +247,13 @@ describe("beside a listener of the application", () => {
   it("idle, aborted and new workers go on if the process still runs after a minute", async () => {
     const { user } = await startKind("disk", { shutdownTimeout: "500ms" })
     const seen = await user.run(async ({ kv }) => {
-      const { once } = process.getBuiltinModule("node:events")
+      const events = process.getBuiltinModule("node:events")
       const { setTimeout: sleep } = process.getBuiltinModule("node:timers/promises")
       const runs: Array<string> = []
       const work = (name: string): void =>
-        void kv.queue(name).work(({ attempt, signal }) => runs.push(`${name} ${attempt}`) > 1 || once(signal, "abort"))
+        void kv.queue(name).work(({ attempt, signal }) =>
+          runs.push(`${name} ${attempt}`) > 1 || events.once(signal, "abort")
+        )
       for (const name of ["idle", "aborted"]) work(name)
       await kv.queue("aborted").add(1)
       while (runs.length === 0) await sleep(10)
@@ -259,7 +261,9 @@ describe("beside a listener of the application", () => {
       Object.assign(globalThis, {
         setTimeout: (f: () => void, ms: number) => real(ms === 60_000 && minutes.push(f) > 0 ? () => {} : f, ms)
       })
-      await Promise.all([once(process, "SIGTERM"), process.kill(process.pid, "SIGTERM")])
+      const signalled = events.once(process, "SIGTERM")
+      process.kill(process.pid, "SIGTERM")
+      await signalled
       Object.assign(globalThis, { setTimeout: real })
       work("new")
       for (const name of ["idle", "new"]) await kv.queue(name).add(1)

@@ -1,0 +1,73 @@
+import type { Client } from "../engine/Client.ts"
+import type { Bytes, Request } from "../protocol/Bytes.ts"
+import type { Reply } from "../protocol/Reply.ts"
+
+/** The arguments after a command's name. Only those that its arity demands are sure to be there: use `at` for others. */
+export type Args = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, ...Array<Bytes>]
+
+/** What a blocking command returns if it has nothing to answer yet. */
+export class Wait {
+  readonly keys: ReadonlyArray<Bytes>
+  /** A wall time, or `noDeadline`. */
+  readonly deadline: number
+  /** Is called when one of the keys has changed. Returns undefined to wait on. */
+  readonly retry: (key: Bytes) => Reply | undefined
+  /** The answer in a transaction or script, where nothing blocks, if it is not that of a timeout. */
+  atOnce?: Reply
+  /** What another engine must execute, if that is not the request itself. */
+  request?: Request
+
+  constructor(keys: Wait["keys"], deadline: number, retry: Wait["retry"]) {
+    this.keys = keys
+    this.deadline = deadline
+    this.retry = retry
+  }
+}
+
+/** It throws a `ReplyError` before it changes anything, because an error rolls nothing back. */
+export type Handler = (client: Client, args: Args) => Reply | Wait
+
+/**
+ * - `none`: It does not depend on keys or scripts.
+ * - `reads`, `writes`: It reads or changes keys, and works even if the memory is full.
+ * - `grows`: It changes keys, and gets `OOM` if the memory is full.
+ * - `publishes`: It sends a message.
+ * - `runs`: It runs other commands, or loads scripts.
+ */
+export type Access = "none" | "reads" | "writes" | "grows" | "publishes" | "runs"
+
+/**
+ * - `noScript`: Scripts cannot call it.
+ * - `notQueued`: It runs at once after `MULTI`.
+ * - `whileSubscribed`: A subscriber may call it in RESP 2.
+ */
+export type Flag = "noScript" | "notQueued" | "whileSubscribed"
+
+export interface Definition {
+  readonly access: Access
+  /** As in Redis: the number of words including the name, or minus their least number. */
+  readonly arity: number
+  readonly run: Handler
+  readonly flags: ReadonlyArray<Flag>
+}
+
+/** Commands by their names, such as `GET` or `CLIENT ID`. */
+export type Definitions = Readonly<Record<string, Definition>>
+
+export interface Command extends Definition {
+  /** As Redis prints it: `get` or `client|id`. */
+  readonly name: string
+  /** The number of words in the name. */
+  readonly words: number
+}
+
+type Define = (arity: number, run: Handler, ...flags: Array<Flag>) => Definition
+
+const define = (access: Access): Define => (arity, run, ...flags) => ({ access, arity, run, flags })
+
+export const keyless: Define = define("none")
+export const reads: Define = define("reads")
+export const writes: Define = define("writes")
+export const grows: Define = define("grows")
+export const publishes: Define = define("publishes")
+export const runs: Define = define("runs")

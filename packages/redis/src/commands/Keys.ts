@@ -1,0 +1,117 @@
+import type { Client } from "../engine/Client.ts"
+import type { Database } from "../keyspace/Database.ts"
+import { describeEntry } from "../keyspace/ImageWriter.ts"
+import type { Entry } from "../keyspace/KeyTable.ts"
+import { type TypeName, typeOf } from "../keyspace/Values.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import { fail, ok, type Reply, status } from "../protocol/Reply.ts"
+import { matchesGlob } from "./arguments/Glob.ts"
+import { Options } from "./arguments/Options.ts"
+import { checkDatabase, syntaxError, toInt32 } from "./arguments/Parsing.ts"
+import { type Args, type Definitions, grows, type Handler, reads, writes } from "./Command.ts"
+import { scanKeys } from "./Scanning.ts"
+import { sort } from "./Sort.ts"
+
+/** There is one encoding for each type here. These are Redis' names for those of large values. */
+const encodings: Record<TypeName, string> = {
+  string: "raw",
+  hash: "hashtable",
+  set: "hashtable",
+  list: "quicklist",
+  zset: "skiplist",
+  stream: "stream"
+}
+
+const sameObjects = "source and destination objects are the same"
+
+export const toDatabase = ({ server }: Client, index: Bytes): Database =>
+  server.keyspace.databases[checkDatabase(toInt32(index))]!
+
+const deleteKeys: Handler = ({ db }, keys) => keys.filter((key) => db.delete(key)).length
+
+const rename = (db: Database, [key, toKey]: Args, overwrites: boolean): boolean => {
+  if (!db.has(key)) fail("no such key")
+  if (key === toKey || (!overwrites && db.has(toKey))) return false
+  db.delete(toKey)
+  db.change(["rename", key, db.index, toKey])
+  return true
+}
+
+const copy: Handler = (client, args) => {
+  const [key, toKey] = args
+  let [target, replaces] = [client.db, false]
+  for (const options = new Options(args, 2); options.remaining > 0;) {
+    if (options.accept("REPLACE")) replaces = true
+    else if (options.accept("DB")) target = toDatabase(client, options.next())
+    else syntaxError()
+  }
+  if (target === client.db && key === toKey) fail(sameObjects)
+  const entry = client.db.find(key)
+  if (entry === undefined || (!replaces && target.has(toKey))) return 0
+  target.delete(toKey)
+  for (const effect of describeEntry(entry, toKey)) target.change(effect)
+  return 1
+}
+
+const flush = (databases: ReadonlyArray<Database>, args: Args): Reply => {
+  const options = new Options(args, 0)
+  options.acceptAny(["SYNC", "ASYNC"])
+  options.end()
+  for (const db of databases) if (db.table.entries.size > 0) db.change(["flush"])
+  return ok
+}
+
+const inspect = (describe: (entry: Entry, client: Client) => Reply): Handler => (client, [key]) => {
+  const entry = client.db.peek(key)
+  return entry === undefined ? null : describe(entry, client)
+}
+
+export const keyCommands: Definitions = {
+  COPY: grows(-3, copy),
+  DBSIZE: reads(1, ({ db }) => db.table.entries.size),
+  DEL: writes(-2, deleteKeys),
+  EXISTS: reads(-2, ({ db }, keys) => keys.filter((key) => db.has(key)).length),
+  FLUSHALL: writes(-1, ({ server }, args) => flush(server.keyspace.databases, args)),
+  FLUSHDB: writes(-1, ({ db }, args) => flush([db], args)),
+  KEYS: reads(2, ({ db, server }, [pattern]) => {
+    const matching = db.table.entries.names.filter((key) => matchesGlob(pattern, key, server.timeLimit))
+    return matching.filter((key) => db.has(key))
+  }),
+  "MEMORY USAGE": reads(-3, inspect((entry) => entry.bytes)),
+  MOVE: writes(3, (client, [key, index]) => {
+    const target = toDatabase(client, index)
+    if (target === client.db) fail(sameObjects)
+    if (!client.db.has(key) || target.has(key)) return 0
+    client.db.change(["rename", key, target.index, key])
+    return 1
+  }),
+  "OBJECT ENCODING": reads(3, inspect((entry) => encodings[typeOf(entry.value)])),
+  "OBJECT IDLETIME": reads(3, inspect((entry, { server }) => server.secondsSince(entry.usedAt))),
+  "OBJECT REFCOUNT": reads(3, inspect(() => 1)),
+  RANDOMKEY: reads(1, ({ db, server }) => {
+    for (const { names } = db.table.entries; names.length > 0;) {
+      const key = names[server.pick(names.length)]!
+      if (db.has(key)) return key
+    }
+    return null
+  }),
+  RENAME: writes(3, ({ db }, args) => {
+    rename(db, args, true)
+    return ok
+  }),
+  RENAMENX: writes(3, ({ db }, args) => Number(rename(db, args, false))),
+  SCAN: reads(-2, scanKeys),
+  SORT: grows(-2, sort({ mayStore: true })),
+  SORT_RO: reads(-2, sort({ mayStore: false })),
+  SWAPDB: writes(3, ({ server }, args) => {
+    const [a, b] = [toInt32(args[0], "invalid first DB index"), toInt32(args[1], "invalid second DB index")]
+    if (checkDatabase(a) !== checkDatabase(b)) server.keyspace.databases[a]!.change(["swap", b])
+    return ok
+  }),
+  TOUCH: reads(-2, ({ db }, keys) => keys.filter((key) => db.find(key) !== undefined).length),
+  TYPE: reads(2, ({ db }, [key]) => {
+    const entry = db.peek(key)
+    return status(entry === undefined ? "none" : typeOf(entry.value))
+  }),
+  UNLINK: writes(-2, deleteKeys)
+}

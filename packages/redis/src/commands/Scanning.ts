@@ -1,0 +1,51 @@
+/** `SCAN`, `HSCAN`, `SSCAN` and `ZSCAN`. `Dictionary` explains the cursors. */
+import type { Client } from "../engine/Client.ts"
+import type { Dictionary } from "../keyspace/Dictionary.ts"
+import { typeOf, type ValueTypes } from "../keyspace/Values.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import { fail } from "../protocol/Reply.ts"
+import { matchesGlob } from "./arguments/Glob.ts"
+import { Options } from "./arguments/Options.ts"
+import { syntaxError, toInteger } from "./arguments/Parsing.ts"
+import type { Handler } from "./Command.ts"
+
+interface Page {
+  readonly cursor: Bytes
+  readonly names: Array<Bytes>
+  readonly type: string | undefined
+}
+
+const toCursor = (text: Bytes): number =>
+  /^(?:[+-]?\d{1,20})?$/.test(text) ? Math.abs(Number(text)) : fail("invalid cursor")
+
+const readPage = ({ db, server }: Client, source: Dictionary<unknown>, cursor: number, options: Options): Page => {
+  let [count, pattern] = [10, "*"]
+  let type: string | undefined
+  while (options.remaining > 0) {
+    if (options.accept("COUNT")) count = toInteger(options.next())
+    else if (options.accept("MATCH")) pattern = options.next()
+    else if (source === db.table.entries && options.accept("TYPE")) type = options.next().toLowerCase()
+    else syntaxError()
+    if (count < 1) syntaxError()
+  }
+  const [next, names] = source.scan(cursor, count)
+  return { cursor: String(next), names: names.filter((name) => matchesGlob(pattern, name, server.timeLimit)), type }
+}
+
+export const scanKeys: Handler = (client, args) => {
+  const { db } = client
+  const { cursor, names, type } = readPage(client, db.table.entries, toCursor(args[0]), new Options(args, 1))
+  return [cursor, names.filter((key) => db.has(key) && (type === undefined || typeOf(db.peek(key)!.value) === type))]
+}
+
+export const scanValue = <Type extends "hash" | "set" | "zset">(
+  type: Type,
+  describe: (names: Array<Bytes>, value: ValueTypes[Type]) => Array<Bytes>
+): Handler =>
+(client, args) => {
+  const start = toCursor(args[1])
+  const value = client.db.get(args[0], type)
+  if (value === undefined) return ["0", []]
+  const { cursor, names } = readPage(client, value, start, new Options(args, 2))
+  return [cursor, describe(names, value)]
+}

@@ -1,0 +1,106 @@
+import type { Client } from "../engine/Client.ts"
+import type { Database } from "../keyspace/Database.ts"
+import type { Dictionary } from "../keyspace/Dictionary.ts"
+import { MemberSet } from "../keyspace/Values.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import { parseInt64 } from "../protocol/Numbers.ts"
+import { fail, set } from "../protocol/Reply.ts"
+import { Options } from "./arguments/Options.ts"
+import { syntaxError, toCount, toPositive } from "./arguments/Parsing.ts"
+import { type Definitions, grows, type Handler, reads, writes } from "./Command.ts"
+import { randomMembers, sample } from "./Sampling.ts"
+import { scanValue } from "./Scanning.ts"
+
+export type Operator = "union" | "inter" | "diff"
+
+export const emptySet: MemberSet = new MemberSet()
+
+const getSet = (db: Database, key: Bytes): MemberSet => db.get(key, "set") ?? emptySet
+
+/** Redis returns up to 512 integers in ascending order, and programs have come to rely on that. */
+const sortIfIntegers = (members: Array<Bytes>): Array<Bytes> =>
+  members.length <= 512 && members.every((member) => parseInt64(member) !== undefined)
+    ? members.map(BigInt).sort((a, b) => a < b ? -1 : 1).map(String)
+    : members
+
+export const membersOf = ({ names }: MemberSet): Array<Bytes> => sortIfIntegers(names.slice())
+
+/** The members of the union, intersection or difference of sets or sorted sets. */
+export const combine = ({ server }: Client, operator: Operator, sources: Array<Dictionary<unknown>>): Array<Bytes> => {
+  if (operator === "union") return [...new Set([...new Set(sources)].flatMap(({ names }) => names))]
+  const [first, ...others] = operator === "inter" ? sources.toSorted((a, b) => a.size - b.size) : sources
+  return first!.names.filter((member) => {
+    server.timeLimit.step(others.length)
+    return others.every((other) => other.has(member) === (operator === "inter"))
+  })
+}
+
+/** Parses the options of `SINTERCARD` and `ZINTERCARD`. */
+export const parseCardinalityLimit = (options: Options): number => {
+  let limit = 0
+  while (options.accept("LIMIT")) limit = toCount(options.next(), "LIMIT can't be negative")
+  options.end()
+  return limit || Infinity
+}
+
+const add = (db: Database, key: Bytes, members: ReadonlyArray<Bytes>): number => {
+  const before = db.sizeOf(key, "set")
+  for (const member of members) if (!getSet(db, key).has(member)) db.change(["addMember", key, member])
+  return db.sizeOf(key, "set") - before
+}
+
+const remove = (db: Database, key: Bytes, members: ReadonlyArray<Bytes>): number => {
+  const value = getSet(db, key)
+  const before = value.size
+  for (const member of members) if (value.has(member)) db.change(["deleteMember", key, member])
+  return before - value.size
+}
+
+const combineKeys = (client: Client, operator: Operator, keys: ReadonlyArray<Bytes>): Array<Bytes> =>
+  combine(client, operator, keys.map((key) => getSet(client.db, key)))
+
+const readCombined = (operator: Operator): Handler => (client, keys) =>
+  set(sortIfIntegers(combineKeys(client, operator, keys)))
+
+const storeCombined = (operator: Operator): Handler => (client, [target, ...keys]) => {
+  const members = combineKeys(client, operator, keys)
+  client.db.delete(target)
+  return add(client.db, target, members)
+}
+
+export const setCommands: Definitions = {
+  SADD: grows(-3, ({ db }, args) => add(db, args[0], args.slice(1))),
+  SCARD: reads(2, ({ db }, [key]) => db.sizeOf(key, "set")),
+  SDIFF: reads(-2, readCombined("diff")),
+  SDIFFSTORE: grows(-3, storeCombined("diff")),
+  SINTER: reads(-2, readCombined("inter")),
+  SINTERCARD: reads(-3, (client, args) => {
+    const count = toPositive(args[0], "numkeys should be greater than 0")
+    if (count >= args.length) fail("Number of keys can't be greater than number of args")
+    const limit = parseCardinalityLimit(new Options(args, 1 + count))
+    return Math.min(combineKeys(client, "inter", args.slice(1, 1 + count)).length, limit)
+  }),
+  SINTERSTORE: grows(-3, storeCombined("inter")),
+  SISMEMBER: reads(3, ({ db }, [key, member]) => Number(getSet(db, key).has(member))),
+  SMEMBERS: reads(2, ({ db }, [key]) => set(membersOf(getSet(db, key)))),
+  SMISMEMBER: reads(-3, ({ db }, [key, ...members]) => members.map((member) => Number(getSet(db, key).has(member)))),
+  SMOVE: writes(4, ({ db }, [source, target, member]) => {
+    if (!db.has(source)) return 0
+    const [from, to] = [getSet(db, source), getSet(db, target)]
+    if (from === to || !from.has(member)) return Number(from.has(member))
+    add(db, target, [member])
+    return remove(db, source, [member])
+  }),
+  SPOP: writes(-2, (client, args) => {
+    if (args.length > 2) syntaxError()
+    const count = toCount(args.at(1) ?? "1")
+    const members = sample(client, getSet(client.db, args[0]).names, count)
+    remove(client.db, args[0], members)
+    return args.length === 1 ? members[0] ?? null : set(members)
+  }),
+  SRANDMEMBER: reads(-2, randomMembers("set")),
+  SREM: writes(-3, ({ db }, args) => remove(db, args[0], args.slice(1))),
+  SSCAN: reads(-3, scanValue("set", sortIfIntegers)),
+  SUNION: reads(-2, readCombined("union")),
+  SUNIONSTORE: grows(-3, storeCombined("union"))
+}

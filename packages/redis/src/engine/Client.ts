@@ -1,0 +1,51 @@
+import type { Database } from "../keyspace/Database.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import type { Protocol } from "../protocol/Reply.ts"
+import type { ClientState } from "./Engine.ts"
+import type { ServerState } from "./ServerState.ts"
+import type { Transaction } from "./Transaction.ts"
+
+/** No connection has this id. */
+export const scriptClientId = 0
+
+/** The caller of a command: a connection, or a script. */
+export class Client {
+  readonly server: ServerState
+  readonly id: number
+  readonly address: string
+  readonly localAddress: string
+  readonly connectedAt: number
+  db: Database
+  protocol: Protocol
+  name: Bytes
+  transaction: Transaction | undefined
+  /** Its next request was already blocked on another engine. */
+  resumed: ClientState["blocked"]
+  activeAt: number
+  lastCommand = "NULL"
+
+  constructor(server: ServerState, id: number, state: ClientState) {
+    this.server = server
+    this.id = id
+    this.address = state.address ?? ""
+    this.localAddress = state.localAddress ?? ""
+    this.connectedAt = state.connectedAt ?? this.now
+    this.db = server.keyspace.databases[state.database ?? 0]!
+    this.protocol = state.protocol ?? 2
+    this.name = state.name ?? ""
+    this.resumed = state.blocked
+    this.activeAt = this.now
+  }
+
+  get now(): number {
+    return this.server.keyspace.now
+  }
+
+  get isScript(): boolean {
+    return this.id === scriptClientId
+  }
+
+  get isSubscribed(): boolean {
+    return this.server.subscriptions.countOf(this) > 0
+  }
+}

@@ -1,0 +1,45 @@
+/** Carries a client from one engine to another. */
+import { findCommand } from "../commands/Table.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import { Client } from "./Client.ts"
+import type { ClientState } from "./Engine.ts"
+import type { ServerState } from "./ServerState.ts"
+import { Transaction } from "./Transaction.ts"
+
+const listIfAny = (names: ReadonlySet<Bytes>): Array<Bytes> | undefined => names.size === 0 ? undefined : [...names]
+
+export const saveClient = (client: Client): ClientState => {
+  const { address, connectedAt, localAddress, name, protocol, server, transaction } = client
+  const blocked = server.blocked.find(client)
+  return {
+    address,
+    localAddress,
+    connectedAt,
+    database: client.db.index,
+    protocol,
+    name,
+    transaction: transaction &&
+      { requests: transaction.queued.map(({ request }) => request), refused: transaction.refused },
+    watching: server.watches.has(client),
+    channels: listIfAny(server.subscriptions.channels.namesOf(client)),
+    patterns: listIfAny(server.subscriptions.patterns.namesOf(client)),
+    blocked: blocked === undefined ? client.resumed : { request: blocked.request, deadline: blocked.deadline }
+  }
+}
+
+export const restoreClient = (server: ServerState, id: number, state: ClientState): Client => {
+  const client = new Client(server, id, state)
+  for (const name of state.channels ?? []) server.subscriptions.channels.add(client, name)
+  for (const name of state.patterns ?? []) server.subscriptions.patterns.add(client, name)
+  if (state.watching === true) server.watches.invalidate(client)
+  if (state.transaction === undefined) return client
+  client.transaction = new Transaction()
+  client.transaction.refused = state.transaction.refused
+  for (const request of state.transaction.requests) {
+    // The other engine may be of a newer version, with more commands.
+    const command = findCommand(request)
+    if (command === undefined) client.transaction.refused = true
+    else client.transaction.add(command, request)
+  }
+  return client
+}

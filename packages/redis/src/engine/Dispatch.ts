@@ -1,0 +1,56 @@
+/** Decides whether a client's request is refused, queued or run. */
+import { wrongArity } from "../commands/arguments/Parsing.ts"
+import type { Command, Wait } from "../commands/Command.ts"
+import { findCommand, fitsArity, refuseUnknown } from "../commands/Table.ts"
+import { endTransaction } from "../commands/Transactions.ts"
+import type { Request } from "../protocol/Bytes.ts"
+import { fail, type Reply, ReplyError, status } from "../protocol/Reply.ts"
+import type { Client } from "./Client.ts"
+
+const queued = status("QUEUED")
+
+const admit = (client: Client, command: Command, request: Request, diskFull: boolean): void => {
+  const { access, flags, name } = command
+  const { memory } = client.server
+  if (!fitsArity(command, request)) wrongArity(name)
+  if (client.protocol === 2 && client.isSubscribed && !flags.includes("whileSubscribed")) {
+    fail(
+      `Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`
+    )
+  }
+  if (access !== "grows" && access !== "runs") return
+  memory.makeRoom(diskFull)
+  if (name !== "exec") memory.admit(client.db, command, request)
+  else for (const one of client.transaction?.queued ?? []) memory.admit(client.db, one.command, one.request)
+}
+
+/** A refusal also dooms an open transaction. */
+const refuse = (client: Client, command: Command | undefined, error: ReplyError): Reply => {
+  if (client.transaction !== undefined) client.transaction.refused = true
+  if (command?.name !== "exec") return error
+  endTransaction(client)
+  return new ReplyError(`EXECABORT Transaction discarded because of: ${error.message.replace(/^ERR /, "")}`)
+}
+
+export const dispatch = (client: Client, request: Request, diskFull: boolean): Reply | Wait => {
+  const { server, transaction } = client
+  const command = findCommand(request)
+  client.activeAt = client.now
+  client.lastCommand = command?.name ?? "NULL"
+  if (transaction !== undefined || command?.access === "none" || command?.flags.includes("notQueued") === true) {
+    server.changedClients.add(client.id)
+  }
+  try {
+    if (command === undefined) {
+      server.logUnknown(request)
+      return refuseUnknown(request)
+    }
+    admit(client, command, request, diskFull)
+    if (transaction === undefined || command.flags.includes("notQueued")) return server.run(client, command, request)
+    transaction.add(command, request)
+    return queued
+  } catch (error) {
+    if (error instanceof ReplyError) return refuse(client, command, error)
+    throw error
+  }
+}

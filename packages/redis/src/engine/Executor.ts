@@ -1,0 +1,193 @@
+import { Wait } from "../commands/Command.ts"
+import { writtenKey } from "../keyspace/Effect.ts"
+import { deleteExpired, nextExpiry } from "../keyspace/Reclaiming.ts"
+import type { Bytes, Request } from "../protocol/Bytes.ts"
+import { LimitExceeded } from "../protocol/Limits.ts"
+import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
+import type { Client } from "./Client.ts"
+import { restoreClient, saveClient } from "./ClientTransfer.ts"
+import { dispatch } from "./Dispatch.ts"
+import type { ClientState, Engine, EngineHost, EngineOptions, EngineStats, Image } from "./Engine.ts"
+import { ServerState } from "./ServerState.ts"
+
+const expiriesPerTick = 1000
+
+/** Runs each request as a unit, and then tells watchers, subscribers and blocked clients what it has done. */
+class Executor implements Engine {
+  diskFull = false
+  private readonly server: ServerState
+  private readonly host: EngineHost
+
+  constructor(options: EngineOptions) {
+    this.server = new ServerState(options)
+    this.host = options.host
+  }
+
+  get pendingBytes(): number {
+    return this.server.keyspace.pending.length
+  }
+
+  connect(id: number, state: ClientState, now: number): void {
+    const { server } = this
+    this.disconnect(id)
+    server.keyspace.now = now
+    server.servingSince ??= now
+    server.clients.set(id, restoreClient(server, id, state))
+  }
+
+  disconnect(id: number): void {
+    const { server } = this
+    const client = server.clients.get(id)
+    if (client === undefined) return
+    server.blocked.delete(client)
+    server.watches.clear(client)
+    server.subscriptions.clear(client)
+    server.closing.delete(client)
+    server.changedClients.delete(id)
+    server.clients.delete(id)
+  }
+
+  execute(id: number, given: Request, now: number): boolean {
+    const { server } = this
+    const client = this.findClient(id)
+    const { resumed } = client
+    const request = resumed?.request ?? given
+    client.resumed = undefined
+    server.keyspace.now = now
+    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskFull))
+    if (resumed !== undefined || result instanceof Wait) server.changedClients.add(id)
+    if (result instanceof Wait) {
+      server.blocked.add({
+        client,
+        wait: result,
+        request: result.request ?? request,
+        deadline: (resumed ?? result).deadline
+      })
+      return false
+    }
+    this.host.reply(id, result!)
+    if (server.closing.size > 0) this.closeClients()
+    if (server.blocked.ready.size > 0) this.serveBlocked()
+    return true
+  }
+
+  tick(now: number): void {
+    const { blocked, keyspace } = this.server
+    keyspace.now = now
+    for (let next = blocked.nextToTimeOut; next !== undefined && next.deadline <= now; next = blocked.nextToTimeOut) {
+      this.server.unblock(next.client, nullArray)
+    }
+    deleteExpired(keyspace, expiriesPerTick)
+    this.keepChanges()
+  }
+
+  nextTickAt(): number {
+    return Math.min(this.server.blocked.nextToTimeOut?.deadline ?? Infinity, nextExpiry(this.server.keyspace))
+  }
+
+  stateOf(id: number): ClientState {
+    return saveClient(this.findClient(id))
+  }
+
+  takeChangedClients(): Array<number> {
+    const ids = [...this.server.changedClients]
+    this.server.changedClients.clear()
+    return ids
+  }
+
+  takeEffects(): Uint8Array | undefined {
+    return this.server.keyspace.pending.take()
+  }
+
+  apply(effects: Uint8Array): void {
+    this.server.keyspace.replay(effects)
+  }
+
+  startImage(): Image {
+    return this.server.keyspace.startImage()
+  }
+
+  stats(): EngineStats {
+    return this.server.stats()
+  }
+
+  private findClient(id: number): Client {
+    const client = this.server.clients.get(id)
+    if (client === undefined) throw new Error(`The client ${id} is not connected`)
+    return client
+  }
+
+  /** Encodes the reply of `run`. If that exceeds a limit, its changes and messages are discarded. */
+  private runAsUnit(client: Client, run: () => Reply | Wait | undefined): Bytes | Wait | undefined {
+    const { db, protocol, server } = client
+    server.timeLimit.restart()
+    try {
+      const result = run()
+      return result === undefined || result instanceof Wait ? result : encodeReply(result, client.protocol)
+    } catch (error) {
+      if (error instanceof ReplyError) return encodeReply(error, protocol)
+      server.keyspace.discardChanges()
+      server.subscriptions.takeDeliveries()
+      client.db = db
+      client.protocol = protocol
+      return encodeReply(this.report(client, error), protocol)
+    } finally {
+      this.keepChanges()
+      for (const delivery of server.subscriptions.takeDeliveries()) this.host.push(delivery.client.id, delivery.bytes)
+    }
+  }
+
+  private report({ lastCommand }: Client, error: unknown): ReplyError {
+    const isLimit = error instanceof LimitExceeded
+    const details = isLimit ? error.message : error instanceof Error ? error.stack : String(error)
+    this.host.log(isLimit ? "warning" : "error", `The Redis command ${lastCommand.toUpperCase()} failed: ${details}`)
+    return new ReplyError(
+      `ERR ${isLimit ? details : "The command met a defect of distkv"}. Its changes were discarded.`
+    )
+  }
+
+  private keepChanges(): void {
+    for (const { db, effect } of this.server.keyspace.keepChanges()) {
+      const key = writtenKey(effect)
+      if (key !== undefined) this.noteWrite(effect[0] === "rename" ? effect[2] : db.index, key)
+      else if (effect[0] === "swap") { for (const database of [db.index, effect[1]]) this.noteSwap(database) }
+    }
+  }
+
+  private noteWrite(database: number, key: Bytes): void {
+    this.server.watches.noteWrite(database, key)
+    this.server.blocked.noteWrite(database, key)
+  }
+
+  /** Each key that came into the database counts as written. */
+  private noteSwap(database: number): void {
+    const { blocked, keyspace, watches } = this.server
+    const db = keyspace.databases[database]!
+    for (const key of [...watches.keys[database]!.names(), ...blocked.keys[database]!.names()]) {
+      const entry = db.table.entries.get(key)
+      if (entry !== undefined && !db.isExpired(entry)) this.noteWrite(database, key)
+    }
+  }
+
+  private closeClients(): void {
+    for (const { id } of this.server.closing) {
+      this.disconnect(id)
+      this.host.close(id)
+    }
+  }
+
+  /** A client that is served may write another key, as `BLMOVE` does, which the loop then reaches too. */
+  private serveBlocked(): void {
+    const { blocked } = this.server
+    for (const [waiters, key] of blocked.ready) {
+      blocked.ready.delete(waiters)
+      for (const client of waiters) {
+        if (!client.db.table.entries.has(key)) break
+        const text = this.runAsUnit(client, () => blocked.find(client)!.wait.retry(key))
+        if (typeof text === "string") this.server.unblock(client, { kind: "encoded", text })
+      }
+    }
+  }
+}
+
+export const createEngine = (options: EngineOptions): Engine => new Executor(options)

@@ -1,0 +1,99 @@
+import { type Args, type Command, Wait } from "../commands/Command.ts"
+import { commands, nameOfUnknown } from "../commands/Table.ts"
+import { Keyspace } from "../keyspace/Keyspace.ts"
+import type { Request } from "../protocol/Bytes.ts"
+import { minChangeLimitBytes } from "../protocol/Limits.ts"
+import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
+import { ScriptRunner } from "../scripting/ScriptRunner.ts"
+import { BlockedClients } from "./BlockedClients.ts"
+import type { Client } from "./Client.ts"
+import type { EngineOptions, EngineStats } from "./Engine.ts"
+import { MemoryLimit } from "./MemoryLimit.ts"
+import { Subscriptions } from "./Subscriptions.ts"
+import { TimeLimit } from "./TimeLimit.ts"
+import { Watches } from "./Watches.ts"
+
+export const defaultTimeLimitMs = 5000
+
+const maxLoggedNames = 100
+
+/** What the commands of all clients share. */
+export class ServerState {
+  readonly options: EngineOptions
+  readonly commands: ReadonlyArray<Command> = commands
+  readonly keyspace: Keyspace
+  readonly timeLimit: TimeLimit
+  readonly memory: MemoryLimit = new MemoryLimit(this)
+  readonly scripts: ScriptRunner
+  readonly subscriptions: Subscriptions
+  readonly watches: Watches = new Watches()
+  readonly blocked: BlockedClients = new BlockedClients()
+  readonly clients: Map<number, Client> = new Map()
+  readonly changedClients: Set<number> = new Set()
+  /** The clients that are disconnected when the running request has been answered. */
+  readonly closing: Set<Client> = new Set()
+  /** A random index below `size`. */
+  readonly pick: (size: number) => number
+  /** When the first client connected. */
+  servingSince: number | undefined
+  private commandCount = 0
+  private readonly loggedNames = new Set<string>()
+
+  constructor(options: EngineOptions) {
+    const { monotonicMs = () => performance.now(), random = Math.random, timeLimitMs = defaultTimeLimitMs } = options
+    this.options = options
+    this.pick = (size) => Math.floor(random() * size)
+    this.keyspace = new Keyspace(Math.max(options.maxMemory, minChangeLimitBytes))
+    this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs)
+    this.subscriptions = new Subscriptions(this.timeLimit)
+    this.scripts = new ScriptRunner(this)
+  }
+
+  /** Runs a command whose arity has been checked. */
+  run(client: Client, command: Command, request: Request): Reply | Wait {
+    this.commandCount++
+    try {
+      return command.run(client, request.slice(command.words) as unknown as Args)
+    } catch (error) {
+      if (error instanceof ReplyError) return error
+      throw error
+    }
+  }
+
+  /** Runs a command of a transaction or script, where nothing blocks. */
+  runNested(client: Client, command: Command, request: Request): Reply {
+    this.timeLimit.check()
+    const result = this.run(client, command, request)
+    return !(result instanceof Wait) ? result : result.atOnce === undefined ? nullArray : result.atOnce
+  }
+
+  unblock(client: Client, reply: Reply): void {
+    this.blocked.delete(client)
+    this.changedClients.add(client.id)
+    this.options.host.reply(client.id, encodeReply(reply, client.protocol))
+  }
+
+  logUnknown(request: Request): void {
+    const name = nameOfUnknown(request)
+    if (this.loggedNames.has(name) || this.loggedNames.size >= maxLoggedNames) return
+    this.loggedNames.add(name)
+    this.options.host.log("warning", `A Redis client sent the command ${JSON.stringify(name)}, which distkv lacks.`)
+  }
+
+  /** Counts at most the time for which this engine has served. */
+  secondsSince(time: number): number {
+    return Math.max(Math.floor((this.keyspace.now - Math.max(time, this.servingSince ?? 0)) / 1000), 0)
+  }
+
+  stats(): EngineStats {
+    return {
+      keys: this.keyspace.databases.reduce((sum, db) => sum + db.table.entries.size, 0),
+      usedMemory: this.keyspace.usedMemory,
+      clients: this.clients.size,
+      blockedClients: this.blocked.size,
+      commands: this.commandCount,
+      expiredKeys: this.keyspace.expiredKeys,
+      evictedKeys: this.memory.evictedKeys
+    }
+  }
+}

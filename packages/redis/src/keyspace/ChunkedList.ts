@@ -1,0 +1,122 @@
+const maxChunkSize = 512
+
+type Place = readonly [chunk: number, offset: number]
+
+/** The number of leading items that satisfy a test, which all later items fail. */
+const bisect = <Item>(items: ReadonlyArray<Item>, isBefore: (item: Item) => boolean): number => {
+  let low = 0
+  for (let high = items.length; low < high;) {
+    const middle = (low + high) >>> 1
+    if (isBefore(items[middle]!)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/**
+ * An array in which inserting and removing is cheap at any place, because it is kept in chunks. It holds lists and
+ * streams, and the order of scores and of deadlines. Finding an index walks over the chunks from the nearer end.
+ */
+export class ChunkedList<Item> {
+  size = 0
+  /** There is always a chunk, and only a sole chunk can be empty. */
+  private readonly chunks: Array<Array<Item>> = [[]]
+
+  at(index: number): Item | undefined {
+    if (index < 0 || index >= this.size) return undefined
+    const [chunk, offset] = this.locate(index)
+    return this.chunks[chunk]![offset]
+  }
+
+  /** The items from `start` up to, but without, `end`. */
+  slice(start: number = 0, end: number = this.size): Array<Item> {
+    const items = new Array<Item>(Math.max(Math.min(end, this.size) - start, 0))
+    if (items.length === 0) return items
+    for (let [chunk, offset] = this.locate(start), i = 0; i < items.length; chunk++, offset = 0) {
+      const source = this.chunks[chunk]!
+      while (offset < source.length && i < items.length) items[i++] = source[offset++]!
+    }
+    return items
+  }
+
+  /** The first `count` indexes of an item among the first `within` items, as seen from one end. */
+  indexesOf(item: Item, backwards: boolean, count: number, within: number = Infinity): Array<number> {
+    const found: Array<number> = []
+    for (let n = 0, seen = 0; n < this.chunks.length; n++) {
+      const chunk = this.chunks[backwards ? this.chunks.length - 1 - n : n]!
+      for (let i = 0; i < chunk.length; i++, seen++) {
+        if (found.length >= count || seen >= within) return found
+        if (chunk[backwards ? chunk.length - 1 - i : i] === item) found.push(backwards ? this.size - 1 - seen : seen)
+      }
+    }
+    return found
+  }
+
+  insert(index: number, item: Item): void {
+    this.insertAt(this.locate(index), item)
+  }
+
+  /** Returns the removed items. They must all be there. */
+  remove(index: number, count: number): Array<Item> {
+    const removed = this.removeAt(this.locate(index), count)
+    while (removed.length < count) removed.push(...this.removeAt(this.locate(index), count - removed.length))
+    return removed
+  }
+
+  /** In a sorted list: the number of items before a point. */
+  countBefore(isBefore: (item: Item) => boolean): number {
+    const [chunk, offset] = this.search(isBefore)
+    let count = offset
+    for (let i = 0; i < chunk; i++) count += this.chunks[i]!.length
+    return count
+  }
+
+  insertSorted(item: Item, precedes: (a: Item, b: Item) => boolean): void {
+    this.insertAt(this.search((other) => precedes(other, item)), item)
+  }
+
+  /** The item must be there. */
+  removeSorted(item: Item, precedes: (a: Item, b: Item) => boolean): void {
+    this.removeAt(this.search((other) => precedes(other, item)), 1)
+  }
+
+  private search(isBefore: (item: Item) => boolean): Place {
+    const last = this.chunks.length - 1
+    const chunk = last === 0 ? 0 : Math.min(bisect(this.chunks, (items) => isBefore(items[items.length - 1]!)), last)
+    return [chunk, bisect(this.chunks[chunk]!, isBefore)]
+  }
+
+  private locate(index: number): Place {
+    const { chunks } = this
+    let chunk = 0
+    let start = 0
+    if (index < this.size / 2) {
+      while (start + chunks[chunk]!.length <= index) start += chunks[chunk++]!.length
+    } else {
+      chunk = chunks.length - 1
+      start = this.size - chunks[chunk]!.length
+      while (start > index) start -= chunks[--chunk]!.length
+    }
+    return [chunk, index - start]
+  }
+
+  private insertAt([chunk, offset]: Place, item: Item): void {
+    const items = this.chunks[chunk]!
+    if (offset === items.length) items.push(item)
+    else items.splice(offset, 0, item)
+    this.size++
+    if (items.length > maxChunkSize) this.chunks.splice(chunk + 1, 0, items.splice(maxChunkSize / 2))
+  }
+
+  /** Removes items from one chunk, which takes in the next one if both are small. */
+  private removeAt([chunk, offset]: Place, count: number): Array<Item> {
+    const items = this.chunks[chunk]!
+    const removed = items.splice(offset, count)
+    this.size -= removed.length
+    if (items.length === 0 && this.size > 0) this.chunks.splice(chunk, 1)
+    else if (items.length + (this.chunks[chunk + 1]?.length ?? Infinity) < maxChunkSize / 2) {
+      items.push(...this.chunks.splice(chunk + 1, 1)[0]!)
+    }
+    return removed
+  }
+}

@@ -1,0 +1,75 @@
+import type { Bytes } from "../protocol/Bytes.ts"
+import { ReplyError } from "../protocol/Reply.ts"
+import { type Effect, noDeadline } from "./Effect.ts"
+import type { Keyspace } from "./Keyspace.ts"
+import { type Entry, KeyTable } from "./KeyTable.ts"
+import { type TypeName, typeOf, type ValueTypes } from "./Values.ts"
+
+export const wrongType = (): never => {
+  throw new ReplyError("WRONGTYPE Operation against a key holding the wrong kind of value")
+}
+
+/** One of the numbered databases, as commands see it. A command looks a key up before it changes it. */
+export class Database {
+  readonly index: number
+  table: KeyTable = new KeyTable()
+  private readonly keyspace: Keyspace
+
+  constructor(keyspace: Keyspace, index: number) {
+    this.keyspace = keyspace
+    this.index = index
+  }
+
+  /**
+   * Finds a key, without counting that as a use. An expired key is deleted by an effect, so that it cannot return under
+   * an owner with a slower clock.
+   */
+  peek(key: Bytes): Entry | undefined {
+    const entry = this.table.entries.get(key)
+    if (entry === undefined || !this.isExpired(entry)) return entry
+    this.change(["delete", key])
+    this.keyspace.expiredKeys++
+    return undefined
+  }
+
+  isExpired({ deadline }: Entry): boolean {
+    return deadline !== noDeadline && deadline < this.keyspace.now
+  }
+
+  has(key: Bytes): boolean {
+    return this.peek(key) !== undefined
+  }
+
+  find(key: Bytes): Entry | undefined {
+    const entry = this.peek(key)
+    if (entry !== undefined) entry.usedAt = this.keyspace.now
+    return entry
+  }
+
+  /** The value of a key. Throws `WRONGTYPE` if it has another type. */
+  get<Type extends TypeName>(key: Bytes, type: Type): ValueTypes[Type] | undefined {
+    const value = this.find(key)?.value
+    return value === undefined || typeOf(value) === type ? value as ValueTypes[Type] | undefined : wrongType()
+  }
+
+  /** The value of a key, if it has this type. */
+  getIf<Type extends TypeName>(key: Bytes, type: Type): ValueTypes[Type] | undefined {
+    const value = this.find(key)?.value
+    return value !== undefined && typeOf(value) === type ? value as ValueTypes[Type] : undefined
+  }
+
+  sizeOf(key: Bytes, type: Exclude<TypeName, "string">): number {
+    return this.get(key, type)?.size ?? 0
+  }
+
+  change(effect: Effect): void {
+    this.keyspace.change(this, effect)
+  }
+
+  /** Returns whether the key was there. */
+  delete(key: Bytes): boolean {
+    if (!this.has(key)) return false
+    this.change(["delete", key])
+    return true
+  }
+}

@@ -1,0 +1,69 @@
+import type { Bytes } from "../protocol/Bytes.ts"
+import type { StreamId } from "./Values.ts"
+
+/**
+ * A change inside one value. It creates a missing key, and deletes one that it leaves empty, unless that is a string or
+ * a stream. The key keeps its deadline.
+ */
+export type ValueEffect =
+  | readonly [kind: "setString", key: Bytes, value: Bytes]
+  | readonly [kind: "patchString", key: Bytes, offset: number, bytes: Bytes]
+  | readonly [kind: "setField", key: Bytes, field: Bytes, value: Bytes]
+  | readonly [kind: "deleteField", key: Bytes, field: Bytes]
+  | readonly [kind: "addMember", key: Bytes, member: Bytes]
+  | readonly [kind: "deleteMember", key: Bytes, member: Bytes]
+  | readonly [kind: "setScore", key: Bytes, member: Bytes, score: number]
+  | readonly [kind: "deleteScore", key: Bytes, member: Bytes]
+  | readonly [kind: "insertItem", key: Bytes, index: number, item: Bytes]
+  | readonly [kind: "removeItems", key: Bytes, index: number, count: number]
+  | readonly [kind: "appendEntry", key: Bytes, id: StreamId, fields: Array<Bytes>]
+  | readonly [kind: "removeEntries", key: Bytes, index: number, count: number]
+  | readonly [kind: "setHistory", key: Bytes, lastId: StreamId, maxDeletedId: StreamId, added: number]
+
+/**
+ * One small change of a database. Its result depends on neither time nor chance, and the owner and its followers apply
+ * it with the same code. It has nothing to do with the library Effect.
+ */
+export type Effect =
+  | ValueEffect
+  | readonly [kind: "delete", key: Bytes]
+  | readonly [kind: "setDeadline", key: Bytes, deadline: number]
+  | readonly [kind: "rename", key: Bytes, toDatabase: number, toKey: Bytes]
+  | readonly [kind: "flush"]
+  | readonly [kind: "swap", withDatabase: number]
+  | readonly [kind: "addScript", sha: Bytes, source: Bytes]
+  | readonly [kind: "deleteScript", sha: Bytes]
+
+export const deletingKinds: ReadonlySet<Effect[0]> = new Set([
+  "delete",
+  "deleteField",
+  "deleteMember",
+  "deleteScore",
+  "removeItems",
+  "removeEntries"
+])
+
+/** The key whose value or deadline an effect sets. */
+export const writtenKey = (effect: Effect): Bytes | undefined => {
+  switch (effect[0]) {
+    case "delete":
+    case "flush":
+    case "swap":
+    case "addScript":
+    case "deleteScript":
+      return undefined
+    case "rename":
+      return effect[3]
+    default:
+      return effect[1]
+  }
+}
+
+export const noDeadline = 0
+
+/** Effects are damaged, have a newer format, or do not fit the key space. */
+export class InvalidEffects extends Error {}
+
+export const mismatch = (): never => {
+  throw new InvalidEffects("An effect does not fit the key space")
+}

@@ -1,0 +1,29 @@
+export const MiB: number = 1024 * 1024
+
+/** The longest key, value or argument. */
+export const maxStringBytes: number = 64 * MiB
+
+/** A command with a longer reply fails, and its effects are discarded. */
+export const maxReplyBytes: number = 256 * MiB
+
+/** One command, transaction or script may write as much as `maxMemory`, or this if that is less. */
+export const minChangeLimitBytes: number = 256 * MiB
+
+/** The longest inline command. */
+export const maxLineBytes: number = 64 * 1024
+
+/** What one request may contain. */
+export interface RequestLimits {
+  readonly arguments: number
+  readonly argumentBytes: number
+  /** All arguments together. */
+  readonly bytes: number
+}
+
+export const requestLimits: RequestLimits = { arguments: 1024 * 1024, argumentBytes: maxStringBytes, bytes: 128 * MiB }
+
+/** Enough for `AUTH` and `HELLO`. */
+export const limitsBeforeLogin: RequestLimits = { arguments: 10, argumentBytes: 16 * 1024, bytes: 64 * 1024 }
+
+/** Ends a whole command, transaction or script, and discards its effects. A script cannot catch it. */
+export class LimitExceeded extends Error {}

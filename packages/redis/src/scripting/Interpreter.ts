@@ -1,0 +1,80 @@
+import type { TimeLimit } from "../engine/TimeLimit.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import { MiB } from "../protocol/Limits.ts"
+import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
+import { pushArray, readStringField, ResultReader } from "./Conversions.ts"
+import { bit } from "./libraries/Bit.ts"
+import { cjson } from "./libraries/Json.ts"
+import { cmsgpack } from "./libraries/MessagePack.ts"
+import { createRedisLibrary, type ScriptHost } from "./libraries/Redis.ts"
+import { struct } from "./libraries/Struct.ts"
+import { LuaType, registryIndex } from "./LuaApi.ts"
+import { LuaStack } from "./LuaStack.ts"
+import { openSandbox } from "./Sandbox.ts"
+
+export interface Invocation {
+  readonly sha: Bytes
+  readonly source: Bytes
+  readonly keys: ReadonlyArray<Bytes>
+  readonly args: ReadonlyArray<Bytes>
+}
+
+/** Between scripts, the stack holds this handler, and above it the globals. */
+const errorHandlerIndex = 1
+
+/** Runs scripts, and compiles each only once. After any exception but a `ReplyError`, it must not be used again. */
+export class Interpreter {
+  private readonly lua: LuaStack
+  private readonly host: ScriptHost
+  /** The places of the compiled scripts in Lua's registry. */
+  private readonly compiled = new Map<Bytes, number>()
+
+  constructor(host: ScriptHost, timeLimit: TimeLimit, seed: number) {
+    this.host = host
+    this.lua = new LuaStack(timeLimit)
+    openSandbox(this.lua, { bit, cjson, cmsgpack, struct, redis: createRedisLibrary(host) }, seed)
+  }
+
+  /** WebAssembly never gives memory back, so an interpreter that has grown this much should be replaced. */
+  get isOversized(): boolean {
+    return this.lua.instance.memory.length > 64 * MiB
+  }
+
+  compile(sha: Bytes, source: Bytes): number {
+    const { lua } = this
+    const known = this.compiled.get(sha)
+    if (known !== undefined) return known
+    if (!lua.compile(source.replace(/^#![^\n]*/, ""), "@user_script")) {
+      const problem = lua.stringAt(-1)
+      lua.pop()
+      fail(`Error compiling script (new function): ${problem}`)
+    }
+    const place = lua.api.luaL_ref(lua.L, registryIndex)
+    this.compiled.set(sha, place)
+    return place
+  }
+
+  run({ args, keys, sha, source }: Invocation): Reply {
+    const { lua } = this
+    this.setGlobal("KEYS", keys)
+    this.setGlobal("ARGV", args)
+    lua.api.lua_rawgeti(lua.L, registryIndex, this.compile(sha, source))
+    const failed = lua.api.lua_pcall(lua.L, 0, 1, errorHandlerIndex) !== 0
+    const reply = failed ? this.readError(sha) : new ResultReader(lua, this.host.caller.protocol).read(-1)
+    lua.pop()
+    return reply
+  }
+
+  private setGlobal(name: string, items: ReadonlyArray<Bytes>): void {
+    this.lua.push(name)
+    pushArray(this.lua, items, 2)
+    this.lua.storePair()
+  }
+
+  private readError(sha: Bytes): ReplyError {
+    const { lua } = this
+    // Lua gives a string if it could not call the handler.
+    if (lua.typeAt(-1) !== LuaType.table) return new ReplyError(`ERR Error running script ${sha}, ${lua.stringAt(-1)}`)
+    return new ReplyError(`${readStringField(lua, "message")} script: ${sha}, on ${readStringField(lua, "place")}.`)
+  }
+}

@@ -12,7 +12,7 @@ import {
   StorageFailed,
   Transport
 } from "@distkv/core"
-import { formatHostPort, maxTimerMs } from "@distkv/core/internal"
+import { formatHostPort, maxTimerMs, MemberLanes } from "@distkv/core/internal"
 import { type Config, Context, Effect, Layer, Queue, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { hostname } from "node:os"
@@ -186,7 +186,8 @@ const openTransport = Effect.fnUntraced(function*(
     receive,
     (id, done) => reach(parts, links, id, done),
     counters,
-    log
+    log,
+    (yield* MemberLanes) ?? undefined
   )
   let meetings: SshMeetings | undefined
   const acceptor = makeAcceptor(parts, links, (channel, { publicKey }) => meetings?.serve(channel, publicKey))

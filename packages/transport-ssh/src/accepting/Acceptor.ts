@@ -25,6 +25,7 @@ import {
   type LaneName,
   meetingSubsystem,
   raftLane,
+  serviceLane,
   sshIdent,
   sshUser
 } from "../wire/SshWire.ts"
@@ -253,8 +254,10 @@ export class Acceptor {
       reject?.()
     }
     connection.on("tcpip", (accept, reject, info) => {
-      const name = [raftLane, bulkLane].find(({ host, port }) => info.destIP === host && info.destPort === port)?.host
+      const lanes = [raftLane, bulkLane, serviceLane]
+      const name = lanes.find(({ host, port }) => info.destIP === host && info.destPort === port)?.host
       if (name === undefined) return refuse(reject, "forwarding")
+      if (name === "service" && this.events.connection.takeLane === undefined) return reject()
       if (peer.hasLane(name)) return refuse(reject, `a second ${name} channel`)
       this.use(peer, name, accept())
     })

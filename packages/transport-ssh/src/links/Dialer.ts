@@ -11,7 +11,7 @@ import type { Purpose } from "../wire/Hello.ts"
 import { filterMessages } from "../wire/MessageFilter.ts"
 import { acceptLargePackets, useFastCipher } from "../wire/PacketCipher.ts"
 import { type ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
-import { algorithms, bulkLane, controlSubsystem, raftLane, sshIdent, sshUser } from "../wire/SshWire.ts"
+import { algorithms, bulkLane, controlSubsystem, raftLane, serviceLane, sshIdent, sshUser } from "../wire/SshWire.ts"
 import { Login } from "./Login.ts"
 
 export interface LoginRequest {
@@ -49,7 +49,7 @@ const explain = (error: Error & ClientErrorExtensions, ownLine: string): string 
     ? `it does not accept this node's key; add this line to its authorized.keys: ${ownLine}`
     : error.message
 
-const openLanes = (client: ssh2.Client, connection: PeerConnection, purpose: Purpose): void => {
+const openLanes = (client: ssh2.Client, connection: PeerConnection, { events, purpose }: DialRequest): void => {
   const opened = (name: "raft" | "control") => (error: Error | undefined, channel: ssh2.ClientChannel) => {
     if (error === undefined) connection.attach(name, channel)
     else connection.close(`its ${name} channel did not open: ${error.message}`)
@@ -57,10 +57,12 @@ const openLanes = (client: ssh2.Client, connection: PeerConnection, purpose: Pur
   try {
     if (purpose === "link") {
       client.forwardOut("raft", 0, raftLane.host, raftLane.port, opened("raft"))
-      // The link works without this lane, which older versions do not have.
-      client.forwardOut("bulk", 0, bulkLane.host, bulkLane.port, (error, channel) => {
-        if (error === undefined) connection.attach("bulk", channel)
-      })
+      // The link works without these lanes, which older versions do not have.
+      for (const { host, port } of events.takeLane === undefined ? [bulkLane] : [bulkLane, serviceLane]) {
+        client.forwardOut(host, 0, host, port, (error, channel) => {
+          if (error === undefined) connection.attach(host, channel)
+        })
+      }
     }
     client.subsys(controlSubsystem, opened("control"))
   } catch (cause) {
@@ -144,6 +146,6 @@ export const dial = (request: DialRequest): () => void =>
     const end = { socket, end: () => void client.end(), rekey: null, takesLargePackets: acceptLargePackets(client) }
     const connection = new PeerConnection(end, key, request.purpose, request.events)
     request.connected(connection)
-    openLanes(client, connection, request.purpose)
+    openLanes(client, connection, request)
     return (reason) => connection.destroy(reason)
   })

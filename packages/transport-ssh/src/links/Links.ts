@@ -28,7 +28,7 @@ import {
   type PeerTraffic,
   SharedEncoding
 } from "@distkv/core"
-import { findMember, needsLink } from "@distkv/core/internal"
+import { findMember, needsLink, type TakeLane } from "@distkv/core/internal"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
 import { isIntroduced } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
@@ -82,7 +82,8 @@ export class Links {
     receive: (envelope: Envelope) => void,
     reach: ReachMember,
     counters: SshCounters,
-    log: Log
+    log: Log,
+    takeLane?: TakeLane
   ) {
     this.settings = settings
     this.identity = identity
@@ -100,7 +101,8 @@ export class Links {
       message: (connection, message, bytes) => this.message(connection, message, bytes),
       malformed: (connection, flaw) => this.malformed(connection, flaw),
       refused: (connection, reason) => this.refused(connection, reason),
-      closed: (connection, reason) => this.closed(connection, reason)
+      closed: (connection, reason) => this.closed(connection, reason),
+      takeLane
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * One authenticated SSH connection, incoming or outgoing: three lanes, their hellos, and the frames that follow.
+ * One authenticated SSH connection, incoming or outgoing: its lanes, their hellos, and the frames that follow.
  *
  * A violation of the protocol closes this connection only. Nothing is passed on after the close, so frames of a
  * replaced connection are discarded.
@@ -15,7 +15,7 @@ import {
   type PeerStanding,
   removedNotice
 } from "@distkv/core"
-import { describeThrown } from "@distkv/core/internal"
+import { describeThrown, type LaneReceiver, type TakeLane } from "@distkv/core/internal"
 import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import { sourceAddress } from "../accepting/LoginLimiter.ts"
@@ -45,6 +45,8 @@ export interface ConnectionEvents {
   readonly malformed: (connection: PeerConnection, flaw: string) => void
   readonly refused: (connection: PeerConnection, reason: string) => void
   readonly closed: (connection: PeerConnection, reason: string) => void
+  /** Absent unless the node has `MemberLanes`. */
+  readonly takeLane?: TakeLane | undefined
 }
 
 /** A closed connection's socket is destroyed after this time, in milliseconds. */
@@ -69,6 +71,7 @@ export class PeerConnection {
   private readonly end: SshEnd
   private readonly events: ConnectionEvents
   private readonly lanes: Readonly<Record<LaneName, Lane>>
+  private service: LaneReceiver | undefined
   private quietMs = 0
   private sentBytes = 0
   private heardBytes = 0
@@ -82,7 +85,12 @@ export class PeerConnection {
     this.dialled = dialled !== null
     this.purpose = dialled ?? "link"
     this.events = events
-    this.lanes = { raft: this.makeLane("raft"), control: this.makeLane("control"), bulk: this.makeLane("bulk") }
+    this.lanes = {
+      raft: this.makeLane("raft"),
+      control: this.makeLane("control"),
+      bulk: this.makeLane("bulk"),
+      service: this.makeLane("service")
+    }
     end.socket.once("close", () => this.lost("the connection was lost"))
   }
 
@@ -223,6 +231,8 @@ export class PeerConnection {
     this.lanes.raft.drop()
     this.lanes.control.drop()
     this.lanes.bulk.drop()
+    this.lanes.service.drop()
+    this.service?.closed()
     this.events.closed(this, reason)
   }
 
@@ -249,6 +259,7 @@ export class PeerConnection {
   private take(name: LaneName, kind: number, body: Uint8Array): void {
     if (kind === frameKind.hello) this.takeHello(name, body)
     else if (!this.lanes[name].hasHello) this.fault("it sent data before its hello")
+    else if (kind === frameKind.message && name === "service") this.service?.receive(body)
     else if (kind === frameKind.message) this.takeMessage(name, body)
     else if (kind !== frameKind.ping || name !== "raft") this.fault(`an unknown frame of kind ${kind}`)
   }
@@ -269,10 +280,22 @@ export class PeerConnection {
     this.lanes[name].hasHello = true
     this.lanes[name].reader.limit = maxFrameBytes
     if ((sent.features & largePackets) !== 0n) this.lanes[name].useLargePackets()
+    if (name === "service" && this.purpose === "link") {
+      this.service ??= this.events.takeLane?.(nodeId, (frame) => this.sendToService(frame))
+    }
     const { control, raft } = this.lanes
     if (this.established || !control.hasHello || (this.purpose === "link" && !raft.hasHello)) return
     this.established = true
     this.events.established(this)
+  }
+
+  /** These frames do not count as `buffered`, so they never make a message of Raft drop. */
+  private sendToService(frame: Uint8Array): void {
+    if (this.closed) return
+    this.end.socket.cork()
+    this.push("service", frame)
+    this.lanes.service.flush()
+    this.end.socket.uncork()
   }
 
   private takeMessage(name: LaneName, body: Uint8Array): void {

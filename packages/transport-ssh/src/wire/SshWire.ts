@@ -15,6 +15,9 @@ export const raftLane = { host: "raft", port: 1 } as const
 /** The reserved name of the lane for bulk data. Older versions refuse it, and the link then works without it. */
 export const bulkLane = { host: "bulk", port: 1 } as const
 
+/** The lane of `MemberLanes`. A node without that service neither opens nor accepts it, and the link works without. */
+export const serviceLane = { host: "service", port: 1 } as const
+
 /** Clients reach the HTTP interface under this reserved name: `ssh -L 11000:http:80`. */
 export const httpLane = { host: "http", port: 80 } as const
 
@@ -57,4 +60,4 @@ export const largePacketBytes: number = 256 * 1024
 export const largePackets: bigint = 1n << 32n
 
 /** The lanes of a connection. */
-export type LaneName = "raft" | "control" | "bulk"
+export type LaneName = "raft" | "control" | "bulk" | "service"

@@ -10,8 +10,10 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, write
 import { dirname, join, relative, sep } from "node:path"
 import { readArguments } from "./arguments.mjs"
 import { copyDeclarations } from "./bundling/declarations.mjs"
+import { collectLicences } from "./bundling/licences.mjs"
 import { checkNode } from "./bundling/nodeVersion.mjs"
 import { bundleAdapters, bundlePromises } from "./bundling/promises.mjs"
+import { luaFile, threadProgramModule } from "./bundling/redis.mjs"
 import { pageModule } from "./dashboard.mjs"
 import { manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
 
@@ -51,7 +53,7 @@ const toRelative = (specifier, file) => {
 /** The modules of the program and of the Promise API are left out, since bundles contain them. @param {string} path */
 const isPublished = (path) =>
   !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/](promises|adapters)\./
-    .test(path)
+    .test(path) && !/[\\/]dist[\\/]register\./.test(path)
 
 const assemble = () => {
   for (const { folder, path } of packages) {
@@ -100,6 +102,10 @@ try {
 const page = join(root, "packages", "server", "dist", "http", "routes", "DashboardPage.js")
 if (!existsSync(page)) throw new Error(`${page} was not built, so the dashboard cannot be put in its place`)
 writeFileSync(page, await pageModule())
+const program = join(root, "packages", "redis", "dist", "execution", "ThreadProgram.js")
+if (!existsSync(program)) throw new Error(`${program} was not built, so Redis' thread cannot be put in its place`)
+writeFileSync(program, await threadProgramModule())
+writeFileSync(join(dirname(program), "LICENSES.txt"), collectLicences([], [luaFile]))
 assemble()
 guardNodeEntries()
 await bundlePromises(join(dist, "promises"))

@@ -11,6 +11,7 @@ import { dirname, join, resolve } from "node:path"
 import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
 import { collectLicences } from "./bundling/licences.mjs"
+import { luaFile, redisThread } from "./bundling/redis.mjs"
 import { pageModule } from "./dashboard.mjs"
 
 const server = join(dirname(fileURLToPath(import.meta.url)), "..", "packages", "server")
@@ -41,7 +42,10 @@ const { output } = await build({
   input: { program: join(server, "src", "main.ts") },
   platform: "node",
   external: ["lmdb", "ssh2"],
-  plugins: [{ name: "dashboard", load: { filter: { id: /[\\/]DashboardPage\.ts$/ }, handler: pageModule } }],
+  plugins: [
+    { name: "dashboard", load: { filter: { id: /[\\/]DashboardPage\.ts$/ }, handler: pageModule } },
+    redisThread
+  ],
   logLevel: "warn",
   output: {
     dir: building,
@@ -51,7 +55,7 @@ const { output } = await build({
     chunkFileNames: "[name]-[hash].mjs"
   }
 })
-writeFileSync(join(building, "LICENSES.txt"), collectLicences(output))
+writeFileSync(join(building, "LICENSES.txt"), collectLicences(output, [luaFile]))
 // The entry is removed first and written last, so that a concurrent start finds a complete bundle or none.
 rmSync(entry, { force: true })
 replaceChunks()

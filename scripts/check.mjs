@@ -143,6 +143,13 @@ if (chosen.some(({ name }) => name === "tests") && spawnSync("promtool", ["--ver
       "syntax of the Grafana board's queries. promtool comes with Prometheus; `bash .ci/run` fetches it."
   )
 }
+const readRedisVersion = () => String(spawnSync("redis-server", ["--version"]).stdout)
+if (chosen.some(({ name }) => name === "tests") && !readRedisVersion().includes("v=7.0.15 ")) {
+  console.log(
+    "\nSkipped, because redis-server 7.0.15 is not on the PATH: the comparisons with Redis. On Debian 12 and " +
+      "Ubuntu 24.04, `bash .ci/run` fetches it."
+  )
+}
 console.log(
   `\nPassed: ${chosen.map(({ name }) => name).join(", ")} (${((performance.now() - began) / 1000).toFixed(0)} s)`
 )

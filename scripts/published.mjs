@@ -121,7 +121,7 @@ export const publishedManifest = (
 /** The manifest of `@distkv/promises`. The one in its folder describes the sources, which are not published. */
 export const describePromises = () => {
   const { dependencies = {}, engines, exports = {}, license, optionalDependencies, version } = manifestIn(root)
-  const [entry, adapters] = ["./promises", "./adapters"].map((path) =>
+  const [entry, adapters, register] = ["./promises", "./adapters", "./register"].map((path) =>
     JSON.parse(JSON.stringify(exports[path]).replaceAll("dist/promises/", "dist/"))
   )
   return {
@@ -134,7 +134,7 @@ export const describePromises = () => {
     sideEffects: false,
     main: entry.default.default,
     types: entry.default.types,
-    exports: { ".": entry, "./adapters": adapters, "./package.json": "./package.json" },
+    exports: { ".": entry, "./adapters": adapters, "./register": register, "./package.json": "./package.json" },
     typesVersions: { "*": { adapters: [adapters.default.types] } },
     engines,
     dependencies: { lmdb: dependencies["lmdb"] },

@@ -5,6 +5,9 @@ export default defineConfig({
     name: "redis",
     include: ["test/**/*.test.ts"],
     maxWorkers: 3,
+    // The files share processes, and Node loads the sources itself: loading takes longer than most tests.
+    isolate: false,
+    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
     testTimeout: 30_000
   }
 })

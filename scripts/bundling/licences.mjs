@@ -3,11 +3,12 @@ import { join } from "node:path"
 
 /**
  * The licences of all packages that have code in these chunks, as one text.
- * @param {import("rolldown").RolldownOutput["output"]} output
+ * @param {ReadonlyArray<import("rolldown").RolldownOutput["output"][number]>} output
+ * @param {ReadonlyArray<string>} embedded Other files whose content is in them.
  */
-export const collectLicences = (output) => {
+export const collectLicences = (output, embedded = []) => {
   const folders = new Set(
-    output.flatMap((chunk) => "moduleIds" in chunk ? chunk.moduleIds : []).flatMap((module) =>
+    output.flatMap((chunk) => "moduleIds" in chunk ? chunk.moduleIds : []).concat(embedded).flatMap((module) =>
       /^[^\0]*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/.exec(module) ?? []
     )
   )

@@ -12,11 +12,13 @@ import { pageModule } from "../dashboard.mjs"
 import { root } from "../published.mjs"
 import { collectLicences } from "./licences.mjs"
 import { checkNode, neededNode } from "./nodeVersion.mjs"
+import { luaFile, redisThread } from "./redis.mjs"
 import { realGlobals, standIns } from "./standIns.mjs"
 import { nameNativeFolders } from "./tracing.mjs"
 
 const sources = join(root, "packages", "promises", "src")
 const threadMain = join(root, "packages", "server", "src", "thread", "NodeThreadMain.ts")
+const registering = join(sources, "starting", "Register.ts")
 
 const sourceMapComment = /^\/\/# sourceMappingURL=.*\s*$(?![^])/m
 
@@ -77,7 +79,7 @@ const withInput = (input, plugins) => ({
   platform: "node",
   // Otherwise shared code may move into the entry of the thread, which starts a node when it is loaded.
   preserveEntrySignatures: "strict",
-  plugins: [standIns, ...plugins],
+  plugins: [standIns, redisThread, ...plugins],
   transform: { define: { "import.meta.env": "undefined" }, inject: realGlobals, target: `node${neededNode}` },
   treeshake: { moduleSideEffects: (id, isExternal) => isExternal ? !isBuiltin(id) : undefined },
   logLevel: "warn"
@@ -106,7 +108,7 @@ export const bundlePromises = async (directory) => {
   const parts = new Map(listParts().map(({ code, name }) => [name, code]))
   const input = Object.fromEntries(Array.from(parts.keys(), (name) => [name, `\0part:${name}`]))
   const { output } = await build({
-    ...withInput({ ...input, index: join(sources, "index.ts"), NodeThreadMain: threadMain }, [
+    ...withInput({ ...input, index: join(sources, "index.ts"), NodeThreadMain: threadMain, registering }, [
       dashboard,
       replaceModule(/[\\/]EmbeddedEntry\.ts$/, text),
       {
@@ -134,8 +136,11 @@ export const bundlePromises = async (directory) => {
   const exports = chunks.filter(({ isEntry, name }) => isEntry && parts.has(name))
     .map(({ exports, fileName }) => `export { ${exports.join(", ")} } from "./${fileName}"\n`)
   writeFileSync(join(directory, "index.mjs"), exports.join(""))
-  writeFileSync(join(directory, "package.json"), `${JSON.stringify({ type: "commonjs", sideEffects: false })}\n`)
-  writeFileSync(join(directory, "LICENSES.txt"), collectLicences(output))
+  writeFileSync(join(directory, "register.mjs"), 'import { register } from "./registering.js"\n\nawait register()\n')
+  writeFileSync(join(directory, "register.d.mts"), "export {}\n")
+  const manifest = { type: "commonjs", sideEffects: ["./register.mjs"] }
+  writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest)}\n`)
+  writeFileSync(join(directory, "LICENSES.txt"), collectLicences(output, [luaFile]))
 }
 
 /**

@@ -30,6 +30,10 @@ export const targets: ReadonlyArray<Target> = [
   target("peers", "core", "Peers.ts", 4096, "the messages between nodes, and the commands that they forward"),
   target("snapshots", "core", "Snapshots.ts", 8192, "snapshots and backups, read, installed and restored"),
   target("bucket", "core", "Bucket.ts", 4096, "the records of a bucket"),
+  target("redis-requests", "redis", "Requests.ts", 4096, "Redis' protocol, and the commands behind it"),
+  target("redis-effects", "redis", "Effects.ts", 4096, "the effects of Redis' commands"),
+  target("redis-lua", "redis", "Lua.ts", 4096, "the libraries of Lua scripts"),
+  target("redis-journal", "redis", "Journal.ts", 4096, "the log and the image of Redis' keys"),
   target("etcd-file", "server", "EtcdFile.ts", 8192, "the file of restore --from-etcd")
 ]
 

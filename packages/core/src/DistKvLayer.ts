@@ -27,6 +27,7 @@ import * as Replica from "./replicas/Replica.ts"
 import { resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { warnOfUnknownOptions } from "./requests/Warnings.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
+import { ReadRedisStatus } from "./service/ReadRedisStatus.ts"
 import * as Service from "./service/Service.ts"
 
 const make = Effect.fnUntraced(function*(
@@ -50,7 +51,7 @@ const make = Effect.fnUntraced(function*(
   const node = yield* RaftNode.make(isDeferred ? { ...settings, start: "await" } : settings, replica, backup?.permit)
   const bucket = backup === null ? null : yield* backup.start(node)
   if (isDeferred) yield* Effect.forkScoped(Effect.annotateLogs(bucket!.bootstrap, "node", node.state.id))
-  const service = Service.make(node)
+  const service = Service.make(node, yield* ReadRedisStatus)
   if (node.state.replica !== null) yield* Replica.start(node, node.state.replica, bucket)
   else if (typeof settings.start === "object") {
     // Its outcome is logged, and `status` shows whether the node is a member.

@@ -61,6 +61,25 @@ export interface Status {
   readonly replica?: ReplicaStatus | undefined
   /** Absent unless the node has the option `backup`. */
   readonly backup?: BackupStatus | undefined
+  /** Absent unless the node has the option `redis`. */
+  readonly redis?: RedisStatus | undefined
+}
+
+/** Redis' protocol on one node. */
+export interface RedisStatus {
+  /** The URL for Redis' clients on this node's machine. */
+  readonly url: string
+  /** The node that executes the commands; null while this node is connected to none. */
+  readonly owner: string | null
+  /** Why there is no owner, or why this node could not become it; null if all is well. */
+  readonly problem: string | null
+  /** The keys in this node's memory, and their size in bytes. Null unless the node is or was a voter. */
+  readonly keys: number | null
+  readonly usedMemory: number | null
+  readonly maxMemory: number
+  /** The clients of this node, and how many of their commands were answered since its start. */
+  readonly connections: number
+  readonly commands: number
 }
 
 /** How far the continuous backup has come. The leader writes it, so only the leader knows its age. */

@@ -83,7 +83,8 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
 const visits = async (directory: string, without?: string): Promise<string> => {
   fs.writeFileSync(path.join(directory, "main.ts"), guideExample())
   const entries = fs.readdirSync(path.join(root, "packages/distkv/src")).map((file) => path.basename(file, ".ts"))
-    .filter((entry) => entry !== without)
+    // Importing `register` starts a node.
+    .filter((entry) => entry !== without && entry !== "register")
   const imports = entries.map((entry) => `export * as ${entry} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
   fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
   run(directory, process.execPath, ["entries.ts"])

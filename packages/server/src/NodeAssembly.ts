@@ -7,7 +7,7 @@ import { Effect, Layer } from "effect"
 import type { HttpListener } from "./http/listener/HttpListener.ts"
 import { warnOfFleetingDisk } from "./local/FleetingDisk.ts"
 import { listenLocally } from "./local/LocalListener.ts"
-import { mayBeOutdated, type NodePlan, settingsOf } from "./ServerPlan.ts"
+import { mayBeOutdated, type NodePlan, type ServerPlan, settingsOf } from "./ServerPlan.ts"
 
 export type NodeServices = DistKv | SshTransport
 
@@ -16,8 +16,10 @@ const backupLayer = ({ backup, dataDir }: NodePlan["options"]): Layer.Layer<neve
     Effect.map(Effect.promise(() => import("./backup/BackupLayer.ts")), (code) => code.backupLayer(backup, dataDir))
   )
 
+const redisLayer = Effect.promise(() => import("./redis/RedisLayer.ts"))
+
 export const assembleNode = (
-  { local, options, transport }: NodePlan,
+  { local, operatorToken, options, transport }: NodePlan & Partial<Pick<ServerPlan, "operatorToken">>,
   listener?: HttpListener["Service"]
 ): Layer.Layer<NodeServices, StartError> => {
   const settings = settingsOf(options, listener?.url)
@@ -27,7 +29,7 @@ export const assembleNode = (
   // Replicas that are all on loopback share one machine, as in a first try or a test.
   const mustLast = ephemeral !== true && typeof start === "object" && "peers" in start &&
     !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
-  const node = DistKvLayer(settings).pipe(
+  const store = DistKvLayer(settings).pipe(
     Layer.provide(Layer.succeed(SetsAside, setsAside)),
     Layer.provideMerge(SshTransport.layer({ onTunnel: listener?.tunnel, ...transport })),
     Layer.provide(LmdbStorage.layer({
@@ -39,6 +41,9 @@ export const assembleNode = (
     })),
     Layer.provide(backupLayer(options)),
     Layer.tap(() => mustLast ? warnOfFleetingDisk(options.dataDir) : Effect.void)
+  )
+  const node = (options.redis ?? false) === false ? store : Layer.unwrap(
+    Effect.map(redisLayer, ({ withRedis }) => withRedis<SshTransport>(store, options, operatorToken))
   )
   if (local === undefined) return node
   const facts = { ...local, dataDir: options.dataDir, maxValueBytes: settings.limits?.valueBytes, http: listener }

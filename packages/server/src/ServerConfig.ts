@@ -24,6 +24,18 @@ export interface TlsFiles {
   readonly clientRole?: "read" | "write" | "admin" | undefined
 }
 
+/** The listener and the memory for Redis' protocol. All replicas should have the same `maxMemory` and `policy`. */
+export interface RedisOptions {
+  /** The interface. Any other than loopback needs `tls` or `insecureHttp`, and a token. Default: 127.0.0.1. */
+  readonly host?: string | undefined
+  /** The port, or 0 for any free one. Default: 6379. */
+  readonly port?: number | undefined
+  /** The most memory for Redis' keys, in bytes. Default: 256 MiB. */
+  readonly maxMemory?: number | undefined
+  /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
+  readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
+}
+
 /** `ServerOptions` with a value for each field. */
 export interface ServerConfig {
   /** The data directory, which holds the node's keys, identity, log and state. */
@@ -91,6 +103,8 @@ export interface ServerOptions
   readonly etcd?: boolean | undefined
   /** The pause between the progress messages of etcd's watches with `progress_notify`. Default: 10 minutes. */
   readonly etcdProgressInterval?: DurationInput | undefined
+  /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
+  readonly redis?: boolean | RedisOptions | undefined
   /** Time-outs, sizes and numbers of HTTP connections. */
   readonly httpLimits?: HttpLimits | undefined
   /** Create a new cluster with this node as its only member. Ignored once the node is a member. */

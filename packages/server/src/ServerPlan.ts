@@ -5,10 +5,12 @@ import type { SshTransportOptions } from "@distkv/transport-ssh"
 import { chooseListener, readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
 import { resolve } from "node:path"
+import { drawPorts } from "./FreePorts.ts"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 import { etcdValueBytes } from "./HttpSettings.ts"
 import type { LocalOptions } from "./local/LocalListener.ts"
 import { chooseOperatorToken } from "./OperatorFiles.ts"
+import { planRedis } from "./redis/RedisSettings.ts"
 import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 
 /** Options that can be combined, with the contents of their files. A file is read once, since it may be a pipe. */
@@ -132,14 +134,18 @@ export const planNode = Effect.fnUntraced(function*(
     const message = `to listen on all interfaces (${host}), set advertise, or start with peers or join`
     return yield* new InvalidRequest({ message })
   }
-  return { options, transport, secrets }
+  const redis = yield* planRedis(options)
+  if (redis?.port !== 0 || !mayBeOutdated({ options, transport })) return { options, transport, secrets }
+  // The node that follows an outdated one must have the same URL.
+  const [port] = (yield* drawPorts(redis.host, 1)) ?? [0]
+  return { options: { ...options, redis: { ...redis, port } }, transport, secrets }
 })
 
 export const planServer = Effect.fnUntraced(function*(
   asked: ServerOptions
 ): Effect.fn.Return<ServerPlan, InvalidRequest> {
-  const options = fixPaths(asked)
-  const { secrets, transport } = yield* planNode(options)
+  const { options: planned, secrets, transport } = yield* planNode(asked)
+  const options: ServerOptions = planned
   const operatorToken = yield* chooseOperatorToken(options.operatorTokenFile, secrets)
   return { options, http: yield* httpOptionsOf(options), transport, operatorToken }
 })

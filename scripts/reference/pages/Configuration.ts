@@ -109,7 +109,7 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
     introduction,
     "## Options of open",
     "The defaults are those of `open`. [`distkv start`](cli.md#distkv-start) has its own for the directory, the " +
-    "addresses and `--bootstrap`. `open({ memory: true })` takes none of these options.",
+    "addresses and `--bootstrap`. `open({ memory: true })` takes only `redis` of these options.",
     ...[...groups].flatMap(([group, members]) => [
       group === undefined ? "" : `### ${group}`,
       table(["option", "meaning", "default", "flag", "variable"], members.map(({ cells }) => cells))

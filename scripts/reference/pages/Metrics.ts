@@ -18,7 +18,15 @@ const scrapeNode = async (): Promise<string> => {
   const peers = [fill({ id: "n2" })]
   const replica = fill({ missing: [], otherClusters: [] })
   return render(
-    fill({ nodeId: "n1", clusterId: "c", members: peers, ready: { member: true }, replica, backup: fill() }),
+    fill({
+      nodeId: "n1",
+      clusterId: "c",
+      members: peers,
+      ready: { member: true },
+      replica,
+      backup: fill(),
+      redis: fill()
+    }),
     fill({ peers, store: fill() }),
     fill({ outcomes: [["get", [["ok", 1]]]], durations: [["get", fill({ buckets: [] })]] }),
     fill({ loopDelaySeconds: [["0.5", 1]], tls: fill() }),

@@ -202,6 +202,18 @@ const BackupJson = Schema.Struct({
   problem: Schema.NullOr(Schema.String)
 })
 
+/** Redis' protocol on one node. */
+const RedisJson = Schema.Struct({
+  url: Schema.String,
+  owner: Schema.NullOr(Schema.String),
+  problem: Schema.NullOr(Schema.String),
+  keys: Schema.NullOr(Schema.Int),
+  usedMemory: Schema.NullOr(Schema.Int),
+  maxMemory: Schema.Int,
+  connections: Schema.Int,
+  commands: Schema.Int
+})
+
 /** What a replica waits for, and what its cluster has changed by itself. */
 const ReplicaJson = Schema.Struct({
   expect: Schema.NullOr(Schema.Int),
@@ -239,6 +251,8 @@ export const ClusterJson = Schema.Struct({
   replica: Schema.optionalKey(ReplicaJson),
   /** Absent unless the node has a continuous backup. */
   backup: Schema.optionalKey(BackupJson),
+  /** Absent unless the node serves Redis' protocol. */
+  redis: Schema.optionalKey(RedisJson),
   members: Schema.Array(MemberJson)
 })
 export type ClusterJson = typeof ClusterJson.Type

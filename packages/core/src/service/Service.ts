@@ -1,6 +1,6 @@
 /** The `DistKv` service over a running node. */
 import { Effect, Stream } from "effect"
-import type { DistKv } from "../DistKv.ts"
+import type { DistKv, Status } from "../DistKv.ts"
 import type { Shutdown } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import type { ClusterReport } from "../domain/MemberReport.ts"
@@ -76,19 +76,24 @@ const makeNodeCalls = (
 interface Common {
   readonly known: KnownTokens
   readonly reports: LeaderReports
+  readonly readRedis: (() => Status["redis"]) | undefined
 }
 
 /** Makes the service of a running node. */
-export const make = (node: RaftNode): DistKv["Service"] => {
+export const make = (node: RaftNode, readRedis?: Common["readRedis"]): DistKv["Service"] => {
   const calls = new Calls(node)
-  return makeService(node, calls, { known: new KnownTokens(node.state, calls), reports: new LeaderReports(node) })
+  const known = new KnownTokens(node.state, calls)
+  return makeService(node, calls, { known, reports: new LeaderReports(node), readRedis })
 }
 
 const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Service"] => {
   const { state } = node
   const { valueBytes } = state.parts.limits
   const ifOpen = whileOpen(node)
-  const status = (report?: ClusterReport | null) => readStatus(state, node.refusal() !== null, node.isClosing(), report)
+  const status = (report?: ClusterReport | null) => {
+    const redis = common.readRedis?.()
+    return { ...readStatus(state, node.refusal() !== null, node.isClosing(), report), ...(redis && { redis }) }
+  }
   const entryCalls = { ...makeReads(node, calls), ...makeWrites(node, calls, valueBytes) }
   const renewals = makeLeaseQuestions(node, true)
   const leases = makeLeaseCalls(node, calls, renewals)

@@ -80,6 +80,22 @@ export interface Status {
     /** Why this node cannot write the backup, or what it waits for there, and the remedy. */
     readonly problem: string | null
   } | undefined
+  /** Redis' protocol on this node. Absent unless it has the option `redis`. */
+  readonly redis?: {
+    /** The URL for Redis' clients on this node's machine. */
+    readonly url: string
+    /** The node that executes the commands; null while this node is connected to none. */
+    readonly owner: string | null
+    /** Why there is no owner, or why this node could not become it; null if all is well. */
+    readonly problem: string | null
+    /** The keys in this node's memory, and their size in bytes. Null unless the node is or was a voter. */
+    readonly keys: number | null
+    readonly usedMemory: number | null
+    readonly maxMemory: number
+    /** The clients of this node, and how many of their commands were answered since its start. */
+    readonly connections: number
+    readonly commands: number
+  } | undefined
 }
 
 /** The state of a replica, and the changes that its cluster has made by itself. */

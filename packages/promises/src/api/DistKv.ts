@@ -279,6 +279,8 @@ export interface DistKv extends AsyncDisposable {
   readonly stopped: (options?: Keys.Abortable) => Promise<void>
   /** The URL of the HTTP interface and the dashboard; null unless `open` had the option `http`. */
   readonly url: string | null
+  /** The URL for Redis' clients, such as `redis://127.0.0.1:6379`. Absent unless `open` had the option `redis`. */
+  readonly redisUrl?: string
   /**
    * Ends watches, aborts bodies and waits for them, releases locks and leases, and stops the node or the client.
    * Nothing of distkv then keeps the process alive, and calls fail with `Shutdown`.

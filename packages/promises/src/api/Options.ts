@@ -40,9 +40,11 @@ export interface SshOptions {
   readonly knownHostsFile?: string | undefined
 }
 
-/** A cluster of one node that keeps all data in memory and opens no port, for tests and first steps. */
+/** A cluster of one node that keeps all data in memory, for tests and first steps. Only `redis` opens a port. */
 export interface MemoryOptions extends StartOptions {
   readonly memory: true
+  /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
+  readonly redis?: boolean | RedisOptions | undefined
 }
 
 /** An address to listen on. */
@@ -53,7 +55,19 @@ export interface Listen {
   readonly port: number
 }
 
-/** The options of a node's HTTP interface. All others need `http`. */
+/** The listener and the memory for Redis' protocol. All replicas should have the same `maxMemory` and `policy`. */
+export interface RedisOptions {
+  /** The interface. Any other than loopback needs `tls` or `insecureHttp`, and a token. Default: 127.0.0.1. */
+  readonly host?: string | undefined
+  /** The port, or 0 for any free one. Default: 6379. */
+  readonly port?: number | undefined
+  /** The most memory for Redis' keys, in bytes. Default: 256 MiB. */
+  readonly maxMemory?: number | undefined
+  /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
+  readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
+}
+
+/** The options of a node's HTTP interface. Those for TLS and tokens also apply to `redis`; the others need `http`. */
 export interface HttpOptions {
   /** Serve clients, the command line and the dashboard at this address; with true, at 127.0.0.1:11000. Default: no. */
   readonly http?: boolean | Listen | undefined
@@ -153,6 +167,8 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly advertise?: string | undefined
   /** The node's id, set at its first start. Default: a random id. */
   readonly nodeId?: string | undefined
+  /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
+  readonly redis?: boolean | RedisOptions | undefined
   /** Run the node in a worker thread, so that a blocked event loop causes no election. Default: false. */
   readonly thread?: boolean | undefined
   /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */

@@ -45,7 +45,8 @@ export class Attachment {
     const open = (signal: AbortSignal) => Effect.runPromise(dialPatiently, { signal })
     const kv = yield* serviceOverChannels(name, open, Deferred.await(this.#stopped))
     const isEphemeral = this.terms.ephemeral === true
-    return { kv, direct: findCallbacks(kv) ?? null, url: this.#first.http?.url ?? null, isEphemeral }
+    const { http, redisUrl } = this.#first
+    return { kv, direct: findCallbacks(kv) ?? null, url: http?.url ?? null, redisUrl, isEphemeral }
   })
 
   /** Finds the next node, and ends when that has gone. */
@@ -68,11 +69,11 @@ export class Attachment {
     )
   }
 
-  /** If the system has chosen the HTTP port, the node tries to keep it, so that the handles' `url` stays true. */
+  /** If the system has chosen a port, the node tries to keep it, so that the handles' URLs stay true. */
   #run(): Build {
     const { http } = this.terms
     const isChosen = typeof http === "object" && http.port === 0 && this.#failures === 0
-    return this.#directory.run(this.terms, isChosen ? this.#first.http?.port : undefined)
+    return this.#directory.run(this.terms, isChosen ? this.#first.http?.port : undefined, this.#first.redisUrl)
   }
 
   /** A newcomer may have started the node with other options. A handle that is open cannot be refused any more. */

@@ -8,8 +8,8 @@ export interface Directory {
   /** Absolute. */
   readonly path: string
   readonly steps: Awaited<ReturnType<typeof loadAttaching>>
-  /** Starts the node in this process. `port` replaces that of the option `http`. */
-  readonly run: (terms: Terms, port?: number) => Build
+  /** Starts the node in this process. `port` replaces that of the option `http`, and `redisUrl` a port 0 of `redis`. */
+  readonly run: (terms: Terms, port?: number, redisUrl?: string) => Build
 }
 
 /** The error for a user whose options contradict those of the running node. */

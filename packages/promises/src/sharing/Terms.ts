@@ -52,8 +52,9 @@ const normalize = (value: unknown): string | undefined => {
   return Number.isNaN(ms) ? encodeTerms(value as Terms) : String(ms)
 }
 
-const spellOut = ({ http, ...rest }: Terms): object => ({
+const spellOut = ({ http, redis, ...rest }: Terms): object => ({
   ...rest,
+  redis: redis && { host: "127.0.0.1", port: 6379, ...(redis !== true && redis) },
   http: http === true
     ? { host: "127.0.0.1", port: 11_000 }
     : http && { host: http.host ?? "127.0.0.1", port: http.port }
@@ -68,7 +69,7 @@ const findDifference = (given: object, running: object, prefix: string): Differe
   for (const [key, own] of Object.entries(given) as Array<[string, unknown]>) {
     const [name, other] = [prefix + key, Reflect.get(running, key) as unknown]
     if (own === undefined) continue
-    const found = Predicate.isObject(own) && (Predicate.isObject(other) || name !== "http")
+    const found = Predicate.isObject(own) && (Predicate.isObject(other) || (name !== "http" && name !== "redis"))
       ? findDifference(own, Predicate.isObject(other) ? other : {}, `${name}.`)
       : normalize(own) === normalize(other)
       ? undefined

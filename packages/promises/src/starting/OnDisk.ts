@@ -20,10 +20,13 @@ const httpNames: Names<Omit<HttpOptions, "http">> = {
   httpLimits: true
 }
 
+const alsoForRedis: ReadonlySet<string> = new Set(["tls", "insecureHttp", "trustLoopback", "rateLimit"])
+
 const nodeNames: Names<NodeOptions> = {
   ...startNames,
   ...httpNames,
   http: true,
+  redis: true,
   dataDir: true,
   shared: true,
   peers: true,
@@ -69,7 +72,8 @@ const findFlaw = (options: NodeOptions): string | undefined => {
       ? undefined
       : "http must be true, or such as { port: 11000 }"
   }
-  const [name] = Object.entries(options).find(([name, value]) => name in httpNames && value !== undefined) ?? []
+  const needsHttp = (name: string): boolean => name in httpNames && !(options.redis && alsoForRedis.has(name))
+  const [name] = Object.entries(options).find(([name, value]) => needsHttp(name) && value !== undefined) ?? []
   return name === undefined ? undefined : `the option ${name} needs the option http`
 }
 

@@ -1,23 +1,26 @@
 /** `open`. The parts of a node are loaded when it is called, so that a client does not load them. */
+import { loadRedisLayer } from "@distkv/server/internal"
 import { Clock, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { MemoryDistKv } from "../api/MemoryDistKv.ts"
-import type { MemoryOptions, NodeOptions, OpenOptions } from "../api/Options.ts"
+import type { MemoryOptions, NodeOptions, OpenOptions, RedisOptions } from "../api/Options.ts"
 import { toStarted } from "./Embedded.ts"
 import { openOnDisk } from "./OnDisk.ts"
 import { type Build, captureOptions, checkNames, type Names, start, startNames } from "./Start.ts"
 
-const memoryNames: Names<MemoryOptions> = { ...startNames, memory: true }
+const memoryNames: Names<MemoryOptions> = { ...startNames, memory: true, redis: true }
 
-const buildInMemory: Build = Effect.gen(function*() {
-  const { memory } = yield* Effect.promise(() => import("./parts/Memory.ts"))
-  return yield* toStarted(yield* Layer.build(memory), null)
-})
+const buildInMemory = ({ redis = false }: MemoryOptions): Build =>
+  Effect.gen(function*() {
+    const { memory } = yield* Effect.promise(() => import("./parts/Memory.ts"))
+    const node = redis === false ? memory : (yield* Effect.promise(loadRedisLayer)).withRedis(memory, { redis })
+    return yield* toStarted(yield* Layer.build(node), null)
+  })
 
 const openInMemory = async (options: MemoryOptions): Promise<DistKv> => {
   checkNames("a node in memory", options, memoryNames)
   const skipper = new (await import("../time/Skipper.ts")).Skipper()
-  return await start(options, true, Effect.provideService(buildInMemory, Clock.Clock, skipper.steady), skipper)
+  return await start(options, true, Effect.provideService(buildInMemory(options), Clock.Clock, skipper.steady), skipper)
 }
 
 /**
@@ -34,6 +37,13 @@ const openInMemory = async (options: MemoryOptions): Promise<DistKv> => {
  * console.log((await kv.get("greeting"))?.text()) // => hello
  * ```
  */
+export function open(options: MemoryOptions & { readonly redis?: undefined }): Promise<MemoryDistKv>
+export function open(
+  options: MemoryOptions & { readonly redis: true | RedisOptions }
+): Promise<MemoryDistKv & { readonly redisUrl: string }>
+export function open(
+  options: NodeOptions & { readonly redis: true | RedisOptions }
+): Promise<DistKv & { readonly redisUrl: string }>
 export function open(options: MemoryOptions): Promise<MemoryDistKv>
 export function open(options: OpenOptions): Promise<DistKv>
 export async function open(given: OpenOptions): Promise<DistKv> {

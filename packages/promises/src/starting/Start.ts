@@ -38,6 +38,7 @@ export interface Started {
   readonly kv: Service
   readonly direct: Direct | null
   readonly url: string | null
+  readonly redisUrl?: string | undefined
   /** Absent if the store can have no other handle. */
   readonly storeName?: StoreName
   /** True if the node has the option `ephemeral`. */
@@ -119,7 +120,7 @@ const refuseToSkip = async (): Promise<never> => {
   throw toError(invalid("advanceTime needs a store from open({ memory: true }): all others run in real time"))
 }
 
-const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): DistKv => {
+const makeTwin = ({ direct, kv, redisUrl, url }: Started, runner: Runner, service: Task): DistKv => {
   let closed: Promise<Exit.Exit<void>> | undefined
   const close = async (options?: CloseOptions): Promise<void> => {
     const timeoutMs = readCloseTimeout(options)
@@ -138,6 +139,7 @@ const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): 
     queue: makeQueueCall(kv, runner),
     cron: makeCronCall(kv, runner),
     url,
+    ...(redisUrl !== undefined && { redisUrl }),
     close,
     [Symbol.asyncDispose]: () => close()
   }

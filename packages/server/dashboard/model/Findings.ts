@@ -102,6 +102,9 @@ function* ofCluster(cluster: Cluster, terms: Terms): Generator<Finding> {
   yield* findWait(cluster)
   yield* ofQuorum(cluster, terms)
   yield* findBackupTrouble(cluster)
+  if (cluster.leader !== null && typeof cluster.redis?.problem === "string") {
+    yield warn(`${cluster.nodeId} has a problem with Redis' keys`, "", cluster.redis.problem)
+  }
   if (ready?.storage === false) {
     yield bad(`The disk of ${nodeId} is full or has failed`, "Free space on it, and read the node's log.")
   }

@@ -18,6 +18,7 @@ import {
   restoreCommand,
   verifyCommand
 } from "./commands/OfflineCommands.ts"
+import { redisCommand } from "./commands/RedisCommands.ts"
 import { compactCommand, deleteCommand, getCommand, listCommand, setCommand } from "./commands/StoreCommands.ts"
 import { tokenCommand } from "./commands/TokenCommands.ts"
 import { txnCommand } from "./commands/TxnCommand.ts"
@@ -56,6 +57,7 @@ export const command = Command.make("distkv").pipe(
     electCommand,
     workflowsCommand,
     queuesCommand,
+    redisCommand,
     tokenCommand,
     keysCommand,
     memberCommand,

@@ -26,6 +26,7 @@ export const listenLocally = Effect.fnUntraced(function*(
   { dataDir, http, maxValueBytes, terms }: Facts
 ): Effect.fn.Return<void, never, DistKv | Scope.Scope> {
   const kv = yield* DistKv
+  const redisUrl = (yield* Effect.orDie(kv.status)).redis?.url
   const run = Effect.runForkWith(yield* Effect.context())
   const sockets = new Set<Socket>()
   yield* Effect.addFinalizer(() => Effect.sync(() => sockets.forEach((socket) => socket.destroy())))
@@ -51,7 +52,11 @@ export const listenLocally = Effect.fnUntraced(function*(
     if (first[0] !== Purpose.visit && first[0] !== Purpose.frames) return pass(socket, first, commands)
     if (terms === null) return void socket.destroy()
     if (first[0] === Purpose.frames) return pass(socket, first.subarray(1), frames)
-    const greeting: Greeting = { terms: Redacted.value(terms), http: http ? { url: http.url, port: http.port } : null }
+    const greeting: Greeting = {
+      terms: Redacted.value(terms),
+      http: http ? { url: http.url, port: http.port } : null,
+      redisUrl
+    }
     socket.resume().write(`${JSON.stringify(greeting)}\n`)
   }
   yield* publish(dataDir, { shared: terms !== null, http: http !== undefined }, {

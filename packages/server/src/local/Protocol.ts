@@ -14,4 +14,6 @@ export interface Greeting {
   readonly terms: string
   /** The node's HTTP interface. */
   readonly http: { readonly url: string; readonly port: number } | null
+  /** Absent unless the node serves Redis' protocol. */
+  readonly redisUrl?: string | undefined
 }

@@ -10,7 +10,8 @@ export interface Visit extends Greeting {
 
 const decodeGreeting = Schema.decodeOption(Schema.fromJsonString(Schema.Struct({
   terms: Schema.String,
-  http: Schema.NullOr(Schema.Struct({ url: Schema.String, port: Schema.Int }))
+  http: Schema.NullOr(Schema.Struct({ url: Schema.String, port: Schema.Int })),
+  redisUrl: Schema.optional(Schema.String)
 })))
 
 /**

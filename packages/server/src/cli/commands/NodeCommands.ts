@@ -5,6 +5,7 @@ import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
 import { Command, Flag } from "effect/cli"
+import { redisSettings } from "../../redis/RedisSettings.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { choice, count, dataDir, Json, orUndefined, repeated, settingFlags, toggle, valued } from "../Flags.ts"
 import { listenerFlags, listenerOptions } from "../node/ListenerFlags.ts"
@@ -51,6 +52,10 @@ const startFlags = {
     "The address to listen on for clients, over HTTP (default: 127.0.0.1:11000)"
   ).pipe(Flag.withDefault({ host: "127.0.0.1", port: 11000 })),
   listener: listenerFlags,
+  redis: orUndefined(
+    valued("redis", SettingText.hostPort, "Also serve Redis' protocol at this address, such as 127.0.0.1:6379")
+  ),
+  redisMemory: settingFlags(redisSettings),
   bootstrap: toggle(
     "bootstrap",
     "Create a new cluster with this node as its only member; requires a new data directory"
@@ -110,6 +115,9 @@ const checkFlags = Effect.fnUntraced(function*(
   }
   if (!hasSecret && (times.replaceAfter !== undefined || times.forgetAfter !== undefined)) {
     return yield* misused("--replace-after and --forget-after are for replicas, which need a secret")
+  }
+  if (flags.redis === undefined && Object.values(flags.redisMemory).some((value) => value !== undefined)) {
+    return yield* misused("--redis-max-memory and --redis-policy need --redis")
   }
   yield* listenerOptions(flags.http, flags.listener)
   const findsItself = hasSecret && !flags.bootstrap

@@ -129,6 +129,17 @@ const backupLines = ({ backup }: ClusterJson): ReadonlyArray<string> => {
   ]
 }
 
+const redisLines = ({ redis }: ClusterJson): ReadonlyArray<string> => {
+  if (redis === undefined) return []
+  const { commands, connections, keys, maxMemory, owner, problem, url, usedMemory } = redis
+  const inMiB = (bytes: number): string => (bytes / 2 ** 20).toFixed(1)
+  return [
+    `redis     ${escapeField(`${url}, owner ${orDash(owner)}`)}, ${connections} clients, ${commands} commands`,
+    ...(usedMemory === null ? [] : [`          ${keys} keys in ${inMiB(usedMemory)} of ${inMiB(maxMemory)} MiB`]),
+    ...(problem === null ? [] : [`          ${styled("yellow", escapeField(problem))}`])
+  ]
+}
+
 /** The status of the contacted node, its cluster and the members. */
 export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   ...alarm(cluster),
@@ -142,6 +153,7 @@ export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   ...snapshots(cluster),
   ...replicaLines(cluster),
   ...backupLines(cluster),
+  ...redisLines(cluster),
   ...(cluster.members.length === 0 ? [] : [`quorum    ${tolerance(cluster)}`, "", ...memberTable(cluster)]),
   ...changeLines(cluster)
 ]

@@ -9,6 +9,7 @@ const SettledLine = Schema.fromJsonString(
   Schema.Struct({
     raft: Schema.String,
     http: Schema.String,
+    redis: Schema.String,
     nodeId: Schema.String,
     pid: Schema.Int,
     refused: Schema.optionalKey(Refusal)

@@ -42,6 +42,8 @@ const startFlags = (dir: string, node: PlannedNode): ReadonlyArray<string> => [
   node.raft,
   "--http",
   node.http,
+  "--redis",
+  "127.0.0.1:0",
   ...timing,
   "--etcd"
 ]
@@ -108,6 +110,7 @@ const exampleCommands = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => 
     `curl -X PUT --data-binary 'hello, world' ${first.http}/v1/kv/greeting`,
     `curl ${last.http}/v1/kv/greeting`,
     `etcdctl --endpoints ${last.http} get greeting`,
+    `redis-cli -u ${last.redis} incr visits`,
     `kill -9 ${first.pid}`
   ]
 }

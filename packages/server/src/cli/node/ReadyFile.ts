@@ -11,6 +11,8 @@ import { leadsTo } from "../streams/SameFile.ts"
 export interface Ready {
   readonly raft: string
   readonly http: string
+  /** The URL for Redis' clients, with `--redis`. */
+  readonly redis?: string
   readonly nodeId: string
   readonly pid: number
 }
@@ -19,6 +21,7 @@ export interface Ready {
 export const describeReady = (status: Status, http: string): Ready => ({
   raft: status.address,
   http,
+  ...(status.redis && { redis: status.redis.url }),
   nodeId: status.nodeId,
   pid: process.pid
 })

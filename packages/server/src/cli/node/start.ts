@@ -89,7 +89,7 @@ const printReady = (flags: StartFlags, status: Status, http: string): Effect.Eff
     ? printJson({ ...describeReady(status, http), role: status.role, term: String(status.term) })
     : printLine(
       `${styled("green", "ready")}: node ${styled("bold", status.nodeId)} is ${status.role} in term ${status.term}` +
-        `, raft ${status.address}, http ${http}, pid ${process.pid}`
+        `, raft ${status.address}, http ${http}${status.redis ? `, redis ${status.redis.url}` : ""}, pid ${process.pid}`
     )
 
 /** Without `--json`, the log already reports the refusal. */
@@ -115,6 +115,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
     raft: flags.raft,
     http: flags.http,
     ...(yield* listenerOptions(flags.http, flags.listener)),
+    redis: flags.redis && { ...flags.redis, ...flags.redisMemory },
     secret: flags.secrets,
     operatorTokenFile: flags.replica.operatorTokenFile,
     backup: flags.backup,

@@ -4,6 +4,7 @@ import { bucketBounds, type CallDurations, type Durations } from "@distkv/core/i
 import type { HttpListener } from "../listener/HttpListener.ts"
 import { writeBackupMetrics } from "./BackupMetrics.ts"
 import { Exposition, type Labels } from "./Exposition.ts"
+import { writeRedisMetrics } from "./RedisMetrics.ts"
 import { writeReplicaMetrics } from "./ReplicaMetrics.ts"
 import type { RequestMetrics } from "./RequestMetrics.ts"
 
@@ -38,6 +39,7 @@ export const render = (
   cluster(out, status)
   writeReplicaMetrics(out, status)
   writeBackupMetrics(out, status)
+  writeRedisMetrics(out, status)
   raft(out, status, node)
   peers(out, status, node)
   storage(out, node)

@@ -1,0 +1,154 @@
+/** The option `redis` on one node: its checks, logins and limits. */
+import { isFull, makeIdentity } from "@distkv/harness"
+import { once } from "node:events"
+import { readFileSync } from "node:fs"
+import { assert, expect, it } from "vitest"
+import { connect, type DistKv, open, type OpenOptions } from "../../src/index.ts"
+import { closeAtEnd, makeDirectory, openForTest, quick, rejection } from "../Stores.ts"
+import { connectClient, connectSocket, exchange } from "./Sockets.ts"
+
+const redis = { port: 0 }
+const MiB = 1024 * 1024
+const noAuth = "-NOAUTH Authentication required."
+
+const administer = ({ url }: DistKv, dataDir: string) => {
+  const authorization = `Bearer ${readFileSync(`${dataDir}/operator.token`, "utf8").trim()}`
+  const headers = { "content-type": "application/json", authorization }
+  return {
+    create: async (rights: object): Promise<string> => {
+      const response = await fetch(`${url}/v1/tokens`, { method: "POST", headers, body: JSON.stringify(rights) })
+      return (await response.json() as { readonly token: string }).token
+    },
+    revoke: async (name: string) =>
+      assert.isTrue((await fetch(`${url}/v1/tokens/${name}`, { method: "DELETE", headers })).ok)
+  }
+}
+
+it("a store in memory serves Redis, apart from its own keys, and closes a connection that speaks something else", async () => {
+  const kv = await openForTest({ memory: true, logLevel: "none", redis })
+  assert.match(kv.redisUrl!, /^redis:\/\/127\.0\.0\.1:\d+$/)
+  assert.deepStrictEqual(await exchange(kv, "SET a 1", "*x", "SET a 2"), [
+    "+OK",
+    "-ERR Protocol error: invalid multibulk length"
+  ])
+  assert.deepStrictEqual(await exchange(kv, "POST / HTTP/1.1", "", "SET a 3"), [])
+  assert.deepStrictEqual(await exchange(kv, "GET a", "QUIT", "SET a 4"), ["$1", "1", "+OK"])
+  assert.match((await exchange(kv, "AUTH old"))[0]!, /without any password configured/)
+  assert.isNull(await kv.get("a"))
+  const counts = await exchange(kv, ...Array.from({ length: 5000 }, () => "INCR a"))
+  assert.deepStrictEqual(counts, Array.from({ length: 5000 }, (_, i) => `:${i + 2}`))
+  const taken = { port: Number(new URL(kv.redisUrl!).port) }
+  assert.include(
+    (await rejection("InvalidRequest", open({ memory: true, redis: taken }))).message,
+    "choose another address"
+  )
+  assert.notProperty(await openForTest(), "redisUrl")
+})
+
+it.for<[unknown, string]>([
+  [6379, "redis must be true, or"],
+  [{ prot: 1 }, 'redis has no option "prot"'],
+  [{ port: Number.NaN }, "redis.port must be"],
+  [{ port: 0, host: "" }, "redis.host must be"],
+  [{ port: 0, host: "0.0.0.0" }, "without TLS"],
+  [{ port: 0, maxMemory: "1gb" }, "redis.maxMemory must be"],
+  [{ port: 0, policy: "lfu" }, "redis.policy must be"]
+])("redis: %j is refused", async ([redis, text]) => {
+  for (const place of [{ memory: true }, { dataDir: makeDirectory() }]) {
+    assert.include((await rejection("InvalidRequest", open({ ...place, redis } as OpenOptions))).message, text)
+  }
+})
+
+it("keys beyond the store's limits outlast a restart, and show in the status and the metrics", async () => {
+  const options = { ...quick, dataDir: makeDirectory(), redis }
+  const [key, value] = ["k".repeat(5000), Buffer.alloc(3 * MiB, "00ff0d0a80", "hex")]
+  const first = await openForTest(options)
+  await connectClient(first).set(key, value)
+  await first.close()
+  const kv = await openForTest({ ...options, thread: true, http: { port: 0 } })
+  assert.isTrue((await connectClient(kv).getBuffer(key))?.equals(value))
+  for (const store of [kv, closeAtEnd(await connect({ endpoints: [kv.url!], webSocket: false }))]) {
+    const { nodeId, redis } = await store.status()
+    assert.deepInclude(redis, { url: kv.redisUrl!, owner: nodeId, problem: null, keys: 1, connections: 1 })
+  }
+  assert.include(await (await fetch(`${kv.url}/metrics`)).text(), "\ndistkv_redis_keys 1\n")
+})
+
+it("once the cluster has tokens, a client needs one that may write the prefix, for as long as that is valid", async () => {
+  const dataDir = makeDirectory()
+  const kv = await openForTest({ ...quick, dataDir, redis, http: { port: 0 } })
+  const { create, revoke } = administer(kv, dataDir)
+  const early = connectClient(kv)
+  await early.set("a", "1")
+  const token = await create({ name: "app", role: "write", prefixes: ["redis/"] })
+  await expect(early.get("a")).rejects.toThrow("closed")
+  const others = [
+    await create({ name: "reader", role: "read" }),
+    await create({ name: "narrow", role: "write", prefixes: ["redis/log/"] })
+  ]
+  for (const wrong of [...others, "wrong"]) {
+    const replies = await exchange(kv, `AUTH ${wrong}`, `HELLO 3 AUTH default ${wrong}`, "GET a")
+    assert.deepStrictEqual(replies.map((line) => line.split(" ")[0]), ["-WRONGPASS", "-WRONGPASS", "-NOAUTH"])
+  }
+  const replies = await exchange(kv, "INCR a", `AUTH ${token}`, "INCR a", "RESET", "INCR a")
+  assert.deepStrictEqual(replies, [noAuth, "+OK", ":2", "+RESET", noAuth])
+  assert.strictEqual((await exchange(kv, `HELLO 3 SETNAME auth AUTH default ${token}`, "GET b")).at(-1), "_")
+  assert.match((await exchange(kv, "*1", "$100000"))[0]!, /Protocol error/)
+  const subscriber = connectClient(kv, { password: token })
+  await subscriber.subscribe("news")
+  await Promise.all([once(subscriber, "end"), revoke("app")])
+})
+
+it("behind a proxy, every client needs a token, and waits for its rate limit", async () => {
+  const dataDir = makeDirectory()
+  const kv = await openForTest({ ...quick, dataDir, redis, http: { port: 0 }, insecureHttp: true, rateLimit: 20 })
+  assert.deepStrictEqual(await exchange(kv, "PING"), [noAuth])
+  const token = await administer(kv, dataDir).create({ name: "app", role: "write" })
+  const began = performance.now()
+  assert.strictEqual((await exchange(kv, `AUTH ${token}`, ...Array.from({ length: 30 }, () => "INCR a"))).at(-1), ":30")
+  assert.isAbove(performance.now() - began, 490)
+})
+
+it("with tls, the port serves only TLS", async () => {
+  const { cert, key } = makeIdentity(makeDirectory(), "node", { names: "IP:127.0.0.1" })
+  const kv = await openForTest({ ...quick, dataDir: makeDirectory(), redis, tls: { certFile: cert, keyFile: key } })
+  assert.match(kv.redisUrl!, /^rediss:/)
+  assert.notInclude(await exchange(kv, "INCR a"), ":1")
+  assert.strictEqual(await connectClient(kv, { tls: { ca: readFileSync(cert) } }).incr("a"), 1)
+})
+
+// The remaining tests take long.
+it.runIf(isFull)(
+  "the store goes on beside an endless script, a full key space and a client that never reads",
+  async () => {
+    const kv = await openForTest({ ...quick, dataDir: makeDirectory(), redis: { port: 0, maxMemory: 4 * MiB } })
+    const client = connectClient(kv)
+    const sets = await Promise.allSettled(Array.from({ length: 6 }, (_, i) => client.set(`k${i}`, Buffer.alloc(MiB))))
+    assert.match(String((sets.at(-1) as PromiseRejectedResult).reason), /OOM/)
+    connectSocket(kv).write("GET k0\r\n".repeat(100_000))
+    let failure: unknown
+    void client.eval("redis.call('DEL', 'k1') while true do end", 0).catch((error: unknown) => failure = error)
+    for (let i = 0; i < 10; i++) await kv.withLock("lock", () => kv.set("own", String(i)))
+    assert.isUndefined(failure)
+    assert.strictEqual(await client.del("k1"), 1)
+    assert.instanceOf(failure, Error)
+  }
+)
+
+it.runIf(isFull)("near the quota, growing gets OOM, the store goes on, and deleting makes room again", async () => {
+  const kv = await openForTest({ ...quick, dataDir: makeDirectory(), redis, storage: { quotaBytes: 64 * MiB } })
+  const [client, value] = [connectClient(kv), Buffer.alloc(50_000)]
+  for (let round = 0; round < 3; round++) {
+    let length = 0
+    const fill = async (): Promise<never> => {
+      while (true) length = await client.rpush("jobs", value)
+    }
+    await expect(fill()).rejects.toThrow("OOM")
+    assert.isAbove(length * value.length, 4 * MiB)
+    await kv.set("own", value)
+    while (length-- > 0) assert.isNotNull(await client.lpopBuffer("jobs"))
+    await expect.poll(() => client.set("a", "1"), { timeout: 30_000 }).toBe("OK")
+  }
+  // Much more than the quota passes through a small key space.
+  for (let i = 0; i < 4000; i++) await client.set(`k${i % 20}`, value)
+})

@@ -1,0 +1,65 @@
+/** Redis on one node, without its listener and its thread. So the simulator runs the same code. */
+import { DistKv, type Shutdown } from "@distkv/core"
+import type { RedisStatus } from "@distkv/core/internal"
+import { Clock, Effect, FiberSet, Random, type Scope } from "effect"
+import { Forwarder } from "./connections/Forwarder.ts"
+import type { CallRunner } from "./execution/CallRunner.ts"
+import type { Channels } from "./forwarding/Channels.ts"
+import { DiskRoom } from "./replication/DiskRoom.ts"
+import type { JournalSizes } from "./replication/Parts.ts"
+import { Replayer } from "./replication/Replayer.ts"
+import { Succession } from "./replication/Succession.ts"
+
+export interface ReplicaOptions extends JournalSizes {
+  readonly channels: Channels
+  readonly run: CallRunner
+}
+
+export interface RedisReplica extends Pick<Forwarder, "accept"> {
+  readonly readStatus: () => Omit<RedisStatus, "url" | "maxMemory">
+}
+
+const checkMs = 250
+/** When the node closes, its clients get this long for their answers, and the owner for its batch and its hand-over. */
+const drainMs = 2000
+const resignMs = 8000
+
+/** Closing the scope answers the requests that have arrived, and hands the key space over. The node must outlive it. */
+export const startReplica = Effect.fnUntraced(function*(
+  options: ReplicaOptions
+): Effect.fn.Return<RedisReplica, Shutdown, DistKv | Scope.Scope> {
+  const kv = yield* DistKv
+  const clock = yield* Clock.Clock
+  const now = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const forkNow = yield* FiberSet.makeRuntime<never, void, never>()
+  const fork = (effect: Effect.Effect<void>): void => void forkNow(Effect.andThen(Effect.yieldNow, effect))
+  const { nodeId } = yield* kv.status
+  options.channels.addLoopback(nodeId)
+  const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), { fork, now })
+  const replayer = new Replayer(kv, options.run)
+  const succession = new Succession({ ...options, kv, nodeId, now, replayer, room: new DiskRoom(kv, now) }, forwarder)
+
+  const check = Effect.map(Effect.delay(kv.status, checkMs), (status) => {
+    succession.checkRole(status)
+    const isOwnerComing = status.ready.leader && (forwarder.awaitsWelcome || replayer.isLoading)
+    forwarder.checkLimits(isOwnerComing ? null : succession.problem)
+  })
+  for (const loop of [forwarder.sendPackets, succession.followLog, succession.findOwners, Effect.forever(check)]) {
+    yield* Effect.forkScoped(loop)
+  }
+  yield* Effect.addFinalizer(() =>
+    Effect.andThen(forwarder.drain(drainMs), Effect.timeoutOption(Effect.interruptible(succession.close), resignMs))
+  )
+
+  return {
+    accept: (socket) => forwarder.accept(socket),
+    readStatus: () => ({
+      owner: forwarder.owner,
+      problem: succession.problem?.replace(/^\w+ /, "") ?? null,
+      connections: forwarder.size,
+      commands: forwarder.answered,
+      keys: replayer.stats?.keys ?? null,
+      usedMemory: replayer.stats?.usedMemory ?? null
+    })
+  }
+})

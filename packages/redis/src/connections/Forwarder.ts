@@ -1,0 +1,155 @@
+/**
+ * The clients of this replica, and its one channel to the owner. The requests of one turn of the event loop travel
+ * together. `sendPackets` must run all the time, `forwardTo` for each owner in turn, and `checkLimits` regularly.
+ */
+import { Effect, Latch } from "effect"
+import type { Channel, Channels } from "../forwarding/Channels.ts"
+import { decodePacket, encodePacket, type ToOwner, type ToReplica } from "../forwarding/Messages.ts"
+import { type ClientSocket, Connection, type ConnectionHost } from "./Connection.ts"
+import { maxBufferedBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+
+export class Forwarder {
+  /** True while a member has taken the channel, and is getting ready to own. */
+  awaitsWelcome = false
+  /** The number of requests that owners have answered. */
+  answered = 0
+  readonly #channels: Channels
+  readonly #host: ConnectionHost
+  readonly #connections = new Map<number, Connection>()
+  readonly #hasMessages = Latch.makeUnsafe(false)
+  readonly #isEmpty = Latch.makeUnsafe(true)
+  /** Set from the owner's `Welcome` until its end. */
+  #channel: Channel | null = null
+  #outbox: Array<ToOwner> = []
+  #nextId: number
+
+  /** The ids of clients count from `firstId`, which is random so that those of different replicas do not meet. */
+  constructor(channels: Channels, firstId: number, { fork, now }: Pick<ConnectionHost, "fork" | "now">) {
+    this.#channels = channels
+    this.#nextId = firstId
+    const remove = ({ id }: Connection): void => {
+      if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
+    }
+    this.#host = { fork, now, post: (message) => this.post(message), remove }
+  }
+
+  get owner(): string | null {
+    return this.#channel?.peer ?? null
+  }
+
+  get size(): number {
+    return this.#connections.size
+  }
+
+  /** Returns null if there are too many connections. */
+  accept(socket: ClientSocket): Connection | null {
+    if (this.size >= maxConnections) return null
+    const connection = new Connection(this.#nextId++, socket, this.#host)
+    this.#connections.set(connection.id, connection)
+    this.#isEmpty.closeUnsafe()
+    connection.resetLogin()
+    return connection
+  }
+
+  post(message: ToOwner): void {
+    if (this.#channel !== null && this.#outbox.push(message) === 1) this.#hasMessages.openUnsafe()
+  }
+
+  readonly sendPackets: Effect.Effect<never> = Effect.forever(
+    Effect.map(Effect.andThen(this.#hasMessages.await, Effect.yieldNow), () => {
+      this.#hasMessages.closeUnsafe()
+      this.#channel?.send(encodePacket(this.#outbox.splice(0)))
+    }),
+    { disableYield: true }
+  )
+
+  /** Lasts as long as that member serves this replica. Returns false if it never did. */
+  forwardTo(owner: string): Effect.Effect<boolean> {
+    return Effect.callback((resume) => {
+      let wasWelcomed = false
+      const hasLane = this.#channels.dial(owner, (channel) => {
+        this.awaitsWelcome = true
+        return {
+          receive: (packet) => {
+            wasWelcomed = true
+            this.#receive(channel, packet)
+          },
+          closed: () => {
+            this.awaitsWelcome = false
+            this.#loseOwner(false)
+            resume(Effect.as(Effect.yieldNow, wasWelcomed))
+          }
+        }
+      })
+      if (!hasLane) resume(Effect.succeed(false))
+    })
+  }
+
+  /** `outage` is the error for requests that have waited too long for an owner. With null, they wait on. */
+  checkLimits(outage: string | null): void {
+    const now = this.#host.now()
+    const all = [...this.#connections.values()]
+    for (const connection of all) connection.checkTimes(now, this.#channel === null ? outage : null)
+    for (const oldest of all.filter(({ permit }) => permit === null).slice(0, -maxConnectionsBeforeLogin)) {
+      oldest.destroy()
+    }
+    let excess = all.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, -maxBufferedBytes)
+    if (excess <= 0) return
+    this.#host.fork(Effect.logWarning("Redis' clients have too much input and output waiting: closing the largest"))
+    for (const largest of all.sort((a, b) => b.bufferedBytes - a.bufferedBytes)) {
+      excess -= largest.bufferedBytes
+      largest.destroy()
+      if (excess <= 0) return
+    }
+  }
+
+  /** Answers the requests that have arrived, within this time, and closes all connections. */
+  drain(timeoutMs: number): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function*() {
+      for (const connection of this.#connections.values()) connection.endInput()
+      yield* Effect.timeoutOption(Effect.interruptible(this.#isEmpty.await), timeoutMs)
+      for (const connection of this.#connections.values()) connection.destroy()
+    })
+  }
+
+  /** Leaves the owner, so that its successor does not wait for this replica. */
+  close(): void {
+    this.#channel?.close()
+  }
+
+  #receive(channel: Channel, packet: Uint8Array): void {
+    try {
+      for (const message of decodePacket<ToReplica>(packet)) this.#take(channel, message)
+    } catch (error) {
+      this.#host.fork(Effect.logError(`the answers of Redis' owner ${channel.peer} cannot be delivered`, error))
+      channel.close()
+    }
+  }
+
+  #take(channel: Channel, message: ToReplica): void {
+    switch (message._tag) {
+      case "Output":
+        this.answered += message.answered
+        return this.#connections.get(message.id)?.takeOutput(message)
+      case "Welcome":
+        this.#channel = channel
+        this.awaitsWelcome = false
+        for (const connection of this.#connections.values()) connection.joinOwner(message.isSeamless)
+        return void this.#hasMessages.openUnsafe()
+      case "Goodbye":
+        for (const [id, state] of message.states) {
+          const connection = this.#connections.get(id)
+          if (connection !== undefined) connection.state = state
+        }
+        this.#loseOwner(true)
+        return channel.close()
+    }
+  }
+
+  #loseOwner(isOrderly: boolean): void {
+    if (this.#channel === null) return
+    this.#channel = null
+    this.#outbox = []
+    for (const connection of this.#connections.values()) connection.loseOwner(isOrderly)
+  }
+}

@@ -1,0 +1,22 @@
+/** The limits of clients. Those of a single request are in `protocol/Limits.ts`. */
+import { MiB } from "../protocol/Limits.ts"
+
+/** The connections of one replica, and those among them that have not logged in. */
+export const maxConnections = 10_000
+export const maxConnectionsBeforeLogin = 1000
+export const loginTimeoutMs = 10_000
+
+/** A connection is not read while this many of its requests, or their bytes, are unanswered. */
+export const pipelineRequests = 1024
+export const pipelineBytes: number = MiB
+
+/** With this much unread output, a client's requests wait, and a subscriber is disconnected. */
+export const maxUnreadBytes: number = 32 * MiB
+/** A client at that limit, or one that is being closed, is disconnected if it reads nothing for this long. */
+export const stallTimeoutMs = 60_000
+
+/** If the input and output of a replica's clients exceed this, the client with the most is disconnected. */
+export const maxBufferedBytes: number = 384 * MiB
+
+/** How long requests wait for an owner, and the owner for a quorum. */
+export const outageTimeoutMs = 5000

@@ -1,0 +1,19 @@
+/** The port to a `Runner`. A thread provides it, and the simulator calls one directly. */
+import { Data, type Effect } from "effect"
+import type { EngineHost, EngineOptions } from "../engine/Engine.ts"
+import type { Runner } from "./Runner.ts"
+
+/** The runner has died with its key space. Every further call fails too, until a `reset`. */
+export class RunnerFailed extends Data.TaggedError("RunnerFailed")<{ readonly message: string }> {}
+
+/** Calls run in the order in which they are made, even if they are interrupted. */
+export type CallRunner = <Name extends keyof Runner>(
+  name: Name,
+  ...args: Parameters<Runner[Name]>
+) => Effect.Effect<ReturnType<Runner[Name]>, RunnerFailed>
+
+export type ThreadOptions = Pick<EngineOptions, "maxMemory" | "policy">
+
+export type ToThread = readonly [name: keyof Runner, args: ReadonlyArray<unknown>]
+
+export type FromThread = { readonly result: unknown } | { readonly log: Parameters<EngineHost["log"]> }

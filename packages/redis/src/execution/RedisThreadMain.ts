@@ -1,0 +1,24 @@
+/** The entry point of the thread of the commands. An exception ends it, and the node starts another one. */
+import { parentPort, workerData } from "node:worker_threads"
+import type { FromThread, ThreadOptions, ToThread } from "./CallRunner.ts"
+import { Runner } from "./Runner.ts"
+
+/** Further lines of one call are dropped, so that a script that logs in a loop cannot flood the node's thread. */
+const maxLinesPerCall = 100
+let lines = 0
+
+const post = (message: FromThread): void => parentPort!.postMessage(message)
+
+const runner = new Runner({
+  ...workerData as ThreadOptions,
+  wallMs: () => Date.now(),
+  monotonicMs: () => performance.now(),
+  log: (...log) => {
+    if (++lines <= maxLinesPerCall) post({ log })
+  }
+})
+
+parentPort!.on("message", ([name, args]: ToThread) => {
+  lines = 0
+  post({ result: Reflect.apply(runner[name], runner, args) })
+})

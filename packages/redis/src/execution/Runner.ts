@@ -1,0 +1,118 @@
+/**
+ * All that runs on the thread of the commands: an engine, and the clients that take turns on it. The node's thread
+ * calls the public methods through `CallRunner`, so their arguments and results are plain data.
+ */
+import { isNamed } from "../connections/Login.ts"
+import type { Engine, EngineHost, EngineOptions, EngineStats, Image } from "../engine/Engine.ts"
+import { createEngine } from "../engine/Executor.ts"
+import { decodePacket, encodePacket, type ToOwner } from "../forwarding/Messages.ts"
+import { InvalidEffects } from "../keyspace/EffectCodec.ts"
+import { MiB } from "../protocol/Limits.ts"
+import { Clients } from "./Clients.ts"
+
+export interface RunnerOptions extends Omit<EngineOptions, "host"> {
+  readonly wallMs: () => number
+  readonly monotonicMs: () => number
+  readonly log: EngineHost["log"]
+}
+
+/** A packet from a replica, or null when its channel has closed. */
+export type Input = readonly [channel: number, packet: Uint8Array | null]
+
+export interface Batch {
+  readonly effects: Uint8Array | undefined
+  /** False if no reply depends on the key space. */
+  readonly hasRead: boolean
+  /** To be sent once the effects are committed. */
+  readonly packets: ReadonlyArray<readonly [channel: number, packet: Uint8Array]>
+  /** The time until there is work without further input; 0 if there is some now. */
+  readonly idleMs: number
+  readonly isAskedToResign: boolean
+  readonly stats: EngineStats
+}
+
+/** A batch ends after the request that exceeds one of these, so that no reply is held back for long. */
+const batchMs = 20
+const batchEffectBytes = 0.4 * MiB
+const batchOutputBytes = 4 * MiB
+
+export class Runner {
+  readonly #options: RunnerOptions
+  #engine!: Engine
+  #clients!: Clients
+  #image: Image | undefined
+
+  constructor(options: RunnerOptions) {
+    this.#options = options
+    this.reset()
+  }
+
+  /** Begins again with an empty key space. */
+  reset(): void {
+    const clients = this.#clients = new Clients(() => this.#engine)
+    const host: EngineHost = {
+      reply: (id, bytes) => clients.reply(id, bytes),
+      push: (id, bytes) => clients.push(id, bytes),
+      close: (id) => clients.close(id),
+      log: this.#options.log
+    }
+    this.#engine = createEngine({ ...this.#options, host })
+    this.#image = undefined
+  }
+
+  /** Applies records of the journal. Returns the flaw if one is damaged, and then needs a `reset`. */
+  apply(records: ReadonlyArray<Uint8Array>): EngineStats | string {
+    try {
+      for (const record of records) this.#engine.apply(record)
+      return this.#engine.stats()
+    } catch (error) {
+      if (error instanceof InvalidEffects) return error.message
+      throw error
+    }
+  }
+
+  runBatch(inputs: ReadonlyArray<Input>, isDiskFull: boolean): Batch {
+    const { monotonicMs, wallMs } = this.#options
+    const [engine, clients, now] = [this.#engine, this.#clients, wallMs()]
+    let [hasRead, isAskedToResign] = [false, false]
+    for (const [channel, packet] of inputs) {
+      if (packet === null) clients.dropChannel(channel)
+      for (const message of packet === null ? [] : decodePacket<ToOwner>(packet)) {
+        if (message._tag === "Resign") isAskedToResign = true
+        else clients.take(channel, message, now)
+      }
+    }
+    engine.diskFull = isDiskFull
+    if (engine.nextTickAt() <= now) engine.tick(now)
+    const end = monotonicMs() + batchMs
+    clients.execute(wallMs, ([name]) => {
+      hasRead ||= !isNamed(name, "publish") && !isNamed(name, "ping")
+      return engine.pendingBytes < batchEffectBytes && clients.outputBytes < batchOutputBytes && monotonicMs() < end
+    })
+    const packets = Array.from(clients.takeOutput(), ([channel, output]) => [channel, encodePacket(output)] as const)
+    const idleMs = clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - wallMs())
+    return { effects: engine.takeEffects(), hasRead, packets, idleMs, isAskedToResign, stats: engine.stats() }
+  }
+
+  /** Ends the work as the owner, and returns the clients' states. */
+  dismiss(): ReturnType<Clients["dismiss"]> {
+    this.cancelImage()
+    return this.#clients.dismiss()
+  }
+
+  startImage(): void {
+    this.#image = this.#engine.startImage()
+  }
+
+  /** Undefined after the last slice. */
+  sliceImage(bytes: number): Uint8Array | undefined {
+    const slice = this.#image!.next(bytes)
+    if (slice === undefined) this.#image = undefined
+    return slice
+  }
+
+  cancelImage(): void {
+    this.#image?.cancel()
+    this.#image = undefined
+  }
+}

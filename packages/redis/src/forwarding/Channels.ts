@@ -1,0 +1,121 @@
+/**
+ * Channels from a replica to the owner, over the lanes between members. A channel carries packets of any size, whole
+ * and in order, until either side closes it or its lane is lost.
+ *
+ * A frame of a lane has its kind (u8), the number of its channel (i32), and a part of a packet. Each side numbers the
+ * channels that it opens from 1, and knows those of the other side by their negated numbers.
+ */
+import type { LaneReceiver, TakeLane } from "@distkv/core/internal"
+import { joinBytes } from "../joinBytes.ts"
+
+export interface Channel {
+  readonly peer: string
+  /** Does nothing once the channel is closed. */
+  readonly send: (packet: Uint8Array) => void
+  readonly close: () => void
+}
+
+/** Gets a channel before its first packet. `closed` is called once, whichever side closes. */
+export type UseChannel = (channel: Channel) => LaneReceiver
+
+const Kind = { open: 1, part: 2, lastPart: 3, close: 4 } as const
+const headerBytes = 5
+const partBytes = 256 * 1024
+
+class Lane implements LaneReceiver {
+  readonly peer: string
+  readonly #send: (frame: Uint8Array) => void
+  readonly #channels: Channels
+  readonly #open = new Map<number, { readonly receiver: LaneReceiver; readonly parts: Array<Uint8Array> }>()
+  #lastNumber = 0
+
+  constructor(peer: string, send: (frame: Uint8Array) => void, channels: Channels) {
+    this.peer = peer
+    this.#send = send
+    this.#channels = channels
+  }
+
+  dial(use: UseChannel): void {
+    this.#add(++this.#lastNumber, use)
+    this.#write(Kind.open, this.#lastNumber)
+  }
+
+  receive(frame: Uint8Array): void {
+    if (frame.length < headerBytes) return
+    const [kind] = frame
+    const number = -new DataView(frame.buffer, frame.byteOffset).getInt32(1)
+    const open = this.#open.get(number)
+    if (open === undefined) {
+      if (kind !== Kind.open) return
+      const { accept } = this.#channels
+      return accept === null ? this.#write(Kind.close, number) : this.#add(number, accept)
+    }
+    if (kind !== Kind.part && kind !== Kind.lastPart) return this.#remove(number)
+    open.parts.push(frame.subarray(headerBytes))
+    if (kind === Kind.lastPart) open.receiver.receive(joinBytes(open.parts.splice(0)))
+  }
+
+  closed(): void {
+    for (const number of this.#open.keys()) this.#remove(number)
+  }
+
+  #add(number: number, use: UseChannel): void {
+    const send = (packet: Uint8Array): void => {
+      for (let at = 0; at < packet.length && this.#open.has(number); at += partBytes) {
+        const end = at + partBytes
+        this.#write(end < packet.length ? Kind.part : Kind.lastPart, number, packet.subarray(at, end))
+      }
+    }
+    const close = (): void => {
+      if (!this.#open.has(number)) return
+      this.#remove(number)
+      this.#write(Kind.close, number)
+    }
+    this.#open.set(number, { receiver: use({ peer: this.peer, send, close }), parts: [] })
+  }
+
+  #remove(number: number): void {
+    const open = this.#open.get(number)
+    this.#open.delete(number)
+    open?.receiver.closed()
+  }
+
+  #write(kind: number, number: number, part?: Uint8Array): void {
+    const frame = Buffer.allocUnsafe(headerBytes + (part?.length ?? 0))
+    frame[0] = kind
+    frame.writeInt32BE(number, 1)
+    if (part !== undefined) frame.set(part, headerBytes)
+    this.#send(frame)
+  }
+}
+
+export class Channels {
+  /** Takes the channels that replicas open, but must not send during the call. While it is null, they are refused. */
+  accept: UseChannel | null = null
+  readonly #lanes = new Set<Lane>()
+
+  /** Provide this to the transport as `MemberLanes`. */
+  readonly takeLane: TakeLane = (peer, send) => {
+    const lane = new Lane(peer, send, this)
+    this.#lanes.add(lane)
+    return {
+      receive: (frame) => lane.receive(frame),
+      closed: () => {
+        this.#lanes.delete(lane)
+        lane.closed()
+      }
+    }
+  }
+
+  /** Lets this node dial itself, so that the owner's own clients take the same path as all others. */
+  addLoopback(nodeId: string): void {
+    const { receive }: LaneReceiver = this.takeLane(nodeId, (frame) => receive(frame))
+  }
+
+  /** Returns false if there is no lane to that member. */
+  dial(peer: string, use: UseChannel): boolean {
+    const lane = [...this.#lanes].findLast((one) => one.peer === peer)
+    lane?.dial(use)
+    return lane !== undefined
+  }
+}

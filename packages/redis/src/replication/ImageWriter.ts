@@ -1,0 +1,95 @@
+/**
+ * Replaces the log by an image, slice by slice, while commands go on. The image counts once `redis/image` names it, and
+ * nothing is deleted before. So every revision of the store, and every backup, holds a whole key space.
+ *
+ * `writeImages` runs beside the owner, which calls `startIfDue` between two batches.
+ */
+import { Guard } from "@distkv/core"
+import { Deferred, Effect } from "effect"
+import type { RunnerFailed } from "../execution/CallRunner.ts"
+import type { CommitError, Fence } from "./Fence.ts"
+import { imageKey, imagePieceKey, type ImageRecord, logKey, measurePiece, noImage, splitRecord } from "./Layout.ts"
+import type { Parts } from "./Parts.ts"
+import type { Position } from "./Replayer.ts"
+
+/** The time for voters to read the log that an image has replaced. One that misses it must load the image. */
+const trimDelayMs = 1000
+/** The pause after an image that did not fit on the disk. */
+const retryMs = 10_000
+/** The pieces that one txn deletes. Those of images are all large. */
+const logStep = 500
+const imageStep = 16
+
+export class ImageWriter {
+  readonly #parts: Parts
+  readonly #fence: Fence
+  #image: ImageRecord
+  /** Set while the writer is idle. */
+  #start: Deferred.Deferred<Position> | null = null
+  /** The most memory that was used since the last image. */
+  #peakMemory: number
+
+  constructor(parts: Parts, fence: Fence, image: ImageRecord) {
+    this.#parts = parts
+    this.#fence = fence
+    this.#image = image
+    this.#peakMemory = image.bytes
+  }
+
+  /** The runner's key space must be that of the log up to `position`. */
+  startIfDue(position: Position, usedMemory: number): Effect.Effect<unknown, RunnerFailed> {
+    const start = this.#start
+    this.#peakMemory = Math.max(this.#peakMemory, usedMemory)
+    if (start === null || !this.#isDue(position, usedMemory)) return Effect.void
+    this.#start = null
+    this.#peakMemory = usedMemory
+    return Effect.andThen(this.#parts.run("startImage"), Deferred.succeed(start, position))
+  }
+
+  /** It begins with what an earlier owner may have left behind. */
+  readonly writeImages: Effect.Effect<never, CommitError | RunnerFailed> = Effect.gen({ self: this }, function*() {
+    while (true) {
+      yield* this.#deleteUnused
+      const position = yield* Deferred.await(this.#start = Deferred.makeUnsafe())
+      yield* Effect.catchTag(this.#write(position), "StorageFull", ({ message }) =>
+        Effect.all([
+          Effect.logWarning(`the log of Redis' changes cannot be shortened: ${message}`),
+          this.#parts.run("cancelImage"),
+          this.#deleteUnused,
+          Effect.sleep(retryMs)
+        ]))
+      if (!this.#parts.room.isLow) yield* Effect.sleep(trimDelayMs)
+    }
+  })
+
+  #isDue({ bytes }: Position, usedMemory: number): boolean {
+    const { leastLogBytes, room } = this.#parts
+    const [logBytes, imageBytes] = [bytes - this.#image.logBytes, this.#image.bytes]
+    const least = room.isLow ? leastLogBytes / 32 : leastLogBytes
+    if (logBytes > 0 && usedMemory < this.#peakMemory / 2) return logBytes + imageBytes > least
+    return logBytes > Math.max(least, room.isLow ? imageBytes / 4 : 2 * imageBytes)
+  }
+
+  readonly #write = Effect.fnUntraced(function*(this: ImageWriter, { bytes: logBytes, piece: upTo }: Position) {
+    const { pieceBytes, run } = this.#parts
+    const image = { ...noImage, upTo, logBytes }
+    for (let slice; (slice = yield* run("sliceImage", pieceBytes / 2)) !== undefined;) {
+      for (const piece of splitRecord(slice, pieceBytes)) {
+        const key = imagePieceKey(upTo, ++image.pieces)
+        yield* this.#fence.set(key, piece, [Guard.absent(key)])
+        image.bytes += measurePiece(piece)
+      }
+    }
+    yield* this.#fence.set(imageKey, JSON.stringify(image))
+    this.#image = image
+  })
+
+  /** Deletes unfinished and older images, and the log that the image replaces. */
+  readonly #deleteUnused: Effect.Effect<void, CommitError> = Effect.gen({ self: this }, function*() {
+    const { upTo } = this.#image
+    yield* this.#fence.deleteRange(imagePieceKey(upTo + 1, 0), imagePieceKey(Number.MAX_SAFE_INTEGER, 0), imageStep)
+    if (upTo === 0) return
+    yield* this.#fence.deleteRange(imagePieceKey(0, 0), imagePieceKey(upTo, 0), imageStep)
+    yield* this.#fence.deleteRange(logKey(0), logKey(upTo), logStep)
+  })
+}

@@ -1,0 +1,169 @@
+/**
+ * One period in which this replica owns the key space.
+ *
+ *     step      what it does
+ *     claim     It sets `redis/owner`, and reads the log to its end.
+ *     gather    It waits for the replicas of an owner that has resigned, so that their subscribers miss nothing.
+ *     serve     It runs a batch, commits its effects, sends its replies, and so on.
+ *     resign    It clears `redis/owner`, and gives each replica the states of its clients.
+ *
+ * Any failure ends the period and closes the channels. If a batch was not known to be committed, the key space in
+ * memory is given up too.
+ */
+import { Guard } from "@distkv/core"
+import { Effect, type Fiber, Latch } from "effect"
+import { Fence } from "./Fence.ts"
+import { ImageWriter } from "./ImageWriter.ts"
+import { encodeOwner, logKey, measurePiece, splitRecord } from "./Layout.ts"
+import type { Parts } from "./Parts.ts"
+import type { Position } from "./Replayer.ts"
+import { ServedReplicas } from "./ServedReplicas.ts"
+
+/** The longest wait for replicas at a hand-over. */
+const handOverMs = 2000
+/** An idle owner checks the fence this often, so that no subscriber or blocked client stays with a deposed one. */
+const confirmMs = 1000
+/** The room on the disk is measured after this time, or this much log. */
+const measureMs = 250
+const measureBytes = 256 * 1024
+
+export class Owner {
+  readonly #parts: Parts
+  readonly #fence: Fence
+  readonly #hasWork = Latch.makeUnsafe(true)
+  /** It yields, so that the packets of one turn of the event loop form one batch. */
+  readonly #nextWork = Effect.andThen(this.#hasWork.await, Effect.yieldNow)
+  readonly #replicas = new ServedReplicas(() => this.#hasWork.openUnsafe())
+  #isResigning = false
+  #alarm: Fiber.Fiber<void> | null = null
+  #alarmAt = Infinity
+
+  /** `revision` is that of the `redis/owner` to replace. */
+  constructor(parts: Parts, revision: number) {
+    this.#parts = parts
+    this.#fence = new Fence(parts.kv, parts.room, revision)
+  }
+
+  /** Lets `own` end after the current batch. */
+  resign(): void {
+    this.#isResigning = true
+    this.#hasWork.openUnsafe()
+  }
+
+  /** `awaited` are the replicas of the previous owner. `onReady` runs as soon as replicas can be served. */
+  readonly own = Effect.fnUntraced(
+    function*(this: Owner, awaited: ReadonlyArray<string>, onReady: Effect.Effect<unknown>) {
+      const { channels, nodeId, replayer } = this.#parts
+      yield* replayer.checkKeys
+      // Others may see the claim before this node does.
+      channels.accept = this.#replicas.accept
+      const revision = yield* this.#fence.setOwner(encodeOwner({ node: nodeId }))
+      const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
+      yield* replayer.catchUp
+      yield* onReady
+      yield* this.#gather(awaited)
+      yield* Effect.raceFirst(this.#serve(images), images.writeImages)
+      yield* this.#handOver
+    },
+    Effect.ensuring(Effect.suspend(() => this.#cleanUp()))
+  )
+
+  #gather(awaited: ReadonlyArray<string>): Effect.Effect<void> {
+    const haveJoined = (): boolean => {
+      this.#replicas.welcome(awaited)
+      return awaited.every((id) => this.#replicas.joined.includes(id))
+    }
+    return Effect.map(this.#awaitReplicas(haveJoined), () => this.#replicas.closeLate())
+  }
+
+  readonly #serve = Effect.fnUntraced(function*(this: Owner, images: ImageWriter) {
+    const { now, replayer, room, run } = this.#parts
+    let position = replayer.position!
+    let confirmedAt = now()
+    let measured = { at: -Infinity, bytes: 0 }
+    while (true) {
+      this.#hasWork.closeUnsafe()
+      if (this.#isResigning) return
+      this.#replicas.welcome()
+      if (now() - measured.at > measureMs || position.bytes - measured.bytes > measureBytes) {
+        measured = { at: now(), bytes: position.bytes }
+        yield* room.measure(replayer.stats!.usedMemory)
+      }
+
+      replayer.position = null
+      const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), room.isLow)
+      const ranAt = now()
+      if (batch.effects !== undefined) position = yield* this.#append(position, batch.effects)
+      replayer.position = position
+      replayer.stats = batch.stats
+      const mustConfirm = batch.effects === undefined && (batch.hasRead || ranAt - confirmedAt >= confirmMs)
+      if (mustConfirm) yield* this.#fence.confirm
+      if (mustConfirm || batch.effects !== undefined) confirmedAt = ranAt
+      for (const [channel, packet] of batch.packets) this.#replicas.send(channel, packet)
+
+      if (batch.isAskedToResign) return
+      yield* images.startIfDue(position, batch.stats.usedMemory)
+      if (batch.idleMs > 0) yield* this.#awaitWork(ranAt + Math.min(batch.idleMs, confirmMs))
+    }
+  })
+
+  /** The guards keep the log free of gaps and overwrites, even if somebody has changed its keys. */
+  readonly #append = Effect.fnUntraced(
+    function*(this: Owner, { bytes, piece, revision }: Position, record: Uint8Array) {
+      for (const value of splitRecord(record, this.#parts.pieceBytes)) {
+        const key = logKey(piece + 1)
+        revision = yield* this.#fence.set(key, value, [
+          Guard.absent(key),
+          Guard.modRevision(logKey(piece), "=", revision)
+        ])
+        bytes += measurePiece(value)
+        piece++
+      }
+      return { piece, revision, bytes }
+    }
+  )
+
+  /** If the resignation cannot be stored, the replicas still get their `Goodbye`, and find the owner gone. */
+  readonly #handOver = Effect.gen({ self: this }, function*() {
+    const states = yield* this.#parts.run("dismiss")
+    yield* this.#fence.setOwner(encodeOwner({ replicas: this.#replicas.joined })).pipe(
+      Effect.timeout(handOverMs),
+      Effect.catch((error) => Effect.logInfo(`the resignation as Redis' owner was not stored (${error._tag})`))
+    )
+    this.#parts.channels.accept = null
+    this.#replicas.sayGoodbye(states)
+    // A node that closes must keep its transport until the messages have arrived.
+    if (this.#isResigning) yield* this.#awaitReplicas(() => this.#replicas.size === 0)
+  })
+
+  #cleanUp(): Effect.Effect<unknown> {
+    const { channels, replayer, run } = this.#parts
+    channels.accept = null
+    this.#replicas.closeAll()
+    if (replayer.position === null) return Effect.void
+    return Effect.catch(run("dismiss"), () => Effect.sync(() => void (replayer.position = null)))
+  }
+
+  /** Waits for input, at most until `at`. An earlier alarm is kept, which saves a timer for each batch. */
+  #awaitWork(at: number): Effect.Effect<void> {
+    if (this.#alarmAt <= at) return this.#nextWork
+    this.#alarm?.interruptUnsafe()
+    this.#alarmAt = at
+    const ring = Effect.map(Effect.sleep(Math.ceil(Math.max(1, at - this.#parts.now()))), () => {
+      this.#alarmAt = Infinity
+      this.#hasWork.openUnsafe()
+    })
+    return Effect.flatMap(Effect.forkChild(ring), (fiber) => {
+      this.#alarm = fiber
+      return this.#nextWork
+    })
+  }
+
+  #awaitReplicas(isDone: () => boolean): Effect.Effect<unknown> {
+    const wait: Effect.Effect<void> = Effect.suspend(() => {
+      this.#hasWork.closeUnsafe()
+      return isDone() ? Effect.void : Effect.andThen(this.#nextWork, wait)
+    })
+    return Effect.timeoutOption(wait, handOverMs)
+  }
+}

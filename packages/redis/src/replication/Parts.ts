@@ -1,0 +1,25 @@
+import type { DistKv } from "@distkv/core"
+import type { CallRunner } from "../execution/CallRunner.ts"
+import type { Channels } from "../forwarding/Channels.ts"
+import type { DiskRoom } from "./DiskRoom.ts"
+import type { Replayer } from "./Replayer.ts"
+
+/** The simulator makes these tiny, so that short runs have torn records and many images. */
+export interface JournalSizes {
+  /** The largest value that is written to the store. */
+  readonly pieceBytes: number
+  /** A shorter log is not worth an image. */
+  readonly leastLogBytes: number
+}
+
+/** What the replication of one node works with. */
+export interface Parts extends JournalSizes {
+  readonly nodeId: string
+  readonly kv: DistKv["Service"]
+  readonly run: CallRunner
+  readonly channels: Channels
+  readonly replayer: Replayer
+  readonly room: DiskRoom
+  /** Monotonic milliseconds. */
+  readonly now: () => number
+}

@@ -1,0 +1,141 @@
+/**
+ * Brings this replica's key space up to the end of the journal. Voters do so regularly, so that taking over needs no
+ * loading. It reads the node's own state, which holds only what is committed.
+ *
+ * Pieces never change, so reading needs no snapshot. The owner may delete them after a new image, and then the reading
+ * begins again with that one.
+ */
+import type { Compacted, DistKv, ReadError } from "@distkv/core"
+import { Effect } from "effect"
+import type { EngineStats } from "../engine/Engine.ts"
+import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
+import * as Layout from "./Layout.ts"
+
+/** A place in the log. */
+export interface Position {
+  /** The number of the last piece, and the revision that wrote it. Both are 0 in an empty log. */
+  readonly piece: number
+  readonly revision: number
+  /** The size of all pieces up to here. */
+  readonly bytes: number
+}
+
+type ReplayError = ReadError | Compacted | RunnerFailed | Layout.JournalDamaged
+
+const stale = { consistency: "stale" } as const
+
+export class Replayer {
+  /** The runner's key space is that of the log up to here. Null if it may be anything else, and must be loaded anew. */
+  position: Position | null = null
+  stats: EngineStats | null = null
+  /** True while the key space is loaded from the beginning. */
+  isLoading = false
+  readonly #kv: Pick<DistKv["Service"], "getMany" | "list">
+  readonly #run: CallRunner
+  #records = new Layout.RecordAssembler()
+
+  constructor(kv: Pick<DistKv["Service"], "getMany" | "list">, run: CallRunner) {
+    this.#kv = kv
+    this.#run = run
+  }
+
+  /** Reads the journal to its end. Only one fiber may do so at a time. */
+  readonly catchUp: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
+    const { position } = this
+    if (position !== null && (yield* this.#follow(position))) return
+    this.isLoading = true
+    this.position = null
+    while (this.position === null) {
+      const image = yield* this.readImage()
+      this.position = yield* Effect.catchTag(
+        this.#load(image),
+        "JournalDamaged",
+        (damage) => Effect.flatMap(this.readImage(), ({ upTo }) => upTo === image.upTo ? damage : Effect.succeed(null))
+      )
+    }
+  }).pipe(
+    Effect.onError(() => Effect.sync(() => void (this.position = null))),
+    Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
+  )
+
+  /** Fails if there is a foreign key before the log. `catchUp` finds those behind it. */
+  readonly checkKeys: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
+    const range = { from: Layout.prefix, to: Layout.logKey(1), keysOnly: true, ...stale }
+    for (let after: string | undefined, more = true; more;) {
+      const page = yield* this.#kv.list({ ...range, after })
+      const foreign = page.entries.find(({ key }) => !Layout.isJournalKey(key))
+      if (foreign !== undefined) return yield* Layout.foreignKey(foreign.key)
+      after = page.entries.at(-1)?.key
+      more = page.more
+    }
+  })
+
+  /** Waits until the node's state has `minRevision`. */
+  readImage(minRevision?: number): Effect.Effect<Layout.ImageRecord, ReplayError> {
+    const read = this.#kv.getMany([Layout.imageKey], { ...stale, minRevision })
+    return Effect.flatMap(read, ({ entries }) => Layout.decodeImage(entries[0]))
+  }
+
+  /** Returns false if the log does not continue at this position, because it was trimmed or replaced. */
+  readonly #follow = Effect.fnUntraced(function*(this: Replayer, from: Position) {
+    const end = yield* Effect.catchTag(this.#replayLog(from), "JournalDamaged", () => Effect.succeed(null))
+    if (end === null || (yield* this.#findRevision(from.piece)) !== from.revision) return false
+    this.position = end
+    return true
+  })
+
+  readonly #load = Effect.fnUntraced(function*(this: Replayer, { logBytes, pieces, upTo }: Layout.ImageRecord) {
+    yield* this.#run("reset")
+    this.#records = new Layout.RecordAssembler()
+    yield* this.#apply([], Layout.imageKey)
+    const keyOf = (i: number): string => Layout.imagePieceKey(upTo, i)
+    const { piece } = yield* this.#replay({ piece: 0, revision: 0, bytes: 0 }, keyOf, keyOf(pieces + 1))
+    if (piece < pieces || this.#records.isWithinRecord) return yield* Layout.missingKey(keyOf(piece + 1))
+    const revision = yield* this.#findRevision(upTo)
+    if (upTo > 0 && revision === 0) return yield* Layout.missingKey(Layout.logKey(upTo))
+    return yield* this.#replayLog({ piece: upTo, revision, bytes: logBytes })
+  })
+
+  #findRevision(piece: number): Effect.Effect<number, ReadError> {
+    const range = { from: Layout.logKey(piece), to: Layout.logKey(piece + 1), keysOnly: true, ...stale }
+    return Effect.map(this.#kv.list(range), ({ entries }) => entries[0]?.modRevision ?? 0)
+  }
+
+  #replayLog(from: Position): Effect.Effect<Position, ReplayError> {
+    return this.#replay(from, Layout.logKey, Layout.prefixEnd)
+  }
+
+  /** Applies the pieces after a position, up to the key `to`. */
+  readonly #replay = Effect.fnUntraced(
+    function*(this: Replayer, { bytes, piece, revision }: Position, keyOf: (piece: number) => string, to: string) {
+      for (let after = keyOf(piece);;) {
+        const { entries, more } = yield* this.#kv.list({ from: Layout.prefix, after, to, ...stale })
+        const records: Array<Uint8Array> = []
+        for (const entry of entries) {
+          if (entry.key === Layout.ownerKey) continue
+          if (entry.key !== keyOf(++piece)) {
+            return yield* Layout.isJournalKey(entry.key)
+              ? Layout.missingKey(keyOf(piece))
+              : Layout.foreignKey(entry.key)
+          }
+          const record = this.#records.add(entry)
+          if (record instanceof Layout.JournalDamaged) return yield* record
+          if (record !== undefined) records.push(record)
+          bytes += Layout.measurePiece(entry.value)
+          revision = entry.modRevision
+        }
+        if (records.length > 0) yield* this.#apply(records, keyOf(piece))
+        if (!more) return { piece, revision, bytes }
+        after = entries.at(-1)!.key
+      }
+    }
+  )
+
+  #apply(records: ReadonlyArray<Uint8Array>, lastKey: string): Effect.Effect<void, ReplayError> {
+    return Effect.flatMap(this.#run("apply", records), (result) => {
+      if (typeof result === "string") return Layout.unreadable(`a record up to the store's key ${lastKey} (${result})`)
+      this.stats = result
+      return Effect.void
+    })
+  }
+}

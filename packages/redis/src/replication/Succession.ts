@@ -1,0 +1,149 @@
+/**
+ * Finds the owner for this replica's clients, and decides when this replica takes over. Only voters do, because all
+ * members are connected to them. These rules are for speed and calm: the fence alone keeps two owners from doing harm.
+ *
+ *     the owner …            Raft's leader        another voter
+ *     serves                 asks it to resign    forwards to it
+ *     has resigned           claims at once       claims after `vacantMs`
+ *     cannot be reached      claims at once       claims after `unreachableMs`
+ *
+ * `findOwners` and `followLog` run all the time, and `checkRole` regularly.
+ */
+import type { Status } from "@distkv/core"
+import { Effect, Semaphore } from "effect"
+import type { Forwarder } from "../connections/Forwarder.ts"
+import { decodeOwner, ownerKey } from "./Layout.ts"
+import { Owner } from "./Owner.ts"
+import type { Parts } from "./Parts.ts"
+
+const vacantMs = 300
+const unreachableMs = 2000
+/** The pause between two searches grows with the time without an owner, within these bounds. */
+const leastPauseMs = 5
+const mostPauseMs = 200
+/** Voters read the log this often, which costs much less than following each commit. */
+const followMs = 200
+/** The pause after a failure that needs an operator. */
+const repairMs = 2000
+
+const noOwner = "CLUSTERDOWN no voter that serves Redis can be reached: give all replicas the option redis"
+
+interface Failure {
+  readonly _tag: string
+  readonly message: string
+}
+
+/** The codes of the failures that do not pass by themselves. */
+const lastingCodes: Readonly<Record<string, string>> = {
+  JournalDamaged: "ERR",
+  RunnerFailed: "ERR",
+  InvalidRequest: "ERR",
+  StorageFull: "OOM"
+}
+
+const isVoter = ({ members, nodeId }: Status): boolean =>
+  members.some(({ id, standing }) => id === nodeId && standing === "voter")
+
+export class Succession {
+  readonly #parts: Parts
+  readonly #forwarder: Forwarder
+  /** Held by whoever uses the runner: the follower or the owner. */
+  readonly #runnerLock = Semaphore.makeUnsafe(1)
+  /** The last failure of each loop, as an error of Redis. */
+  readonly #failures: Record<"search" | "follow", string | null> = { search: null, follow: null }
+  #owner: Owner | null = null
+  #isClosing = false
+  /** The revision of `redis/owner` under which no owner was found, and since when. */
+  #ownerless: { readonly revision: number; readonly since: number } | null = null
+
+  constructor(parts: Parts, forwarder: Forwarder) {
+    this.#parts = parts
+    this.#forwarder = forwarder
+  }
+
+  /** Why there is no owner, or why this replica could not take over, as an error of Redis. */
+  get problem(): string | null {
+    return this.#failures.follow ?? (this.#forwarder.owner === null ? this.#failures.search ?? noOwner : null)
+  }
+
+  readonly findOwners: Effect.Effect<never> = Effect.suspend(() => this.#repeat("search", this.#search))
+
+  readonly followLog: Effect.Effect<never> = Effect.suspend(() => this.#repeat("follow", this.#follow))
+
+  checkRole(status: Status): void {
+    if (!isVoter(status)) this.#owner?.resign()
+    else if (status.role === "leader" && this.#owner === null && this.#isReady) this.#forwarder.post({ _tag: "Resign" })
+  }
+
+  /** Hands the key space over if this replica owns it, and claims it no more. */
+  readonly close: Effect.Effect<void> = Effect.suspend(() => {
+    this.#isClosing = true
+    this.#owner?.resign()
+    this.#forwarder.close()
+    return this.#owner === null ? Effect.void : this.#runnerLock.withPermit(Effect.void)
+  })
+
+  get #isReady(): boolean {
+    return !this.#isClosing && this.#parts.replayer.position !== null
+  }
+
+  /** Returns the pause before the next search. */
+  readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
+    const { kv, nodeId, now } = this.#parts
+    const earlier = this.#ownerless
+    this.#ownerless = null
+    const { entries: [entry] } = yield* kv.getMany([ownerKey], { timeout: unreachableMs })
+    const { node, replicas } = yield* decodeOwner(entry)
+    if (this.#isClosing) return yield* Effect.never
+    if (node !== null && node !== nodeId && (yield* this.#forwarder.forwardTo(node))) return 0
+    const revision = entry?.modRevision ?? 0
+    this.#ownerless = earlier?.revision === revision ? earlier : { revision, since: now() }
+    const waitedMs = now() - this.#ownerless.since
+    const status = yield* kv.status
+    const isDue = status.role === "leader" || waitedMs >= (node === null || node === nodeId ? vacantMs : unreachableMs)
+    if (!isDue || !isVoter(status) || !this.#isReady) return Math.min(leastPauseMs + waitedMs / 8, mostPauseMs)
+    yield* this.#runnerLock.withPermit(
+      Effect.suspend(() => this.#isReady ? this.#own(revision, replicas) : Effect.void)
+    )
+    return 0
+  })
+
+  #own(revision: number, replicas: ReadonlyArray<string>): Effect.Effect<void, Failure> {
+    const onReady = Effect.andThen(
+      Effect.logInfo("this node now executes Redis' commands"),
+      Effect.forkChild(this.#forwarder.forwardTo(this.#parts.nodeId), { startImmediately: true })
+    )
+    this.#owner = new Owner(this.#parts, revision)
+    return this.#owner.own(replicas, onReady).pipe(
+      Effect.tapError(({ message }) => Effect.logInfo(`this node does not execute Redis' commands: ${message}`)),
+      Effect.ensuring(Effect.sync(() => void (this.#owner = null)))
+    )
+  }
+
+  readonly #follow: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
+    const { kv, replayer } = this.#parts
+    const status = yield* kv.status
+    if (isVoter(status)) yield* this.#runnerLock.withPermit(replayer.catchUp)
+    return status.clusterId === null ? followMs / 4 : followMs
+  })
+
+  #repeat(loop: "search" | "follow", step: Effect.Effect<number, Failure>): Effect.Effect<never> {
+    const fail = ({ _tag, message }: Failure): Effect.Effect<void> => {
+      const code = lastingCodes[_tag]
+      const earlier = this.#failures[loop]
+      const failure = this.#failures[loop] = `${code ?? "CLUSTERDOWN"} ${message}`
+      if (code === undefined) return Effect.sleep(_tag === "Deposed" ? leastPauseMs : mostPauseMs)
+      const report = failure === earlier ? Effect.void : Effect.logError(`this node cannot serve Redis: ${message}`)
+      return Effect.andThen(report, Effect.sleep(repairMs))
+    }
+    return step.pipe(
+      Effect.flatMap((pauseMs) => {
+        this.#failures[loop] = null
+        return Effect.sleep(pauseMs)
+      }),
+      Effect.catch(fail),
+      Effect.catchDefect((defect) => Effect.delay(Effect.logError("Redis' replication has failed", defect), repairMs)),
+      Effect.forever
+    )
+  }
+}

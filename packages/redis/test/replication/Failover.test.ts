@@ -1,0 +1,133 @@
+/** What clients see of a change of owner, and of their own limits. */
+import { assert, it } from "vitest"
+import { maxUnreadBytes } from "../../src/connections/Limits.ts"
+import { RedisCluster, type RedisClusterOptions } from "../simulation/RedisCluster.ts"
+
+const begin = (options?: RedisClusterOptions) => {
+  const cluster = new RedisCluster(options)
+  const owner = cluster.awaitOwner()
+  const [other, third] = cluster.sim.ids.filter((id) => id !== owner)
+  return { cluster, sim: cluster.sim, owner, other: other!, third: third! }
+}
+
+it("databases, transactions, blocked reads and scripts outlast an owner that closes, and only a WATCH aborts", () => {
+  const { cluster, other, owner, sim } = begin()
+  const [writer, watcher, reader] = [cluster.connect(other), cluster.connect(other), cluster.connect(other)]
+  const [sha] = cluster.ask(writer, "SCRIPT LOAD return(7)", "SELECT 2", "MULTI", "XADD events 5-0 a b")
+  cluster.ask(watcher, "WATCH a", "MULTI")
+  reader.send("SELECT 2", "XREAD BLOCK 0 STREAMS events $")
+  sim.run(100)
+  sim.close(owner)
+  assert.deepStrictEqual(cluster.ask(writer, "EXEC", `EVALSHA ${sha as string} 0`), [["5-0"], 7])
+  assert.deepStrictEqual(cluster.ask(watcher, "EXEC"), [null])
+  assert.deepStrictEqual(reader.replies, ["+OK", [["events", [["5-0", ["a", "b"]]]]]])
+})
+
+it("a crash closes writers and subscribers, and readers and idle clients go on without a new load", () => {
+  const { cluster, other, owner, sim } = begin()
+  const clients = Array.from({ length: 4 }, () => cluster.connect(other))
+  for (const client of clients) cluster.ask(client, "SELECT 1", "SET a 1")
+  cluster.ask(clients[0]!, "SUBSCRIBE news")
+  const loads = cluster.calls.reset
+  sim.crash(owner)
+  clients[1]!.send("INCR a")
+  assert.deepStrictEqual(cluster.ask(clients[2]!, "GET a"), ["1"])
+  assert.deepStrictEqual(clients.map(({ isClosed }) => isClosed), [true, true, false, false])
+  assert.isEmpty(clients[1]!.replies)
+  assert.strictEqual(cluster.calls.reset, loads)
+})
+
+it.for(["GET a", "INCR b"])("an owner that was replaced unawares does not answer %s from its memory", (request) => {
+  const { cluster, other, owner, sim } = begin()
+  const client = cluster.connect(owner)
+  cluster.ask(client, "SET a old")
+  sim.run(1)
+  sim.isolate(owner)
+  sim.until("another owner", () => ![null, owner].includes(cluster.find(other)!.readStatus().owner))
+  cluster.ask(other, "SET a new")
+  client.send(request)
+  sim.heal()
+  sim.run(3000)
+  assert.deepStrictEqual(client.replies, request === "GET a" ? ["new"] : [])
+  cluster.store(owner, (kv) => kv.transferLeadership(owner))
+  assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "MGET a b"), [["new", null]])
+})
+
+it("an owner forgets a batch that was not committed", () => {
+  const { cluster, other, owner, sim, third } = begin()
+  sim.crash(other)
+  sim.crash(third)
+  sim.until("no leader", () => sim.leader() === null)
+  assert.isEmpty(cluster.ask(owner, "SET a 1"))
+  sim.converge()
+  cluster.store(owner, (kv) => kv.transferLeadership(owner))
+  assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "GET a"), [null])
+})
+
+it("without a quorum, commands fail after five seconds and never run, and idle subscribers are closed", () => {
+  const { cluster, owner, sim } = begin()
+  const subscriber = cluster.connect(owner)
+  cluster.ask(subscriber, "SUBSCRIBE news")
+  sim.isolate(owner)
+  sim.until("the subscriber's end", () => subscriber.isClosed)
+  const began = sim.now
+  assert.match(cluster.ask(owner, "SET a 1")[0] as string, /^-CLUSTERDOWN /)
+  assert.closeTo(sim.now - began, 5150, 150)
+  sim.converge()
+  assert.deepStrictEqual(cluster.ask(owner, "GET a"), [null])
+})
+
+it("a subscriber whose replica comes too late to the next owner is closed (I164)", () => {
+  const { cluster, other, owner, sim, third } = begin()
+  const subscriber = cluster.connect(third)
+  cluster.ask(subscriber, "SUBSCRIBE news")
+  cluster.store(owner, (kv) => kv.transferLeadership(other))
+  sim.until("the goodbye", () => cluster.find(third)!.readStatus().owner === null)
+  sim.pause(third)
+  assert.isFalse(subscriber.isClosed)
+  assert.deepStrictEqual(cluster.ask(other, "PUBLISH news missed"), [0])
+  sim.resume(third)
+  cluster.awaitOwner()
+  assert.isTrue(subscriber.isClosed)
+})
+
+it("an owner that loses its vote hands over, even if the leader does not serve Redis", () => {
+  const { cluster, sim } = begin({ without: ["n1"] })
+  cluster.store("n1", (kv) => kv.transferLeadership("n1"))
+  const owner = cluster.awaitOwner()
+  const client = cluster.connect(owner)
+  cluster.ask(client, "MULTI", "INCR a")
+  cluster.store("n1", (kv) => kv.members.demote(owner))
+  sim.run(2000)
+  assert.notStrictEqual(cluster.awaitOwner(), owner)
+  assert.deepStrictEqual(cluster.ask(client, "EXEC"), [[1]])
+})
+
+it("a client that ends its input gets its answers, but takes nothing after it has blocked", () => {
+  const { cluster, other, sim } = begin()
+  const client = cluster.connect(other).send("INCR a", "BLPOP jobs 0", "INCR a")
+  client.connection.endInput()
+  sim.until("the end", () => client.isClosed)
+  assert.deepStrictEqual(client.replies, [1])
+  assert.deepStrictEqual(cluster.ask(other, "RPUSH jobs one", "LLEN jobs", "GET a"), [1, 1, "1"])
+})
+
+it("connections take turns", () => {
+  const { cluster, owner } = begin({ nodes: 1 })
+  cluster.connect(owner).send(...Array.from({ length: 3000 }, () => "INCR a"))
+  assert.isBelow(cluster.ask(owner, "INCR a")[0] as number, 100)
+})
+
+it("a client that does not read is made to wait, and such a subscriber is closed", () => {
+  const { cluster, owner, sim } = begin({ nodes: 1, pieceBytes: 2 ** 19, leastLogBytes: 1e9 })
+  const value = "v".repeat(maxUnreadBytes / 32)
+  const [reader, subscriber] = [cluster.connect(owner), cluster.connect(owner)]
+  cluster.ask(subscriber, `SET a ${value}`, "SUBSCRIBE news")
+  reader.unread = []
+  subscriber.unread = []
+  reader.send(...Array.from({ length: 40 }, () => "GET a"))
+  cluster.ask(owner, ...Array.from({ length: 33 }, () => `PUBLISH news ${value}`))
+  assert.deepStrictEqual([reader.replies.length, reader.isClosed, subscriber.isClosed], [32, false, true])
+  for (const written of reader.unread) written()
+  sim.until("the other replies", () => reader.replies.length === 40)
+})

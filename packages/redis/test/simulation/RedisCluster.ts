@@ -1,0 +1,165 @@
+/** Simulated nodes that serve Redis with the production code, and clients for them. */
+import { DistKv } from "@distkv/core"
+import { SimCluster, type SimClusterOptions } from "@distkv/core/testing"
+import { Clock, Effect, Layer, Logger, type Scope } from "effect"
+import type { Connection } from "../../src/connections/Connection.ts"
+import { type CallRunner, RunnerFailed } from "../../src/execution/CallRunner.ts"
+import { Runner } from "../../src/execution/Runner.ts"
+import { Channels } from "../../src/forwarding/Channels.ts"
+import type { Request } from "../../src/protocol/Bytes.ts"
+import { encodeReply, type Reply } from "../../src/protocol/Reply.ts"
+import { parseReply } from "../../src/protocol/ReplyParser.ts"
+import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
+import type { JournalSizes } from "../../src/replication/Parts.ts"
+import { type Host, SimLanes } from "./SimLanes.ts"
+
+export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalSizes> {
+  /** The nodes that lack the option `redis`. */
+  readonly without?: ReadonlyArray<string>
+}
+
+/** Replies as plain data. A status begins with `+`, and an error with `-`. */
+export type Plain = string | number | null | ReadonlyArray<Plain>
+
+const toPlain = (reply: Reply): Plain => {
+  if (reply === null || typeof reply !== "object") return reply as Plain
+  if (Array.isArray(reply)) return reply.map(toPlain)
+  if ("items" in reply) return reply.items.map(toPlain)
+  return reply.kind === "error" ? `-${reply.message}` : "text" in reply ? `+${reply.text}` : null
+}
+
+const permit = { isAnonymous: true, isValid: () => true, admit: () => true }
+
+export class SimClient {
+  readonly replies: Array<Plain> = []
+  readonly connection: Connection
+  /** While this is set, the client reads nothing. It holds the callbacks of the writes. */
+  unread: Array<() => void> | null = null
+  readonly #host: Host
+  #isClosed = false
+
+  constructor(replica: RedisReplica, host: Host) {
+    const close = (): void => {
+      if (!this.#isClosed) host.after(0, () => this.connection.destroy())
+      this.#isClosed = true
+    }
+    const write = (bytes: string, written: () => void): void => {
+      const buffer = Buffer.from(bytes, "latin1")
+      for (let parsed, at = 0; (parsed = parseReply(buffer, at)) !== undefined; at = parsed.end) {
+        this.replies.push(toPlain(parsed.reply))
+      }
+      if (this.unread === null) host.after(0, written)
+      else this.unread.push(written)
+    }
+    const logIn = () => Effect.succeed(permit)
+    this.#host = host
+    this.connection = replica.accept({ addresses: {}, logIn, write, setPaused: () => {}, end: close, destroy: close })!
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed || this.#host.isDead
+  }
+
+  /** The words of a request are separated by spaces. */
+  send(...requests: ReadonlyArray<string>): this {
+    const encode = (request: Request): string => encodeReply([...request], 2)
+    const bytes = Buffer.from(requests.map((request) => encode(request.split(" "))).join(""), "latin1")
+    this.#host.arrive(() => this.connection.receive(bytes))
+    return this
+  }
+}
+
+export class RedisCluster {
+  readonly sim: SimCluster
+  readonly lanes: SimLanes
+  /** The nodes whose thread of the commands has died. */
+  readonly deadRunners = new Set<string>()
+  /** How often each method of a runner was called. */
+  readonly calls: Partial<Record<keyof Runner, number>> = {}
+  readonly #replicas = new Map<string, { readonly replica: RedisReplica; readonly host: Host }>()
+
+  constructor(options: RedisClusterOptions = {}) {
+    this.sim = SimCluster.make({ ...options, app: Layer.effectDiscard(Effect.suspend(() => this.#serve(options))) })
+    this.lanes = new SimLanes(this.sim)
+    this.sim.start()
+  }
+
+  /** Undefined unless the node runs. */
+  find(id: string): RedisReplica | undefined {
+    const found = this.#replicas.get(id)
+    return found?.host.isDead === false ? found.replica : undefined
+  }
+
+  /** Waits until the running replicas have one owner, which is the leader if that serves Redis. */
+  awaitOwner(): string {
+    const findOwner = (): string | null => {
+      const [owner = null, other] = new Set(
+        this.sim.ids.flatMap((id) => this.find(id)?.readStatus() ?? []).map((one) => one.owner)
+      )
+      const leader = this.sim.leader()
+      if (leader === null || owner === null || other !== undefined || this.find(owner) === undefined) return null
+      return this.find(leader) === undefined || owner === leader ? owner : null
+    }
+    this.sim.until("one owner of Redis' keys (I166)", () => findOwner() !== null, 30_000)
+    return findOwner()!
+  }
+
+  connect(id: string): SimClient {
+    const { host, replica } = this.#replicas.get(id)!
+    return new SimClient(replica, host)
+  }
+
+  /** Sends requests, and returns their replies, or fewer if the connection closes. */
+  ask(via: string | SimClient, ...requests: ReadonlyArray<string>): Array<Plain> {
+    const client = (typeof via === "string" ? this.connect(via) : via).send(...requests)
+    this.sim.until("an answer (I166)", () => client.isClosed || client.replies.length >= requests.length, 30_000)
+    return client.replies.splice(0)
+  }
+
+  /** Calls the store of a node. */
+  store<A, E>(id: string, call: (kv: DistKv["Service"]) => Effect.Effect<A, E>): A {
+    return this.sim.call(id, Effect.flatMap(DistKv, call))
+  }
+
+  #serve(options: RedisClusterOptions): Effect.Effect<void, unknown, DistKv | Scope.Scope> {
+    return Effect.gen({ self: this }, function*() {
+      const { leastLogBytes = 4000, pieceBytes = 200, without = [] } = options
+      const { nodeId: id } = yield* (yield* DistKv).status
+      if (without.includes(id)) return
+      const [host, channels] = [this.sim.node(id).host!, new Channels()]
+      const run = this.#makeRunner(id, yield* Clock.Clock)
+      // A defect is logged together with what was thrown.
+      const findDefects = Logger.make(({ logLevel, message }) => {
+        const thrown = [message].flat()[1] as Error | undefined
+        if (logLevel === "Error" && thrown !== undefined) this.sim.world.violate("a defect", String(thrown.stack))
+      })
+      const replica = yield* startReplica({ channels, run, pieceBytes, leastLogBytes }).pipe(
+        Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
+      )
+      this.lanes.add({ id, host, takeLane: channels.takeLane })
+      this.#replicas.set(id, { replica, host })
+      yield* Effect.addFinalizer(() => Effect.sync(() => this.#replicas.delete(id)))
+    })
+  }
+
+  #makeRunner(id: string, clock: Clock.Clock): CallRunner {
+    const random = this.sim.world.random.fork(`runner ${id}`)
+    let workMs = 0
+    const runner = new Runner({
+      maxMemory: 2 ** 28,
+      policy: "noeviction",
+      random: random.next,
+      wallMs: () => Math.floor(clock.currentTimeMillisUnsafe()),
+      // A batch ends after a few requests.
+      monotonicMs: () => workMs += random.exponential(1),
+      log: (level, message) => void (level === "error" && this.sim.world.violate("a defect", message))
+    })
+    return (name, ...args) =>
+      Effect.suspend(() => {
+        if (name === "reset") this.deadRunners.delete(id)
+        if (this.deadRunners.has(id)) return new RunnerFailed({ message: "the thread has died" })
+        this.calls[name] = (this.calls[name] ?? 0) + 1
+        return Effect.as(Effect.sleep(random.exponential(0.5)), Reflect.apply(runner[name], runner, args) as never)
+      })
+  }
+}

@@ -1,0 +1,55 @@
+/** Adds Redis' protocol to a node. This module is loaded only with the option `redis`. */
+import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
+import { backendFor, MemberLanes, ReadRedisStatus, type RedisStatus } from "@distkv/core/internal"
+import { Channels, makeRunnerThread, serveSocket, startReplica } from "@distkv/redis/internal"
+import { Context, Effect, Layer, type Redacted } from "effect"
+import { openGate } from "../access/Gate.ts"
+import type { ServerOptions } from "../ServerConfig.ts"
+import { selectExecArgv } from "../thread/Spawning.ts"
+import { listenForRedis } from "./RedisListener.ts"
+import { logInAt } from "./RedisLogin.ts"
+import { planRedis } from "./RedisSettings.ts"
+
+const KiB = 1024
+const largestPieceBytes = 512 * KiB
+const leastValueBytes = 16 * KiB
+const leastLogBytes = 8192 * KiB
+
+/** Redis closes before the node, which it needs to hand the key space over. */
+export const withRedis = <Services>(
+  node: Layer.Layer<Services | DistKv, StartError>,
+  options: Omit<ServerOptions, "dataDir">,
+  operatorToken?: Redacted.Redacted
+): Layer.Layer<Services | DistKv, StartError> =>
+  Layer.effectContext(Effect.gen(function*() {
+    const plan = yield* planRedis(options)
+    if (plan === null) return yield* Layer.build(node)
+    const { maxMemory, policy } = plan
+    const { insecureHttp: insecure, rateLimit, settings, tls, trustLoopback } = options
+    const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)
+    if (pieceBytes < leastValueBytes) {
+      return yield* new InvalidRequest({ message: `redis needs a limits.valueBytes of at least ${leastValueBytes}` })
+    }
+    const { host, serve, url } = yield* listenForRedis(plan, tls)
+    const run = yield* makeRunnerThread({ maxMemory, policy }, selectExecArgv(process.execArgv))
+    yield* Effect.mapError(run("reset"), ({ message }) => new InvalidRequest({ message }))
+
+    const channels = new Channels()
+    let readStatus = (): RedisStatus | undefined => undefined
+    const services = yield* Layer.build(node).pipe(
+      Effect.provideService(MemberLanes, channels.takeLane),
+      Effect.provideService(ReadRedisStatus, () => readStatus())
+    )
+    const kv = Context.get(services, DistKv)
+    const backend = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
+    const gate = yield* openGate(backend, host, { insecure, operatorToken, rateLimit, trustLoopback })
+    const replica = yield* startReplica({ channels, run, pieceBytes, leastLogBytes }).pipe(
+      Effect.provideService(DistKv, kv),
+      Effect.withTracerEnabled(false),
+      Effect.orDie
+    )
+    readStatus = () => ({ url, maxMemory, ...replica.readStatus() })
+    yield* serve((socket) => serveSocket(replica, socket, logInAt(gate, socket)))
+    yield* Effect.logInfo(`serving Redis' protocol at ${url}`)
+    return services
+  }))

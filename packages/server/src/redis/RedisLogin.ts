@@ -1,0 +1,24 @@
+/** Checks the credentials of Redis' clients at a gate, by the rules of HTTP. */
+import { hasRole } from "@distkv/core/internal"
+import { type LogIn, outageTimeoutMs, prefix } from "@distkv/redis/internal"
+import { Effect } from "effect"
+import { Caller } from "../access/Caller.ts"
+import type { Gate } from "../access/Gate.ts"
+
+export const logInAt = (gate: Gate, connection: object): LogIn =>
+  Effect.fnUntraced(function*(secret) {
+    if (gate.isInDoubt(gate.identify(connection, secret))) {
+      yield* Effect.mapError(gate.catchUp("leader", outageTimeoutMs), ({ message }) => message)
+    }
+    const caller = gate.identify(connection, secret)
+    if (!(caller instanceof Caller)) return caller.message
+    const { name, prefixes, role } = caller.rights
+    if (!hasRole(role, "write") || (prefixes.length > 0 && !prefixes.some((own) => prefix.startsWith(own)))) {
+      return `the token ${name} may not write the prefix ${prefix}, which Redis' protocol needs`
+    }
+    return {
+      isAnonymous: caller.via === "loopback",
+      isValid: () => caller.ended() === null,
+      admit: () => caller.refusal("write") === null
+    }
+  })

@@ -1,0 +1,49 @@
+/** The option `redis` and its checks. This module loads nothing of Redis. */
+import { InvalidRequest } from "@distkv/core"
+import { findUnknownName, isLoopback, Setting, SettingText } from "@distkv/core/internal"
+import { Effect, Predicate, Schema } from "effect"
+import type { Listen, ServerOptions } from "../ServerConfig.ts"
+
+const MiB = 1024 * 1024
+const policies = ["noeviction", "volatile-lru", "allkeys-lru"] as const
+
+export const redisSettings = {
+  maxMemory: Setting.bytes(256 * MiB, {
+    name: "redisMaxMemory",
+    flag: "With --redis: the most memory for Redis' keys (default: 256MiB)"
+  }),
+  policy: Setting.define({
+    value: Schema.Literals(policies),
+    default: "noeviction",
+    text: SettingText.oneOf(...policies),
+    name: "redisPolicy",
+    flag: "With --redis: which keys are evicted at that limit (default: noeviction)"
+  })
+}
+
+export interface RedisPlan extends Listen, Setting.Values<typeof redisSettings> {}
+
+const names: ReadonlySet<string> = new Set(["host", "port", ...Object.keys(redisSettings)])
+
+/** Returns null if the node does not serve Redis. */
+export const planRedis = Effect.fnUntraced(function*(
+  { insecureHttp, redis = false, tls }: Pick<ServerOptions, "redis" | "tls" | "insecureHttp">
+): Effect.fn.Return<RedisPlan | null, string> {
+  if (redis === false) return null
+  const given = redis === true ? {} : redis
+  if (!Predicate.isObject(given as unknown)) return yield* Effect.fail("redis must be true, or such as { port: 6379 }")
+  const unknown = findUnknownName(given, names)
+  if (unknown !== undefined) return yield* Effect.fail(`redis has no option ${JSON.stringify(unknown)}`)
+  const { host = "127.0.0.1", port = 6379 } = given
+  if (typeof host !== "string" || host === "") return yield* Effect.fail("redis.host must be a name or an IP address")
+  if (!Number.isInteger(port) || port < 0 || port > 65_535) {
+    return yield* Effect.fail("redis.port must be a whole number from 0 to 65535")
+  }
+  if (!isLoopback(host) && tls === undefined && insecureHttp !== true) {
+    return yield* Effect.fail(
+      `cannot serve Redis on ${host} without TLS, because it is not a loopback address: add --tls-cert and ` +
+        "--tls-key, or --insecure-http if a proxy terminates TLS (tls or insecureHttp in code)"
+    )
+  }
+  return { host, port, ...yield* Effect.fromResult(Setting.resolve(redisSettings, given, "redis.")) }
+}, Effect.mapError((message) => new InvalidRequest({ message })))

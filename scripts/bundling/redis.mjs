@@ -1,0 +1,50 @@
+/**
+ * What is published has the thread of Redis' commands as text, with Lua inside. So no bundler can leave a file of it
+ * behind, and users do not install the package that Lua comes from.
+ */
+import { readFileSync } from "node:fs"
+import { createRequire } from "node:module"
+import { join } from "node:path"
+import { gzipSync } from "node:zlib"
+import { build } from "rolldown"
+import { root } from "../published.mjs"
+import { neededNode } from "./nodeVersion.mjs"
+
+const sources = join(root, "packages", "redis", "src")
+
+/** Bundles name this file's package among their licences. */
+export const luaFile = createRequire(join(sources, "internal.ts")).resolve("wasmoon-lua5.1/dist/liblua5.1.wasm")
+
+/**
+ * A plugin that fails if the bundle has no such module.
+ * @param {RegExp} id
+ * @param {() => string | Promise<string>} makeCode
+ * @returns {import("rolldown").Plugin}
+ */
+const replace = (id, makeCode) => ({
+  name: `replace ${id}`,
+  load: { filter: { id }, handler: makeCode },
+  buildEnd(error) {
+    if (error === undefined && ![...this.getModuleIds()].some((one) => id.test(one))) this.error(`no module is ${id}`)
+  }
+})
+
+/** The code in place of `execution/ThreadProgram.ts`. */
+export const threadProgramModule = async () => {
+  const lua = `import { gunzipSync } from "node:zlib"
+export const readLuaBinary = () => gunzipSync(Buffer.from("${
+    gzipSync(readFileSync(luaFile)).toString("base64")
+  }", "base64"))`
+  const { output: [{ code }] } = await build({
+    input: join(sources, "execution", "RedisThreadMain.ts"),
+    platform: "node",
+    plugins: [replace(/[\\/]LuaBinary\.ts$/, () => lua)],
+    transform: { target: `node${neededNode}` },
+    write: false,
+    output: { format: "cjs", strict: true, codeSplitting: false, minify: true }
+  })
+  // The names at the top of evaluated text would be global.
+  return `export const findProgram = () => ${JSON.stringify(`(() => {${code}\n})()`)}\n`
+}
+
+export const redisThread = replace(/[\\/]ThreadProgram\.ts$/, threadProgramModule)

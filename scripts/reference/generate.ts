@@ -9,6 +9,7 @@ import { readPromiseApi } from "./pages/Definitions.ts"
 import { renderErrors } from "./pages/Errors.ts"
 import { renderHttp } from "./pages/Http.ts"
 import { renderMetrics } from "./pages/Metrics.ts"
+import { renderRedisCommands } from "./pages/RedisCommands.ts"
 
 const { check } = parseArgs({ options: { check: { type: "boolean", default: false } } }).values
 const api = readPromiseApi()
@@ -20,7 +21,8 @@ const pages: Readonly<Record<string, string>> = {
   configuration: await renderConfiguration(api, commands.get("distkv start")!.flags),
   errors: await renderErrors(api),
   http: await renderHttp(),
-  metrics: await renderMetrics()
+  metrics: await renderMetrics(),
+  "redis-commands": await renderRedisCommands()
 }
 
 for (const [name, text] of Object.entries(pages)) {

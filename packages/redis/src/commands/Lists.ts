@@ -41,9 +41,10 @@ const pop = (name: string, side: Side): Handler => ({ db }, args) => {
   return takeItems(db, args[0], side, toCount(args[1])) ?? nullArray
 }
 
-const blockingPop = (side: Side): Handler => ({ db, now }, args) => {
+const blockingPop = (side: Side): Handler => (client, args) => {
+  const { db, now } = client
   const take = (key: Bytes): Reply => [key, ...takeItems(db, key, side, 1)!]
-  return popOrWait(db, { type: "list", keys: args.slice(0, -1), take }, toTimeout(args.at(-1)!, now))
+  return popOrWait(client, { type: "list", keys: args.slice(0, -1), take }, toTimeout(args.at(-1)!, now))
 }
 
 const multiPop = (db: Database, args: Args, start: number): Pop => {
@@ -62,9 +63,10 @@ const move = (db: Database, [source, target]: Args, from: Side, to: Side): Bytes
   return item
 }
 
-const blockingMove = ({ db, now }: Client, args: Args, from: Side, to: Side): Reply | Wait => {
+const blockingMove = (client: Client, args: Args, from: Side, to: Side): Reply | Wait => {
+  const { db, now } = client
   const take = (): Reply => move(db, args, from, to)
-  const result = popOrWait(db, { type: "list", keys: [args[0]], take }, toTimeout(args.at(-1)!, now))
+  const result = popOrWait(client, { type: "list", keys: [args[0]], take }, toTimeout(args.at(-1)!, now))
   if (result instanceof Wait) result.atOnce = null
   return result
 }
@@ -88,11 +90,11 @@ const findPositions: Handler = ({ db }, args) => {
 
 /** Unlike in Redis, moves do not count as growth, so that queues can be drained when the memory is full. */
 export const listCommands: Definitions = {
-  BLMOVE: writes(6, (client, args) => blockingMove(client, args, toSide(args[2]), toSide(args[3]))),
-  BLMPOP: writes(-5, ({ db, now }, args) => popOrWait(db, multiPop(db, args, 1), toTimeout(args[0], now))),
-  BLPOP: writes(-3, blockingPop("LEFT")),
-  BRPOP: writes(-3, blockingPop("RIGHT")),
-  BRPOPLPUSH: writes(4, (client, args) => blockingMove(client, args, "RIGHT", "LEFT")),
+  BLMOVE: writes(6, (client, args) => blockingMove(client, args, toSide(args[2]), toSide(args[3])), "noScript"),
+  BLMPOP: writes(-5, (client, args) => popOrWait(client, multiPop(client.db, args, 1), toTimeout(args[0], client.now))),
+  BLPOP: writes(-3, blockingPop("LEFT"), "noScript"),
+  BRPOP: writes(-3, blockingPop("RIGHT"), "noScript"),
+  BRPOPLPUSH: writes(4, (client, args) => blockingMove(client, args, "RIGHT", "LEFT"), "noScript"),
   LINDEX: reads(3, ({ db }, [key, index]) => {
     const list = db.get(key, "list")
     return list?.at(toIndex(index, list)) ?? null

@@ -1,4 +1,5 @@
 /** Pops from the first of several lists or sorted sets that has something. */
+import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Reply } from "../protocol/Reply.ts"
@@ -15,6 +16,9 @@ export const popFirst = (db: Database, { keys, take, type }: Pop): Reply | undef
   return key === undefined ? undefined : take(key)
 }
 
-export const popOrWait = (db: Database, pop: Pop, deadline: number): Reply | Wait =>
-  popFirst(db, pop) ??
-    new Wait(pop.keys, deadline, (key) => db.getIf(key, pop.type) === undefined ? undefined : pop.take(key))
+export const popOrWait = ({ db, resumed }: Client, pop: Pop, deadline: number): Reply | Wait => {
+  const isReady = (key: Bytes): boolean => db.getIf(key, pop.type) !== undefined
+  // A key that has got another type is no error for a client that was already waiting.
+  return popFirst(db, resumed === undefined ? pop : { ...pop, keys: pop.keys.filter(isReady) }) ??
+    new Wait(pop.keys, deadline, (key) => isReady(key) ? pop.take(key) : undefined)
+}

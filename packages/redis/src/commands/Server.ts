@@ -58,7 +58,10 @@ export const serverCommands: Definitions = {
   // At this error, redis-cli uses the help that is built into it.
   "COMMAND DOCS": keyless(-2, () => fail("distkv has no help texts for commands: see Redis' documentation")),
   "COMMAND INFO": keyless(-2, describeCommands),
-  "COMMAND LIST": keyless(2, ({ server }) => server.commands.map(({ name }) => name)),
+  "COMMAND LIST": keyless(-2, ({ server }, args) => {
+    if (args.length > 0) fail("distkv does not support FILTERBY")
+    return server.commands.map(({ name }) => name)
+  }),
   "CONFIG GET": keyless(-3, getSettings, "noScript"),
   "CONFIG SET": keyless(-4, setSettings, "noScript"),
   INFO: keyless(-1, info),

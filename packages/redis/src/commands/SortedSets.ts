@@ -70,9 +70,10 @@ const pop = (side: Side): Handler => ({ db, protocol }, args) => {
   return pairs(takePairs(db, args[0], side, toCount(args[1])), protocol)
 }
 
-const blockingPop = (side: Side): Handler => ({ db, now }, args) => {
+const blockingPop = (side: Side): Handler => (client, args) => {
+  const { db, now } = client
   const take = (key: Bytes): Reply => [key, ...takePairs(db, key, side, 1)[0]!]
-  return popOrWait(db, { type: "zset", keys: args.slice(0, -1), take }, toTimeout(args.at(-1)!, now))
+  return popOrWait(client, { type: "zset", keys: args.slice(0, -1), take }, toTimeout(args.at(-1)!, now))
 }
 
 const multiPop = (db: Database, args: Args, start: number): Pop => {
@@ -119,9 +120,9 @@ const describeScanned = (members: Array<Bytes>, set: SortedSet): Array<Bytes> =>
     .flatMap(({ member, score }) => [member, formatDouble(score)])
 
 export const sortedSetCommands: Definitions = {
-  BZMPOP: writes(-5, ({ db, now }, args) => popOrWait(db, multiPop(db, args, 1), toTimeout(args[0], now))),
-  BZPOPMAX: writes(-3, blockingPop("MAX")),
-  BZPOPMIN: writes(-3, blockingPop("MIN")),
+  BZMPOP: writes(-5, (client, args) => popOrWait(client, multiPop(client.db, args, 1), toTimeout(args[0], client.now))),
+  BZPOPMAX: writes(-3, blockingPop("MAX"), "noScript"),
+  BZPOPMIN: writes(-3, blockingPop("MIN"), "noScript"),
   ZADD: grows(-4, add({ increments: false })),
   ZCARD: reads(2, ({ db }, [key]) => db.sizeOf(key, "zset")),
   ZCOUNT: reads(4, countRange("BYSCORE")),

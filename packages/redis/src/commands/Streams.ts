@@ -1,3 +1,4 @@
+import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import { sizeOfEntry } from "../keyspace/Memory.ts"
 import type { Stream, StreamEntry, StreamId } from "../keyspace/Values.ts"
@@ -73,17 +74,18 @@ interface Position {
   readonly after: StreamId
 }
 
-const parsePositions = (db: Database, options: Options): Array<Position> => {
+const parsePositions = ({ db, resumed }: Client, options: Options): Array<Position> => {
   if (options.remaining % 2 !== 0) {
     fail("Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.")
   }
   return options.take(options.remaining / 2).map((key) => {
-    const lastId = db.get(key, "stream")?.history.lastId ?? 0n
-    return { key, after: options.accept("$") ? lastId : toId(options.next()) }
+    const stream = resumed === undefined ? db.get(key, "stream") : undefined
+    return { key, after: options.accept("$") ? stream?.history.lastId ?? 0n : toId(options.next()) }
   })
 }
 
-const read: Handler = ({ db, isScript, now, protocol }, args) => {
+const read: Handler = (client, args) => {
+  const { db, isScript, now, protocol } = client
   const options = new Options(args, 0)
   let count = 0
   let deadline: number | undefined
@@ -93,7 +95,7 @@ const read: Handler = ({ db, isScript, now, protocol }, args) => {
     else if (isScript) fail("XREAD command is not allowed with BLOCK option from scripts")
     else deadline = timeoutAfter(toInteger(options.next(), "timeout is not an integer or out of range"), now)
   }
-  const positions = parsePositions(db, options)
+  const positions = parsePositions(client, options)
   const readAll = (some: ReadonlyArray<Position>): Reply | undefined => {
     let bytes = 0
     const found = some.flatMap(({ after, key }) => {
@@ -127,7 +129,6 @@ const setId: Handler = ({ db }, args) => {
   }
   const stream = requireStream(db, args[0])
   const { history, size } = stream
-  if (lastId < history.maxDeletedId) refuse("current max_deleted_entry_id")
   if (lastId < (stream.at(size - 1)?.id ?? 0n)) refuse("the target stream top item")
   if ((added ?? size) < size) fail("The entries_added specified in XSETID is smaller than the target stream length")
   db.change(["setHistory", args[0], lastId, maxDeletedId || history.maxDeletedId, added ?? history.added])
@@ -138,8 +139,8 @@ const describeStream: Handler = ({ db }, args) => {
   const stream = requireStream(db, args[0])
   const options = new Options(args, 1)
   const isFull = options.accept("FULL")
-  const count = isFull && options.accept("COUNT") ? toInteger(options.next()) : -1
-  options.end()
+  const count = isFull && options.remaining === 2 && options.accept("COUNT") ? toInteger(options.next()) : -1
+  if (options.remaining > 0) fail("unknown subcommand or wrong number of arguments for 'STREAM'. Try XINFO HELP.")
   const blocks = Math.ceil(stream.size / entriesPerBlock)
   return record({
     "length": stream.size,

@@ -52,9 +52,9 @@ class Executor implements Engine {
     const client = this.findClient(id)
     const { resumed } = client
     const request = resumed?.request ?? given
-    client.resumed = undefined
     server.keyspace.now = now
     const result = this.runAsUnit(client, () => dispatch(client, request, this.diskFull))
+    client.resumed = undefined
     if (resumed !== undefined || result instanceof Wait) server.changedClients.add(id)
     if (result instanceof Wait) {
       server.blocked.add({

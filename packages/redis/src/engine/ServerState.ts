@@ -2,7 +2,7 @@ import { type Args, type Command, Wait } from "../commands/Command.ts"
 import { commands, nameOfUnknown } from "../commands/Table.ts"
 import { Keyspace } from "../keyspace/Keyspace.ts"
 import type { Request } from "../protocol/Bytes.ts"
-import { minChangeLimitBytes } from "../protocol/Limits.ts"
+import { defaultTimeLimitMs, minChangeLimitBytes } from "../protocol/Limits.ts"
 import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
 import { ScriptRunner } from "../scripting/ScriptRunner.ts"
 import { BlockedClients } from "./BlockedClients.ts"
@@ -12,8 +12,6 @@ import { MemoryLimit } from "./MemoryLimit.ts"
 import { Subscriptions } from "./Subscriptions.ts"
 import { TimeLimit } from "./TimeLimit.ts"
 import { Watches } from "./Watches.ts"
-
-export const defaultTimeLimitMs = 5000
 
 const maxLoggedNames = 100
 

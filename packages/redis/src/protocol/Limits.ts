@@ -9,6 +9,13 @@ export const maxReplyBytes: number = 256 * MiB
 /** One command, transaction or script may write as much as `maxMemory`, or this if that is less. */
 export const minChangeLimitBytes: number = 256 * MiB
 
+export const defaultTimeLimitMs = 5000
+
+export const maxLuaBytes: number = 256 * MiB
+
+/** A program that writes its values into its scripts would otherwise fill the memory with them. */
+export const maxLoadedScriptBytes: number = 16 * MiB
+
 /** The longest inline command. */
 export const maxLineBytes: number = 64 * 1024
 

@@ -1,5 +1,5 @@
 import type { TimeLimit } from "../engine/TimeLimit.ts"
-import { LimitExceeded, MiB } from "../protocol/Limits.ts"
+import { LimitExceeded, maxLuaBytes, MiB } from "../protocol/Limits.ts"
 import { meterLoops } from "./LoopMetering.ts"
 import type { LuaApi, Pointer } from "./LuaApi.ts"
 import { readLuaBinary } from "./LuaBinary.ts"
@@ -23,8 +23,6 @@ declare const WebAssembly: {
   readonly Instance: new(module: object, imports: object) => { readonly exports: unknown }
   readonly RuntimeError: new() => Error
 }
-
-export const maxLuaBytes: number = 256 * MiB
 
 const pageBytes = 64 * 1024
 const roundsPerCheck = 100_000

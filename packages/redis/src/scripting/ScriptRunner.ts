@@ -3,14 +3,11 @@ import { findCommand, fitsArity } from "../commands/Table.ts"
 import { Client, scriptClientId } from "../engine/Client.ts"
 import type { ServerState } from "../engine/ServerState.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
-import { LimitExceeded, MiB } from "../protocol/Limits.ts"
+import { LimitExceeded, maxLoadedScriptBytes } from "../protocol/Limits.ts"
 import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
 import { Interpreter, type Invocation } from "./Interpreter.ts"
 import { type LogLevel, type ScriptHost, sha1 } from "./libraries/Redis.ts"
 import { isCrash } from "./LuaInstance.ts"
-
-/** A program that writes its values into its scripts would otherwise fill the memory with them. */
-export const maxLoadedScriptBytes: number = 16 * MiB
 
 const [maxLogLines, maxLogLineLength] = [100, 1024]
 const knownFlags = new Set(["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"])

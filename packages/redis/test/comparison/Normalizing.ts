@@ -1,0 +1,44 @@
+/** Removes from a simplified reply what Redis leaves to chance, time, or its layout of memory. */
+import type { Request } from "../../src/protocol/Bytes.ts"
+
+/** These run the command in their arguments. */
+export const callingScripts: ReadonlyArray<string> = [
+  "return redis.call(unpack(ARGV))",
+  "return redis.pcall(unpack(ARGV))",
+  "redis.setresp(3) return redis.call(unpack(ARGV))"
+]
+
+const mapItems = (reply: unknown, change: (items: Array<unknown>) => unknown): unknown => {
+  if (Array.isArray(reply)) return change(reply)
+  if (typeof reply !== "object" || reply === null) return reply
+  return Object.entries(reply).map(([kind, items]) => [kind, mapItems(items, change)])
+}
+
+const sort = (items: Array<unknown>): unknown => items.map((item) => JSON.stringify(item)).sort()
+
+const toPairs = (items: Array<unknown>): Array<Array<unknown>> =>
+  items.flatMap((item, i) => i % 2 === 0 ? [[item, items[i + 1]]] : [])
+
+const shapeOf = (reply: unknown): unknown => {
+  if (Array.isArray(reply)) return reply.map(shapeOf)
+  return reply === null || (typeof reply === "string" && /^-[A-Z]/.test(reply)) ? reply : typeof reply
+}
+
+export const normalize = (request: Request, reply: unknown): unknown => {
+  const name = request[0]!
+  if (name === "EVAL" && callingScripts.includes(request[1]!)) return normalize(request.slice(3), reply)
+  if (name.includes("RAND")) return shapeOf(reply)
+  // Deadlines are hours, years or decades away, and absolute ones are compared exactly.
+  if (name.endsWith("TTL") && typeof reply === "number" && reply > 0) return reply < 1e6 ? "short" : "long"
+  if (/^(KEYS|HKEYS|HVALS|SMEMBERS|SUNION|SINTER|SDIFF|SPOP)$/.test(name) || request[1] === "CHANNELS") {
+    return mapItems(reply, sort)
+  }
+  if (name.endsWith("SCAN")) {
+    return mapItems(
+      reply,
+      ([cursor, page]) => [cursor, mapItems(page, (all) => sort(name[0] === "S" ? all : toPairs(all)))]
+    )
+  }
+  if (name !== "HGETALL" && name !== "XINFO") return reply
+  return mapItems(reply, (items) => sort(toPairs(items).filter(([field]) => !String(field).startsWith("radix"))))
+}

@@ -1,0 +1,97 @@
+import { strictEqual } from "node:assert"
+import type { Request } from "../../src/protocol/Bytes.ts"
+import { createRandom, readSlices, restore } from "../engine/TestEngine.ts"
+import { Comparison, type Peer } from "./Comparison.ts"
+import { callingScripts } from "./Normalizing.ts"
+import { clientTemplates, dataTemplates, keys, RandomRequests, rareTemplates } from "./RandomRequests.ts"
+import type { RedisServer } from "./RedisServer.ts"
+
+const stepsPerRound = 400
+
+const readers: Record<string, ReadonlyArray<string>> = {
+  "+string": ["GET ^"],
+  "+hash": ["HGETALL ^"],
+  "+list": ["LRANGE ^ 0 -1"],
+  "+set": ["SMEMBERS ^"],
+  "+zset": ["ZRANGE ^ 0 -1 WITHSCORES"],
+  "+stream": ["XINFO STREAM ^ FULL COUNT 0"]
+}
+
+const compareKeys = async (comparison: Comparison, peer: Peer): Promise<void> => {
+  for (const database of ["1", "0"]) {
+    await comparison.send(peer, ["SELECT", database])
+    await comparison.send(peer, ["KEYS", "*"])
+    for (const key of keys) {
+      const reader = readers[String(comparison.ours.call(["TYPE", key], peer.id))] ?? []
+      for (const line of ["PEXPIRETIME ^", ...reader]) await comparison.send(peer, line.replace("^", key).split(" "))
+    }
+  }
+}
+
+/** Redis serves swapped keys in a random order, and wakes `XREAD` with no entries if the new ones are already gone. */
+const unblockIfUnpredictable = async (comparison: Comparison, words: ReadonlyArray<string>): Promise<void> => {
+  const mayLackEntries = words.some((word) => /^(MAXLEN|MINID|XDEL|RENAME|COPY|MOVE)/.test(word))
+  for (const [{ id }, [name]] of comparison.blocked) {
+    if (words.includes("SWAPDB") || (name === "XREAD" && mayLackEntries)) {
+      await comparison.send(comparison.peers[0]!, ["CLIENT", "UNBLOCK", String(id)])
+    }
+  }
+}
+
+const step = async (comparison: Comparison, random: RandomRequests): Promise<void> => {
+  const [first, peer] = [comparison.peers[0]!, random.pick(comparison.peers)]
+  const { channels, patterns, protocol, transaction } = comparison.ours.engine.stateOf(peer.id)
+  const isSubscribed = channels !== undefined || patterns !== undefined
+  let requests: Array<Request>
+  if (comparison.blocked.has(peer)) {
+    if (random.chance(0.05)) await comparison.send(first, ["CLIENT", "UNBLOCK", String(peer.id)])
+    return
+  } else if (isSubscribed && random.chance(0.1)) requests = [["RESET"], ["HELLO", String(protocol)]]
+  else if (transaction !== undefined && random.chance(0.2)) requests = [["EXEC"]]
+  else if (peer !== first && random.chance(0.2)) requests = random.draw(clientTemplates)
+  else {
+    const prefix = random.chance(0.15) ? ["EVAL", random.pick(callingScripts), "0"] : []
+    requests = random.draw(random.chance(0.01) ? rareTemplates : dataTemplates).map((one) => [...prefix, ...one])
+  }
+  const mayBeWatched = transaction !== undefined ||
+    comparison.peers.some(({ id }) => comparison.ours.engine.stateOf(id).watching)
+  for (const request of requests) {
+    // Redis 7.0 writes a client's message to itself into the middle of a transaction's reply.
+    if (isSubscribed && request.includes("PUBLISH")) continue
+    // There, an `LTRIM` that changes nothing aborts a `WATCH`, and `XSETID` does not.
+    if (mayBeWatched && (request.includes("LTRIM") || request.includes("XSETID"))) continue
+    await unblockIfUnpredictable(comparison, (request[0] === "EXEC" ? peer.queued : [request]).flat())
+    await comparison.send(peer, request)
+  }
+}
+
+/**
+ * Four clients send random requests, two in each protocol. During each round an image is written. The next round runs on
+ * an engine that was restored from that image and the effects after it, and must equal one that has applied all effects.
+ */
+export const playRandomRun = async (server: RedisServer, seed: number, rounds: number): Promise<void> => {
+  const [comparison, random, follower] = [new Comparison(), new RandomRequests(createRandom(seed)), restore()]
+  for (const protocol of "2233") await comparison.send(await comparison.connect(server), ["HELLO", protocol])
+  for (let round = 0; round < rounds; round++) {
+    const { engine } = comparison.ours
+    const image = engine.startImage()
+    const slices: Array<Uint8Array | undefined> = []
+    const log: Array<Uint8Array> = []
+    for (let i = 1; i <= stepsPerRound; i++) {
+      await step(comparison, random)
+      if (random.chance(0.1)) slices.push(image.next(1))
+      if (random.chance(0.2) || i === stepsPerRound) log.push(engine.takeEffects() ?? new Uint8Array())
+    }
+    const next = restore(...slices, ...readSlices(image, 100), ...log)
+    follower.engine.apply(Buffer.concat(log))
+    for (const replica of [next, follower]) strictEqual(replica.describe(), comparison.ours.describe())
+    // A change of owner aborts a `WATCH`, which Redis would not do.
+    for (const peer of comparison.peers.filter(({ id }) => engine.stateOf(id).watching)) {
+      const { protocol } = engine.stateOf(peer.id)
+      await comparison.send(comparison.peers[0]!, ["CLIENT", "UNBLOCK", String(peer.id)])
+      for (const request of [["RESET"], ["HELLO", String(protocol)]]) await comparison.send(peer, request)
+    }
+    comparison.moveTo(next)
+    await compareKeys(comparison, comparison.peers[0]!)
+  }
+}

@@ -42,6 +42,9 @@ export interface ConnectionHost {
 /** The owner is told of read output in steps of this size. */
 const readStepBytes = 16 * 1024
 
+/** A read is repeated only this often, because it may be what makes the owners fail. */
+const maxRepeats = 2
+
 const measure = (request: Request): number => request.reduce((sum, { length }) => sum + length + 8, 0)
 
 const encodeError = (text: string): Bytes => `-${Buffer.from(text.replace(/[\r\n]/g, " ")).toString("latin1")}\r\n`
@@ -59,6 +62,8 @@ export class Connection {
   #next: Request | ProtocolError | undefined
   #hasInputEnded = false
   #isKnownToOwner = false
+  /** The owners that have failed with the oldest unanswered request. */
+  #losses = 0
   readonly #unanswered: Array<Request> = []
   readonly #bytes = { unparsed: 0, unanswered: 0, unread: 0, unreported: 0 }
   /** When the waits for a login, for the next answer, and for the client to read have begun. */
@@ -107,6 +112,7 @@ export class Connection {
     if (state !== undefined) this.state = state
     for (const request of this.#unanswered.splice(0, answered)) this.#bytes.unanswered -= measure(request)
     this.#since.answer = this.#host.now()
+    this.#losses = 0
     this.#write(text)
     if (close === undefined) this.#readRequests()
     else this.#close()
@@ -115,6 +121,7 @@ export class Connection {
   /** After an end without a `Goodbye`, a write may or may not have happened. Only a closed connection says that. */
   loseOwner(isOrderly: boolean): void {
     const { state } = this
+    if (!isOrderly && this.#unanswered.length > 0 && ++this.#losses > maxRepeats) return this.#close()
     if (state === null || (!isOrderly && (isSubscribed(state) || this.#unanswered.some(mayWrite)))) this.#close()
     else if (isOrderly || state.blocked !== undefined) this.#since.answer = this.#host.now()
   }

@@ -20,6 +20,7 @@ export const serveSocket = (forwarder: Pick<Forwarder, "accept">, socket: Socket
   })
   if (connection === null) return socket.end("-ERR max number of clients reached\r\n").destroySoon()
   socket.on("data", (chunk: Buffer) => connection.receive(chunk))
-  socket.once("end", () => connection.endInput())
+  if (socket.readableEnded) connection.endInput()
+  else socket.once("end", () => connection.endInput())
   socket.once("close", () => connection.destroy())
 }

@@ -58,8 +58,11 @@ export class Replayer {
     Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
   )
 
-  /** Fails if there is a foreign key before the log. `catchUp` finds those behind it. */
+  /** Before a claim, it checks what following the log does not see: the keys before the log, and the log's beginning. */
   readonly checkKeys: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
+    const { pieces, upTo } = yield* this.readImage()
+    const [first, last] = [Layout.imagePieceKey(upTo, 1), Layout.imagePieceKey(upTo, pieces)]
+    let found = 0
     const range = { from: Layout.prefix, to: Layout.logKey(1), keysOnly: true, ...stale }
     for (let after: string | undefined, more = true; more;) {
       const page = yield* this.#kv.list({ ...range, after })
@@ -67,7 +70,12 @@ export class Replayer {
       if (foreign !== undefined) return yield* Layout.foreignKey(foreign.key)
       after = page.entries.at(-1)?.key
       more = page.more
+      found += page.entries.filter(({ key }) => key >= first && key <= last).length
     }
+    if (found === pieces && (this.position?.piece === 0 || (yield* this.#findRevision(Math.max(upTo, 1))) > 0)) return
+    // Loading tells damage from a new image.
+    this.position = null
+    yield* this.catchUp
   })
 
   /** Waits until the node's state has `minRevision`. */

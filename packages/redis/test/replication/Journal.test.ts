@@ -94,8 +94,6 @@ describe("a damaged journal is reported, and neither served nor changed (I168)",
     const cluster = fill()
     const keys = listJournal(cluster).map(({ key }) => key)
     cluster.store("n1", (kv) => damage(kv, keys))
-    // A further entry tells the disk that the damage is committed, so the node starts with it.
-    cluster.store("n1", (kv) => kv.set("other", ""))
     const before = listJournal(cluster)
     restart(cluster)
     assert.match(cluster.ask("n1", "SET a 1")[0] as string, error)

@@ -2,7 +2,7 @@ import type { Client } from "../engine/Client.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import type { Reply } from "../protocol/Reply.ts"
 
-/** The arguments after a command's name. Only those that its arity demands are sure to be there: use `at` for others. */
+/** The arguments after a command's name. Only those that its arity demands are sure to exist: use `at` for others. */
 export type Args = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, ...Array<Bytes>]
 
 /** What a blocking command returns if it has nothing to answer yet. */

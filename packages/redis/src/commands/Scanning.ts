@@ -1,7 +1,7 @@
 /** `SCAN`, `HSCAN`, `SSCAN` and `ZSCAN`. `Dictionary` explains the cursors. */
 import type { Client } from "../engine/Client.ts"
 import type { Dictionary } from "../keyspace/Dictionary.ts"
-import { typeOf, type ValueTypes } from "../keyspace/Values.ts"
+import { smallSize, typeOf, type ValueTypes } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail } from "../protocol/Reply.ts"
 import { matchesGlob } from "./arguments/Glob.ts"
@@ -19,16 +19,17 @@ const toCursor = (text: Bytes): number =>
   /^(?:[+-]?\d{1,20})?$/.test(text) ? Math.abs(Number(text)) : fail("invalid cursor")
 
 const readPage = ({ db, server }: Client, source: Dictionary<unknown>, cursor: number, options: Options): Page => {
+  const isKeys = source === db.table.entries
   let [count, pattern] = [10, "*"]
   let type: string | undefined
   while (options.remaining > 0) {
     if (options.accept("COUNT")) count = toInteger(options.next())
     else if (options.accept("MATCH")) pattern = options.next()
-    else if (source === db.table.entries && options.accept("TYPE")) type = options.next().toLowerCase()
+    else if (isKeys && options.accept("TYPE")) type = options.next().toLowerCase()
     else syntaxError()
     if (count < 1) syntaxError()
   }
-  const [next, names] = source.scan(cursor, count)
+  const [next, names] = source.scan(cursor, isKeys || source.size > smallSize ? count : Infinity)
   return { cursor: String(next), names: names.filter((name) => matchesGlob(pattern, name, server.timeLimit)), type }
 }
 

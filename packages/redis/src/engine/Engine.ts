@@ -2,7 +2,7 @@
  * The engine is a Redis without sockets, disks or timers. All its calls are synchronous, and `now` is the wall time in
  * whole milliseconds.
  *
- * The owner calls `connect`, `execute`, `tick` and `disconnect`, and collects what the engine gives to its `EngineHost`.
+ * The owner calls `connect`, `execute`, `tick` and `disconnect`, and collects what the engine gives its `EngineHost`.
  * It ends a batch with `takeEffects`, and sends the collected output when those effects and all earlier ones are
  * committed. A follower only calls `apply`, and can go on as the owner at any time.
  */

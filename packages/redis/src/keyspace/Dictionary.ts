@@ -16,12 +16,8 @@ export class Dictionary<Value> {
   readonly names: Array<Bytes> = []
   readonly values: Array<Value> = []
   private positions: Map<Bytes, number> | undefined
-  private readonly smallSize: number
-
-  /** Up to `smallSize`, it keeps the order of insertion and is scanned at once, like a small hash in Redis. */
-  constructor(smallSize: number = 128) {
-    this.smallSize = smallSize
-  }
+  /** Up to this size, it keeps the order of insertion, which makes deleting slower. */
+  protected readonly orderedSize: number = 0
 
   get size(): number {
     return this.names.length
@@ -53,8 +49,8 @@ export class Dictionary<Value> {
     const position = this.find(name)
     const value = this.values[position]!
     const last = this.size - 1
-    // A small dictionary closes the gap by moving all later items, and a large one by moving only the last.
-    const step = this.size <= this.smallSize ? 1 : last - position
+    // The gap is closed by moving all later items, or only the last.
+    const step = this.size <= this.orderedSize ? 1 : last - position
     for (let i = position; i < last; i += step) this.move(i + step, i)
     this.positions?.delete(name)
     this.names.length = this.values.length = last
@@ -67,7 +63,7 @@ export class Dictionary<Value> {
   /** Some names, and the cursor for the next ones. A scan begins and ends with the cursor 0. */
   scan(cursor: number, count: number): [cursor: number, names: Array<Bytes>] {
     const end = cursor === 0 ? this.size : Math.min(cursor, this.size)
-    const start = this.size <= this.smallSize ? 0 : Math.max(end - count, 0)
+    const start = Math.max(end - count, 0)
     return [start, this.names.slice(start, end)]
   }
 

@@ -22,7 +22,7 @@ const expiresBefore = (a: Entry, b: Entry): boolean =>
 
 /** The keys of one database, including expired ones that have not been deleted yet. */
 export class KeyTable {
-  readonly entries: Dictionary<Entry> = new Dictionary(0)
+  readonly entries: Dictionary<Entry> = new Dictionary()
   /** The entries that have a deadline, the earliest first. */
   readonly expiring: ChunkedList<Entry> = new ChunkedList()
   bytes = 0

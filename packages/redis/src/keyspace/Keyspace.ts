@@ -21,13 +21,13 @@ export interface Change {
 /**
  * All that is replicated: the databases and the loaded scripts.
  *
- * On the owner, a command calls `change`, and sees the result at once. After the command, `keepChanges` adds its effects
+ * On the owner, a command calls `change`, and sees the result at once. Afterwards, `keepChanges` adds its effects
  * to `pending`, or `discardChanges` takes them back. A follower gives those bytes to `replay`.
  */
 export class Keyspace {
   readonly databases: ReadonlyArray<Database> = Array.from({ length: databaseCount }, (_, i) => new Database(this, i))
   /** The sources by their SHA-1. */
-  readonly scripts: Dictionary<Bytes> = new Dictionary(0)
+  readonly scripts: Dictionary<Bytes> = new Dictionary()
   readonly pending: EffectWriter = new EffectWriter()
   scriptBytes = 0
   /** The wall time. It stands still during a command, transaction or script. */

@@ -39,8 +39,12 @@ export class MutableString {
   }
 }
 
+/** Up to this size, Redis scans a value at once and keeps the order of a hash. Programs have come to rely on both. */
+export const smallSize = 128
+
 export class Hash extends Dictionary<Bytes> {
   readonly type = "hash"
+  protected override readonly orderedSize: number = smallSize
 }
 
 export class MemberSet extends Dictionary<true> {

@@ -66,8 +66,8 @@ const step = async (comparison: Comparison, random: RandomRequests): Promise<voi
 }
 
 /**
- * Four clients send random requests, two in each protocol. During each round an image is written. The next round runs on
- * an engine that was restored from that image and the effects after it, and must equal one that has applied all effects.
+ * Four clients send random requests, two in each protocol. Each round writes an image. The next round runs on
+ * an engine that was restored from that image and the effects after it, and must equal one that applied all effects.
  */
 export const playRandomRun = async (server: RedisServer, seed: number, rounds: number): Promise<void> => {
   const [comparison, random, follower] = [new Comparison(), new RandomRequests(createRandom(seed)), restore()]

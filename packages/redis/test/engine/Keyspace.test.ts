@@ -162,6 +162,13 @@ it("a stream's ids rise under a slower clock, and ~ trims it in blocks", () => {
   assert.deepEqual(owner.callAll("XLEN s; XTRIM s MAXLEN ~ 0 LIMIT 120; XTRIM s MAXLEN ~ 0"), [150, 100, 50])
 })
 
+it("a small hash keeps its order, and is scanned at once", () => {
+  const owner = new TestEngine()
+  owner.call(["HSET", "h", ...names(100)])
+  const rest = names(100).slice(2)
+  assert.deepEqual(owner.callAll("HDEL h k0; HGETALL h; HSCAN h 0"), [1, rest, ["0", rest]])
+})
+
 it("random picks are distinct, and reach every member", () => {
   const owner = new TestEngine()
   owner.call(["SADD", "s", ...names(10)])

@@ -1,5 +1,5 @@
 /**
- * The library `cmsgpack`. The codes are those of the MessagePack specification. As in Redis, `str` holds any bytes, which
+ * The library `cmsgpack`. The codes are from the MessagePack specification. As in Redis, `str` holds any bytes, which
  * the packages for JavaScript would decode as UTF-8, and `bin` and `ext` are unknown.
  */
 import type { Bytes } from "../../protocol/Bytes.ts"

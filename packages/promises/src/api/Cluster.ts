@@ -84,7 +84,7 @@ export interface Status {
   readonly redis?: {
     /** The URL for Redis' clients on this node's machine. */
     readonly url: string
-    /** The node that executes the commands; null while this node is connected to none. */
+    /** The node that executes the commands; null before the first client, and while this node reaches none. */
     readonly owner: string | null
     /** Why there is no owner, or why this node could not become it; null if all is well. */
     readonly problem: string | null

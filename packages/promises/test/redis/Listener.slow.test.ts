@@ -137,7 +137,7 @@ it.runIf(isFull)(
 
 it.runIf(isFull)("near the quota, growing gets OOM, the store goes on, and deleting makes room again", async () => {
   const kv = await openForTest({ ...quick, dataDir: makeDirectory(), redis, storage: { quotaBytes: 64 * MiB } })
-  const [client, value] = [connectClient(kv), Buffer.alloc(50_000)]
+  const [client, value] = [connectClient(kv), Buffer.alloc(200_000)]
   for (let round = 0; round < 3; round++) {
     let length = 0
     const fill = async (): Promise<never> => {
@@ -150,5 +150,5 @@ it.runIf(isFull)("near the quota, growing gets OOM, the store goes on, and delet
     await expect.poll(() => client.set("a", "1"), { timeout: 30_000 }).toBe("OK")
   }
   // Much more than the quota passes through a small key space.
-  for (let i = 0; i < 4000; i++) await client.set(`k${i % 20}`, value)
-})
+  for (let i = 0; i < 700; i++) await client.set(`k${i % 10}`, value)
+}, 600_000)

@@ -23,6 +23,7 @@ it("clients notice nothing when the owner closes, beside a member that does not 
     )
   )
   await leaving!.transferLeadership("n0")
+  await exchange(leaving!, "PING")
   await expect.poll(async () => (await staying!.status()).redis?.owner, patiently).toBe("n0")
   const [client, subscriber, large] = [connectClient(staying!), connectClient(staying!), "v".repeat(5_000_000)]
   const messages: Array<number> = []

@@ -13,6 +13,8 @@ export class Forwarder {
   awaitsWelcome = false
   /** The number of requests that owners have answered. */
   answered = 0
+  /** Open once a client has connected. */
+  readonly isUsed = Latch.makeUnsafe(false)
   readonly #channels: Channels
   readonly #host: ConnectionHost
   readonly #connections = new Map<number, Connection>()
@@ -48,6 +50,7 @@ export class Forwarder {
     this.#connections.set(connection.id, connection)
     this.#isEmpty.closeUnsafe()
     connection.resetLogin()
+    this.isUsed.openUnsafe()
     return connection
   }
 

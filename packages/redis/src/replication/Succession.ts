@@ -12,7 +12,7 @@
 import type { Status } from "@distkv/core"
 import { Effect, Semaphore } from "effect"
 import type { Forwarder } from "../connections/Forwarder.ts"
-import { decodeOwner, ownerKey } from "./Layout.ts"
+import { decodeOwner, encodeOwner, ownerKey } from "./Layout.ts"
 import { Owner } from "./Owner.ts"
 import type { Parts } from "./Parts.ts"
 
@@ -53,6 +53,8 @@ export class Succession {
   readonly #failures: Record<"search" | "follow", string | null> = { search: null, follow: null }
   #owner: Owner | null = null
   #isClosing = false
+  /** False until some replica has had a client. Until then, nothing is written to the store. */
+  #isWanted = false
   /** The revision of `redis/owner` under which no owner was found, and since when. */
   #ownerless: { readonly revision: number; readonly since: number } | null = null
 
@@ -63,7 +65,8 @@ export class Succession {
 
   /** Why there is no owner, or why this replica could not take over, as an error of Redis. */
   get problem(): string | null {
-    return this.#failures.follow ?? (this.#forwarder.owner === null ? this.#failures.search ?? noOwner : null)
+    return this.#failures.follow ??
+      (this.#isWanted && this.#forwarder.owner === null ? this.#failures.search ?? noOwner : null)
   }
 
   readonly findOwners: Effect.Effect<never> = Effect.suspend(() => this.#repeat("search", this.#search))
@@ -90,6 +93,7 @@ export class Succession {
   /** Returns the pause before the next search. */
   readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
     const { kv, nodeId, now } = this.#parts
+    if (!this.#isWanted) yield* this.#awaitFirstClient
     const earlier = this.#ownerless
     this.#ownerless = null
     const { entries: [entry] } = yield* kv.getMany([ownerKey], { timeout: unreachableMs })
@@ -100,12 +104,21 @@ export class Succession {
     this.#ownerless = earlier?.revision === revision ? earlier : { revision, since: now() }
     const waitedMs = now() - this.#ownerless.since
     const status = yield* kv.status
+    // The voters learn of a learner's client by this key.
+    if (entry === null && !isVoter(status)) yield* kv.set(ownerKey, encodeOwner({}), { ifRevision: 0 })
     const isDue = status.role === "leader" || waitedMs >= (node === null || node === nodeId ? vacantMs : unreachableMs)
     if (!isDue || !isVoter(status) || !this.#isReady) return Math.min(leastPauseMs + waitedMs / 8, mostPauseMs)
     yield* this.#runnerLock.withPermit(
       Effect.suspend(() => this.#isReady ? this.#own(revision, replicas) : Effect.void)
     )
     return 0
+  })
+
+  readonly #awaitFirstClient: Effect.Effect<void, Failure> = Effect.gen({ self: this }, function*() {
+    const { isUsed } = this.#forwarder
+    const read = this.#parts.kv.getMany([ownerKey], { consistency: "stale" })
+    while (!isUsed.isOpen() && (yield* read).entries[0] === null) yield* Effect.timeoutOption(isUsed.await, followMs)
+    this.#isWanted = true
   })
 
   #own(revision: number, replicas: ReadonlyArray<string>): Effect.Effect<void, Failure> {

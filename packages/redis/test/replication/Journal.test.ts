@@ -114,3 +114,12 @@ it("on a full disk, a new owner takes over, reads and deletes, and growing gets 
   cluster.sim.run(15_000)
   assert.deepStrictEqual(cluster.ask("n1", "SET a 1", "EXISTS k1"), ["+OK", 0])
 })
+
+it("nothing is stored before the first client, which may be a learner's", () => {
+  const cluster = new RedisCluster()
+  cluster.store("n1", (kv) => kv.members.demote("n3"))
+  cluster.sim.run(3000)
+  assert.isEmpty(listJournal(cluster))
+  assert.deepInclude(cluster.find("n1")!.readStatus(), { owner: null, problem: null })
+  assert.deepStrictEqual(cluster.ask("n3", "INCR a"), [1])
+})

@@ -100,6 +100,8 @@ export class RedisCluster {
       if (leader === null || owner === null || other !== undefined || this.find(owner) === undefined) return null
       return this.find(leader) === undefined || owner === leader ? owner : null
     }
+    // There is none before the first client.
+    this.connect(this.sim.ids.find((id) => this.find(id) !== undefined)!).connection.endInput()
     this.sim.until("one owner of Redis' keys (I166)", () => findOwner() !== null, 30_000)
     return findOwner()!
   }

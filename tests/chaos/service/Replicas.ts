@@ -99,9 +99,12 @@ export class Replica {
   }
 }
 
-export const installService = (project: string, tarball: string): void => {
-  const { dependencies } = JSON.parse(readFileSync(join(repository, "examples", "package.json"), "utf8"))
-  const libraries = ["express", "express-rate-limit", "express-session", "zod"]
+export const installService = (project: string, tarball: string, usesRedis: boolean): void => {
+  const versionsFrom = usesRedis ? "tests/toolchains/projects/redis" : "examples"
+  const { dependencies } = JSON.parse(readFileSync(join(repository, versionsFrom, "package.json"), "utf8"))
+  const libraries = usesRedis
+    ? ["bullmq", "ioredis", "redis"]
+    : ["express", "express-rate-limit", "express-session", "zod"]
   installTarball(project, tarball, libraries.map((name) => `${name}@${dependencies[name]}`))
   cpSync(join(import.meta.dirname, "programs"), project, { recursive: true })
 }

@@ -3,12 +3,15 @@ import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
+import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
 
 export interface Scenario {
   readonly description: string
-  readonly play: (project: string) => Promise<ReadonlyArray<Figure>>
+  /** It runs BullMQ instead of the README's program, and takes `--jobs`. */
+  readonly usesRedis?: boolean
+  readonly play: (project: string, jobs?: number) => Promise<ReadonlyArray<Figure>>
 }
 
 /** The default of `shutdownTimeout`, and the time that Kubernetes gives a process after SIGTERM. */
@@ -167,7 +170,7 @@ const crashAmongNeighbours = async (project: string): Promise<ReadonlyArray<Figu
   ]
 }
 
-export const scenarios: ReadonlyMap<string, Scenario> = new Map([
+export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario>([
   ["updates", { description: "ten rolling updates fail no job, and repeat none below 20 s", play: updateInTurn }],
   ["kill", {
     description: "after kill -9, 100 long jobs restart within 5 s of their lease's end",
@@ -176,5 +179,25 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["crash", {
     description: "a job that crashes its process fails, and its neighbours complete",
     play: crashAmongNeighbours
+  }],
+  ["redis-storm", {
+    description: "BullMQ loses none of 50,000 jobs in 20 kills and 10 partitions",
+    usesRedis: true,
+    play: bullmqInStorm
+  }],
+  ["redis-updates", {
+    description: "node-redis and ioredis notice nothing of ten rolling updates",
+    usesRedis: true,
+    play: updateWithClients
+  }],
+  ["redis-bucket", {
+    description: "Redis' keys come back from a bucket after scaling to zero",
+    usesRedis: true,
+    play: scaleToZero
+  }],
+  ["redis-copy", {
+    description: "BullMQ's jobs complete after they were copied from Redis, and back",
+    usesRedis: true,
+    play: moveFromRedis
   }]
 ])

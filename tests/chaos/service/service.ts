@@ -26,7 +26,7 @@ const help = `npm run chaos -- service [options]: three replicas of examples/mai
                          disk space level off. A fault comes every 40 s, but not in the last third. It needs Linux
   --tarball FILE         install this file, instead of packing the checkout
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
-  --only NAME            instead, play one of these scenarios with the README's program:
+  --only NAME            instead, play one of these scenarios with the README's program or with BullMQ:
 
 ${[...scenarios].map(([name, { description }]) => `  ${name.padEnd(22)} ${description}`).join("\n")}
 `
@@ -70,7 +70,10 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   if (values === undefined) return
   if (values.only !== undefined) checkNames("scenario", [values.only], [...scenarios.keys()])
   const scenario = scenarios.get(values.only ?? "")
-  if (scenario !== undefined && (values.jobs ?? values.minutes) !== undefined) {
+  if (
+    scenario !== undefined &&
+    (scenario.usesRedis === true ? values.minutes : values.jobs ?? values.minutes) !== undefined
+  ) {
     throw new UsageError("a scenario has its own jobs: leave out --jobs and --minutes")
   }
   const minutes = values.minutes === undefined ? 0 : parsePositive(values.minutes, "minutes")
@@ -93,8 +96,8 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   }
   try {
     const project = join(directory, "project")
-    installService(project, tarball)
-    figures = await (scenario?.play ?? playMailer)(project)
+    installService(project, tarball, scenario?.usesRedis === true)
+    figures = await (scenario?.play ?? playMailer)(project, values.jobs === undefined ? undefined : jobs)
   } catch (error) {
     problems.push(describeError(error))
   }

@@ -22,6 +22,12 @@ const use = async ({ DistKvError, Guard, Op }, kv, key) => {
   await schedule.close()
 }
 
+/** A script needs the thread of Redis' commands, and Lua. */
+const useRedis = async ({ redisUrl }) => {
+  const socket = process.getBuiltinModule("node:net").connect(Number(new URL(redisUrl).port), "127.0.0.1")
+  check(String(await socket.end("EVAL 'return 6 * 7' 0\r\n").toArray()) === ":42\r\n", "Redis runs a script")
+}
+
 /** The process ends by the signal, so this never resolves. */
 const stopDuringJob = async ({ open }, folder) => {
   const kv = await open({ dataDir: `${folder}/stopped` })
@@ -49,10 +55,11 @@ export const exercise = async (distkv, folder) => {
   const logs = { logLevel: "warn", log: ({ message }) => warnings.push(message) }
   for (const thread of [false, true]) {
     const options = { ...logs, dataDir: `${folder}/${thread ? "thread" : "plain"}`, thread }
-    const node = await distkv.open({ ...options, http: { port: 0 } })
+    const node = await distkv.open({ ...options, http: { port: 0 }, redis: { port: 0 } })
     const client = await distkv.connect({ ...logs, endpoints: [node.url] })
     await use(distkv, node, "node")
     await use(distkv, client, "client")
+    await useRedis(node)
     check((await (await fetch(node.url)).text()).includes("<title>distkv"), "the dashboard is served")
     await client.close()
     await node.close()

@@ -1,9 +1,10 @@
 import { bundlers } from "./Bundlers.ts"
 import { frameworks } from "./Frameworks.ts"
 import { publishing } from "./Publishing.ts"
+import { redis } from "./Redis.ts"
 import type { Row } from "./Row.ts"
 import { runtimes } from "./Runtimes.ts"
 
 export const rows: ReadonlyMap<string, Row> = new Map(
-  Object.entries({ ...runtimes, ...bundlers, ...frameworks, ...publishing })
+  Object.entries({ ...runtimes, ...bundlers, ...frameworks, ...redis, ...publishing })
 )

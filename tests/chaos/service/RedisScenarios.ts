@@ -1,0 +1,202 @@
+/** Unchanged BullMQ under `distkv/register`, through kills, partitions, updates, a bucket, and a move from Redis. */
+import { drawPort, end, needTool, readOutput, start, until, Violation } from "@distkv/harness"
+import { Queue } from "bullmq"
+import { Redis } from "ioredis"
+import { mkdirSync, rmSync } from "node:fs"
+import { join } from "node:path"
+import { setTimeout as sleep } from "node:timers/promises"
+import { pathToFileURL } from "node:url"
+import type { Network } from "../network/Network.ts"
+import { makeProxies } from "../network/Proxies.ts"
+import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
+import { Replica, stallMs } from "./Replicas.ts"
+
+const source = 'await import("distkv/register")\nawait import("./bullmq.mjs")\n'
+const all = [0, 1, 2]
+
+/** The client waits for its server, and repeats unanswered commands. Lost connections are expected. */
+const connect = (url: string): Redis =>
+  new Redis(url, { maxRetriesPerRequest: null, enableReadyCheck: false, retryStrategy: () => 200 }).on(
+    "error",
+    () => {}
+  )
+
+/** Three replicas, each with a client in this process. */
+class Service {
+  readonly replicas: Array<Replica> = []
+  readonly urls: Array<string> = []
+  readonly clients: Array<Redis> = []
+  readonly network: Network
+  /** The ids of the jobs that were acknowledged. */
+  readonly added: Array<string> = []
+
+  private constructor(network: Network) {
+    this.network = network
+  }
+
+  static async start(project: string, variables: Readonly<Record<string, string>> = {}): Promise<Service> {
+    const service = new Service(await makeProxies(all.length))
+    const peers = all.map((i) => service.network.raftFlags(i).at(-1)!)
+    const shared = {
+      DISTKV_PEERS: peers.join(),
+      DISTKV_SECRET: crypto.randomUUID(),
+      DISTKV_LOG_LEVEL: "info",
+      ...variables
+    }
+    for (const i of all) {
+      const [redis, http] = [`127.0.0.1:${await drawPort()}`, await drawPort()]
+      service.urls.push(`redis://${redis}`)
+      service.replicas.push(
+        new Replica(`n${i}`, project, source, {
+          ...shared,
+          DISTKV_DATA_DIR: `n${i}`,
+          DISTKV_RAFT: service.network.raftAddress(i),
+          DISTKV_ADVERTISE: peers[i]!,
+          DISTKV_HTTP: `127.0.0.1:${http}`,
+          DISTKV_REDIS: redis,
+          DASHBOARD_PORT: String(http),
+          REDIS_URL: service.urls[i]!,
+          PORT: String(await drawPort()),
+          NODE_COMPILE_CACHE: join(project, "compiled")
+        })
+      )
+    }
+    await service.launch(...all)
+    service.clients.push(...service.urls.map(connect))
+    return service
+  }
+
+  async launch(...indexes: ReadonlyArray<number>): Promise<void> {
+    const started = indexes.map((i) => this.replicas[i]!.start())
+    for (const i of indexes) this.network.started(i, this.replicas[i]!.child!.pid!)
+    await Promise.all(started)
+  }
+
+  findOwner(): Promise<number> {
+    return until("one owner", stallMs, async () => {
+      const pages = await Promise.all(
+        this.replicas.map(async ({ storeUrl }) => (await fetch(`${storeUrl}/metrics`)).text())
+      )
+      const owners = all.filter((i) => pages[i]!.includes("\ndistkv_redis_is_owner 1"))
+      return owners.length === 1 ? owners[0] : undefined
+    }, 200)
+  }
+
+  /** Adds jobs through these clients. A failed call is repeated with new ids, so that it cannot hide a loss. */
+  async add(count: number, clients: ReadonlyArray<Redis> = this.clients, delay: number = 0): Promise<void> {
+    let left = count
+    await Promise.all(clients.flatMap((connection) => {
+      const queue = new Queue("mails", { connection, skipVersionCheck: true }).on("error", () => {})
+      const addOne = () => queue.add("mail", {}, { jobId: crypto.randomUUID(), delay, removeOnComplete: true })
+      return Array.from({ length: 8 }, async () => {
+        while (left-- > 0) this.added.push((await until("a job is added", stallMs, addOne)).id!)
+      })
+    }))
+  }
+
+  async auditJobs(): Promise<Figure> {
+    for (let missing = Infinity; missing > 0;) {
+      missing = await until(`progress with ${missing} unfinished or lost jobs`, stallMs, async () => {
+        for (const replica of this.replicas) replica.checkAlive()
+        const done = new Set(await this.clients[0]!.smembers("done"))
+        const { length } = this.added.filter((id) => !done.has(id))
+        return length < missing ? length : undefined
+      }, 1000)
+      await sleep(1000)
+    }
+    return info("acknowledged jobs, all completed", this.added.length, "")
+  }
+}
+
+const jobsPerKill = 2500
+
+/** Two of three faults are kills, and three of four hit the owner. */
+export const bullmqInStorm = async (project: string, jobs: number = 50_000): Promise<ReadonlyArray<Figure>> => {
+  const service = await Service.start(project)
+  const rounds = Math.ceil(1.5 * jobs / jobsPerKill)
+  const values: Array<number> = []
+  let isOver = false
+  const counting = service.clients.map(async (client) => {
+    for (; !isOver; await sleep(5)) values.push(await until("INCR", stallMs, () => client.incr("counter")))
+  })
+  const disturb = async (round: number): Promise<void> => {
+    const victim = (await service.findOwner() + Number(round % 4 === 0)) % all.length
+    await sleep(300)
+    if (round % 3 !== 0) return await service.replicas[victim]!.kill().then(() => service.launch(victim))
+    for (const other of all.filter((i) => i !== victim)) {
+      service.network.silence(victim, other)
+      service.network.silence(other, victim)
+    }
+    await sleep(round % 2 === 0 ? 3000 : 8000)
+    service.network.heal()
+  }
+  for (let round = 1; round <= rounds; round++) {
+    await Promise.all([service.add(Math.round(jobs * round / rounds) - service.added.length), disturb(round)])
+    console.log(`round ${round} of ${rounds}: ${service.added.length} jobs added`)
+  }
+  isOver = true
+  await Promise.all(counting)
+  return [
+    await service.auditJobs(),
+    info("kills", service.replicas.reduce((sum, { killed }) => sum + killed.size, 0), ""),
+    info("partitions", Math.floor(rounds / 3), ""),
+    atLeast("values from INCR", values.length, rounds, ""),
+    atMost("values that came twice", values.length - new Set(values).size, 0, "")
+  ]
+}
+
+/** The replicas check their own clients, and one that has ended by itself is a violation. */
+export const updateWithClients = async (project: string, jobs: number = 3000): Promise<ReadonlyArray<Figure>> => {
+  const service = await Service.start(project, { COUNTS: "true" })
+  const updates = Math.ceil(jobs / 300)
+  let handOvers = 0
+  for (let turn = 0; turn < updates * all.length; turn++) {
+    const i = turn % all.length
+    if (await service.findOwner() === i) handOvers++
+    await Promise.all([service.add(100), service.replicas[i]!.stopForUpdate(0).then(() => service.launch(i))])
+  }
+  return [await service.auditJobs(), atLeast("updates of the owner", handOvers, updates, "")]
+}
+
+/** Each round writes enough for an image, which may be unfinished when the replicas stop. */
+export const scaleToZero = async (project: string, jobs: number = 600): Promise<ReadonlyArray<Figure>> => {
+  mkdirSync(join(project, "bucket"))
+  const bucket = pathToFileURL(join(project, "bucket")).href
+  const service = await Service.start(project, { DISTKV_EPHEMERAL: "true", DISTKV_BACKUP: bucket })
+  const keys: Array<string> = []
+  const valueOf = (key: string): string => key.padEnd(100_000, key)
+  for (const count of [85, 170, 10]) {
+    await service.add(jobs / 3, service.clients, 5000)
+    for (let i = 0; i < count; i++) {
+      const key = `k${keys.length}`
+      await service.clients[0]!.set(key, valueOf(key))
+      keys.push(key)
+    }
+    await Promise.all(service.replicas.map((replica) => replica.stopForUpdate(0)))
+    for (const { dataDir } of service.replicas) rmSync(dataDir, { recursive: true })
+    await service.launch(...all)
+    const values = await until("the keys", stallMs, () => service.clients[1]!.mget(keys))
+    const lost = keys.find((key, i) => values[i] !== valueOf(key))
+    if (lost !== undefined) throw new Violation(`${lost} has not come back from the bucket`)
+  }
+  return [await service.auditJobs(), info("keys that came back", keys.length, "")]
+}
+
+/** The jobs go from Redis to a spare database of distkv, back to Redis, and then to the workers' database. */
+export const moveFromRedis = async (project: string, jobs: number = 2000): Promise<ReadonlyArray<Figure>> => {
+  needTool("redis-server", "apt-get install redis-server")
+  const port = String(await drawPort())
+  const command = ["redis-server", "--bind", "127.0.0.1", "--port", port, "--save", ""] as const
+  const server = start(command, join(project, "redis.log"), { cwd: project, ipc: false })
+  const service = await Service.start(project)
+  const [redis, distkv] = [`redis://127.0.0.1:${port}`, service.urls[0]!]
+  const copy = (from: string, to: string): Promise<string> =>
+    readOutput([process.execPath, join(project, "node_modules", ".bin", "distkv"), "redis", "copy", from, to])
+  for (const delay of [0, 20_000]) await service.add(jobs / 2, [connect(redis)], delay)
+  await copy(`${redis}/0`, `${distkv}/1`)
+  await copy(`${distkv}/1`, `${redis}/2`)
+  await copy(`${redis}/2`, `${distkv}/3`)
+  await end(server)
+  await service.clients[0]!.swapdb(0, 3)
+  return [await service.auditJobs()]
+}

@@ -1,0 +1,1 @@
+module.exports = async ({ data }) => data.n * 2

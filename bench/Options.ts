@@ -31,7 +31,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
 
   --quick          short turns on shared clusters; only shows that everything works
   --clients LIST   numbers of concurrent clients
-  --keys LIST      growth, ttl, etcd: numbers of keys; client: number of idle watches; workflows, jobs: the backlog
+  --keys LIST      growth, ttl, etcd, redis: numbers of keys; client: number of idle watches; workflows, jobs: the backlog
   --mib N          stress: size of the snapshot that a follower installs (default 256)
   --minutes N      start no further section after this time
   --writes N       history: number of writes (default 1.5 million)
@@ -42,6 +42,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --rows LIST      client: some of writes, reads, locks, watches; workflows: of workflows, queue, backlog;
                    etcd: some of put, txn, get, fan-out, resume, pages, lists; footprint: of start, idle, calls;
                    jobs: some of backlog, single, trickle, counter, counters, cache, long
+                   redis: some of backlog, trickle, messages, set, get, large
   --at leader|all  etcd: the nodes that the clients call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;

@@ -16,6 +16,7 @@ import { jobs } from "./sections/jobs.ts"
 import { leases } from "./sections/leases.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
+import { redis } from "./sections/redis.ts"
 import { stress } from "./sections/stress.ts"
 import { ttl } from "./sections/ttl.ts"
 import { values } from "./sections/values.ts"
@@ -33,6 +34,7 @@ const everything: ReadonlyArray<Section> = [
   history,
   workflows,
   jobs,
+  redis,
   footprint,
   cost,
   stress,

@@ -17,6 +17,11 @@ export interface Backend {
     readonly get: (key: string) => Promise<unknown>
     readonly set: (key: string, value: string) => Promise<unknown>
   }
+  /** Only with Redis' protocol. */
+  readonly channel?: {
+    readonly subscribe: (onMessage: () => void) => Promise<unknown>
+    readonly publish: () => Promise<unknown>
+  }
   /** The number of committed log entries; 0 for Redis. */
   readonly countEntries: () => Promise<number>
 }
@@ -52,7 +57,11 @@ interface BullMq {
   }
   readonly Worker: new(name: string, handler: () => Promise<void>, options: object) => Closable
 }
-type Redis = new(options: object) => Backend["cache"] & Pick<Backend, "increment">
+type Redis = new(options: object) => Backend["cache"] & Pick<Backend, "increment"> & {
+  readonly on: (event: string, listener: () => void) => InstanceType<Redis>
+  readonly subscribe: (channel: string) => Promise<unknown>
+  readonly publish: (channel: string, message: string) => Promise<unknown>
+}
 
 /** The counter with a window that rate limiters keep in Redis. */
 const lua = `local value = redis.call("INCR", KEYS[1])
@@ -72,6 +81,10 @@ const connectRedis = (port: number, project: string): Backend => {
     work: (concurrency, handler) => new Worker(name, handler, { connection, concurrency }),
     increment: (key) => connection.increment(key),
     cache: connection,
+    channel: {
+      subscribe: (onMessage) => new Redis({ host: "127.0.0.1", port }).on("message", onMessage).subscribe(name),
+      publish: () => connection.publish(name, JSON.stringify(data))
+    },
     countEntries: async () => 0
   }
 }

@@ -60,3 +60,13 @@ export const loads: Readonly<Record<RowName, Load>> = {
   },
   long: (replicas) => drain(replicas, 1000, 16)
 }
+
+/** Each replica publishes, and gets the messages of all. */
+export const publish: Load = async (replicas, seconds) => {
+  await replicas.ask("subscribe")
+  return await measure(replicas, async () => {
+    const counts = await replicas.ask("publish", 5000 * seconds)
+    await awaitJobs(replicas, counts.length * sum(counts))
+    return counts
+  })
+}

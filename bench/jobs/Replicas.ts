@@ -18,20 +18,27 @@ export interface Replicas {
   readonly ask: (step: Step["ask"], amount?: number) => Promise<ReadonlyArray<number>>
   /** The processor time of all processes so far. */
   readonly readMicros: () => number
+  /** Leaves the servers running. */
+  readonly stopClients: () => Promise<unknown>
   readonly stop: () => Promise<void>
 }
 
-const startReplicas = (places: ReadonlyArray<Place>, redis?: Redis): Replicas => {
+export const startReplicas = (
+  places: ReadonlyArray<Place>,
+  servers: ReadonlyArray<Omit<Redis, "port">> = []
+): Replicas => {
   const script = new URL("replica.ts", import.meta.url)
   const children = places.map((place, i) => startScript(script, [`${i}`], { BENCH_PLACE: JSON.stringify(place) }))
-  const pids = [...children.map(pidOf), ...redis === undefined ? [] : [redis.pid]]
+  const pids = [...children.map(pidOf), ...servers.map(({ pid }) => pid)]
+  const stopClients = () => Promise.all(children.map((child) => end(child)))
   return {
+    stopClients,
     ask: (ask, amount = 0) =>
       Promise.all(children.map(async (child) => (await request<CountReply>(child, { ask, amount })).count)),
     readMicros: () => pids.reduce((sum, pid) => sum + cpuMicros(pid), 0),
     stop: async () => {
-      await Promise.all(children.map((child) => end(child)))
-      await redis?.stop()
+      await stopClients()
+      await Promise.all(servers.map(({ stop }) => stop()))
     }
   }
 }
@@ -45,16 +52,12 @@ export const startEmbedded = async (folder: string): Promise<Replicas> => {
   })))
 }
 
+/** It never rewrites its file, since that runs in a child process, whose time would not be counted. */
+export const startDurableRedis = (folder: string): Promise<Redis> =>
+  startRedis(folder, ["--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0"])
+
 export const startWithRedis = async (project: string): Promise<Replicas> => {
   await install(project, bullmq, ioredis)
-  // A rewrite of the file runs in a child process, whose time would not be counted.
-  const redis = await startRedis(project, [
-    "--appendonly",
-    "yes",
-    "--appendfsync",
-    "always",
-    "--auto-aof-rewrite-percentage",
-    "0"
-  ])
-  return startReplicas([1, 2, 3].map(() => ({ redisPort: redis.port, project })), redis)
+  const redis = await startDurableRedis(project)
+  return startReplicas([1, 2, 3].map(() => ({ redisPort: redis.port, project })), [redis])
 }

@@ -6,6 +6,7 @@ const opening = openBackend(JSON.parse(process.env["BENCH_PLACE"] ?? "null") as 
 const callers = 32
 const cacheKeys = Array.from({ length: 100 }, (_, i) => `page-${i}`)
 let worker: Closable | undefined
+let subscription: Promise<unknown> | undefined
 let handled = 0
 
 /** Returns the number of calls. Local reads never wait, so callers let the node have its turns. */
@@ -58,6 +59,11 @@ const steps = {
   incrementOne: (total: number) => opening.then(({ increment }) => repeat(total, () => increment("hits"))),
   incrementMany: (total: number) =>
     opening.then(({ increment }) => repeat(total, (i) => increment(`hits/${i % 1000}`))),
+  subscribe: async () => {
+    await (subscription ??= (await opening).channel!.subscribe(() => void handled++))
+    return handled = 0
+  },
+  publish: (total: number) => opening.then(({ channel }) => repeat(total, channel!.publish)),
   fillCache: async () => {
     const { cache } = await opening
     return (await Promise.all(cacheKeys.map((key) => cache.set(key, "x".repeat(256))))).length

@@ -2,6 +2,7 @@
 import { release } from "../footprint/Installs.ts"
 import { findSampleRatio, findSize, startRatios } from "../footprint/Samples.ts"
 import { computeCostRatio, findInRow, findLeastShare, jobRows } from "../jobs/Turns.ts"
+import { findRedisFigure, redisFigures } from "../redis/Figures.ts"
 import { findLatestEvent, findListMemoryRatio } from "./EtcdFigures.ts"
 import {
   cpuTime,
@@ -209,6 +210,11 @@ const targets: ReadonlyArray<Target> = [
   atMost("jobs", "log entries for a job, one worker each", same(1.7), findInRow("single", ({ own }) => own.entries)),
   ...(["backlog", "single"] as const).map((row) =>
     atLeast("jobs", `least share of a replica, ${jobRows[row].label}`, same(0.25), findInRow(row, findLeastShare))
+  ),
+  ...Object.entries(redisFigures).map(([name, figure]) =>
+    "most" in figure
+      ? atMost("redis", figure.label, same(figure.most), findRedisFigure(name))
+      : atLeast("redis", figure.label, same(figure.least), findRedisFigure(name))
   ),
   ...startRatios.flatMap(([own, rival, cpu, memory]) => [
     atMost(

@@ -105,6 +105,16 @@ describe("a worker with a bad connection", () => {
   })
 
   // fails-with: queue-bad-token-fails-commit
+  it("keeps its attempt if its token is refused for a single call", () => {
+    const shop = new Shop({ attempts: 1 }, sole)
+    const refusal = Effect.fail(new InvalidRequest({ message: "a bad token", denied: "Unauthorized" }))
+    let refusals = 0
+    shop.add(1)
+    shop.adapt = (kv) => intercept(kv, (_, call) => refusals-- > 0 ? refusal : call)
+    shop.work("n1", () => Effect.sync(() => refusals = 1))
+    assert.deepStrictEqual([shop.drain(), listAttempts(shop)], [[0], [1]])
+  })
+
   it("stores its result once its token is valid again", () => {
     const shop = new Shop({ attempts: 1 }, sole)
     const refusal = Effect.fail(new InvalidRequest({ message: "a bad token", denied: "Unauthorized" }))

@@ -33,6 +33,11 @@ export interface Bucket {
   readonly create: (key: string, bytes: Uint8Array) => Effect.Effect<boolean, BucketFailed>
   /** Null if the key does not exist. A bucket that does not exist is a failure. */
   readonly read: (key: string) => Effect.Effect<Uint8Array | null, BucketFailed>
+  /**
+   * The milliseconds that have at least passed since the object was created, by the bucket's own clock. Null if the key
+   * does not exist, or the server does not tell.
+   */
+  readonly age: (key: string) => Effect.Effect<number | null, BucketFailed>
   /** The first keys that begin with `prefix` and follow `after`. */
   readonly list: (prefix: string, after?: string) => Effect.Effect<KeyPage, BucketFailed>
   /** Succeeds for a key that does not exist. */

@@ -95,6 +95,23 @@ class Folder {
     return bytes
   }
 
+  /** A new file shows the time of the file server, which may not be this machine's. */
+  async age(key: string): Promise<number | null> {
+    await this.check()
+    const found = await unless(["ENOENT"], fileSystem.stat(join(this.root, key)))
+    if (found === null) return null
+    const temporary = join(this.root, pendingFolder, randomBytes(12).toString("hex"))
+    await unless(["EEXIST"], fileSystem.mkdir(dirname(temporary), { mode: 0o700 }))
+    try {
+      await writeDurably(temporary, new Uint8Array(1))
+      // Some file systems keep only whole seconds.
+      const grainMs = found.mtimeMs % 1000 === 0 ? 2000 : 20
+      return Math.max(0, (await fileSystem.stat(temporary)).mtimeMs - found.mtimeMs - grainMs)
+    } finally {
+      await fileSystem.rm(temporary, { force: true })
+    }
+  }
+
   async list(prefix: string, after: string): Promise<KeyPage> {
     const keys: Array<string> = []
     await this.collect("", prefix, after, keys)
@@ -172,6 +189,7 @@ export const fileBucket = (url: string, root: string): Bucket => {
     create: (key, bytes) =>
       Effect.flatMap(Clock.currentTimeMillis, (now) => onKey("create", key, () => folder.create(key, bytes, now))),
     read: (key) => onKey("read", key, () => folder.read(key)),
+    age: (key) => onKey("find the age of", key, () => folder.age(key)),
     list: (prefix, after = "") => attempt("list keys", () => folder.list(prefix, after)),
     remove: (key) => onKey("remove", key, () => folder.remove(key))
   }

@@ -29,8 +29,8 @@ export const withTimeLimits = (bucket: Bucket, shortestMs: number): Bucket => {
       return result
     })
   }
-  const { create, list, read, remove, url } = bucket
-  return { url, create: limit(create), read: limit(read), list: limit(list), remove: limit(remove) }
+  const { age, create, list, read, remove, url } = bucket
+  return { url, age: limit(age), create: limit(create), read: limit(read), list: limit(list), remove: limit(remove) }
 }
 
 const retry = <A>(request: Effect.Effect<A, BucketFailed>): Effect.Effect<A, BucketFailed> =>
@@ -40,6 +40,7 @@ const retry = <A>(request: Effect.Effect<A, BucketFailed>): Effect.Effect<A, Buc
 export const withRetries = (bucket: Bucket): Bucket => ({
   url: bucket.url,
   create: (key, bytes) => retry(bucket.create(key, bytes)),
+  age: (key) => retry(bucket.age(key)),
   read: (key) => retry(bucket.read(key)),
   list: (prefix, after) => retry(bucket.list(prefix, after)),
   remove: (key) => retry(bucket.remove(key))

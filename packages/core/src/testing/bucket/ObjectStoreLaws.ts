@@ -50,6 +50,12 @@ const numbered = (count: number): Array<string> =>
 const tree = ["a-b", "a-c/d", "a/0", "a/b-c", "a/b/c", "a/b/d/e", "a/b0", "a0", "ab/c", "b"]
 
 export const objectStoreLaws: ReadonlyArray<ObjectStoreLaw> = [
+  law("a new object has a small age, and a missing one has none", function*(one, other) {
+    yield* createAll(one, ["a"])
+    const age = yield* other.age("a")
+    yield* expectEqual(`the age ${age} is below ten minutes`, age !== null && age >= 0 && age < 600_000, true)
+    yield* expectEqual("the age of a missing object", yield* other.age("b"), null)
+  }),
   law("a new bucket has no objects", function*(one) {
     yield* expectEqual("list", yield* one.list(""), { keys: [], more: false })
     yield* expectEqual("list of a folder", yield* one.list("log/", "log/5"), { keys: [], more: false })

@@ -101,6 +101,7 @@ export class SimBucket {
   private readonly world: SimWorld
   private readonly random: Prng
   private readonly pageKeys: number
+  private readonly createdAt = new Map<string, number>()
   private readonly cutOff = new Set<string>()
 
   constructor(world: SimWorld, options: SimBucketOptions = {}) {
@@ -145,6 +146,12 @@ export class SimBucket {
           return call("create", key, (request) => this.create(request, copy))
         }),
       read: (key) => call("read", key, () => this.objects.get(key)?.slice() ?? null),
+      age: (key) =>
+        call(
+          "read",
+          key,
+          () => this.objects.has(key) ? this.world.now - (this.createdAt.get(key) ?? this.world.now) : null
+        ),
       list: (prefix, after = "") => call("list", prefix, () => this.page(prefix, after)),
       remove: (key) => call("remove", key, (request) => this.remove(request))
     }
@@ -153,6 +160,7 @@ export class SimBucket {
   private create(request: BucketRequest, bytes: Uint8Array): boolean {
     if (this.objects.has(request.key) && !this.ignoresConditions) return false
     this.objects.set(request.key, bytes.slice())
+    this.createdAt.set(request.key, this.world.now)
     this.changed({ ...request, kind: "create", bytes })
     return true
   }

@@ -40,6 +40,12 @@ const addressOf = Effect.fnUntraced(function*(
     )
 })
 
+/** Both headers have whole seconds, so their difference may be a second too long. */
+const readAge = ({ headers }: Reply): number | null => {
+  const ms = Date.parse(headers.get("date") ?? "") - Date.parse(headers.get("last-modified") ?? "")
+  return Number.isNaN(ms) ? null : Math.max(0, ms - 1000)
+}
+
 const makeBucket = ({ bucket, prefix }: S3Address, signer: Signer, source: string): Bucket => {
   const url = `s3://${bucket}/${prefix}`.slice(0, -1)
   const refuse = (what: string, reply: Reply) => Effect.fail(refusalOf(`${what} in ${url}`, reply, source))
@@ -89,6 +95,11 @@ const makeBucket = ({ bucket, prefix }: S3Address, signer: Signer, source: strin
       Effect.flatMap(onKey(key, { method: "GET" }), (reply) =>
         reply.status === 200 || lacksKey(reply)
           ? Effect.succeed(reply.status === 200 ? reply.body : null)
+          : refuse(`read ${key}`, reply)),
+    age: (key) =>
+      Effect.flatMap(onKey(key, { method: "GET" }), (reply) =>
+        reply.status === 200 || lacksKey(reply)
+          ? Effect.succeed(reply.status === 200 ? readAge(reply) : null)
           : refuse(`read ${key}`, reply)),
     remove: (key) =>
       Effect.flatMap(

@@ -95,12 +95,13 @@ for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotas
 }
 /**
  * Spans, the entries of locks and the moments of a backup show the wall clock. Restores and foundings need it for their
- * order, which nothing else shows.
+ * order, which nothing else shows, and a leader's notes for times that outlast its process.
  */
 const wallClockReaders = [
   "Spans.ts",
   "backup/Marks.ts",
   "node/Offline.ts",
+  "node/RaftNode.ts",
   "node/ReplicaStart.ts",
   "jobs/Layout.ts",
   "recipes/Holder.ts",

@@ -8,6 +8,7 @@
  */
 import { Config, ConfigProvider, Effect } from "effect"
 import {
+  clockSettings,
   limitSettings,
   nodeSettings,
   platformSettings,
@@ -46,7 +47,7 @@ const readStart = Effect.fnUntraced(function*(
 
 /** The settings of one node. Those that are not configured are missing, so that they have their defaults. */
 export const settingsConfig: Effect.Effect<SettingsInput, Config.ConfigError> = Effect.gen(function*() {
-  const settings = yield* readSettings({ ...nodeSettings, ...replicaSettings, ...platformSettings })
+  const settings = yield* readSettings({ ...nodeSettings, ...clockSettings, ...replicaSettings, ...platformSettings })
   const start = yield* readStart(settings.start)
   const limits = yield* readSettings(limitSettings, "limits")
   return { ...settings, ...(start === undefined ? {} : { start }), limits }

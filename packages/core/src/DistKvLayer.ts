@@ -5,6 +5,7 @@ import { settingsConfig } from "./DistKvConfig.ts"
 import { type StartError } from "./DistKvError.ts"
 import {
   backupSettings,
+  clockSettings,
   limitSettings,
   nodeSettings,
   platformSettings,
@@ -32,9 +33,9 @@ import * as Service from "./service/Service.ts"
 const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
-  const settings = yield* checkSettings(input)
+  const settings = { ...(yield* checkSettings(input)), countDowntime: input.countDowntime === true }
   const known = { ...nodeSettings, ...replicaSettings, ...platformSettings, ...backupSettings, limits: true }
-  yield* warnOfUnknownOptions("settings", input, known)
+  yield* warnOfUnknownOptions("settings", input, { ...known, ...clockSettings })
   yield* warnOfUnknownOptions("settings.limits", input.limits, limitSettings)
   yield* warnOfUnknownOptions("settings.start", input.start, { ...startSettings, join: true })
   const makeBackup = yield* MakeBackup

@@ -182,6 +182,17 @@ export const platformSettings = {
   zone: labelSetting("The availability zone or rack of this replica; the voters are spread over the zones")
 }
 
+/** The settings of the store's clock, by which keys live. */
+export const clockSettings = {
+  /** Times to live also pass while the cluster is down, by the wall clocks of a quorum. Set it on all members. */
+  countDowntime: Setting.define({
+    value: Schema.Boolean,
+    default: false,
+    text: SettingText.toggle,
+    flag: "Let times to live also pass while the cluster is down, by the wall clocks of a quorum; set it on all members"
+  })
+}
+
 const takeoverTime = Setting.duration({ minimum: "1 second", maximum: "1 day", default: "30 seconds" })
 
 /** The settings of a node that has a bucket for its continuous backup. */
@@ -275,6 +286,7 @@ export interface SettingsInput
   extends
     Omit<Setting.Inputs<typeof nodeSettings>, "start">,
     Setting.Inputs<typeof replicaSettings>,
+    Setting.Inputs<typeof clockSettings>,
     Setting.Inputs<typeof platformSettings>,
     Setting.Inputs<typeof backupSettings>
 {

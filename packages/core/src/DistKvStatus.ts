@@ -61,6 +61,16 @@ export interface Status {
   readonly replica?: ReplicaStatus | undefined
   /** Absent unless the node has the option `backup`. */
   readonly backup?: BackupStatus | undefined
+  /** Present for as long as the cluster can be rolled back. */
+  readonly upgrade?: UpgradeStatus | undefined
+}
+
+/** An upgrade whose new features are still switched off. */
+export interface UpgradeStatus {
+  /** The version to which the cluster can return. */
+  readonly rollbackTo: string
+  /** When the upgrade finishes by itself, in milliseconds since 1970; null until all members are upgraded. */
+  readonly finishesAt: number | null
 }
 
 /** How far the continuous backup has come. The leader writes it, so only the leader knows its age. */

@@ -8,6 +8,7 @@ export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type W
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
 export {
   backupSettings,
+  clockSettings,
   flawOfTiming,
   labelSetting,
   limitSettings,
@@ -108,6 +109,7 @@ export { forget, resolveFailed } from "./jobs/inspection/Settled.ts"
 export * from "./jobs/Layout.ts"
 export * from "./jobs/Segments.ts"
 export { makeSharedTxn, type SharedTxn } from "./jobs/SharedTxns.ts"
+export { explainUnsupported, makeUpgradeRequest } from "./jobs/StoreClaim.ts"
 export { warnOfFailedJob } from "./jobs/worker/Claim.ts"
 export type { Ending } from "./jobs/worker/Ending.ts"
 export { type Consumer, type Engine, makeEngine, type Taken } from "./jobs/worker/Engine.ts"

@@ -57,7 +57,7 @@ export interface ServerOptions
   extends
     AccessOptions,
     SecretOptions,
-    Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift">,
+    Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift" | "countDowntime">,
     Pick<SettingsInput, "replaceAfter" | "forgetAfter" | "ephemeral" | "zone" | "backupKeep" | "takeoverAfter">,
     Pick<SshTransportOptions, "cluster">
 {

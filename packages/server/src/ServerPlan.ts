@@ -40,6 +40,7 @@ export const settingsOf = (options: ServerOptions, http?: string): SettingsInput
   electionTimeout: options.electionTimeout,
   heartbeat: options.heartbeat,
   clockDrift: options.clockDrift,
+  ...(options.countDowntime !== undefined && { countDowntime: options.countDowntime }),
   ...(options.replaceAfter !== undefined && { replaceAfter: options.replaceAfter }),
   ...(options.forgetAfter !== undefined && { forgetAfter: options.forgetAfter }),
   ...(options.ephemeral !== undefined && { ephemeral: options.ephemeral }),

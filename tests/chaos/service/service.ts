@@ -23,7 +23,7 @@ const help = `npm run chaos -- service [options]: three replicas of examples/mai
 
   --jobs N               default 100000, or 50 a second with --minutes
   --minutes N            spread the jobs over this time (at least ${leastMinutes}), and check that memory, descriptors and
-                         disk space level off. A fault comes every 40 s, but not in the last third. It needs Linux
+                         disk space level off. A fault comes every 20 s, but not in the last third. It needs Linux
   --tarball FILE         install this file, instead of packing the checkout
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
   --only NAME            instead, play one of these scenarios with the README's program:
@@ -51,9 +51,7 @@ const play = async (
   const samples: Array<Footprint> = []
   for (let round = 1; round <= rounds; round++) {
     const isStormy = round <= rounds - calmRounds
-    // A leader cuts the history only once its process has run for a minute.
-    const hasFault = isStormy && (!isLong || round % 2 === 0)
-    await trial.playRound(Math.round(jobs * round / rounds), isLong ? longRoundMs : 0, hasFault)
+    await trial.playRound(Math.round(jobs * round / rounds), isLong ? longRoundMs : 0, isStormy)
     console.log(`round ${round} of ${rounds}: ${trial.counts.jobs} jobs added, ${trial.ledger.mails.size} committed`)
     // While a job still crashes processes, one may end during its measurement.
     if (!isLong || trial.timed.mayCrash) continue

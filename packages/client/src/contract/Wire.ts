@@ -239,6 +239,8 @@ export const ClusterJson = Schema.Struct({
   replica: Schema.optionalKey(ReplicaJson),
   /** Absent unless the node has a continuous backup. */
   backup: Schema.optionalKey(BackupJson),
+  /** Present for as long as the cluster can be rolled back. */
+  upgrade: Schema.optionalKey(Schema.Struct({ rollbackTo: Schema.String, finishesAt: Schema.NullOr(Schema.Int) })),
   members: Schema.Array(MemberJson)
 })
 export type ClusterJson = typeof ClusterJson.Type

@@ -180,6 +180,7 @@ export class Appender {
   private take(tail: Link): void {
     this.tail = tail
     this.isTailSure = true
+    this.parts.permit.uploadedIndex = tail.base === null ? 0 : tail.last.index
     if (tail.base !== null) this.marks.dropUpTo(tail.last.index)
   }
 }

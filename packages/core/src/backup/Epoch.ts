@@ -16,15 +16,16 @@ import { drawChance } from "../node/Identify.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { loadTables } from "../node/TableLoading.ts"
 import type { IncomingSnapshot, StateStore } from "../ports/StateStore.ts"
-import { type Permit, takeoverLease } from "../raft/leases/Permit.ts"
+import { findLongestTtl, type Permit, takeoverLease } from "../raft/leases/Permit.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"
 import { type Base, ChainUnusable, type Head, headOfEpoch, type Link, withBase } from "./chain/Record.ts"
 import { readWallClock } from "./Marks.ts"
-import { replay, type Replayed, type ReplayError } from "./Replay.ts"
+import { replay, type ReplayError } from "./Replay.ts"
 import { spanOfAll } from "./Restoring.ts"
+import { awaitLostLeases, countDowntime } from "./Resumption.ts"
 import { streamSnapshot } from "./SnapshotUpload.ts"
 
 /** An empty state store that is deleted with the scope. */
@@ -65,26 +66,20 @@ export const aboveLostWrites = ({ reached, takeoverMs }: Link): number =>
 
 export const isEmpty = ({ state }: RaftNode): boolean => state.clusterId === null && state.log.last === 0
 
-/** Any lease may have ended in the lost writes, and others may have begun. One lease stands for all of them. */
-const awaitLostLeases = (replayed: Replayed, { leaseMs }: Link): Effect.Effect<void, StorageFailed> => {
-  const leases = [...replayed.machine.leases.values()]
-  const ttl = leases.reduce((longest, lease) => Math.max(longest, lease.ttl), leaseMs)
-  return replayed.execute([
-    ...leases.map(({ id }) => ({ _tag: "EndLease", lease: id, expired: true }) as const),
-    ...(ttl === 0 ? [] : [{ _tag: "GrantLease", lease: takeoverLease.id, owner: takeoverLease.owner, ttl } as const])
-  ])
-}
-
 /** Writes the new cluster's first state to `incoming` and to the bucket. Returns the record that would begin it. */
 const prepare = Effect.fnUntraced(function*(
   { isEphemeral, node, patient, scratch, takeoverMs }: EpochParts,
   { expect, isLossy, tail }: EpochPlan,
   incoming: IncomingSnapshot
-): Effect.fn.Return<Head, ReplayError | StartError | MalformedSnapshot> {
+): Effect.fn.Return<
+  { readonly head: Head; readonly lockWaitMs: number },
+  ReplayError | StartError | MalformedSnapshot
+> {
   const membership = soleMembership(node, expect)
   const clusterId = foundedClusterId(membership)
-  const { leaseMs, nowMs, parts } = yield* Effect.scoped(Effect.gen(function*() {
+  const { leaseMs, lockWaitMs, nowMs, parts } = yield* Effect.scoped(Effect.gen(function*() {
     const replayed = yield* replay(patient, spanOfAll(tail, tail.base), yield* scratch)
+    yield* countDowntime(replayed, patient, tail)
     if (isLossy) yield* awaitLostLeases(replayed, tail)
     const nowMs = Math.max(readWallClock(node.clock), tail.moment.at)
     const minRevision = isLossy ? aboveLostWrites(tail) : tail.reached + 1
@@ -97,13 +92,14 @@ const prepare = Effect.fnUntraced(function*(
       Stream.concat(convert(() => renewal.end().rest)),
       Stream.tap(incoming.append)
     )
-    const leaseMs = [...replayed.machine.leases.values()].reduce((longest, { ttl }) => Math.max(longest, ttl), 0)
-    return { leaseMs, nowMs, parts: yield* uploadParts(patient, tail.number + 1, pieces) }
+    const { leases } = replayed.machine
+    const [leaseMs, lockWaitMs] = [findLongestTtl(leases), leases.find(takeoverLease.id)?.ttl ?? 0]
+    return { leaseMs, lockWaitMs, nowMs, parts: yield* uploadParts(patient, tail.number + 1, pieces) }
   }))
   const { last: { index }, revision } = yield* incoming.prepare
   const first = headOfEpoch(tail, clusterId, takeoverMs, revision)
   const head = withBase(first, { ...parts, index }, { at: nowMs, index, revision })
-  return { ...head, standing: isEphemeral ? "claimed" : "open", leaseMs }
+  return { head: { ...head, standing: isEphemeral ? "claimed" : "open", leaseMs }, lockWaitMs }
 })
 
 export const hasMoved: ChainUnusable = new ChainUnusable({
@@ -148,15 +144,15 @@ export const beginEpoch = Effect.fnUntraced(function*(
   const { isLossy, tail } = plan
   yield* Effect.logInfo(`restoring cluster ${tail.clusterId} from ${url}`)
   const incoming = yield* node.stateStore.receive
-  const head = yield* Effect.raceFirst(prepare(parts, plan, incoming), watchTail(parts, tail))
+  const { head, lockWaitMs } = yield* Effect.raceFirst(prepare(parts, plan, incoming), watchTail(parts, tail))
   const failNode = (error: StorageFailed) => Effect.sync(() => node.fail(error))
   yield* claim(parts, head)
   yield* Effect.uninterruptible(Effect.tapErrorTag(install(parts, incoming, head), "StorageFailed", failNode))
   const news = `cluster ${head.clusterId} continues ${url} at revision ${head.reached}`
   if (!isLossy) return yield* Effect.logInfo(`${news}, with all its data`)
-  const locks = head.leaseMs === 0 ? "" : ` No lock or lease is granted for ${Math.ceil(head.leaseMs / 1000)} s.`
+  const locks = lockWaitMs === 0 ? "" : ` No lock or lease is granted for ${Math.ceil(lockWaitMs / 1000)} s.`
   yield* Effect.logError(
     `${news}. Cluster ${tail.clusterId} ended without sealing it, so its writes after revision ` +
-      `${tail.moment.revision} may be lost, and its leases have ended.${locks}`
+      `${tail.moment.revision} may be lost.${locks}`
   )
 }, Effect.scoped)

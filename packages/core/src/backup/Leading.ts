@@ -6,7 +6,7 @@
 import { Duration, Effect, Latch } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import type { Permit } from "../raft/leases/Permit.ts"
+import { findLongestTtl, type Permit } from "../raft/leases/Permit.ts"
 import type { Appender, AppendError, Replaced } from "./Appender.ts"
 import type { Chain } from "./chain/Chain.ts"
 import { snapshotsPrefix } from "./chain/Parts.ts"
@@ -37,11 +37,7 @@ const leasesEveryMs = 60_000
 const ordinaryLeaseMs = 30_000
 const longestPrunePauseMs = 600_000
 
-export const findLongestLease = ({ state }: RaftNode): number => {
-  let longest = 0
-  for (const { ttl } of state.machine.leases.values()) longest = Math.max(longest, ttl)
-  return longest
-}
+export const findLongestLease = ({ state }: RaftNode): number => findLongestTtl(state.machine.leases)
 
 /** Puts a snapshot into the chain if it still belongs there; otherwise the next pruning removes it. */
 export const announce = ({ base, mark }: Uploaded) => (head: Head): Head =>
@@ -80,7 +76,8 @@ export class Leading {
       const mark = appender.mark()
       appender.marks.add(mark)
       this.wake.openUnsafe()
-      yield* Effect.sleep(markEveryMs)
+      const isDemanded = () => this.parts.permit.demandedIndex > mark.index
+      yield* Effect.raceFirst(Effect.sleep(markEveryMs), conditions.until(isDemanded))
       yield* conditions.until(() => machine.applied > mark.index)
     }
   })

@@ -83,7 +83,7 @@ export class Replayed {
             ? cause
             : new StorageFailed({ message: `the backup cannot be applied: ${describeThrown(cause)}`, cause })
       })
-      const flaw = flawOfFeatures(machine.membership.features ?? 0)
+      const flaw = flawOfFeatures(machine.membership.features ?? 0, machine.membership.level)
       if (flaw !== null) return yield* new StorageFailed({ message: flaw })
       yield* machine.dirtyBytes < checkpointBytes ? Effect.yieldNow : this.checkpoint
     }
@@ -120,7 +120,7 @@ const install = Effect.fnUntraced(function*(
     "MalformedSnapshot",
     ({ message }) => chain.unusable(snapshotsPrefix + base.folder, `cannot be read: ${message}`)
   )
-  const flaw = flawOfFeatures(membership.features ?? 0)
+  const flaw = flawOfFeatures(membership.features ?? 0, membership.level)
   if (flaw !== null) return yield* new StorageFailed({ message: flaw })
   const machine = new StateMachine(store, null)
   machine.replace()

@@ -5,7 +5,8 @@
  *
  * - Anything new in the log, such as a kind of command or a field in a record, is used only once the membership in
  *   force has its bit. The leader adds a bit to the membership with a config entry of its own when every member has
- *   announced it. Bits are never removed. So every node that reads such an entry knows it.
+ *   announced it (`raft/membership/Upgrade.ts`). Bits are never removed. So every node that reads such an entry knows
+ *   it.
  * - A new kind of message to a peer is sent under the same condition, or if that peer has announced its bit. An older
  *   program closes the connection when it receives an unknown message.
  *
@@ -68,7 +69,7 @@ export const feature = {
   nestedTxns: 33_554_432,
   /** Replicas found a cluster at a revision from the clock (`origin` in a membership). */
   origin: 67_108_864,
-  /** All that is newer than 0.4.0, since few bits are left: txns that claim jobs (`claim` in their record). */
+  /** All that is newer than 0.4.0. Few bits are left, so later releases raise `level` in the membership instead. */
   level: 134_217_728
 } as const
 
@@ -83,6 +84,12 @@ export type Feature = keyof typeof feature
 /** The features of this program. */
 export const ownFeatures: number = Object.values(feature).reduce((all, bit) => all | bit, 0)
 
+/**
+ * The level of this program. Level 1 comes with the bit, and is not written: txns that claim jobs, `FinishUpgrade`,
+ * `uploaded` in `LeaseTimes`, and `wallMs` in `LinkReport`.
+ */
+const ownLevel = 1
+
 /** The names of the bits of `needed` that `known` lacks. A bit that this program does not know has a number instead. */
 export const missingFeatures = (needed: number, known: number): ReadonlyArray<string> => {
   const missing = needed & ~known
@@ -92,8 +99,8 @@ export const missingFeatures = (needed: number, known: number): ReadonlyArray<st
 }
 
 /** Why this program must not take part in a cluster that uses these features; null if it may. */
-export const flawOfFeatures = (needed: number): string | null => {
-  const missing = missingFeatures(needed, ownFeatures)
+export const flawOfFeatures = (needed: number, level: number = ownLevel): string | null => {
+  const missing = [...missingFeatures(needed, ownFeatures), ...(level > ownLevel ? [`level ${level}`] : [])]
   return missing.length === 0
     ? null
     : `this version of distkv is too old for its cluster, which uses features it does not support (${

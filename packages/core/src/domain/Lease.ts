@@ -7,6 +7,18 @@ export const LeaseId = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 
 )
 export type LeaseId = typeof LeaseId.Type
 
+/**
+ * The ids of workers' leases. Jobs run at least once anyway, so these leases guard no lock, and a takeover does not
+ * delay them (`raft/leases/Permit.ts`).
+ */
+export const workerLeaseIds = { first: 9_006_000_000_000_000, count: 2 ** 32 } as const
+
+export const isWorkerLease = (id: number): boolean =>
+  id >= workerLeaseIds.first && id < workerLeaseIds.first + workerLeaseIds.count
+
+/** Turns a random number into the id of an ordinary lease. */
+export const avoidWorkerIds = (id: number): LeaseId => (isWorkerLease(id) ? id - workerLeaseIds.count : id) as LeaseId
+
 /** The most leases of a cluster. Each node keeps all of them in memory. */
 export const maxLeases = 200_000
 

@@ -62,7 +62,9 @@ export const Membership = Schema.Struct({
   outgoing: Schema.NullOr(Schema.Array(NodeId)),
   features: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2 ** 30 - 1 }))),
   upkeep: Schema.optionalKey(Upkeep),
-  origin: Schema.optionalKey(Revision)
+  origin: Schema.optionalKey(Revision),
+  /** The lowest level of the members' programs, if it is above 1 (`Features.ts`). */
+  level: Schema.optionalKey(Schema.Int)
 })
 export type Membership = typeof Membership.Type
 

@@ -62,8 +62,17 @@ export const AdminCommand = Schema.TaggedUnion({
   Transfer: { to: Schema.NullOr(NodeId) },
   /** Asks for the leader's view of the members; changes nothing. */
   Report: {},
-  /** Asks how long leases will last, and keeps them alive if it `renews` them. */
-  LeaseTimes: { leases: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce)), renews: Schema.Boolean }
+  /**
+   * Asks how long leases will last, and keeps them alive if it `renews` them. With `uploaded`, the answer waits until
+   * the bucket has all writes that were committed before.
+   */
+  LeaseTimes: {
+    leases: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce)),
+    renews: Schema.Boolean,
+    uploaded: Schema.optionalKey(Schema.Literal(true))
+  },
+  /** Switches all features on, without waiting for the end of the time for a rollback. */
+  FinishUpgrade: {}
 })
 export type AdminCommand = typeof AdminCommand.Type
 
@@ -78,6 +87,8 @@ export const AdminResult = Schema.TaggedUnion({
   Reported: { report: ClusterReport },
   /** Milliseconds until each lease ends unless it is kept alive; null if there is none, or its end has been decided. */
   LeaseTimes: { times: Schema.Array(Schema.NullOr(count)) },
+  /** All features are on. `isNew` is true if this request has switched them on. */
+  Upgraded: { isNew: Schema.Boolean },
   Failed: { error: DistKvError },
   /** This node is not the leader, or not any more; nothing was done. */
   NotLeader: {}
@@ -125,6 +136,10 @@ const fields = {
     version: Schema.String,
     full: Schema.Boolean,
     withholdsMs: Schema.optionalKey(count),
+    /** The sender's wall clock, if it has `countDowntime`. */
+    wallMs: Schema.optionalKey(count),
+    /** The level of the sender's program, if it is above 1 (`Features.ts`). */
+    level: Schema.optionalKey(count),
     watches: Schema.optionalKey(Schema.Literal(true)),
     leaving: Schema.optionalKey(Schema.Literal(true)),
     space: Schema.optionalKey(SpaceReport),

@@ -2,7 +2,6 @@
 import { Effect } from "effect"
 import type { ServiceError } from "../DistKvError.ts"
 import type { ClaimResponse, JobClaim } from "../domain/calls/JobClaim.ts"
-import type { Key } from "../domain/Entry.ts"
 import { invalid } from "../requests/Checks.ts"
 import type { Txn } from "../Txn.ts"
 import type { StoredQueue } from "./Layout.ts"
@@ -31,18 +30,22 @@ export const isUnsupported = (error: ServiceError): boolean =>
 
 export const explainUnsupported = (what: string, error: ServiceError): ServiceError =>
   isUnsupported(error)
-    ? invalid(`${what} needs a version after 0.4.0 on all members: finish the upgrade first (${error.message})`)
+    ? invalid(`${what} needs a version after 0.4.0 on all members (${error.message})`)
     : error
+
+/** A claim of no jobs, which finishes the cluster's upgrade. `use` names the reason for the log. */
+export const makeUpgradeRequest = (queue: string, use: string): Txn => {
+  const nothing = { lease: null, limit: 0, now: 0, maxRunning: 0, suspects: "stop", sole: false, after: [] } as const
+  return { claim: { ...nothing, queue, claimant: use } } as Txn
+}
 
 const supported = new WeakSet<StoredQueue["kv"]>()
 
-/** For a call or option that only the store's claim obeys. A handle asks once, with a claim of no jobs. */
-export const requireStoreClaims = (queue: StoredQueue, what: string): Effect.Effect<void, ServiceError> =>
-  Effect.suspend(() => {
-    if (supported.has(queue.kv)) return Effect.void
-    const nothing = { lease: null, limit: 0, now: 0, maxRunning: 0, suspects: "stop", sole: false, after: [] } as const
-    return Effect.mapBoth(claimInStore(queue, { ...nothing, queue: queue.base as Key, claimant: "{}" as Key }), {
-      onFailure: (error) => explainUnsupported(what, error),
-      onSuccess: () => void supported.add(queue.kv)
+/** For a call or option that only the store's claim obeys. A handle asks once. */
+export const requireStoreClaims = ({ base, kv }: StoredQueue, use: string): Effect.Effect<void, ServiceError> =>
+  Effect.suspend(() =>
+    supported.has(kv) ? Effect.void : Effect.mapBoth(kv.txn(makeUpgradeRequest(base, use)), {
+      onFailure: (error) => explainUnsupported(use, error),
+      onSuccess: () => void supported.add(kv)
     })
-  })
+  )

@@ -2,7 +2,7 @@
  * Assembles a node: recovers its state from the disk, opens its transport, and starts the role fiber, the committer,
  * the checkpointer and the background tasks.
  */
-import { Clock, Duration, Effect, Random, type Scope } from "effect"
+import { Clock, Duration, Effect, type Fiber, FiberSet, Random, type Scope } from "effect"
 import { type StartError, untrustedData } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
 import { ownFeatures } from "../domain/Features.ts"
@@ -42,6 +42,8 @@ export const version = "0.4.0"
 export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
   /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */
   readonly clock: Clock.Clock
+  /** Runs work for a call that has no fiber. It is interrupted when the node closes. */
+  readonly fork: <A, E>(work: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
   /** The identity as it was at the start. */
   readonly identity: Identity
   readonly savePledge: BackgroundTasks.BackgroundTasks["savePledge"]
@@ -56,7 +58,7 @@ export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecy
 
 /** Builds and starts a node. It closes with the scope. */
 export const make = Effect.fnUntraced(function*(
-  settings: Settings,
+  settings: Settings & { readonly countDowntime?: boolean },
   replica: ReplicaSettings | null = null,
   permit?: Permit
 ): Effect.fn.Return<RaftNode, StartError, Scope.Scope | Transport | LogStore | StateStore> {
@@ -101,7 +103,7 @@ export const make = Effect.fnUntraced(function*(
     snapshots: snapshots.tasks,
     ...tasks,
     random: () => random.nextDoubleUnsafe(),
-    clock: () => monotonicMs(clock),
+    ...describeClocks(clock, settings.countDowntime),
     observer: yield* Observer
   }, yield* spans)
   const checkpointer = yield* Checkpointer.make({
@@ -121,7 +123,7 @@ export const make = Effect.fnUntraced(function*(
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
   yield* offerSkipping(state, storeClock, checkpointer.soon)
-  const own = { identity, offer, savePledge: tasks.savePledge }
+  const own = { identity, offer, fork: yield* FiberSet.makeRuntime(), savePledge: tasks.savePledge }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })
@@ -144,6 +146,12 @@ const spans = Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber)))
 const commitSizeOf = ({ electionTimeout, limits }: Settings): Committer.CommitSize => ({
   stepBytes: limits.inflightBytes / 2,
   quickMs: Duration.toMillis(electionTimeout) / 3
+})
+
+const describeClocks = (clock: Clock.Clock, countDowntime = false) => ({
+  clock: () => monotonicMs(clock),
+  wallClock: () => Math.max(0, Math.floor(clock.currentTimeMillisUnsafe())),
+  countDowntime
 })
 
 const timingAndLimits = ({ checkpointBytes, clockDrift, electionTimeout, heartbeat, limits }: Settings) => ({

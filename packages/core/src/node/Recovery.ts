@@ -81,7 +81,7 @@ export const recoverState = Effect.fnUntraced(function*(
     from += page.length
   }
   for (let i = window.length - 1; i >= 0; i--) log.prepend(window[i]!)
-  const flaw = flawOfFeatures(memberships.current.features ?? 0)
+  const flaw = flawOfFeatures(memberships.current.features ?? 0, memberships.current.level)
   if (flaw !== null) return yield* new StorageFailed({ message: flaw })
   return { log, memberships, machine: new StateMachine(stateStore, meta, tokenChanges) }
 })

@@ -5,13 +5,12 @@
  * Invariant: an id is sent in one txn only. If that txn's outcome is unknown, the id is never used to hold: the txn
  * could arrive after the lease has ended and grant it again, and a renewal would then prove nothing.
  */
-import { Effect, Fiber, Option, Scope } from "effect"
-import { SecureRandom } from "effect/crypto"
+import { Effect, Fiber, Scope } from "effect"
 import type { Leases } from "../DistKv.ts"
 import type { LockError } from "../DistKvRecipes.ts"
-import type { LeaseId } from "../domain/Lease.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import { awaitRevocation } from "./leases/LockLease.ts"
+import { drawLeaseId } from "./leases/RandomIds.ts"
 import type { RenewedLease } from "./leases/Renewal.ts"
 import { revokeUntilStopped } from "./leases/Revocation.ts"
 import { type Claim, type EnterError, lockLost, type Place, type Queues } from "./Queues.ts"
@@ -21,18 +20,6 @@ interface Entered {
   readonly lease: RenewedLease
   readonly place: Place
 }
-
-const toLeaseId = (bytes: Uint8Array): LeaseId =>
-  (bytes.reduce((id, byte, place) => id * 256 + (place === 0 ? byte & 0x1f : byte), 0) || 1) as LeaseId
-
-/** Not from `Random`: processes with the same seed would take each other's entries for their own. */
-const drawLeaseId: Effect.Effect<LeaseId> = Effect.flatMap(
-  Effect.serviceOption(SecureRandom.SecureRandom),
-  (source) =>
-    Option.isSome(source)
-      ? Effect.map(source.value.randomBytes(7), toLeaseId)
-      : Effect.succeed(toLeaseId(SecureRandom.randomBytesUnsafe(7)))
-)
 
 /**
  * Revokes a lease whose txn may still be under way. If the lease does not exist, an empty one takes its id, so that

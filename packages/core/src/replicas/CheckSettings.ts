@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import {
   backupSettings,
+  clockSettings,
   flawOfTiming,
   limitSettings,
   nodeSettings,
@@ -27,6 +28,6 @@ export const checkSettings = Effect.fnUntraced(function*(
   const flaw = flawOfTiming(node)
   if (flaw !== undefined) return yield* invalid(flaw)
   yield* Effect.mapError(Effect.fromResult(resolveReplica(input, node.electionTimeout, true)), invalid)
-  yield* Effect.mapError(Effect.fromResult(Setting.resolve(backupSettings, input)), invalid)
+  yield* Effect.mapError(Effect.fromResult(Setting.resolve({ ...backupSettings, ...clockSettings }, input)), invalid)
   return { ...node, limits }
 })

@@ -33,6 +33,7 @@ import { type CallCounters } from "./NodeStatus.ts"
 import { awaitsJoin, explained } from "./NotJoined.ts"
 import { Share } from "./Share.ts"
 import { ending, traceCall } from "./TracedCalls.ts"
+import { UploadWaits } from "./UploadWaits.ts"
 import { WriteTurns } from "./WriteTurns.ts"
 
 /**
@@ -51,6 +52,7 @@ export class Calls {
   readonly turns: WriteTurns
   private readonly node: RaftNode
   private readonly admission: Admission
+  private readonly uploads: UploadWaits
 
   constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
     this.counters = counters ??
@@ -63,6 +65,7 @@ export class Calls {
       }
     this.share = share
     this.turns = new WriteTurns(node)
+    this.uploads = new UploadWaits(node)
     this.node = node
     this.admission = node.state.parts.admission
   }
@@ -132,7 +135,7 @@ export class Calls {
     this.countWrite(1, record.length)
     this.counters.proposals++
     const began = this.now()
-    const settle = (settlement: WriteSettlement) => {
+    const settle = this.uploads.delay(command, began + timeout, (settlement: WriteSettlement) => {
       this.counters.durations.write.add(this.secondsSince(began))
       this.countWrite(-1, -record.length)
       const exit = settlement._tag === "Applied"
@@ -140,7 +143,7 @@ export class Calls {
         : Exit.fail(explained(this.node.state, toWriteError(settlement)))
       if (Exit.isFailure(exit)) this.counters.proposalsFailed++
       done(exit)
-    }
+    })
     const write = pendingWrite({ record, deadline: began + timeout, origin: null, hops: 0, settle }, trace)
     this.node.offer({ _tag: "Propose", write })
   }

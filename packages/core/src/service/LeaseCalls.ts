@@ -1,11 +1,11 @@
 /** The calls for leases. */
-import { Duration, Effect, Exit } from "effect"
+import { Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
 import type { CallOptions, DistKv, Lease, WriteOptions } from "../DistKv.ts"
 import { InvalidRequest, LeaseExists, LeaseNotFound, Overloaded, type ReadError } from "../DistKvError.ts"
-import { type LeaseId, maxLeases } from "../domain/Lease.ts"
+import { avoidWorkerIds, type LeaseId, maxLeases } from "../domain/Lease.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { KeepAliveBatch, unanswered } from "../recipes/leases/KeepAliveBatch.ts"
+import type { KeepAliveBatch } from "../recipes/leases/KeepAliveBatch.ts"
 import { answered, refusedOutcome } from "../requests/Answers.ts"
 import { checkTimeout, leaseOf } from "../requests/Checks.ts"
 import { grantOf } from "../requests/GrantChecks.ts"
@@ -14,10 +14,10 @@ import { checkLeaseList } from "../requests/LeaseListChecks.ts"
 import { demandOf } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
-import { ask } from "./Administration.ts"
 import type { Calls } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { lookAtLeases } from "./LeaseList.ts"
+import { makeLeaseQuestions } from "./LeaseQuestions.ts"
 import type { ToResult } from "./Writes.ts"
 
 type Leases = DistKv["Service"]["leases"]
@@ -26,23 +26,6 @@ type Leases = DistKv["Service"]["leases"]
 const minTtlTimeouts = 1.5
 
 export const leastTtl = (node: RaftNode): number => Math.ceil(minTtlTimeouts * node.state.parts.electionTimeout)
-
-/** Requests the remaining times of leases, which only the leader has. With `renews`, each request is a keep-alive. */
-export const makeLeaseQuestions = (node: RaftNode, renews: boolean): KeepAliveBatch =>
-  new KeepAliveBatch({
-    sleep: (ms) => node.clock.sleep(Duration.millis(ms)),
-    now: node.state.parts.clock,
-    patience: node.state.parts.electionTimeout,
-    ask: (leases, timeoutMs) =>
-      ask(node, { _tag: "LeaseTimes", leases, renews }, timeoutMs).pipe(
-        Effect.mapError((error) => node.refusal() ?? (error._tag === "NoLeader" ? error : unanswered())),
-        Effect.flatMap((result) =>
-          result._tag === "LeaseTimes"
-            ? Effect.succeed(result.times)
-            : Effect.fail(result._tag === "Failed" && result.error._tag === "NoLeader" ? result.error : unanswered())
-        )
-      )
-  })
 
 export const keepAllAlive = (node: RaftNode, renewals: KeepAliveBatch): DirectCalls["keepAlive"] => (ids, options) =>
   Effect.flatMap(awaitFeature(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
@@ -120,7 +103,7 @@ export const makeLeaseCalls = (
         if (checked instanceof InvalidRequest) return Effect.fail(checked)
         const ttl = Math.max(checked.ttl, leastTtl(node))
         return write(options, (left, place) => {
-          const id = checked.id ?? chooseId(place)
+          const id = checked.id ?? avoidWorkerIds(chooseId(place))
           return calls.write({ _tag: "GrantLease", lease: id, ttl, owner }, left, granted({ id, ttl }, owner), place)
         })
       }),

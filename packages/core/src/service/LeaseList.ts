@@ -5,6 +5,7 @@
 import { Exit } from "effect"
 import type { Lease } from "../DistKv.ts"
 import type { LeaseId } from "../domain/Lease.ts"
+import { isNote } from "../raft/notes/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { LeasePage } from "../requests/LeaseListChecks.ts"
 import type { Look } from "./Calls.ts"
@@ -43,7 +44,7 @@ export const lookAtLeases = (
         return Exit.succeed(page === null ? Array.from(found.values()) : keepLowest(found, limit))
       }
       const { id, ttl } = lease
-      if (id <= after || id > highest || (owner !== null && lease.owner !== owner)) continue
+      if (id <= after || id > highest || isNote(lease) || (owner !== null && lease.owner !== owner)) continue
       if (found.set(id, { id, ttl }).size < 2 * limit) continue
       const lowest = keepLowest(found, limit)
       found = new Map(lowest.map((one) => [one.id, one]))

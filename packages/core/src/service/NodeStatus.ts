@@ -5,6 +5,8 @@ import type { StoreMetrics } from "../DistKvStatus.ts"
 import { findMember, needsLink } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
+import { readUpgradeStatus } from "../raft/membership/Upgrade.ts"
+import { countNotes } from "../raft/notes/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { hasPlace } from "../replicas/Place.ts"
 import { readReplicaStatus } from "../replicas/Report.ts"
@@ -61,6 +63,11 @@ export const memberStatuses = (
   })
 }
 
+const describeUpgrade = (node: NodeState): Pick<Status, "upgrade"> => {
+  const upgrade = readUpgradeStatus(node)
+  return upgrade === null ? {} : { upgrade }
+}
+
 export const readStatus = (
   node: NodeState,
   failed: boolean,
@@ -83,6 +90,7 @@ export const readStatus = (
   refused: node.ownMembership.refused,
   snapshot: node.receiving.progress,
   ...(node.replica !== null && { replica: readReplicaStatus(node, node.replica) }),
+  ...describeUpgrade(node),
   ...(node.parts.permit !== undefined && { backup: node.parts.permit.readStatus() })
 })
 
@@ -106,7 +114,7 @@ export interface CallCounters {
 
 const readStoreMetrics = ({ applying: { counts }, machine }: NodeState, watches: number): StoreMetrics => ({
   watches,
-  leases: machine.leases.count,
+  leases: machine.leases.count - countNotes(machine.leases),
   leasesExpired: counts.leasesExpired,
   ttlKeys: machine.ends.timedCount,
   ttlKeysExpired: counts.ttlKeysExpired,

@@ -46,6 +46,7 @@ import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/c
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
+import { findExplicitUse, finishUpgrade } from "./FinishUpgrade.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
@@ -156,6 +157,11 @@ class TxnCall {
       return resume(this.read(command, linearizable))
     }
     const missing = missingFeature(command, membership)
+    const use = missing === "level" && claim !== undefined ? findExplicitUse(claim) : null
+    if (use !== null) {
+      const again = Effect.callback<TxnResult, WriteError | Refused>((next) => this.begin(next))
+      return resume(Effect.andThen(finishUpgrade(this.node, use, this.left), again))
+    }
     // A member refuses these at once, so that the caller can do without them.
     if ((missing === "counters" || missing === "level") && membership.members.length > 0) {
       return this.write(command, resume)

@@ -7,6 +7,7 @@
  *
  * Revisions and log indexes, from which session ids derive, continue at the wall clock (`order/FirstRevision.ts`).
  */
+import { feature } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { hasFeature, type Membership, sessionNumber } from "../domain/Membership.ts"
 import { type Beginning, chooseFirstRevision, type FirstRevision } from "../domain/order/FirstRevision.ts"
@@ -50,6 +51,12 @@ export const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || i
 /** The same if it keeps leases: all rows of their table, and of the keys that expire. */
 const isOfLeases = (row: Uint8Array): boolean => numberIn(row, 8) === tableSpan || isExpiryBlock(numberIn(row, 8))
 
+/** Data from an unfinished upgrade can still be rolled back in the new cluster. A snapshot of etcd has no members. */
+const keepRollback = (membership: Membership, old: Membership): Membership =>
+  old.members.length === 0 || hasFeature(old, "level") || membership.features === undefined
+    ? membership
+    : { ...membership, features: membership.features & ~feature.level }
+
 /** The header of the new cluster's snapshot. */
 export const renewedHeader = (
   { leased = 0, ...header }: SnapshotHeader,
@@ -60,7 +67,7 @@ export const renewedHeader = (
     ...header,
     clusterId,
     last: { ...header.last, index: revision as number as LogIndex },
-    membership,
+    membership: keepRollback(membership, header.membership),
     revision,
     compactRevision: revision,
     ...(keepsLeases && leased > 0 ? { leased } : { keys: header.keys - leased }),

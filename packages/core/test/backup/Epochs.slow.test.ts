@@ -183,7 +183,7 @@ describe("with takeoverAfter", () => {
 
   it("no lease is granted until the longest one of the lost writes is over", () => {
     const world = backedUp({ takeoverAfter })
-    const ttl = 40 * T
+    const ttl = 30 * T
     world.replicas.call(
       leaderOf(world),
       (kv) => Effect.flatMap(kv.leases.grant({ ttl }), ({ id }) => kv.set("held", "", { lease: id }))
@@ -201,7 +201,7 @@ describe("with takeoverAfter", () => {
 
   it("the wait for lost leases also holds if the restored state has none", () => {
     const world = backedUp({ takeoverAfter })
-    const ttl = 40 * T
+    const ttl = 30 * T
     const grant = () => world.replicas.call(leaderOf(world), (kv) => kv.leases.grant({ ttl })).id
     const first = grant()
     world.replicas.call(leaderOf(world), (kv) => kv.leases.revoke(first))

@@ -162,3 +162,11 @@ describe("the first revision of a cluster that is restored from a backup of 0.3.
     }
   })
 })
+
+it("a new cluster has the feature level unless its data comes from an unfinished upgrade (I140)", () => {
+  const older = { ...sample, features: ownFeatures & ~feature.level }
+  const features = [older, current, emptyMembership].map((from) =>
+    restore(headerAt(7, from), today, 0).membership.features
+  )
+  assert.deepStrictEqual(features, [older.features, ownFeatures, ownFeatures])
+})

@@ -93,7 +93,7 @@ describe("a cluster with a member of 0.4.0", () => {
         Effect.flip(queue.ops(0, { priority: 5 }))
       ])
     )
-    for (const { message } of errors) assert.include(message, "finish the upgrade first")
+    for (const { message } of errors) assert.include(message, "the upgrade cannot be finished")
     shop.add(1)
     shop.work("n1", () => Effect.void, { maxRunning: 1 })
     shop.work("n2", () => Effect.void, {}, "other")

@@ -3,6 +3,7 @@ import { isFull, listSeeds } from "@distkv/harness"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
+import { makeUpgradeRequest } from "../../src/jobs/StoreClaim.ts"
 import { makePrng } from "../../src/testing/world/Prng.ts"
 import { checkClaims } from "./ClaimRules.ts"
 import { runOlderWorker } from "./OlderWorker.ts"
@@ -52,7 +53,8 @@ const runStorm = (seed: number, isControlled: boolean) => {
     else workers.set(victim, start(victim))
     cluster.run(pick([200, 1000, 3500]))
     cluster.heal()
-    if (round === 5) cluster.network.announced = ownFeatures
+    if (round === 4) cluster.network.announced = ownFeatures
+    if (round === 5) cluster.fork("n1", shop.use((_, kv) => kv.txn(makeUpgradeRequest("q/", "a test"))))
   }
   cluster.run(6000)
   shop.call((queue) => queue.resume)

@@ -58,6 +58,7 @@ interface Sent<M extends PeerMessage = PeerMessage> {
 }
 
 export class NodeHarness {
+  wallClock = 1_800_000_000_000
   readonly assembly: Assembly
   readonly node: NodeState
   now = 0
@@ -123,6 +124,8 @@ export class NodeHarness {
       heartbeat: 100,
       clockDrift: options.clockDrift ?? null,
       limits: { ...defaultLimits, ...options.limits },
+      countDowntime: false,
+      wallClock: () => this.wallClock,
       historyFloor: { ms: 0, bytes: 0 },
       admission: new Admission(defaultLimits),
       maxDirtyBytes: options.maxDirtyBytes ?? Number.POSITIVE_INFINITY,

@@ -68,6 +68,13 @@ export interface Status {
   readonly snapshot?: SnapshotProgress | null | undefined
   /** Absent unless the node has `peers` or a secret. */
   readonly replica?: ReplicaStatus | undefined
+  /** Present for as long as the cluster can be rolled back. */
+  readonly upgrade?: {
+    /** The version to which the cluster can return. */
+    readonly rollbackTo: string
+    /** When the upgrade finishes by itself, in milliseconds since 1970; null until all members are upgraded. */
+    readonly finishesAt: number | null
+  } | undefined
   /** How far the continuous backup has come. Absent unless the node has the option `backup`. */
   readonly backup?: {
     readonly url: string

@@ -39,6 +39,7 @@ const nodeNames: Names<NodeOptions> = {
   electionTimeout: true,
   heartbeat: true,
   clockDrift: true,
+  countDowntime: true,
   replaceAfter: true,
   forgetAfter: true,
   ephemeral: true,

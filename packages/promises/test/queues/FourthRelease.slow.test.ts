@@ -103,7 +103,7 @@ describe.runIf(isFull)("a queue of 0.4.0 drains with its workers and ours", { ti
     return remove
   }, 900_000)
 
-  it.each(["its", "our"])("on %s node", async (owner) => {
+  it.each(["its", "our", "our fully upgraded"])("on %s node", async (owner) => {
     const [dataDir, logs, port] = [makeDirectory(), makeDirectory(), await drawPort()]
     const url = `http://127.0.0.1:${port}`
     const startOlder = (step: string, ...args: ReadonlyArray<string>) => {
@@ -123,6 +123,8 @@ describe.runIf(isFull)("a queue of 0.4.0 drains with its workers and ours", { ti
     }
 
     const mails = kv.queue<number>("mails")
+    if (owner === "our fully upgraded") await kv.queue("other").pause()
+    assert.strictEqual((await kv.status()).upgrade !== undefined, owner === "our")
     assert.isTrue((await mails.add(0, { id: "remembered-0" })).duplicate)
     assert.notInclude(
       [await mails.retry("failed-0"), await mails.drop("failed-1"), await mails.cancel("late-0")],

@@ -4,7 +4,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Effect, Exit, Layer } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 import { benchCommand } from "./commands/BenchCommand.ts"
-import { memberCommand, statusCommand, transferCommand } from "./commands/ClusterCommands.ts"
+import { memberCommand, statusCommand, transferCommand, upgradeCommand } from "./commands/ClusterCommands.ts"
 import { incrementCommand } from "./commands/IncrementCommand.ts"
 import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
@@ -60,6 +60,7 @@ export const command = Command.make("distkv").pipe(
     keysCommand,
     memberCommand,
     transferCommand,
+    upgradeCommand,
     backupCommand,
     restoreCommand,
     verifyCommand,

@@ -13,19 +13,24 @@
  * - Nothing ends during a transfer of leadership, since the successor knows of no keep-alives.
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
+import { hasFeature } from "../../domain/Membership.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
 import { isCounting } from "../../store/commands/GuardedTxn.ts"
 import { clockGrainMs, windowGrainMs } from "../../store/tables/Attachment.ts"
 import type { Lease } from "../../store/tables/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
+import { noteUpgrade } from "../membership/Upgrade.ts"
+import { isNote } from "../notes/Notes.ts"
 import { slotMs } from "../roles/Deadlines.ts"
 import type { Administer } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 import { ReadQueue } from "../rules/ReadIndex.ts"
+import { Downtime } from "./Downtime.ts"
 import { LeaseEnds } from "./LeaseEnds.ts"
-import { mayServe } from "./Permit.ts"
+import { shortLeaseMs } from "./LongLeases.ts"
+import { isLostLease, mayServe } from "./Permit.ts"
 import { revocationsIn } from "./Revocations.ts"
 import { allowanceFor, type StoreClock } from "./StoreClock.ts"
 
@@ -48,6 +53,10 @@ interface Asked {
 }
 
 export class LeaseKeeper {
+  /** Null without `countDowntime`. */
+  readonly downtime: Downtime | null
+  /** True until the keys that have ended during a downtime are deleted. No call is served before. */
+  holdsCalls: boolean
   private readonly node: NodeState
   private readonly storeClock: StoreClock
   private readonly term: Term
@@ -73,6 +82,8 @@ export class LeaseKeeper {
   private loggedMs = Number.NEGATIVE_INFINITY
   /** The store's time when this leader began. */
   private beganMs = 0
+  /** The time to which this leader has advanced the clock after a downtime. */
+  private resumedMs = Number.NEGATIVE_INFINITY
 
   constructor(node: NodeState, storeClock: StoreClock, log: LeaderLog, replication: Replication) {
     this.node = node
@@ -82,6 +93,8 @@ export class LeaseKeeper {
     this.replication = replication
     this.ends = new LeaseEnds(allowanceFor(node.parts.clockDrift))
     this.lastBeatAt = node.now
+    this.downtime = node.parts.countDowntime ? new Downtime(node, log.notes) : null
+    this.holdsCalls = node.parts.countDowntime
   }
 
   get size(): number {
@@ -118,7 +131,7 @@ export class LeaseKeeper {
 
   /** Decides what ends. All messages of the turn have been read. `mayEnd` is false during a transfer of leadership. */
   decide(mayEnd: boolean): void {
-    if (!this.hasBegun && !this.begin()) return
+    if (!this.hasBegun && !this.begin(mayEnd)) return
     const { machine, now, parts } = this.node
     const { ends } = machine
     this.replication.clock = ends.timedCount > 0 ? this.clock : undefined
@@ -126,8 +139,13 @@ export class LeaseKeeper {
     if (mayEnd && ends.nextEnd <= this.loggedMs && this.mayEndKeys) {
       this.advance(this.loggedMs, keysAtOnce)
     }
+    if (this.holdsCalls && machine.applied >= this.expiryIndex && ends.nextEnd > this.resumedMs) {
+      this.holdsCalls = false
+      this.node.turn.goOn()
+    }
     if (!this.hasBeat) return
     this.hasBeat = false
+    if (mayEnd) this.writeNotes()
     // No round ends these requests while this leader lacks its permit.
     if (!mayServe(this.node)) this.sweep()
     const wasPaused = now - this.lastBeatAt > parts.electionTimeout / 2 && !this.storeClock.isSkipping
@@ -182,7 +200,7 @@ export class LeaseKeeper {
     const { readIndex, reads } = this.asked.confirm(round)!
     const revokedAt = revocationsIn(this.node)
     for (const { request, times } of reads) {
-      const grantedBy: number = times.includes(null) ? readIndex : 0
+      const grantedBy: number = times.includes(null) || request.command.uploaded === true ? readIndex : 0
       const index = request.command.leases.reduce((last, id) => Math.max(last, revokedAt(id)), grantedBy)
       if (index > 0) {
         this.held.push({ request, index })
@@ -195,18 +213,19 @@ export class LeaseKeeper {
   }
 
   private answerHeld(): void {
-    const { held, node: { machine: { applied } } } = this
-    this.held = held.filter(({ index }) => index > applied)
-    for (const { index, request } of held) {
-      if (index <= applied) request.done({ _tag: "LeaseTimes", times: this.timesOf(request) })
-    }
+    const { machine: { applied }, parts: { permit } } = this.node
+    this.held = this.held.filter(({ index, request }) => {
+      if (index > applied || (request.command.uploaded === true && permit?.demandUpload(index) === false)) return true
+      request.done({ _tag: "LeaseTimes", times: this.timesOf(request) })
+      return false
+    })
   }
 
   private timesOf({ command: { leases, renews } }: LeaseRequest): Asked["times"] {
     const { leaseTime: now, node: { machine } } = this
     return leases.map((id) => {
       const lease = machine.leases.find(id)
-      if (lease === undefined) return null
+      if (lease === undefined || isNote(lease) || (renews && isLostLease(machine, lease))) return null
       return renews || !this.ends.has(id) ? this.ends.renew(lease, now) : this.ends.left(id, now)
     })
   }
@@ -223,15 +242,22 @@ export class LeaseKeeper {
     return isQuorum(this.node.membership, (id) => this.replication.answered(id, round))
   }
 
-  private begin(): boolean {
+  private begin(mayAppend: boolean): boolean {
     if (!this.log.hasAppliedOwn) return false
+    const ms = this.downtime === null ? 0 : mayAppend ? this.downtime.findTime() : null
+    if (ms === null) return false
     const { machine: { leases }, now, term } = this.node
     this.hasBegun = true
     this.storeClock.lead(term, leases.clock, now)
+    if (ms > this.clock) {
+      this.storeClock.hear({ term, ms }, now)
+      this.advance(this.resumedMs = ms, keysAtOnce)
+    }
+    if (mayAppend) this.writeNotes()
     this.beganMs = this.clock
     this.inherited = leases.values()
     leases.observer = {
-      granted: (lease) => void this.ends.renew(lease, this.leaseTime),
+      granted: (lease) => void (isNote(lease) || this.ends.renew(lease, this.leaseTime)),
       ended: (id) => this.ends.forget(id)
     }
     const { early } = this
@@ -242,6 +268,15 @@ export class LeaseKeeper {
     return true
   }
 
+  private writeNotes(): void {
+    const { membership, parts: { permit } } = this.node
+    // Older members would acknowledge long locks without waiting for their upload.
+    const awaitsUploads = permit?.isNeeded === true && hasFeature(membership, "level")
+    this.log.notes.write("uploads", awaitsUploads ? [shortLeaseMs] : null)
+    this.downtime?.note(this.clock)
+    noteUpgrade(this.node, this.log.notes)
+  }
+
   /** Takes over some of the leases that were there before. */
   private inherit(leases: Iterator<Lease>): void {
     for (let i = 0; i < leasesAtOnce; i++) {
@@ -250,7 +285,7 @@ export class LeaseKeeper {
         this.inherited = null
         return
       }
-      if (!this.ends.has(value.id)) this.ends.renew(value, this.leaseTime)
+      if (!this.ends.has(value.id) && !isNote(value)) this.ends.renew(value, this.leaseTime)
     }
   }
 

@@ -4,14 +4,18 @@
  *
  * Invariants: a leader takes no write, and confirms no read or keep-alive, after its permit has ended. It grants no
  * lease that is longer than the chain says. After a takeover, none is granted until those of the lost writes are over.
+ * The leases of workers are exempt from both rules.
  */
 import type { BackupStatus } from "../../DistKvStatus.ts"
 import { commandKind } from "../../domain/Command.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
+import { isWorkerLease, type LeaseId } from "../../domain/Lease.ts"
 import { kindOf } from "../../formats/RecordHeader.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 import { isGranting } from "../../store/commands/GuardedTxn.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
+import type { Lease, Leases } from "../../store/tables/Leases.ts"
+import { isNote } from "../notes/Notes.ts"
+import { shortLeaseMs } from "./LongLeases.ts"
 
 /** A takeover leaves this lease behind. While it lasts, no other is granted. */
 export const takeoverLease = { id: Number.MAX_SAFE_INTEGER as LeaseId, owner: "takeover" } as const
@@ -19,12 +23,26 @@ export const takeoverLease = { id: Number.MAX_SAFE_INTEGER as LeaseId, owner: "t
 export const awaitsLostLeases = ({ leases }: StateMachine): boolean =>
   leases.find(takeoverLease.id)?.owner === takeoverLease.owner
 
-/** The ttl of the lease that a valid record grants; 0 if it grants none. */
+/** True for a short lease from before a takeover. It is not renewed, because it may have ended in the lost writes. */
+export const isLostLease = (machine: StateMachine, { id, ttl }: Lease): boolean =>
+  awaitsLostLeases(machine) && ttl <= shortLeaseMs && !isWorkerLease(id)
+
+/** The longest ttl of the leases that may hold a lock. */
+export const findLongestTtl = (leases: Leases): number => {
+  let longest = 0
+  for (const lease of leases.values()) {
+    if (!isNote(lease) && !isWorkerLease(lease.id)) longest = Math.max(longest, lease.ttl)
+  }
+  return longest
+}
+
+/** The ttl of the lease that a valid record grants; 0 if it grants none, or a worker's. */
 export const grantedTtl = (record: Uint8Array): number => {
   const kind = kindOf(record)
   if (kind !== commandKind.GrantLease && !(kind === commandKind.GuardedTxn && isGranting(record))) return 0
   const command = decodeCommand(record)
-  return (command._tag === "GrantLease" ? command : command._tag === "GuardedTxn" ? command.grant : null)?.ttl ?? 0
+  const grant = command._tag === "GrantLease" ? command : command._tag === "GuardedTxn" ? command.grant : undefined
+  return grant === undefined || isWorkerLease(grant.lease) ? 0 : grant.ttl
 }
 
 export class Permit {
@@ -35,7 +53,11 @@ export class Permit {
   /** The longest ttl that a lease may have, or that a waiting write asks for. */
   wantedLeaseMs = 0
   readonly readStatus: () => BackupStatus
-  private readonly isNeeded: boolean
+  /** True with `takeoverAfter`. */
+  readonly isNeeded: boolean
+  /** The last entry that can be restored, and the last one for which a caller waits. */
+  uploadedIndex = 0
+  demandedIndex = 0
   private given = { term: -1, until: 0, leaseMs: 0 }
 
   constructor(isNeeded: boolean, readStatus: () => BackupStatus) {
@@ -55,6 +77,13 @@ export class Permit {
 
   give(term: number, until: number, leaseMs: number): void {
     this.given = { term, until, leaseMs: Math.min(leaseMs, this.wantedLeaseMs) }
+  }
+
+  /** False if the caller must wait for the upload of this applied entry, which then begins at once. */
+  demandUpload(index: number): boolean {
+    if (!this.isNeeded) return true
+    this.demandedIndex = Math.max(this.demandedIndex, index)
+    return index <= this.uploadedIndex
   }
 
   /** No lease is longer than this any more. */

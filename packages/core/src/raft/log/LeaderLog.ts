@@ -7,11 +7,12 @@ import { Overloaded, StorageFull } from "../../DistKvError.ts"
 import type { Command } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { LogIndex, Revision } from "../../domain/Position.ts"
+import type { LogIndex } from "../../domain/Position.ts"
 import { stamp } from "../../formats/RecordCodec.ts"
-import { encodeCommand, freesSpace } from "../../store/Commands.ts"
-import { historyToCut } from "../../store/keys/HistoryLimits.ts"
+import { decodeCommand, encodeCommand, freesSpace } from "../../store/Commands.ts"
+import { findAttachedLeases } from "../leases/LongLeases.ts"
 import { awaitsLostLeases, grantedTtl, mayServe, type Permit } from "../leases/Permit.ts"
+import { NoteWriter } from "../notes/NoteWriter.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { commitIndex } from "../rules/Commitment.ts"
 import type { ClusterSpace } from "../space/ClusterSpace.ts"
@@ -20,6 +21,7 @@ import { EmptyClaims } from "../writes/EmptyClaims.ts"
 import { LargeCopies } from "../writes/LargeCopies.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
+import { HistoryCutter } from "./HistoryCutter.ts"
 
 /** Why a leader is overloaded. */
 const causes = {
@@ -31,14 +33,14 @@ const causes = {
 
 export class LeaderLog {
   uncommittedBytes = 0
+  readonly history: HistoryCutter
+  readonly notes: NoteWriter
   private readonly node: NodeState
   private readonly traces: WriteTraces
   private readonly space: ClusterSpace
   private readonly copies: LargeCopies
   private readonly emptyClaims: EmptyClaims
   private readonly firstIndex: LogIndex
-  /** The entry that last cut the history. The next cut waits until this one is applied. */
-  private cutIndex = 0 as LogIndex
   /** New entries that the observer has not seen yet. */
   private fresh: Array<LogEntry> = []
   /** Null while data is accepted. */
@@ -51,7 +53,13 @@ export class LeaderLog {
     this.traces = traces
     this.copies = new LargeCopies(node)
     this.emptyClaims = new EmptyClaims(node)
+    this.history = new HistoryCutter(node, this, space)
     this.firstIndex = this.add({ _tag: "NoOp" })
+    this.notes = new NoteWriter(node, this.firstIndex, (command) => {
+      const index = this.add(command)
+      this.observe()
+      return index
+    })
   }
 
   /** True if an entry of the leader's own term is committed. */
@@ -67,23 +75,6 @@ export class LeaderLog {
   /** Adds one of the leader's own commands. */
   add(command: Command): LogIndex {
     return this.append(encodeCommand(command)).index
-  }
-
-  /** Cuts the history of the keys if it has outgrown its limits, or the disks need its space. */
-  cutHistory(): void {
-    const { machine, now, parts, recent } = this.node
-    if (!this.isSettled || machine.applied < this.cutIndex) return
-    const { bytes, ms } = parts.historyFloor
-    const old = ms === 0 ? machine.revision : recent.at(now - ms) ?? machine.counters.compactRevision
-    const most = this.space.historyBytes
-    const findCut = (limit: number): number => {
-      const limits = { ...parts.limits, historyBytes: Math.min(parts.limits.historyBytes, limit) }
-      return historyToCut(machine.counters, limits, machine.historyBytesAfter, old, Math.min(bytes, limit)) ?? 0
-    }
-    let revision = findCut(most)
-    if (revision === machine.revision && findCut(Infinity) < revision && this.space.spareNewest()) revision--
-    if (revision <= machine.counters.compactRevision) return
-    this.cutIndex = this.add({ _tag: "CutHistory", revision: revision as Revision })
   }
 
   /** Answers a claim that would find no job. Returns the index that its caller waits for, or null for other writes. */
@@ -128,7 +119,7 @@ export class LeaderLog {
   private isPermitted(permit: Permit, write: PendingWrite): boolean {
     const { machine, writes } = this.node
     const ttl = grantedTtl(write.record)
-    if (ttl > 0 && awaitsLostLeases(machine)) {
+    if (awaitsLostLeases(machine) && (ttl > 0 || findAttachedLeases(decodeCommand(write.record)).length > 0)) {
       const message = "this cluster has taken over from one that may have granted locks and leases, and grants none " +
         "until those are over; try again later"
       writes.refuse(write, new Overloaded({ message, retryAfterMs: 500 }))

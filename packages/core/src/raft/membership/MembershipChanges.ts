@@ -7,7 +7,6 @@
  * number of voters (`Upkeep.ts`).
  */
 import { DeadlineExceeded, MembershipRejected, NotFound, OutcomeUnknown } from "../../DistKvError.ts"
-import { ownFeatures } from "../../domain/Features.ts"
 import type { Incarnation, NodeId } from "../../domain/Identity.ts"
 import { findMember, type Member, type Membership } from "../../domain/Membership.ts"
 import type { AdminCommand, AdminResult } from "../../domain/PeerMessage.ts"
@@ -19,6 +18,7 @@ import { admit, bind, type Change, demote, promote, relocate, remove } from "../
 import { Departures } from "./Departures.ts"
 import type { LeadershipTransfer } from "./LeadershipTransfer.ts"
 import { PromotionCheck } from "./PromotionCheck.ts"
+import { finishUpgrade, raiseFeatures } from "./Upgrade.ts"
 import { expectedVoters, Upkeep } from "./Upkeep.ts"
 
 /** The commands that change the membership. */
@@ -35,7 +35,7 @@ export class MembershipChanges {
   private readonly propose: (membership: Membership) => LogIndex
   private queue: Array<Request> = []
   /** Promotions that wait until the learner is ready. */
-  private promotions: Array<Request> = []
+  private promotions: Array<Request & { readonly command: { readonly id: NodeId } }> = []
   /** The change that is appended and not yet committed, with its request if a caller still waits. */
   private underWay: { readonly index: LogIndex; request: Request | null } | null = null
   private wasChanging: boolean
@@ -102,6 +102,8 @@ export class MembershipChanges {
         return promote(membership, command.id, { isLive, force: command.force })
       case "DemoteMember":
         return demote(membership, command.id, { isLive, force: command.force })
+      case "FinishUpgrade":
+        return finishUpgrade(this.node)
       case "UpdateAddress": {
         const own = this.node.parts.transport.introductions().get(command.id)?.address
         if (own === undefined || own === command.address) return relocate(membership, command.id, command)
@@ -160,7 +162,7 @@ export class MembershipChanges {
     }
     this.upkeep.count()
     if (!mayBegin || this.node.memberships.isChanging) return
-    if (!this.keepVoters(joining) && !this.raiseFeatures()) this.relocateNext()
+    if (!this.keepVoters(joining) && !this.append(raiseFeatures(this.node), null)) this.relocateNext()
   }
 
   /** Keeps the expected number of voters. If there is none, every member that is joining becomes one. */
@@ -205,17 +207,19 @@ export class MembershipChanges {
     const { command } = request
     const change = this.changeOf(command, this.promotion.hasAnswered)
     if (change._tag === "Change" && command._tag === "PromoteMember" && !command.force) {
-      if (this.promotion.obstacle(command.id) !== null) return void this.promotions.push(request)
+      if (this.promotion.obstacle(command.id) !== null) return void this.promotions.push({ ...request, command })
     }
     switch (change._tag) {
       case "Refused": {
         const { final, reason } = change
         return request.done({ _tag: "Failed", error: new MembershipRejected({ reason, final }) })
       }
-      case "Unknown":
-        return request.done({ _tag: "Failed", error: new NotFound({ message: `${command.id} is not a member` }) })
+      case "Unknown": {
+        const message = `${"id" in command ? command.id : "this node"} is not a member`
+        return request.done({ _tag: "Failed", error: new NotFound({ message }) })
+      }
       case "Already":
-        return request.done(this.resultOf(command))
+        return request.done(this.resultOf(command, false))
       case "Change":
         this.append(change, request)
     }
@@ -227,23 +231,6 @@ export class MembershipChanges {
       if (findMember(this.node.membership, id)?.incarnation !== null) continue
       if (this.append(bind(this.node.membership, id, incarnation), null)) return
     }
-  }
-
-  /**
-   * Enables the features that all members support. A disconnected member may return with an older version, so its last
-   * announcement does not count.
-   */
-  private raiseFeatures(): boolean {
-    const { id: own, membership, parts } = this.node
-    if (((membership.features ?? 0) & ownFeatures) === ownFeatures) return false
-    const connected = new Set(parts.transport.links().filter((link) => link.connected).map((link) => link.id))
-    let common = ownFeatures
-    for (const { id } of membership.members) {
-      if (id !== own) common &= connected.has(id) ? parts.transport.features(id) ?? 0 : 0
-    }
-    const features = (membership.features ?? 0) | common
-    if (features === (membership.features ?? 0)) return false
-    return this.append({ _tag: "Change", membership: { ...membership, features } }, null)
   }
 
   /** Records the addresses that members report for themselves. */
@@ -295,12 +282,13 @@ export class MembershipChanges {
   private finish(): void {
     const request = this.underWay?.request ?? null
     this.underWay = null
-    if (request !== null) request.done(this.resultOf(request.command))
+    if (request !== null) request.done(this.resultOf(request.command, true))
   }
 
   /** The result of a command that has just taken effect, or had nothing to do. */
-  private resultOf(command: ChangeCommand): AdminResult {
+  private resultOf(command: ChangeCommand, isNew: boolean): AdminResult {
     const { clusterId, membership } = this.node
+    if (command._tag === "FinishUpgrade") return { _tag: "Upgraded", isNew }
     if (command._tag === "RemoveMember") return { _tag: "Removed", id: command.id }
     const member = findMember(membership, command.id)
     if (member === undefined || clusterId === null) {

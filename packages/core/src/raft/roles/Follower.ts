@@ -250,6 +250,7 @@ export class Follower implements RoleBehaviour {
       // This is stricter than a leader's own limit: a new leader must not be close to giving up.
       full: node.diskSpace.isFull || node.applying.isBehind(1),
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
+      ...(node.parts.countDowntime && (features & feature.level) !== 0 ? { wallMs: node.parts.wallClock() } : {}),
       ...(watches ? { watches } : {}),
       ...announce(node, features),
       ...(space === undefined ? {} : { space })

@@ -145,7 +145,7 @@ export class Leader implements Leadership, RoleBehaviour {
       if (changes.advance(this.mayChange)) this.resign()
       // Reads that arrived during the last round can begin the next one without waiting for another message.
       reads.confirm()
-      if (log.isSettled) reads.begin()
+      if (log.isSettled && !leases.holdsCalls) reads.begin()
       leases.confirm()
       // Keep-alives may have arrived in this turn, so only now is it clear what has ended.
       leases.decide(!transfer.isUnderWay)
@@ -158,7 +158,7 @@ export class Leader implements Leadership, RoleBehaviour {
       // The target must have received all entries before it is told to campaign.
       transfer.advance()
       // A transfer and a resignation both end the lease.
-      const mayHoldLease = log.isSettled && !transfer.endsLease && node.turn.next === null
+      const mayHoldLease = log.isSettled && !leases.holdsCalls && !transfer.endsLease && node.turn.next === null
       reads.extendLease(mayHoldLease, this.withholdsMs)
     }
     // The local disk writes new entries while they travel to the followers.
@@ -215,6 +215,7 @@ export class Leader implements Leadership, RoleBehaviour {
         if (message.term !== node.term) return
         this.replication.reported(from, message.watches === true)
         this.space.reported(from, message.space)
+        this.leases.downtime?.reported(from, message.wallMs)
         this.changes.promotion.reports.set(from, message)
         return this.departures.reply(from, this.log.isSettled)
       case "StateDigest":
@@ -302,6 +303,7 @@ export class Leader implements Leadership, RoleBehaviour {
       case "AddMember":
       case "PromoteMember":
       case "UpdateAddress":
+      case "FinishUpgrade":
         return this.changes.ask(request, request.command)
     }
   }
@@ -309,7 +311,7 @@ export class Leader implements Leadership, RoleBehaviour {
   /** True if new writes must wait: for a successor, a follower or space, or because this node is leaving. */
   private get holdsWrites(): boolean {
     return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null ||
-      this.space.holdsWrites
+      this.space.holdsWrites || this.leases.holdsCalls
   }
 
   /** This node has lost its vote by a committed change. */
@@ -331,7 +333,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.space.update()
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
-    if (!this.transfer.isUnderWay) this.log.cutHistory()
+    if (!this.transfer.isUnderWay) this.log.history.cut()
     this.digestCheck.tick()
   }
 

@@ -72,6 +72,9 @@ export interface NodeParts extends Omit<OwnMembershipParts, "isReplica">, TurnPa
   readonly heartbeat: number
   readonly limits: Limits
   readonly historyFloor: RecentHistory
+  readonly countDowntime: boolean
+  /** Whole milliseconds since 1970. Only for times that outlast the process, since it may jump. */
+  readonly wallClock: () => number
   readonly admission: Admission
   /**
    * How much faster another member's clock may run, as a fraction; null if no bound is stated, and then there are no
@@ -271,7 +274,7 @@ export class NodeState {
     if (entry.kind !== commandKind.Configure) return
     const command = decodeCommand(entry.record)
     if (command._tag === "Configure") {
-      const flaw = flawOfFeatures(command.membership.features ?? 0)
+      const flaw = flawOfFeatures(command.membership.features ?? 0, command.membership.level)
       if (flaw !== null) throw new StorageFailed({ message: flaw })
       this.ownMembership.append(entry.index, command.membership)
     }

@@ -47,7 +47,8 @@ const passOnAdmin = (node: NodeState, leader: NodeId, request: Administer): void
   }
   if (!knowsCommand(node.parts.transport.features(leader) ?? 0, request.command)) {
     const reason = `the leader ${leader} runs an older version that does not support this; upgrade it first`
-    return request.done({ _tag: "Failed", error: new MembershipRejected({ reason, final: false }) })
+    const final = request.command._tag === "FinishUpgrade" && node.parts.transport.features(leader) !== null
+    return request.done({ _tag: "Failed", error: new MembershipRejected({ reason, final }) })
   }
   const id = node.nextRequestId()
   const sent = node.send(leader, {
@@ -65,6 +66,8 @@ const passOnAdmin = (node: NodeState, leader: NodeId, request: Administer): void
 const knowsCommand = (features: number, { _tag }: AdminCommand): boolean =>
   _tag === "Report"
     ? (features & feature.reports) !== 0
+    : _tag === "FinishUpgrade"
+    ? (features & feature.level) !== 0
     : _tag !== "LeaseTimes" || (features & feature.leases) !== 0
 
 /** Keeps a caller's request until there is a leader to forward it to, or this node leads. */

@@ -4,7 +4,7 @@
  * Unlike `DistKv.lease`, it is not given up at a deadline, because its users guard their writes by the entries. So it
  * survives an outage of the whole cluster, and a test's clock may jump. It is only in doubt until the next renewal.
  */
-import { Clock, Effect, FiberSet, Latch, Random, type Scope, Semaphore } from "effect"
+import { Clock, Effect, FiberSet, Latch, type Scope, Semaphore } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import type { ServiceError, StorageFull } from "../../DistKvError.ts"
 import type { Lease } from "../../DistKvLeases.ts"
@@ -13,6 +13,7 @@ import { type DurationInput, millisOf, monotonicMs } from "../../domain/Millisec
 import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
 import { Guard, Op } from "../../Txn.ts"
 import { sleepUntil } from "../Store.ts"
+import { drawWorkerLeaseId } from "./RandomIds.ts"
 import { keepRenewing, renewalTimings, type RenewedLease, trustedUntil } from "./Renewal.ts"
 import { revokeEventually } from "./Revocation.ts"
 
@@ -63,7 +64,7 @@ const grantWithClaim = Effect.fnUntraced(function*(
   ttl: number,
   refusal: StorageFull
 ): Effect.fn.Return<Lease, ServiceError> {
-  const id = (Math.abs(yield* Random.nextInt) || 1) as LeaseId
+  const id = yield* drawWorkerLeaseId
   const key = `${claimPrefix}%lease-${id}`
   const granting = kv.txn({ if: [Guard.absent(key)], then: [Op.set(key, "", { lease: id })], grant: { id, ttl } })
   if (!(yield* Effect.mapError(granting, () => refusal)).succeeded) return yield* refusal
@@ -97,7 +98,10 @@ export const makeProcessLease = Effect.fnUntraced(function*(
       tenure.changed.openUnsafe()
       raiseDoubt(tenure)
     })
-  const grant = Effect.suspend(() => kv.leases.grant({ ttl }))
+  const grant: Effect.Effect<Lease, ServiceError> = Effect.flatMap(
+    drawWorkerLeaseId,
+    (id) => Effect.catchTag(kv.leases.grant({ id, ttl }), "LeaseExists", () => grant)
+  )
   const obtain = (call: Effect.Effect<Lease, ServiceError>) =>
     granting.withPermit(Effect.gen(function*() {
       if (current !== null) return current.id

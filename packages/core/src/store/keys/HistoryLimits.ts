@@ -63,7 +63,7 @@ export const historyToCut = (
   return cut > compactRevision ? cut as Revision : null
 }
 
-const exceeds = (kept: number, limit: number): boolean => kept > limit + Math.floor(limit / 100)
+export const exceeds = (kept: number, limit: number): boolean => kept > limit + Math.floor(limit / 100)
 
 /** The lowest number from `low` to `high` that fits. `high` must fit, and so must every number above one that fits. */
 const lowestWithin = (low: number, high: number, fits: (at: number) => boolean): number => {

@@ -4,11 +4,13 @@
  * - I96: no call is served by one cluster if it began after a later cluster had answered one.
  * - I97: revisions never fall, and no two hold the lock, each by its own clock.
  * - I98: what an epoch loses is the end of its writes, and nothing if it was sealed.
+ * - I141: no key with a time to live ends early, although each start from the bucket advances the clock.
  * - I99: a restore gives exactly the state at one revision.
  */
 import { Effect, Exit, Stream } from "effect"
 import { DistKv } from "../../DistKv.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
+import { Op } from "../../Txn.ts"
 import { T } from "../replicas/ReplicaWorld.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { BucketWorld } from "./BucketWorld.ts"
@@ -35,12 +37,13 @@ export class EpochClients {
   /** The latest epoch that has answered a call. */
   private latestEpoch = -1
   private holder: { readonly lease: LeaseId; readonly ttl: number; until: number } | null = null
+  private timed: { readonly key: string; readonly until: number } | null = null
   private isOver = false
 
   constructor(world: BucketWorld, everyMs: number) {
     this.world = world
     this.random = world.replicas.world.random.fork("clients")
-    const calls = [this.write, this.write, this.read, this.lock, this.keepAlive]
+    const calls = [this.write, this.write, this.read, this.lock, this.keepAlive, this.useTimedKey]
     const repeat = () =>
       world.replicas.world.after(this.random.exponential(everyMs), () => {
         if (this.isOver) return
@@ -91,7 +94,7 @@ export class EpochClients {
 
   private readonly lock = (): void => {
     const { replicas } = this.world
-    const [began, ttl] = [replicas.now, this.random.pick([2 * T, 5 * T, 25 * T])]
+    const [began, ttl] = [replicas.now, this.random.pick([2 * T, 5 * T, 25 * T, 45 * T])]
     const acquire = (kv: DistKv["Service"]) =>
       Effect.flatMap(
         kv.leases.grant({ ttl }),
@@ -111,6 +114,21 @@ export class EpochClients {
     if (holder === null || began >= holder.until || this.random.chance(0.7)) return
     this.call((kv) => kv.leases.keepAlive(holder.lease), () => {
       holder.until = Math.max(holder.until, began + trustedShare * holder.ttl)
+    })
+  }
+
+  /** A twin without a time to live tells an ended key from a lost one. */
+  private readonly useTimedKey = (): void => {
+    const { timed, world: { replicas } } = this
+    if (timed === null || replicas.now >= timed.until) {
+      const [key, ttl] = [`t/${++this.sent}`, this.random.pick([5 * T, 30 * T])]
+      this.timed = { key, until: replicas.now + trustedShare * ttl }
+      return this.call((kv) => kv.txn({ then: [Op.set(key, "", { ttl }), Op.set(`${key}/twin`, "")] }), () => undefined)
+    }
+    this.call((kv) => kv.getMany([timed.key, `${timed.key}/twin`]), ({ entries: [entry, twin] }) => {
+      if (entry === null && twin !== null && replicas.now < timed.until) {
+        this.violate("I141", `${timed.key} ended early`)
+      }
     })
   }
 

@@ -4,6 +4,7 @@
  */
 import type { Command, CommandOf } from "../../domain/Command.ts"
 import { hasFeature } from "../../domain/Membership.ts"
+import { isNote } from "../../raft/notes/Notes.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import { choosePath, executeTxn } from "./SequentialTxn.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
@@ -76,7 +77,7 @@ export class SequentialStore {
       case "DeleteRange":
         return this.deleteRange(command)
       case "GrantLease":
-        this.leases.add(command.lease)
+        if (!isNote(command)) this.leases.add(command.lease)
         return false
       case "EndLease":
         return this.leases.delete(command.lease) && this.end(this.ends.filter(({ lease }) => lease === command.lease))

@@ -29,7 +29,7 @@ const beat = (harness: NodeHarness): NodeHarness => harness.deliver({ _tag: "Hea
 describe("features", () => {
   it("are raised by a config entry once every member has announced them", () => {
     const harness = beat(leading(ownFeatures))
-    assert.strictEqual(harness.node.membership.features, ownFeatures)
+    assert.strictEqual(harness.node.membership.features, ownFeatures & ~feature.level)
     assert.isTrue(hasFeature(harness.node.membership, "limitedDeletes"))
     const { last } = harness.node.log
     beat(harness.persist().deliver(accepted({ from: 2, term: 2, index: last })).elapse(100))
@@ -76,6 +76,12 @@ describe("features", () => {
     )
     assert.deepStrictEqual(missingFeatures(ownFeatures, 0), Object.keys(feature))
     assert.isNull(flawOfFeatures(ownFeatures))
+  })
+
+  it("keep this program out of a cluster of a higher level", () => {
+    const harness = new NodeHarness({ membership: cluster(3), log: [1], term: 1 })
+    const entries = [configure(1, 2, { ...cluster(3), level: 2 })]
+    assert.throws(() => harness.deliver(append({ from: 2, term: 1, previous: [1, 1], entries })), /too old.*level 2/u)
   })
 
   it("are asked of a node that wants to join", () => {

@@ -1,6 +1,6 @@
-/** `status`, `member` and `transfer`: commands about the cluster, sent to any node over HTTP. */
+/** `status`, `member`, `transfer` and `upgrade`: commands about the cluster, sent to any node over HTTP. */
 import { ClusterJson, type MemberChangedJson } from "@distkv/client/internal"
-import { SettingText } from "@distkv/core/internal"
+import { explainUnsupported, makeUpgradeRequest, SettingText } from "@distkv/core/internal"
 import { type Duration, Effect, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"
@@ -8,7 +8,7 @@ import { connect } from "../Connection.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { type EndpointFlags, endpoints, Json, timeout, toggle, valued } from "../Flags.ts"
 import { printJson, printLine, styled } from "../Output.ts"
-import { memberTable, statusLines } from "./StatusView.ts"
+import { describeUpgrade, memberTable, statusLines } from "./StatusView.ts"
 
 const fetchCluster = (flags: {
   readonly endpoints: EndpointFlags
@@ -134,3 +134,24 @@ export const transferCommand = Command.make("transfer", {
       ? printJson({ leader, term: String(term) })
       : printLine(`${styled("bold", leader)} is the leader in term ${term}`)
   })).pipe(Command.withDescription("Transfer leadership to another voter"))
+
+export const upgradeCommand = Command.make("upgrade", {
+  endpoints,
+  timeout,
+  finish: toggle("finish", "Switch the new features on now; the cluster can then no longer be rolled back", "reported")
+}, (flags) =>
+  Effect.gen(function*() {
+    if (!flags.finish) {
+      const cluster = yield* fetchCluster(flags)
+      return yield* (yield* Json)
+        ? printJson({ upgrade: cluster.upgrade ?? null })
+        : printLine(describeUpgrade(cluster))
+    }
+    const store = yield* connect(flags.endpoints)
+    const use = "distkv upgrade --finish"
+    yield* Effect.mapError(
+      store.txn(makeUpgradeRequest("upgrade/", use), { timeout: flags.timeout }),
+      (error) => error._tag === "InvalidRequest" ? explainUnsupported(use, error) : error
+    )
+    yield* (yield* Json) ? printJson({ upgrade: null }) : printLine("the upgrade is finished")
+  })).pipe(Command.withDescription("Show whether an upgrade can still be rolled back, or finish it"))

@@ -1,6 +1,13 @@
 /** `start` and `demo`: the commands that run nodes. Their code is loaded only when they run. */
 import type { HostPort } from "@distkv/core"
-import { backupSettings, flawOfTiming, isLoopback, nodeSettings, SettingText } from "@distkv/core/internal"
+import {
+  backupSettings,
+  clockSettings,
+  flawOfTiming,
+  isLoopback,
+  nodeSettings,
+  SettingText
+} from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
@@ -65,7 +72,7 @@ const startFlags = {
   ),
   trustLoopback: toggle("trust-loopback", "If --http is a loopback address, let callers without a token act as admin"),
   rateLimit: count("rate-limit", 1, "The most requests per second of each token or SSH key (default: no limit)"),
-  settings: settingFlags(nodeSettings),
+  settings: settingFlags({ ...nodeSettings, ...clockSettings }),
   backup: orUndefined(valued(
     "backup",
     bucketUrl,

@@ -129,6 +129,14 @@ const backupLines = ({ backup }: ClusterJson): ReadonlyArray<string> => {
   ]
 }
 
+export const describeUpgrade = ({ upgrade }: Pick<ClusterJson, "upgrade">): string => {
+  if (upgrade === undefined) return "no upgrade is pending, so there is none to roll back"
+  const end = upgrade.finishesAt === null
+    ? "24 hours after all members are upgraded"
+    : new Date(upgrade.finishesAt).toISOString()
+  return `a rollback to ${escapeField(upgrade.rollbackTo)} is possible until ${end}, or until distkv upgrade --finish`
+}
+
 /** The status of the contacted node, its cluster and the members. */
 export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   ...alarm(cluster),
@@ -142,6 +150,7 @@ export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
   ...snapshots(cluster),
   ...replicaLines(cluster),
   ...backupLines(cluster),
+  ...(cluster.upgrade === undefined ? [] : [`upgrade   ${describeUpgrade(cluster)}`]),
   ...(cluster.members.length === 0 ? [] : [`quorum    ${tolerance(cluster)}`, "", ...memberTable(cluster)]),
   ...changeLines(cluster)
 ]

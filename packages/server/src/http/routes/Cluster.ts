@@ -61,6 +61,7 @@ const clusterJson = (status: Status, encryption: EncryptionJson | null): Cluster
   ready: status.ready,
   ...(status.replica === undefined ? {} : { replica: status.replica }),
   ...(status.backup === undefined ? {} : { backup: status.backup }),
+  ...(status.upgrade === undefined ? {} : { upgrade: status.upgrade }),
   members: status.members.map((member) => memberJson(status, member))
 })
 

@@ -63,6 +63,16 @@ export interface Status {
   readonly backup?: BackupStatus | undefined
   /** Absent unless the node has the option `redis`. */
   readonly redis?: RedisStatus | undefined
+  /** Present for as long as the cluster can be rolled back. */
+  readonly upgrade?: UpgradeStatus | undefined
+}
+
+/** An upgrade whose new features are still switched off. */
+export interface UpgradeStatus {
+  /** The version to which the cluster can return. */
+  readonly rollbackTo: string
+  /** When the upgrade finishes by itself, in milliseconds since 1970; null until all members are upgraded. */
+  readonly finishesAt: number | null
 }
 
 /** Redis' protocol on one node. */

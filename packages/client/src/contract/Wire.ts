@@ -253,6 +253,8 @@ export const ClusterJson = Schema.Struct({
   backup: Schema.optionalKey(BackupJson),
   /** Absent unless the node serves Redis' protocol. */
   redis: Schema.optionalKey(RedisJson),
+  /** Present for as long as the cluster can be rolled back. */
+  upgrade: Schema.optionalKey(Schema.Struct({ rollbackTo: Schema.String, finishesAt: Schema.NullOr(Schema.Int) })),
   members: Schema.Array(MemberJson)
 })
 export type ClusterJson = typeof ClusterJson.Type

@@ -62,6 +62,7 @@ const clusterJson = (status: Status, encryption: EncryptionJson | null): Cluster
   ...(status.replica === undefined ? {} : { replica: status.replica }),
   ...(status.backup === undefined ? {} : { backup: status.backup }),
   ...(status.redis === undefined ? {} : { redis: status.redis }),
+  ...(status.upgrade === undefined ? {} : { upgrade: status.upgrade }),
   members: status.members.map((member) => memberJson(status, member))
 })
 

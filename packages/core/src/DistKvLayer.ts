@@ -27,8 +27,8 @@ import { checkSettings, invalid } from "./replicas/CheckSettings.ts"
 import * as Replica from "./replicas/Replica.ts"
 import { resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { warnOfUnknownOptions } from "./requests/Warnings.ts"
+import { ReadRedisStatus } from "./service/backend/ReadRedisStatus.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
-import { ReadRedisStatus } from "./service/ReadRedisStatus.ts"
 import * as Service from "./service/Service.ts"
 
 const make = Effect.fnUntraced(function*(

@@ -1,4 +1,4 @@
-/** `node --import distkv/register app.js`: a node that serves Redis' protocol, inside a program that knows nothing of it. */
+/** `node --import distkv/register app.js`: a node that serves Redis' protocol, inside an unchanged program. */
 import { loadVariableOptions } from "@distkv/server/internal"
 import { Effect } from "effect"
 import { isMainThread } from "node:worker_threads"

@@ -63,7 +63,7 @@ export class Owner {
       yield* onReady
       yield* this.#gather(awaited)
       yield* Effect.raceFirst(this.#serve(images), images.writeImages)
-      yield* this.#handOver
+      yield* this.#handOver()
     },
     Effect.ensuring(Effect.suspend(() => this.#cleanUp()))
   )
@@ -124,7 +124,7 @@ export class Owner {
   )
 
   /** If the resignation cannot be stored, the replicas still get their `Goodbye`, and find the owner gone. */
-  readonly #handOver = Effect.gen({ self: this }, function*() {
+  readonly #handOver = Effect.fnUntraced(function*(this: Owner) {
     const states = yield* this.#parts.run("dismiss")
     yield* this.#fence.setOwner(encodeOwner({ replicas: this.#replicas.joined })).pipe(
       Effect.timeout(handOverMs),

@@ -58,7 +58,7 @@ export class Replayer {
     Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
   )
 
-  /** Before a claim, it checks what following the log does not see: the keys before the log, and the log's beginning. */
+  /** Before a claim: checks what following the log does not see: the keys before the log, and its beginning. */
   readonly checkKeys: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
     const { pieces, upTo } = yield* this.readImage()
     const [first, last] = [Layout.imagePieceKey(upTo, 1), Layout.imagePieceKey(upTo, pieces)]

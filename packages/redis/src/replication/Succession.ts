@@ -93,7 +93,7 @@ export class Succession {
   /** Returns the pause before the next search. */
   readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
     const { kv, nodeId, now } = this.#parts
-    if (!this.#isWanted) yield* this.#awaitFirstClient
+    if (!this.#isWanted) yield* this.#awaitFirstClient()
     const earlier = this.#ownerless
     this.#ownerless = null
     const { entries: [entry] } = yield* kv.getMany([ownerKey], { timeout: unreachableMs })
@@ -114,7 +114,7 @@ export class Succession {
     return 0
   })
 
-  readonly #awaitFirstClient: Effect.Effect<void, Failure> = Effect.gen({ self: this }, function*() {
+  readonly #awaitFirstClient = Effect.fnUntraced(function*(this: Succession) {
     const { isUsed } = this.#forwarder
     const read = this.#parts.kv.getMany([ownerKey], { consistency: "stale" })
     while (!isUsed.isOpen() && (yield* read).entries[0] === null) yield* Effect.timeoutOption(isUsed.await, followMs)

@@ -1,4 +1,4 @@
-/** The keys below `redis/`. An input is a list of entries: a byte that chooses the key, the value's size, and the value. */
+/** The keys below `redis/`. Each entry of an input is a byte that chooses the key, the value's size, and the value. */
 import type { Entry, ListOptions } from "@distkv/core"
 import { Effect } from "effect"
 import type { CallRunner } from "../../src/execution/CallRunner.ts"

@@ -24,14 +24,14 @@ const differences: Readonly<Record<string, string>> = {
   "`SCRIPT KILL`": "It finds no script to kill. Commands wait for a slow script, and never get `BUSY`.",
   "`SORT`": "`ALPHA` compares bytes, in any locale.",
   "`WATCH`": "It also aborts after a change of owner.",
-  "`XADD`, `XTRIM`": "With `~`, they remove entries in multiples of 100, whatever their size."
+  "`XADD`, `XTRIM`": "With `~`, they remove entries in blocks of 100, whatever their size."
 }
 
 const lua: Readonly<Record<string, string>> = {
   "base functions": "`load`, `getfenv`, `setfenv`, `newproxy`, and bytecode in `loadstring`",
-  "`string`, `table`, `math`, `coroutine`": "`string.dump`",
+  "`string`, `table`, `math`, `coroutine`": "nothing",
   "`redis`": "`acl_check_cmd` and the debugger; `set_repl` has no effect",
-  "`cjson`": "the functions that change its settings",
+  "`cjson`": "`new` and `decode_invalid_numbers`; settings end with the script",
   "`cmsgpack`, `struct`, `bit`": "nothing"
 }
 

@@ -1,8 +1,9 @@
 /** `SCAN`, `HSCAN`, `SSCAN` and `ZSCAN`. `Dictionary` explains the cursors. */
 import type { Client } from "../engine/Client.ts"
 import type { Dictionary } from "../keyspace/Dictionary.ts"
-import { smallSize, typeOf, type ValueTypes } from "../keyspace/Values.ts"
+import { MemberSet, smallSize, typeOf, type ValueTypes } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
+import { parseInt64 } from "../protocol/Numbers.ts"
 import { fail } from "../protocol/Reply.ts"
 import { matchesGlob } from "./arguments/Glob.ts"
 import { Options } from "./arguments/Options.ts"
@@ -18,6 +19,15 @@ interface Page {
 const toCursor = (text: Bytes): number =>
   /^(?:[+-]?\d{1,20})?$/.test(text) ? Math.abs(Number(text)) : fail("invalid cursor")
 
+const isShort = (item: unknown): boolean => typeof item !== "string" || item.length <= 64
+
+/** Redis ignores `COUNT` for the values that it stores compactly, and programs expect pages of all others. */
+const isCompact = (source: Dictionary<unknown>): boolean => {
+  if (source.size > smallSize) return false
+  if (source instanceof MemberSet) return source.names.every((member) => parseInt64(member) !== undefined)
+  return source.names.every(isShort) && source.values.every(isShort)
+}
+
 const readPage = ({ db, server }: Client, source: Dictionary<unknown>, cursor: number, options: Options): Page => {
   const isKeys = source === db.table.entries
   let [count, pattern] = [10, "*"]
@@ -29,7 +39,7 @@ const readPage = ({ db, server }: Client, source: Dictionary<unknown>, cursor: n
     else syntaxError()
     if (count < 1) syntaxError()
   }
-  const [next, names] = source.scan(cursor, isKeys || source.size > smallSize ? count : Infinity)
+  const [next, names] = source.scan(cursor, !isKeys && isCompact(source) ? Infinity : count)
   return { cursor: String(next), names: names.filter((name) => matchesGlob(pattern, name, server.timeLimit)), type }
 }
 

@@ -52,7 +52,8 @@ export class Trimming {
     let count = this.countExcess(stream)
     if (this.isApproximate) {
       if (this.limit !== 0) count = Math.min(count, this.limit ?? 100 * entriesPerBlock)
-      if (count < stream.size) count -= count % entriesPerBlock
+      const removedBefore = stream.history.added - stream.size
+      if (count < stream.size) count = Math.max(count - (removedBefore + count) % entriesPerBlock, 0)
     }
     if (count > 0) db.change(["removeEntries", key, 0, count])
     return count

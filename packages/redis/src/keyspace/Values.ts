@@ -39,7 +39,7 @@ export class MutableString {
   }
 }
 
-/** Up to this size, Redis scans a value at once and keeps the order of a hash. Programs have come to rely on both. */
+/** Up to this size, Redis may store a value compactly. Programs have come to rely on the order of such a hash. */
 export const smallSize = 128
 
 export class Hash extends Dictionary<Bytes> {

@@ -5,6 +5,7 @@ import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
 import { pushArray, readStringField, ResultReader } from "./Conversions.ts"
 import { bit } from "./libraries/Bit.ts"
 import { cjson } from "./libraries/Json.ts"
+import { resetJsonSettings } from "./libraries/JsonSettings.ts"
 import { cmsgpack } from "./libraries/MessagePack.ts"
 import { createRedisLibrary, type ScriptHost } from "./libraries/Redis.ts"
 import { struct } from "./libraries/Struct.ts"
@@ -56,6 +57,7 @@ export class Interpreter {
 
   run({ args, keys, sha, source }: Invocation): Reply {
     const { lua } = this
+    resetJsonSettings(lua)
     this.setGlobal("KEYS", keys)
     this.setGlobal("ARGV", args)
     lua.api.lua_rawgeti(lua.L, registryIndex, this.compile(sha, source))

@@ -10,7 +10,6 @@ export type Wrapper = (lua: LuaStack, original: () => number) => number
 const setup = `
 local globals, protect, refuse, seed = ...
 math.randomseed(seed)
-string.dump = nil
 for name in ([[_VERSION assert collectgarbage coroutine error gcinfo getmetatable ipairs loadstring math next pairs
   pcall rawequal rawget rawset select setmetatable string table tonumber tostring type unpack xpcall]]):gmatch("%S+") do
   globals[name] = _G[name]

@@ -11,7 +11,7 @@ return {redis.sha1hex(""), redis.sha1hex("\255"), redis.sha1hex(1), redis.replic
 return redis.sha1hex()
 return {redis.call("echo", 0.1), redis.call("echo", 2^53), redis.call("echo", 1e17), redis.call("echo", -1/0)}
 return {redis.pcall(), redis.pcall("no"), redis.pcall("get"), redis.pcall("get", {}), redis.pcall("multi")}
-return {redis.call("blmpop", 0, 1, "none", "left"), redis.pcall("xread", "block", 0, "streams", "none", "$")}
+return {redis.call("blmpop", 0, 1, "none", "left"), redis.pcall("XREAD", "block", 0, "streams", "none", "$")}
 return {pcall(redis.call, "incrby", "a", "b")}
 return {xpcall(function() redis.call("no") end, type)}
 return coroutine.wrap(function() coroutine.yield(redis.call("ping")) end)()
@@ -68,6 +68,9 @@ return {struct.size("!bd"), struct.size("bdc5")}
 return struct.unpack("i", "a")
 return struct.pack("c5", "a")
 return struct.pack("y")
+return {{cjson.encode_sparse_array(true)}, cjson.encode({[20] = 1}), cjson.encode_keep_buffer("off")}
+cjson.encode_invalid_numbers(true) cjson.encode_number_precision(1) return cjson.encode({1/0, 2.5, 35})
+cjson.encode_max_depth(1) cjson.decode_max_depth(1) return {{pcall(cjson.encode, {{}})}, {pcall(cjson.decode, "[[]]")}}
 #!lua flags=no-writes<newline>return {redis.pcall("set", "a", 1), redis.pcall("publish", "a", 1)}
 #!lua<newline>error("a")
 #!lua flags=other<newline>

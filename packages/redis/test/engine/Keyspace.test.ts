@@ -159,14 +159,16 @@ it("a full disk refuses growth, and evicts nothing", () => {
 it("a stream's ids rise under a slower clock, and ~ trims it in blocks", () => {
   const owner = new TestEngine()
   for (let i = 0; i < 250; i++, owner.now--) assert.equal(owner.call("XADD s MAXLEN ~ 120 * a b"), `1000000-${i}`)
-  assert.deepEqual(owner.callAll("XLEN s; XTRIM s MAXLEN ~ 0 LIMIT 120; XTRIM s MAXLEN ~ 0"), [150, 100, 50])
+  assert.deepEqual(owner.callAll("XTRIM s MAXLEN 140; XTRIM s MAXLEN ~ 0 LIMIT 120; XTRIM s MAXLEN ~ 0"), [10, 90, 50])
 })
 
-it("a small hash keeps its order, and is scanned at once", () => {
+it("a small hash keeps its order, and is scanned at once unless it has long strings", () => {
   const owner = new TestEngine()
   owner.call(["HSET", "h", ...names(100)])
   const rest = names(100).slice(2)
   assert.deepEqual(owner.callAll("HDEL h k0; HGETALL h; HSCAN h 0"), [1, rest, ["0", rest]])
+  owner.call(["HSET", "h", "long", "a".repeat(65)])
+  assert.lengthOf((owner.call("HSCAN h 0 COUNT 5") as [string, Array<string>])[1], 10)
 })
 
 it("random picks are distinct, and reach every member", () => {

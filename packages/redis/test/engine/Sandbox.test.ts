@@ -17,10 +17,15 @@ it.each("io os debug package require module dofile loadfile load print getfenv s
   }
 )
 
-it("bytecode is neither made nor loaded", () => {
-  assert.isNull(shared.evaluate("return string.dump or ('').dump"))
-  assert.include(shared.evaluate("\x1bLuaQ"), "unexpected symbol")
-  assert.include(shared.evaluate("return select(2, loadstring(ARGV[1]))", "\x1bLuaQ"), "unexpected symbol")
+it("the settings of cjson end with their script", () => {
+  assert.equal(shared.evaluate("cjson.encode_number_precision(2) return cjson.encode(1.234)"), "1.2")
+  assert.equal(shared.evaluate("return cjson.encode(1.234)"), "1.234")
+})
+
+it("bytecode is not loaded", () => {
+  const bytecode = String(shared.evaluate("return string.dump(function() return 1 end)"))
+  assert.include(shared.evaluate(bytecode), "unexpected symbol")
+  assert.include(shared.evaluate("return select(2, loadstring(ARGV[1]))", bytecode), "unexpected symbol")
 })
 
 it.each([

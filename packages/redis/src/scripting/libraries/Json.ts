@@ -1,11 +1,11 @@
-/** The library `cjson`, with its default settings. Strings are bytes, so `JSON` would treat escapes differently. */
+/** The library `cjson`. Strings are bytes, so `JSON` would treat escapes differently. */
 import type { Bytes } from "../../protocol/Bytes.ts"
 import { formatDouble, parseAnyDouble } from "../../protocol/Numbers.ts"
 import { LuaType } from "../LuaApi.ts"
 import { type Library, type LuaStack, returning } from "../LuaStack.ts"
+import { jsonSettings, settingsOf } from "./JsonSettings.ts"
 import { Output } from "./Output.ts"
 
-const maxDepth = 1000
 const typeNames = ["nil", "boolean", "userdata", "number", "string", "table", "function", "userdata", "thread"]
 
 const refuse = (lua: LuaStack, index: number, reason: string): never =>
@@ -15,7 +15,9 @@ const quote = (text: Bytes): Bytes => JSON.stringify(text).replaceAll("/", "\\/"
 
 const encodeNumber = (lua: LuaStack, index: number): Bytes => {
   const value = lua.numberAt(index)
-  return Number.isFinite(value) ? formatDouble(value, 14) : refuse(lua, index, "must not be NaN or Inf")
+  const { encodesInvalidNumbers, precision } = settingsOf(lua)
+  if (!encodesInvalidNumbers && !Number.isFinite(value)) refuse(lua, index, "must not be NaN or Inf")
+  return formatDouble(value, precision)
 }
 
 const encodeKey = (lua: LuaStack): Bytes => {
@@ -25,10 +27,13 @@ const encodeKey = (lua: LuaStack): Bytes => {
 }
 
 const encodeTable = (lua: LuaStack, output: Output, depth: number): void => {
-  if (depth > maxDepth) lua.fail(`Cannot serialise, excessive nesting (${depth})`)
+  const { encodeDepth, sparseAsObject, sparseFrom, sparseRatio } = settingsOf(lua)
+  if (depth > encodeDepth) lua.fail(`Cannot serialise, excessive nesting (${depth})`)
   const { lastIndex, size } = lua.measureTable()
   if (size === 0) return output.add("{}")
-  if (lastIndex === undefined) {
+  const isSparse = sparseRatio > 0 && (lastIndex ?? 0) > Math.max(sparseFrom, sparseRatio * size)
+  if (isSparse && !sparseAsObject) refuse(lua, -1, "excessively sparse array")
+  if (lastIndex === undefined || isSparse) {
     let count = 0
     lua.forEachPair(() => {
       output.add(`${count++ === 0 ? "{" : ","}${encodeKey(lua)}:`)
@@ -36,7 +41,6 @@ const encodeTable = (lua: LuaStack, output: Output, depth: number): void => {
     })
     return output.add("}")
   }
-  if (lastIndex > Math.max(10, 2 * size)) refuse(lua, -1, "excessively sparse array")
   for (let i = 1; i <= lastIndex; i++, lua.pop()) {
     output.add(i === 1 ? "[" : ",")
     lua.getItem(i)
@@ -105,7 +109,9 @@ class Decoder {
 
   private pushTable(end: "]" | "}", depth: number): void {
     const { lua } = this
-    if (depth > maxDepth) lua.fail(`Found too many nested data structures (${depth}) at character ${this.offset}`)
+    if (depth > settingsOf(lua).decodeDepth) {
+      lua.fail(`Found too many nested data structures (${depth}) at character ${this.offset}`)
+    }
     lua.pushTable()
     for (let index = 1; !this.accept(end); index++) {
       if (index > 1 && !this.accept(",")) this.fail(`comma or ${end === "]" ? "array" : "object"} end`)
@@ -154,6 +160,7 @@ class Decoder {
 }
 
 export const cjson: Library = {
+  ...jsonSettings,
   decode: (lua) => {
     if (lua.top !== 1) lua.failArgument(1, "expected 1 argument")
     new Decoder(lua, lua.stringAt(1)).pushAll()

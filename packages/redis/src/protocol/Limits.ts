@@ -16,7 +16,7 @@ export const maxLuaBytes: number = 256 * MiB
 /** A program that writes its values into its scripts would otherwise fill the memory with them. */
 export const maxLoadedScriptBytes: number = 16 * MiB
 
-/** The longest inline command. */
+/** The longest inline command. Longer errors and statuses are cut. */
 export const maxLineBytes: number = 64 * 1024
 
 /** What one request may contain. */

@@ -1,5 +1,5 @@
 import type { Bytes } from "./Bytes.ts"
-import { LimitExceeded, maxReplyBytes } from "./Limits.ts"
+import { LimitExceeded, maxLineBytes, maxReplyBytes } from "./Limits.ts"
 import { formatDouble } from "./Numbers.ts"
 
 export type Protocol = 2 | 3
@@ -40,7 +40,9 @@ export const nullArray: Reply = { kind: "nullArray" }
 
 const encodeBulk = (bytes: Bytes): Bytes => `$${bytes.length}\r\n${bytes}\r\n`
 
-const encodeLine = (type: string, text: Bytes): Bytes => `${type}${text.replace(/[\r\n]/g, " ")}\r\n`
+export const toOneLine = (text: Bytes): Bytes => text.slice(0, maxLineBytes).replace(/[\r\n]/g, " ")
+
+const encodeLine = (type: string, text: Bytes): Bytes => `${type}${toOneLine(text)}\r\n`
 
 export const checkReplySize = (bytes: number): void => {
   if (bytes > maxReplyBytes) throw new LimitExceeded("The reply is too large")

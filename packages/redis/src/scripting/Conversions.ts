@@ -10,6 +10,7 @@ import {
   ReplyError,
   set,
   status,
+  toOneLine,
   verbatim
 } from "../protocol/Reply.ts"
 import { LuaType } from "./LuaApi.ts"
@@ -131,7 +132,7 @@ export class ResultReader {
   }
 
   private readBigNumber(): Reply {
-    return { kind: "bigNumber", text: this.readString(-1).replace(/[\r\n]/g, " ") }
+    return { kind: "bigNumber", text: toOneLine(this.readString(-1)) }
   }
 
   private readVerbatim(): Reply {

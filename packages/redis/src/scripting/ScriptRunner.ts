@@ -3,7 +3,7 @@ import { findCommand, fitsArity } from "../commands/Table.ts"
 import { Client, scriptClientId } from "../engine/Client.ts"
 import type { ServerState } from "../engine/ServerState.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
-import { LimitExceeded, maxLoadedScriptBytes } from "../protocol/Limits.ts"
+import { LimitExceeded, maxLineBytes, maxLoadedScriptBytes } from "../protocol/Limits.ts"
 import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
 import { Interpreter, type Invocation } from "./Interpreter.ts"
 import { type LogLevel, type ScriptHost, sha1 } from "./libraries/Redis.ts"
@@ -15,7 +15,7 @@ const knownFlags = new Set(["no-writes", "allow-oom", "allow-stale", "no-cluster
 /** The flags in a first line such as `#!lua flags=no-writes`, or undefined if there is no such line. */
 const parseShebang = (source: Bytes): ReadonlyArray<string> | undefined => {
   if (!source.startsWith("#!")) return undefined
-  if (!source.includes("\n")) fail("Invalid script shebang")
+  if (!source.slice(0, maxLineBytes).includes("\n")) fail("Invalid script shebang")
   const [engine, ...options] = source.slice(0, source.indexOf("\n")).trimEnd().split(/\s+/)
   if (engine !== "#!lua") fail(`Unexpected engine in script shebang: ${engine}`)
   return options.flatMap((option) => {

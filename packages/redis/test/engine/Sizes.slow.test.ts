@@ -19,6 +19,13 @@ it.each([
   assert.equal(owner.evaluate("return redis.call('dbsize')"), 0)
 })
 
+it("long texts are escaped in pieces, cut or refused", () => {
+  const owner = new TestEngine()
+  assert.equal(owner.evaluate("local s = ('a/'):rep(1e5) return cjson.decode(cjson.encode(s)) == s"), 1)
+  assert.lengthOf(String(owner.evaluate(`${large} return {ok = s}`)), 1 + 64 * 1024)
+  assert.include(owner.evaluate(`${large} return s:format()`), "longer than 1 MiB")
+})
+
 it("commands refuse to make huge values and replies", () => {
   const owner = new TestEngine()
   owner.callAll("SETRANGE s 9000000 a; SADD set a")

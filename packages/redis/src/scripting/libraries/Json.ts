@@ -11,7 +11,17 @@ const typeNames = ["nil", "boolean", "userdata", "number", "string", "table", "f
 const refuse = (lua: LuaStack, index: number, reason: string): never =>
   lua.fail(`Cannot serialise ${typeNames[lua.typeAt(index)]}: ${reason}`)
 
-const quote = (text: Bytes): Bytes => JSON.stringify(text).replaceAll("/", "\\/").replaceAll("\x7f", "\\u007f")
+/** V8 needs dozens of bytes for each replacement, so a long string is escaped in pieces. */
+const pieceLength = 64 * 1024
+
+const encodeString = (output: Output, text: Bytes): void => {
+  output.add('"')
+  for (let start = 0; start < text.length; start += pieceLength) {
+    const escaped = JSON.stringify(text.slice(start, start + pieceLength)).slice(1, -1)
+    output.add(escaped.replaceAll("/", "\\/").replaceAll("\x7f", "\\u007f"))
+  }
+  output.add('"')
+}
 
 const encodeNumber = (lua: LuaStack, index: number): Bytes => {
   const value = lua.numberAt(index)
@@ -20,9 +30,9 @@ const encodeNumber = (lua: LuaStack, index: number): Bytes => {
   return formatDouble(value, precision)
 }
 
-const encodeKey = (lua: LuaStack): Bytes => {
-  if (lua.typeAt(-2) === LuaType.string) return quote(lua.stringAt(-2))
-  if (lua.typeAt(-2) === LuaType.number) return `"${encodeNumber(lua, -2)}"`
+const readKey = (lua: LuaStack): Bytes => {
+  if (lua.typeAt(-2) === LuaType.string) return lua.stringAt(-2)
+  if (lua.typeAt(-2) === LuaType.number) return encodeNumber(lua, -2)
   return refuse(lua, -2, "table key must be a number or string")
 }
 
@@ -36,7 +46,9 @@ const encodeTable = (lua: LuaStack, output: Output, depth: number): void => {
   if (lastIndex === undefined || isSparse) {
     let count = 0
     lua.forEachPair(() => {
-      output.add(`${count++ === 0 ? "{" : ","}${encodeKey(lua)}:`)
+      output.add(count++ === 0 ? "{" : ",")
+      encodeString(output, readKey(lua))
+      output.add(":")
       encode(lua, output, depth)
     })
     return output.add("}")
@@ -52,7 +64,7 @@ const encodeTable = (lua: LuaStack, output: Output, depth: number): void => {
 /** Encodes the value on top. */
 const encode = (lua: LuaStack, output: Output, depth: number): void => {
   const type = lua.typeAt(-1)
-  if (type === LuaType.string) output.add(quote(lua.stringAt(-1)))
+  if (type === LuaType.string) encodeString(output, lua.stringAt(-1))
   else if (type === LuaType.number) output.add(encodeNumber(lua, -1))
   else if (type === LuaType.boolean) output.add(String(lua.booleanAt(-1)))
   else if (type === LuaType.table) encodeTable(lua, output, depth + 1)
@@ -127,16 +139,19 @@ class Decoder {
   }
 
   private readString(expected: string): Bytes {
-    let result = this.take(plainText)!
+    const plain = this.take(plainText)!
+    if (this.accept('"')) return plain
+    const output = new Output()
+    output.add(plain)
     while (!this.accept('"')) {
       this.lua.timeLimit.step()
       if (this.offset === this.text.length) this.fail(expected, "unexpected end of string")
       const code = this.take(escape) ??
         this.fail(expected, `invalid ${this.text[this.offset + 1] === "u" ? "unicode " : ""}escape code`)
       const char: string = JSON.parse(`"${code}"`)
-      result += (char < "\x80" ? char : Buffer.from(char).toString("latin1")) + this.take(plainText)!
+      output.add((char < "\x80" ? char : Buffer.from(char).toString("latin1")) + this.take(plainText)!)
     }
-    return result
+    return output.toBytes()
   }
 
   /** Skips spaces, and then this character if it is next. */

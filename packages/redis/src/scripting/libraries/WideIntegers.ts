@@ -1,4 +1,5 @@
 /** C's `long` has 32 bits in WebAssembly. These wrappers give two of Lua's functions the 64 that they have in Redis. */
+import { MiB } from "../../protocol/Limits.ts"
 import { truncateToInt64 } from "../Conversions.ts"
 import { LuaType } from "../LuaApi.ts"
 import type { Wrapper } from "../Sandbox.ts"
@@ -35,7 +36,9 @@ export const formatWide: Wrapper = (lua, original) => {
     lua.replace(index, formatInteger(value, flags, Number(width), precision, letter))
     return "%s"
   }
-  lua.replace(1, lua.stringAt(1).replace(directive, widen))
+  const format = lua.stringAt(1)
+  if (format.length > MiB) lua.failArgument(1, "the format is longer than 1 MiB")
+  lua.replace(1, format.replace(directive, widen))
   return original()
 }
 

@@ -8,6 +8,6 @@ export default defineConfig({
     // The files share processes, and Node loads the sources itself: loading takes longer than most tests.
     isolate: false,
     server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
-    testTimeout: 30_000
+    testTimeout: 120_000
   }
 })

@@ -77,6 +77,20 @@ it("without a quorum, commands fail after five seconds and never run, and idle s
   assert.deepStrictEqual(cluster.ask(owner, "GET a"), [null])
 })
 
+it("the next owner waits for the subscribers of a slow replica (I164)", () => {
+  const { cluster, other, owner, sim, third } = begin()
+  const subscriber = cluster.connect(third)
+  cluster.ask(subscriber, "SUBSCRIBE news")
+  cluster.store(owner, (kv) => kv.transferLeadership(other))
+  sim.until("the goodbye", () => cluster.find(third)!.readStatus().owner === null)
+  sim.pause(third)
+  cluster.connect(other).send("PUBLISH news kept")
+  sim.run(200)
+  sim.resume(third)
+  sim.run(500)
+  assert.deepStrictEqual(subscriber.replies, [["message", "news", "kept"]])
+})
+
 it("a subscriber whose replica comes too late to the next owner is closed (I164)", () => {
   const { cluster, other, owner, sim, third } = begin()
   const subscriber = cluster.connect(third)

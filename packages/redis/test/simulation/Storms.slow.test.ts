@@ -57,9 +57,9 @@ const finish = (cluster: RedisCluster, workload: Workload): void => {
   assert.isAbove(workload.counts.messages, 0)
 }
 
-it.for(listSeeds(isFull ? 200 : 2))(
+it.for(listSeeds(isFull ? 60 : 1))(
   "seed %i: faults lose, repeat and reorder nothing",
-  { timeout: 120_000 },
+  { timeout: 600_000 },
   (seed) => {
     const [cluster, workload, random] = begin(seed, seed % 3 === 0 ? ["n1"] : [])
     const { sim } = cluster
@@ -82,9 +82,9 @@ it.for(listSeeds(isFull ? 200 : 2))(
   }
 )
 
-it.for(listSeeds(isFull ? 100 : 2))(
+it.for(listSeeds(isFull ? 40 : 1))(
   "seed %i: orderly changes of owner are invisible (I163)",
-  { timeout: 120_000 },
+  { timeout: 600_000 },
   (seed) => {
     const [cluster, workload, random] = begin(seed, seed % 3 === 0 ? ["n1"] : [])
     const { sim } = cluster

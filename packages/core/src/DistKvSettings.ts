@@ -194,6 +194,11 @@ export const clockSettings = {
 }
 
 const takeoverTime = Setting.duration({ minimum: "1 second", maximum: "1 day", default: "30 seconds" })
+const takeoverText: SettingText.Notation<DurationInput | "never"> = {
+  metavar: takeoverTime.text.metavar,
+  expected: `${takeoverTime.expected}, or never`,
+  parse: (text) => text.trim().toLowerCase() === "never" ? "never" : takeoverTime.text.parse(text)
+}
 
 /** The settings of a node that has a bucket for its continuous backup. */
 export const backupSettings = {
@@ -204,17 +209,27 @@ export const backupSettings = {
     default: "7 days",
     flag: "Keep what is needed to restore any moment of this long a past"
   }),
+  /** While the store changes, a record is appended this often. Default: 1 second. */
+  backupInterval: Setting.duration({
+    minimum: "100 millis",
+    maximum: "1 hour",
+    default: "1 second",
+    flag: "Upload the latest writes this often; a longer time costs fewer requests, and a crash loses more"
+  }),
   /**
    * Empty replicas restore the backup once its cluster has written nothing there for this long. The cluster then stops
-   * serving while it cannot reach the bucket. Default: they wait for an operator.
+   * serving while it cannot reach the bucket. With `"never"`, which is the default, they wait for an operator.
    */
   takeoverAfter: {
     ...takeoverTime,
+    expected: takeoverText.expected,
+    text: takeoverText,
+    convert: (input: unknown): unknown => input === "never" ? null : takeoverTime.convert(input),
     value: Schema.NullOr(takeoverTime.value),
     default: null,
     flag: "Let empty replicas restore the backup of a cluster that is silent for this long; the cluster then stops " +
-      "serving while it cannot reach the bucket (default: wait for an operator)"
-  } satisfies Setting.Setting<DurationInput>
+      "serving while it cannot reach the bucket (default: never, so they wait for an operator)"
+  } satisfies Setting.Setting<DurationInput | "never">
 }
 
 /** The settings inside `start`. */

@@ -2,11 +2,21 @@
 import { programFile } from "@distkv/harness"
 import { execFile } from "node:child_process"
 import { once } from "node:events"
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync
+} from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
-import { assert, it, onTestFinished, vi } from "vitest"
+import { assert, expect, it, onTestFinished, vi } from "vitest"
 import { type DistKv, type NodeOptions, open } from "../src/promises.ts"
 
 const patience = { timeout: 60_000, interval: 50 }
@@ -92,7 +102,6 @@ it.each([false, true])(
       async () => assert.isTrue((await runCommand("recover", url, "--force-new-cluster")).isOk),
       patience
     )
-    // The node finds out when it has something to append.
     await vi.waitFor(async () => {
       await kv.set("b", "")
       assert.notStrictEqual((await kv.status()).clusterId, clusterId)
@@ -108,3 +117,43 @@ it.each([false, true])(
   },
   120_000
 )
+
+it("recover takes a named backup back in time, and only that name starts from it", async () => {
+  const { start, url } = makeSite()
+  const secret = (await runCommand("secret")).text.split("\n")[0]!
+  const options = { backup: url, backupInterval: 100, ephemeral: true, takeoverAfter: "never", secret } as const
+  const kv = await start("first", { ...options, cluster: "production" })
+  await waitForBackup(kv, (await kv.set("a", "right")).revision)
+  const at = new Date(Date.now() + 2)
+  await vi.waitFor(() => assert.isAbove(Date.now(), at.getTime()), patience)
+  const { revision } = await kv.set("a", "wrong")
+  await kv.close()
+
+  const { isOk, text } = await runCommand("recover", url, "--at", at.toISOString(), "--force-new-cluster")
+  assert.isTrue(isOk, text)
+  assert.include(text, `--at-revision ${revision}`)
+  await expect(start("staging", { ...options, cluster: "staging", timeout: "20s" })).rejects.toThrow(
+    'named "production"'
+  )
+  const next = await start("next", { ...options, cluster: "production" })
+  assert.strictEqual((await next.get("a"))?.text(), "right")
+  assert.isAbove((await next.set("a", "")).revision, revision)
+}, 120_000)
+
+it("an old copy of a directory serves while its bucket is missing, and not afterwards", async () => {
+  const { folder, start, url } = makeSite()
+  const run = async (name: string, writes: number): Promise<void> => {
+    const kv = await start(name, { backup: url, settings: { limits: { logEntries: 10 } } })
+    const written = await Promise.all(Array.from({ length: writes }, () => kv.set("a", name)))
+    if (name === "data") await waitForBackup(kv, written.at(-1)!.revision)
+    await kv.close()
+  }
+  await run("data", 1)
+  cpSync(join(folder, "data"), join(folder, "copy"), { recursive: true })
+  await run("data", 5)
+  renameSync(join(folder, "bucket"), join(folder, "away"))
+  await run("copy", 200)
+  assert.isTrue(existsSync(join(folder, "copy", "backup.unchecked")))
+  renameSync(join(folder, "away"), join(folder, "bucket"))
+  await expect(start("copy", { backup: url }).then((kv) => kv.stopped())).rejects.toThrow("is an old copy")
+}, 120_000)

@@ -11,9 +11,12 @@ import { mayBeOutdated, type NodePlan, settingsOf } from "./ServerPlan.ts"
 
 export type NodeServices = DistKv | SshTransport
 
-const backupLayer = ({ backup, dataDir }: NodePlan["options"]): Layer.Layer<never, StartError> =>
+const backupLayer = ({ backup, dataDir }: NodePlan["options"], name: string | null): Layer.Layer<never, StartError> =>
   backup === undefined ? Layer.empty : Layer.unwrap(
-    Effect.map(Effect.promise(() => import("./backup/BackupLayer.ts")), (code) => code.backupLayer(backup, dataDir))
+    Effect.map(
+      Effect.promise(() => import("./backup/BackupLayer.ts")),
+      (code) => code.backupLayer(backup, dataDir, name)
+    )
   )
 
 export const assembleNode = (
@@ -37,7 +40,7 @@ export const assembleNode = (
       commitTimeout: settings.commitTimeout,
       ...options.storage
     })),
-    Layer.provide(backupLayer(options)),
+    Layer.provide(backupLayer(options, transport.cluster ?? null)),
     Layer.tap(() => mustLast ? warnOfFleetingDisk(options.dataDir) : Effect.void)
   )
   if (local === undefined) return node

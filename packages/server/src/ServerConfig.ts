@@ -59,7 +59,8 @@ export interface ServerOptions
     SecretOptions,
     Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift" | "countDowntime">,
     Pick<SettingsInput, "replaceAfter" | "forgetAfter" | "ephemeral" | "zone" | "backupKeep" | "takeoverAfter">,
-    Pick<SshTransportOptions, "cluster">
+    Pick<SshTransportOptions, "cluster">,
+    Pick<SettingsInput, "backupInterval">
 {
   /** The data directory, which holds the node's keys, identity, log and state. It is created at the first start. */
   readonly dataDir: string

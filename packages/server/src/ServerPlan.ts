@@ -45,6 +45,7 @@ export const settingsOf = (options: ServerOptions, http?: string): SettingsInput
   ...(options.forgetAfter !== undefined && { forgetAfter: options.forgetAfter }),
   ...(options.ephemeral !== undefined && { ephemeral: options.ephemeral }),
   ...(options.zone !== undefined && { zone: options.zone }),
+  ...(options.backupInterval !== undefined && { backupInterval: options.backupInterval }),
   ...(options.backupKeep !== undefined && { backupKeep: options.backupKeep }),
   ...(options.takeoverAfter !== undefined && { takeoverAfter: options.takeoverAfter }),
   ...options.settings,
@@ -103,7 +104,7 @@ export const planNode = Effect.fnUntraced(function*(
   if (conflict !== undefined) return yield* new InvalidRequest({ message: conflict })
   const settings = settingsOf(options)
   yield* checkSettings(settings)
-  const idle = (["backupKeep", "takeoverAfter"] as const).find((name) => settings[name] !== undefined)
+  const idle = (["backupInterval", "backupKeep", "takeoverAfter"] as const).find((name) => settings[name] !== undefined)
   if (idle !== undefined && options.backup === undefined) {
     return yield* new InvalidRequest({ message: `the setting ${idle} needs backup, the URL of a bucket` })
   }

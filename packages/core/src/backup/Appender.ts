@@ -7,19 +7,20 @@
  */
 import { Data, Effect } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
-import type { LogEntry } from "../domain/LogEntry.ts"
-import type { LogIndex } from "../domain/Position.ts"
 import { checksumOf } from "../formats/RecordCodec.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { LogStore } from "../ports/LogStore.ts"
+import type { BucketFailed } from "../ports/ObjectStore.ts"
 import type { Permit } from "../raft/leases/Permit.ts"
-import type { Chain, ChainError } from "./chain/Chain.ts"
-import { objectBytes } from "./chain/Parts.ts"
+import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
-import { Marks, readWallClock } from "./Marks.ts"
-
-/** Another cluster has taken this one's place, or may take it at any moment. */
-export class Replaced extends Data.TaggedError("Replaced")<{ readonly message: string }> {}
+import { listSetbacks } from "./chain/Setbacks.ts"
+import type { Comparison } from "./Comparison.ts"
+import { readLog } from "./LogReading.ts"
+import { Marks } from "./Marks.ts"
+import { MomentClock } from "./MomentClock.ts"
+import { PastReaders } from "./PastReaders.ts"
+import { findReplacement, type Replaced } from "./Replacement.ts"
 
 /** This node is about to learn that it no longer leads. */
 class Outranked extends Data.TaggedError("Outranked")<{ readonly message: string; readonly isTransient: true }> {}
@@ -31,30 +32,25 @@ const leastWeight = 32 * 1024
 /** The share of `takeoverAfter` for which a record permits serving. The rest allows for clocks that differ. */
 const permittedShare = 0.9
 
-/** Null unless the chain says that this cluster must never serve again. */
-export const findReplacement = ({ bucket }: Chain, tail: Link, clusterId: string | null): Replaced | null => {
-  const reason = tail.clusterId === clusterId
-    ? tail.standing === "dead" ? "was declared dead" : null
-    : tail.ancestors.some((id) => id === clusterId)
-    ? `was replaced by cluster ${tail.clusterId}`
-    : null
-  return reason === null ? null : new Replaced({ message: `this cluster ${reason}, as ${bucket.url} says` })
-}
-
 export interface AppenderParts {
   readonly node: RaftNode
   readonly chain: Chain
   readonly logStore: LogStore["Service"]
+  readonly comparison: Comparison
   readonly permit: Permit
   readonly takeoverMs: number | null
 }
 
 export class Appender {
   readonly marks = new Marks()
+  readonly clock: MomentClock
+  readonly pastReaders = new PastReaders()
   /** The last record of the cluster's own chain, as far as this node knows. */
   tail: Link | null = null
   /** When this node's last successful append in `term` began (milliseconds, monotonic). */
   appendedAt = Number.NEGATIVE_INFINITY
+  /** When this node last knew that `tail` was the last record (milliseconds, monotonic). */
+  lookedAt = Number.NEGATIVE_INFINITY
   /** Negative until this node first writes. */
   term = -1
   private isTailSure = false
@@ -62,27 +58,28 @@ export class Appender {
 
   constructor(parts: AppenderParts) {
     this.parts = parts
+    this.clock = new MomentClock(parts.node.clock)
   }
 
-  /** The last entry that no leader can replace. Nothing commits without a sole voter, so its whole log counts. */
-  get horizon(): number {
-    const { commit, durable, ownMembership } = this.parts.node.state
-    return ownMembership.isSoleVoter ? Math.max(commit, durable.index) : commit
+  /** True if only a snapshot can continue the chain, as when the log no longer has the entries that follow it. */
+  hasGap(tail: Link): boolean {
+    return tail.base === null || tail.last.index < this.parts.node.state.log.base.index || this.pastReaders.blocks(tail)
   }
 
-  /** True if the log no longer has the entries that follow the chain. Only a snapshot can continue it. */
-  hasGap({ base, last }: Link): boolean {
-    return base === null || last.index < this.parts.node.state.log.base.index
-  }
+  /** Must precede each use of `clock` that changes the bucket. */
+  readonly alignClock: Effect.Effect<void, BucketFailed> = Effect.suspend(() =>
+    Effect.map(this.clock.align(this.parts.chain.bucket), (ms) => this.marks.shift(ms))
+  )
 
   /** The state as it is now. */
   mark(): Mark {
-    const { clock, state: { machine } } = this.parts.node
-    return { at: readWallClock(clock), index: machine.applied, revision: machine.revision }
+    const { machine } = this.parts.node.state
+    return { at: this.clock.now(), index: machine.applied, revision: machine.revision }
   }
 
   /** This node writes as the leader or the sole voter of this term. Another node may have appended meanwhile. */
   begin(term: number): void {
+    if (term !== this.term) this.parts.chain.refresh()
     this.term = term
     this.appendedAt = Number.NEGATIVE_INFINITY
     this.isTailSure = false
@@ -90,9 +87,9 @@ export class Appender {
 
   /** The record to continue from. It claims an empty bucket. */
   readonly findTail: Effect.Effect<Link, AppendError> = Effect.gen({ self: this }, function*() {
-    const { chain, node: { state }, takeoverMs } = this.parts
+    const { chain, comparison, node: { state }, takeoverMs } = this.parts
     while (!this.isTailSure) {
-      const tail = (yield* chain.readTail) ??
+      const tail = (yield* this.readTail) ??
         (yield* chain.append(headOfEpoch(null, state.clusterId!, takeoverMs, state.machine.revision)))
       if (tail === null) continue
       const replaced = findReplacement(chain, tail, state.clusterId)
@@ -102,40 +99,41 @@ export class Appender {
           "written there: give this cluster a prefix of its own"
         return yield* new ChainUnusable({ message })
       }
+      if (comparison.isPending && state.term === this.term) yield* comparison.check(tail)
       const isClosed = tail.standing !== "open" && !state.ownMembership.isSoleVoter
       if (tail.term > this.term || isClosed) {
         return yield* new Outranked({ message: `a later leader has written to ${chain.bucket.url}`, isTransient: true })
       }
-      yield* this.checkLog(tail)
+      yield* comparison.check(tail)
+      this.pastReaders.noteTail(tail)
       this.take(tail)
     }
     return this.tail!
   })
 
-  private readonly checkLog = Effect.fnUntraced({ self: this }, function*(
-    this: Appender,
-    { last }: Link
-  ): Effect.fn.Return<void, ChainUnusable | StorageFailed> {
-    const isAhead = last.index > this.horizon
-    const [entry] = isAhead || last.checksum === null ? [] : yield* this.readLog(last.index, last.index)
-    if (isAhead || (entry !== undefined && checksumOf(entry.record) !== last.checksum)) {
-      const message = `${this.parts.chain.bucket.url} has writes of this cluster that this node lacks, so nothing is ` +
-        "written there. If its directory is an old copy, restore the backup, or use a new prefix"
-      return yield* new ChainUnusable({ message })
-    }
+  /** The tail in the bucket, or the one that this node knows if the latest records have vanished. */
+  private readonly readTail: Effect.Effect<Link | null, ChainError> = Effect.gen({ self: this }, function*() {
+    const [known, found] = [this.tail, yield* this.parts.chain.readTail]
+    if (known === null || found === null) return found ?? known
+    const isEarlier = found.clusterId === known.clusterId
+      ? found.term <= known.term && found.standing !== "dead"
+      : known.ancestors.includes(found.clusterId)
+    return isEarlier && found.number < known.number ? known : found
   })
 
-  /** Empty if the log has dropped the first of them. */
-  private readLog(first: number, last: number): Effect.Effect<ReadonlyArray<LogEntry>, StorageFailed> {
-    const { logStore, node: { state: { durable, log } } } = this.parts
-    const from = first as LogIndex
-    if (first > last || first <= log.base.index) return Effect.succeed([])
-    const recent = log.slice(from, objectBytes, last - first + 1)
-    if (recent !== undefined) return Effect.succeed(recent)
-    return Effect.map(
-      logStore.read(from, Math.min(last, durable.index) as LogIndex, objectBytes),
-      (entries) => entries[0]?.index === first ? entries : []
-    )
+  /** Lets `findTail` read the chain again. */
+  doubt(): void {
+    this.isTailSure = false
+  }
+
+  /** Notices a record of another writer, such as `distkv recover`. A read costs a twelfth of a list. */
+  lookAfter(tail: Link): Effect.Effect<void, ChainError> {
+    const { chain, node } = this.parts
+    const at = node.state.parts.clock()
+    return Effect.map(chain.bucket.read(recordKey(tail.number + 1)), (next) => {
+      this.lookedAt = at
+      if (next !== null) this.doubt()
+    })
   }
 
   /**
@@ -150,7 +148,9 @@ export class Appender {
   ): Effect.fn.Return<boolean, AppendError> {
     const { chain, node, permit, takeoverMs } = this.parts
     const { state } = node
-    const entries = this.hasGap(tail) ? [] : yield* this.readLog(tail.last.index + 1, target)
+    yield* this.alignClock
+    const read = this.hasGap(tail) ? [] : yield* readLog(this.parts, tail.last.index + 1, target)
+    const entries = this.pastReaders.admit(tail, read)
     const end = entries.at(-1)
     const last = end === undefined ? tail.last : { index: end.index, checksum: checksumOf(end.record) }
     const marks = end === undefined ? [] : this.marks.between(tail.moment, last.index)
@@ -161,6 +161,7 @@ export class Appender {
       standing: "open",
       last,
       marks,
+      ...listSetbacks(tail, marks),
       moment: marks.at(-1) ?? tail.moment,
       reached: Math.max(tail.reached, state.machine.revision),
       weight: tail.weight + Math.max(leastWeight, entries.reduce((sum, { record }) => sum + record.length, 0)),
@@ -178,6 +179,7 @@ export class Appender {
   })
 
   private take(tail: Link): void {
+    this.lookedAt = this.parts.node.state.parts.clock()
     this.tail = tail
     this.isTailSure = true
     this.parts.permit.uploadedIndex = tail.base === null ? 0 : tail.last.index

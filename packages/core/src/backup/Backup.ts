@@ -5,27 +5,33 @@ import { backupSettings, type SettingsInput } from "../DistKvSettings.ts"
 import type { BackupStatus } from "../DistKvStatus.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { Revision } from "../domain/Position.ts"
-import type { MakeBackup } from "../node/BackupHook.ts"
+import type { MakeBackup, NoteFile } from "../node/BackupHook.ts"
 import { outdatedData } from "../node/OutdatedData.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { LogStore } from "../ports/LogStore.ts"
 import type { Bucket } from "../ports/ObjectStore.ts"
 import { Permit } from "../raft/leases/Permit.ts"
 import * as Setting from "../Setting.ts"
-import { Appender, type Replaced } from "./Appender.ts"
+import { Appender } from "./Appender.ts"
 import { Chain } from "./chain/Chain.ts"
 import { withRetries, withTimeLimits } from "./chain/Patience.ts"
 import { closeChain } from "./Closing.ts"
+import { Comparison } from "./Comparison.ts"
 import type { Scratch } from "./Epoch.ts"
 import { watchWithoutLeader } from "./Leaderless.ts"
 import { Leading, type LeadingParts } from "./Leading.ts"
-import { readWallClock } from "./Marks.ts"
+import { isSettledLeader } from "./LogReading.ts"
 import { Problem } from "./Problem.ts"
+import type { Replaced } from "./Replacement.ts"
 import { lookEveryMs } from "./Silence.ts"
+import { describeSilence, StartWaits } from "./StartWaits.ts"
 import { Succession } from "./Succession.ts"
 
 export interface BackupOptions {
   readonly bucket: Bucket
+  /** The option `cluster`. */
+  readonly name: string | null
+  readonly noteFile: NoteFile
   /** Where the chain is replayed before it becomes a node's state. */
   readonly scratch: Scratch
   /** A smaller chain gets no new snapshot. Default: 16 MiB. */
@@ -36,20 +42,25 @@ const requestMs = 10_000
 /** A start waits no longer for the bucket's first answer. */
 const probeMs = 2000
 
+const withoutTakeover = "ephemeral and backup are set without takeoverAfter, so after a crash of most replicas, new " +
+  'ones wait for an operator. Set takeoverAfter to "30s" to let them start by themselves, or to "never" to keep this'
+
 /** A chain for long work, and for commands. */
-export const openChain = (bucket: Bucket): Chain => new Chain(withRetries(withTimeLimits(bucket, requestMs)))
+export const openChain = (bucket: Bucket, name?: string | null): Chain =>
+  new Chain(withRetries(withTimeLimits(bucket, requestMs)), name)
 
 /** A sole ephemeral voter may have sealed the chain, or only just claimed it. It leads only after another record. */
 const reopen = Effect.fnUntraced(function*(
-  { appender, node, permit, problems: { appending } }: LeadingParts
+  { appender, node, patient, permit, problems: { appending } }: LeadingParts
 ): Effect.fn.Return<void, Replaced | StorageFailed> {
   appender.begin(node.state.term)
   const attempt = Effect.flatMap(appender.findTail, (tail) => {
     permit.allowsLease(tail.leaseMs)
     return appender.append(tail, 0)
   })
+  const waits = new StartWaits(node.state.parts.clock)
   while (true) {
-    const result = yield* Effect.result(attempt)
+    const result = yield* Effect.result(waits.during(describeSilence(patient), attempt))
     if (result._tag === "Success" && result.success) break
     if (result._tag === "Success") continue
     const { failure } = result
@@ -58,7 +69,7 @@ const reopen = Effect.fnUntraced(function*(
     yield* Effect.sleep(lookEveryMs)
   }
   yield* appending.clear()
-  permit.mayCampaign = true
+  node.offer({ _tag: "CampaignPermitted", isPermitted: true })
   node.offer({ _tag: "ElectionDue" })
 })
 
@@ -66,10 +77,10 @@ const writeWhileLeading = Effect.fnUntraced(function*(
   parts: LeadingParts
 ): Effect.fn.Return<never, Replaced | StorageFailed> {
   const { node: { state }, permit, problems } = parts
-  const { conditions, log, machine } = state
-  if (!permit.mayCampaign) yield* reopen(parts)
+  const { conditions, ownMembership } = state
+  if (!permit.mayCampaign && ownMembership.isSoleVoter) yield* reopen(parts)
   while (true) {
-    yield* conditions.until(() => state.leadership !== null && log.termAt(machine.applied) === state.term)
+    yield* conditions.until(() => isSettledLeader(parts.node))
     const { leadership } = state
     // The roles must not wait for what follows.
     yield* Effect.yieldNow
@@ -83,14 +94,15 @@ const describe = ({ appender, node, problems }: LeadingParts, others: Problem): 
   const { marks: { oldest }, tail } = appender
   const problem = problems.appending.text ?? problems.keeping.text ?? others.text
   if (node.state.leadership === null) return { ageMs: null, revision: null, problem }
-  const ageMs = oldest === undefined ? 0 : Math.max(0, readWallClock(node.clock) - oldest.at)
+  const ageMs = oldest === undefined ? 0 : Math.max(0, appender.clock.now() - oldest.at)
   return { ageMs, revision: tail?.base == null ? null : tail.moment.revision as Revision, problem }
 }
 
 const readTimes = (input: SettingsInput) =>
   Effect.fromResult(Setting.resolve(backupSettings, input)).pipe(
     Effect.mapError((flaw) => new InvalidRequest({ message: `invalid settings: ${flaw}` })),
-    Effect.map(({ backupKeep, takeoverAfter }) => ({
+    Effect.map(({ backupInterval, backupKeep, takeoverAfter }) => ({
+      intervalMs: Duration.toMillis(backupInterval),
       keepMs: Duration.toMillis(backupKeep),
       takeoverMs: takeoverAfter === null ? null : Math.ceil(Duration.toMillis(takeoverAfter))
     }))
@@ -98,9 +110,13 @@ const readTimes = (input: SettingsInput) =>
 
 /** A new node refuses a bucket that can never work. One with data starts in any case, and reports the problem. */
 const refuseUnusable = (chain: Chain): Effect.Effect<void, InvalidRequest> =>
-  chain.probe.pipe(
+  Effect.andThen(chain.probe, chain.readTail).pipe(
     Effect.timeoutOption(probeMs),
-    Effect.catch(({ isTransient, message }) => isTransient ? Effect.void : new InvalidRequest({ message })),
+    // Founding and appending meet the other errors again, and report them.
+    Effect.catch((error) => {
+      const isLasting = error._tag === "BucketFailed" ? !error.isTransient : error.isOfOtherName === true
+      return isLasting ? new InvalidRequest({ message: error.message }) : Effect.void
+    }),
     Effect.asVoid
   )
 
@@ -112,28 +128,38 @@ const stopNode = (node: RaftNode, error: Replaced | StorageFailed): Effect.Effec
   )
 }
 
-export const backupTo = ({ bucket, leastChainBytes = 16 * 1024 * 1024, scratch }: BackupOptions): MakeBackup =>
+export const backupTo = (
+  { bucket, leastChainBytes = 16 * 1024 * 1024, name, noteFile, scratch }: BackupOptions
+): MakeBackup =>
   Effect.fnUntraced(function*(input) {
     const [logStore, clock, times] = [yield* LogStore, yield* Clock.Clock, yield* readTimes(input)]
     const { takeoverMs } = times
     const isEphemeral = input.ephemeral === true
-    const chain = new Chain(withTimeLimits(bucket, Math.min(requestMs, (takeoverMs ?? Infinity) / 4)))
-    if ((yield* logStore.recover).last === 0) yield* refuseUnusable(chain)
+    const chain = new Chain(withTimeLimits(bucket, Math.min(requestMs, (takeoverMs ?? Infinity) / 4)), name)
+    const [{ identity, last }, note] = [yield* logStore.recover, yield* noteFile.read]
+    if (last === 0) yield* refuseUnusable(chain)
+    if (isEphemeral && input.takeoverAfter == null) yield* Effect.logWarning(withoutTakeover)
     const makeProblem = () => new Problem(() => monotonicMs(clock))
     const [appending, keeping, waiting] = [makeProblem(), makeProblem(), makeProblem()]
     let running: LeadingParts | null = null
     const permit = new Permit(takeoverMs !== null, () => ({ url: bucket.url, ...describe(running!, waiting) }))
     permit.mayCampaign = !isEphemeral
+    permit.awaitsComparison = identity?.clusterId != null
     yield* Effect.addFinalizer(() => running === null ? Effect.void : closeChain(running, isEphemeral))
     const start = Effect.fnUntraced(function*(node: RaftNode) {
       const { conditions, ownMembership } = node.state
-      const common = { ...times, node, chain, patient: openChain(bucket), permit, isEphemeral }
-      const appender = new Appender({ ...common, logStore })
+      const common = { ...times, node, chain, patient: openChain(bucket, name), permit, isEphemeral }
+      const comparison = new Comparison({ ...common, logStore, noteFile }, note, last)
+      const appender = new Appender({ ...common, comparison, logStore })
       const parts = running = { ...common, appender, leastChainBytes, problems: { appending, keeping } }
-      permit.mayCampaign ||= !ownMembership.isSoleVoter
+      if (!ownMembership.isSoleVoter) node.offer({ _tag: "CampaignPermitted", isPermitted: true })
       const run = conditions.until(() => node.state.clusterId !== null).pipe(
         Effect.andThen(Effect.andThen(Effect.yieldNow, waiting.clear())),
-        Effect.andThen(() => Effect.raceFirst(writeWhileLeading(parts), watchWithoutLeader(common, waiting))),
+        Effect.andThen(() =>
+          Effect.all([comparison.run, writeWhileLeading(parts), watchWithoutLeader(common, waiting)], {
+            concurrency: 3
+          })
+        ),
         Effect.catchDefect((cause) =>
           new StorageFailed({ message: `the backup's program failed: ${String(cause)}`, cause })
         ),

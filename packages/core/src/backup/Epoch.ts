@@ -22,7 +22,7 @@ import { SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"
 import { type Base, ChainUnusable, type Head, headOfEpoch, type Link, withBase } from "./chain/Record.ts"
-import { readWallClock } from "./Marks.ts"
+import { readMomentTime } from "./MomentClock.ts"
 import { replay, type ReplayError } from "./Replay.ts"
 import { spanOfAll } from "./Restoring.ts"
 import { awaitLostLeases, countDowntime } from "./Resumption.ts"
@@ -81,7 +81,7 @@ const prepare = Effect.fnUntraced(function*(
     const replayed = yield* replay(patient, spanOfAll(tail, tail.base), yield* scratch)
     yield* countDowntime(replayed, patient, tail)
     if (isLossy) yield* awaitLostLeases(replayed, tail)
-    const nowMs = Math.max(readWallClock(node.clock), tail.moment.at)
+    const nowMs = Math.max(yield* readMomentTime(node.clock, patient.bucket), tail.moment.at)
     const minRevision = isLossy ? aboveLostWrites(tail) : tail.reached + 1
     const beginning = { nowMs, minRevision, chance: yield* drawChance }
     const renewal = new SnapshotRenewal({ ...beginning, clusterId, membership, keepsLeases: true })
@@ -123,13 +123,13 @@ const claim = Effect.fnUntraced(function*({ patient }: EpochParts, head: Head): 
 })
 
 const install = Effect.fnUntraced(function*(
-  { isEphemeral, node, permit }: EpochParts,
+  { isEphemeral, node }: EpochParts,
   incoming: IncomingSnapshot,
   { clusterId }: Head
 ): Effect.fn.Return<void, StorageFailed | ChainUnusable> {
   const { state, stateStore } = node
   if (!isEmpty(node)) return yield* new ChainUnusable({ message: "this node has entered a cluster meanwhile" })
-  permit.mayCampaign = !isEphemeral
+  node.offer({ _tag: "CampaignPermitted", isPermitted: !isEphemeral })
   state.machine.replace()
   const meta = yield* incoming.install
   node.offer({ _tag: "SnapshotInstalled", meta, tables: yield* loadTables(stateStore) })

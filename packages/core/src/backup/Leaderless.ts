@@ -5,10 +5,10 @@
  */
 import { Effect } from "effect"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { findReplacement, Replaced } from "./Appender.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { headAfter } from "./chain/Record.ts"
 import type { Problem } from "./Problem.ts"
+import { findReplacement, Replaced } from "./Replacement.ts"
 import { findTakeoverMs, howToDeclareDead, lookEveryMs, Silence } from "./Silence.ts"
 
 export interface LeaderlessParts {

@@ -7,14 +7,15 @@ import { Duration, Effect, Latch } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { findLongestTtl, type Permit } from "../raft/leases/Permit.ts"
-import type { Appender, AppendError, Replaced } from "./Appender.ts"
+import type { Appender, AppendError } from "./Appender.ts"
 import type { Chain } from "./chain/Chain.ts"
-import { snapshotsPrefix } from "./chain/Parts.ts"
-import { findFloor, prune } from "./chain/Pruning.ts"
-import { type Base, type Head, type Link, withBase } from "./chain/Record.ts"
-import { readWallClock } from "./Marks.ts"
+import { type Head, withBase } from "./chain/Record.ts"
+import { cannotCompare } from "./Comparison.ts"
+import { Keeping } from "./Keeping.ts"
 import type { Problem } from "./Problem.ts"
-import { type Uploaded, uploadSnapshot } from "./SnapshotUpload.ts"
+import type { Replaced } from "./Replacement.ts"
+import { idleLookMs } from "./Silence.ts"
+import type { Uploaded } from "./SnapshotUpload.ts"
 
 export interface LeadingParts {
   readonly node: RaftNode
@@ -25,6 +26,7 @@ export interface LeadingParts {
   readonly problems: { readonly appending: Problem; readonly keeping: Problem }
   readonly takeoverMs: number | null
   readonly keepMs: number
+  readonly intervalMs: number
   /** A smaller chain gets no new snapshot, however small the last one is. */
   readonly leastChainBytes: number
 }
@@ -33,30 +35,29 @@ const markEveryMs = 1000
 const retryMs = { shortest: 250, longest: 5000 }
 /** A permit outlasts the loss of two heartbeats. */
 const heartbeatsPerTakeover = 4
+/** A leader that cannot compare its log with the chain offers its place this often. */
+const offerEveryMs = 10_000
 const leasesEveryMs = 60_000
 const ordinaryLeaseMs = 30_000
-const longestPrunePauseMs = 600_000
 
 export const findLongestLease = ({ state }: RaftNode): number => findLongestTtl(state.machine.leases)
 
 /** Puts a snapshot into the chain if it still belongs there; otherwise the next pruning removes it. */
-export const announce = ({ base, mark }: Uploaded) => (head: Head): Head =>
+const announce = ({ base, mark }: Uploaded) => (head: Head): Head =>
   base.from >= (head.base?.from ?? 0) && base.index >= (head.base?.index ?? 0) ? withBase(head, base, mark) : head
 
 export class Leading {
   private readonly parts: LeadingParts
   private readonly wake = Latch.makeUnsafe(false)
-  private readonly appended = Latch.makeUnsafe(false)
-  /** What the next record is to publish. */
-  private uploaded: Uploaded | null = null
-  private floor: Base | null = null
-  /** The index of the snapshot that is being uploaded. */
-  private uploading: number | null = null
-  private prunedTo = 0
+  private readonly keeping: Keeping
+  /** The entries up to this index are due, and later ones from `dueAt` on (milliseconds, monotonic). */
+  private dueIndex = 0
+  private dueAt = Number.NEGATIVE_INFINITY
   private offeredAt: number
 
   constructor(parts: LeadingParts) {
     this.parts = parts
+    this.keeping = new Keeping(parts, () => this.wake.openUnsafe())
     this.offeredAt = parts.node.state.parts.clock()
   }
 
@@ -65,7 +66,13 @@ export class Leading {
     const { appender, node, permit } = this.parts
     appender.begin(node.state.term)
     permit.shortenLeases(findLongestLease(node))
-    return Effect.raceAllFirst([this.mark(), this.watchLeases(), this.shortenLeases(), this.write(), this.keep()]).pipe(
+    return Effect.raceAllFirst([
+      this.mark(),
+      this.watchLeases(),
+      this.shortenLeases(),
+      this.write(),
+      this.keeping.run()
+    ]).pipe(
       Effect.ensuring(Effect.sync(() => permit.neededAfter = Number.POSITIVE_INFINITY))
     )
   })
@@ -77,7 +84,7 @@ export class Leading {
       appender.marks.add(mark)
       this.wake.openUnsafe()
       const isDemanded = () => this.parts.permit.demandedIndex > mark.index
-      yield* Effect.raceFirst(Effect.sleep(markEveryMs), conditions.until(isDemanded))
+      yield* Effect.raceFirst(Effect.sleep(Math.min(markEveryMs, this.parts.intervalMs)), conditions.until(isDemanded))
       yield* conditions.until(() => machine.applied > mark.index)
     }
   })
@@ -85,9 +92,11 @@ export class Leading {
   private readonly watchLeases = Effect.fnUntraced({ self: this }, function*(this: Leading): Effect.fn.Return<never> {
     const { node: { state: { conditions } }, permit } = this.parts
     while (true) {
-      yield* conditions.until(() => permit.awaitsLongerLeases)
+      const { awaitsLongerLeases, demandedIndex } = permit
       this.wake.openUnsafe()
-      yield* conditions.until(() => !permit.awaitsLongerLeases)
+      yield* conditions.until(() =>
+        permit.awaitsLongerLeases !== awaitsLongerLeases || permit.demandedIndex > demandedIndex
+      )
     }
   })
 
@@ -116,10 +125,12 @@ export class Leading {
       if (stepped._tag === "Success") {
         yield* appending.clear("the backup is being written again")
         pauseMs = retryMs.shortest
-        const needed = this.uploading ?? this.uploaded?.base.index
+        const needed = this.keeping.snapshotIndex
         const { tail } = appender
         permit.neededAfter = (tail === null || appender.hasGap(tail) ? needed : tail.last.index) ?? Infinity
-        const dueInMs = takeoverMs === null ? Infinity : appender.appendedAt + heartbeatMs - node.state.parts.clock()
+        const heartbeatAt = takeoverMs === null ? Infinity : appender.appendedAt + heartbeatMs
+        const entriesAt = (appender.marks.latest?.index ?? 0) > this.dueIndex ? this.dueAt : Infinity
+        const dueInMs = Math.ceil(Math.min(heartbeatAt, entriesAt, this.lookAt) - node.state.parts.clock())
         if (stepped.success === "idle") yield* Effect.timeoutOption(this.wake.await, Duration.millis(dueInMs))
         continue
       }
@@ -129,17 +140,23 @@ export class Leading {
       permit.neededAfter = Number.POSITIVE_INFINITY
       const effect = takeoverMs === null ? "" : ", and with takeoverAfter the store serves only while it can"
       yield* appending.note(`the backup cannot be written${effect}`, failure)
-      this.offerLeadership()
+      this.offerLeadership(failure === cannotCompare)
       yield* Effect.sleep(Math.min(pauseMs, heartbeatMs / 4))
       pauseMs = Math.min(2 * pauseMs, retryMs.longest)
     }
   })
 
-  /** Another voter may reach the bucket. */
-  private offerLeadership(): void {
+  /** When an idle leader looks at the chain (I153). That also wakes `keeping`, which a short `backupKeep` needs sooner. */
+  private get lookAt(): number {
+    return this.parts.appender.lookedAt + Math.min(idleLookMs, Math.max(markEveryMs, this.parts.keepMs / 4))
+  }
+
+  /** Another voter may reach the bucket, or know that its log continues the chain. */
+  private offerLeadership(isInDoubt: boolean): void {
     const { node: { offer, state }, permit, takeoverMs } = this.parts
     const now = state.parts.clock()
-    if (takeoverMs === null || now < permit.endIn(state.term) || now < this.offeredAt + takeoverMs / 2) return
+    const isUnfit = isInDoubt || (takeoverMs !== null && now >= permit.endIn(state.term))
+    if (!isUnfit || now < this.offeredAt + (takeoverMs === null ? offerEveryMs : takeoverMs / 2)) return
     this.offeredAt = now
     const deadline = now + state.parts.electionTimeout
     offer({ _tag: "Administer", command: { _tag: "Transfer", to: null }, deadline, hops: 0, done: () => undefined })
@@ -150,84 +167,31 @@ export class Leading {
     this: Leading,
     heartbeatMs: number
   ): Effect.fn.Return<"idle" | "more", AppendError> {
-    const { appender, node: { state }, permit, takeoverMs } = this.parts
+    const { keeping, parts: { appender, intervalMs, node: { state }, patient, permit, takeoverMs } } = this
     const tail = yield* appender.findTail
-    this.appended.openUnsafe()
-    const { floor, uploaded } = this
+    keeping.wake()
+    const { floor, uploaded } = keeping
+    const now = state.parts.clock()
     const target = appender.marks.latest?.index ?? 0
+    // With a short interval, the marks set the pace.
+    const isUrgent = intervalMs <= markEveryMs || uploaded !== null || permit.demandedIndex > this.dueIndex
+    if (target > this.dueIndex && (isUrgent || now >= this.dueAt)) {
+      ;[this.dueIndex, this.dueAt] = [target, now + intervalMs]
+    }
     const hasGap = appender.hasGap(tail)
     const snapshot = uploaded !== null && (hasGap || tail.last.index >= uploaded.base.index) ? uploaded : null
-    const isDue = snapshot !== null || floor !== null || (!hasGap && target > tail.last.index) ||
-      tail.takeoverMs !== takeoverMs || permit.awaitsLongerLeases ||
-      (takeoverMs !== null && state.parts.clock() >= appender.appendedAt + heartbeatMs)
-    if (!isDue) return "idle"
+    const isDue = snapshot !== null || floor !== null || (!hasGap && this.dueIndex > tail.last.index) ||
+      tail.takeoverMs !== takeoverMs || tail.name !== (patient.name ?? undefined) || permit.awaitsLongerLeases ||
+      (takeoverMs !== null && now >= appender.appendedAt + heartbeatMs)
+    if (!isDue) return now < this.lookAt ? "idle" : yield* Effect.as(appender.lookAfter(tail), "more" as const)
     const publish = (head: Head): Head => {
       const raised = floor !== null && floor.record > (head.floor?.record ?? 0) ? { ...head, floor } : head
-      return snapshot === null ? raised : announce(snapshot)(raised)
+      return snapshot === null || !appender.pastReaders.allows(snapshot.base) ? raised : announce(snapshot)(raised)
     }
     if (yield* appender.append(tail, snapshot === null ? target : 0, publish)) {
-      if (snapshot !== null) this.uploaded = null
-      if (this.floor === floor) this.floor = null
+      if (snapshot !== null) keeping.uploaded = null
+      if (keeping.floor === floor) keeping.floor = null
     }
     return "more"
-  })
-
-  private readonly keep = Effect.fnUntraced({ self: this }, function*(
-    this: Leading
-  ): Effect.fn.Return<never, StorageFailed> {
-    const { appender, keepMs, node: { state }, problems: { keeping } } = this.parts
-    let lookAt = 0
-    while (true) {
-      yield* this.appended.await
-      this.appended.closeUnsafe()
-      const isLookDue = state.parts.clock() >= lookAt
-      const kept = yield* Effect.result(this.keepOnce(appender.tail!, isLookDue))
-      if (kept._tag === "Success") {
-        if (isLookDue) lookAt = state.parts.clock() + Math.min(keepMs / 4, longestPrunePauseMs)
-        yield* keeping.clear()
-        continue
-      }
-      const { failure } = kept
-      if (failure._tag === "StorageFailed") return yield* failure
-      const isTransient = failure._tag !== "BucketFailed" || failure.isTransient
-      yield* keeping.note("the backup's snapshots cannot be added or pruned", { message: failure.message, isTransient })
-      yield* Effect.sleep(retryMs.longest)
-      this.appended.openUnsafe()
-    }
-  })
-
-  private readonly keepOnce = Effect.fnUntraced(
-    { self: this },
-    function*(this: Leading, tail: Link, isLookDue: boolean) {
-      const { appender, keepMs, leastChainBytes, node, patient } = this.parts
-      const { base, floor, weight } = tail
-      const isGone = isLookDue && base !== null &&
-        (yield* patient.bucket.list(snapshotsPrefix + base.folder)).keys.length === 0
-      if (isGone) yield* Effect.logError(`the latest snapshot was deleted from ${patient.bucket.url}: adding another`)
-      const hasOutgrown = weight > Math.max(base?.bytes ?? 0, leastChainBytes)
-      if (this.uploaded === null && (isGone || hasOutgrown || appender.hasGap(tail))) yield* this.upload(tail)
-      if (floor !== null && floor.record > this.prunedTo) {
-        yield* prune(patient, floor)
-        this.prunedTo = floor.record
-      }
-      if (!isLookDue) return
-      this.floor = yield* findFloor(patient, tail, readWallClock(node.clock) - keepMs)
-      this.wake.openUnsafe()
-    }
-  )
-
-  private readonly upload = Effect.fnUntraced({ self: this }, function*(this: Leading, tail: Link) {
-    const { node, patient, permit } = this.parts
-    const { machine } = node.state
-    const wanted = Math.max(machine.applied, tail.last.index)
-    while (machine.checkpointed < wanted) {
-      node.checkpointer.soon()
-      yield* Effect.sleep(50)
-    }
-    this.uploaded = yield* uploadSnapshot(node, patient, tail, (index) => {
-      this.uploading = index
-      permit.neededAfter = Math.min(permit.neededAfter, index)
-    }).pipe(Effect.ensuring(Effect.sync(() => this.uploading = null)))
-    this.wake.openUnsafe()
   })
 }

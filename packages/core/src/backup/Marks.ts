@@ -3,6 +3,7 @@
  */
 import type { Clock } from "effect"
 import type { Mark } from "./chain/Record.ts"
+import { leastSetbackMs } from "./chain/Setbacks.ts"
 
 /** The time by which people name a moment to restore. No deadline depends on it. */
 export const readWallClock = (clock: Clock.Clock): number => Math.ceil(clock.currentTimeMillisUnsafe())
@@ -26,11 +27,16 @@ export class Marks {
     this.waiting.push(mark)
   }
 
-  /** The marks after `moment`, up to an entry. A clock that was set back does not let their times fall. */
+  /** The marks after `moment`, up to an entry. Only the first may have a lower time than the one before it. */
   between(moment: Mark, index: number): ReadonlyArray<Mark> {
-    let { at } = moment
-    return this.waiting.filter((mark) => mark.index > moment.index && mark.index <= index)
-      .map((mark) => ({ ...mark, at: at = Math.max(at, mark.at) }))
+    const marks = this.waiting.filter((mark) => mark.index > moment.index && mark.index <= index)
+    let at = (marks[0]?.at ?? 0) < moment.at - leastSetbackMs ? 0 : moment.at
+    return marks.map((mark) => ({ ...mark, at: at = Math.max(at, mark.at) }))
+  }
+
+  /** The clock that made the marks was wrong by this much. */
+  shift(ms: number): void {
+    if (ms !== 0) this.waiting = this.waiting.map((mark) => ({ ...mark, at: Math.max(0, mark.at + ms) }))
   }
 
   dropUpTo(index: number): void {

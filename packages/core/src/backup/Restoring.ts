@@ -1,10 +1,13 @@
 /** Finds a moment in the chain, and restores or checks it, for commands that run no node. */
-import { DateTime, Effect, type Scope, Stream } from "effect"
+import { Clock, DateTime, Effect, type Scope, Stream } from "effect"
+import type { SnapshotHeader } from "../domain/Snapshot.ts"
 import type { StateStore } from "../ports/StateStore.ts"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { readParts } from "./chain/Parts.ts"
 import { firstKept } from "./chain/Pruning.ts"
 import { type Base, ChainUnusable, headAfter, type Link, type Mark } from "./chain/Record.ts"
+import { findAmbiguity, findFirstRecord } from "./chain/Setbacks.ts"
+import { readWallClock } from "./Marks.ts"
 import { readRecords, replay, type ReplayError, type Span } from "./Replay.ts"
 import { streamSnapshot } from "./SnapshotUpload.ts"
 
@@ -16,7 +19,10 @@ export interface Moment {
 
 const timeText = (at: number): string => DateTime.formatIso(DateTime.makeUnsafe(at))
 
-const withData = (chain: Chain, tail: Link | null): Effect.Effect<Link & { readonly floor: Base }, ChainUnusable> =>
+export const withData = (
+  chain: Chain,
+  tail: Link | null
+): Effect.Effect<Link & { readonly floor: Base }, ChainUnusable> =>
   tail?.floor == null
     ? new ChainUnusable({ message: `${chain.bucket.url} holds no backup: check the URL and its prefix` })
     : Effect.succeed({ ...tail, floor: tail.floor })
@@ -40,8 +46,20 @@ const findSpan = Effect.fnUntraced(function*(
   // Damage after the moment does not matter.
   const last = yield* chain.findLast()
   const tail = yield* withData(chain, last === 0 ? null : yield* chain.findSound(last, 1))
+  const setback = at === undefined ? undefined : findAmbiguity(tail, at, readWallClock(yield* Clock.Clock))
+  if (setback !== undefined) {
+    const message =
+      `${chain.bucket.url} has that time twice, because a clock went back from ${timeText(setback.from)} ` +
+      `to ${timeText(setback.to)} after revision ${setback.revision}: use --at-revision, or a time outside of these`
+    return yield* new ChainUnusable({ message })
+  }
+  const first = at === undefined ? 0 : findFirstRecord(tail, at)
   const isReached = (mark: Mark): boolean => at === undefined ? mark.revision <= revision! : mark.at <= at
-  const link = yield* chain.search(tail.floor.record, tail.number, ({ moment }) => isReached(moment))
+  const link = yield* chain.search(
+    tail.floor.record,
+    tail.number,
+    ({ moment, number }) => number < first || isReached(moment)
+  )
   if (link?.base == null) {
     const { moment } = (yield* chain.read(tail.floor.record)).link
     const message = `${chain.bucket.url} does not reach back that far: the oldest moment that it keeps is ` +
@@ -72,6 +90,7 @@ const isPruned = (chain: Chain, base: Base): Effect.Effect<boolean> =>
 export interface Restored {
   /** The bytes of a backup file with that state. */
   readonly pieces: Stream.Stream<Uint8Array, ReplayError>
+  readonly header: SnapshotHeader
   readonly revision: number
   readonly at: number | null
   /** The highest revision that the cluster is known to have had. */
@@ -99,7 +118,14 @@ export const restoreMoment = Effect.fnUntraced(function*(
     return yield* new ChainUnusable({ message })
   }
   const tail = yield* chain.findSound(yield* chain.findLast(), 1)
-  return { pieces: streamSnapshot(yield* replayed.snapshot), revision, at: span.at, reached: tail?.reached ?? revision }
+  const snapshot = yield* replayed.snapshot
+  return {
+    pieces: streamSnapshot(snapshot),
+    header: snapshot.header,
+    revision,
+    at: span.at,
+    reached: tail?.reached ?? revision
+  }
 })
 
 export interface ChainReport {
@@ -154,7 +180,8 @@ export const declareDead = Effect.fnUntraced(function*(chain: Chain): Effect.fn.
   const first = yield* chain.readTail
   if (first === null) return yield* withData(chain, null)
   if (first.standing !== "open") return first
-  const tail = (yield* chain.append({ ...headAfter(first), standing: "dead" })) ?? (yield* chain.readTail)
+  const tail = (yield* chain.append({ ...headAfter(first), standing: "dead", mayStillServe: true })) ??
+    (yield* chain.readTail)
   if (tail?.clusterId === first.clusterId && tail.standing === "dead") return tail
   if (tail?.ancestors.includes(first.clusterId) === true) return first
   return yield* new ChainUnusable({

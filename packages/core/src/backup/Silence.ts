@@ -8,6 +8,8 @@ import type { Link } from "./chain/Record.ts"
 
 /** How often a waiting node reads the chain, in milliseconds. */
 export const lookEveryMs = 500
+/** A leader that has nothing to append looks this often whether another has. */
+export const idleLookMs = 5000
 const longestStepMs = 3000
 
 export class Silence {
@@ -27,5 +29,6 @@ export class Silence {
 export const findTakeoverMs = (tail: Link, ownMs: number | null): number | null =>
   ownMs === null || tail.takeoverMs === null ? null : Math.max(ownMs, tail.takeoverMs)
 
-export const howToDeclareDead = (url: string): string =>
-  `If it is gone for good, run: distkv recover ${url} --force-new-cluster`
+export const describeRecovery = (url: string): string => `run: distkv recover ${url} --force-new-cluster`
+
+export const howToDeclareDead = (url: string): string => `If it is gone for good, ${describeRecovery(url)}`

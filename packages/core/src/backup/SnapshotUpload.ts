@@ -4,10 +4,10 @@ import type { StorageFailed } from "../DistKvError.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { BucketFailed } from "../ports/ObjectStore.ts"
 import { SnapshotUnwritten, type StoredSnapshot } from "../ports/StateStore.ts"
+import type { Appender } from "./Appender.ts"
 import type { Chain } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"
 import type { Base, Link, Mark } from "./chain/Record.ts"
-import { readWallClock } from "./Marks.ts"
 
 const pieceBytes = 256 * 1024
 
@@ -17,6 +17,12 @@ export const streamSnapshot = ({ id, read }: StoredSnapshot): Stream.Stream<Uint
       ? Effect.succeed(undefined)
       : Effect.map(read(offset, pieceBytes), (bytes) => [bytes, offset + bytes.length] as const))
 
+interface UploadParts {
+  readonly node: RaftNode
+  readonly appender: Appender
+  readonly patient: Chain
+}
+
 /** A snapshot that is in the bucket, and that no record names yet. */
 export interface Uploaded {
   readonly base: Omit<Base, "record">
@@ -24,22 +30,25 @@ export interface Uploaded {
 }
 
 /**
- * The last checkpoint must include all that `tail` has. The snapshot has the history too, because the outcome of later
- * entries can depend on it. `opened` gets its last index.
+ * The last checkpoint must include all that `tail` has. `opened` gets its last index.
  */
 export const uploadSnapshot = Effect.fnUntraced(function*(
-  { clock, state, stateStore }: RaftNode,
-  chain: Chain,
+  { appender, node: { state, stateStore }, patient: chain }: UploadParts,
   tail: Link,
   opened: (index: number) => void = () => undefined
 ): Effect.fn.Return<Uploaded, BucketFailed | SnapshotUnwritten | StorageFailed> {
   opened(state.machine.checkpointed)
-  const at = readWallClock(clock)
+  yield* appender.alignClock
+  const at = appender.clock.now()
+  const content = appender.pastReaders.chooseContent(tail, state.machine.membership)
   return yield* Effect.scoped(Effect.gen(function*() {
-    const snapshot = yield* stateStore.snapshot(state.clusterId)
+    const snapshot = yield* stateStore.snapshot(state.clusterId, content)
     if (snapshot === null) return yield* new SnapshotUnwritten({ message: "the node has no checkpoint yet" })
     const { last: { index }, revision } = snapshot.header
     const parts = yield* uploadParts(chain, tail.number + 1, streamSnapshot(snapshot))
-    return { base: { ...parts, index }, mark: { at, index, revision } }
+    return {
+      base: { ...parts, index, ...(content === "present" && { historyFrom: revision }) },
+      mark: { at, index, revision }
+    }
   }))
 })

@@ -16,11 +16,17 @@ import type { Chain, ChainError } from "./chain/Chain.ts"
 import { headOfEpoch, type Link } from "./chain/Record.ts"
 import { aboveLostWrites, beginEpoch, type EpochParts, hasMoved, isEmpty, soleMembership } from "./Epoch.ts"
 import { Problem } from "./Problem.ts"
-import { findTakeoverMs, howToDeclareDead, lookEveryMs, Silence } from "./Silence.ts"
+import { findTakeoverMs, howToDeclareDead, idleLookMs, lookEveryMs, Silence } from "./Silence.ts"
+import { describeSilence, StartWaits } from "./StartWaits.ts"
 
 /** In election timeouts: the time for a restored cluster to begin, and for the first replica to restore. */
 const yieldsFor = { claim: 5, first: 30 }
 const afterFailureMs = 2000
+/** By this time, a leader that reaches the bucket has seen that it was declared dead (I153). */
+const noticeMs = idleLookMs + 1000
+
+const withoutPeers = "this node has no peers, so it is not ready before its predecessor has stopped. If the platform " +
+  "waits for it first, give both peers and a secret: they then hand over"
 
 interface Finding {
   readonly tail: Link | null
@@ -33,6 +39,7 @@ export class Succession implements BucketFounder {
   private readonly chain: Chain
   private readonly problem: Problem
   private readonly failures: Problem
+  private readonly waits: StartWaits
   private readonly silence = new Silence()
   private silentMs = 0
   private last: { readonly verdict: Verdict; readonly until: number } | null = null
@@ -44,6 +51,7 @@ export class Succession implements BucketFounder {
     this.parts = parts
     this.chain = chain
     this.problem = problem
+    this.waits = new StartWaits(parts.node.state.parts.clock)
     this.failures = new Problem(parts.node.state.parts.clock)
   }
 
@@ -66,6 +74,9 @@ export class Succession implements BucketFounder {
   private findObstacle(tail: Link): string | null {
     const { node, takeoverMs } = this.parts
     const { url } = this.chain.bucket
+    if (tail.mayStillServe === true && tail.base !== null && this.silentMs < noticeMs) {
+      return `the cluster of ${url} was declared dead, and gets ${noticeMs / 1000} s to notice that`
+    }
     if (tail.standing === "sealed" || tail.standing === "dead" || this.isOwnClaim(tail)) return null
     const isQuiet = this.silentMs >= yieldsFor.claim * node.state.parts.electionTimeout
     if (tail.standing === "claimed") return isQuiet ? null : `another replica has just restored ${url}`
@@ -98,9 +109,11 @@ export class Succession implements BucketFounder {
     isFirst: boolean
   ) {
     const { clock, electionTimeout } = this.parts.node.state.parts
-    const { obstacle, tail } = yield* this.look
+    const { obstacle, tail } = yield* this.waits.during(describeSilence(this.chain), this.look)
     this.freeSince = obstacle === null ? this.freeSince ?? clock() : null
-    if (tail?.base == null || this.freeSince === null) return { mayFound: tail?.base == null, waiting: obstacle }
+    const needsPeers = obstacle !== null && expect === null && tail?.standing === "open"
+    const waiting = needsPeers ? `${withoutPeers}. The ${obstacle}` : obstacle
+    if (tail?.base == null || this.freeSince === null) return { mayFound: tail?.base == null, waiting }
     const restoring = `the backup in ${this.chain.bucket.url} is being restored`
     if (isFirst || clock() >= this.freeSince + yieldsFor.first * electionTimeout) {
       const isLossy = tail.standing === "dead" || (tail.standing === "open" && !this.isOwnClaim(tail))
@@ -108,7 +121,8 @@ export class Succession implements BucketFounder {
       // The replica's own round reports only after the restore, which may take minutes.
       if (replica !== null) replica.report = { ...replica.report, waiting: restoring }
       this.problem.text = restoring
-      yield* beginEpoch(this.parts, { tail: { ...tail, base: tail.base }, expect, isLossy })
+      const epoch = beginEpoch(this.parts, { tail: { ...tail, base: tail.base }, expect, isLossy })
+      yield* this.waits.during(`${restoring}; its snapshot has ${Math.ceil(tail.base.bytes / 2 ** 20)} MiB`, epoch)
     }
     return { mayFound: false, waiting: restoring }
   })
@@ -152,7 +166,7 @@ export class Succession implements BucketFounder {
   readonly bootstrap: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const { node } = this.parts
     while (isEmpty(node)) {
-      const { mayFound } = yield* this.consult(null, true)
+      const { mayFound, waiting } = yield* this.consult(null, true)
       // Only the first cluster of a bucket begins at revision 1.
       const origin = this.leastOrigin === 0 ? 0 : yield* chooseOrigin(this.leastOrigin)
       const membership = { ...soleMembership(node, null), ...(origin !== 0 && { origin }) }
@@ -164,8 +178,10 @@ export class Succession implements BucketFounder {
         const founding = stamp(encodeCommand({ _tag: "Configure", membership }), 1 as Term, 1 as LogIndex)
         return node.offer({ _tag: "Enter", clusterId, founding })
       }
-      if (mayFound) this.problem.text = refusal
+      if (mayFound) this.problem.text = waiting ?? refusal
       yield* Effect.sleep(lookEveryMs)
+      // A replica with peers logs its report instead.
+      if (isEmpty(node)) yield* this.waits.warn(waiting ?? refusal)
     }
   })
 }

@@ -1,6 +1,6 @@
 /** What a node knows of its continuous backup. The code is in `backup/`, which only a node with a bucket loads. */
 import { Context, type Effect, type Scope } from "effect"
-import type { StartError } from "../DistKvError.ts"
+import type { StartError, StorageFailed } from "../DistKvError.ts"
 import type { SettingsInput } from "../DistKvSettings.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import type { LogStore } from "../ports/LogStore.ts"
@@ -31,6 +31,12 @@ export interface BucketFounder {
   readonly claim: (clusterId: ClusterId, origin?: number) => Effect.Effect<void, string>
   /** Creates a cluster of one, or restores it. */
   readonly bootstrap: Effect.Effect<void>
+}
+
+/** A short text that the backup keeps durably beside the node's data. Null stands for no file. */
+export interface NoteFile {
+  readonly read: Effect.Effect<string | null, StorageFailed>
+  readonly write: (text: string | null) => Effect.Effect<void, StorageFailed>
 }
 
 export interface Backup {

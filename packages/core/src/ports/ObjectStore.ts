@@ -42,6 +42,8 @@ export interface Bucket {
   readonly list: (prefix: string, after?: string) => Effect.Effect<KeyPage, BucketFailed>
   /** Succeeds for a key that does not exist. */
   readonly remove: (key: string) => Effect.Effect<void, BucketFailed>
+  /** The bucket's own time in milliseconds since 1970, perhaps rounded down to seconds; null if it does not tell. */
+  readonly now: () => Effect.Effect<number | null, BucketFailed>
 }
 
 export class ObjectStore extends Context.Service<ObjectStore, Bucket>()("@distkv/core/ObjectStore") {}

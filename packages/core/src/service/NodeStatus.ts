@@ -27,7 +27,7 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
       ? now < (parts.permit?.endIn(node.term) ?? Number.POSITIVE_INFINITY)
       : node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout,
     applied: node.receiving.progress === null && node.receiving.room.discardedFor === null &&
-      backlog.isWithin(parts.electionTimeout, commit, applied, now),
+      parts.permit?.awaitsComparison !== true && backlog.isWithin(parts.electionTimeout, commit, applied, now),
     storage: !failed && !node.diskSpace.isFull,
     open: !closing,
     member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id),

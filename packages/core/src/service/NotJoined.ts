@@ -3,9 +3,11 @@ import { NoLeader } from "../DistKvError.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 
 /** What a replica waits for, or else the command that adds this node to a cluster. */
-export const awaitsJoin = ({ address, id, parts: { publicKey }, replica }: NodeState): string =>
+export const awaitsJoin = ({ address, id, parts: { permit, publicKey }, replica }: NodeState): string =>
   replica !== null && replica.peers.length > 0
     ? `${id} does not belong to a cluster yet: ${replica.report.waiting ?? "it is looking for other replicas"}`
+    : permit?.readStatus().problem != null
+    ? `${id} does not belong to a cluster yet: ${permit.readStatus().problem}`
     : `${id} does not belong to a cluster yet. Start it with peers and a secret (DISTKV_PEERS, DISTKV_SECRET). ` +
       "To add it to a cluster made by hand, run this command on the machine of a member (or add --endpoint URL): " +
       `distkv member add ${id} --address ${address} --public-key '${publicKey}'`

@@ -4,20 +4,12 @@ import { recordKey } from "../../src/backup/chain/Chain.ts"
 import { BucketFailed } from "../../src/ports/ObjectStore.ts"
 import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
 import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { backedUp, backupOf, keysOf, leaderOf, restoredKeys, wallClock, write } from "./worlds.ts"
+import { backedUp, backupOf, keysOf, leaderOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
 
 const persistent = { ephemeral: false }
 
-/** Writes one key a second. */
-const writeFor = (world: BucketWorld, seconds: number, prefix = "k"): void => {
-  for (let i = 0; i < seconds; i++) {
-    write(world, `${prefix}${String(i).padStart(3, "0")}`)
-    world.replicas.run(1050)
-  }
-}
-
 describe("the leader", () => {
-  it("appends a write within a second, and then nothing while the cluster is idle", () => {
+  it("appends a write within a second, and then only reads while the cluster is idle", () => {
     const world = backedUp(persistent)
     const revision = write(world, "b")
     world.replicas.run(1200)
@@ -25,7 +17,8 @@ describe("the leader", () => {
     assert.strictEqual(backupOf(world).revision, revision)
     const calls = { ...world.bucket.calls }
     world.replicas.run(90 * T)
-    assert.deepStrictEqual(world.bucket.calls, calls)
+    assert.deepStrictEqual(world.bucket.calls, { ...calls, read: world.bucket.calls.read })
+    assert.closeTo(world.bucket.calls.read - calls.read, 18, 1)
     assert.deepStrictEqual(restoredKeys(world), ["a", "b"])
   })
 
@@ -80,7 +73,8 @@ describe("the leader", () => {
     const at = wallClock(world)
     writeFor(world, 17, "later")
     assert.isBelow(world.bucket.keys("chain/").length, 50)
-    assert.isBelow(world.bucket.keys("snapshots/").length, 5)
+    // One for each quarter of backupKeep, and the one on which the oldest moment builds.
+    assert.isAtMost(world.bucket.keys("snapshots/").length, 6)
     assert.strictEqual(restoredKeys(world, { at }).at(-1), "k042")
     assert.throws(() => world.restore({ at: early }), /does not reach back that far/)
   })

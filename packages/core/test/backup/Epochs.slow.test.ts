@@ -118,8 +118,11 @@ describe("empty replicas", () => {
     const { network } = world.replicas
     network.dropsMeeting = (_from, _to, text) => text.includes('"Founded"')
     world.add(6)
+    // The founder may be a voter, and must not enter its cluster before it is paused.
+    world.bucket.script = ({ key, kind }) =>
+      kind === "create" && key !== "probe" ? { arrivalsMs: [1], end: { _tag: "Reply", to: 0, ms: T } } : undefined
     world.replicas.until("a claim", () => world.tail !== undefined, 30 * T)
-    world.replicas.run(2 * T)
+    world.bucket.script = () => undefined
     const voters = world.replicas.all[0]!.disk.identity!.pledge!.accepted!.membership.members.map(({ id }) => id)
     world.hidden = new Set(voters)
     for (const id of voters) world.replicas.node(id).pause()

@@ -35,3 +35,14 @@ export const wallClock = ({ replicas }: BucketWorld): number => replicas.world.r
 
 export const isServed = ({ replicas }: BucketWorld, ...call: Parameters<BucketWorld["replicas"]["exit"]>): boolean =>
   Exit.isSuccess(replicas.exit(...call))
+
+/** The warnings and errors of all replicas. */
+export const logOf = ({ replicas }: BucketWorld): string => replicas.logged.join("\n")
+
+/** Writes one key a second. */
+export const writeFor = (world: BucketWorld, seconds: number, prefix = "k"): void => {
+  for (let i = 0; i < seconds; i++) {
+    write(world, `${prefix}${String(i).padStart(3, "0")}`)
+    world.replicas.run(1050)
+  }
+}

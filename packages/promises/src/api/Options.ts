@@ -177,11 +177,13 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly backup?: string | BucketOptions | undefined
   /** Every moment of this long a past can be restored from the bucket. Default: 7 days. */
   readonly backupKeep?: Duration | undefined
+  /** The latest writes are uploaded this often. A longer time costs less, and a crash loses more. Default: 1 s. */
+  readonly backupInterval?: Duration | undefined
   /**
    * Empty replicas restore the backup once its cluster has written nothing there for this long. The cluster then stops
-   * serving while it cannot reach the bucket. Default: they wait for an operator.
+   * serving while it cannot reach the bucket. With `"never"`, they wait for an operator. Default: never.
    */
-  readonly takeoverAfter?: Duration | undefined
+  readonly takeoverAfter?: Duration | "never" | undefined
   /** Without a secret: accept only the keys in `authorized.keys` (`file`, the default), or also those of members. */
   readonly trust?: "file" | "members" | undefined
   /** Accept only deletes when less disk space than this is free, in bytes. Default: 256 MiB. */

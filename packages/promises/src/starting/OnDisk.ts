@@ -46,6 +46,7 @@ const nodeNames: Names<NodeOptions> = {
   zone: true,
   cluster: true,
   backup: true,
+  backupInterval: true,
   backupKeep: true,
   takeoverAfter: true,
   trust: true,

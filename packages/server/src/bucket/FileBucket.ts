@@ -95,21 +95,13 @@ class Folder {
     return bytes
   }
 
-  /** A new file shows the time of the file server, which may not be this machine's. */
   async age(key: string): Promise<number | null> {
     await this.check()
     const found = await unless(["ENOENT"], fileSystem.stat(join(this.root, key)))
     if (found === null) return null
-    const temporary = join(this.root, pendingFolder, randomBytes(12).toString("hex"))
-    await unless(["EEXIST"], fileSystem.mkdir(dirname(temporary), { mode: 0o700 }))
-    try {
-      await writeDurably(temporary, new Uint8Array(1))
-      // Some file systems keep only whole seconds.
-      const grainMs = found.mtimeMs % 1000 === 0 ? 2000 : 20
-      return Math.max(0, (await fileSystem.stat(temporary)).mtimeMs - found.mtimeMs - grainMs)
-    } finally {
-      await fileSystem.rm(temporary, { force: true })
-    }
+    // Some file systems keep only whole seconds.
+    const grainMs = found.mtimeMs % 1000 === 0 ? 2000 : 20
+    return Math.max(0, await this.now() - found.mtimeMs - grainMs)
   }
 
   async list(prefix: string, after: string): Promise<KeyPage> {
@@ -117,6 +109,19 @@ class Folder {
     await this.collect("", prefix, after, keys)
     await this.check()
     return { keys: keys.slice(0, pageKeys), more: keys.length > pageKeys }
+  }
+
+  /** A new file shows the time of the file server, which may not be this machine's. */
+  async now(): Promise<number> {
+    await this.check()
+    const temporary = join(this.root, pendingFolder, randomBytes(12).toString("hex"))
+    await unless(["EEXIST"], fileSystem.mkdir(dirname(temporary), { mode: 0o700 }))
+    try {
+      await writeDurably(temporary, new Uint8Array(1))
+      return (await fileSystem.stat(temporary)).mtimeMs
+    } finally {
+      await fileSystem.rm(temporary, { force: true })
+    }
   }
 
   async remove(key: string): Promise<void> {
@@ -191,6 +196,7 @@ export const fileBucket = (url: string, root: string): Bucket => {
     read: (key) => onKey("read", key, () => folder.read(key)),
     age: (key) => onKey("find the age of", key, () => folder.age(key)),
     list: (prefix, after = "") => attempt("list keys", () => folder.list(prefix, after)),
-    remove: (key) => onKey("remove", key, () => folder.remove(key))
+    remove: (key) => onKey("remove", key, () => folder.remove(key)),
+    now: () => attempt("create a file", () => folder.now())
   }
 }

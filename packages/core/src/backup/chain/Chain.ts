@@ -5,6 +5,9 @@
  * Invariant: `append` succeeds only for a record that follows the one that was last. A paused writer, or a late
  * request, can create a number again after it was pruned. The last record is never pruned, so such a writer finds a
  * higher number. Readers begin at the floor that the last record names, and never see what it wrote.
+ *
+ * Invariant (I150): a node gets no tail of a chain that has another name than its own, so it neither restores nor
+ * continues nor ends that chain.
  */
 import { Effect } from "effect"
 import { getU32 } from "../../domain/Bytes.ts"
@@ -27,11 +30,17 @@ export const numberOf = (key: string): number | null =>
 
 export class Chain {
   readonly bucket: Bucket
+  /** The node's option `cluster`, or null. It is undefined for commands, which work on a chain of any name. */
+  readonly name: string | null | undefined
+  /** The number of answered lists. It tells a long search from a bucket that is away. */
+  listCount = 0
   /** The last record that was seen. */
   private known: Link | null = null
+  private isKnownStale = false
   private isProbed = false
 
-  constructor(bucket: Bucket) {
+  constructor(bucket: Bucket, name?: string | null) {
+    this.name = name
     this.bucket = bucket
   }
 
@@ -58,6 +67,7 @@ export class Chain {
     let [last, leap] = [known, 0]
     while (true) {
       const { keys, more } = yield* this.bucket.list(recordsPrefix, recordKey(last + leap))
+      this.listCount++
       const key = keys.at(-1)
       if (key === undefined) {
         if (leap === 0) return last
@@ -79,9 +89,20 @@ export class Chain {
     const before = Math.max(0, (known?.number ?? 0) - 1)
     let number = yield* this.findLast(before)
     if (number === before && before > 0) number = yield* this.findLast()
-    if (number !== known?.number) this.known = number === 0 ? null : (yield* this.read(number)).link
-    return this.known
+    const isKnown = number === known?.number && !this.isKnownStale
+    const tail = this.known = isKnown ? known : number === 0 ? null : (yield* this.read(number)).link
+    this.isKnownStale = false
+    if (tail?.name === undefined || this.name === undefined || tail.name === this.name) return tail
+    const own = this.name === null ? "has no name" : `is named ${JSON.stringify(this.name)}`
+    const message = `${this.bucket.url} holds the backup of the cluster named ${JSON.stringify(tail.name)}, but this ` +
+      `one ${own}: give it a prefix of its own, or correct its option cluster`
+    return yield* new ChainUnusable({ message, isOfOtherName: true })
   })
+
+  /** Lets `readTail` read the last record again. If that has vanished, another writer may have used its number. */
+  refresh(): void {
+    this.isKnownStale = true
+  }
 
   /**
    * Returns the new last record, or null if another one is last. After null or a failure, the record may be in the
@@ -89,17 +110,18 @@ export class Chain {
    */
   readonly append = Effect.fnUntraced({ self: this }, function*(
     this: Chain,
-    head: Head,
+    given: Head,
     entries: ReadonlyArray<LogEntry> = []
   ): Effect.fn.Return<Link | null, ChainError> {
     yield* this.probe
+    const head = this.name == null ? given : { ...given, name: this.name }
     const bytes = encodeRecord(head, entries)
     if (!(yield* this.bucket.create(recordKey(head.number), bytes))) return null
     if ((yield* this.findLast(head.number)) !== head.number) return null
     return this.known = { ...head, checksum: getU32(bytes, 0) }
   })
 
-  /** Fails if the server overwrites objects, so that two writers could both win. */
+  /** Fails if the server overwrites objects, so that two writers could both win, or does not let them be read. */
   readonly probe: Effect.Effect<void, BucketFailed> = Effect.gen({ self: this }, function*() {
     if (this.isProbed) return
     const create = this.bucket.create("probe", new TextEncoder().encode("distkv checks conditional writes here\n"))
@@ -109,6 +131,11 @@ export class Chain {
           "other's backup: use one with conditional writes, such as S3, MinIO or SeaweedFS",
         isTransient: false
       })
+    }
+    if ((yield* this.bucket.read("probe")) === null) {
+      const message =
+        `${this.bucket.url} does not return an object that was just written: allow reading below the prefix`
+      return yield* new BucketFailed({ message, isTransient: false })
     }
     this.isProbed = true
   })

@@ -19,7 +19,8 @@ const partBytes = 1024 * 1024
 /** So many requests of one transfer are in flight. */
 export const concurrency = 3
 
-const partKey = (folder: string, part: number): string => `${snapshotsPrefix}${folder}/${String(part).padStart(8, "0")}`
+export const partKey = (folder: string, part: number): string =>
+  `${snapshotsPrefix}${folder}/${String(part).padStart(8, "0")}`
 
 /** Each part begins with the CRC-32 of its other bytes. */
 const checksumBytes = 4

@@ -29,8 +29,16 @@ export const withTimeLimits = (bucket: Bucket, shortestMs: number): Bucket => {
       return result
     })
   }
-  const { age, create, list, read, remove, url } = bucket
-  return { url, age: limit(age), create: limit(create), read: limit(read), list: limit(list), remove: limit(remove) }
+  const { age, create, list, now, read, remove, url } = bucket
+  return {
+    url,
+    age: limit(age),
+    create: limit(create),
+    read: limit(read),
+    list: limit(list),
+    remove: limit(remove),
+    now: limit(now)
+  }
 }
 
 const retry = <A>(request: Effect.Effect<A, BucketFailed>): Effect.Effect<A, BucketFailed> =>
@@ -43,5 +51,6 @@ export const withRetries = (bucket: Bucket): Bucket => ({
   age: (key) => retry(bucket.age(key)),
   read: (key) => retry(bucket.read(key)),
   list: (prefix, after) => retry(bucket.list(prefix, after)),
-  remove: (key) => retry(bucket.remove(key))
+  remove: (key) => retry(bucket.remove(key)),
+  now: () => retry(bucket.now())
 })

@@ -9,16 +9,26 @@ import type { BucketFailed } from "../../ports/ObjectStore.ts"
 import { type Chain, padded, recordKey, recordsPrefix } from "./Chain.ts"
 import { concurrency, snapshotsPrefix } from "./Parts.ts"
 import type { Base, Link } from "./Record.ts"
+import { findAmbiguity, findFirstRecord } from "./Setbacks.ts"
 
 /** The first record that is kept for a floor. */
 export const firstKept = ({ from, record }: Base): number => Math.min(from, record)
 
-/** The snapshot on which the state at `oldestAt` builds, if that is above the floor. */
-export const findFloor = (chain: Chain, tail: Link, oldestAt: number): Effect.Effect<Base | null, BucketFailed> => {
+/** The snapshot on which the state of `keepMs` ago builds, if that is above the floor. */
+export const findFloor = (
+  chain: Chain,
+  tail: Link,
+  now: number,
+  keepMs: number
+): Effect.Effect<Base | null, BucketFailed> => {
   const { floor } = tail
   if (floor === null || floor.record === tail.base?.record) return Effect.succeed(null)
+  const oldestAt = now - keepMs
+  const first = findFirstRecord(tail, oldestAt)
+  const ambiguity = findAmbiguity(tail, oldestAt, now)
+  const [sure, last] = ambiguity === undefined ? [first, tail.number] : [0, ambiguity.record - 1]
   return Effect.map(
-    chain.search(floor.record, tail.number, ({ moment }) => moment.at <= oldestAt),
+    chain.search(floor.record, last, ({ moment, number }) => number < sure || moment.at <= oldestAt),
     (link) => link?.base != null && link.base.record > floor.record ? link.base : null
   )
 }

@@ -39,9 +39,17 @@ const Base = Schema.Struct({
   /** No record before this one has a later entry. */
   from: Count,
   /** The record that has announced it. */
-  record: Count
+  record: Count,
+  /** The time of its state. Version 0.4.0 leaves it out. */
+  at: Schema.optionalKey(Count),
+  /** Its revision, if the history before that was left out (`PastReaders.ts`). */
+  historyFrom: Schema.optionalKey(Count)
 })
 export type Base = typeof Base.Type
+
+/** In this record, the time has gone back `from` that of the moment with this revision, `to` that of the next. */
+const Setback = Schema.Struct({ record: Count, revision: Count, from: Count, to: Count })
+export type Setback = typeof Setback.Type
 
 const Head = Schema.Struct({
   number: Count,
@@ -50,6 +58,8 @@ const Head = Schema.Struct({
   /** The cluster of this epoch, and those of the latest epochs before it. */
   clusterId: ClusterId,
   ancestors: Schema.Array(ClusterId),
+  /** The option `cluster` of its owner, once an owner has had one. */
+  name: Schema.optionalKey(Schema.String),
   /** The writer's term; 0 in the first record of an epoch. */
   term: Count,
   /**
@@ -59,11 +69,14 @@ const Head = Schema.Struct({
    * - `dead`: it was given up, and must never serve again.
    */
   standing: Schema.Literals(["open", "sealed", "claimed", "dead"]),
+  /** Set if an operator has given up a cluster that may have been serving. */
+  mayStillServe: Schema.optionalKey(Schema.Boolean),
   /** The last entry that can be restored, and its checksum; null if only a snapshot has it. */
   last: Schema.Struct({ index: Count, checksum: Schema.NullOr(Count) }),
-  /** The moments that this record adds, and the latest one of the chain. Times never fall. */
+  /** The moments that this record adds, and the latest one of the chain. Times fall only at `setbacks`. */
   marks: Schema.Array(Mark),
   moment: Mark,
+  setbacks: Schema.optionalKey(Schema.Array(Setback)),
   /** The writer's revision, which the chain may not have reached. */
   reached: Count,
   /** The latest snapshot, and the oldest one that is kept; null until the chain has data. */
@@ -89,7 +102,10 @@ export interface ChainRecord {
 }
 
 /** The bucket answers, but does not hold what is needed. */
-export class ChainUnusable extends Data.TaggedError("ChainUnusable")<{ readonly message: string }> {}
+export class ChainUnusable extends Data.TaggedError("ChainUnusable")<{
+  readonly message: string
+  readonly isOfOtherName?: true
+}> {}
 
 const headText = Schema.fromJsonString(Head)
 const encodeHead = Schema.encodeSync(headText)
@@ -165,11 +181,13 @@ export const headOfEpoch = (
   ancestors: tail === null
     ? []
     : [...tail.ancestors, tail.clusterId].filter((id) => id !== clusterId).slice(-ancestorsKept),
+  ...(tail?.name !== undefined && { name: tail.name }),
   term: 0,
   standing: "open",
   last: { index: 0, checksum: null },
   marks: [],
   moment: { at: tail?.moment.at ?? 0, index: 0, revision: 0 },
+  ...(tail?.setbacks !== undefined && { setbacks: tail.setbacks }),
   reached: Math.max(tail?.reached ?? 0, revision),
   base: null,
   floor: tail?.floor ?? null,
@@ -180,7 +198,7 @@ export const headOfEpoch = (
 
 /** The same head, when it announces a snapshot of the state at `mark`. */
 export const withBase = (head: Head, snapshot: Omit<Base, "record">, mark: Mark): Head => {
-  const base = { ...snapshot, record: head.number }
+  const base = { ...snapshot, record: head.number, at: mark.at }
   return {
     ...head,
     base,

@@ -46,8 +46,10 @@ export const grantedTtl = (record: Uint8Array): number => {
 }
 
 export class Permit {
-  /** False while the chain may be sealed at this node's state. */
+  /** False while the chain may be sealed at this node's state. Once the node runs, only a message changes it. */
   mayCampaign = true
+  /** True while the directory may be older than the backup, so that the node must not serve. A message ends that. */
+  awaitsComparison = false
   /** The log keeps its entries after this index, if there is room. */
   neededAfter = Number.POSITIVE_INFINITY
   /** The longest ttl that a lease may have, or that a waiting write asks for. */
@@ -67,6 +69,7 @@ export class Permit {
 
   /** The time from which the leader of this term may not serve (milliseconds, monotonic). */
   endIn(term: number): number {
+    if (this.awaitsComparison) return Number.NEGATIVE_INFINITY
     if (!this.isNeeded) return Number.POSITIVE_INFINITY
     return this.given.term === term ? this.given.until : Number.NEGATIVE_INFINITY
   }

@@ -4,12 +4,20 @@ import type { SnapshotEvent } from "../snapshots/SnapshotTasks.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
 
-type BackgroundEvent = SnapshotEvent | Extract<NodeMessage, { readonly _tag: "GoOn" | "SpaceChanged" }>
+type BackgroundEvent =
+  | SnapshotEvent
+  | Extract<NodeMessage, { readonly _tag: "GoOn" | "SpaceChanged" | "CampaignPermitted" | "ComparisonEnded" }>
 
 export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): void => {
   switch (event._tag) {
     case "GoOn":
       return node.turn.wentOn()
+    case "CampaignPermitted":
+      node.parts.permit!.mayCampaign = event.isPermitted
+      return
+    case "ComparisonEnded":
+      node.parts.permit!.awaitsComparison = false
+      return
     case "SpaceChanged": {
       const { bytes: left, checkpointed = node.machine.checkpointed, full: isFull, state = null } = event
       node.space.measured({ isFull, left, state, checkpointed })

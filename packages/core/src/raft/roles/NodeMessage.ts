@@ -57,6 +57,10 @@ export type NodeMessage =
   | { readonly _tag: "SweepDue" }
   /** Work was left over from an earlier turn: entries to apply, or reads to serve. */
   | { readonly _tag: "GoOn" }
+  /** The backup allows or forbids this node to campaign (`Permit.mayCampaign`). */
+  | { readonly _tag: "CampaignPermitted"; readonly isPermitted: boolean }
+  /** This node no longer waits for the comparison of its log with the backup (`Permit.awaitsComparison`). */
+  | { readonly _tag: "ComparisonEnded" }
   /** A member has admitted this node, and says who the members are. */
   | { readonly _tag: "Welcomed"; readonly members: ReadonlyArray<Member> }
   /** This replica is a voter of a cluster that may have no leader. `founding` is the whole of a new cluster's log. */

@@ -16,6 +16,8 @@ export interface FollowerView {
   readonly underWay: ReadonlyArray<{ readonly last: LogIndex }>
   /** True if an append for it waits for the next batch. */
   readonly isDeferred?: boolean
+  /** When the latest round of contact began that it has answered (milliseconds, monotonic). */
+  readonly answeredAt?: number
 }
 
 /** A leader makes new writes wait for a follower that catches up. */

@@ -1,8 +1,9 @@
 /**
- * One random run of ephemeral replicas with a bucket, through deployments, scaling to zero and faults. In the end it
+ * One random run of one to three voters with a bucket, through deployments, scaling to zero and faults. In the end it
  * must serve again (I100): by itself if all stops were orderly or it has `takeoverAfter`, and otherwise after an
- * operator has declared it dead.
+ * operator has declared it dead. The replicas are ephemeral, except in runs of the kind `volumes`.
  */
+import { numberOf } from "../../backup/chain/Chain.ts"
 import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import { BucketWorld } from "./BucketWorld.ts"
@@ -20,7 +21,7 @@ export interface BucketStormReport {
   readonly hash: string
 }
 
-type StormKind = "orderly" | "takeover" | "operator"
+type StormKind = "orderly" | "takeover" | "operator" | "volumes"
 
 const takeoverAfter = 8 * T
 
@@ -100,13 +101,69 @@ const faults = {
   }
 }
 
+/** A lifecycle rule removes the oldest objects while a cluster has all data. Its leader or its seal makes up for it. */
+const expireObjects = (world: BucketWorld, random: Prng): void => {
+  world.awaitServing(200 * T)
+  const { number } = world.tail!
+  const end = random.pick([number, random.int(1, number)])
+  for (const key of world.bucket.keys()) {
+    if ((numberOf(key) ?? Number(/\d{16}/.exec(key))) < end && key !== "probe") world.bucket.objects.delete(key)
+  }
+}
+
+/** All volumes go back to snapshots that lack a write of the chain. Once a leader has stopped, the right ones return. */
+const useOldVolumes = (world: BucketWorld, random: Prng): void => {
+  const { bucket, bucket: { faults }, replicas } = world
+  bucket.faults = calmBucket
+  bucket.heal()
+  world.awaitServing(200 * T)
+  const goBack = world.snapshotVolumes()
+  const last = Math.max(...replicas.all.map(({ disk }) => disk.last)) + random.pick([3, 20])
+  replicas.until("a later record (I151)", () => world.tail!.last.index > last, 100 * T)
+  for (const node of replicas.all) node.crash()
+  const [goForward, { length }] = [world.snapshotVolumes(), world.stops]
+  world.hasOldVolumes = true
+  goBack()
+  replicas.until("the stop of an old volume (I151)", () => world.stops.length > length, 100 * T)
+  goForward()
+  world.hasOldVolumes = false
+  bucket.faults = faults
+}
+
+const crashSome = ({ replicas }: BucketWorld, random: Prng): void => {
+  const victims = replicas.all.filter(() => random.chance(0.6))
+  for (const node of victims) node.crash()
+  replicas.run(random.pick([0, 6 * T]))
+  for (const node of victims) node.start()
+}
+
+const { cutFromBucket, partition, pauseLeader } = faults
+
+const stepsOf: Record<StormKind, Record<string, (world: BucketWorld, random: Prng) => void>> = {
+  orderly: { ...deployments, expireObjects },
+  takeover: { ...deployments, ...faults },
+  operator: { ...deployments, ...faults },
+  volumes: {
+    restartAll: deployments.restartAll,
+    crashSome,
+    cutFromBucket,
+    partition,
+    pauseLeader,
+    expireObjects,
+    useOldVolumes
+  }
+}
+
 const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number | undefined): BucketWorld =>
   new BucketWorld({
     seed,
     events,
+    expect: random.pick([1, 2, 3, 3]),
     fuzz: random.chance(0.3),
     freshMs: T + 1,
     settings: {
+      ephemeral: kind !== "volumes",
+      backupInterval: random.pick([T, T, 3 * T]),
       replaceAfter: 5 * T,
       backupKeep: random.pick([5 * T, 30 * T, 1000 * T]),
       limits: random.chance(0.5) ? { logEntries: 8, historyRevisions: 32 } : {},
@@ -120,7 +177,7 @@ const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number |
 /** Throws `SimulationFailed` at the first violation. */
 export const simulateBucket = (seed: number, events?: number): BucketStormReport => {
   const random = makePrng(seed).fork("plan")
-  const kind = random.pick(["orderly", "takeover", "takeover", "operator"] as const)
+  const kind = random.pick(["orderly", "takeover", "takeover", "operator", "volumes"] as const)
   const world = makeWorld(seed, kind, random, events)
   const { bucket, replicas } = world
   const clients = new EpochClients(world, T / 6)
@@ -131,9 +188,11 @@ export const simulateBucket = (seed: number, events?: number): BucketStormReport
       ? { ...roughBucket, silent: 0, lateMs: 3 * T }
       : roughBucket
   }
-  world.add(3)
-  if (kind === "orderly" || random.chance(0.7)) world.awaitServing(200 * T)
-  const steps = Object.entries(kind === "orderly" ? deployments : { ...deployments, ...faults })
+  world.name = random.pick([null, "production"])
+  world.add(replicas.expect)
+  const isLossless = kind === "orderly" || kind === "volumes"
+  if (isLossless || random.chance(0.7)) world.awaitServing(200 * T)
+  const steps = Object.entries(stepsOf[kind])
   for (let left = random.int(3, 8); left > 0; left--) {
     const [name, step] = random.pick(steps)
     counts.set(name, (counts.get(name) ?? 0) + 1)
@@ -144,14 +203,15 @@ export const simulateBucket = (seed: number, events?: number): BucketStormReport
   bucket.faults = calmBucket
   bucket.onChange.length = 1
   replicas.run(4 * takeoverAfter)
-  world.add(Math.max(0, 3 - replicas.all.length))
+  world.add(Math.max(0, replicas.expect - replicas.all.length))
   for (const node of replicas.all) node.keepUp()
   replicas.run(30 * T)
   // Only here is it certain that no part of the cluster serves.
   if (kind === "operator" && replicas.leader === undefined && world.tail?.standing === "open") world.declareDead()
   world.awaitServing(100 * T)
+  replicas.until("a whole backup (I152)", () => world.hasAllFrom(world.tail!.floor), 150 * T)
   const lost = clients.verify().length
-  if (kind === "orderly" && lost > 0) replicas.world.violate("I98", `orderly stops have lost ${lost} writes`)
+  if (isLossless && lost > 0) replicas.world.violate("I98", `orderly stops have lost ${lost} writes`)
   replicas.check()
   const { locks, writes: { length: acknowledged } } = clients
   const { hash } = replicas.world.timeline

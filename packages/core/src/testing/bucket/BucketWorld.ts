@@ -1,17 +1,20 @@
 /**
  * Ephemeral replicas with a continuous backup, on a platform that replaces each one that stops itself.
  *
- * It checks every record (I95): the chain is never forked or emptied, and only its owner continues it.
+ * It checks every record (I95): the chain is never forked or emptied, and only its owner continues it. Its name
+ * stays (I150), no node is wrongly taken for an old copy (I151), and a seal has all objects that it needs (I152).
  */
 import { Cause, Context, Effect, Exit, Stream } from "effect"
 import { backupTo, openChain } from "../../backup/Backup.ts"
-import { recordsPrefix } from "../../backup/chain/Chain.ts"
-import { decodeRecord, type Link } from "../../backup/chain/Record.ts"
+import { recordKey, recordsPrefix } from "../../backup/chain/Chain.ts"
+import { partKey } from "../../backup/chain/Parts.ts"
+import { type Base, decodeRecord, type Link } from "../../backup/chain/Record.ts"
 import { declareDead, type Moment, restoreMoment, verifyChain } from "../../backup/Restoring.ts"
+import { rewindChain, type Rewound } from "../../backup/Rewinding.ts"
 import type { SettingsInput } from "../../DistKvSettings.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import { SnapshotReader } from "../../formats/SnapshotReader.ts"
-import { MakeBackup } from "../../node/BackupHook.ts"
+import { MakeBackup, type NoteFile } from "../../node/BackupHook.ts"
 import * as MemoryStateStore from "../../ports/MemoryStateStore.ts"
 import { ReplicaWorld, type ReplicaWorldOptions, T } from "../replicas/ReplicaWorld.ts"
 import type { SimNode } from "../world/SimNode.ts"
@@ -31,6 +34,12 @@ export class BucketWorld {
   readonly stops: Array<string> = []
   /** These replicas discover only each other, and the others do not discover them. */
   hidden: ReadonlySet<string> = new Set()
+  /** The option `cluster` of new replicas, and that of each replica at its next start. */
+  name: string | null = null
+  readonly names = new Map<string, string | null>()
+  /** While this is true, replicas may stop because their volumes are old. */
+  hasOldVolumes = false
+  private readonly notes = new Map<string, string | null>()
 
   constructor(options: ReplicaWorldOptions = {}) {
     const settings: SettingsInput = { ephemeral: true, ...options.settings }
@@ -40,7 +49,16 @@ export class BucketWorld {
       settings,
       checksRaft: false,
       services: (host) =>
-        Context.make(MakeBackup, backupTo({ bucket: this.bucket.client(host), scratch, leastChainBytes }))
+        Context.make(
+          MakeBackup,
+          backupTo({
+            bucket: this.bucket.client(host),
+            name: this.names.get(host.label) ?? null,
+            noteFile: this.makeNoteFile(host.label),
+            scratch,
+            leastChainBytes
+          })
+        )
     })
     this.replicas.network.resolve = (id) =>
       Effect.sync(() =>
@@ -72,8 +90,14 @@ export class BucketWorld {
     return Array.from({ length: count }, () => {
       const node = replicas.create(undefined, own)
       const { onEnd } = node
+      this.names.set(node.id, this.name)
       node.onEnd = () => {
         const reason = node.failure === null ? "" : Cause.pretty(node.failure)
+        if (reason.includes("is an old copy: s3:")) {
+          return this.hasOldVolumes
+            ? void this.stops.push(reason)
+            : replicas.world.violate("I151", `${node.id}: ${reason}`)
+        }
         if (!/this cluster (was|has sealed)/.test(reason)) return onEnd(node)
         this.stops.push(reason)
         replicas.world.after(0, () => {
@@ -103,6 +127,29 @@ export class BucketWorld {
 
   kill(nodes: ReadonlyArray<SimNode> = this.replicas.all): void {
     for (const { id } of nodes) if (this.replicas.replicas.has(id)) this.replicas.lose(id)
+  }
+
+  /** Takes snapshots of all volumes. The result cuts the power, and starts the replicas on those snapshots. */
+  snapshotVolumes(): () => void {
+    const copies = this.replicas.all.map((node) => ({ node, copy: node.disk.copy(), note: this.notes.get(node.id) }))
+    return () => {
+      for (const { copy, node, note = null } of copies) {
+        node.crash()
+        node.disk.restore(copy)
+        this.notes.set(node.id, note)
+      }
+      // What the later lives have sent must not reach the earlier ones.
+      this.replicas.run(T)
+      for (const { node } of copies) node.start()
+    }
+  }
+
+  /** True if the bucket has a snapshot, and all records from there to the last one. */
+  hasAllFrom(base: Base | null | undefined): boolean {
+    if (base == null) return false
+    const parts = Array.from({ length: base.parts }, (_, part) => partKey(base.folder, part))
+    const records = this.links.filter(({ number }) => number >= base.from).map(({ number }) => recordKey(number))
+    return [...parts, ...records].every((key) => this.bucket.objects.has(key))
   }
 
   /** Waits until all replicas are ready members of the chain's cluster. */
@@ -146,23 +193,41 @@ export class BucketWorld {
     return this.command(declareDead)
   }
 
+  rewind(moment: Moment): Rewound {
+    return this.command((chain) => Effect.flatMap(scratch, (store) => rewindChain(chain, moment, store)))
+  }
+
+  private makeNoteFile(id: string): NoteFile {
+    const { notes } = this
+    return {
+      read: Effect.sync(() => notes.get(id) ?? null),
+      write: (text) => Effect.sync(() => void notes.set(id, text))
+    }
+  }
+
   private checkRecord({ bytes, client, key, kind }: BucketChange): void {
     const record = key.startsWith(recordsPrefix) ? decodeRecord(bytes) : null
     if (record === null || typeof record === "string") return
     const [{ link }, { tail }] = [record, this]
-    const fail = (what: string) => this.replicas.world.violate("I95", `${client} has ${what}: ${key}`)
+    const fail = (what: string, invariant = "I95") =>
+      this.replicas.world.violate(invariant, `${client} has ${what}: ${key}`)
     if (kind === "remove") return link.number >= (tail?.floor?.record ?? 0) ? fail("pruned a kept record") : undefined
     // A late request may create a number that was pruned.
     if (link.number <= (tail?.number ?? 0)) return
     this.links.push(link)
     if (link.previous !== (tail?.checksum ?? 0)) return fail("forked the chain")
     if (tail === undefined) return
+    if (tail.name !== undefined && link.name !== tail.name) return fail("changed the name", "I150")
+    if (link.standing === "sealed" && !this.hasAllFrom(link.base)) return fail("sealed over missing objects", "I152")
     if (tail.base !== null && link.base === null) return fail("founded an empty store over data")
     if (link.clusterId !== tail.clusterId) return link.term === 0 ? undefined : fail("written to another's chain")
     // The same voters give the same id. They can found again only if none of them has entered the dead cluster.
     const isFoundedAgain = tail.term === 0 && link.term === 0 && link.reached > tail.reached &&
       this.replicas.all.every(({ disk }) => disk.identity?.clusterId !== link.clusterId)
     if (tail.standing === "dead" && !isFoundedAgain) fail("continued a dead cluster")
-    else if (link.term !== 0 && link.last.index < tail.last.index) fail("taken entries back")
+    // Entries that have vanished can be appended again after an earlier snapshot.
+    else if (link.term !== 0 && link.last.index < tail.last.index && this.hasAllFrom(tail.base)) {
+      fail("taken entries back")
+    }
   }
 }

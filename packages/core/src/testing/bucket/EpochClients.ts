@@ -164,7 +164,8 @@ export class EpochClients {
     }
     check(world.restore(), Math.max(latest.revision, ...stored.map(({ modRevision }) => modRevision)))
     const mark = marks.length === 0 ? oldest : random.pick(marks)
-    check(world.restore({ at: mark.at }), mark.revision)
+    const isTwice = world.tail!.setbacks?.some(({ from, to }) => to <= mark.at && mark.at <= from) === true
+    if (!isTwice) check(world.restore({ at: mark.at }), mark.revision)
     // What happens while the bucket is away may be in a snapshot only.
     const logged = kept.filter(({ modRevision }) => world.hasLogged(modRevision))
     if (logged.length > 0) {

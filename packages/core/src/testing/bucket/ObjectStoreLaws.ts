@@ -138,5 +138,10 @@ export const objectStoreLaws: ReadonlyArray<ObjectStoreLaw> = [
     yield* createAll(one, keys)
     const removeAll = (page: ReadonlyArray<string>) => Effect.forEach(page, one.remove, { discard: true })
     yield* expectEqual("keys", yield* listAll(other, "log/", undefined, removeAll), keys)
+  }),
+  law("a bucket tells its time, and keeps no object for that", function*(one, other) {
+    const [first, second] = [yield* one.now(), yield* other.now()]
+    yield* expectEqual(`${first} and ${second}`, first !== null && second !== null && second >= first, true)
+    yield* expectEqual("list", yield* one.list(""), { keys: [], more: false })
   })
 ]

@@ -98,6 +98,8 @@ export class SimBucket {
   refusal: BucketFailed | null = null
   /** True for a server that overwrites, against the first law. */
   ignoresConditions = false
+  /** False for a server that does not tell its time. */
+  tellsTime = true
   private readonly world: SimWorld
   private readonly random: Prng
   private readonly pageKeys: number
@@ -153,7 +155,8 @@ export class SimBucket {
           () => this.objects.has(key) ? this.world.now - (this.createdAt.get(key) ?? this.world.now) : null
         ),
       list: (prefix, after = "") => call("list", prefix, () => this.page(prefix, after)),
-      remove: (key) => call("remove", key, (request) => this.remove(request))
+      remove: (key) => call("remove", key, (request) => this.remove(request)),
+      now: () => call("read", "probe", () => this.tellsTime ? this.world.root.clock.currentTimeMillisUnsafe() : null)
     }
   }
 

@@ -32,6 +32,9 @@ const time: SettingText.Notation<number> = {
   }
 }
 
+const twoMoments = "--at and --at-revision cannot be used together"
+const momentWithoutUrl = "--at and --at-revision need the URL of a continuous backup"
+
 const target = Argument.String("file").pipe(
   Argument.withDescription("The file to write the backup to, or - for standard output")
 )
@@ -94,8 +97,8 @@ export const restoreCommand = Command.make("restore", {
     if (flags.skipHashCheck && !flags.fromEtcd) return yield* misused("--skip-hash-check needs --from-etcd")
     const moments = [flags.at, flags.atRevision].filter((given) => given !== undefined).length
     const isBucket = isUrl(flags.file) && !flags.fromEtcd
-    if (moments > 1) return yield* misused("--at and --at-revision cannot be used together")
-    if (moments > 0 && !isBucket) return yield* misused("--at and --at-revision need the URL of a continuous backup")
+    if (moments > 1) return yield* misused(twoMoments)
+    if (moments > 0 && !isBucket) return yield* misused(momentWithoutUrl)
     const restore = isBucket
       ? (yield* loadBucketCommands).restoreFromBucket
       : flags.fromEtcd
@@ -145,10 +148,22 @@ export const recoverCommand = Command.make("recover", {
     "reported"
   ),
   minRevision,
+  at: orUndefined(valued("at", time, "With a URL, go back to the state at this time (default: the latest)", "none")),
+  atRevision: count("at-revision", 1, "With a URL, go back to the state at this revision", "none"),
   timeout: timeoutWith("Has no effect; kept for compatibility"),
   url: bucketUrl("A continuous backup: declare its cluster dead instead, so that empty replicas start from it")
-}, ({ url, ...flags }) =>
+}, ({ at, atRevision, url, ...flags }) =>
   Effect.gen(function*() {
+    if (at !== undefined || atRevision !== undefined) {
+      if (at !== undefined && atRevision !== undefined) return yield* misused(twoMoments)
+      if (url === undefined) return yield* misused(momentWithoutUrl)
+      if (!flags.forceNewCluster) {
+        return yield* misused(
+          "recover abandons the old cluster, and takes back all writes after that moment: to confirm, add --force-new-cluster"
+        )
+      }
+      return yield* unlessStopped((yield* loadBucketCommands).rewindBucket({ url, at, atRevision, json: yield* Json }))
+    }
     if (!flags.forceNewCluster) {
       return yield* misused(
         `recover permanently abandons the old cluster, including all writes that ${

@@ -1,11 +1,14 @@
 /** `restore`, `verify` and `recover` for a continuous backup. The bucket's credentials come from the environment. */
 import { loadBackup } from "@distkv/core/internal"
 import { Effect, Exit, Pull, Scope, Stream } from "effect"
+import { mkdtemp, rm } from "node:fs/promises"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
 import { openScratch } from "../../backup/Scratch.ts"
 import { openBucket } from "../../bucket/openBucket.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
-import { checkWithoutData, prepareCleanup } from "./directories.ts"
+import { checkWithoutData, onFiles, prepareCleanup } from "./directories.ts"
 import { asFailure, createFirstNode, printRestored, type RestoreFlags } from "./restore.ts"
 
 const connect = Effect.fnUntraced(function*(url: string) {
@@ -97,3 +100,30 @@ export const declareBucketDead = Effect.fnUntraced(function*({ json, url: given 
       : `nothing was changed: the backup of cluster ${clusterId} ${standings[standing]}`
   )
 })
+
+export const rewindBucket = Effect.fnUntraced(function*({ at, atRevision, json, url: given }: UrlFlags & MomentFlags) {
+  const { chain, rewindChain } = yield* connect(given)
+  const { url } = chain.bucket
+  const folder = yield* Effect.acquireRelease(
+    onFiles("no temporary folder can be made; set TMPDIR", () => mkdtemp(join(tmpdir(), "distkv-recover-"))),
+    (path) =>
+      Effect.catch(
+        onFiles(`${path} cannot be removed`, () => rm(path, { recursive: true, force: true })),
+        ({ message }) => Effect.logWarning(message)
+      )
+  )
+  const { oldClusterId, revision, undoRevision, ...moment } = yield* Effect.mapError(
+    Effect.flatMap(openScratch(folder), (scratch) => rewindChain(chain, { at, revision: atRevision }, scratch)),
+    asFailure
+  )
+  const time = moment.at === null ? null : timeText(moment.at)
+  if (json) {
+    const revisions = { revision: String(revision), undoRevision: String(undoRevision) }
+    return yield* printJson({ url, oldClusterId, standing: "dead", ...revisions, at: time })
+  }
+  yield* printLine(
+    `cluster ${oldClusterId} is declared dead. Replicas now start from ${url} with the data of revision ` +
+      `${revision}${time === null ? "" : `, as of ${time}`}`
+  )
+  yield* noteLine(`To undo this, run the command with --at-revision ${undoRevision}.`)
+}, Effect.scoped)

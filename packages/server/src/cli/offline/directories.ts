@@ -25,6 +25,7 @@ const harmless: ReadonlySet<string> = new Set([
   "lock",
   "lock.holder",
   "lock.shared",
+  "backup.unchecked",
   ".gitignore",
   "replacement.unfinished",
   "replacement",

@@ -273,28 +273,35 @@ describe("with takeoverAfter", () => {
   })
 })
 
-it("a check of the chain outlasts the leader's pruning (seed 18)", () => {
-  assert.isAbove(simulateBucket(18).acknowledged, 0)
-})
-
-it("revisions rise after a cluster that has ended before its first snapshot (seed 27)", () => {
-  assert.isAbove(simulateBucket(27).epochs, 1)
-})
-
-it("a node without peers also begins above a cluster that has left no snapshot", () => {
-  const world = new BucketWorld({ expect: 1 })
-  world.bucket.script = ({ key }) =>
-    key.startsWith("snapshots/") ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
-  world.add()
-  world.awaitServing()
-  const before = write(world, "a")
+it("a check of the chain outlasts the leader's pruning", () => {
+  const world = backedUp({ backupKeep: 8 * T }, 1)
+  const first = world.bucket.keys("snapshots/")[0]!
+  world.bucket.script = ({ key, kind }) =>
+    kind === "read" && key === first ? { arrivalsMs: [9.5 * T], end: { _tag: "Reply", to: 0, ms: 1 } } : undefined
+  const revision = write(world, "b")
   world.replicas.run(2 * T)
-  world.kill()
-  assert.isNull(world.declareDead().base)
-  world.add(1, { start: "bootstrap" })
-  world.replicas.run(10 * T)
-  assert.isAbove(write(world, "a"), before)
+  assert.isTrue(world.bucket.objects.has(first))
+  assert.strictEqual(world.verify().oldest.revision, revision)
 })
+
+it.each([{}, { start: "bootstrap" } as const])(
+  "a node with %o begins above a cluster that has left no snapshot",
+  (own) => {
+    let wallOffsetMs = 10_000 * T
+    const world = new BucketWorld({ expect: 1, clocks: () => ({ wallOffsetMs: wallOffsetMs /= 2 }) })
+    world.bucket.script = ({ key }) =>
+      key.startsWith("snapshots/") ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
+    world.add()
+    world.awaitServing()
+    const before = write(world, "a")
+    world.replicas.run(2 * T)
+    world.kill()
+    assert.isNull(world.declareDead().base)
+    world.add(1, own)
+    world.replicas.run(10 * T)
+    assert.isAbove(write(world, "a"), before)
+  }
+)
 
 it("a replica's status says that it restores while it does", () => {
   const world = backedUp({}, 1)

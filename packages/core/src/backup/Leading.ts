@@ -146,7 +146,7 @@ export class Leading {
     }
   })
 
-  /** When an idle leader looks at the chain (I153). That also wakes `keeping`, which a short `backupKeep` needs sooner. */
+  /** When an idle leader looks at the chain (I153). That wakes `keeping` too, so it follows `backupKeep`. */
   private get lookAt(): number {
     return this.parts.appender.lookedAt + Math.min(idleLookMs, Math.max(markEveryMs, this.parts.keepMs / 4))
   }

@@ -47,12 +47,13 @@ it.each([1, 3])("%i old volumes serve nothing, and start from the backup after o
   assert.strictEqual(keysOf(world).join(""), "abcdef")
 })
 
-it("an old volume does not outgrow the chain by restarting again and again", () => {
+it("an old volume still stops when its restarts have made its log longer than the chain", () => {
   const world = rolledBack(1)
   for (let starts = 1; starts < 15; starts++) {
     world.replicas.until("a stop", () => world.stops.length === starts, 5 * T)
     world.replicas.all[0]!.start()
   }
+  assert.isAbove(world.replicas.all[0]!.disk.last, world.tail!.last.index)
 })
 
 it.each([1, 3])(

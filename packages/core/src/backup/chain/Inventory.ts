@@ -33,7 +33,7 @@ export const findMissing = Effect.fnUntraced(function*(
     (yield* findHole(chain, recordsPrefix, recordKey, [from, lastRecord]))
 })
 
-/** If the oldest snapshot that is kept is no longer whole, the oldest one that is, or else the latest. Otherwise null. */
+/** The oldest snapshot that is whole, or else the latest. Null if that is the floor. */
 export const findWholeFloor = Effect.fnUntraced(function*(
   chain: Chain,
   { base, floor, number }: Link

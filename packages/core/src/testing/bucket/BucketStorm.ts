@@ -111,7 +111,7 @@ const expireObjects = (world: BucketWorld, random: Prng): void => {
   }
 }
 
-/** All volumes go back to snapshots that lack a write of the chain. Once a leader has stopped, the right ones return. */
+/** All volumes go back to snapshots that lack a write of the chain. Once a leader stops, the right ones return. */
 const useOldVolumes = (world: BucketWorld, random: Prng): void => {
   const { bucket, bucket: { faults }, replicas } = world
   bucket.faults = calmBucket

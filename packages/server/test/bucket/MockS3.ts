@@ -6,6 +6,7 @@ export const refusal = (status: number, code: string, headers: Record<string, st
 
 export class MockS3 {
   readonly objects: Map<string, Uint8Array<ArrayBuffer>> = new Map()
+  private readonly dates = new Map<string, string>()
 
   /** Expects the bucket's name in the path. */
   async answer(request: Request): Promise<Response> {
@@ -16,7 +17,9 @@ export class MockS3 {
     if (key === "") return this.list(searchParams)
     if (request.method === "PUT") return this.put(key, request.headers, new Uint8Array(await request.arrayBuffer()))
     if (request.method === "GET") {
-      return this.objects.has(key) ? new Response(this.objects.get(key)) : refusal(404, "NoSuchKey")
+      const date = new Date().toUTCString()
+      if (!this.objects.has(key)) return refusal(404, "NoSuchKey", { date })
+      return new Response(this.objects.get(key), { headers: { date, "last-modified": this.dates.get(key) ?? date } })
     }
     this.objects.delete(key)
     return new Response(null, { status: 204 })
@@ -27,6 +30,7 @@ export class MockS3 {
     if (headers.get("x-amz-content-sha256") !== digest) return refusal(400, "XAmzContentSHA256Mismatch")
     if (headers.get("if-none-match") === "*" && this.objects.has(key)) return refusal(412, "PreconditionFailed")
     this.objects.set(key, bytes)
+    this.dates.set(key, new Date().toUTCString())
     return new Response(null, { headers: { etag: `"${digest}"` } })
   }
 

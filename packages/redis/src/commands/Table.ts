@@ -121,9 +121,3 @@ export const mayWrite = (request: Request): boolean => {
   const access = findCommand(request)?.access ?? "none"
   return access !== "none" && access !== "reads"
 }
-
-/** Whether the reply to a request may depend on keys or loaded scripts. */
-export const usesKeys = (request: Request): boolean => {
-  const access = findCommand(request)?.access ?? "none"
-  return access !== "none" && access !== "publishes"
-}

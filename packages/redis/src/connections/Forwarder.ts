@@ -122,7 +122,7 @@ export class Forwarder {
 
   #receive(channel: Channel, packet: Uint8Array): void {
     try {
-      for (const message of decodePacket<ToReplica>(packet)) this.#take(channel, message)
+      for (const message of decodePacket(packet) as ReadonlyArray<ToReplica>) this.#take(channel, message)
     } catch (error) {
       this.#host.fork(Effect.logError(`the answers of Redis' owner ${channel.peer} cannot be delivered`, error))
       channel.close()

@@ -68,7 +68,7 @@ const copiers: Readonly<Record<string, CopyValue>> = {
 const readDeadline = (from: Client, key: Bytes): Promise<number> =>
   from.call<number>("PEXPIRETIME", key).catch(async (error: unknown) => {
     if (!(error instanceof ReplyError)) throw error
-    const leftMs = Number(await from.call<number>("PTTL", key))
+    const leftMs = Number(await from.call<number | bigint>("PTTL", key))
     return leftMs < 0 ? leftMs : Date.now() + leftMs
   })
 

@@ -77,7 +77,7 @@ export class Runner {
     let [hasRead, isAskedToResign] = [false, false]
     for (const [channel, packet] of inputs) {
       if (packet === null) clients.dropChannel(channel)
-      for (const message of packet === null ? [] : decodePacket<ToOwner>(packet)) {
+      for (const message of packet === null ? [] : decodePacket(packet) as ReadonlyArray<ToOwner>) {
         if (message._tag === "Resign") isAskedToResign = true
         else clients.take(channel, message, now)
       }

@@ -60,12 +60,12 @@ export const encodePacket = (messages: ReadonlyArray<ToOwner> | ReadonlyArray<To
 }
 
 /** Throws if the packet is malformed. Only members send packets, so the fields of a message are trusted. */
-export const decodePacket = <Message extends ToOwner | ToReplica>(bytes: Uint8Array): ReadonlyArray<Message> => {
+export const decodePacket = (bytes: Uint8Array): ReadonlyArray<unknown> => {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   let offset = 4
   const take = (length: unknown): Bytes => readBytes(packet, offset, offset += length as number)
   const messages = JSON.parse(take(packet.readUInt32BE())) as Array<{ texts?: Array<unknown> }>
   for (const message of messages) if (message.texts !== undefined) message.texts = message.texts.map(take)
   if (offset !== packet.length) throw new RangeError(`a packet has ${packet.length} bytes instead of ${offset}`)
-  return messages as unknown as Array<Message>
+  return messages
 }

@@ -40,7 +40,10 @@ export class Workload {
     this.#cluster = cluster
     this.#random = cluster.sim.world.random.fork("workload")
     for (const id of cluster.sim.ids) {
-      for (const step of [this.#write, this.#read, this.#move, this.#expire]) this.#keepRunning(id, step.bind(this))
+      this.#keepRunning(id, () => this.#write())
+      this.#keepRunning(id, () => this.#read())
+      this.#keepRunning(id, () => this.#move())
+      this.#keepRunning(id, () => this.#expire())
       this.#keepRunning(id, null)
     }
   }

@@ -31,7 +31,8 @@ export const planRedis = Effect.fnUntraced(function*(
 ): Effect.fn.Return<RedisPlan | null, string> {
   if (redis === false) return null
   const given = redis === true ? {} : redis
-  if (!Predicate.isObject(given as unknown)) return yield* Effect.fail("redis must be true, or such as { port: 6379 }")
+  const isObject: boolean = Predicate.isObject(given)
+  if (!isObject) return yield* Effect.fail("redis must be true, or such as { port: 6379 }")
   const unknown = findUnknownName(given, names)
   if (unknown !== undefined) return yield* Effect.fail(`redis has no option ${JSON.stringify(unknown)}`)
   const { host = "127.0.0.1", port = 6379 } = given

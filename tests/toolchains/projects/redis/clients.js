@@ -26,6 +26,7 @@ const connection = { url }
 const processorFile = `${import.meta.dirname}/double.cjs`
 const redis = new Redis(url)
 
+/** @returns {Promise<[import("node:http").Server, string]>} */
 const listen = async (handler) => {
   const server = createServer(handler).listen(0, "127.0.0.1")
   await once(server, "listening")

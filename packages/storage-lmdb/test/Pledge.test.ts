@@ -36,7 +36,8 @@ describe("an identity", () => {
       const directory = yield* temporaryDirectory
       const promised = { ...someIdentity, pledge: { promised: ballot, accepted: null } }
       const joined = { ...someIdentity, clusterId: ClusterId.make("a".repeat(32)) }
-      for (const [identity, format] of [[promised, 2], [pledged, 2], [joined, 1]] as const) {
+      const replaced = { ...joined, replacedBy: ClusterId.make("b".repeat(32)) }
+      for (const [identity, format] of [[promised, 2], [pledged, 2], [joined, 1], [replaced, 1]] as const) {
         yield* save(directory, identity)
         assert.strictEqual(JSON.parse(readFileSync(join(directory, "identity.json"), "utf8")).format, format)
         const found = yield* Effect.scoped(Effect.flatMap(openDirectory({ directory }), ({ log }) => log.recover))

@@ -54,6 +54,7 @@ export const noPledge = (own: Incarnation): Pledge => ({ promised: { round: 0, b
  * bootstrap until its first entry is durable, so that after a crash in between the next start completes it. `raftPort`
  * is a port that was chosen at random, so that the address survives a restart. `refused` is set once the cluster has
  * refused this node for good. `pledge` is set while a replica that may found a cluster belongs to none.
+ * `replacedBy` is set once the node has stopped for a recovered cluster that lacks some of its writes.
  */
 export const Identity = Schema.Struct({
   nodeId: NodeId,
@@ -62,6 +63,7 @@ export const Identity = Schema.Struct({
   founding: Schema.Boolean,
   raftPort: Schema.NullOr(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65535 }))),
   refused: Schema.optionalKey(Refusal),
-  pledge: Schema.optionalKey(Pledge)
+  pledge: Schema.optionalKey(Pledge),
+  replacedBy: Schema.optionalKey(ClusterId)
 })
 export type Identity = typeof Identity.Type

@@ -29,6 +29,8 @@ export interface BackgroundTasks {
   readonly saveRefusal: (reason: Refusal) => void
   /** Makes a pledge durable, unless this node belongs to a cluster by then, and calls `done`. */
   readonly savePledge: (pledge: Pledge, done: () => void) => void
+  /** Makes it durable that this cluster has replaced the node's own, and calls `done`. */
+  readonly saveSuccessor: (successor: ClusterId, done: () => void) => void
   /** The log has grown durably by this many bytes. Passes the message on to the node. */
   readonly persisted: (message: Persisted, bytes: number) => void
   /** Called when a request begins to wait. Deadlines are swept until none waits. */
@@ -43,7 +45,9 @@ export interface BackgroundTasks {
 }
 
 /** Changes of a node's identity. */
-type News = { readonly clusterId: ClusterId } | { readonly refused: Refusal } | { readonly pledge: Pledge }
+type News = { readonly clusterId: ClusterId } | { readonly refused: Refusal } | { readonly pledge: Pledge } | {
+  readonly replacedBy: ClusterId
+}
 
 /** A member of a cluster needs no pledge: it lets no other cluster be founded with it. */
 const withNews = (identity: Identity, news: News): Identity => {
@@ -103,6 +107,7 @@ export const make = Effect.fnUntraced(function*(
     adopt: (clusterId) => void Queue.offerUnsafe(news, [{ clusterId }]),
     saveRefusal: (refused) => void Queue.offerUnsafe(news, [{ refused }]),
     savePledge: (pledge, done) => void Queue.offerUnsafe(news, [{ pledge }, done]),
+    saveSuccessor: (replacedBy, done) => void Queue.offerUnsafe(news, [{ replacedBy }, done]),
     persisted: (message, bytes) => {
       space.written(bytes)
       offer(message)

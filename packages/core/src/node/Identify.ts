@@ -6,6 +6,7 @@ import type { Settings } from "../DistKvSettings.ts"
 import type { ClusterId, Identity, Incarnation, NodeId } from "../domain/Identity.ts"
 import { LogStore, type RecoveredLog } from "../ports/LogStore.ts"
 import { Transport } from "../ports/Transport.ts"
+import { forkedData } from "./OutdatedData.ts"
 
 /** `count` random bytes as lower-case hexadecimal digits, from the `SecureRandom` in the context if there is one. */
 const randomHex = Effect.fnUntraced(function*(count: number): Effect.fn.Return<string> {
@@ -45,6 +46,7 @@ export const identify = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Identity, InvalidRequest | StorageFailed, LogStore | Transport> {
   const { identity } = recovered
   if (identity !== null) {
+    if (identity.replacedBy !== undefined) return yield* forkedData(identity.replacedBy)
     if (settings.nodeId === null || settings.nodeId === identity.nodeId) return identity
     return yield* new InvalidRequest({
       message: `this directory belongs to node ${identity.nodeId}, not to ${settings.nodeId}: ` +

@@ -8,7 +8,7 @@ import { describeThrown } from "../domain/calls/Realms.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
 import { ownFeatures } from "../domain/Features.ts"
 import type { HistoryEvent } from "../domain/HistoryEvent.ts"
-import type { Identity } from "../domain/Identity.ts"
+import type { ClusterId, Identity } from "../domain/Identity.ts"
 import { hasFeature, type Member, type Membership } from "../domain/Membership.ts"
 import { after, type LogId, type Revision, type Term } from "../domain/Position.ts"
 import type { MalformedSnapshot, SnapshotHeader } from "../domain/Snapshot.ts"
@@ -22,6 +22,7 @@ import {
   StateStore,
   withoutHistory
 } from "../ports/StateStore.ts"
+import { listPredecessors, withPredecessors } from "../raft/membership/Notes.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { decodeCommand } from "../store/Commands.ts"
 import { checkExpiryIndex, countRows } from "../store/expiry/IndexCheck.ts"
@@ -275,7 +276,12 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   identity: Identity & { readonly clusterId: NonNullable<Identity["clusterId"]> },
   self: Omit<Member, "standing">,
   pieces: Effect.Effect<Uint8Array | null, E, R>,
-  options: { readonly dropTokens?: boolean | undefined; readonly minRevision?: number | undefined } = {}
+  { replaces, ...options }: {
+    readonly dropTokens?: boolean | undefined
+    readonly minRevision?: number | undefined
+    /** The cluster that is recovered. Its members stop when they find the new one. */
+    readonly replaces?: Pick<Remains, "applied" | "membership"> & { readonly clusterId: ClusterId } | undefined
+  } = {}
 ): Effect.fn.Return<
   SnapshotHeader & { readonly newRevision: Revision; readonly tokens: ReadonlyArray<Token> },
   E | MalformedSnapshot | SnapshotUnwritten | StorageFailed,
@@ -284,7 +290,10 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const logStore = yield* LogStore
   const stateStore = yield* StateStore
   yield* logStore.saveIdentity(identity)
-  const membership = { ...founding(self), features: ownFeatures }
+  const predecessors = replaces === undefined
+    ? []
+    : [...listPredecessors(replaces.membership), { clusterId: replaces.clusterId, last: replaces.applied }]
+  const membership = { ...withPredecessors(founding(self), predecessors), features: ownFeatures }
   const beginning = { ...options, nowMs: yield* Clock.currentTimeMillis, chance: yield* drawChance }
   const renewal = new SnapshotRenewal({ ...beginning, clusterId: identity.clusterId, membership })
   const incoming = yield* stateStore.receive

@@ -47,6 +47,7 @@ export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecy
   /** The identity as it was at the start. */
   readonly identity: Identity
   readonly savePledge: BackgroundTasks.BackgroundTasks["savePledge"]
+  readonly saveSuccessor: BackgroundTasks.BackgroundTasks["saveSuccessor"]
   readonly transport: OpenTransport
   readonly committer: Committer.Committer
   readonly checkpointer: Checkpointer.Checkpointer
@@ -123,7 +124,8 @@ export const make = Effect.fnUntraced(function*(
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
   yield* offerSkipping(state, storeClock, checkpointer.soon)
-  const own = { identity, offer, fork: yield* FiberSet.makeRuntime(), savePledge: tasks.savePledge }
+  const { savePledge, saveSuccessor } = tasks
+  const own = { identity, offer, fork: yield* FiberSet.makeRuntime(), savePledge, saveSuccessor }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })

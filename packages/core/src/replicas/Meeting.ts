@@ -2,6 +2,7 @@
 import { Option, Schema } from "effect"
 import { Address, Ballot, ClusterId, HttpAddress, Incarnation, NodeId, Pledge } from "../domain/Identity.ts"
 import { Membership, Standing } from "../domain/Membership.ts"
+import { Predecessor } from "../raft/membership/Notes.ts"
 
 /** What a replica says of itself, in each request and reply. */
 export const Presence = Schema.Struct({
@@ -23,7 +24,9 @@ export const Presence = Schema.Struct({
   /** True if it needs no other vote to lead. */
   isSoleVoter: Schema.optionalKey(Schema.Boolean),
   /** Absent if it has none. */
-  zone: Schema.optionalKey(Schema.String)
+  zone: Schema.optionalKey(Schema.String),
+  /** The clusters that its own was recovered from. Absent up to version 0.4.0. */
+  predecessors: Schema.optionalKey(Schema.Array(Predecessor))
 })
 export type Presence = typeof Presence.Type
 

@@ -2,6 +2,7 @@
 import { ownFeatures } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { foundedClusterId } from "../domain/Membership.ts"
+import { listPredecessors } from "../raft/membership/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Presence } from "./Meeting.ts"
 
@@ -33,5 +34,6 @@ export const readPresence = (node: NodeState): Presence => ({
   expect: node.replica?.mayFound === true ? node.replica.expect : null,
   commit: node.commit,
   isSoleVoter: node.ownMembership.isSoleVoter,
-  ...(node.replica?.zone != null && { zone: node.replica.zone })
+  ...(node.replica?.zone != null && { zone: node.replica.zone }),
+  predecessors: listPredecessors(node.membership)
 })

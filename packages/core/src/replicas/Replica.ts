@@ -10,6 +10,7 @@ import { findMember, needsLink } from "../domain/Membership.ts"
 import type { BucketFounder } from "../node/BackupHook.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { Discovery } from "../ports/Discovery.ts"
+import type { LogStore } from "../ports/LogStore.ts"
 import type { Meetings } from "../ports/Transport.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
@@ -25,6 +26,7 @@ import { hasLeader, readClusterId } from "./Presence.ts"
 import { describeLack, readReplicaStatus } from "./Report.ts"
 import { makeReportLog } from "./ReportLog.ts"
 import { SoleVoter } from "./SoleVoter.ts"
+import { findSuccessor, stopForSuccessor } from "./Successor.ts"
 import { type Answer, Survey } from "./Survey.ts"
 
 /** How long results last, in election timeouts. */
@@ -68,7 +70,7 @@ class Replica {
 
   readonly start = Effect.fnUntraced(
     { self: this },
-    function*(this: Replica, bucket: BucketFounder | null): Effect.fn.Return<void, never, Scope.Scope> {
+    function*(this: Replica, bucket: BucketFounder | null): Effect.fn.Return<void, never, LogStore | Scope.Scope> {
       const { answering, meetings, node, replica, wake } = this
       const { state } = node
       const soleVoter = new SoleVoter(node, replica)
@@ -100,6 +102,7 @@ class Replica {
         wake.closeUnsafe()
         yield* this.refresh(survey)
         this.findOwnAddress(survey)
+        yield* stopForSuccessor(node, survey)
         yield* outdated.step(survey)
         const waiting = (yield* soleVoter.step(survey)) ?? (yield* this.step(survey, steps))
         replica.report = { waiting, missing: survey.missing(false), otherClusters: this.listOtherClusters(survey) }
@@ -129,11 +132,19 @@ class Replica {
     const { clock, electionTimeout } = state.parts
     if (address === null || from.id === state.id) return
     const own = readClusterId(state)
-    if (findMember(state.membership, from.id)?.publicKey === key) this.meetings.locate(from.id, address)
+    // A recovered copy of a member has its id and key, and must not draw that member's links away.
+    const isMember = findMember(state.membership, from.id)?.publicKey === key && (from.clusterId ?? own) === own
+    if (isMember) this.meetings.locate(from.id, address)
     if (from.clusterId === null) return
     if (own === null && wasAsked && survey.isDiscovered(address)) this.found.add(from.clusterId)
     if (own !== null && own !== from.clusterId) {
-      if (!wasAsked) this.visitors.set(from.clusterId, { address, until: clock() + lasts.visitor * electionTimeout })
+      if (wasAsked) return
+      this.visitors.set(from.clusterId, { address, until: clock() + lasts.visitor * electionTimeout })
+      if (from.predecessors?.some(({ clusterId }) => clusterId === own) !== true) return
+      // A successor counts only once it has answered at a discovered address, so that is asked at once.
+      survey.outdateNames()
+      if (findSuccessor(survey, own) === undefined) survey.outdate(address)
+      this.wake.openUnsafe()
     } else if (own === null || (!wasAsked && !hasLeader(state))) {
       survey.include(address, lasts.member * electionTimeout)
       this.wake.openUnsafe()
@@ -179,7 +190,9 @@ class Replica {
     const { replica } = this
     const { state } = this.node
     const own = readClusterId(state)
-    const members = survey.answers.filter(({ from }) => from.id !== state.id && from.clusterId !== null)
+    const members = survey.answers.filter(({ from }) =>
+      from.id !== state.id && from.clusterId !== null && findSuccessor(survey, from.clusterId) === undefined
+    )
     const [member, ...more] = members.filter(({ from, standing }) =>
       own === null ? standing !== null || this.found.has(from.clusterId!) : from.clusterId === own && from.hasLeader
     )
@@ -216,7 +229,7 @@ export const start = (
   node: RaftNode,
   replica: ReplicaState,
   bucket: BucketFounder | null
-): Effect.Effect<void, never, Scope.Scope> => {
+): Effect.Effect<void, never, LogStore | Scope.Scope> => {
   const { meetings } = node.transport
   return meetings === undefined
     ? Effect.die("a replica was started on a transport without meetings")

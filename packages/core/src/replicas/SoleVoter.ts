@@ -12,7 +12,7 @@ import type { Address } from "../domain/Identity.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import type { Presence } from "./Meeting.ts"
-import { isSurveying, isTwin } from "./Presence.ts"
+import { hasLeader, isSurveying, isTwin } from "./Presence.ts"
 import { describeOtherCluster } from "./Report.ts"
 import { meetingMs, type Survey } from "./Survey.ts"
 
@@ -71,10 +71,17 @@ export class SoleVoter {
     }
     const wasSurveying = isSurveying(node.state)
     const waiting = wasSurveying ? this.describeWait(survey) : null
-    replica.hasSurveyed = waiting === null
+    replica.hasSurveyed = waiting === null && (wasSurveying || replica.hasSurveyed || !this.awaitsPeers(survey))
     if (wasSurveying && waiting === null) node.offer({ _tag: "ElectionDue" })
     return waiting
   })
+
+  /** Other members also try their peers before their first campaign, since one may be a successor (`Successor.ts`). */
+  private awaitsPeers(survey: Survey): boolean {
+    const { state } = this.node
+    return state.clusterId !== null && !hasLeader(state) && !survey.hasTriedAll &&
+      state.parts.clock() - state.election.startedAt < meetingMs(state)
+  }
 
   private describeWait(survey: Survey): string | null {
     const { state } = this.node

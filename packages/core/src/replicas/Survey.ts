@@ -138,6 +138,11 @@ export class Survey {
     this.findings.delete(address)
   }
 
+  /** Has all names looked up again. Their addresses count until then. */
+  outdateNames(): void {
+    for (const [name, found] of this.names) this.names.set(name, { ...found, at: Number.NEGATIVE_INFINITY })
+  }
+
   /** Starts the lookups that are older than `lookUpMs`, and asks the addresses whose last result is too old. */
   readonly refresh = Effect.fnUntraced({ self: this }, function*(
     this: Survey,

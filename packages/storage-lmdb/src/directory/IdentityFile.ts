@@ -34,6 +34,12 @@ const plain = ({ clusterId, founding, incarnation, nodeId, pledge, raftPort, ref
   ...(pledge === undefined ? {} : { pledge: inOrder(pledge) })
 })
 
+/** `replacedBy` is outside the checksum, so that version 0.4.0 still reads the file. */
+const whole = ({ replacedBy, ...identity }: Identity): Identity => ({
+  ...plain(identity),
+  ...(replacedBy === undefined ? {} : { replacedBy })
+})
+
 const computeChecksum = (identity: Identity): number => crc32(JSON.stringify(plain(identity)))
 
 /**
@@ -60,12 +66,12 @@ export const readIdentity = async (path: string): Promise<Identity | null> => {
     throw damaged(describeCause(cause))
   }
   if (content.checksum !== computeChecksum(content)) throw damaged("its checksum is wrong")
-  return plain(content)
+  return whole(content)
 }
 
 /** Resolves when the identity is durable. */
 export const writeIdentity = (path: string, identity: Identity): Promise<void> => {
   const format = identity.pledge === undefined ? 1 : identityFormat
-  const content = { format, ...plain(identity), checksum: computeChecksum(identity) }
+  const content = { format, ...whole(identity), checksum: computeChecksum(identity) }
   return replaceFile(path, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
 }

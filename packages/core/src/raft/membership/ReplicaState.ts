@@ -30,7 +30,7 @@ export interface ReplicaState extends ReplicaSettings {
   isLast: boolean
   /** True once this run has passed the readiness check of the voters. */
   hasPlace: boolean
-  /** False until a sole voter may campaign: it first looks for rivals among its peers. */
+  /** False until a member may campaign: it first looks for rivals among its peers. */
   hasSurveyed: boolean
   /** See `SetsAside` in `replicas/Outdated.ts`. */
   setsAside?: boolean

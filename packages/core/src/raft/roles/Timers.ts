@@ -21,7 +21,7 @@ export const electionTimer = Effect.fnUntraced(function*(node: NodeState): Effec
       yield* Effect.yieldNow
       if (node.election.deadline > node.parts.clock()) continue
     }
-    // A sole voter first looks for rivals among its peers.
+    // A replica first looks for rivals among its peers.
     if (node.replica?.hasSurveyed !== false) node.parts.offer({ _tag: "ElectionDue" })
     yield* clock.sleep(Duration.millis(node.parts.heartbeat))
   }

@@ -70,7 +70,7 @@ export const recover = (flags: Flags) =>
         dataDir,
         first,
         Effect.mapError(next, asFailure),
-        { minRevision: flags.minRevision }
+        { minRevision: flags.minRevision, replaces: { clusterId: identity.clusterId, applied, membership } }
       )
       const revision = header.newRevision
       return { oldClusterId: identity.clusterId, clusterId, nodeId: identity.nodeId, applied, keys, revision, others }
@@ -102,7 +102,8 @@ export const recover = (flags: Flags) =>
       const names = done.others.map(({ id }) => id).join(", ")
       yield* noteLine(
         `Never start ${names} with the old directories again. Start this node first, and then the others with ` +
-          "empty directories. Replicas need only their usual settings."
+          "empty directories. Replicas need only their usual settings. One that returns with its old directory " +
+          "sets it aside once it finds this node among its peers, or stops if it has writes that this node lacks."
       )
     }
   }))

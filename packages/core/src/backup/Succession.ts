@@ -147,6 +147,11 @@ export class Succession implements BucketFounder {
     return verdict
   })
 
+  readonly readHolder: Effect.Effect<ClusterId | null, string> = Effect.mapBoth(this.look, {
+    onFailure: ({ message }) => message,
+    onSuccess: ({ tail }) => tail?.standing === "open" ? tail.clusterId : null
+  })
+
   readonly claim = (clusterId: ClusterId, origin?: number): Effect.Effect<void, string> =>
     Effect.gen({ self: this }, function*() {
       const { obstacle, tail } = yield* this.look

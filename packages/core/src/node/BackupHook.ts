@@ -27,6 +27,8 @@ export interface BucketFounder {
    * restores it, with the node as the sole voter.
    */
   readonly consult: (expect: number | null, isFirst: boolean) => Effect.Effect<Verdict>
+  /** The cluster that holds the bucket now; null if there is none. Fails with the reason. */
+  readonly readHolder: Effect.Effect<ClusterId | null, string>
   /** Reserves a chain without data for a new cluster. Fails with the reason. */
   readonly claim: (clusterId: ClusterId, origin?: number) => Effect.Effect<void, string>
   /** Creates a cluster of one, or restores it. */

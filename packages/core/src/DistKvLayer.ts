@@ -25,7 +25,7 @@ import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
 import { checkSettings, invalid } from "./replicas/CheckSettings.ts"
 import * as Replica from "./replicas/Replica.ts"
-import { resolveReplica } from "./replicas/ReplicaSettings.ts"
+import { KeepsVotes, resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { warnOfUnknownOptions } from "./requests/Warnings.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
 import * as Service from "./service/Service.ts"
@@ -41,7 +41,9 @@ const make = Effect.fnUntraced(function*(
   const makeBackup = yield* MakeBackup
   const { hasSecret = false } = yield* Transport
   const replica = yield* Effect.mapError(
-    Effect.fromResult(resolveReplica(input, settings.electionTimeout, hasSecret, makeBackup !== null)),
+    Effect.fromResult(
+      resolveReplica(input, settings.electionTimeout, hasSecret, makeBackup !== null, yield* KeepsVotes)
+    ),
     invalid
   )
   if (makeBackup === null && input.takeoverAfter !== undefined) return yield* invalid("takeoverAfter needs a backup")

@@ -35,6 +35,13 @@ export const drawChance: Effect.Effect<number> = Effect.map(
   (hex) => Number.parseInt(hex.slice(0, 13), 16) / 2 ** 52
 )
 
+/** A replica that has waited for peers, and has agreed to no cluster, may still bootstrap as a new node does. */
+const stopWaitingForPeers = (identity: Identity): Effect.Effect<Identity, StorageFailed, LogStore> => {
+  const { pledge, ...alone } = { ...identity, founding: true }
+  if (pledge?.accepted !== null) return Effect.succeed(identity)
+  return LogStore.use((store) => Effect.as(store.saveIdentity(alone), alone))
+}
+
 /**
  * The identity of this directory. For a new directory, it is drawn and saved. With `start: "bootstrap"`, it is marked
  * as founding until the log has its first entry. A node id that differs from the directory's is refused.
@@ -47,7 +54,9 @@ export const identify = Effect.fnUntraced(function*(
   const { identity } = recovered
   if (identity !== null) {
     if (identity.replacedBy !== undefined) return yield* forkedData(identity.replacedBy)
-    if (settings.nodeId === null || settings.nodeId === identity.nodeId) return identity
+    if (settings.nodeId === null || settings.nodeId === identity.nodeId) {
+      return settings.start === "bootstrap" && recovered.last === 0 ? yield* stopWaitingForPeers(identity) : identity
+    }
     return yield* new InvalidRequest({
       message: `this directory belongs to node ${identity.nodeId}, not to ${settings.nodeId}: ` +
         "omit the node id, or use another directory"

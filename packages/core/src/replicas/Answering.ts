@@ -31,12 +31,12 @@ const pledgeAfter = (pledge: Pledge, question: Question): Pledge => {
 }
 
 /**
- * True if the same voters have been proposed again with another first revision, as a bucket may demand. Both proposals
- * have one cluster id, so nothing else would keep their logs apart.
+ * True if another proposal has been accepted since, as a bucket may demand. Its cluster may need this replica (I149).
+ * With the same voters, both have one cluster id, and only the first revision tells them apart.
  */
 const isSuperseded = (founded: Membership, pledge: Pledge | null): boolean => {
   const accepted = pledge?.accepted?.membership ?? founded
-  return foundedClusterId(accepted) === foundedClusterId(founded) && accepted.origin !== founded.origin
+  return foundedClusterId(accepted) !== foundedClusterId(founded) || accepted.origin !== founded.origin
 }
 
 export class Answering {
@@ -54,6 +54,11 @@ export class Answering {
   /** The highest round that this replica has promised. */
   get round(): number {
     return this.latest?.promised.round ?? 0
+  }
+
+  /** The proposal that this replica has accepted last. */
+  get accepted(): Membership | undefined {
+    return this.latest?.accepted?.membership
   }
 
   answer(publicKey: PublicKey, { from, question }: Request, send: (reply: Reply) => void): void {

@@ -11,7 +11,7 @@
  * accepts nothing.
  */
 import { Effect, Random } from "effect"
-import { type Address, type Ballot, compareBallots, type Pledge } from "../domain/Identity.ts"
+import { type Address, type Ballot, type ClusterId, compareBallots, type Pledge } from "../domain/Identity.ts"
 import { findMember, foundedClusterId, type Membership } from "../domain/Membership.ts"
 import type { BucketFounder } from "../node/BackupHook.ts"
 import { chooseOrigin } from "../node/Origin.ts"
@@ -20,7 +20,7 @@ import { isQuorum } from "../raft/rules/Quorum.ts"
 import type { Answering } from "./Answering.ts"
 import type { Question } from "./Meeting.ts"
 import { readPresence } from "./Presence.ts"
-import { findAccepted, findObstacle, propose } from "./Proposal.ts"
+import { describeTooFew, findObstacle, listAccepted, propose } from "./Proposal.ts"
 import type { Answer, Survey } from "./Survey.ts"
 
 /**
@@ -28,6 +28,12 @@ import type { Answer, Survey } from "./Survey.ts"
  * election timeouts, or durations of a meeting if those are longer, and anew after each step of another founder.
  */
 const yieldsFor = 3
+
+/**
+ * In election timeouts. With a bucket, replicas wait this long for the expected number, and ephemeral ones for addresses
+ * that do not answer. After that the bucket's conditional write alone keeps them from founding twice (I148).
+ */
+const waitsFor = { more: 2, missing: 5 }
 
 const withoutOrigin = "some replicas run version 0.3.0, so this cluster begins at revision 1: if it replaces another " +
   "one, reset resources that keep fencing tokens"
@@ -52,6 +58,8 @@ export class Founding {
   private pledge: Pledge | null = null
   /** The first membership, if this replica has seen all accept it. */
   private founded: Membership | null = null
+  /** The last proposal for which this replica has tried to claim the bucket. */
+  private claimed: Membership | undefined
 
   constructor(node: NodeState, survey: Survey, answering: Answering, bucket: BucketFounder | null) {
     this.bucket = bucket
@@ -76,14 +84,29 @@ export class Founding {
     )
   }
 
+  /**
+   * False if this replica has accepted another cluster's proposal, and the bucket does not say that this one holds it.
+   * A member of this one may then have entered it on late news, after it was declared dead (I149).
+   */
+  mayEnter(clusterId: ClusterId): Effect.Effect<boolean, string> {
+    const { answering: { accepted }, bucket } = this
+    if (bucket === null || accepted === undefined || foundedClusterId(accepted) === clusterId) {
+      return Effect.succeed(true)
+    }
+    return Effect.map(bucket.readHolder, (holder) => holder === clusterId)
+  }
+
   private readonly found = Effect.fnUntraced(
     { self: this },
     function*(this: Founding, expect: number): Effect.fn.Return<string> {
       const { node, survey } = this
       const { clock, electionTimeout, incarnation } = node.parts
-      const missing = survey.missing(true).map(({ address, reason }) => `${address} (${reason})`)
+      const missing = this.skipsMissing ? [] : survey.missing(true).map((one) => `${one.address} (${one.reason})`)
       const answers = [yield* this.askSelf({ _tag: "Greet" }), ...survey.answers]
-      const obstacle = missing.length > 0 ? `no answer from ${missing.join(", ")}` : findObstacle(answers, expect)
+      const tooFew = this.bucket === null ? describeTooFew(answers, expect) : null
+      const obstacle = missing.length > 0
+        ? `no answer from ${missing.join(", ")}${tooFew === null ? "" : `, so ${tooFew}`}`
+        : this.findObstacle(answers, expect)
       if (obstacle !== null) {
         this.dueAt = null
         return `no cluster can be founded yet: ${obstacle}`
@@ -105,6 +128,22 @@ export class Founding {
     }
   )
 
+  private hasWaited(timeouts: number): boolean {
+    const { election, parts } = this.node
+    return parts.clock() - election.startedAt >= timeouts * parts.electionTimeout
+  }
+
+  /** A silent peer with a volume may have data that the bucket lacks, so only ephemeral replicas go on without it. */
+  private get skipsMissing(): boolean {
+    return this.bucket !== null && this.node.replica?.ephemeral === true && this.hasWaited(waitsFor.missing)
+  }
+
+  private findObstacle(answers: ReadonlyArray<Answer>, expect: number): string | null {
+    const [obstacle, tooFew] = [findObstacle(answers, expect), describeTooFew(answers, expect)]
+    if (obstacle !== null || tooFew === null || this.bucket === null) return obstacle ?? tooFew
+    return this.hasWaited(waitsFor.more) ? null : "this replica waits a moment for others"
+  }
+
   private describeWait(answers: ReadonlyArray<Answer>): string {
     const { founded } = this
     if (founded === null || answers.some((one) => isIn(founded, one))) return "the replicas are founding a cluster"
@@ -119,16 +158,16 @@ export class Founding {
     known: ReadonlyArray<Answer>,
     expect: number
   ): Effect.fn.Return<void, string> {
-    const { addresses } = this.survey
+    const addresses = this.skipsMissing ? this.survey.answers.map(({ address }) => address) : this.survey.addresses
     const round = 1 + Math.max(this.answering.round, ...known.map(({ pledge }) => pledge?.promised.round ?? 0))
     const ballot = { round, by: this.node.parts.incarnation }
     const promises = yield* this.askAll(addresses, { _tag: "Prepare", ballot })
     if (!promises.every(({ pledge }) => isBallot(pledge?.promised, ballot))) {
       return yield* Effect.fail("not all promised")
     }
-    const obstacle = findObstacle(promises, expect)
+    const obstacle = this.findObstacle(promises, expect)
     if (obstacle !== null) return yield* Effect.fail(obstacle)
-    const accepted = findAccepted(promises)
+    const accepted = yield* this.chooseAccepted(promises)
     const membership = accepted !== undefined && !this.mayReplace(accepted, promises)
       ? accepted
       : propose(promises, expect, yield* chooseOrigin(this.bucket?.leastOrigin ?? 0))
@@ -139,6 +178,7 @@ export class Founding {
     if (!votes.every(hasAccepted)) return yield* Effect.fail("not all accepted")
     // The bucket may have become free since the last look, and a cluster without a quorum would hold it for good.
     if (this.bucket !== null && !hasQuorum(membership, votes)) return yield* Effect.fail("most voters are not found")
+    this.claimed = membership
     if (this.bucket !== null) yield* this.bucket.claim(foundedClusterId(membership), membership.origin)
     if (this.founded === null) {
       yield* Effect.logInfo(`founding a cluster with the voters ${membership.members.map(({ id }) => id).join(", ")}`)
@@ -147,6 +187,21 @@ export class Founding {
     this.founded = membership
     yield* this.askAll(addresses, { _tag: "Founded", membership })
   })
+
+  /**
+   * Replicas that have not discovered each other can accept rival proposals. The one that holds the bucket then goes
+   * before those of later ballots, which could never claim it.
+   */
+  private chooseAccepted(promises: ReadonlyArray<Answer>): Effect.Effect<Membership | undefined, string> {
+    const { bucket, claimed } = this
+    const accepted = listAccepted(promises)
+    const all = claimed === undefined ? accepted : [claimed, ...accepted]
+    if (bucket === null || new Set(all.map(foundedClusterId)).size < 2) return Effect.succeed(accepted.at(-1))
+    return Effect.map(
+      bucket.readHolder,
+      (holder) => all.findLast((one) => foundedClusterId(one) === holder) ?? accepted.at(-1)
+    )
+  }
 
   /**
    * A bucket lets only one cluster begin, whatever was accepted. So a proposal may be replaced if the bucket never

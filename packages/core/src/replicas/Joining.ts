@@ -3,7 +3,8 @@ import { Effect, Result } from "effect"
 import { findMember } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { enterFounded } from "./Answering.ts"
-import { describeRemedy } from "./Report.ts"
+import type { Founding } from "./Founding.ts"
+import { describeNeededVoters, describeRemedy } from "./Report.ts"
 import { type Answer, meetingMs, type Survey } from "./Survey.ts"
 
 /** The member to ask: one that has a leader, in the cluster that has the most of them. */
@@ -17,11 +18,13 @@ const chooseMember = (members: ReadonlyArray<Answer>, turn: number): Answer | un
 export class Joining {
   private readonly node: RaftNode
   private readonly survey: Survey
+  private readonly founding: Founding
   private attempts = 0
   /** The time before which no attempt is made (milliseconds, monotonic), and the outcome of the last one. */
   private pause = { until: Number.NEGATIVE_INFINITY, waiting: "" }
 
-  constructor(node: RaftNode, survey: Survey) {
+  constructor(node: RaftNode, survey: Survey, founding: Founding) {
+    this.founding = founding
     this.node = node
     this.survey = survey
   }
@@ -36,6 +39,9 @@ export class Joining {
     const witness = members.find(({ founding }) => founding !== null) ??
       members.find(({ standing }) => standing === "voter")
     if (state.clusterId === null && witness?.from.clusterId != null) {
+      const mayEnter = yield* Effect.result(this.founding.mayEnter(witness.from.clusterId))
+      if (Result.isFailure(mayEnter)) return `the backup cannot be read: ${mayEnter.failure}`
+      if (!mayEnter.success) return `${witness.from.id} belongs to a cluster that does not hold the backup's bucket`
       // The cluster may need this replica's vote for its first leader.
       if (witness.founding !== null) enterFounded(node, witness.founding)
       else node.offer({ _tag: "Enter", clusterId: witness.from.clusterId, founding: null })
@@ -44,8 +50,10 @@ export class Joining {
     const member = chooseMember(members, this.attempts)
     if (member === undefined) {
       const [{ address, from }] = members
+      const present = members.map((one) => one.from).filter(({ clusterId }) => clusterId === from.clusterId)
+      const needed = describeNeededVoters(state, present)
       return `${from.id} at ${address} belongs to cluster ${from.clusterId}, which has no leader, so this replica ` +
-        `cannot join it yet. ${describeRemedy(state)}`
+        `cannot join it yet${needed === null ? `. ${describeRemedy(state)}` : `: ${needed}`}`
     }
     if (member.standing !== null) {
       // Among many replicas, this answer may be old, and another's newer.

@@ -1,7 +1,7 @@
 /**
  * The first part of a replica's close, during which it still serves. It tells the leader, so that it is not promoted,
  * and is replaced without delay. A voter waits until a learner has its vote, if one stands by. An ephemeral voter waits
- * until it has no vote, or the only one.
+ * until it has no vote, or the only one. The leader keeps a voter waiting whose vote it has to take (`Departures.ts`).
  *
  * Invariant: a member that closes counts neither as a successor nor as a voter that stays.
  */
@@ -10,7 +10,7 @@ import { feature } from "../domain/Features.ts"
 import type { NodeId } from "../domain/Identity.ts"
 import { voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { mayVote } from "../raft/membership/Announcing.ts"
+import { mayVote, shrinksUnderOldLeader } from "../raft/membership/Announcing.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -55,7 +55,7 @@ const isTold = (node: NodeState, { reply, told }: ReplicaState): boolean => {
   return reply !== null && (reply.released || (reply.term === term && mayVote(node, node.id)))
 }
 
-/** The wait of a replica that keeps its disk. It can give its vote only to a successor. */
+/** The wait of a replica that keeps its disk. It gives its vote to a successor, or up for the quorum's sake. */
 const awaitsSuccessor = (node: NodeState, replica: ReplicaState, { inAll, sinceChange }: Elapsed): boolean => {
   const { id, membership, memberships } = node
   const [connected, staying] = [listConnected(node), listStaying(node, replica)]
@@ -66,6 +66,7 @@ const awaitsSuccessor = (node: NodeState, replica: ReplicaState, { inAll, sinceC
   const isKnown = node.leadership === null ? isTold(node, replica) : !voters.some((voter) => staying.has(voter))
   if (!isKnown && !node.ownMembership.isSoleVoter) return true
   if (!mayVote(node, id)) return false
+  if (node.leadership?.departures.isAwaited ?? shrinksUnderOldLeader(node)) return true
   return memberships.isChanging || voters.length > (membership.upkeep?.expect ?? 0) ||
     membership.members.some((member) => member.standing === "joining" && staying.has(member.id))
 }

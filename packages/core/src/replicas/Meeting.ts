@@ -2,6 +2,7 @@
 import { Option, Schema } from "effect"
 import { Address, Ballot, ClusterId, HttpAddress, Incarnation, NodeId, Pledge } from "../domain/Identity.ts"
 import { Membership, Standing } from "../domain/Membership.ts"
+import { LogId } from "../domain/Position.ts"
 import { Predecessor } from "../raft/membership/Notes.ts"
 
 /** What a replica says of itself, in each request and reply. */
@@ -26,7 +27,9 @@ export const Presence = Schema.Struct({
   /** Absent if it has none. */
   zone: Schema.optionalKey(Schema.String),
   /** The clusters that its own was recovered from. Absent up to version 0.4.0. */
-  predecessors: Schema.optionalKey(Schema.Array(Predecessor))
+  predecessors: Schema.optionalKey(Schema.Array(Predecessor)),
+  /** The end of its log, and the voters as of there. Absent up to version 0.4.0. */
+  log: Schema.optionalKey(Schema.Struct({ last: LogId, voters: Schema.Array(NodeId) }))
 })
 export type Presence = typeof Presence.Type
 

@@ -1,7 +1,7 @@
 /** What a node's state says about the node itself, for its meetings and its report. */
 import { ownFeatures } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
-import { foundedClusterId } from "../domain/Membership.ts"
+import { foundedClusterId, voterIds } from "../domain/Membership.ts"
 import { listPredecessors } from "../raft/membership/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Presence } from "./Meeting.ts"
@@ -35,5 +35,6 @@ export const readPresence = (node: NodeState): Presence => ({
   commit: node.commit,
   isSoleVoter: node.ownMembership.isSoleVoter,
   ...(node.replica?.zone != null && { zone: node.replica.zone }),
-  predecessors: listPredecessors(node.membership)
+  predecessors: listPredecessors(node.membership),
+  log: { last: node.log.lastId, voters: voterIds(node.membership) }
 })

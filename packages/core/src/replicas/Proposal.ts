@@ -21,16 +21,26 @@ const distinct = (
 export const isIncomplete = (proposal: Membership): boolean =>
   hasFeature(proposal, "origin") && proposal.origin === undefined
 
-/** The membership of the highest ballot that any of them has accepted. */
-export const findAccepted = (answers: ReadonlyArray<Answer>): Membership | undefined =>
+/** The memberships that they have accepted, with that of the highest ballot last. */
+export const listAccepted = (answers: ReadonlyArray<Answer>): ReadonlyArray<Membership> =>
   answers.flatMap(({ pledge }) => pledge?.accepted ?? []).filter(({ membership }) => !isIncomplete(membership))
-    .sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1)?.membership
+    .sort((a, b) => compareBallots(a.ballot, b.ballot)).map(({ membership }) => membership)
 
-const describeTooFew = (count: number, expect: number): string =>
-  `only ${count} of ${expect} replicas are known` +
-  (count === 2 ? ". Start more, or set expect: 2 on both; the cluster then serves only while both run" : "")
+/**
+ * What to do if these replicas are fewer than expected; null if they are enough. It never advises `expect: 1`, with
+ * which each later replica could found a cluster of its own.
+ */
+export const describeTooFew = (answers: ReadonlyArray<Answer>, expect: number): string | null => {
+  const { length } = distinct(answers)
+  if (length >= expect) return null
+  const known = `only ${length} of ${expect} replicas are known`
+  if (length === 1) return `${known}. Start more, or start a lone replica without peers, and add peers when it grows`
+  return length === 2
+    ? `${known}. Start more, or set expect: 2 on both, with no others in peers; a crash of either then stops both`
+    : known
+}
 
-/** Why these empty replicas, among them this one, cannot found a cluster; null if they can. */
+/** Why these empty replicas, among them this one, cannot found a cluster, however many they are; else null. */
 export const findObstacle = (answers: ReadonlyArray<Answer>, expect: number): string | null => {
   const other = answers.find(({ from }) => from.expect !== expect)
   if (other !== undefined) {
@@ -42,17 +52,18 @@ export const findObstacle = (answers: ReadonlyArray<Answer>, expect: number): st
   const twin = replicas.find((one) => replicas.some((more) => more !== one && more.from.id === one.from.id))
   if (twin !== undefined) return `several replicas have the id ${twin.from.id}: empty their directories, and set no id`
   if (new Set(replicas.map(({ publicKey }) => publicKey)).size < replicas.length) return "several replicas have one key"
-  const needed = findAccepted(answers)?.features ?? 0
+  const needed = listAccepted(answers).at(-1)?.features ?? 0
   const older = answers.find(({ from }) => missingFeatures(needed, from.features).length > 0)
   if (older !== undefined) {
     return `${older.address} runs an older version than the replicas that began to found the cluster: upgrade or stop it`
   }
-  return replicas.length < expect ? describeTooFew(replicas.length, expect) : null
+  return null
 }
 
-/** The voters are spread over the zones. The other replicas join later. */
+/** The voters are spread over the zones. If the replicas are too few, only the first votes. The others join later. */
 export const propose = (answers: ReadonlyArray<Answer>, expect: number, origin: Revision): Membership => {
-  const voters = chooseSpread(distinct(answers).map((answer) => ({ ...answer.from, answer })), expect)
+  const replicas = distinct(answers).map((answer) => ({ ...answer.from, answer }))
+  const voters = replicas.length < expect ? replicas.slice(0, 1) : chooseSpread(replicas, expect)
   const members = voters.map(({ answer: { address, from, publicKey } }): Member => ({
     id: from.id,
     incarnation: from.incarnation,

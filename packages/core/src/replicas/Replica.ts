@@ -22,8 +22,8 @@ import { type Presence, replyText, requestText } from "./Meeting.ts"
 import { Outdated, SetsAside } from "./Outdated.ts"
 import { chooseOwnAddress } from "./OwnAddress.ts"
 import { hasPlace } from "./Place.ts"
-import { hasLeader, readClusterId } from "./Presence.ts"
-import { describeLack, readReplicaStatus } from "./Report.ts"
+import { hasLeader, readClusterId, readPresence } from "./Presence.ts"
+import { describeLack, describeNeededVoters, readReplicaStatus } from "./Report.ts"
 import { makeReportLog } from "./ReportLog.ts"
 import { SoleVoter } from "./SoleVoter.ts"
 import { findSuccessor, stopForSuccessor } from "./Successor.ts"
@@ -96,7 +96,8 @@ class Replica {
         answering.answer(publicKey, request, (answer) => reply(replyText.encode(answer)))
         met(request.from, request.from.address)
       })
-      const steps = { founding: new Founding(state, survey, answering, bucket), joining: new Joining(node, survey) }
+      const founding = new Founding(state, survey, answering, bucket)
+      const steps = { founding, joining: new Joining(node, survey, founding) }
       const log = makeReportLog(state)
       const round = Effect.gen({ self: this }, function*() {
         wake.closeUnsafe()
@@ -200,9 +201,10 @@ class Replica {
       const silentMs = state.parts.clock() - state.election.leaderContactAt
       const isLost = member !== undefined && !hasLeader(state) && state.ownMembership.refused === null &&
         silentMs >= lasts.leader * state.parts.electionTimeout
+      const present = [readPresence(state), ...members.map(({ from }) => from).filter((one) => one.clusterId === own)]
       return isLost && !replica.isLeaving
         ? joining.step([member, ...more])
-        : Effect.succeed(describeLack(state, replica))
+        : Effect.succeed(describeNeededVoters(state, present) ?? describeLack(state, replica))
     }
     if (replica.peers.length === 0) return Effect.succeed("this node has neither peers nor an address to join")
     if (member !== undefined) return joining.step([member, ...more])

@@ -1,5 +1,5 @@
 /** Decides from a node's settings and its transport if it is a replica, and with which settings. */
-import { Duration, Result } from "effect"
+import { Context, Duration, Result } from "effect"
 import { platformSettings, replicaSettings, type SettingsInput, type Start, startSettings } from "../DistKvSettings.ts"
 import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import * as Setting from "../Setting.ts"
@@ -11,6 +11,9 @@ const defaultReplaceAfter = 10
 /** In election timeouts. A leader needs this long to tell a silent member from a late one. */
 const shortestSilence = 2
 
+/** True in `distkv start`, whose voters keep their votes when they close, whatever `expect` is. */
+export const KeepsVotes = Context.Reference<boolean>("@distkv/core/KeepsVotes", { defaultValue: () => false })
+
 /** `start` as `Settings` has it. A replica awaits its cluster, which it finds by itself. */
 export const plainStart = (start: SettingsInput["start"]): SettingsInput["start"] & (Start | undefined) =>
   (typeof start === "object" && start !== null && "peers" in start ? "await" : start) as Start | undefined
@@ -20,7 +23,8 @@ export const resolveReplica = (
   input: SettingsInput,
   electionTimeout: Duration.Duration,
   hasSecret: boolean,
-  hasBucket = false
+  hasBucket = false,
+  keepsVotes = false
 ): Result.Result<ReplicaSettings | null, string> =>
   Result.gen(function*() {
     const start = typeof input.start === "object" && input.start !== null ? input.start : { join: [] }
@@ -48,6 +52,7 @@ export const resolveReplica = (
       peers: "peers" in start ? start.peers : start.join,
       mayFound: peers !== null,
       expect: expect ?? (peers === null ? null : defaultExpect),
+      mayShrink: !keepsVotes && !platform.ephemeral && (expect === null || expect < defaultExpect),
       replaceAfterMs: Duration.toMillis(times.replaceAfter ?? defaultReplaceAfter * timeoutMs),
       forgetAfterMs: Duration.toMillis(times.forgetAfter ?? defaultForgetAfterMs)
     }

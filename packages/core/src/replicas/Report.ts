@@ -6,20 +6,40 @@ import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import { findZone } from "../raft/membership/Zones.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
+import { isUpToDate } from "../raft/rules/Election.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
 import { listCriticalZones } from "../raft/rules/Spread.ts"
+import type { Presence } from "./Meeting.ts"
 import { hasLeader } from "./Presence.ts"
 
 /** In election timeouts. Recovery can lose writes, so it is not suggested during an ordinary start or election. */
 const recoveryAfter = 10
 
 /** What to do about a cluster without a leader. */
-export const describeRemedy = ({ election, parts }: NodeState): string => {
-  const start = "Start most of its voters with their disks"
+export const describeRemedy = (
+  { election, parts }: NodeState,
+  start = "Start most of its voters with their disks"
+): string => {
   const silentMs = parts.clock() - Math.max(election.leaderContactAt, election.startedAt)
   if (silentMs < recoveryAfter * parts.electionTimeout) return start
   return `${start}. If those disks are lost, stop all replicas, run distkv recover --force-new-cluster on the member ` +
     "with the newest data or restore a backup, start that replica, and then the others with empty directories"
+}
+
+/**
+ * Names the missing voters that these replicas of one cluster cannot do without, if any. The newest log decides,
+ * because a replica that closed early does not know that it has lost its vote since.
+ */
+export const describeNeededVoters = (node: NodeState, present: ReadonlyArray<Presence>): string | null => {
+  const [newest] = present.flatMap(({ log }) => log ?? []).sort((a, b) => isUpToDate(a.last, b.last) ? -1 : 1)
+  if (newest === undefined || newest.voters.length > 2 || present.some((one) => one.hasLeader)) return null
+  const connected = listConnected(node)
+  const needed = newest.voters.filter((id) => !connected.has(id) && !present.some((one) => one.id === id)).join(" and ")
+  if (needed === "") return null
+  const role = newest.voters.length === 1 ? "which was its last voter" : "because it has only two voters"
+  return `the cluster has no quorum without ${needed}, ${role}. ${
+    describeRemedy(node, `Start ${needed} with the same data`)
+  }`
 }
 
 /** What a member or its cluster lacks; null if they lack nothing. */
@@ -49,7 +69,7 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
   if (away !== "") {
     return `no contact with ${away}, of ${voters.length} voters. Unless that is only a restart, ${next}`
   }
-  const risk = voters.length === 1 ? `, and ends if ${voters[0]?.id} is lost` : ""
+  const risk = voters.length === 1 ? `, and ends if ${voters[0]?.id} is lost, whose disk alone acknowledges writes` : ""
   return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters${risk}: ${next}` : null
 }
 

@@ -1,9 +1,12 @@
 /** What a replica tells its leader about itself, and what it learns from the replies while it closes. */
 import { feature } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
-import { findMember } from "../../domain/Membership.ts"
+import { findMember, voterIds } from "../../domain/Membership.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { atOnceWithin, mustShrink, type VoterState } from "../rules/Shrinking.ts"
+import { listClosed } from "./Notes.ts"
+import { listConnected } from "./Upkeep.ts"
 
 /** True if `id` votes in a membership that is, or may become, the committed one. */
 export const mayVote = ({ memberships }: NodeState, id: NodeId): boolean =>
@@ -15,13 +18,33 @@ export const mustAnnounce = ({ now, parts, replica, term }: NodeState): boolean 
   (replica.told?.term !== term ||
     (replica.reply?.released !== true && now - replica.told.lastAt >= parts.heartbeat / 2))
 
+/**
+ * True if this voter has to give up its vote under a leader of version 0.4.0. That takes only the votes of ephemeral
+ * members, so this one passes for such a member.
+ */
+export const shrinksUnderOldLeader = (node: NodeState): boolean => {
+  const { leader, membership, parts, replica, term } = node
+  if (replica?.mayShrink !== true || replica.reply?.term !== term || leader === null || !node.isVoter) return false
+  if (((parts.transport.features(leader) ?? feature.level) & feature.level) !== 0) return false
+  const [{ closing }, connected] = [replica.reply, listConnected(node)]
+  return mustShrink(
+    voterIds(membership).map((id): VoterState => {
+      if (connected.has(id)) return closing.includes(id) ? "closing" : "staying"
+      return closing.includes(id) || listClosed(membership).includes(id) ? "closed" : "lost"
+    })
+  )
+}
+
 /** The replica's part of a report to a leader with these features. */
 export const announce = (
-  { now, replica, term }: NodeState,
+  node: NodeState,
   features: number
 ): Pick<PeerMessageOf<"LinkReport">, "leaving" | "ephemeral" | "zone"> => {
+  const { now, parts, replica, term } = node
   if (replica === null) return {}
-  const { ephemeral, isLeaving, told, zone } = replica
+  const { isLeaving, told, zone } = replica
+  const hasWaited = told?.term === term && now - told.at >= atOnceWithin * parts.electionTimeout
+  const ephemeral = replica.ephemeral || (hasWaited && shrinksUnderOldLeader(node))
   if (isLeaving) replica.told = { term, at: told?.term === term ? told.at : now, lastAt: now }
   return {
     ...(isLeaving && (features & feature.upkeep) !== 0 && { leaving: true }),

@@ -4,10 +4,10 @@
  */
 import { Schema } from "effect"
 import { ClusterId, type NodeId, type PublicKey } from "../../domain/Identity.ts"
-import type { Membership, Tombstone } from "../../domain/Membership.ts"
+import { type Membership, type Tombstone, voterIds } from "../../domain/Membership.ts"
 import { LogId } from "../../domain/Position.ts"
 
-type Kind = "predecessor"
+type Kind = "closed" | "predecessor"
 
 const noteId = "distkv.membership-note" as NodeId
 
@@ -23,6 +23,13 @@ const withNotes = (membership: Membership, kind: Kind, texts: ReadonlyArray<stri
     ...texts.map((text) => ({ id: noteId, publicKey: `${kind} ${text}` as PublicKey }))
   ]
 })
+
+/** The voters that have closed in order, and have not reported to a leader since. */
+export const listClosed = (membership: Membership): ReadonlyArray<string> => readNotes(membership, "closed")
+
+/** Notes those of these members as closed that vote. */
+export const withClosed = (membership: Membership, ids: ReadonlyArray<string>): Membership =>
+  withNotes(membership, "closed", voterIds(membership).filter((id) => ids.includes(id)))
 
 /** A cluster that `distkv recover` has replaced, and the last entry of its log that was taken over. */
 export const Predecessor = Schema.Struct({ clusterId: ClusterId, last: LogId })

@@ -9,6 +9,8 @@ export interface ReplicaSettings {
   readonly mayFound: boolean
   /** Null for the number that the membership has, if any. */
   readonly expect: number | null
+  /** True if voters that keep their disks give up their votes to save the quorum (`rules/Shrinking.ts`). */
+  readonly mayShrink: boolean
   readonly replaceAfterMs: number
   readonly forgetAfterMs: number
   readonly ephemeral: boolean

@@ -11,6 +11,7 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { type Change, forget, promote, standBy } from "../rules/Reconfiguration.ts"
 import { type Condition, planUpkeep, type Step } from "../rules/Upkeep.ts"
 import type { Departures } from "./Departures.ts"
+import { listClosed, withClosed } from "./Notes.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
 import { findNewZones, findZone } from "./Zones.ts"
 
@@ -82,6 +83,8 @@ export class Upkeep {
     if (membership.upkeep?.expect !== expect || zones !== null) {
       return { _tag: "Change", membership: { ...membership, upkeep: { ...before, expect, ...(zones && { zones }) } } }
     }
+    const noted = this.departures.noteClosed()
+    if (noted !== null) return { _tag: "Change", membership: noted }
     const step = this.plan(expect)
     if (step === null) return null
     if (step.action === "forgotten" || this.isPlanned(step)) return this.make(step)
@@ -109,7 +112,7 @@ export class Upkeep {
     if (before === undefined || change?._tag !== "Change") return null
     const changes = [...before.changes, { at: Math.floor(replica?.wallClock() ?? 0), ...step }].slice(-keptChanges)
     const upkeep = { ...before, changeCount: before.changeCount + 1, changes }
-    return { _tag: "Change", membership: { ...change.membership, upkeep } }
+    return { _tag: "Change", membership: { ...withClosed(change.membership, listClosed(change.membership)), upkeep } }
   }
 
   private plan(expect: number): Step | null {
@@ -127,7 +130,7 @@ export class Upkeep {
     })
     const { forgetAfterMs, replaceAfterMs } = replica
     const limits = { expect, lateMs: parts.electionTimeout, replaceAfterMs, forgetAfterMs }
-    const step = planUpkeep(membership, leader, conditionOf, limits)
+    const step = planUpkeep(membership, leader, conditionOf, limits) ?? this.departures.planShrinking()
     if (step === null) this.planned = null
     return step
   }

@@ -16,6 +16,8 @@ export interface DepartureView {
   readonly closing: ReadonlyArray<NodeId>
   /** True if a learner is on its way to a vote, even if it has just been admitted. */
   readonly hasNewcomer: boolean
+  /** True until the leader's own close is noted, and the others that close have their replies. */
+  readonly isAwaited: boolean
 }
 
 export interface Leadership {

@@ -8,6 +8,7 @@
  *
  * Invariant: a vote is taken only if a learner is ready to get it, if there are too many voters, or if a voter closes
  * that does not come back. A learner that closes, or joined as one on purpose, is never promoted.
+ * `Shrinking.ts` has the rule for voters that close and keep their disks.
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { Member, MemberChange, Membership } from "../../domain/Membership.ts"

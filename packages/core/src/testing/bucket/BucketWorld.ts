@@ -48,6 +48,7 @@ export class BucketWorld {
       ...options,
       settings,
       checksRaft: false,
+      hasBucket: true,
       services: (host) =>
         Context.make(
           MakeBackup,

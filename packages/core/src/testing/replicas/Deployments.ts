@@ -9,6 +9,7 @@ import { makePrng, type Prng } from "../world/Prng.ts"
 import type { SimNode } from "../world/SimNode.ts"
 import { Platform } from "./Platform.ts"
 import { ReplicaWorld, T } from "./ReplicaWorld.ts"
+import { VolumeDeployments } from "./VolumeDeployments.ts"
 import { Writer } from "./Writer.ts"
 
 export interface DeploymentsReport {
@@ -187,9 +188,9 @@ class Deployments {
   }
 }
 
-/** Throws `SimulationFailed` at the first violation. */
+/** Throws `SimulationFailed` at the first violation. Every third seed has persistent volumes. */
 export const simulateDeployments = (seed: number, events?: number): DeploymentsReport => {
-  const run = new Deployments(seed, events)
+  const run = seed % 3 === 2 ? new VolumeDeployments(seed, events) : new Deployments(seed, events)
   const writer = new Writer(run.replicas, T / 4)
   for (let done = 0; done < 4; done++) run.deploy()
   run.awaitCalm()

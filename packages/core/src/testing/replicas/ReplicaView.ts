@@ -14,6 +14,10 @@ export interface ReplicaViewOptions {
   /** False if the run is too long for Raft's invariants, which keep all logs, or has several clusters on purpose. */
   readonly checksRaft: boolean
   readonly expect: number
+  /** True if voters with lasting disks may give up their votes without a successor. */
+  readonly mayShrink: boolean
+  /** True if one replica may found the cluster. */
+  readonly hasBucket: boolean
   /** The longest time from the arrival of a member's answer to a change of the voters that relies on it. */
   readonly freshMs: number
 }
@@ -25,6 +29,8 @@ export class ReplicaView extends GlobalView {
   mostMembers = 0
   /** The ephemeral replicas that have begun to close. */
   readonly going = new Set<string>()
+  /** The other replicas that have begun to close. A run may take out those that are known to be back. */
+  readonly closed = new Set<string>()
   /** Called when a leader has appended a change of its own. */
   onChange: (view: NodeView) => void = () => {}
   private readonly options: ReplicaViewOptions
@@ -96,6 +102,7 @@ export class ReplicaView extends GlobalView {
     this.first ??= text
     if (this.options.checksRaft && text !== this.first) this.violate("I61", `${id} begins the log of a second cluster`)
     const voters = voterIds(membership).length
+    if (this.options.hasBucket && voters === 1) return
     if (last === 1 && voters !== this.options.expect) this.violate("I62", `${id} founds a cluster of ${voters} voters`)
   }
 
@@ -119,7 +126,15 @@ export class ReplicaView extends GlobalView {
       this.violate("I91", `${leader} has promoted ${member}, which has told it that it closes`)
     } else if (action === "demoted" && voters.length < expect && !voterIds(before).some((id) => this.going.has(id))) {
       const spares = before.members.filter(({ id, standing }) => standing === "joining" && heard.has(id))
-      if (spares.length < expect - voters.length) fail("but no learner can take its place")
+      if (spares.length >= expect - voters.length) return
+      if (this.options.mayShrink) this.checkShrinking(leader, member, voterIds(before))
+      else fail("but no learner can take its place")
     }
+  }
+
+  private checkShrinking(leader: NodeId, member: NodeId, voters: ReadonlyArray<NodeId>): void {
+    const fail = (what: string) => this.violate("I145", `${leader} has taken the vote of ${member}, ${what}`)
+    if (!this.closed.has(member)) fail("which has not closed in order")
+    else if (voters.filter((id) => !this.closed.has(id)).length >= majority(voters)) fail("but the others had a quorum")
   }
 }

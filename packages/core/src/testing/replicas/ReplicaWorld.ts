@@ -21,6 +21,10 @@ export interface ReplicaWorldOptions {
   readonly seed?: number | undefined
   /** Default: 3. */
   readonly expect?: number | undefined
+  /** True if the replicas are not given `expect`, so that three voters may shrink too. */
+  readonly omitsExpect?: boolean | undefined
+  /** True if `services` give them a bucket. */
+  readonly hasBucket?: boolean | undefined
   readonly settings?: SettingsInput | undefined
   /** See `ReplicaViewOptions`. Default: true. */
   readonly checksRaft?: boolean | undefined
@@ -57,7 +61,8 @@ export class ReplicaWorld {
     this.world = new SimWorld({ seed, events, fuzz })
     this.world.timeline.onText = (node, text) =>
       void (/^(Warn|Error): /.test(text) && this.logged.push(`${node} ${text}`))
-    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs })
+    const [mayShrink, hasBucket] = [options.omitsExpect === true || expect < 3, options.hasBucket === true]
+    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs, hasBucket, mayShrink })
     this.network = new ReplicaNetwork(this.world, this.view)
     this.network.resolve = () => Effect.succeed(this.all.map(({ address }) => address))
   }
@@ -108,7 +113,7 @@ export class ReplicaWorld {
       }
     )
     disk.spaceLeft = this.options.spaceLeft ?? null
-    const start = { peers: ["kv:7000"], expect }
+    const start = { peers: ["kv:7000"], ...(this.options.omitsExpect !== true && { expect }) }
     const all = { electionTimeout: T, heartbeat, start, ...settings, ...own, nodeId: id }
     const parts = {
       world,
@@ -123,7 +128,7 @@ export class ReplicaWorld {
       historyFloorMs: 0
     }
     const node = new SimNode(parts, address)
-    node.onClose = () => void (all.ephemeral === true && view.going.add(id))
+    node.onClose = () => void (all.ephemeral === true ? view.going : view.closed).add(id)
     node.onEnd = ({ condition, failure }) => {
       if (condition !== "stopped" || disk.logDevice.isFaulty || disk.stateDevice.isFaulty) return
       world.violate("end of a node", `${id} has stopped itself: ${failure === null ? "?" : Cause.pretty(failure)}`)

@@ -33,12 +33,13 @@ const forgetAfter = 20 * T
 /** Throws `SimulationFailed` at the first violation. */
 export const simulateReplicas = (seed: number, { events, foundingOnly = false }: StormOptions = {}): StormReport => {
   const random = makePrng(seed).fork("plan")
-  const count = random.chance(0.15) ? random.int(1, 15) : random.int(3, 6)
+  const count = random.chance(0.15) ? random.int(1, 15) : seed % 8 === 0 ? random.int(1, 2) : random.int(3, 6)
   const expect = random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 7].filter((voters) => voters <= count))
   const limits = random.chance(0.5) ? { logEntries: 16 } : {}
   const replicas = new ReplicaWorld({
     seed,
     expect,
+    omitsExpect: expect === 3 && seed % 2 === 0,
     events,
     settings: { replaceAfter, forgetAfter, limits },
     freshMs: T + 1,

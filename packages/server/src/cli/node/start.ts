@@ -1,6 +1,6 @@
 /** Runs one node: creates its keys, builds its layers, joins a cluster, and waits for its end. */
 import { checkSettings, DistKv, type SettingsInput, type Status, type StorageFailed } from "@distkv/core"
-import { isOutdated, joinOneOf } from "@distkv/core/internal"
+import { isOutdated, joinOneOf, KeepsVotes } from "@distkv/core/internal"
 import { Keys, SshTransport } from "@distkv/transport-ssh"
 import { Context, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"
@@ -153,7 +153,11 @@ const runNode = Effect.fnUntraced(function*(
     )
   const context = yield* withReplacementSteps(
     Layer.build(
-      Layer.provide(assembleServer(plan), [TraceExport.layer(flags.traces), Layer.succeed(StartedWith, "flags")])
+      Layer.provide(assembleServer(plan), [
+        TraceExport.layer(flags.traces),
+        Layer.succeed(StartedWith, "flags"),
+        Layer.succeed(KeepsVotes, true)
+      ])
     )
   )
   const kv = Context.get(context, DistKv)

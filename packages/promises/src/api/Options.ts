@@ -134,7 +134,10 @@ export interface NodeOptions extends StartOptions, HttpOptions {
    * all its addresses. Needs `secret` or `secretFile`.
    */
   readonly peers?: ReadonlyArray<string> | undefined
-  /** The number of voters that replicas keep. Default with `peers`: 3. */
+  /**
+   * The number of voters that replicas keep. Unless it is set to 3 or more, replicas that close give up their votes to
+   * save the quorum. Default with `peers`: 3.
+   */
   readonly expect?: number | undefined
   /** The secret of all replicas, as `npx distkv secret` prints it. To change it, give up to four for a while. */
   readonly secret?: string | ReadonlyArray<string> | undefined

@@ -96,3 +96,19 @@ it.live("with --ephemeral, the one that stays serves after SIGTERM to the two ot
     // The last voter would wait for a newcomer.
     yield* stays.signal("SIGKILL")
   }), testLimitMs)
+
+it.live("one of two replicas keeps its vote at SIGTERM", () =>
+  Effect.gen(function*() {
+    const doors = yield* Effect.all([makeForwarder, makeForwarder])
+    const flags = ["--peers", doors.map(({ address }) => address).join(), "--expect", "2"]
+    const start = Effect.fnUntraced(function*(place: 0 | 1) {
+      const node = yield* startNode(yield* temporaryDirectory, flags, { env: { DISTKV_SECRET: secret } })
+      doors[place].target.port = portOf(node.ready.raft)
+      return node
+    })
+    const [stays, goes] = yield* Effect.all([start(0), start(1)], { concurrency: 2 })
+    for (const node of [stays, goes]) yield* node.serves
+    yield* goes.signal("SIGTERM")
+    yield* goes.ended
+    yield* until("the other names it", () => stays.stderr().includes(`no quorum without ${goes.ready.nodeId}`))
+  }), testLimitMs)

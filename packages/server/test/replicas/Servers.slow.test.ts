@@ -153,6 +153,30 @@ describe("identical servers", () => {
         for (const { stop } of both) yield* stop
       }
     }))
+
+  it.live("start alone after waiting in vain, grow, shrink, and join the recovered one with an old volume", () =>
+    Effect.gen(function*() {
+      const group = yield* makeGroup()
+      const { dataDir, kv, stop } = yield* group.start()
+      yield* once("it gives advice", kv.status, ({ replica }) => replica?.waiting?.includes("without peers") === true)
+      yield* stop
+      const alone = yield* group.start({ dataDir, peers: undefined, bootstrap: true })
+      yield* alone.kv.set("k", "alone", { timeout })
+      yield* alone.stop
+      const [first, second] = [yield* group.start({ dataDir }), yield* group.start()]
+      yield* second.ready
+      yield* first.stop
+      yield* second.kv.set("k", "shrunk", { timeout })
+      yield* second.stop
+
+      const { status, stderr } = yield* runProgram(["recover", "--force-new-cluster", "--data-dir", second.dataDir])
+      assert.strictEqual(status, 0, stderr)
+      yield* group.start({ dataDir: second.dataDir })
+      const old = yield* group.start({ dataDir })
+      yield* until("it has joined", () => old.logged.join().includes("admitted to cluster"))
+      assert.include(old.logged.join(), "the old data is set aside")
+      assert.strictEqual(Buffer.from((yield* old.kv.get("k", { timeout })).value).toString(), "shrunk")
+    }))
 })
 
 describe("the operator's token", () => {

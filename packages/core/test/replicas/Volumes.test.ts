@@ -55,7 +55,10 @@ describe("a voter that closes", () => {
     start(replicas, crashed)
     replicas.run(T)
     replicas.node(crashed).crash()
-    replicas.close(replicas.leader!.id)
+    replicas.run(2 * T)
+    const { id } = replicas.leader!
+    replicas.call(id, (kv) => kv.transferLeadership())
+    replicas.close(id)
     replicas.run(3 * T)
     assertThreeVoters(replicas)
   })

@@ -22,7 +22,7 @@ import {
   StateStore,
   withoutHistory
 } from "../ports/StateStore.ts"
-import { listPredecessors, withPredecessors } from "../raft/membership/Notes.ts"
+import { listPredecessors, withPredecessors } from "../raft/membership/TombstoneNotes.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
 import { decodeCommand } from "../store/Commands.ts"
 import { checkExpiryIndex, countRows } from "../store/expiry/IndexCheck.ts"

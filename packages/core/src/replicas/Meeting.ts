@@ -3,7 +3,7 @@ import { Option, Schema } from "effect"
 import { Address, Ballot, ClusterId, HttpAddress, Incarnation, NodeId, Pledge } from "../domain/Identity.ts"
 import { Membership, Standing } from "../domain/Membership.ts"
 import { LogId } from "../domain/Position.ts"
-import { Predecessor } from "../raft/membership/Notes.ts"
+import { Predecessor } from "../raft/membership/TombstoneNotes.ts"
 
 /** What a replica says of itself, in each request and reply. */
 export const Presence = Schema.Struct({

@@ -2,7 +2,7 @@
 import { ownFeatures } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { foundedClusterId, voterIds } from "../domain/Membership.ts"
-import { listPredecessors } from "../raft/membership/Notes.ts"
+import { listPredecessors } from "../raft/membership/TombstoneNotes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Presence } from "./Meeting.ts"
 

@@ -66,7 +66,7 @@ const afterDeadProposals = (world: BucketWorld, count: number): Membership => {
   return first!
 }
 
-const assertOneLivingCluster = (world: BucketWorld): void => {
+const expectOneLivingCluster = (world: BucketWorld): void => {
   for (const node of world.replicas.all) node.start()
   world.awaitServing()
   assert.deepStrictEqual(world.stops, [], "I149")
@@ -83,7 +83,7 @@ describe.each([1, 2])("news of a founding that is late by %i proposals", (count)
       delivered++
       return requestText.encode({ ...request, question: late })
     }
-    assertOneLivingCluster(world)
+    expectOneLivingCluster(world)
     assert.isAbove(delivered, 0)
   })
 
@@ -98,7 +98,7 @@ describe.each([1, 2])("news of a founding that is late by %i proposals", (count)
       const member = { ...reply.from, clusterId: foundedClusterId(founding) }
       return replyText.encode({ from: member, founding, standing: "voter", pledge: null })
     }
-    assertOneLivingCluster(world)
+    expectOneLivingCluster(world)
   })
 })
 
@@ -111,6 +111,6 @@ it("replicas continue the proposal that holds the bucket, although a lone replic
   world.replicas.run(15 * T)
   world.hidden = new Set()
   world.replicas.run(T)
-  assertOneLivingCluster(world)
+  expectOneLivingCluster(world)
   assert.deepStrictEqual(world.epochs, [claimed])
 })

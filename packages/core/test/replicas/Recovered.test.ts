@@ -51,7 +51,7 @@ const serve = (replicas: ReplicaWorld, ...nodes: ReadonlyArray<SimNode>): void =
   replicas.until("readiness (I147)", () => nodes.every(({ id }) => replicas.isReady(id)), 15 * T)
 }
 
-const assertStopped = (nodes: ReadonlyArray<SimNode>, reason: string): void => {
+const expectStopped = (nodes: ReadonlyArray<SimNode>, reason: string): void => {
   for (const { failure } of nodes) assert.include(Cause.pretty(failure ?? Cause.empty), reason, "I147")
 }
 
@@ -63,7 +63,7 @@ it("old members yield before they elect a leader, even if meetings are slow", ()
   const { term } = old[0]!.disk
   for (const node of old) node.start()
   replicas.run(6 * T)
-  assertStopped(old, setsAside)
+  expectStopped(old, setsAside)
   assert.strictEqual(old[0]!.disk.term, term)
 })
 
@@ -76,7 +76,7 @@ it("they yield to a later member of a cluster that was recovered twice", () => {
   discover(replicas, Object.fromEntries(old.map(({ id }) => [id, [later.id]])))
   for (const node of old) node.start()
   replicas.run(T)
-  assertStopped(old, setsAside)
+  expectStopped(old, setsAside)
 })
 
 it("old members that started first, and have taken no write, yield when the successor starts", () => {
@@ -86,7 +86,7 @@ it("old members that started first, and have taken no write, yield when the succ
   serve(replicas, ...old)
   serve(replicas, successor)
   replicas.run(meetingLimit)
-  assertStopped(old, setsAside)
+  expectStopped(old, setsAside)
 })
 
 it.each([
@@ -109,11 +109,11 @@ it.each([
   }
   serve(replicas, successor)
   replicas.run(meetingLimit)
-  assertStopped(old, needsChoice)
+  expectStopped(old, needsChoice)
   successor.crash()
   for (const node of old) node.start()
   replicas.run(T)
-  assertStopped(old, needsChoice)
+  expectStopped(old, needsChoice)
 })
 
 it("a drill on a copy stops no member, even if they ask it while they have no leader", () => {
@@ -136,4 +136,6 @@ it("a restored cluster stops no member of the original", () => {
   survivor.crash()
   serve(replicas, recover(replicas, survivor, "restore"))
   serve(replicas, ...old)
+  replicas.run(meetingLimit)
+  assert.isTrue(old.every(({ isRunning }) => isRunning), "I147")
 })

@@ -10,14 +10,15 @@ import { clustersOf, followerOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 const three = (options: ReplicaWorldOptions = {}): ReplicaWorld => wholeCluster(3, { omitsExpect: true, ...options })
 
-const write = (replicas: ReplicaWorld, id: string): void => void replicas.call(id, (kv) => kv.set("k", "v"))
+const expectWrite = (replicas: ReplicaWorld, id: string): void =>
+  assert.strictEqual(replicas.exit(id, (kv) => kv.set("k", "v"))._tag, "Success", "I146")
 
 const start = (replicas: ReplicaWorld, ...ids: ReadonlyArray<string>): void => {
   for (const id of ids) replicas.node(id).start()
   replicas.until("readiness (I146)", () => ids.every((id) => replicas.isReady(id)), 15 * T)
 }
 
-const assertThreeVoters = ({ all }: ReplicaWorld): void => {
+const expectThreeVoters = ({ all }: ReplicaWorld): void => {
   for (const { disk } of all) assert.lengthOf(voterIds(disk.membership!), 3, "I145")
 }
 
@@ -29,7 +30,7 @@ describe("a voter that closes", () => {
       const began = replicas.now
       replicas.close(replicas.voters.find(isNext)!)
       assert.isBelow(replicas.now - began, 3 * T)
-      write(replicas, replicas.leader!.id)
+      expectWrite(replicas, replicas.leader!.id)
       assert.lengthOf(replicas.voters, voters)
     }
     assert.include(waitingOf(replicas, replicas.leader!.id), "whose disk alone acknowledges writes")
@@ -45,7 +46,7 @@ describe("a voter that closes", () => {
     const [one, other] = ["r1", "r2", "r3"].filter((id) => id !== away)
     start(replicas, one!, other!)
     replicas.close(one!)
-    write(replicas, other!)
+    expectWrite(replicas, other!)
   })
 
   it("keeps its vote beside a voter that once closed, but has since returned and crashed", () => {
@@ -60,7 +61,7 @@ describe("a voter that closes", () => {
     replicas.call(id, (kv) => kv.transferLeadership())
     replicas.close(id)
     replicas.run(3 * T)
-    assertThreeVoters(replicas)
+    expectThreeVoters(replicas)
   })
 
   it("keeps its vote if all close within most of an election timeout", () => {
@@ -71,7 +72,7 @@ describe("a voter that closes", () => {
     replicas.close(id)
     replicas.run(T)
     assert.isFalse(replicas.all.some(({ isRunning }) => isRunning))
-    assertThreeVoters(replicas)
+    expectThreeVoters(replicas)
   })
 
   it.each(["closes", "stays"])("leaves a quorum if the one that %s runs version 0.4.0", (who) => {
@@ -84,7 +85,7 @@ describe("a voter that closes", () => {
     const [closes, stays] = who === "closes" ? ["r1", "r2"] as const : ["r2", "r1"] as const
     replicas.close("r3")
     replicas.close(closes)
-    write(replicas, stays)
+    expectWrite(replicas, stays)
     start(replicas, closes, "r3")
     replicas.awaitWhole()
   })
@@ -115,7 +116,7 @@ describe("after a gradual stop of all", () => {
       const replicas = three(options)
       for (const id of ["r3", "r2", "r1"]) replicas.close(id)
       start(replicas, ...pair)
-      write(replicas, pair[0]!)
+      expectWrite(replicas, pair[0]!)
     }
   })
 })

@@ -5,7 +5,7 @@ import { findMember, voterIds } from "../../domain/Membership.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { atOnceWithin, mustShrink, type VoterState } from "../rules/Shrinking.ts"
-import { listClosed } from "./Notes.ts"
+import { listClosed } from "./TombstoneNotes.ts"
 import { listConnected } from "./Upkeep.ts"
 
 /** True if `id` votes in a membership that is, or may become, the committed one. */

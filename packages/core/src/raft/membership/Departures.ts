@@ -16,8 +16,8 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { atOnceWithin, mustShrink, type VoterState } from "../rules/Shrinking.ts"
 import type { Step } from "../rules/Upkeep.ts"
 import { mayVote } from "./Announcing.ts"
-import { listClosed, withClosed } from "./Notes.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
+import { listClosed, withClosed } from "./TombstoneNotes.ts"
 import { listConnected } from "./Upkeep.ts"
 
 export class Departures implements DepartureView {

@@ -11,8 +11,8 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { type Change, forget, promote, standBy } from "../rules/Reconfiguration.ts"
 import { type Condition, planUpkeep, type Step } from "../rules/Upkeep.ts"
 import type { Departures } from "./Departures.ts"
-import { listClosed, withClosed } from "./Notes.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
+import { listClosed, withClosed } from "./TombstoneNotes.ts"
 import { findNewZones, findZone } from "./Zones.ts"
 
 /** The number of changes that the membership remembers. */

@@ -19,6 +19,10 @@ interface Flags {
 /** The time in which a member must answer, in milliseconds. */
 const probeTimeoutMs = 3000
 
+const startSteps = "Start this node first, and then the others with empty directories. Replicas need only their " +
+  "usual settings. One that returns with its old directory sets it aside once it finds this node among its peers, or " +
+  "stops if it has writes that this node lacks."
+
 /** True if an SSH server answers at a member's address. Then the old cluster may still be running. */
 const isAlive = ({ address }: Member): Effect.Effect<boolean> =>
   Effect.callback<boolean>((resume) => {
@@ -100,10 +104,6 @@ export const recover = (flags: Flags) =>
     yield* noteLine(`The old data is kept in ${kept}.`)
     if (done.others.length > 0) {
       const names = done.others.map(({ id }) => id).join(", ")
-      yield* noteLine(
-        `Never start ${names} with the old directories again. Start this node first, and then the others with ` +
-          "empty directories. Replicas need only their usual settings. One that returns with its old directory " +
-          "sets it aside once it finds this node among its peers, or stops if it has writes that this node lacks."
-      )
+      yield* noteLine(`Never start ${names} with the old directories again. ${startSteps}`)
     }
   }))

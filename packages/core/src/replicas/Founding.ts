@@ -30,8 +30,8 @@ import type { Answer, Survey } from "./Survey.ts"
 const yieldsFor = 3
 
 /**
- * In election timeouts. With a bucket, replicas wait this long for the expected number, and ephemeral ones for addresses
- * that do not answer. After that the bucket's conditional write alone keeps them from founding twice (I148).
+ * In election timeouts. With a bucket, replicas wait this long for the expected number, and ephemeral ones for
+ * silent addresses. After that the bucket's conditional write alone keeps them from founding twice (I148).
  */
 const waitsFor = { more: 2, missing: 5 }
 

@@ -66,10 +66,9 @@ const afterDeadProposals = (world: BucketWorld, count: number): Membership => {
   return first!
 }
 
-const expectOneLivingCluster = (world: BucketWorld): void => {
+const serve = (world: BucketWorld): void => {
   for (const node of world.replicas.all) node.start()
   world.awaitServing()
-  assert.deepStrictEqual(world.stops, [], "I149")
 }
 
 describe.each([1, 2])("news of a founding that is late by %i proposals", (count) => {
@@ -83,7 +82,8 @@ describe.each([1, 2])("news of a founding that is late by %i proposals", (count)
       delivered++
       return requestText.encode({ ...request, question: late })
     }
-    expectOneLivingCluster(world)
+    serve(world)
+    assert.isEmpty(world.stops, "I149")
     assert.isAbove(delivered, 0)
   })
 
@@ -98,7 +98,8 @@ describe.each([1, 2])("news of a founding that is late by %i proposals", (count)
       const member = { ...reply.from, clusterId: foundedClusterId(founding) }
       return replyText.encode({ from: member, founding, standing: "voter", pledge: null })
     }
-    expectOneLivingCluster(world)
+    serve(world)
+    assert.isEmpty(world.stops, "I149")
   })
 })
 
@@ -111,6 +112,7 @@ it("replicas continue the proposal that holds the bucket, although a lone replic
   world.replicas.run(15 * T)
   world.hidden = new Set()
   world.replicas.run(T)
-  expectOneLivingCluster(world)
+  serve(world)
+  assert.isEmpty(world.stops, "I149")
   assert.deepStrictEqual(world.epochs, [claimed])
 })

@@ -51,9 +51,7 @@ const serve = (replicas: ReplicaWorld, ...nodes: ReadonlyArray<SimNode>): void =
   replicas.until("readiness (I147)", () => nodes.every(({ id }) => replicas.isReady(id)), 15 * T)
 }
 
-const expectStopped = (nodes: ReadonlyArray<SimNode>, reason: string): void => {
-  for (const { failure } of nodes) assert.include(Cause.pretty(failure ?? Cause.empty), reason, "I147")
-}
+const reasonOf = ({ failure }: SimNode): string => Cause.pretty(failure ?? Cause.empty)
 
 it("old members yield before they elect a leader, even if meetings are slow", () => {
   const { old, replicas, survivor } = withoutQuorum()
@@ -63,7 +61,7 @@ it("old members yield before they elect a leader, even if meetings are slow", ()
   const { term } = old[0]!.disk
   for (const node of old) node.start()
   replicas.run(6 * T)
-  expectStopped(old, setsAside)
+  for (const node of old) assert.include(reasonOf(node), setsAside, "I147")
   assert.strictEqual(old[0]!.disk.term, term)
 })
 
@@ -76,7 +74,7 @@ it("they yield to a later member of a cluster that was recovered twice", () => {
   discover(replicas, Object.fromEntries(old.map(({ id }) => [id, [later.id]])))
   for (const node of old) node.start()
   replicas.run(T)
-  expectStopped(old, setsAside)
+  for (const node of old) assert.include(reasonOf(node), setsAside, "I147")
 })
 
 it("old members that started first, and have taken no write, yield when the successor starts", () => {
@@ -86,7 +84,7 @@ it("old members that started first, and have taken no write, yield when the succ
   serve(replicas, ...old)
   serve(replicas, successor)
   replicas.run(meetingLimit)
-  expectStopped(old, setsAside)
+  for (const node of old) assert.include(reasonOf(node), setsAside, "I147")
 })
 
 it.each([
@@ -109,11 +107,11 @@ it.each([
   }
   serve(replicas, successor)
   replicas.run(meetingLimit)
-  expectStopped(old, needsChoice)
+  for (const node of old) assert.include(reasonOf(node), needsChoice, "I147")
   successor.crash()
   for (const node of old) node.start()
   replicas.run(T)
-  expectStopped(old, needsChoice)
+  for (const node of old) assert.include(reasonOf(node), needsChoice, "I147")
 })
 
 it("a drill on a copy stops no member, even if they ask it while they have no leader", () => {

@@ -10,17 +10,16 @@ import { clustersOf, followerOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 const three = (options: ReplicaWorldOptions = {}): ReplicaWorld => wholeCluster(3, { omitsExpect: true, ...options })
 
-const expectWrite = (replicas: ReplicaWorld, id: string): void =>
-  assert.strictEqual(replicas.exit(id, (kv) => kv.set("k", "v"))._tag, "Success", "I146")
+const writes = (replicas: ReplicaWorld, id: string): boolean =>
+  replicas.exit(id, (kv) => kv.set("k", "v"))._tag === "Success"
 
 const start = (replicas: ReplicaWorld, ...ids: ReadonlyArray<string>): void => {
   for (const id of ids) replicas.node(id).start()
   replicas.until("readiness (I146)", () => ids.every((id) => replicas.isReady(id)), 15 * T)
 }
 
-const expectThreeVoters = ({ all }: ReplicaWorld): void => {
-  for (const { disk } of all) assert.lengthOf(voterIds(disk.membership!), 3, "I145")
-}
+const countVoters = ({ all }: ReplicaWorld): ReadonlyArray<number> =>
+  all.map(({ disk }) => voterIds(disk.membership!).length)
 
 describe("a voter that closes", () => {
   it.each(["leader", "follower"])("gives up its vote only to save the quorum, as a %s", (role) => {
@@ -30,7 +29,7 @@ describe("a voter that closes", () => {
       const began = replicas.now
       replicas.close(replicas.voters.find(isNext)!)
       assert.isBelow(replicas.now - began, 3 * T)
-      expectWrite(replicas, replicas.leader!.id)
+      assert.isTrue(writes(replicas, replicas.leader!.id), "I146")
       assert.lengthOf(replicas.voters, voters)
     }
     assert.include(waitingOf(replicas, replicas.leader!.id), "whose disk alone acknowledges writes")
@@ -46,7 +45,7 @@ describe("a voter that closes", () => {
     const [one, other] = ["r1", "r2", "r3"].filter((id) => id !== away)
     start(replicas, one!, other!)
     replicas.close(one!)
-    expectWrite(replicas, other!)
+    assert.isTrue(writes(replicas, other!), "I146")
   })
 
   it("keeps its vote beside a voter that once closed, but has since returned and crashed", () => {
@@ -61,7 +60,7 @@ describe("a voter that closes", () => {
     replicas.call(id, (kv) => kv.transferLeadership())
     replicas.close(id)
     replicas.run(3 * T)
-    expectThreeVoters(replicas)
+    assert.deepStrictEqual(countVoters(replicas), [3, 3, 3], "I145")
   })
 
   it("keeps its vote if all close within most of an election timeout", () => {
@@ -72,7 +71,7 @@ describe("a voter that closes", () => {
     replicas.close(id)
     replicas.run(T)
     assert.isFalse(replicas.all.some(({ isRunning }) => isRunning))
-    expectThreeVoters(replicas)
+    assert.deepStrictEqual(countVoters(replicas), [3, 3, 3], "I145")
   })
 
   it.each(["closes", "stays"])("leaves a quorum if the one that %s runs version 0.4.0", (who) => {
@@ -85,7 +84,7 @@ describe("a voter that closes", () => {
     const [closes, stays] = who === "closes" ? ["r1", "r2"] as const : ["r2", "r1"] as const
     replicas.close("r3")
     replicas.close(closes)
-    expectWrite(replicas, stays)
+    assert.isTrue(writes(replicas, stays), "I146")
     start(replicas, closes, "r3")
     replicas.awaitWhole()
   })
@@ -116,7 +115,7 @@ describe("after a gradual stop of all", () => {
       const replicas = three(options)
       for (const id of ["r3", "r2", "r1"]) replicas.close(id)
       start(replicas, ...pair)
-      expectWrite(replicas, pair[0]!)
+      assert.isTrue(writes(replicas, pair[0]!), "I146")
     }
   })
 })

@@ -75,7 +75,7 @@ export class Departures implements DepartureView {
     return closed.join() === noted.join() ? null : withClosed(membership, closed)
   }
 
-  /** The next vote to take for the sake of the quorum. Voters that are gone come first: the others must confirm that. */
+  /** The next vote to take to save the quorum. Voters that are gone come first: the others must confirm that. */
   planShrinking(): Step | null {
     const { id: leader, membership, now, parts } = this.node
     if (!this.mayShrink || this.isLeaving(leader)) return null

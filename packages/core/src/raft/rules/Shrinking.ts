@@ -1,5 +1,5 @@
 /**
- * When voters that close, but keep their disks, give up their votes without a successor (by the changes of thesis §4.1).
+ * When voters that close, but keep their disks, give up their votes without a successor (thesis §4.1).
  *
  * Invariant (I145): only a voter that has closed in order, or is doing so, loses its vote. That happens only if the
  * voters that stay are no quorum with those votes, and are one without them.

@@ -9,6 +9,8 @@ export interface ReplicaSettings {
   readonly mayFound: boolean
   /** Null for the number that the membership has, if any. */
   readonly expect: number | null
+  /** True if voters that keep their disks give up their votes to save the quorum (`rules/Shrinking.ts`). */
+  readonly mayShrink: boolean
   readonly replaceAfterMs: number
   readonly forgetAfterMs: number
   readonly ephemeral: boolean
@@ -30,7 +32,7 @@ export interface ReplicaState extends ReplicaSettings {
   isLast: boolean
   /** True once this run has passed the readiness check of the voters. */
   hasPlace: boolean
-  /** False until a sole voter may campaign: it first looks for rivals among its peers. */
+  /** False until a member may campaign: it first looks for rivals among its peers. */
   hasSurveyed: boolean
   /** See `SetsAside` in `replicas/Outdated.ts`. */
   setsAside?: boolean

@@ -75,7 +75,9 @@ export class ServerState {
     const name = nameOfUnknown(request)
     if (this.loggedNames.has(name) || this.loggedNames.size >= maxLoggedNames) return
     this.loggedNames.add(name)
-    this.options.host.log("warning", `A Redis client sent the command ${JSON.stringify(name)}, which distkv lacks.`)
+    // ioredis and node-redis try this on every connection, and do without it.
+    const level = name === "CLIENT MAINT_NOTIFICATIONS" ? "debug" : "warning"
+    this.options.host.log(level, `A Redis client sent the command ${JSON.stringify(name)}, which distkv lacks.`)
   }
 
   /** Counts at most the time for which this engine has served. */

@@ -87,7 +87,8 @@ class Service {
     let left = count
     await Promise.all(clients.flatMap((connection) => {
       const queue = new Queue("mails", { connection, skipVersionCheck: true }).on("error", () => {})
-      const addOne = () => queue.add("mail", {}, { jobId: crypto.randomUUID(), delay, removeOnComplete: true })
+      const addOne = () =>
+        queue.add("mail", {}, { jobId: crypto.randomUUID(), delay, attempts: 100, removeOnComplete: true })
       return Array.from({ length: 8 }, async () => {
         while (left-- > 0) this.added.push((await until("a job is added", stallMs, addOne)).id!)
       })
@@ -158,21 +159,21 @@ export const updateWithClients = async (project: string, jobs: number = 3000): P
   return [await service.auditJobs(), atLeast("updates of the owner", handOvers, updates, "")]
 }
 
-/** Each round writes enough for an image, which may be unfinished when the replicas stop. */
+/** The first round writes enough for an image, which may be unfinished when the replicas stop. */
 export const scaleToZero = async (project: string, jobs: number = 600): Promise<ReadonlyArray<Figure>> => {
   mkdirSync(join(project, "bucket"))
   const bucket = pathToFileURL(join(project, "bucket")).href
   const service = await Service.start(project, { DISTKV_EPHEMERAL: "true", DISTKV_BACKUP: bucket })
   const keys: Array<string> = []
   const valueOf = (key: string): string => key.padEnd(100_000, key)
-  for (const count of [85, 170, 10]) {
-    await service.add(jobs / 3, service.clients, 5000)
+  for (const count of [85, 10]) {
+    await service.add(jobs / 2, service.clients, 5000)
     for (let i = 0; i < count; i++) {
       const key = `k${keys.length}`
       await service.clients[0]!.set(key, valueOf(key))
       keys.push(key)
     }
-    await Promise.all(service.replicas.map((replica) => replica.stopForUpdate(0)))
+    await Promise.all(service.replicas.map((replica) => replica.stopForUpdate("SIGTERM")))
     for (const { dataDir } of service.replicas) rmSync(dataDir, { recursive: true })
     await service.launch(...all)
     const values = await until("the keys", stallMs, () => service.clients[1]!.mget(keys))

@@ -15,6 +15,8 @@ it("clients notice nothing when the owner closes, beside a member that does not 
   const cluster = {
     peers: ports.map((port) => `127.0.0.1:${port}`),
     secret: crypto.randomUUID(),
+    // A link that is silent for this long counts as a crash.
+    electionTimeout: "4s",
     logLevel: "none"
   } as const
   const [leaving, staying] = await Promise.all(

@@ -1,5 +1,5 @@
 // A service on Redis. Its worker notes each job in a set. With COUNTS, two clients also count, and end the process if
-// they see an error or a wrong number.
+// they see an error or a wrong number. It then also closes them on SIGTERM, which it otherwise leaves to distkv.
 import { Worker } from "bullmq"
 import { Redis } from "ioredis"
 import { strictEqual } from "node:assert"
@@ -24,13 +24,14 @@ const count = async (client) => {
   await client.quit()
 }
 
+const server = createServer((_, response) => response.end())
 if (COUNTS !== undefined) {
   void count(new Redis(url, { retryStrategy: () => null }))
   void count(await createClient({ url, socket: { reconnectStrategy: false } }).connect())
+  process.once("SIGTERM", () => {
+    isStopping = true
+    server.close()
+    void worker.close().then(() => connection.quit())
+  })
 }
-const server = createServer((_, response) => response.end()).listen(Number(PORT), "127.0.0.1")
-process.once("SIGTERM", () => {
-  isStopping = true
-  server.close()
-  void worker.close().then(() => connection.quit())
-})
+server.listen(Number(PORT), "127.0.0.1")

@@ -24,7 +24,7 @@ const differences: Readonly<Record<string, string>> = {
   "`SCRIPT KILL`": "It finds no script to kill. Commands wait for a slow script, and never get `BUSY`.",
   "`SORT`": "`ALPHA` compares bytes, in any locale.",
   "`WATCH`": "It also aborts after a change of owner.",
-  "`XADD`, `XTRIM`": "With `~`, they remove entries in blocks of 100, whatever their size."
+  "`XADD`, `XTRIM`": "With `~`, they remove entries in blocks of 100, unless fewer than 100 are to stay."
 }
 
 const lua: Readonly<Record<string, string>> = {

@@ -53,7 +53,9 @@ export class Trimming {
     if (this.isApproximate) {
       if (this.limit !== 0) count = Math.min(count, this.limit ?? 100 * entriesPerBlock)
       const removedBefore = stream.history.added - stream.size
-      if (count < stream.size) count = Math.max(count - (removedBefore + count) % entriesPerBlock, 0)
+      // A stream that is meant to be shorter than a block would otherwise keep many times its length.
+      const isExact = this.limit === undefined ? stream.size - count < entriesPerBlock : count === stream.size
+      if (!isExact) count = Math.max(count - (removedBefore + count) % entriesPerBlock, 0)
     }
     if (count > 0) db.change(["removeEntries", key, 0, count])
     return count

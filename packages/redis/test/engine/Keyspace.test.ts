@@ -159,7 +159,7 @@ it("a full disk refuses growth, and evicts nothing", () => {
 it("a stream's ids rise under a slower clock, and ~ trims it in blocks", () => {
   const owner = new TestEngine()
   for (let i = 0; i < 250; i++, owner.now--) assert.equal(owner.call("XADD s MAXLEN ~ 120 * a b"), `1000000-${i}`)
-  assert.deepEqual(owner.callAll("XTRIM s MAXLEN 140; XTRIM s MAXLEN ~ 0 LIMIT 120; XTRIM s MAXLEN ~ 0"), [10, 90, 50])
+  assert.deepEqual(owner.callAll("XTRIM s MAXLEN 140; XTRIM s MAXLEN ~ 0 LIMIT 120; XTRIM s MAXLEN ~ 20"), [10, 90, 30])
 })
 
 it("a small hash keeps its order, and is scanned at once unless it has long strings", () => {

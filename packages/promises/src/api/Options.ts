@@ -156,7 +156,10 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly advertise?: string | undefined
   /** The node's id, set at its first start. Default: a random id. */
   readonly nodeId?: string | undefined
-  /** Run the node in a worker thread, so that a blocked event loop causes no election. Default: false. */
+  /**
+   * Run the node in a worker thread, so that a blocked event loop causes no election, and so that the node closes in
+   * order even after `process.exit`. Default: true with `ephemeral`, and otherwise false.
+   */
   readonly thread?: boolean | undefined
   /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */
   readonly electionTimeout?: Duration | undefined

@@ -59,6 +59,11 @@ export class Seat {
     return yield* Effect.acquireRelease(enter, (seat) => seat.#leave(id, user))
   })
 
+  /** The directory as its first handle has named it. */
+  get path(): string {
+    return this.#directory.path
+  }
+
   /** Waits for the node. Fails if it runs with options that contradict these. */
   join(given: Terms): Effect.Effect<Started, Failure> {
     return Effect.flatMap(Fiber.join(this.#starting), (started) => {

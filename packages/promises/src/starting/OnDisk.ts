@@ -100,13 +100,13 @@ const buildNode = (options: NodeOptions, terms: string | null): Build =>
     const node = { ...own, bootstrap: own.bootstrap ?? isAlone, transport }
     const listen = typeof http === "boolean" ? undefined : { host: http.host ?? "127.0.0.1", port: http.port }
     const { expectClose, openNode } = yield* Effect.promise(loadOpenedNode)
-    const { context, url } = yield* openNode({ ...node, http: listen }, http !== false, terms)
+    const { context, isInThread, url } = yield* openNode({ ...node, http: listen }, http !== false, terms)
     if (options.signals !== false) {
       const fork = Effect.runForkWith(yield* Effect.context())
       const add = Effect.sync(() => findListener().addNode(() => fork(expectClose(context))))
       yield* Effect.acquireRelease(add, (remove) => Effect.sync(remove))
     }
-    return { ...yield* toStarted(context, url, own.thread === true), isEphemeral: own.ephemeral === true }
+    return { ...yield* toStarted(context, url, isInThread), isEphemeral: own.ephemeral === true }
   })
 
 const suggestSharing = (failure: Failure): Failure =>

@@ -83,6 +83,8 @@ class Listener implements Listening {
 
   #end(signal: StopSignal): void {
     const exit = () => process.exit(128 + constants.signals[signal])
+    // Like the signal that it stands for, this exit must not wait for a node's thread to close.
+    Reflect.set(process, Symbol.for("distkv exits at once"), true)
     this.#stopListening()
     // Process 1 gets only signals that it handles.
     if (process.pid === 1 || process.platform === "win32") return exit()

@@ -75,3 +75,4 @@ export const openChannel = async (directory: string, name: string): Promise<Chan
   socket.write(Uint8Array.of(Purpose.frames))
   return channelOverStream(socket, name)
 }
+export { addStoreHandle } from "./StoreHandles.ts"

@@ -8,6 +8,7 @@ import { isPartlyAside, setAside } from "@distkv/storage-lmdb/internal"
 import { Context, Deferred, Effect, Exit, Layer, Scope } from "effect"
 import type { NodePlan } from "../ServerPlan.ts"
 import { expectCloseKey, httpListenerKey, httpServerKey, transportKey } from "../ServiceKeys.ts"
+import { addStoreHandle } from "./StoreHandles.ts"
 
 /** The cluster knows the old node by its key too. */
 const keyFiles = ["id_ed25519", "id_ed25519.pub", "id_rsa", "id_rsa.pub"]
@@ -72,5 +73,7 @@ export const withLives = <A>(
     yield* Effect.forkScoped(
       Effect.flatMap(Effect.exit(live), (exit) => Exit.hasInterrupts(exit) ? Effect.void : Deferred.done(stopped, exit))
     )
-    return followAll(() => life.services, Deferred.await(stopped))
+    const services = followAll(() => life.services, Deferred.await(stopped))
+    yield* addStoreHandle(plan.options.dataDir, Context.get(services, DistKv))
+    return services
   }))

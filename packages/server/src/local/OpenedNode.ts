@@ -2,16 +2,18 @@
 import { AlreadyOpened, DistKv, type StartError } from "@distkv/core"
 import { findNodeCalls } from "@distkv/core/internal"
 import { readHolder } from "@distkv/storage-lmdb/internal"
-import { Context, Effect, Layer, Redacted, type Scope } from "effect"
+import { Context, Effect, Exit, Layer, Redacted, Scope } from "effect"
 import { takeOptions } from "../GivenOptions.ts"
 import type { ServerOptions } from "../ServerConfig.ts"
 import { nodeLayer, serverLayer } from "../ServerPlacement.ts"
-import { planNode, planServer } from "../ServerPlan.ts"
+import { type NodePlan, planNode, planServer } from "../ServerPlan.ts"
 import { expectCloseKey, httpServerKey } from "../ServiceKeys.ts"
+import { findThreadRefusal } from "../thread/Refusals.ts"
 import { trackDiskThreads } from "./trackDiskThreads.ts"
 
 export interface OpenedNode {
   readonly context: Context.Context<DistKv>
+  readonly isInThread: boolean
   readonly url: string | null
 }
 
@@ -26,6 +28,28 @@ export const expectClose = (context: Context.Context<DistKv>): Effect.Effect<voi
   Context.getOrUndefined(context, expectCloseKey) ?? findNodeCalls(Context.get(context, DistKv))?.expectClose ??
     Effect.void
 
+/** An ephemeral node runs in a thread by default, since only there it can save its data when the process exits. */
+const buildNode = Effect.fnUntraced(function*<Plan extends NodePlan, Services>(
+  plan: Plan,
+  toLayer: (plan: Plan) => Layer.Layer<Services, StartError>
+): Effect.fn.Return<{ context: Context.Context<Services>; isInThread: boolean }, StartError, Scope.Scope> {
+  const { options } = plan
+  if (options.ephemeral === true && options.thread === undefined) {
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    const layer = toLayer({ ...plan, options: { ...options, thread: true } })
+    const built = yield* Effect.result(Layer.buildWithScope(layer, scope))
+    if (built._tag === "Success") return { context: built.success, isInThread: true }
+    const reason = findThreadRefusal(built.failure)
+    if (reason === undefined) return yield* built.failure
+    yield* Scope.close(scope, Exit.void)
+    yield* Effect.logWarning(
+      `${reason}. So the node runs without a thread, and an exit without close() counts as a crash. ` +
+        "To accept that, set thread: false"
+    )
+  }
+  return { context: yield* Layer.build(toLayer(plan)), isInThread: options.thread === true }
+})
+
 /** With `terms`, other users of the directory may attach, and are told these. */
 export const openNode = Effect.fnUntraced(function*(
   given: ServerOptions,
@@ -38,10 +62,10 @@ export const openNode = Effect.fnUntraced(function*(
   if (!servesHttp) {
     const plan = yield* planNode(options)
     yield* refuseIfHeld(plan.options)
-    return { context: yield* Layer.build(nodeLayer({ ...plan, local })), url: null }
+    return { ...yield* buildNode({ ...plan, local }, nodeLayer), url: null }
   }
   const plan = yield* planServer(options)
   yield* refuseIfHeld(plan.options)
-  const context = yield* Layer.build(serverLayer({ ...plan, local }))
-  return { context, url: Context.get(context, httpServerKey).url }
+  const built = yield* buildNode({ ...plan, local }, serverLayer)
+  return { ...built, url: Context.get(built.context, httpServerKey).url }
 })

@@ -2,9 +2,10 @@
  * A function that gives the bucket's credentials stays in the service's thread, and the node's thread asks for them.
  */
 import { isError } from "@distkv/core/internal"
-import { Effect } from "effect"
+import { Clock, Effect } from "effect"
 import type { BucketCredentials } from "../bucket/BucketOptions.ts"
 import type { NodePlan } from "../ServerPlan.ts"
+import type { LastAnswers } from "./LastAnswers.ts"
 
 export type GiveKeys = () => BucketCredentials | Promise<BucketCredentials>
 
@@ -32,8 +33,30 @@ export const answerKeys = (give: GiveKeys): Effect.Effect<Answer> =>
     }
   })
 
-export const askForKeys = (ask: Effect.Effect<unknown, unknown>): GiveKeys => async () => {
-  const answer = await Effect.runPromise(ask) as Answer
+const ask = (answers: LastAnswers): Effect.Effect<Answer, { readonly message: string }> =>
+  Effect.map(
+    answers.ask({ name: "bucketKeys" }, (answer) => "keys" in (answer as Answer)),
+    (answer) => answer as Answer
+  )
+
+export const askForKeys = (answers: LastAnswers): GiveKeys => async () => {
+  const answer = await Effect.runPromise(ask(answers))
   if ("threw" in answer) throw Object.assign(new Error("the credentials function threw"), { name: answer.threw })
   return answer.keys
 }
+
+const leastPauseMs = 500
+const retryMs = 10_000
+
+/**
+ * Asks for keys at once, and again after half of their life. A follower or an idle leader needs none until the process
+ * exits, and could not get any then. The bucket reports a function that fails, when it needs keys itself.
+ */
+export const keepKeysFresh = (answers: LastAnswers): Effect.Effect<never> =>
+  Effect.forever(Effect.gen(function*() {
+    const answer = yield* Effect.orElseSucceed(ask(answers), () => null)
+    if (answer === null || "threw" in answer) return yield* Effect.sleep(retryMs)
+    if (answer.keys.expiration == null) return yield* Effect.never
+    const leftMs = new Date(answer.keys.expiration).getTime() - (yield* Clock.currentTimeMillis)
+    yield* Effect.sleep(leftMs > 0 ? Math.max(leastPauseMs, leftMs / 2) : retryMs)
+  }))

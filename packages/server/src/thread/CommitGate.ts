@@ -36,6 +36,8 @@ export const markActive = (gate: Int32Array): boolean => {
   return Atomics.load(gate, shut) === 0
 }
 
+export const isActive = (gate: Int32Array): boolean => Atomics.load(gate, active) === 1
+
 export const markInactive = (gate: Int32Array): void => {
   Atomics.store(gate, active, 0)
   Atomics.notify(gate, active)

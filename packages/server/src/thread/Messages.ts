@@ -2,6 +2,7 @@
  * The messages between a service and its node's thread. They share one port with the frames of calls, which are bytes,
  * so that all arrive in order: every answer comes before `Closed`.
  */
+import type { LeaseId } from "@distkv/core"
 import type { LogLevel, Tracer } from "effect"
 import type { MessagePort } from "node:worker_threads"
 import type { PackedFailure } from "./Failures.ts"
@@ -80,6 +81,8 @@ export type ToNode =
   | RequestMessage
   | { readonly _tag: "ReportsTaken" }
   | { readonly _tag: "Close" }
+  /** The process exits, and its thread answers nothing more. The node returns the jobs on these leases, and closes. */
+  | { readonly _tag: "Exit"; readonly leases: ReadonlyArray<LeaseId> }
   /** The process exits, and waits until the thread is parked. */
   | { readonly _tag: "Park" }
 

@@ -1,15 +1,17 @@
 /** A node's thread, as the service's thread sees it: from its start to its end, whether that is graceful or not. */
 import { Discovery, type StartError, StorageFailed } from "@distkv/core"
 import { describeThrown, Spans, trackHandle } from "@distkv/core/internal"
-import { Cause, Context, Deferred, Effect, Exit, References, type Scope } from "effect"
+import { Cause, Context, Deferred, Effect, Exit, References, Scope } from "effect"
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from "node:worker_threads"
+import { listLeasesIn } from "../local/StoreHandles.ts"
 import type { NodePlan } from "../ServerPlan.ts"
 import { answerKeys, findGiveKeys, type GiveKeys, withGiveKeys } from "./BucketKeys.ts"
-import { makeGateMemory, shutGateSync } from "./CommitGate.ts"
+import { isActive, makeGateMemory, shutGateSync } from "./CommitGate.ts"
 import { type PackedFailure, unpackFailure } from "./Failures.ts"
 import { type HttpAddress, reportBatch, type StatsLine, type ToNode, type ToService } from "./Messages.ts"
 import { packPlan } from "./Options.ts"
 import { PortChannel } from "./PortChannel.ts"
+import { closeAtExit, type ExitingNode, writeLastLine } from "./ProcessExit.ts"
 import { Replay } from "./Replay.ts"
 import { Requests } from "./Requests.ts"
 import { cannotStart, findEntry, readModuleUrl, spawn } from "./Spawning.ts"
@@ -18,7 +20,16 @@ import { openStatsLine } from "./Stats.ts"
 /** A thread cannot end while a write to a stuck disk is pending. It is then left behind after this time. */
 const exitTimeout = "5 seconds"
 
-export class NodeThread {
+interface Parts {
+  readonly port: MessagePort
+  readonly stats: StatsLine
+  readonly gate: Int32Array
+  readonly dataDir: string
+  readonly context: Context.Context<never>
+  readonly give: GiveKeys | undefined
+}
+
+export class NodeThread implements ExitingNode {
   readonly channel: PortChannel
   readonly requests: Requests
   readonly stats: StatsLine
@@ -26,6 +37,7 @@ export class NodeThread {
   readonly stopped = Deferred.makeUnsafe<void, StorageFailed>()
   readonly #worker: Worker
   readonly #port: MessagePort
+  readonly #parts: Parts
   readonly #replay: Replay
   readonly #run: (effect: Effect.Effect<void>) => unknown
   /** Completes when the node has closed or died. It dies with a defect of the closing. */
@@ -33,7 +45,8 @@ export class NodeThread {
   readonly #exited = Deferred.makeUnsafe<void>()
   #reports = 0
 
-  constructor(worker: Worker, port: MessagePort, stats: StatsLine, context: Context.Context<never>, give?: GiveKeys) {
+  constructor(worker: Worker, parts: Parts) {
+    const { context, give, port, stats } = this.#parts = parts
     const run = Effect.runForkWith(context)
     const discovery = Context.getOrUndefined(context, Discovery)
     this.channel = new PortChannel(port)
@@ -67,11 +80,40 @@ export class NodeThread {
     return Effect.ensuring(Deferred.await(this.#ended), this.#terminate())
   })
 
-  /** Blocks until the exiting process may end the thread. */
-  park(gate: Int32Array): void {
+  beginExit(): void {
+    if (this.isRunning) this.#post({ _tag: "Exit", leases: listLeasesIn(this.#parts.dataDir) })
+  }
+
+  /** It passes on no answers, so that no code of the service runs after its jobs were returned. */
+  pollClosed(): boolean {
+    // A node that has stopped by itself has nothing to hand over, and its disk may be stuck.
+    let isOver = Deferred.isDoneUnsafe(this.stopped) || !isActive(this.#parts.gate)
+    for (let next; (next = receiveMessageOnPort(this.#port)) !== undefined;) {
+      const message: Uint8Array | ToService = next.message
+      if (ArrayBuffer.isView(message)) continue
+      if (message._tag === "Log") writeLastLine(message)
+      if (message._tag === "Closed" && message.failure) this.#writeLastError("closing has failed:", message.failure)
+      isOver ||= message._tag === "Closed" || message._tag === "Stopped"
+    }
+    return isOver
+  }
+
+  reportUnclosed(waitedMs: number): void {
+    this.#writeLastError(
+      `the node has not closed within ${waitedMs / 1000} s of the process's exit, so it ends as in a crash. ` +
+        "To give it more time, await close() first"
+    )
+  }
+
+  park(): void {
     if (!this.isRunning) return
     this.#post({ _tag: "Park" })
-    shutGateSync(gate)
+    shutGateSync(this.#parts.gate)
+  }
+
+  #writeLastError(text: string, failure?: PackedFailure): void {
+    if (Context.get(this.#parts.context, References.MinimumLogLevel) === "None") return
+    writeLastLine({ level: "Error", message: [text], failure })
   }
 
   #terminate(): Effect.Effect<void> {
@@ -158,19 +200,19 @@ export const startThread = Effect.fnUntraced(function*(
     hasDiscovery: Context.getOrUndefined(context, Discovery) !== undefined
   }
   const entry = yield* findEntry(readModuleUrl())
-  let thread: NodeThread | undefined
-  const onExit = () => thread?.park(settings.gate)
-  yield* Effect.acquireRelease(
-    Effect.sync(() => process.on("exit", onExit)),
-    () => Effect.sync(() => process.off("exit", onExit))
-  )
+  // This scope closes after the node, since the process may exit during that close.
+  const listening = yield* Scope.fork(yield* Effect.scope)
   const start = Effect.suspend(() => {
     const { port1, port2 } = new MessageChannel()
     const [near, far] = openStatsLine()
+    const parts = { port: port1, stats: near, gate: settings.gate, dataDir: plan.options.dataDir, context, give }
     return Effect.map(
       spawn(entry, { ...settings, port: port2, stats: far }),
-      (worker) => thread = new NodeThread(worker, port1, near, context, give)
+      (worker) => new NodeThread(worker, parts)
     )
   })
-  return yield* Effect.acquireRelease(start, ({ close }) => close)
+  return yield* Effect.acquireRelease(
+    Effect.tap(start, (thread) => Scope.provide(closeAtExit(thread), listening)),
+    ({ close }) => close
+  )
 })

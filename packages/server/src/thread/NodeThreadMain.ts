@@ -1,6 +1,6 @@
 /** The entry point of a node's thread. It runs the node until the service closes it. */
-import { Discovery, DistKv, type StartError } from "@distkv/core"
-import { findNodeCalls } from "@distkv/core/internal"
+import { Discovery, DistKv, type LeaseId, type StartError } from "@distkv/core"
+import { findNodeCalls, returnJobs } from "@distkv/core/internal"
 import { awaitCommits, Disk, realDisk } from "@distkv/storage-lmdb/internal"
 import { Context, Effect, Exit, Layer, Logger, References, Scope, Tracer } from "effect"
 import { receiveMessageOnPort, workerData } from "node:worker_threads"
@@ -9,15 +9,21 @@ import type { NodeServices } from "../NodeAssembly.ts"
 import { nodeHere, serverHere } from "../ServerPlacement.ts"
 import type { NodePlan, ServerPlan } from "../ServerPlan.ts"
 import { httpListenerKey, httpServerKey, transportKey } from "../ServiceKeys.ts"
-import { askForKeys, withGiveKeys } from "./BucketKeys.ts"
+import { askForKeys, keepKeysFresh, withGiveKeys } from "./BucketKeys.ts"
 import { markActive, markInactive, park, passGate, shutGate } from "./CommitGate.ts"
 import { type PackedFailure, packFailure } from "./Failures.ts"
+import { LastAnswers } from "./LastAnswers.ts"
 import type { Request, ToNode, ToService, WorkerData } from "./Messages.ts"
 import { unpack } from "./Options.ts"
 import { PortChannel } from "./PortChannel.ts"
 import { Reporter } from "./Reporter.ts"
 import { Requests } from "./Requests.ts"
 import { serveStats } from "./Stats.ts"
+
+/** An exit within this time of a stop signal is an orderly stop. Workers go on after the same time. */
+const signalLastsMs = 60_000
+/** The longest time for returning jobs at the exit. The rest of the process's wait is for the vote and the seal. */
+const returnJobsMs = 4000
 
 const data = workerData as WorkerData
 const given = unpack(data.plan) as NodePlan | ServerPlan
@@ -26,10 +32,12 @@ const channel = new PortChannel(data.port)
 const reporter = new Reporter(data.port)
 /** The node's services, once it has started. */
 let services = Context.empty()
+let signalledAt = -Infinity
 
 const serve = ({ name }: Request): Effect.Effect<void> | undefined => {
   if (name === "drain") return Context.getOrUndefined(services, httpServerKey)?.drain
   if (name === "expectClose") {
+    signalledAt = performance.now()
     const kv = Context.getOrUndefined(services, DistKv)
     return kv && findNodeCalls(kv)?.expectClose
   }
@@ -38,13 +46,12 @@ const serve = ({ name }: Request): Effect.Effect<void> | undefined => {
 }
 
 const requests: Requests = new Requests(post, (request) => run(serve(request) ?? Effect.void))
+const answers = new LastAnswers(requests)
 
-const plan: typeof given = data.asksForKeys
-  ? withGiveKeys(given, askForKeys(requests.ask({ name: "bucketKeys" })))
-  : given
+const plan: typeof given = data.asksForKeys ? withGiveKeys(given, askForKeys(answers)) : given
 
 const discovery = Discovery.of({
-  resolve: (peer) => requests.ask({ name: "resolve", peer }) as ReturnType<Discovery["Service"]["resolve"]>
+  resolve: (peer) => answers.ask({ name: "resolve", peer }) as ReturnType<Discovery["Service"]["resolve"]>
 })
 
 const context: Context.Context<never> = Context.mergeAll(
@@ -60,6 +67,7 @@ const findFailure = (exit: Exit.Exit<unknown, unknown>): PackedFailure | undefin
   Exit.isFailure(exit) ? packFailure(exit.cause) : undefined
 
 const runNode = Effect.scoped(Effect.gen(function*() {
+  if (data.asksForKeys) yield* Effect.forkScoped(keepKeysFresh(answers))
   // This scope closes after the node, so that the calls in progress get their answers.
   const serving = yield* Scope.fork(yield* Effect.scope)
   const layer: Layer.Layer<NodeServices, StartError> = "http" in given ? serverHere(plan as ServerPlan) : nodeHere(plan)
@@ -84,15 +92,28 @@ const parkAfterCommits = async (): Promise<void> => {
   park(data.gate)
 }
 
-// Before the start, the only possible messages are `Close` and `Park`.
+// Before the start, the only possible messages are `Close`, `Exit` and `Park`.
 const isWanted = receiveMessageOnPort(data.port) === undefined
 if (isWanted && !markActive(data.gate)) park(data.gate)
 const node = run(isWanted ? runNode : Effect.void)
 node.addObserver((exit) => post({ _tag: "Closed", failure: findFailure(exit) }))
 
+const closeForExit = (leases: ReadonlyArray<LeaseId>): void => {
+  const isOrderly = performance.now() - signalledAt < signalLastsMs
+  const kv = Context.getOrUndefined(services, DistKv)
+  answers.exiting.openUnsafe()
+  if (kv === undefined) return node.interruptUnsafe()
+  Effect.forEach(leases, (lease) => returnJobs(kv, lease, isOrderly), { concurrency: "unbounded" }).pipe(
+    Effect.timeoutOrElse({ duration: returnJobsMs, orElse: () => Effect.fail({ message: "no leader has answered" }) }),
+    Effect.catch(({ message }) => Effect.logWarning(`any running jobs return only after their leaseTtl: ${message}`)),
+    run
+  ).addObserver(() => node.interruptUnsafe())
+}
+
 data.port.on("message", (message: Uint8Array | ToNode) => {
   if (ArrayBuffer.isView(message)) channel.receive(message)
   else if (message._tag === "Close") node.interruptUnsafe()
+  else if (message._tag === "Exit") closeForExit(message.leases)
   else if (message._tag === "Park") void parkAfterCommits()
   else if (message._tag === "ReportsTaken") reporter.taken()
   else requests.receive(message)

@@ -2,6 +2,7 @@
 import { InvalidRequest } from "@distkv/core"
 import { wasHidden } from "@distkv/core/internal"
 import { Duration, Effect, Predicate, Redacted } from "effect"
+import { refuseThread } from "./Refusals.ts"
 
 /** Each packed object is a pair, so that no given value can be mistaken for another kind. */
 type Pair =
@@ -19,10 +20,7 @@ const isClassMember = (value: unknown): boolean =>
 
 const pack = (value: unknown, path: ReadonlyArray<string>, outer: ReadonlyArray<object>): unknown => {
   const refuse = (flaw: string) =>
-    new InvalidRequest({
-      message: `the option ${path.join(".")} ${flaw}, which cannot be passed to the node's thread: ` +
-        "give plain data, or leave out thread"
-    })
+    refuseThread(`the option ${path.join(".")} ${flaw}, which cannot be passed to the node's thread`, "give plain data")
   if (typeof value === "function" || typeof value === "symbol") throw refuse(`is a ${typeof value}`)
   if (!Predicate.isObjectKeyword(value)) return value
   if (outer.includes(value)) throw refuse("contains itself")

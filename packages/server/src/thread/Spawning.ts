@@ -1,5 +1,5 @@
 /** Starts the worker of a node. */
-import { InvalidRequest } from "@distkv/core"
+import type { InvalidRequest } from "@distkv/core"
 import { findPlace } from "@distkv/files/internal"
 import { Effect } from "effect"
 import { existsSync } from "node:fs"
@@ -7,6 +7,7 @@ import { dirname, extname, join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { Worker } from "node:worker_threads"
 import type { WorkerData } from "./Messages.ts"
+import { refuseThread } from "./Refusals.ts"
 
 /** The path of the thread's program, or its text. */
 export type Entry = { readonly path: string } | { readonly source: string }
@@ -29,10 +30,10 @@ export const findEntry = Effect.fnUntraced(function*(
   if (path !== undefined && existsSync(path)) return { path }
   const { source } = yield* Effect.promise(() => import("./EmbeddedEntry.ts"))
   if (source === undefined) {
-    return yield* new InvalidRequest({
-      message: `thread: true needs the file ${path ?? "NodeThreadMain.js"}, which a bundler has probably left ` +
-        "out: mark distkv as external in the bundler, or leave out thread"
-    })
+    return yield* refuseThread(
+      `thread: true needs the file ${path ?? "NodeThreadMain.js"}, which a bundler has probably left out`,
+      "mark distkv as external in the bundler"
+    )
   }
   // Text has no place of its own from which it could find the packages with native code.
   return { source: `((__filename) => {${source}\n})(${JSON.stringify(findPlace("lmdb") ?? process.execPath)})` }
@@ -54,7 +55,7 @@ export const selectExecArgv = (given: ReadonlyArray<string>): Array<string> =>
   })
 
 export const cannotStart = (reason: string): InvalidRequest =>
-  new InvalidRequest({ message: `the node's thread cannot be started (${reason}): leave out thread` })
+  refuseThread(`the node's thread cannot be started (${reason})`)
 
 export const spawn = (entry: Entry, data: WorkerData): Effect.Effect<Worker, InvalidRequest> =>
   Effect.try({

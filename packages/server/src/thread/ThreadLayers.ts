@@ -3,6 +3,7 @@ import { FrameLink, serviceOverLink } from "@distkv/client/internal"
 import { DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import { Context, Deferred, Effect, Function, Layer } from "effect"
 import type { HttpListener } from "../http/listener/HttpListener.ts"
+import { addStoreHandle } from "../local/StoreHandles.ts"
 import type { NodeServices } from "../NodeAssembly.ts"
 import type { Services } from "../ServerAssembly.ts"
 import type { NodePlan, ServerPlan } from "../ServerPlan.ts"
@@ -23,6 +24,7 @@ const start = Effect.fnUntraced(function*(plan: NodePlan) {
   // The link ends with the thread. Either side may be silent for any time.
   const link = new FrameLink("the node's thread", thread.channel, unheard, { isSilenceFatal: false })
   const kv = yield* serviceOverLink(link, Deferred.await(thread.stopped))
+  yield* addStoreHandle(plan.options.dataDir, kv)
   const transport = { reload: tell(thread, "reloadKeys"), stats: askForStats(thread.stats, () => thread.isRunning) }
   const services = Context.make(DistKv, kv).pipe(
     Context.add(transportKey, transport),

@@ -91,11 +91,12 @@ describe("a node's thread", () => {
     }))
 
   it.live.each([
-    { during: "a commit", preload: "slowBatches" },
-    { during: "a read", preload: "slowReads" }
+    { during: "a commit", preload: "slowBatches", atOnce: true },
+    { during: "a read", preload: "slowReads", atOnce: true },
+    { during: "a read, after closing", preload: "slowReads", atOnce: false }
   ])(
     "lets its process exit during $during, and starts despite options that it must not inherit",
-    ({ preload }) =>
+    ({ atOnce, preload }) =>
       Effect.gen(function*() {
         const onlyInMain =
           `import { isMainThread } from "node:worker_threads"; if (!isMainThread) throw new Error("again")`
@@ -104,6 +105,7 @@ describe("a node's thread", () => {
           file: path.join(directory, "data"),
           env: {
             NODE_OPTIONS: `--import=${pathToFileURL(findChild(preload)).href}`,
+            AT_ONCE: String(atOnce),
             BATCH_FILE: path.join(directory, "batch.mdb")
           },
           nodeFlags: [

@@ -72,12 +72,21 @@ const grantWithClaim = Effect.fnUntraced(function*(
   return { id, ttl }
 })
 
+const leasesInUse = new WeakMap<DistKv["Service"], Set<() => LeaseId | undefined>>()
+
+/** The process leases of a store handle, for a node's thread that revokes them when the process exits. */
+export const listProcessLeases = (kv: DistKv["Service"]): ReadonlyArray<LeaseId> =>
+  [...leasesInUse.get(kv) ?? []].flatMap((findId) => findId() ?? [])
+
 /** Closing the scope revokes the lease. */
 export const makeProcessLease = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   ttl: DurationInput
 ): Effect.fn.Return<ProcessLease, never, Scope.Scope> {
   let current: Tenure | null = null
+  const findId = (): LeaseId | undefined => current?.id
+  leasesInUse.set(kv, (leasesInUse.get(kv) ?? new Set()).add(findId))
+  yield* Effect.addFinalizer(() => Effect.sync(() => leasesInUse.get(kv)?.delete(findId)))
   yield* Effect.addFinalizer(() =>
     current === null ? Effect.void : Effect.flatMap(
       revokeEventually(kv, current.id, { waitMs: revokeMs }),

@@ -1,0 +1,32 @@
+/** Gives back the jobs of a process that exits, whose own workers can no longer run. */
+import { Effect } from "effect"
+import type { DistKv } from "../../DistKv.ts"
+import type { ServiceError } from "../../DistKvError.ts"
+import type { LeaseId } from "../../domain/Lease.ts"
+import { untilAvailable } from "../../recipes/Outages.ts"
+import { queueAt } from "../Layout.ts"
+import { storeMark } from "./Completer.ts"
+import { HeldClaims } from "./HeldClaims.ts"
+
+const markClaims = Effect.fnUntraced(function*(
+  kv: DistKv["Service"],
+  lease: LeaseId
+): Effect.fn.Return<void, ServiceError> {
+  const { keys } = yield* kv.leases.get(lease)
+  for (const base of new Set(keys.flatMap((key) => /^(.*)\/claim\/[^/]*$/s.exec(key)?.[1] ?? []))) {
+    const claims = yield* new HeldClaims(queueAt(kv, base), () => undefined).recover(lease)
+    yield* Effect.forEach(claims, (claim) => storeMark(claim, true), { concurrency: "unbounded", discard: true })
+  }
+})
+
+/** Revokes the process's lease. Unless the exit `isOrderly`, its jobs count as lost, since one may have caused it. */
+export const returnJobs = (
+  kv: DistKv["Service"],
+  lease: LeaseId,
+  isOrderly: boolean
+): Effect.Effect<unknown, ServiceError> =>
+  Effect.catchTag(
+    untilAvailable(kv, Effect.flatMap(isOrderly ? markClaims(kv, lease) : Effect.void, () => kv.leases.revoke(lease))),
+    "LeaseNotFound",
+    () => Effect.void
+  )

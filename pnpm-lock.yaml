@@ -13,9 +13,6 @@ importers:
 
   .:
     dependencies:
-      aws4fetch:
-        specifier: 1.0.20
-        version: 1.0.20
       croner:
         specifier: 11.2.0
         version: 11.2.0
@@ -388,9 +385,6 @@ importers:
       '@distkv/transport-ssh':
         specifier: workspace:*
         version: link:../transport-ssh
-      aws4fetch:
-        specifier: 1.0.20
-        version: 1.0.20
       lmdb:
         specifier: 3.5.9
         version: 3.5.9
@@ -428,6 +422,9 @@ importers:
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       axios:
         specifier: 1.21.1
         version: 1.21.1(debug@4.4.3)

@@ -29,6 +29,8 @@ export interface KeyPage {
 export interface Bucket {
   /** For messages, such as `s3://shop/kv`. */
   readonly url: string
+  /** The variables that a printed command needs to reach the bucket, such as `AWS_REGION=auto `. */
+  readonly commandPrefix?: string | undefined
   /** Stores the object durably. Returns false, and changes nothing, if the key exists. */
   readonly create: (key: string, bytes: Uint8Array) => Effect.Effect<boolean, BucketFailed>
   /** Null if the key does not exist. A bucket that does not exist is a failure. */

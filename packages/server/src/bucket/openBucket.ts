@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { fileURLToPath } from "node:url"
 import type { BucketOptions } from "./BucketOptions.ts"
 import { fileBucket } from "./FileBucket.ts"
+import { fetchWithoutPool } from "./s3/fetchWithoutPool.ts"
 import { s3Bucket } from "./s3/S3Bucket.ts"
 
 const malformed = (): InvalidRequest =>
@@ -15,7 +16,7 @@ export const openBucket = (options: BucketOptions): Effect.Effect<Bucket, Invali
   Effect.suspend(() => {
     const { url } = options
     if (url.startsWith("s3://")) {
-      return s3Bucket(options, { variables: process.env, fetch: (target, init) => fetch(target, init) })
+      return s3Bucket(options, { variables: process.env, fetch: fetchWithoutPool })
     }
     if (!/^file:\/\/\/[^?#]*$/.test(url)) return Effect.fail(malformed())
     return Effect.map(Effect.try({ try: () => fileURLToPath(url), catch: malformed }), (path) => fileBucket(url, path))

@@ -28,6 +28,9 @@ export class MockS3 {
   private put(key: string, headers: Headers, bytes: Uint8Array<ArrayBuffer>): Response {
     const digest = createHash("sha256").update(bytes).digest("hex")
     if (headers.get("x-amz-content-sha256") !== digest) return refusal(400, "XAmzContentSHA256Mismatch")
+    // A bucket with Object Lock needs this header.
+    const md5 = createHash("md5").update(bytes).digest("base64")
+    if (headers.get("content-md5") !== md5) return refusal(400, "InvalidRequest")
     if (headers.get("if-none-match") === "*" && this.objects.has(key)) return refusal(412, "PreconditionFailed")
     this.objects.set(key, bytes)
     this.dates.set(key, new Date().toUTCString())

@@ -1,6 +1,7 @@
 /** `fetch` and the variables are the test's own, so no request leaves the process. */
 import { objectStoreLaws } from "@distkv/core/internal/testing"
 import { describe, expect, it, onTestFinished } from "@effect/vitest"
+import { AwsV4Signer } from "aws4fetch"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
@@ -75,6 +76,8 @@ describe("a bucket on S3", () => {
     [403, "SignatureDoesNotMatch", false, "correct the credentials from AWS_ACCESS_KEY_ID"],
     [400, "ExpiredToken", false, "have expired"],
     [403, "AccessDenied", false, "s3:ListBucket"],
+    [400, "KMS.DisabledException", false, "KMS key is enabled"],
+    [400, "KMS.ThrottlingException", true, "Throttling"],
     [501, "NotImplemented", false, "conditional writes"]
   ])(
     "fails each call after one request, and shows no secret (%#)",
@@ -89,6 +92,46 @@ describe("a bucket on S3", () => {
         expect(sent).toHaveLength(4)
       })
   )
+
+  it.effect("signs as another implementation does", () =>
+    Effect.gen(function*() {
+      const { bucket, sent } = open(missing, { url: "s3://shop/a=b+c", endpoint: `${endpoint}/s3:v1` })
+      yield* Effect.all([bucket.create("a/b", bytes), bucket.read("a"), bucket.list("a/", "a/b")], { mode: "result" })
+      expect(sent).toHaveLength(3)
+      const same = { accessKeyId: "id", secretAccessKey: "hidden", service: "s3", datetime: "19700101T000000Z" }
+      for (const { headers, method, url } of sent) {
+        const other = new AwsV4Signer({ ...same, region: "us-east-1", headers, method, url })
+        expect(headers.get("authorization")).toBe(yield* Effect.promise(() => other.authHeader()))
+      }
+    }))
+
+  it.live("sends Google and Tigris their own conditions", () =>
+    Effect.gen(function*() {
+      const sent: Array<Request> = []
+      for (const host of ["storage.googleapis.com", "{bucket}.t3.storage.dev", "fly.storage.tigris.dev"]) {
+        const bucket = yield* tryOpen(() => refusal(412, ""), { endpoint: `https://${host}` }, keys, sent)
+        expect(yield* bucket.create("a", bytes)).toBe(false)
+      }
+      const [google, ...tigris] = sent.map(({ headers }) => Object.fromEntries(headers))
+      expect(google).toMatchObject({ "x-goog-if-generation-match": "0" })
+      expect(google!["authorization"]).toMatch(/^GOOG4-HMAC-SHA256 .*\/storage\/goog4_request, /)
+      expect(Object.keys(google!).join()).not.toMatch(/x-amz|if-none-match/)
+      for (const headers of tigris) {
+        expect(headers).toMatchObject({ "x-tigris-consistent": "true", "if-none-match": "*" })
+      }
+    }))
+
+  it.live("blames a denial by KMS on the key", () =>
+    Effect.gen(function*() {
+      const denial = "<Message>User: hidden is not authorized to perform: kms:Decrypt</Message>"
+      const { message } = yield* Effect.flip(open(() => refusal(403, "AccessDenied", {}, denial)).bucket.read("a"))
+      expect(message).toContain("kms:GenerateDataKey")
+      expect(message).not.toMatch(/s3:GetObject|hidden/)
+    }))
+
+  it("names its endpoint and region for printed commands", () =>
+    expect(open(missing, { region: "auto" }).bucket.commandPrefix)
+      .toBe(`AWS_ENDPOINT_URL_S3='${endpoint}/' AWS_REGION=auto `))
 
   it.live("takes a web page neither for an empty list nor for a stored object", () =>
     Effect.gen(function*() {
@@ -127,6 +170,7 @@ describe("a bucket on S3", () => {
     [{ endpoint: "http://id:hidden@127.0.0.1" }, keys, "without a password"],
     [{ region: "a/b" }, keys, "eu-west-1"],
     [{}, {}, "needs credentials"],
+    [{}, { AWS_PROFILE: "shop" }, "aws configure export-credentials"],
     [{}, { ...keys, AWS_SESSION_TOKEN: "hidden\nline" }, "printable ASCII"],
     [{}, { AWS_WEB_IDENTITY_TOKEN_FILE: "token" }, "needs AWS_ROLE_ARN"],
     [{}, { AWS_CONTAINER_CREDENTIALS_FULL_URI: "http://other.test/hidden" }, "must use https"]

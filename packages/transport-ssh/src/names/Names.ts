@@ -38,10 +38,14 @@ export class Names {
     const family = isIP(host)
     if (family !== 0) return [{ address: host, family }]
     const { found, isLate } = this.#askSystem(host)
-    if (!await isLate || !await this.#askSystem("localhost").isLate) return await found
+    if (!await isLate || !await this.isPoolFull()) return await found
     const recall = (): Addresses | Promise<Addresses> => this.#last.get(host) ?? found
     const direct = this.#direct(host).then((some) => some.length > 0 ? this.#remember(host, some) : recall(), recall)
     return await Promise.race([found, direct])
+  }
+
+  isPoolFull(): Promise<boolean> {
+    return this.#askSystem("localhost").isLate
   }
 
   #askSystem(host: string): Lookup {

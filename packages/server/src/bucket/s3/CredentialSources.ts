@@ -188,7 +188,8 @@ export const chooseSource = (
   return address !== undefined ? fromContainer(around, address) : Effect.fail(
     new InvalidRequest({
       message: "the backup's bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, " +
-        "give the container a role, or pass backup.credentials"
+        "give the container a role, or pass backup.credentials. Profiles and the roles of EC2 machines are not " +
+        'read: to use one for a command, first run eval "$(aws configure export-credentials --format env)"'
     })
   )
 }

@@ -1,7 +1,7 @@
 /** What S3's errors mean for an operator. */
 import { BucketFailed } from "@distkv/core/internal"
 import { isPassing, type Reply, textOf } from "./Http.ts"
-import { errorCodeIn } from "./Xml.ts"
+import { errorCodeIn, textIn } from "./Xml.ts"
 
 export const codeOfReply = (reply: Reply): string | undefined =>
   reply.status < 300 ? undefined : errorCodeIn(textOf(reply))
@@ -20,6 +20,7 @@ const passingCodes: ReadonlySet<string | undefined> = new Set([
   "OperationAborted",
   "BadDigest",
   "IncompleteBody",
+  "KMS.ThrottlingException",
   "RequestTimeout",
   "XAmzContentSHA256Mismatch"
 ])
@@ -38,9 +39,13 @@ const remedyFor = (reply: Reply, source: string): string | null => {
   if (expiredCodes.has(code)) return `the credentials from ${source} have expired, so renew them`
   if (refusesCredentials(reply)) return `correct the credentials from ${source}`
   if (code === "RequestTimeTooSkewed") return "set this machine's clock"
+  if (code?.startsWith("KMS.") === true || /\bkms:|\bKMS key/.test(textIn(textOf(reply), "Message") ?? "")) {
+    return `check that the bucket's KMS key is enabled, and allow the credentials from ${source} kms:GenerateDataKey ` +
+      "and kms:Decrypt on it"
+  }
   if (status === 403) {
     return `check the credentials from ${source}, and allow them s3:ListBucket on the bucket, and s3:GetObject, ` +
-      "s3:PutObject and s3:DeleteObject on its prefix"
+      "s3:PutObject and s3:DeleteObject on its prefix; an encrypted bucket also needs the rights to its key"
   }
   if (status === 501) return "use a server that has conditional writes (If-None-Match) and ListObjectsV2"
   return "check that the endpoint is that of an S3 server, and that the region is the bucket's"

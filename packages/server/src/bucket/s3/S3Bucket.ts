@@ -8,9 +8,12 @@ import { escape, isRegion, type S3Address } from "./Address.ts"
 import { Credentials } from "./Credentials.ts"
 import { chooseSource } from "./CredentialSources.ts"
 import { type Reply, type Surroundings, textOf, variableOf } from "./Http.ts"
+import { findProvider } from "./Providers.ts"
 import { codeOfReply, refusalOf } from "./Refusals.ts"
 import { type S3Request, Signer } from "./Signer.ts"
 import { textIn, textsIn } from "./Xml.ts"
+
+const defaultRegion = "us-east-1"
 
 const invalid = (message: string): InvalidRequest => new InvalidRequest({ message })
 
@@ -46,7 +49,7 @@ const readAge = ({ headers }: Reply): number | null => {
   return Number.isNaN(ms) ? null : Math.max(0, ms - 1000)
 }
 
-const makeBucket = ({ bucket, prefix }: S3Address, signer: Signer, source: string): Bucket => {
+const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, source: string): Bucket => {
   const url = `s3://${bucket}/${prefix}`.slice(0, -1)
   const refuse = (what: string, reply: Reply) => Effect.fail(refusalOf(`${what} in ${url}`, reply, source))
   const onKey = (key: string, request: Omit<S3Request, "target">): Effect.Effect<Reply, BucketFailed> =>
@@ -84,7 +87,7 @@ const makeBucket = ({ bucket, prefix }: S3Address, signer: Signer, source: strin
     list,
     create: (key, body) =>
       Effect.flatMap(
-        onKey(key, { method: "PUT", headers: { "if-none-match": "*" }, body }),
+        onKey(key, { method: "PUT", headers: findProvider(endpoint).ifAbsent, body }),
         (reply) =>
           reply.status === 412 || (reply.status === 200 && reply.headers.has("etag"))
             ? Effect.succeed(reply.status === 200)
@@ -115,13 +118,19 @@ const makeBucket = ({ bucket, prefix }: S3Address, signer: Signer, source: strin
   }
 }
 
+/** An operator's shell has neither the options nor the variables of the service. */
+const describeVariables = ({ endpoint }: S3Address, region: string): string =>
+  (endpoint === null ? "" : `AWS_ENDPOINT_URL_S3='${endpoint.href.replaceAll("'", "%27")}' `) +
+  (region === defaultRegion ? "" : `AWS_REGION=${region} `)
+
 export const s3Bucket = Effect.fnUntraced(function*(
   options: BucketOptions,
   around: Surroundings
 ): Effect.fn.Return<Bucket, InvalidRequest> {
   const address = yield* addressOf(options, around)
-  const region = options.region ?? variableOf(around, "AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
+  const region = options.region ?? variableOf(around, "AWS_REGION", "AWS_DEFAULT_REGION") ?? defaultRegion
   if (!isRegion(region)) return yield* invalid("the backup's region (or AWS_REGION) must be a name such as eu-west-1")
   const source = yield* chooseSource(options.credentials, around, region)
-  return makeBucket(address, new Signer(around, address, region, new Credentials(source)), source.name)
+  const bucket = makeBucket(address, new Signer(around, address, region, new Credentials(source)), source.name)
+  return { ...bucket, commandPrefix: describeVariables(address, region) }
 })

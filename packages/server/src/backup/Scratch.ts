@@ -8,7 +8,6 @@ import { leastReserveBytes } from "@distkv/storage-lmdb/internal"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
-import { collectEagerly } from "./EagerCollection.ts"
 
 /** The caller must hold the directory. */
 export const removeScratch = (dataDir: string): Effect.Effect<void, StorageFailed> => {
@@ -26,7 +25,6 @@ export const openScratch = Effect.fnUntraced(function*(
     removeScratch(dataDir),
     () => Effect.catch(removeScratch(dataDir), ({ message }) => Effect.logWarning(message))
   )
-  yield* collectEagerly
   const storage = LmdbStorage.layer({ directory: join(dataDir, "restoring"), reserveBytes: leastReserveBytes })
   const stores = yield* Layer.build(Layer.fresh(storage))
   // A state takes no checkpoint until it has an owner.

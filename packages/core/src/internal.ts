@@ -83,7 +83,7 @@ export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Toke
 export { maxTxnEntries } from "./domain/Txn.ts"
 export { cacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
-export { idIn, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
+export { idIn, makeQueueKeys, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"
 export {
   checksumOf,
@@ -162,6 +162,6 @@ export { bucketBounds, type CallDurations, Durations } from "./service/Durations
 export { findReached, type ProgressMember, StreamProgress } from "./service/StreamProgress.ts"
 export * as Setting from "./Setting.ts"
 export { Spans } from "./Spans.ts"
-export { entryOf, fieldsOf } from "./store/Commands.ts"
+export { encodeCommand, entryOf, fieldsOf } from "./store/Commands.ts"
 export { decodeExpiryRow, firstExpiryBlock, isExpiryBlock } from "./store/expiry/ExpiryRows.ts"
 export { readStoredRange, type TakeEntries } from "./store/keys/StoredRange.ts"

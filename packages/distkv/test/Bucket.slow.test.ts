@@ -50,6 +50,36 @@ const makeSite = () => {
 const waitForBackup = (kv: DistKv, revision: number): Promise<void> =>
   vi.waitFor(async () => assert.isAtLeast((await kv.status()).backup?.revision ?? 0, revision), patience)
 
+// fails-with: restores-running-queues
+it("restore counts the jobs below any prefix, and can pause them and the schedules", async () => {
+  const { folder, start, url } = makeSite()
+  const kv = await start("data", { backup: url })
+  const prefixes = ["queue/", "shop/queue/", "jobs:"]
+  const declare = (store: DistKv, prefix: string) => store.cron("a/b", "0 0 1 1 *", () => {}, { prefix })
+  for (const prefix of prefixes) {
+    await kv.queue("mails", { prefix }).addMany([{ data: 1 }, { data: 2, delay: "1h" }])
+    declare(kv, prefix)
+  }
+  const countSchedules = async () => (await kv.list()).entries.filter(({ key }) => key.endsWith("cron/a%2Fb")).length
+  await vi.waitFor(async () => assert.strictEqual(await countSchedules(), 3), patience)
+  await waitForBackup(kv, (await kv.set("cron/other", "no schedule")).revision)
+  const plain = await runCommand("restore", url, "--data-dir", join(folder, "plain"))
+  assert.match(plain.text, /6 jobs wait.* 3 schedules.*--pause-queues/)
+  assert.isNull(await (await start("plain")).get("queue/mails/paused"))
+  const { text } = await runCommand("restore", url, "--data-dir", join(folder, "copy"), "--pause-queues", "--json")
+  assert.include(JSON.parse(text), { waitingJobs: 6, schedules: 3, paused: true })
+  const copy = await start("copy")
+  for (const prefix of prefixes) {
+    const mails = copy.queue("mails", { prefix })
+    const ran = new Promise((resolve) => mails.work(resolve))
+    assert.isFalse(await declare(copy, prefix).runNow())
+    assert.isNotNull(await copy.get(`${prefix}mails/paused`))
+    assert.include(await mails.counts(), { waiting: 1, running: 0 })
+    await mails.resume()
+    await ran
+  }
+})
+
 it("a damaged or missing record is named, leaves nothing behind, and spares the moments before it", async () => {
   const { folder, start, url } = makeSite()
   const kv = await start("data", { backup: url })

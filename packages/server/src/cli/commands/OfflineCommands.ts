@@ -82,6 +82,7 @@ export const restoreCommand = Command.make("restore", {
     Flag.withDefault("127.0.0.1:12000")
   ),
   noTokens: toggle("no-tokens", "Leave out the access tokens of the backup", "reported"),
+  pauseQueues: toggle("pause-queues", "Pause all schedules and all queues with jobs, as for a drill", "none"),
   minRevision,
   at: orUndefined(valued("at", time, "With a URL, restore the state at this time (default: the latest)", "none")),
   atRevision: count("at-revision", 1, "With a URL, restore the state at this revision", "none"),

@@ -11,6 +11,7 @@ import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, shellWord } from "../Output.ts"
 import { openBackup } from "./BackupFile.ts"
 import { checkWithoutData } from "./directories.ts"
+import { describeJobs, findJobs, pauseJobs } from "./restoredJobs.ts"
 
 export interface RestoreFlags {
   readonly dataDir: string
@@ -18,6 +19,7 @@ export interface RestoreFlags {
   readonly raft: string
   readonly file: string
   readonly noTokens: boolean
+  readonly pauseQueues?: boolean | undefined
   readonly minRevision?: number | undefined
   readonly json: boolean
 }
@@ -37,7 +39,7 @@ export const fillDirectory = Effect.fnUntraced(function*(
   home: string,
   first: FirstNode,
   next: Effect.Effect<Uint8Array | null, CommandFailed>,
-  options: Parameters<typeof Offline.beginFrom>[3]
+  options: Parameters<typeof Offline.beginFrom>[3] & Pick<RestoreFlags, "pauseQueues">
 ) {
   const { key } = yield* Effect.mapError(Keys.init(home), asFailure)
   const { address, nodeId, raftPort } = first
@@ -45,8 +47,9 @@ export const fillDirectory = Effect.fnUntraced(function*(
   const clusterId = yield* Offline.drawClusterId
   const self = { id: nodeId, incarnation, publicKey: key.publicKey, address, http: null }
   const identity = { nodeId, incarnation, clusterId, founding: false, raftPort }
-  const header = yield* Offline.beginFrom(identity, self, next, options)
+  const [header, jobs] = yield* Offline.beginFrom(identity, self, next, options)
     .pipe(
+      Effect.zip(options.pauseQueues === true ? Effect.tap(findJobs, pauseJobs) : findJobs),
       // The reserve with which the node will run is not known here.
       Effect.provide(Layer.fresh(LmdbStorage.layer({ directory, reserveBytes: leastReserveBytes }))),
       Effect.scoped,
@@ -55,12 +58,12 @@ export const fillDirectory = Effect.fnUntraced(function*(
         return failed(`the backup ${error.isDamaged ? "is damaged" : "cannot be restored"}: ${error.message}`)
       })
     )
-  return { header, clusterId }
+  return { header, clusterId, jobs }
 })
 
 /** Creates the node in a directory without data. If that fails, only keys are left, and `cleanUp` runs. */
 export const createFirstNode = Effect.fnUntraced(function*(
-  { dataDir, minRevision, nodeId: given, noTokens, raft }: RestoreFlags,
+  { dataDir, minRevision, nodeId: given, noTokens, pauseQueues, raft }: RestoreFlags,
   next: Effect.Effect<Uint8Array | null, CommandFailed>,
   cleanUp: Effect.Effect<void> = Effect.void
 ) {
@@ -78,7 +81,8 @@ export const createFirstNode = Effect.fnUntraced(function*(
   yield* checkWithoutData(dataDir)
   const nodeId = given ?? (yield* Offline.drawNodeId)
   const first = { nodeId, address: raft as Address, raftPort: null }
-  const filled = yield* fillDirectory(made.directory, dataDir, first, next, { dropTokens: noTokens, minRevision }).pipe(
+  const options = { dropTokens: noTokens, minRevision, pauseQueues }
+  const filled = yield* fillDirectory(made.directory, dataDir, first, next, options).pipe(
     Effect.onError(() => cleanUp),
     Effect.mapError(explain)
   )
@@ -101,20 +105,32 @@ export const noteStartSteps = ({ dataDir, raft }: RestoreFlags, moreFlags = ""):
 /** `more` are further fields for `--json`. */
 export const printRestored = Effect.fnUntraced(function*(
   flags: RestoreFlags,
-  { clusterId, header, nodeId }: Effect.Success<ReturnType<typeof createFirstNode>>,
+  { clusterId, header, jobs, nodeId }: Effect.Success<ReturnType<typeof createFirstNode>>,
   more: object = {}
 ) {
-  const { dataDir } = flags
+  const { dataDir, pauseQueues: paused = false } = flags
+  const { pauseKeys, ...counts } = jobs
   const revision = header.newRevision
   const keys = header.keys - (header.leased ?? 0)
   const tokens = header.tokens.map(tokenJson)
   if (flags.json) {
     const listed = tokens.length === 0 ? {} : flags.noTokens ? { droppedTokens: tokens } : { tokens }
-    return yield* printJson({ dataDir, nodeId, clusterId, keys, revision: String(revision), ...listed, ...more })
+    const work = pauseKeys.size === 0 ? {} : { ...counts, paused }
+    return yield* printJson({
+      dataDir,
+      nodeId,
+      clusterId,
+      keys,
+      revision: String(revision),
+      ...listed,
+      ...work,
+      ...more
+    })
   }
   yield* printLine(
     `restored ${keys} ${keys === 1 ? "key" : "keys"} as cluster ${clusterId}, revision ${revision}`
   )
+  if (pauseKeys.size > 0) yield* printLine(describeJobs(jobs, paused))
   if (tokens.length > 0) {
     const heading = flags.noTokens
       ? "These tokens of the backup were dropped:"

@@ -12,14 +12,15 @@ export interface Project {
   readonly load: string
 }
 
-const createProject = (directory: string): void => {
-  cpSync(join(import.meta.dirname, "programs"), directory, { recursive: true })
+const createProject = (directory: string, programs: string = join(import.meta.dirname, "programs")): void => {
+  cpSync(programs, directory, { recursive: true })
   writeFileSync(join(directory, "package.json"), JSON.stringify({ private: true, type: "module" }))
 }
 
-/** Packs this checkout as for a release, and returns the tarball of `distkv`. */
-export const packCheckout = (directory: string): string => {
-  execFileSync(process.execPath, [join(repository, "scripts", "pack.mjs"), "--to", directory], {
+/** Packs a checkout as for a release, and returns the tarball of `distkv`. */
+export const packCheckout = (directory: string, root: string = repository): string => {
+  execFileSync(process.execPath, [join(root, "scripts", "pack.mjs"), "--to", directory], {
+    cwd: root,
     stdio: ["ignore", "ignore", 2]
   })
   const name = readdirSync(directory).find((one) => /^distkv-\d.*\.tgz$/.test(one))
@@ -27,8 +28,13 @@ export const packCheckout = (directory: string): string => {
   return join(directory, name)
 }
 
-export const installTarball = (directory: string, tarball: string, others: ReadonlyArray<string> = []): Project => {
-  createProject(directory)
+export const installTarball = (
+  directory: string,
+  tarball: string,
+  others: ReadonlyArray<string> = [],
+  programs?: string
+): Project => {
+  createProject(directory, programs)
   // `npm run` sets this variable, which would make the checkout the project.
   const env = { ...process.env, npm_config_local_prefix: undefined }
   execFileSync("npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts", tarball, ...others], {

@@ -155,8 +155,42 @@ const measurePeak = async (findPid: () => number | undefined, work: () => Promis
   return peak / MiB
 }
 
+export const replay: Scenario = {
+  description:
+    "a replica starts from a snapshot and half as much log, at two sizes: its memory must not grow with them",
+  run: async (platform, trial) => {
+    const findPid = () => trial.fleet.running[0]?.child.pid
+    const loadAndRestart = async (mebibytes: number): Promise<number> => {
+      // In small steps, the backup never falls so far behind that it takes a snapshot instead of the log.
+      for (let written = 0; written < mebibytes; written += 16) {
+        await platform.waitForBackup()
+        await platform.ask(trial.fleet.running[0]!, "POST", `/load/256/${64 * 1024}?prefix=${written}-`)
+      }
+      await platform.waitForBackup()
+      await platform.stop(trial.fleet.running)
+      trial.expectedClusters++
+      return await measurePeak(findPid, async () => {
+        const fresh = (await platform.start(1))[0]!
+        await until("the data is restored", 400_000, () => platform.ask(fresh, "GET", "/status"), 500)
+      })
+    }
+    platform.set({ DISTKV_EXPECT: "1" })
+    trial.expectedVoters = 1
+    await platform.serve(1)
+    const empty = await measurePeak(findPid, () => sleep(500))
+    const peaks: Array<number> = []
+    for (const size of [128, 384]) {
+      // A new cluster begins with a snapshot, and takes the next one only when the log outweighs that.
+      await loadAndRestart(size)
+      peaks.push(await loadAndRestart(size / 2) - empty)
+      trial.figures.push(info(`further memory for ${size} MiB and ${size / 2} MiB of log`, peaks.at(-1)!, "MiB"))
+    }
+    trial.figures.push(atMost("growth for 384 MiB more in the bucket", peaks[1]! - peaks[0]!, 96, "MiB"))
+  }
+}
+
 export const gibibyte: Scenario = {
-  description: "1 GiB is saved, and an empty replica starts from it, each with less than 128 MiB of further memory",
+  description: "1 GiB is saved with less than 128 MiB of further memory, and an empty replica starts from it",
   run: async (platform, trial) => {
     const { fleet } = trial
     const findPid = () => fleet.running[0]?.child.pid
@@ -184,7 +218,7 @@ export const gibibyte: Scenario = {
     trial.figures.push(
       atLeast("restored values of 64 KiB", count, 16_384, ""),
       atMost("further memory to save", saving - full, 128, "MiB"),
-      atMost("further memory to restore", restoring - empty, 128, "MiB")
+      info("further memory to restore", restoring - empty, "MiB")
     )
   }
 }

@@ -4,12 +4,15 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { call } from "../replicas/Calls.ts"
 import { patienceMs, type Placement, type Replica } from "../replicas/Fleet.ts"
 import type { Trial } from "../replicas/Trial.ts"
+import type { Release } from "./recipes/Releases.ts"
 import { Relay } from "./Relay.ts"
 
 export const servicePort = 3000
 
 export interface Scenario {
   readonly description: string
+  /** The installed projects that it runs instead of the bundle of `service.ts`. */
+  readonly releases?: ReadonlyArray<Release>
   readonly run: (platform: Platform, trial: Trial) => Promise<void>
 }
 

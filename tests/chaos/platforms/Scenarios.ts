@@ -1,5 +1,5 @@
 /** All scenarios by name, in the order in which they run. */
-import { away, cost, gibibyte, mistake, thirty } from "./Backups.ts"
+import { away, cost, gibibyte, mistake, replay, thirty } from "./Backups.ts"
 import {
   ecs,
   fly,
@@ -15,8 +15,10 @@ import {
   zones
 } from "./Deployments.ts"
 import type { Scenario } from "./Platform.ts"
+import { recipeScenarios } from "./recipes/Recipes.ts"
 
 export const scenarios: ReadonlyMap<string, Scenario> = new Map([
+  ...recipeScenarios,
   ["recreate", recreate],
   ["killed", killed(false)],
   ["railway", killed(true)],
@@ -34,5 +36,6 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["away", away],
   ["thirty", thirty],
   ["cost", cost],
+  ["replay", replay],
   ["gibibyte", gibibyte]
 ])

@@ -7,17 +7,26 @@ import type { TrialSetup } from "../replicas/Trial.ts"
 import { readOwnOptions, UsageError } from "../run/Options.ts"
 import { type Outcome, playInSandbox } from "../sandbox/Sandbox.ts"
 import { describeSeries, runSeries, seriesOptions } from "../sandbox/Series.ts"
+import { installReleases } from "./recipes/Releases.ts"
 import { scenarios } from "./Scenarios.ts"
 
-const help = `usage: npm run chaos -- platforms [options]\n\n${describeSeries(scenarios)}`
+const help = `usage: npm run chaos -- platforms [options]
+
+  --tarball FILE   for volumes-* and bucket-*: install this file, instead of packing the checkout
+  --old-tarball F  the same for version 0.4.0
+${describeSeries(scenarios)}`
+
+const options = { ...seriesOptions, "tarball": { type: "string" }, "old-tarball": { type: "string" } } as const
 
 export const platforms = async (args: ReadonlyArray<string>): Promise<void> => {
-  const values = readOwnOptions(args, seriesOptions, help)
+  const values = readOwnOptions(args, options, help)
   if (values === undefined) return
   if (!hasS3Server()) throw new UsageError(missingS3Server)
   await runSeries("platforms", scenarios, values, async (chosen, directory) => {
-    bundleProgram()
-    const service = await bundleService(directory, join(import.meta.dirname, "service.ts"))
+    await installReleases(directory, new Set(chosen.flatMap(([, { releases = [] }]) => releases)), values)
+    const needsBundles = chosen.some(([, { releases }]) => releases === undefined)
+    if (needsBundles) bundleProgram()
+    const service = needsBundles ? await bundleService(directory, join(import.meta.dirname, "service.ts")) : ""
     workIn(directory)
     const outcomes: Array<Outcome> = []
     for (const [name] of chosen) {

@@ -18,6 +18,8 @@ const kv = await open({
   expect: Number(DISTKV_EXPECT),
   secret: DISTKV_SECRET,
   ephemeral: true,
+  // The scenarios in `recipes` have the default, a thread.
+  thread: false,
   backup: BACKUP === "" ? undefined : BACKUP,
   takeoverAfter: TAKEOVER_MS === undefined ? undefined : Number(TAKEOVER_MS),
   zone: ZONE,
@@ -46,11 +48,11 @@ express()
     for await (const { value } of kv.entries({ prefix: "load/" })) if (value.length > 0) count++
     response.json(count)
   })
-  .post("/load/:count/:bytes", async ({ params }, response) => {
+  .post("/load/:count/:bytes", async ({ params, query: { prefix = "" } }, response) => {
     const value = randomBytes(Number(params.bytes))
     let next = 0
     await Promise.all(Array.from({ length: 32 }, async () => {
-      while (next < Number(params.count)) await setPatiently(`load/${next++}`, value)
+      while (next < Number(params.count)) await setPatiently(`load/${prefix as string}${next++}`, value)
     }))
     response.end()
   })

@@ -47,14 +47,18 @@ export class Fleet {
   secret: string = makeSecret()
   /** Further variables for later starts. */
   variables: Readonly<Record<string, string>> = {}
+  /** The program of later starts. */
+  command: Command
+  /** For `terminate`: the status with which the program exits, if it does not end by the signal. */
+  statusAfterSignal: number | null = null
   readonly hosts: Hosts
   readonly jobFile: string
   readonly tokenFile: string
   private readonly directory: string
-  private readonly command: Command
   private readonly fail: (error: Violation) => void
   private readonly token = makeSecret()
   private readonly stopping = new Set<Replica>()
+  private readonly crashing = new Set<Replica>()
   private starts = 0
   private volumes = 0
 
@@ -141,9 +145,16 @@ export class Fleet {
     const timer = setTimeout(() => child.kill("SIGKILL"), graceMs)
     await end(child, signal)
     clearTimeout(timer)
-    if (child.signalCode === null) throw new Violation(this.describeExit(replica))
+    const isExpected = child.exitCode === (this.crashing.has(replica) ? 1 : this.statusAfterSignal)
+    if (child.signalCode === null && !isExpected) throw new Violation(this.describeExit(replica))
     this.forget(replica)
-    return child.signalCode === signal
+    return (child.signalCode ?? signal) === signal
+  }
+
+  /** The replica may exit by itself with status 1. It keeps its address until `terminate`. */
+  allowCrash(replica: Replica): void {
+    this.stopping.add(replica)
+    this.crashing.add(replica)
   }
 
   suspend({ child, host }: Replica): void {

@@ -101,12 +101,13 @@ export class Trial implements Outcome {
 
   /**
    * Waits until all voters are running replicas and the job runs. Then each replica must have all acknowledged writes.
+   * Unless the cluster `isWhole`, it may have too few replicas for its votes.
    */
-  async audit(): Promise<void> {
+  async audit(isWhole: boolean = true): Promise<void> {
     const { running } = this.fleet
     await until("the cluster is whole", patienceMs, async () => {
       const views = await Promise.all(running.map(readCluster))
-      for (const view of views) checkWhole(view, views, this.expectedVoters)
+      for (const view of isWhole ? views : []) checkWhole(view, views, this.expectedVoters)
       return true
     }, 100)
     if (this.hasJob) await until("the job runs", patienceMs, () => this.readJob().running[0], 100)

@@ -1,0 +1,49 @@
+/** The releases of the service in `shop`: projects that have installed a tarball. */
+import { checkOut, type Command, readOutput, repository } from "@distkv/harness"
+import { readFileSync } from "node:fs"
+import { join, resolve } from "node:path"
+import { installTarball, packCheckout } from "../../client/Projects.ts"
+
+/** `current` and `next` have the version under test, the latter with Next.js. */
+export type Release = "current" | "next" | "0.4.0"
+
+const findProject = (directory: string, release: Release): string => join(directory, `shop-${release}`)
+
+export const findCommand = (directory: string, release: Release): Command => {
+  const project = findProject(directory, release)
+  return release === "next"
+    ? [process.execPath, join(project, "node_modules/.bin/next"), "start", project, "--port", "3000"]
+    : [process.execPath, join(project, "main.mjs")]
+}
+
+export const findDistkv = (directory: string): Command => [
+  process.execPath,
+  join(findProject(directory, "current"), "node_modules/.bin/distkv")
+]
+
+const withVersionsOf = (folder: string, ...names: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { dependencies, devDependencies } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8"))
+  return names.map((name) => `${name}@${dependencies[name] ?? devDependencies[name]}`)
+}
+
+/** A tarball that is not given is packed. */
+export const installReleases = async (
+  directory: string,
+  releases: ReadonlySet<Release>,
+  given: { readonly "tarball"?: string; readonly "old-tarball"?: string }
+): Promise<void> => {
+  let current = given.tarball
+  for (const release of releases) {
+    const project = findProject(directory, release)
+    const tarball = release === "0.4.0"
+      ? given["old-tarball"] ?? packCheckout(join(directory, "packed-old"), checkOut(release).root)
+      : current ??= packCheckout(join(directory, "packed"))
+    installTarball(project, resolve(tarball), [
+      ...withVersionsOf("examples", "express-session", "keyv"),
+      ...release === "next" ? withVersionsOf("tests/toolchains/projects/next", "next", "react", "react-dom") : []
+    ], join(import.meta.dirname, "shop"))
+    if (release !== "next") continue
+    const env = { ...process.env, NEXT_TELEMETRY_DISABLED: "1" }
+    await readOutput([process.execPath, "node_modules/.bin/next", "build"], { cwd: project, env })
+  }
+}

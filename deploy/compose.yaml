@@ -1,4 +1,4 @@
-# Three replicas on one machine. See docs/operations/deploying.md.
+# Three replicas on one machine. See docs/operations/standalone-servers.md.
 #
 # They are three services, because the containers of a scaled service would share one named volume.
 name: distkv

@@ -1,4 +1,4 @@
-/** The service that embeds a node: a Deployment without volumes, whose data lasts in a bucket. */
+/** The service that embeds a node: a Deployment with a bucket, or a StatefulSet with volumes. */
 import { readOutput, startS3Server } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { readFileSync } from "node:fs"
@@ -11,13 +11,13 @@ import { describePod } from "./Kubelet.ts"
 import { createPods } from "./Kubernetes.ts"
 import { deployFolder, step } from "./Run.ts"
 
-export const checkService = async (given: Site, kubectl: ControlPlane["kubectl"]): Promise<void> => {
+export const checkService = async (given: Site, kubectl: ControlPlane["kubectl"], recipe: "bucket" | "volumes"): Promise<void> => {
   const { context, directory, network } = given
   const build = () => buildImage(directory, join(context, "service"), "shop")
   const site = { ...given, image: await step("the steps of its Dockerfile succeed", build) }
   const { bucket, stop, variables } = await startS3Server(directory, "shop", network.hubPlace)
   const shop = { ...variables, KV_SECRET: site.secrets.secret.trim(), KV_BACKUP: `s3://${bucket}/kv` }
-  const folder = join(deployFolder, "service", "kubernetes")
+  const folder = join(deployFolder, "service", "kubernetes", recipe)
   const { pods, publish, reportReady } = await createPods(site, kubectl, folder, "shop")
   const replicas = pods.map((pod) => ({ ...describePod(site, pod, { shop }), exitCode: 143 }))
   const cluster = new Cluster(site, { replicas, isExposed: true, publish })
@@ -37,14 +37,14 @@ export const checkService = async (given: Site, kubectl: ControlPlane["kubectl"]
     await reportReady()
     await visit(...instances)
   })
-  await step("each is replaced in turn by one with an empty directory", async () => {
+  await step("each is replaced in turn", async () => {
     for (const instance of instances) {
       await instance.stop()
       await startAll([instance])
       await visit(instance)
     }
   })
-  await step("all stop, and empty ones at new addresses go on counting", async () => {
+  await step("all stop, and new ones at new addresses go on counting", async () => {
     await stopAll(instances)
     await cluster.move()
     await startAll(instances)

@@ -16,7 +16,7 @@ import { checkService } from "./Service.ts"
 import { readSystemd } from "./Systemd.ts"
 import { runTrial } from "./Trial.ts"
 
-const help = `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [service] [systemd] [options]
+const help = `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [service] [service-volumes] [systemd] [options]
 
 Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all.
 
@@ -54,7 +54,8 @@ const platforms = new Map<string, Platform>([
   ["compose", { programs: ["docker-compose"], check: async (site) => runTrial(site, await readCompose(site)) }],
   ["kubernetes", kubernetes("base")],
   ["kubernetes-tls", kubernetes("tls")],
-  ["service", onKubernetes(checkService, "minio")],
+  ["service", onKubernetes((site, kubectl) => checkService(site, kubectl, "bucket"), "minio")],
+  ["service-volumes", onKubernetes((site, kubectl) => checkService(site, kubectl, "volumes"), "minio")],
   ["systemd", { programs: ["systemd-analyze", "curl"], check: async (site) => runTrial(site, await readSystemd(site)) }]
 ])
 

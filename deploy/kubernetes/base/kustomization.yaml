@@ -1,4 +1,4 @@
-# Three replicas with plain HTTP. They need the Secret distkv. See docs/operations/deploying.md.
+# Three replicas with plain HTTP. They need the Secret distkv. See docs/operations/standalone-servers.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

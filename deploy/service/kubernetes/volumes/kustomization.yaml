@@ -1,9 +1,10 @@
-# A service that embeds a node, without volumes. It needs the Secret shop. See docs/operations/platforms.md.
+# A service that embeds a node, with volumes. It needs the Secret shop. See docs/operations/platforms.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - services.yaml
-  - deployment.yaml
+  - ../services
+  - statefulset.yaml
+  - disruption-budget.yaml
 images:
   # Add newName with the name under which you have pushed the image.
   - name: shop

@@ -1,0 +1,5 @@
+# The Services of both recipes.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - services.yaml

@@ -54,14 +54,15 @@ const waitForBackup = (kv: DistKv, revision: number): Promise<void> =>
 it("restore counts the jobs below any prefix, and can pause them and the schedules", async () => {
   const { folder, start, url } = makeSite()
   const kv = await start("data", { backup: url })
-  const prefixes = ["queue/", "shop/queue/", "jobs:"]
-  const declare = (store: DistKv, prefix: string) => store.cron("a/b", "0 0 1 1 *", () => {}, { prefix })
-  for (const prefix of prefixes) {
-    await kv.queue("mails", { prefix }).addMany([{ data: 1 }, { data: 2, delay: "1h" }])
-    declare(kv, prefix)
+  const declare = (store: DistKv) => store.cron("a/b", "0 0 1 1 *", () => {})
+  await kv.queue("mails").addMany([{ data: 1 }, { data: 2, delay: "1h" }])
+  declare(kv)
+  await vi.waitFor(async () => assert.isNotNull(await kv.get("cron/a%2Fb")), patience)
+  // The API for Effect has the option `prefix`.
+  for (const { key, value } of (await kv.list()).entries) {
+    await kv.set(`shop/${key}`, value)
+    await kv.set(key.replace(/^queue\//, "jobs:").replace(/^cron/, "jobs:%%cron"), value)
   }
-  const countSchedules = async () => (await kv.list()).entries.filter(({ key }) => key.endsWith("cron/a%2Fb")).length
-  await vi.waitFor(async () => assert.strictEqual(await countSchedules(), 3), patience)
   await waitForBackup(kv, (await kv.set("cron/other", "no schedule")).revision)
   const plain = await runCommand("restore", url, "--data-dir", join(folder, "plain"))
   assert.match(plain.text, /6 jobs wait.* 3 schedules.*--pause-queues/)
@@ -69,15 +70,15 @@ it("restore counts the jobs below any prefix, and can pause them and the schedul
   const { text } = await runCommand("restore", url, "--data-dir", join(folder, "copy"), "--pause-queues", "--json")
   assert.include(JSON.parse(text), { waitingJobs: 6, schedules: 3, paused: true })
   const copy = await start("copy")
-  for (const prefix of prefixes) {
-    const mails = copy.queue("mails", { prefix })
-    const ran = new Promise((resolve) => mails.work(resolve))
-    assert.isFalse(await declare(copy, prefix).runNow())
-    assert.isNotNull(await copy.get(`${prefix}mails/paused`))
-    assert.include(await mails.counts(), { waiting: 1, running: 0 })
-    await mails.resume()
-    await ran
+  const mails = copy.queue("mails")
+  const ran = new Promise((resolve) => mails.work(resolve))
+  assert.isFalse(await declare(copy).runNow())
+  for (const prefix of ["queue/", "shop/queue/", "jobs:"]) {
+    for (const name of ["mails", "cron%2Fa%2Fb"]) assert.isNotNull(await copy.get(`${prefix}${name}/paused`))
   }
+  assert.include(await mails.counts(), { waiting: 1, running: 0 })
+  await mails.resume()
+  await ran
 })
 
 it("a damaged or missing record is named, leaves nothing behind, and spares the moments before it", async () => {

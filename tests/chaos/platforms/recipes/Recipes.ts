@@ -88,7 +88,7 @@ const upgrade: RecipeScenario = {
     const expectRollback = (isPossible: boolean): Promise<true> =>
       until(`the status says that a rollback is ${isPossible ? "" : "not "}possible`, patienceMs, async () => {
         const { upgrade } = JSON.parse(await platform.ask(rollout.replicas[0]!, "GET", "/status"))
-        return (upgrade != null) === isPossible || undefined
+        return (isPossible ? upgrade?.finishesAt > Date.now() : upgrade === undefined) || undefined
       }, 200)
     await rollout.scale(3)
     await rollout.audit()

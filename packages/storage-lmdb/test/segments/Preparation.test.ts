@@ -7,6 +7,25 @@ import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, someIdentity } from "../directories.ts"
 import { drawFrom, PowerDisk } from "./PowerDisk.ts"
 
+// fails-with: reads-each-frame-alone
+it("a thousand entries that were written one by one are read with few calls", async () => {
+  const files = new PowerDisk(drawFrom(1)).start(Number.MAX_SAFE_INTEGER)
+  const reads: Array<number> = []
+  const create: SegmentFiles["create"] = async (name, bytes) => {
+    const file = await files.create(name, bytes)
+    return { ...file, read: (at, length) => file.read(at, length).finally(() => reads.push(length)) }
+  }
+  const log = await SegmentLog.open({ ...files, create }, 64 * 1024)
+  await log.claim(someIdentity.incarnation, hardState(1, "n1"))
+  const entries = noOps(1, 1, 1000)
+  for (const entry of entries) await log.write({ hardState: null, base: null, reset: false, entries: [entry] })
+  assert.deepStrictEqual(await log.read(1 as LogIndex, log.last, Infinity), entries)
+  assert.isBelow(reads.length, 10)
+  assert.lengthOf(await log.read(1 as LogIndex, log.last, 1), 1)
+  assert.isBelow(reads.at(-1)!, 1000, "a small read stays small")
+  await log.close()
+})
+
 describe("the preparation of segments", () => {
   it("lets steps go first when a compaction has left many files to remove", async () => {
     const disk = new PowerDisk(drawFrom(1))

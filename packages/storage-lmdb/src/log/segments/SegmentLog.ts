@@ -21,6 +21,7 @@ import {
 import { untrustedData } from "@distkv/core/internal"
 import { frameSize, putFrame, readEntries, readHead, type Step } from "./Frame.ts"
 import type { OpenSegment } from "./OpenSegment.ts"
+import { readFrames } from "./readFrames.ts"
 import { encodeHead, newHead, segmentHeadBytes, segmentName } from "./Segment.ts"
 import type { SegmentFiles } from "./SegmentFiles.ts"
 import { type Recovered, recoverSegments } from "./SegmentRecovery.ts"
@@ -146,8 +147,8 @@ export class SegmentLog {
     let bytes = 0
     this.readers++
     try {
-      for (const { at, bytes: size, first, last, segment } of [...this.spans.within(begin, to)]) {
-        const content = await segment.file.read(at, size)
+      const frames = readFrames([...this.spans.within(begin, to)], maxBytes)
+      for await (const [{ at, first, last, segment }, content] of frames) {
         const head = readHead(content, 0, segment.head.seed)
         const entries = head === null || typeof head === "number" || head.first !== first
           ? "the frame differs from what was written"

@@ -7,7 +7,7 @@ import { serviceName } from "../../replicas/Hosts.ts"
 import type { Trial } from "../../replicas/Trial.ts"
 import type { Platform, Scenario } from "../Platform.ts"
 import { findDistkv, type Release } from "./Releases.ts"
-import { Rollout } from "./Rollout.ts"
+import { Rollout, startMs } from "./Rollout.ts"
 
 interface RecipeScenario {
   readonly description: string
@@ -48,7 +48,7 @@ const tryBadRelease = async (rollout: Rollout, trial: Trial, ordinals: ReadonlyA
   rollout.use("current", "--throw")
   const bad = await rollout.start(ordinals)
   for (const replica of bad) trial.fleet.allowCrash(replica)
-  const first = await until("the bad release exits", patienceMs, () => bad.find(({ child }) => !isAlive(child)))
+  const first = await until("the bad release exits", startMs, () => bad.find(({ child }) => !isAlive(child)))
   await rollout.stop(bad)
   for (const replica of bad) {
     const key = /a bad release has written (w-\w+)/.exec(replica.readLog())?.[1]

@@ -39,6 +39,8 @@ export const installReleases = async (
       ? given["old-tarball"] ?? packCheckout(join(directory, "packed-old"), checkOut(release).root)
       : current ??= packCheckout(join(directory, "packed"))
     installTarball(project, resolve(tarball), [
+      // This leaves out Effect, which neither the Promise API nor the command line needs.
+      "--legacy-peer-deps",
       ...withVersionsOf("examples", "express-session", "keyv"),
       ...release === "next" ? withVersionsOf("tests/toolchains/projects/next", "next", "react", "react-dom") : []
     ], join(import.meta.dirname, "shop"))

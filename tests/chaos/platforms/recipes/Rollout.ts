@@ -9,6 +9,9 @@ import { findCommand, type Release } from "./Releases.ts"
 
 export type Recipe = "volumes" | "bucket"
 
+/** These scenarios judge no speed, and several starts from a bucket take a minute on a busy machine. */
+export const startMs = 180_000
+
 export class Rollout {
   readonly recipe: Recipe
   /** The running replicas, by their ordinals. */
@@ -94,7 +97,7 @@ export class Rollout {
 
   private async waitUntilServing(): Promise<void> {
     for (const replica of this.replicas) {
-      await until(`${replica.host.name} serves`, patienceMs, () => this.platform.ask(replica, "GET", "/status"), 200)
+      await until(`${replica.host.name} serves`, startMs, () => this.platform.ask(replica, "GET", "/status"), 200)
     }
     await this.trial.waitUntilServing(this.replicas)
   }

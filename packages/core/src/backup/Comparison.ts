@@ -77,12 +77,12 @@ export class Comparison {
     this: Comparison,
     tail: Link
   ): Effect.fn.Return<void, ChainUnusable | Replaced | StorageFailed> {
-    const { chain: { bucket: { url } }, isEphemeral } = this.parts
+    const { chain: { bucket }, isEphemeral } = this.parts
     const isConfirmed = !this.hasPassed && (yield* this.match(tail)) === "lacking" && (yield* this.confirm())
     const match = yield* this.match(tail)
     if (match === "same") return yield* this.pass()
     if (match === "unknown") return yield* cannotCompare
-    const lack = `${url} has writes of this cluster that this node lacks`
+    const lack = `${bucket.url} has writes of this cluster that this node lacks`
     if (!isConfirmed || this.hasPassed) {
       const remedy = "If its directory is an old copy, restore the backup, or use a new prefix"
       return yield* new ChainUnusable({ message: `${lack}, so nothing is written there. ${remedy}` })
@@ -93,7 +93,7 @@ export class Comparison {
     yield* this.saveNote(0)
     return yield* new StorageFailed({
       message: `${message}. Start with the current directory if it exists. To go on with this one instead, give it ` +
-        `a new prefix. To go on with the backup, which sets this directory aside, ${describeRecovery(url)}`
+        `a new prefix. To go on with the backup, which sets this directory aside, ${describeRecovery(bucket)}`
     })
   })
 

@@ -41,7 +41,7 @@ const look = Effect.fnUntraced(function*(
     return yield* new Replaced({ message: `the last voter of this cluster has sealed ${chain.bucket.url}` })
   }
   const agreedMs = findTakeoverMs(tail, takeoverMs)
-  if (agreedMs === null) return `this cluster has no leader. ${howToDeclareDead(chain.bucket.url)}`
+  if (agreedMs === null) return `this cluster has no leader. ${howToDeclareDead(chain.bucket)}`
   if (silence.note(tail, before, clock()) >= agreedMs) yield* chain.append({ ...headAfter(tail), standing: "dead" })
   return `this cluster has no leader, and starts again from its backup after ${agreedMs / 1000} s of silence`
 })

@@ -4,6 +4,7 @@
  * Invariant: it never counts more than the time since that record was first seen. Time in which this node did not look,
  * as when all machines were paused, hardly counts, so that the cluster gets its chance to write.
  */
+import type { Bucket } from "../ports/ObjectStore.ts"
 import type { Link } from "./chain/Record.ts"
 
 /** How often a waiting node reads the chain, in milliseconds. */
@@ -29,6 +30,7 @@ export class Silence {
 export const findTakeoverMs = (tail: Link, ownMs: number | null): number | null =>
   ownMs === null || tail.takeoverMs === null ? null : Math.max(ownMs, tail.takeoverMs)
 
-export const describeRecovery = (url: string): string => `run: distkv recover ${url} --force-new-cluster`
+export const describeRecovery = ({ commandPrefix = "", url }: Bucket): string =>
+  `run: ${commandPrefix}distkv recover ${url} --force-new-cluster`
 
-export const howToDeclareDead = (url: string): string => `If it is gone for good, ${describeRecovery(url)}`
+export const howToDeclareDead = (bucket: Bucket): string => `If it is gone for good, ${describeRecovery(bucket)}`

@@ -83,7 +83,7 @@ export class Succession implements BucketFounder {
     const alive = `cluster ${tail.clusterId} has not sealed its backup in ${url}, so it may be alive`
     const agreedMs = findTakeoverMs(tail, takeoverMs)
     // A cluster that has just written, as at its founding, must not be proposed for replacement.
-    if (agreedMs === null) return isQuiet ? `${alive}. ${howToDeclareDead(url)}` : alive
+    if (agreedMs === null) return isQuiet ? `${alive}. ${howToDeclareDead(this.chain.bucket)}` : alive
     // Without data, no state can carry the wait for its leases.
     const waitMs = agreedMs + (tail.base === null ? tail.leaseMs : 0)
     return this.silentMs >= waitMs ? null : `${alive}; it is replaced after ${waitMs / 1000} s of silence`

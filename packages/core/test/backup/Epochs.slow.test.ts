@@ -138,7 +138,7 @@ describe("empty replicas", () => {
     const world = backedUp()
     world.kill()
     world.add(3, { takeoverAfter })
-    assertWaiting(world, "distkv recover s3://simulated/kv --force-new-cluster")
+    assertWaiting(world, "AWS_REGION=here distkv recover s3://simulated/kv --force-new-cluster")
     world.declareDead()
     world.awaitServing()
     assert.deepStrictEqual(keysOf(world), ["a"])

@@ -29,9 +29,10 @@ export const withTimeLimits = (bucket: Bucket, shortestMs: number): Bucket => {
       return result
     })
   }
-  const { age, create, list, now, read, remove, url } = bucket
+  const { age, commandPrefix, create, list, now, read, remove, url } = bucket
   return {
     url,
+    commandPrefix,
     age: limit(age),
     create: limit(create),
     read: limit(read),
@@ -47,6 +48,7 @@ const retry = <A>(request: Effect.Effect<A, BucketFailed>): Effect.Effect<A, Buc
 /** For long work, which one lost request must not end. Its `create` may answer false because of an earlier attempt. */
 export const withRetries = (bucket: Bucket): Bucket => ({
   url: bucket.url,
+  commandPrefix: bucket.commandPrefix,
   create: (key, bytes) => retry(bucket.create(key, bytes)),
   age: (key) => retry(bucket.age(key)),
   read: (key) => retry(bucket.read(key)),

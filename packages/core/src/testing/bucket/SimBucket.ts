@@ -141,6 +141,7 @@ export class SimBucket {
       })
     return {
       url: this.url,
+      commandPrefix: "AWS_REGION=here ",
       create: (key, bytes) =>
         Effect.suspend(() => {
           if (bytes.length > maxObjectBytes) return Effect.die(new Error(`${key} has more than 64 MiB`))

@@ -23,11 +23,16 @@ export class Writes {
   acknowledged: Array<Write> = []
   failed = 0
   isPaused = false
+  /** For a service that queues requests: the replicas that get writes, and the most unanswered writes. */
+  isRouted: (endpoint: Endpoint) => boolean = () => true
+  maxPending = Infinity
+  private pending = 0
   private sent = 0
 
   constructor(listEndpoints: () => ReadonlyArray<Endpoint>) {
     setInterval(() => {
-      const endpoints = listEndpoints()
+      if (this.pending >= this.maxPending) return
+      const endpoints = listEndpoints().filter(this.isRouted)
       const endpoint = endpoints[this.sent % endpoints.length]
       if (endpoint !== undefined && !this.isPaused) void this.send(endpoint, `${prefix}${this.sent++}`)
     }, everyMs)
@@ -53,7 +58,9 @@ export class Writes {
 
   /** A write that fails may or may not be applied, so nothing is expected of it. */
   private async send(endpoint: Endpoint, key: string): Promise<void> {
+    this.pending++
     const reply = await call(endpoint, `/v1/kv/${key}?timeout=2s`, 3000, { method: "PUT", body: key }).catch(() => null)
+    this.pending--
     if (reply?.ok === true) this.acknowledged.push({ key, at: performance.now() })
     else this.failed++
   }

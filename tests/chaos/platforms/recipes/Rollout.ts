@@ -20,11 +20,15 @@ export class Rollout {
   private readonly trial: Trial
   /** A volume outlasts its replica for any time. */
   private readonly volumes: Array<string> = []
+  /** The hosts that have become ready. Next.js listens earlier, and would pile up the writes until then. */
+  private readonly routed = new Set<string>()
 
   constructor(recipe: Recipe, platform: Platform, trial: Trial) {
     this.recipe = recipe
     this.platform = platform
     this.trial = trial
+    trial.writes.isRouted = ({ host }) => this.routed.has(host.name)
+    trial.writes.maxPending = 3
     platform.set({ NEXT_TELEMETRY_DISABLED: "1", ...recipe === "volumes" && { BACKUP: "" } })
   }
 
@@ -98,6 +102,7 @@ export class Rollout {
   private async waitUntilServing(): Promise<void> {
     for (const replica of this.replicas) {
       await until(`${replica.host.name} serves`, startMs, () => this.platform.ask(replica, "GET", "/status"), 200)
+      this.routed.add(replica.host.name)
     }
     await this.trial.waitUntilServing(this.replicas)
   }

@@ -31,8 +31,9 @@ export const closeAllSync = (nodes: ReadonlyArray<ExitingNode>, waitMs: number):
   const sleeper = new Int32Array(new SharedArrayBuffer(4))
   for (const node of nodes) node.beginExit()
   let open = nodes
-  // The pauses are counted, because a test's fake timers may have stopped the clocks.
-  for (let waited = 0; waited < waitMs && open.length > 0; waited += pollMs) {
+  const deadline = performance.now() + waitMs
+  // The pauses are counted too, because a test's fake timers may have stopped the clocks.
+  for (let waited = 0; waited < waitMs && performance.now() < deadline && open.length > 0; waited += pollMs) {
     Atomics.wait(sleeper, 0, 0, pollMs)
     open = open.filter((node) => !node.pollClosed())
   }

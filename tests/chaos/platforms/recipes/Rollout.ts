@@ -77,6 +77,8 @@ export class Rollout {
 
   /** No replica may have logged an error, such as a lost vote or a takeover. */
   async stop(replicas: ReadonlyArray<Replica>): Promise<void> {
+    // Next.js does not exit while a connection still brings requests. The plain service gets writes until its end.
+    if (this.trial.fleet.statusAfterSignal !== null) { for (const { host } of replicas) this.routed.delete(host.name) }
     await this.platform.stop(replicas, "SIGTERM", 40_000)
     for (const replica of replicas) this.checkLog(replica)
   }

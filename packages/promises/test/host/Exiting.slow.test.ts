@@ -4,7 +4,7 @@ import { once } from "node:events"
 import { join } from "node:path"
 import { text } from "node:stream/consumers"
 import { pathToFileURL } from "node:url"
-import { expect, it } from "vitest"
+import { assert, expect, it } from "vitest"
 import { type NodeOptions, open } from "../../src/index.ts"
 import { makeDirectory, openForTest } from "../Stores.ts"
 
@@ -25,9 +25,9 @@ it.for(isFull ? cases : cases.slice(0, 2))("keeps all writes and returns its job
   const program = join(import.meta.dirname, "../children/exiting.ts")
   const child = spawnChild([process.execPath, program, how, JSON.stringify(options)], { stdio: "pipe" })
   const [log, [status]] = await Promise.all([text(child.stderr!), once(child, "exit")])
-  expect(status, log).toBe(statuses[how])
+  assert.strictEqual(status, statuses[how], log)
   expect(log).not.toMatch(/distkv (warn|error)/)
-  if (backup !== undefined) expect(log).toMatch(/^distkv info: .*sealed/m)
+  if (backup !== undefined) assert.match(log, /^distkv info: .*sealed/m)
 
   const dataDir = backup === undefined ? options.dataDir : makeDirectory()
   const kv = await openForTest({ ...options, dataDir, thread: false, logLevel: "none" })

@@ -33,7 +33,7 @@ export const startWork = () => {
   const record = (event) => appendFileSync(JOB_FILE, `${JSON.stringify({ ...event, host: hostname() })}\n`)
   mails.work(async ({ commit, data }) => {
     await sleep(1000)
-    commit(Op.increment(`sent/${data}`))
+    commit(Op.increment(`sent/${String(data)}`))
   }, { concurrency: 8 })
   kv.cron("report", "*/2 * * * * *", ({ scheduledAt }) => kv.set("report", String(Number(scheduledAt))))
   void kv.whileLeader("scheduler", async ({ signal, token }) => {

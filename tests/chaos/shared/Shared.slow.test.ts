@@ -1,5 +1,5 @@
 /** A shared directory under `node:cluster` and under hot reloads. Both look into `/proc`. */
-import { end, readOutput, spawnChild, until } from "@distkv/harness"
+import { end, isFull, readOutput, spawnChild, until } from "@distkv/harness"
 import { randomInt } from "node:crypto"
 import { existsSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -24,7 +24,7 @@ describe.runIf(process.platform === "linux")("a shared directory", { timeout: 30
     assert.deepStrictEqual({ kills, problems }, { kills: 4, problems: [] }, `seed ${seed}`)
   })
 
-  it.for(["with a hook", "careless", "careless, in a thread", "careless, attached"])(
+  it.for(["careless", ...isFull ? ["with a hook", "careless, in a thread", "careless, attached"] : []])(
     "has one scheduler and no more handles after 30 hot reloads: %s",
     async (mode, { signal }) => {
       const modes = mode.split(/\W+/)

@@ -93,13 +93,13 @@ const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, sou
             ? Effect.succeed(reply.status === 200)
             : refuse(`create ${key}`, reply)
       ),
-    // Without the right to list, S3 answers 403 for a missing key. That must not count as missing.
     now: () =>
       Effect.flatMap(onKey("probe", { method: "GET" }), (reply) => {
         if (reply.status !== 200 && !lacksKey(reply)) return refuse("read probe", reply)
         const at = Date.parse(reply.headers.get("date") ?? "")
         return Effect.succeed(Number.isNaN(at) ? null : at)
       }),
+    // Without the right to list, S3 answers 403 for a missing key. That must not count as missing.
     read: (key) =>
       Effect.flatMap(onKey(key, { method: "GET" }), (reply) =>
         reply.status === 200 || lacksKey(reply)

@@ -50,6 +50,37 @@ const makeSite = () => {
 const waitForBackup = (kv: DistKv, revision: number): Promise<void> =>
   vi.waitFor(async () => assert.isAtLeast((await kv.status()).backup?.revision ?? 0, revision), patience)
 
+// fails-with: restores-running-queues
+it("restore counts the jobs below any prefix, and can pause them and the schedules", async () => {
+  const { folder, start, url } = makeSite()
+  const kv = await start("data", { backup: url })
+  const declare = (store: DistKv) => store.cron("a/b", "0 0 1 1 *", () => {})
+  await kv.queue("mails").addMany([{ data: 1 }, { data: 2, delay: "1h" }])
+  declare(kv)
+  await vi.waitFor(async () => assert.isNotNull(await kv.get("cron/a%2Fb")), patience)
+  // The API for Effect has the option `prefix`.
+  for (const { key, value } of (await kv.list()).entries) {
+    await kv.set(`shop/${key}`, value)
+    await kv.set(key.replace(/^queue\//, "jobs:").replace(/^cron/, "jobs:%%cron"), value)
+  }
+  await waitForBackup(kv, (await kv.set("cron/other", "no schedule")).revision)
+  const plain = await runCommand("restore", url, "--data-dir", join(folder, "plain"))
+  assert.match(plain.text, /6 jobs wait.* 3 schedules.*--pause-queues/)
+  assert.isNull(await (await start("plain")).get("queue/mails/paused"))
+  const { text } = await runCommand("restore", url, "--data-dir", join(folder, "copy"), "--pause-queues", "--json")
+  assert.include(JSON.parse(text), { waitingJobs: 6, schedules: 3, paused: true })
+  const copy = await start("copy")
+  const mails = copy.queue("mails")
+  const ran = new Promise((resolve) => mails.work(resolve))
+  assert.isFalse(await declare(copy).runNow())
+  for (const prefix of ["queue/", "shop/queue/", "jobs:"]) {
+    for (const name of ["mails", "cron%2Fa%2Fb"]) assert.isNotNull(await copy.get(`${prefix}${name}/paused`))
+  }
+  assert.include(await mails.counts(), { waiting: 1, running: 0 })
+  await mails.resume()
+  await ran
+})
+
 it("a damaged or missing record is named, leaves nothing behind, and spares the moments before it", async () => {
   const { folder, start, url } = makeSite()
   const kv = await start("data", { backup: url })

@@ -172,7 +172,10 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly nodeId?: string | undefined
   /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
   readonly redis?: boolean | RedisOptions | undefined
-  /** Run the node in a worker thread, so that a blocked event loop causes no election. Default: false. */
+  /**
+   * Run the node in a worker thread, so that a blocked event loop causes no election, and so that the node closes in
+   * order even after `process.exit`. Default: true with `ephemeral`, and otherwise false.
+   */
   readonly thread?: boolean | undefined
   /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */
   readonly electionTimeout?: Duration | undefined

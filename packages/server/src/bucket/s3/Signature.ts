@@ -1,4 +1,6 @@
-/** AWS's Signature Version 4. It is computed at once, because WebCrypto waits in libuv's pool, which a host may fill. */
+/**
+ * AWS's Signature Version 4. It is computed at once, because WebCrypto waits in libuv's pool, which a host may fill.
+ */
 import { createHash, createHmac } from "node:crypto"
 import type { BucketCredentials } from "../BucketOptions.ts"
 import { escape } from "./Address.ts"

@@ -138,7 +138,7 @@ export const transferCommand = Command.make("transfer", {
 export const upgradeCommand = Command.make("upgrade", {
   endpoints,
   timeout,
-  finish: toggle("finish", "Switch the new features on now; the cluster can then no longer be rolled back", "reported")
+  finish: toggle("finish", "Switch the new features on now; the cluster can then no longer be rolled back", "none")
 }, (flags) =>
   Effect.gen(function*() {
     if (!flags.finish) {

@@ -11,7 +11,11 @@ import { describePod } from "./Kubelet.ts"
 import { createPods } from "./Kubernetes.ts"
 import { deployFolder, step } from "./Run.ts"
 
-export const checkService = async (given: Site, kubectl: ControlPlane["kubectl"], recipe: "bucket" | "volumes"): Promise<void> => {
+export const checkService = async (
+  given: Site,
+  kubectl: ControlPlane["kubectl"],
+  recipe: "bucket" | "volumes"
+): Promise<void> => {
   const { context, directory, network } = given
   const build = () => buildImage(directory, join(context, "service"), "shop")
   const site = { ...given, image: await step("the steps of its Dockerfile succeed", build) }

@@ -16,7 +16,8 @@ import { checkService } from "./Service.ts"
 import { readSystemd } from "./Systemd.ts"
 import { runTrial } from "./Trial.ts"
 
-const help = `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [service] [service-volumes] [systemd] [options]
+const help =
+  `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [service] [service-volumes] [systemd] [options]
 
 Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all.
 

@@ -1,7 +1,7 @@
 /** Folders outside the checkout in which `distkv` can be imported, each with a copy of the programs. */
 import { checkOut, repository } from "@distkv/harness"
 import { execFileSync } from "node:child_process"
-import { cpSync, mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs"
+import { cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
 export interface Project {
@@ -55,4 +55,10 @@ export const installRelease = (directory: string, version: string): Project => {
   symlinkSync(join(root, "packages", isFirst ? "server" : "distkv"), join(modules, "distkv"))
   symlinkSync(join(root, "packages", "core", "node_modules", "effect"), join(modules, "effect"))
   return { directory, program, load: isFirst ? "first-release.ts" : "load.ts" }
+}
+
+/** The libraries as arguments of `npm install`, in the versions that a folder of the repository uses. */
+export const withVersionsOf = (folder: string, ...names: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { dependencies, devDependencies } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8"))
+  return names.map((name) => `${name}@${dependencies[name] ?? devDependencies[name]}`)
 }

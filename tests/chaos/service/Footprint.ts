@@ -7,7 +7,6 @@ import { auditMemory, formatMemory, measureGrowth, type MemorySample } from "../
 import { atMost, type Figure } from "../run/Report.ts"
 import { type Replica, stallMs } from "./Replicas.ts"
 
-/** The live memory is that of the main thread. The anonymous memory includes the node's thread. */
 export interface Footprint extends MemorySample {
   readonly descriptors: number
   readonly diskMiB: number

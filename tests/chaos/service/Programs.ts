@@ -2,6 +2,7 @@
 import { repository } from "@distkv/harness"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
+import { bullWorker } from "./BullJobs.ts"
 import { timedWorkers } from "./TimedJobs.ts"
 
 /** With the defaults, history and log would grow for hours before they level off. */
@@ -17,10 +18,17 @@ export const edit = (source: string, place: string | RegExp, code: string): stri
   return edited
 }
 
-/** `examples/mailer`, with the workers of the timed jobs. */
+/** `examples/mailer`, with Redis' protocol, and with the workers of BullMQ and of the timed jobs. */
 export const makeMailer = (isLong: boolean): string => {
-  const source = importPerform + edit(read("examples/mailer/main.ts"), "// The schedule.", `${timedWorkers}$&`)
-  return isLong ? edit(source, "await open({", `$& ${smallHistory}`) : source
+  const edits = [
+    ["await open({", `$& redis: { port: Number(process.env.REDIS_PORT) }, ${isLong ? smallHistory : ""}`],
+    ["// The schedule.", `${timedWorkers}${bullWorker}$&`],
+    ["...jobsEnded", "$&, bull.close().then(() => connection.quit())"]
+  ] as const
+  return edits.reduce(
+    (source, [place, code]) => edit(source, place, code),
+    importPerform + read("examples/mailer/main.ts")
+  )
 }
 
 /** The README's program for three replicas. Its handler performs the timed job that the mail's address names. */

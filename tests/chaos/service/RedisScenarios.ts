@@ -1,7 +1,7 @@
 /** Unchanged BullMQ under `distkv/register`, through kills, partitions, updates, a bucket, and a move from Redis. */
 import { drawPort, end, needTool, readOutput, start, until, Violation } from "@distkv/harness"
 import { Queue } from "bullmq"
-import { Redis } from "ioredis"
+import type { Redis } from "ioredis"
 import { mkdirSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -9,17 +9,11 @@ import { pathToFileURL } from "node:url"
 import type { Network } from "../network/Network.ts"
 import { makeProxies } from "../network/Proxies.ts"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
+import { connectRedis } from "./RedisClient.ts"
 import { Replica, stallMs } from "./Replicas.ts"
 
 const source = 'await import("distkv/register")\nawait import("./bullmq.mjs")\n'
 const all = [0, 1, 2]
-
-/** The client waits for its server, and repeats unanswered commands. Lost connections are expected. */
-const connect = (url: string): Redis =>
-  new Redis(url, { maxRetriesPerRequest: null, enableReadyCheck: false, retryStrategy: () => 200 }).on(
-    "error",
-    () => {}
-  )
 
 /** Three replicas, each with a client in this process. */
 class Service {
@@ -68,7 +62,7 @@ class Service {
       )
     }
     await service.launch(...all)
-    service.clients.push(...service.urls.map(connect))
+    service.clients.push(...service.urls.map(connectRedis))
     return service
   }
 
@@ -204,7 +198,7 @@ export const moveFromRedis = async (project: string, jobs: number = 2000): Promi
   const [redis, distkv] = [`redis://127.0.0.1:${port}`, service.urls[0]!]
   const copy = (from: string, to: string): Promise<string> =>
     readOutput([process.execPath, join(project, "node_modules", ".bin", "distkv"), "redis", "copy", from, to])
-  for (const delay of [0, 20_000]) await service.add(jobs / 2, [connect(redis)], delay)
+  for (const delay of [0, 20_000]) await service.add(jobs / 2, [connectRedis(redis)], delay)
   await copy(`${redis}/0`, `${distkv}/1`)
   await copy(`${distkv}/1`, `${redis}/2`)
   await copy(`${redis}/2`, `${distkv}/3`)

@@ -1,9 +1,9 @@
 /** Three processes of a service, in a project that has installed the tarball. */
-import { drawPort, end, isAlive, repository, start, until, Violation } from "@distkv/harness"
+import { drawPort, end, isAlive, start, until, Violation } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
-import { cpSync, readFileSync, writeFileSync } from "node:fs"
+import { cpSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { installTarball } from "../client/Projects.ts"
+import { installTarball, withVersionsOf } from "../client/Projects.ts"
 import { isCrash, readRuns } from "./Runs.ts"
 
 /** Something must happen within this time. No bound depends on how much happens. */
@@ -20,6 +20,7 @@ export class Replica {
   readonly name: string
   readonly url: string
   readonly storeUrl: string
+  readonly redisUrl: string
   readonly dataDir: string
   readonly project: string
   /** The ids of the processes that `kill` has ended. */
@@ -33,6 +34,7 @@ export class Replica {
     this.name = name
     this.url = `http://${host}:${env["PORT"]}`
     this.storeUrl = `http://${host}:${env["DASHBOARD_PORT"]}`
+    this.redisUrl = `redis://${host}:${env["REDIS_PORT"]}`
     this.dataDir = join(project, name)
     this.project = project
     this.source = source
@@ -99,13 +101,11 @@ export class Replica {
   }
 }
 
-export const installService = (project: string, tarball: string, usesRedis: boolean): void => {
-  const versionsFrom = usesRedis ? "tests/toolchains/projects/redis" : "examples"
-  const { dependencies } = JSON.parse(readFileSync(join(repository, versionsFrom, "package.json"), "utf8"))
-  const libraries = usesRedis
-    ? ["bullmq", "ioredis", "redis"]
-    : ["express", "express-rate-limit", "express-session", "zod"]
-  installTarball(project, tarball, libraries.map((name) => `${name}@${dependencies[name]}`))
+export const installService = (project: string, tarball: string): void => {
+  installTarball(project, tarball, [
+    ...withVersionsOf("tests/toolchains/projects/redis", "bullmq", "ioredis", "redis"),
+    ...withVersionsOf("examples", "express", "express-rate-limit", "express-session", "zod")
+  ])
   cpSync(join(import.meta.dirname, "programs"), project, { recursive: true })
 }
 
@@ -124,7 +124,14 @@ export const startReplicas = async (project: string, source: string): Promise<Re
     NODE_COMPILE_CACHE: join(project, "compiled")
   }
   return await Promise.all(ports.map(async (RAFT) => {
-    const env = { ...shared, RAFT, RAFT_PORT: RAFT, PORT: await draw(), DASHBOARD_PORT: await draw() }
+    const env = {
+      ...shared,
+      RAFT,
+      RAFT_PORT: RAFT,
+      PORT: await draw(),
+      DASHBOARD_PORT: await draw(),
+      REDIS_PORT: await draw()
+    }
     const replica = new Replica(`n${RAFT}`, project, source, env)
     await replica.start()
     return replica

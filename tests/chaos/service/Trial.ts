@@ -2,6 +2,7 @@
 import { until, Violation } from "@distkv/harness"
 import type { DistKv } from "distkv/promises"
 import { setTimeout as sleep } from "node:timers/promises"
+import { BullJobs } from "./BullJobs.ts"
 import { Ledger } from "./Ledger.ts"
 import { edit } from "./Programs.ts"
 import { keepMs, type Replica, reportMs, stallMs } from "./Replicas.ts"
@@ -11,12 +12,15 @@ import { Users } from "./Users.ts"
 const userCount = 8
 const mailsPerRequest = 10
 const activityPrefix = "queue-activity/"
+/** These keys do not return to their first number. `#checkActivity` and `BullJobs` judge them. */
+const lastingPrefixes = [activityPrefix, "redis/"]
 const patient = { timeout: "60s" } as const
 
 export class Trial {
   readonly ledger: Ledger = new Ledger(reportMs)
   readonly users: Users
   readonly timed: TimedJobs
+  readonly bull: BullJobs
   readonly counts = { "jobs": 0, "kills": 0, "updates": 0, "keys at first": 0, "most keys": 0, "keys in the end": 0 }
   readonly #kv: DistKv
   readonly #replicas: ReadonlyArray<Replica>
@@ -28,6 +32,7 @@ export class Trial {
     this.#replicas = replicas
     this.users = new Users(replicas)
     this.timed = new TimedJobs(kv, replicas)
+    this.bull = new BullJobs(replicas)
   }
 
   /** Counts the keys of the idle service, right after a report. Returns that revision. */
@@ -38,7 +43,7 @@ export class Trial {
       if (report === null) return undefined
       const { entries } = await this.#kv.list({ atRevision: report.modRevision })
       const keys = entries.map(({ key }) => key)
-      this.counts["keys at first"] = keys.filter((key) => !key.startsWith(activityPrefix)).length
+      this.counts["keys at first"] = keys.filter((key) => !lastingPrefixes.some((one) => key.startsWith(one))).length
       const declared = keys.filter((key) => key.startsWith("cron/report/declared/"))
       return keys.includes("total") && declared.length === this.#replicas.length ? report.modRevision : undefined
     }, 500)
@@ -86,7 +91,7 @@ export class Trial {
       if (hasFault) await this.#replaceNext()
     }
     await this.timed.addRound()
-    await Promise.all([...this.#cookies.map(visit), disturb()])
+    await Promise.all([...this.#cookies.map(visit), this.bull.addRound(spreadMs), disturb()])
     counts["most keys"] = Math.max(counts["most keys"], await this.#countKeys())
   }
 
@@ -95,6 +100,9 @@ export class Trial {
     await this.#awaitZero("unfinished or lost jobs", () => counts.jobs - ledger.mails.size)
     await this.#awaitZero("unfinished or lost timed jobs", () => this.timed.unfinished)
     await this.timed.finish()
+    await this.#awaitZero("unfinished or lost jobs of BullMQ", () => this.bull.countUnfinished(), 500)
+    await this.#awaitZero("jobs that BullMQ still holds", () => this.bull.countStored(), 500)
+    await this.bull.finish()
     await Promise.all(this.#cookies.map((cookie) => users.logOut(cookie)))
     // These would expire after a week.
     const { deleted } = await this.#kv.deleteRange({ prefix: "session/", ...patient })
@@ -123,14 +131,16 @@ export class Trial {
     await replica.start()
   }
 
-  /** The counts for the dashboard's charts are meant to stay for an hour, so `#checkActivity` judges those. */
   async #countKeys(): Promise<number> {
     const counting = { limit: 1, count: true, ...patient }
     const all = await this.#kv.list(counting)
-    const activity = await this.#kv.list({ ...counting, prefix: activityPrefix, atRevision: all.revision })
-    return all.count! - activity.count!
+    const lasting = await Promise.all(
+      lastingPrefixes.map((prefix) => this.#kv.list({ ...counting, prefix, atRevision: all.revision }))
+    )
+    return lasting.reduce((left, { count }) => left - count!, all.count!)
   }
 
+  /** The counts for the dashboard's charts are meant to stay for an hour. */
   async #checkActivity(): Promise<void> {
     const minutes: Array<number> = []
     for await (const { key } of this.#kv.entries({ prefix: activityPrefix })) minutes.push(Number(key.split("/")[1]))

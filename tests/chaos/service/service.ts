@@ -19,7 +19,8 @@ const longRoundMs = 20_000
 const warmUpRounds = 9
 const leastMinutes = (warmUpRounds + minRounds) * longRoundMs / 60_000
 
-const help = `npm run chaos -- service [options]: three replicas of examples/mailer, killed and updated in turn
+const help =
+  `npm run chaos -- service [options]: three replicas of examples/mailer with BullMQ, killed and updated in turn
 
   --jobs N               default 100000, or 50 a second with --minutes
   --minutes N            spread the jobs over this time (at least ${leastMinutes}), and check that memory, descriptors and
@@ -94,7 +95,7 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   }
   try {
     const project = join(directory, "project")
-    installService(project, tarball, scenario?.usesRedis === true)
+    installService(project, tarball)
     figures = await (scenario?.play ?? playMailer)(project, values.jobs === undefined ? undefined : jobs)
   } catch (error) {
     problems.push(describeError(error))
@@ -105,6 +106,7 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
     ...trial.counts,
     ...trial.users.counts,
     ...trial.timed.counts,
+    ...trial.bull.counts,
     "jobs committed once": trial.ledger.mails.size,
     "instants committed once": trial.ledger.reports.size,
     "instants skipped during a job or an outage": trial.ledger.skipped

@@ -1,8 +1,7 @@
 /** The releases of the service in `shop`: projects that have installed a tarball. */
-import { checkOut, type Command, readOutput, repository } from "@distkv/harness"
-import { readFileSync } from "node:fs"
+import { checkOut, type Command, readOutput } from "@distkv/harness"
 import { join, resolve } from "node:path"
-import { installTarball, packCheckout } from "../../client/Projects.ts"
+import { installTarball, packCheckout, withVersionsOf } from "../../client/Projects.ts"
 
 /** `current` and `next` have the version under test, the latter with Next.js. */
 export type Release = "current" | "next" | "0.4.0"
@@ -20,11 +19,6 @@ export const findDistkv = (directory: string): Command => [
   process.execPath,
   join(findProject(directory, "current"), "node_modules/.bin/distkv")
 ]
-
-const withVersionsOf = (folder: string, ...names: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const { dependencies, devDependencies } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8"))
-  return names.map((name) => `${name}@${dependencies[name] ?? devDependencies[name]}`)
-}
 
 /** A tarball that is not given is packed. */
 export const installReleases = async (

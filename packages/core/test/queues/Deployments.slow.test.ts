@@ -104,14 +104,15 @@ describe("a worker with a bad connection", () => {
     assert.deepStrictEqual([shop.drain(), listAttempts(shop)], [[0, 1], [1, 1]])
   })
 
+  // The completion goes first with a shared txn, and then by itself.
   // fails-with: queue-bad-token-fails-commit
-  it("keeps its attempt if its token is refused for a single call", () => {
+  it.each([1, 2, 3])("keeps its attempt if its token is refused %i times", (times) => {
     const shop = new Shop({ attempts: 1 }, sole)
     const refusal = Effect.fail(new InvalidRequest({ message: "a bad token", denied: "Unauthorized" }))
     let refusals = 0
     shop.add(1)
     shop.adapt = (kv) => intercept(kv, (_, call) => refusals-- > 0 ? refusal : call)
-    shop.work("n1", () => Effect.sync(() => refusals = 1))
+    shop.work("n1", () => Effect.sync(() => refusals = times))
     assert.deepStrictEqual([shop.drain(), listAttempts(shop)], [[0], [1]])
   })
 

@@ -39,6 +39,18 @@ describe("a voter that closes", () => {
     replicas.awaitWhole()
   })
 
+  it("gets its vote back, and is not said to replace itself", () => {
+    const replicas = three()
+    replicas.close("r3")
+    replicas.close("r2")
+    const listChanges = () => replicas.status("r1")!.replica!.changes
+    const { member } = listChanges().at(-1)!
+    start(replicas, member)
+    replicas.until("its vote", () => replicas.voters.includes(member), 15 * T)
+    replicas.run(T)
+    assert.include(listChanges().at(-1), { action: "promoted", member, reason: "the cluster had 1 of 3 voters" })
+  })
+
   it.each(["r1", "r2", "r3"])("takes along the vote of %s, which stayed away after a stop of all", (away) => {
     const replicas = three()
     replicas.close("r1", "r2", "r3")

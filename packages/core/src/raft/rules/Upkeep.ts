@@ -107,7 +107,7 @@ const fillPlace = (
   if (vacant > 0) {
     const last = upkeep?.changes.at(-1)
     return promote(
-      last?.action === "demoted"
+      last?.action === "demoted" && last.member !== successor.id
         ? `it takes the place of ${last.member}`
         : `the cluster had ${voters.length} of ${expect} voters`
     )

@@ -196,6 +196,13 @@ describe("distkv queues, for job queues and schedules", () => {
     assert.strictEqual((await fetch(`${url}/dashboard/queues/jobs?name=mails&state=late`)).status, 400)
   })
 
+  it("says that no queue holds a job, instead of printing nothing", async () => {
+    const args = ["queues", "--endpoint", url, "--prefix", "unused/queue/"]
+    const stderr = expect.stringContaining("no queue holds a job")
+    expect(await Effect.runPromise(runInProcess(args))).toMatchObject({ status: 0, stdout: "", stderr })
+    assert.strictEqual((await run("queues")).stderr, "")
+  })
+
   it("shows schedules after the queues, and passes over foreign keys", async () => {
     await runtime.runPromise(DistKv.use((kv) => kv.setMany(names.slice(0, 101).map((name) => [`cron/j${name}`, "?"]))))
     const monthly = expect.stringMatching(/-01T06:00:00.000Z$/)

@@ -44,8 +44,9 @@ const showOverview = Effect.fnUntraced(function*(kv: DistKv["Service"], flags: F
   const queues = readPages((after) => Inspection.listQueues(kv, prefix, { ...page, after }))
   const schedules = readPages((after) => Inspection.listSchedules(kv, prefix, { ...page, after }))
   if (!flags.schedules) {
+    let hasQueues = false
     yield* printItems(
-      Stream.take(queues, limit),
+      queues.pipe(Stream.take(limit), Stream.onFirst(() => Effect.sync(() => hasQueues = true))),
       ["QUEUE", "WAITING", "RUNNING", "FAILED", "OLDEST DUE", "DELAYED", "OLDEST RUNNING", "STATE"],
       (
         queue
@@ -61,6 +62,7 @@ const showOverview = Effect.fnUntraced(function*(kv: DistKv["Service"], flags: F
       ]
     )
     if (yield* Json) return
+    if (!hasQueues) yield* noteLine(`no queue holds a job below ${JSON.stringify(prefix)}; empty queues are not listed`)
     // The caller's token may cover only the queues.
     const first = yield* Effect.catchTag(
       Stream.runHead(schedules),
@@ -68,7 +70,7 @@ const showOverview = Effect.fnUntraced(function*(kv: DistKv["Service"], flags: F
       (error) => error.denied === "Forbidden" ? Effect.succeedNone : Effect.fail(error)
     )
     if (first._tag === "None") return
-    yield* printLine("")
+    if (hasQueues) yield* printLine("")
   }
   yield* printItems(Stream.take(schedules, limit), scheduleHeading, toScheduleRow)
 })

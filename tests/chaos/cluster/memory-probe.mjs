@@ -1,37 +1,48 @@
 // Preloaded into each node. On request it collects all garbage in every thread, and reports the bytes of the objects and
 // buffers that remain. Resident memory alone would mostly show when V8 last chose to collect.
 import { Session } from "node:inspector"
+import { setTimeout as sleep } from "node:timers/promises"
 
 // Buffers are freed after the collection that finds them unreachable, so the second one waits for that.
 const expression = "gc(), gc(), (({ external, heapUsed }) => external + heapUsed)(process.memoryUsage())"
 const request = { id: 1, method: "Runtime.evaluate", params: { expression } }
+const patienceMs = 10_000
 
 const readBytes = ({ result }) => {
   if (result?.type !== "number") throw new Error(`a thread did not report its memory: ${JSON.stringify(result)}`)
   return result.value
 }
 
-/** Threads do not preload this file, so the inspector asks them. One that ends meanwhile counts as empty. */
+/**
+ * Threads do not preload this file, so the inspector asks them. One that starts or ends meanwhile may never answer, so
+ * the measurement is then repeated. A thread that hangs is named in the log, and the caller's time runs out.
+ */
 const measureThreads = async () => {
   const session = new Session()
-  const answers = new Map()
+  const silent = new Map()
+  const finished = Promise.withResolvers()
+  let bytes = 0
   session.connect()
-  session.on("NodeWorker.attachedToWorker", ({ params }) => answers.set(params.sessionId, Promise.withResolvers()))
-  session.on("NodeWorker.detachedFromWorker", ({ params }) => answers.get(params.sessionId)?.resolve(0))
+  session.post(request.method, request.params, (_, answer) => bytes += readBytes(answer))
+  const note = ({ params }) => silent.set(params.sessionId, params.workerInfo.title)
+  session.on("NodeWorker.attachedToWorker", note)
+  session.post("NodeWorker.enable", { waitForDebuggerOnStart: false })
+  session.off("NodeWorker.attachedToWorker", note)
   session.on("NodeWorker.receivedMessageFromWorker", ({ params }) => {
     const { id, result } = JSON.parse(params.message)
-    if (id === request.id) answers.get(params.sessionId).resolve(readBytes(result))
+    if (id !== request.id) return
+    bytes += readBytes(result)
+    silent.delete(params.sessionId)
+    if (silent.size === 0) finished.resolve()
   })
-  session.post("NodeWorker.enable", { waitForDebuggerOnStart: false })
-  for (const sessionId of answers.keys()) {
+  for (const sessionId of Array.from(silent.keys())) {
     session.post("NodeWorker.sendMessageToWorker", { sessionId, message: JSON.stringify(request) })
   }
-  const own = new Promise((resolve) =>
-    session.post(request.method, request.params, (_, one) => resolve(readBytes(one)))
-  )
-  const bytes = await Promise.all([own, ...answers.values().map(({ promise }) => promise)])
+  if (silent.size > 0) await Promise.race([finished.promise, sleep(patienceMs, null, { ref: false })])
   session.disconnect()
-  return bytes.reduce((sum, one) => sum + one)
+  if (silent.size === 0) return bytes
+  console.error(`the memory probe got no answer from ${Array.from(silent.values()).join(", ")}`)
+  return await measureThreads()
 }
 
 process.on("message", (message) => {

@@ -1,5 +1,5 @@
-// Preloaded into each node. On request it collects all garbage in every thread, and reports the bytes of the objects and
-// buffers that remain. Resident memory alone would mostly show when V8 last chose to collect.
+// Preloaded into each node. On request it collects all garbage in every thread, and reports the bytes of the objects
+// and buffers that remain. Resident memory alone would mostly show when V8 last chose to collect.
 import { Session } from "node:inspector"
 import { setTimeout as sleep } from "node:timers/promises"
 

@@ -167,7 +167,7 @@ const test = async (mutant, directory, file) => {
     file.slice(findPackage(mutant).length + 1)
   ]
   // A failing test is the expected result. Other failures show in the report, or leave none.
-  await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 300_000 }).catch(() => {})
+  await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 600_000 }).catch(() => {})
   const report = JSON.parse(await readFile(output, "utf8"))
   /** @type {ReadonlyArray<{ status: string, fullName: string, failureMessages: ReadonlyArray<string | null> }>} */
   const tests = report.testResults.flatMap((/** @type {{ assertionResults: object }} */ each) => each.assertionResults)

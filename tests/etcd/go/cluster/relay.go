@@ -7,11 +7,13 @@ import (
 	"time"
 )
 
-// A relay passes connections on to a member. It can drop them, hold new ones back, or swallow their bytes.
+// A relay passes connections on to a member. It can drop them, hold new ones back, swallow their bytes, or pass the
+// member's answers on in small pieces.
 type relay struct {
 	target                    string
 	listener                  net.Listener
 	paused, swallows, refuses atomic.Bool
+	trickles                  atomic.Bool
 	connections               sync.Map
 	running                   sync.WaitGroup
 }
@@ -46,15 +48,21 @@ func (r *relay) accept() {
 			r.drop()
 		}
 		r.running.Add(2)
-		go r.copy(in, out)
-		go r.copy(out, in)
+		go r.copy(in, out, false)
+		go r.copy(out, in, r.trickles.Load())
 	}
 }
 
-func (r *relay) copy(from, to net.Conn) {
+func (r *relay) copy(from, to net.Conn, trickles bool) {
 	defer r.running.Done()
 	buffer := make([]byte, 32*1024)
+	if trickles {
+		buffer = buffer[:8]
+	}
 	for {
+		if trickles {
+			time.Sleep(10 * time.Millisecond)
+		}
 		n, err := from.Read(buffer)
 		if err == nil && !r.swallows.Load() {
 			_, err = to.Write(buffer[:n])

@@ -127,6 +127,10 @@ describe("empty replicas", () => {
     world.hidden = new Set(voters)
     for (const id of voters) world.replicas.node(id).pause()
     world.replicas.run(20 * T)
+    // The voters would bring their proposal back, but only as long as one of them has not accepted another.
+    for (const { disk } of world.replicas.all) {
+      assert.deepStrictEqual(disk.identity!.pledge!.accepted!.membership.members.map(({ id }) => id), voters)
+    }
     world.hidden = new Set()
     for (const id of voters) world.replicas.node(id).resume()
     network.dropsMeeting = null

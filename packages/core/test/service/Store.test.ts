@@ -57,8 +57,9 @@ onOneNode("a member cannot be added with a text that is not a public key", (kv) 
 it.live("a call after release is Shutdown (H15)", () =>
   Effect.gen(function*() {
     const kv = yield* DistKv.pipe(Effect.provide(DistKvLayer.memory))
-    assert.strictEqual(tagOf(yield* Effect.result(kv.set("a", "1"))), "Shutdown")
+    // The read comes first, because a write that is not refused would never end.
     assert.strictEqual(tagOf(yield* Effect.result(kv.get("a", { consistency: "stale" }))), "Shutdown")
+    assert.strictEqual(tagOf(yield* Effect.result(kv.set("a", "1"))), "Shutdown")
     assert.strictEqual(tagOf(yield* Effect.result(kv.status)), "Shutdown")
     assert.strictEqual(tagOf(yield* Effect.result(kv.join("127.0.0.1:1"))), "Shutdown")
     yield* kv.stopped

@@ -97,16 +97,20 @@ describe("storage", () => {
   it("D01 a node whose write fails while it closes makes no last checkpoint", () => {
     const cluster = SimCluster.make({ nodes: 3 })
     const leader = leaderOf(cluster)
-    const [follower] = followersOf(cluster)
+    const [follower, other] = followersOf(cluster)
     cluster.call(leader, set("k", "1"))
     cluster.run(100)
+    const last = (id: string): number => cluster.view.node(cluster.node(id).id).log.length
     const { disk } = cluster.node(follower)
     disk.logDevice.faults.minDelayMs = 100
     disk.logDevice.faults.failNext = 1
-    // It commits by the leader and the other one, and is on its way to this one's disk.
-    cluster.call(leader, set("k", "2"))
-    const last = (id: string): number => cluster.view.node(cluster.node(id).id).log.length
-    cluster.until("the entry", () => last(follower) === last(leader))
+    // It is on its way to this one's disk, and then commits by the other one. So this one has not applied it, and
+    // could save what it has.
+    const before = last(leader)
+    cluster.isolate(other)
+    cluster.fork(leader, set("k", "2"))
+    cluster.until("the entry", () => last(follower) > before)
+    cluster.heal()
     cluster.isolate(follower)
     // What waits here holds up the close beyond the failure.
     const waiting = cluster.fork(follower, set("k", "3", { timeout: 3000 }))

@@ -12,7 +12,7 @@ import { Users } from "./Users.ts"
 const userCount = 8
 const mailsPerRequest = 10
 const activityPrefix = "queue-activity/"
-/** These keys do not return to their first number. `#checkActivity` and `BullJobs` judge them. */
+/** The charts' counts and Redis' journal stay. `#checkActivity` and the bound on disk growth judge them instead. */
 const lastingPrefixes = [activityPrefix, "redis/"]
 const patient = { timeout: "60s" } as const
 

@@ -32,7 +32,7 @@ type member struct {
 func newMember(t testing.TB, cfg *ClusterConfig, name, address string) *member {
 	m := &member{t: t, cfg: cfg, address: address, relay: newRelay(address), stopped: make(chan struct{})}
 	// That test skips itself if the old events follow the creation of its watch before it has dropped the connection.
-	m.relay.trickles.Store(t.Name() == "TestWatchResumeInitRev")
+	m.relay.trickles.Store(t != nil && t.Name() == "TestWatchResumeInitRev")
 	m.Name, m.ElectionTicks, m.TickMs = name, electionTicks, electionMs/electionTicks
 	return m
 }

@@ -1,8 +1,10 @@
+import { execFileSync } from "node:child_process"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterEach, assert, beforeEach, describe, expect, it } from "vitest"
 import { describeError, endAll, findCommit, launchNode, maximum, minimum, until, Violation } from "./index.ts"
+import { drawPort } from "./Ports.ts"
 
 const limitMs = 300_000
 
@@ -41,6 +43,14 @@ describe("launchNode", { timeout: limitMs }, () => {
 
   it("notices a node that a signal ended", async () => {
     await expect(launch("process.kill(process.pid, 'SIGKILL')")).rejects.toThrow(/ended with SIGKILL/)
+  })
+})
+
+describe("drawPort", { timeout: limitMs }, () => {
+  it.runIf(process.platform === "linux")("keeps a port from other processes while nothing listens on it", async () => {
+    const script = `const { reservePort } = await import(${JSON.stringify(new URL("Ports.ts", import.meta.url))})
+      process.stdout.write(String(await reservePort(${await drawPort()})))`
+    assert.strictEqual(String(execFileSync(process.execPath, ["--input-type=module", "-e", script])), "false")
   })
 })
 

@@ -17,6 +17,8 @@ export interface Scenario {
 /** The default of `shutdownTimeout`, and the time that Kubernetes gives a process after SIGTERM. */
 const shutdownMs = 20_000
 const graceMs = 30_000
+/** How long a worker waits for an aborted handler, before it returns the job to its queue. */
+const abortMs = 2000
 
 /** The queue of the replicas. The program has no route to read it, so that takes the installed command. */
 class Mails {
@@ -99,12 +101,14 @@ const updateInTurn = async (project: string): Promise<ReadonlyArray<Figure>> => 
   }
   const runs = await mails.drain()
   const short = runs.filter(({ job }) => Number.parseInt(job) < shutdownMs)
-  const afterSignal = runs.map(({ end, pid }) => (end ?? 0) - (stops.get(pid)?.at ?? Infinity))
+  const measureEnd = ({ end, pid }: Run): number => (end ?? 0) - (stops.get(pid)?.at ?? Infinity)
+  // A handler that its worker has given up can still return while the process ends. Its job rightly runs again.
+  const finished = runs.filter((run) => run.end !== null && measureEnd(run) < shutdownMs + abortMs)
   return [
     atMost("repeated runs of jobs below 20 s", countRepeats(short), 0, ""),
-    atMost("repeated runs of finished jobs", countRepeats(runs.filter(({ end }) => end !== null)), 0, ""),
+    atMost("repeated runs of finished jobs", countRepeats(finished), 0, ""),
     atLeast("runs that an update cut short", runs.filter(({ end }) => end === null).length, 2, ""),
-    atLeast("latest end of a job after SIGTERM", Math.max(...afterSignal), 15_000, "ms"),
+    atLeast("latest end of a job after SIGTERM", Math.max(...finished.map(measureEnd)), 15_000, "ms"),
     atMost("longest stop", Math.max(...[...stops.values()].map(({ ms }) => ms)), graceMs, "ms")
   ]
 }

@@ -102,8 +102,11 @@ const updateInTurn = async (project: string): Promise<ReadonlyArray<Figure>> => 
   const runs = await mails.drain()
   const short = runs.filter(({ job }) => Number.parseInt(job) < shutdownMs)
   const measureEnd = ({ end, pid }: Run): number => (end ?? 0) - (stops.get(pid)?.at ?? Infinity)
-  // A handler that its worker has given up can still return while the process ends. Its job rightly runs again.
-  const finished = runs.filter((run) => run.end !== null && measureEnd(run) < shutdownMs + abortMs)
+  // A run was given up if it outlasted the shutdown, and its job had begun again before its handler returned.
+  const wasGivenUp = (run: Run): boolean =>
+    measureEnd(run) >= shutdownMs + abortMs &&
+    runs.some(({ job, start }) => job === run.job && start > run.start && start <= (run.end ?? 0))
+  const finished = runs.filter((run) => run.end !== null && !wasGivenUp(run))
   return [
     atMost("repeated runs of jobs below 20 s", countRepeats(short), 0, ""),
     atMost("repeated runs of finished jobs", countRepeats(finished), 0, ""),

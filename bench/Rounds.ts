@@ -3,10 +3,9 @@
  * of the same round are compared. In a round, every contender has a turn at every level while the others are paused
  * (SIGSTOP). The order rotates. A load of the same kind warms each contender up first.
  */
-import { atExit, endAll } from "@distkv/harness"
+import { atExit, cpuMicros, endAll } from "@distkv/harness"
 import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import { cpuMicros } from "./clusters/Usage.ts"
 import type { Cluster, Contender, Level, LoadResult } from "./Contender.ts"
 import type { Options } from "./Options.ts"
 import { isInMemory } from "./report/Report.ts"

@@ -1,24 +1,9 @@
 /** Processor time, disk and network use, as the kernel counts them. */
+import { cpuMicros } from "@distkv/harness"
 import { execFileSync } from "node:child_process"
 import { lstatSync, readdirSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
 import type { Cluster } from "../Contender.ts"
-
-/** A thread's processor time in nanoseconds; 0 if it has exited meanwhile. */
-const threadNanos = (pid: number, thread: string): number => {
-  try {
-    return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ")[0])
-  } catch {
-    return 0
-  }
-}
-
-/**
- * The user and system time of a process in microseconds, summed over its threads. The figure for the whole process is
- * in ticks of 10 ms, which is too coarse for a measurement of one second.
- */
-export const cpuMicros = (pid: number): number =>
-  readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadNanos(pid, thread) / 1000, 0)
 
 export const clusterCpuMicros = (cluster: Cluster): number =>
   cluster.processes().reduce((sum, { pid }) => sum + cpuMicros(pid), 0)

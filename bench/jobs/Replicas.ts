@@ -1,11 +1,10 @@
 /** Three replicas of a service: each with an embedded node, or all with one Redis. */
-import { drawPort, end, pidOf } from "@distkv/harness"
+import { cpuMicros, drawPort, end, pidOf } from "@distkv/harness"
 import { randomUUID } from "node:crypto"
 import { join } from "node:path"
 import { startScript } from "../clusters/Programs.ts"
 import type { CountReply } from "../clusters/Protocol.ts"
 import { request } from "../clusters/Services.ts"
-import { cpuMicros } from "../clusters/Usage.ts"
 import type { Latency } from "../Contender.ts"
 import { install, ioredis } from "../footprint/Installs.ts"
 import { type Redis, startRedis } from "../footprint/Redis.ts"

@@ -2,14 +2,14 @@
  * The resources that the published program needs: memory and processor when idle, bytes on disk and on the wire, and
  * the run time of commands.
  */
-import { end, maximum, minimum, programFile, readMemory, spawnChild } from "@distkv/harness"
+import { cpuMicros, end, maximum, minimum, programFile, readMemory, spawnChild } from "@distkv/harness"
 import { execFileSync } from "node:child_process"
 import { rmSync } from "node:fs"
 import { setTimeout as sleep } from "node:timers/promises"
 import { fromSources } from "../clusters/Bundle.ts"
 import { etcd, etcdContender } from "../clusters/EtcdCluster.ts"
 import { httpContender, servers } from "../clusters/Servers.ts"
-import { bytesWritten, cpuMicros, wireBytes } from "../clusters/Usage.ts"
+import { bytesWritten, wireBytes } from "../clusters/Usage.ts"
 import { type Cluster, type Contender, writesBy } from "../Contender.ts"
 import type { Options } from "../Options.ts"
 import { type Findings, reporter } from "../report/Report.ts"

@@ -1,9 +1,9 @@
 /** The processor time that leases take while their holders keep them alive, beside etcd's. */
+import { cpuMicros } from "@distkv/harness"
 import { encryption } from "@distkv/transport-ssh"
 import { setTimeout as sleep } from "node:timers/promises"
 import { etcd, type EtcdCluster } from "../clusters/EtcdCluster.ts"
 import { type Servers, servers } from "../clusters/Servers.ts"
-import { cpuMicros } from "../clusters/Usage.ts"
 import type { Cluster } from "../Contender.ts"
 import { keepByGo, type Keeper, keepOverHttp, type Leases, type LeaseServer } from "../load/LeaseKeeper.ts"
 import type { Options } from "../Options.ts"

@@ -174,15 +174,40 @@ importers:
         specifier: 5.1.1
         version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/backup:
+    dependencies:
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../core
+    devDependencies:
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
+      '@effect/vitest':
+        specifier: 4.2.1
+        version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
+      effect:
+        specifier: 4.2.1
+        version: 4.2.1
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/client:
     dependencies:
       '@distkv/core':
         specifier: workspace:*
         version: link:../core
+      '@distkv/jobs':
+        specifier: workspace:*
+        version: link:../jobs
       ws:
         specifier: 8.23.4
         version: 8.23.4
     devDependencies:
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -197,14 +222,19 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/core:
-    dependencies:
-      croner:
-        specifier: 11.2.0
-        version: 11.2.0
     devDependencies:
+      '@distkv/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
+      '@distkv/jobs':
+        specifier: workspace:*
+        version: link:../jobs
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -223,12 +253,18 @@ importers:
       '@distkv/effect':
         specifier: workspace:*
         version: link:../effect
+      '@distkv/jobs':
+        specifier: workspace:*
+        version: link:../jobs
       '@distkv/promises':
         specifier: workspace:*
         version: link:../promises
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@distkv/storage-lmdb':
         specifier: workspace:*
         version: link:../storage-lmdb
@@ -247,6 +283,10 @@ importers:
         version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/effect:
+    dependencies:
+      '@distkv/jobs':
+        specifier: workspace:*
+        version: link:../jobs
     devDependencies:
       '@distkv/client':
         specifier: workspace:*
@@ -260,6 +300,9 @@ importers:
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@distkv/transport-ssh':
         specifier: workspace:*
         version: link:../transport-ssh
@@ -283,6 +326,31 @@ importers:
         specifier: 3.3.6
         version: 3.3.6
 
+  packages/jobs:
+    dependencies:
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../core
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
+    devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
+      '@effect/vitest':
+        specifier: 4.2.1
+        version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
+      effect:
+        specifier: 4.2.1
+        version: 4.2.1
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/promises:
     dependencies:
       '@distkv/client':
@@ -291,6 +359,9 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../core
+      '@distkv/jobs':
+        specifier: workspace:*
+        version: link:../jobs
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
@@ -301,6 +372,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@fastify/cookie':
         specifier: 11.1.6
         version: 11.1.6
@@ -389,6 +463,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       effect:
         specifier: 4.2.1
         version: 4.2.1
@@ -401,6 +478,9 @@ importers:
 
   packages/server:
     dependencies:
+      '@distkv/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@distkv/client':
         specifier: workspace:*
         version: link:../client
@@ -410,6 +490,9 @@ importers:
       '@distkv/files':
         specifier: workspace:*
         version: link:../files
+      '@distkv/jobs':
+        specifier: workspace:*
+        version: link:../jobs
       '@distkv/redis':
         specifier: workspace:*
         version: link:../redis
@@ -435,6 +518,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@effect/platform-node':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(redis@6.3.1(@opentelemetry/api@1.9.1))
@@ -485,6 +571,25 @@ importers:
         specifier: 3.3.6
         version: 3.3.6
 
+  packages/simulator:
+    dependencies:
+      '@distkv/backup':
+        specifier: workspace:*
+        version: link:../backup
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../core
+    devDependencies:
+      '@effect/vitest':
+        specifier: 4.2.1
+        version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
+      effect:
+        specifier: 4.2.1
+        version: 4.2.1
+      vitest:
+        specifier: 5.1.1
+        version: 5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/storage-lmdb:
     dependencies:
       '@distkv/core':
@@ -500,6 +605,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -525,6 +633,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -611,15 +722,15 @@ importers:
 
   tests:
     dependencies:
-      '@distkv/core':
-        specifier: workspace:*
-        version: link:../packages/core
       '@distkv/harness':
         specifier: workspace:*
         version: link:harness
       '@distkv/promises':
         specifier: workspace:*
         version: link:../packages/promises
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../packages/simulator
     devDependencies:
       vitest:
         specifier: 5.1.1
@@ -633,6 +744,9 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../harness
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../../packages/simulator
       '@distkv/transport-ssh':
         specifier: workspace:*
         version: link:../../packages/transport-ssh

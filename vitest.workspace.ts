@@ -9,8 +9,8 @@
  * inherited.
  *
  * - The first group often waits for processes, sockets and disks, so three files run at a time.
- * - The second (core, effect and distkv) keeps the processor busy, so two files run at a time. Its tests must not run
- *   the checkout's program, because distkv deletes the bundle and builds it again.
+ * - The second (core, jobs, backup, simulator, effect and distkv) keeps the processor busy, so two files run at a time.
+ *   Its tests must not run the checkout's program, because distkv deletes the bundle and builds it again.
  *
  * The files of most projects share processes, since loading the program takes longer than most tests. So a test must
  * undo what it changes in its process, and cannot use `vi.mock`.

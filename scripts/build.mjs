@@ -15,7 +15,7 @@ import { checkNode } from "./bundling/nodeVersion.mjs"
 import { bundleAdapters, bundlePromises } from "./bundling/promises.mjs"
 import { luaFile, threadProgramModule } from "./bundling/redis.mjs"
 import { pageModule } from "./dashboard.mjs"
-import { manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
+import { includedInCore, manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
 
 readArguments("npm run build", {})
 
@@ -30,25 +30,22 @@ const linkPackages = () => {
   }
 }
 
-/** The path of a package's entry point in the root's `dist`. @param {string} specifier */
-const resolveInDist = (specifier) => {
-  const found = packages.find(({ manifest: { name } }) => specifier === name || specifier.startsWith(`${name}/`))
-  const source = found?.manifest.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
-  if (found === undefined || typeof source !== "string") {
-    throw new Error(`${specifier} is not an entry point of a package`)
-  }
-  return join(dist, found.folder, relative("dist", toTarget(source).default))
-}
-
 /**
- * Within `distkv`, the packages import each other by relative paths.
- * @param {string} specifier
- * @param {string} file
+ * Lets the modules below `directory` import our packages by relative paths.
+ * @param {string} directory
+ * @param {(folder: string) => string} locate Gives the directory of a package's modules.
  */
-const toRelative = (specifier, file) => {
-  const path = relative(dirname(file), resolveInDist(specifier)).split(sep).join("/")
-  return path.startsWith(".") ? path : `./${path}`
-}
+const makeImportsRelative = (directory, locate) =>
+  replaceImports(directory, (specifier, file) => {
+    const found = packages.find(({ manifest: { name } }) => specifier === name || specifier.startsWith(`${name}/`))
+    const source = found?.manifest.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
+    if (found === undefined || typeof source !== "string") {
+      throw new Error(`${specifier} is not an entry point of a package`)
+    }
+    const entry = join(locate(found.folder), toTarget(source, ".").default)
+    const path = relative(dirname(file), entry).split(sep).join("/")
+    return path.startsWith(".") ? path : `./${path}`
+  })
 
 /** The modules of the program and of the Promise API are left out, since bundles contain them. @param {string} path */
 const isPublished = (path) =>
@@ -60,7 +57,20 @@ const assemble = () => {
     cpSync(join(path, "dist"), join(dist, folder), { recursive: true, filter: isPublished })
     if (existsSync(join(path, "bin"))) cpSync(join(path, "bin"), join(dist, folder, "bin"), { recursive: true })
   }
-  replaceImports(dist, toRelative)
+  makeImportsRelative(dist, (folder) => join(dist, folder))
+}
+
+/** Completes the published `@distkv/core`. Its two entry points have the names of `distkv` and `distkv/testing`. */
+const includeInCore = () => {
+  const core = join(root, "packages", "core", "dist")
+  const included = join(core, "included")
+  for (const { folder, path } of includedInCore) {
+    cpSync(join(path, "dist"), join(included, folder), { recursive: true, filter: isPublished })
+  }
+  for (const file of ["index.js", "index.d.ts", "testing.js", "testing.d.ts"]) {
+    cpSync(join(root, "packages", "distkv", "dist", file), join(included, file))
+  }
+  makeImportsRelative(included, (folder) => folder === "core" ? core : join(included, folder))
 }
 
 /** The other entry points also run in browsers. */
@@ -116,6 +126,7 @@ if (!existsSync(program)) throw new Error(`${program} was not built, so Redis' t
 writeFileSync(program, await threadProgramModule())
 writeFileSync(join(dirname(program), "LICENSES.txt"), collectLicences([], [luaFile]))
 assemble()
+includeInCore()
 guardNodeEntries()
 await bundlePromises(join(dist, "promises"))
 await bundleAdapters(join(dist, "promises", "adapters"))

@@ -6,6 +6,9 @@
  * The `internal` entry points are closed to users. The package `distkv` does not need them: its parts import each other
  * by relative paths. The `@distkv/*` packages do, and Node cannot open an entry point to some packages only. So they
  * import it by a private name that changes with every version, such as `@distkv/core/private-1.2.3`.
+ *
+ * Jobs, the backup and the simulator are not published by themselves. `@distkv/core` was released with their names, so
+ * it includes them in `dist/included`, and the other packages import them from there.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
@@ -40,6 +43,16 @@ export const packages = readdirSync(join(root, "packages"), { withFileTypes: tru
   .map(({ name }) => ({ folder: name, path: join(root, "packages", name) }))
   .map((found) => ({ ...found, manifest: manifestIn(found.path) }))
 
+/** The packages that the published `@distkv/core` includes. */
+export const includedInCore = ["backup", "jobs", "simulator"].map((name) => {
+  const found = packages.find(({ folder }) => folder === name)
+  if (found === undefined) throw new Error(`packages/${name} does not exist`)
+  return found
+})
+
+/** @param {string} specifier */
+const isIncluded = (specifier) => includedInCore.some(({ folder }) => specifier.split("/")[1] === folder)
+
 /**
  * Replaces the specifiers of our own packages in all modules and declarations below `directory`.
  * @param {string} directory
@@ -61,18 +74,23 @@ export const replaceImports = (directory, replace) => {
 const privateName = `private-${manifestIn(root).version}`
 
 /** @param {string} specifier */
-export const toPrivate = (specifier) => specifier.replace(/\/internal(?=\/|$)/, `/${privateName}`)
+export const toPrivate = (specifier) =>
+  isIncluded(specifier)
+    ? specifier.replace("@distkv/", `@distkv/core/${privateName}/included/`)
+    : specifier.replace(/\/internal(?=\/|$)/, `/${privateName}`)
 
 /** @param {string} specifier */
-export const fromPrivate = (specifier) => specifier.replace(/\/private-[^/]+/, "/internal")
+export const fromPrivate = (specifier) =>
+  specifier.replace(/\/core\/private-[^/]+\/included\//, "/").replace(/\/private-[^/]+/, "/internal")
 
 /**
  * The files that the source of an entry point is built into.
  * @param {string} source
+ * @param {string} folder
  * @returns {Target}
  */
-export const toTarget = (source) => {
-  const path = source.replace(/^\.\/src\/(.*)\.ts$/, "./dist/$1")
+export const toTarget = (source, folder = "dist") => {
+  const path = source.replace(/^\.\/src\/(.*)\.ts$/, `./${folder}/$1`)
   return { types: `${path}.d.ts`, default: `${path}.js` }
 }
 
@@ -83,10 +101,26 @@ export const toTarget = (source) => {
 const listPrivateEntries = (exports = {}) =>
   Object.fromEntries(
     Object.entries(exports).flatMap(([path, source]) =>
-      typeof source === "string" && path.startsWith("./internal") && path !== "./internal/testing"
-        ? [[toPrivate(path), toTarget(source)]]
-        : []
+      typeof source === "string" && path.startsWith("./internal") ? [[toPrivate(path), toTarget(source)]] : []
     )
+  )
+
+/** The entry points of the included packages, by their private names in `@distkv/core`. */
+const listIncludedEntries = () =>
+  Object.fromEntries(
+    includedInCore.flatMap(({ folder, manifest: { exports = {} } }) =>
+      Object.entries(exports).map(([path, source]) => [
+        `./${privateName}/included/${folder}${path.slice(1)}`,
+        toTarget(String(source), `dist/included/${folder}`)
+      ])
+    )
+  )
+
+/** What the included packages depend on outside of this repository. */
+const listIncludedDependencies = () =>
+  Object.fromEntries(
+    includedInCore.flatMap(({ manifest }) => Object.entries(manifest.dependencies ?? {}))
+      .filter(([, range]) => !range.startsWith("workspace:"))
   )
 
 /** @param {string} name */
@@ -99,7 +133,7 @@ const findVersion = (name) => {
 /** @param {Record<string, string>} dependencies */
 const withVersions = (dependencies) =>
   Object.fromEntries(
-    Object.entries(dependencies).map((
+    Object.entries(dependencies).filter(([name]) => !isIncluded(name)).map((
       [name, range]
     ) => [name, range.startsWith("workspace:") ? findVersion(name) : range])
   )
@@ -111,12 +145,19 @@ const withVersions = (dependencies) =>
  */
 export const publishedManifest = (
   { allowScripts: _, devDependencies: _dev, publishConfig, scripts: _run, ...manifest }
-) => ({
-  ...manifest,
-  exports: { ...publishConfig?.exports ?? manifest.exports, ...listPrivateEntries(manifest.exports) },
-  ...(manifest.dependencies && { dependencies: withVersions(manifest.dependencies) }),
-  ...(manifest.peerDependencies && { peerDependencies: withVersions(manifest.peerDependencies) })
-})
+) => {
+  const isCore = manifest.name === "@distkv/core"
+  return {
+    ...manifest,
+    exports: {
+      ...publishConfig?.exports ?? manifest.exports,
+      ...listPrivateEntries(manifest.exports),
+      ...(isCore && listIncludedEntries())
+    },
+    dependencies: withVersions({ ...manifest.dependencies, ...(isCore && listIncludedDependencies()) }),
+    ...(manifest.peerDependencies && { peerDependencies: withVersions(manifest.peerDependencies) })
+  }
+}
 
 /** The manifest of `@distkv/promises`. The one in its folder describes the sources, which are not published. */
 export const describePromises = () => {

@@ -14,7 +14,7 @@ const columns = 120
 
 const rulesFolder = "packages/core/src/raft/rules"
 /** A catalogue with one file for each invariant. */
-const largeFolders = ["packages/core/src/testing/invariants"]
+const largeFolders = ["packages/simulator/src/invariants"]
 
 /** @import { File, Problem } from "./tidy/paths.mjs" */
 

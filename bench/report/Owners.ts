@@ -19,7 +19,7 @@ const places: ReadonlyArray<readonly [owner: string, pattern: RegExp]> = [
   ["storage", /node_modules\/(lmdb|msgpackr|ordered-binary|weak-lru-cache)|packages\/storage-lmdb\//],
   ["HTTP", /packages\/server\/|node:_http|node:internal\/http/],
   ["core: codec", /packages\/core\/src\/domain\//],
-  ["core", /packages\/core\//],
+  ["core", /packages\/(core|jobs|backup)\//],
   ["Effect", /node_modules\/(effect|@effect)\//]
 ]
 

@@ -1,20 +1,3 @@
-import { defineConfig } from "vitest/config"
+import { defineSimulatingProject } from "../../tests/harness/Projects.ts"
 
-/**
- * No test has a limit of real time: simulated runs end by their own clock and calls by their deadlines, and a slow or
- * busy machine must not change what a test says.
- */
-export default defineConfig({
-  test: {
-    name: "core",
-    include: ["test/**/*.test.ts"],
-    maxWorkers: 2,
-    sequence: { groupOrder: 1 },
-    isolate: false,
-    // Most objects of a simulation die young, so a larger young generation saves time.
-    execArgv: ["--max-semi-space-size=64"],
-    // Node loads the sources itself: simulations run faster without Vite's getters around imports.
-    server: { deps: { external: [/\/packages\/[\w-]+\/src\//] } },
-    testTimeout: 0
-  }
-})
+export default defineSimulatingProject("core")

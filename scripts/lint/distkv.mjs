@@ -98,15 +98,15 @@ for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotas
  * order, which nothing else shows, and a leader's notes for times that outlast its process.
  */
 const wallClockReaders = [
-  "Spans.ts",
-  "backup/Marks.ts",
-  "node/Offline.ts",
-  "node/RaftNode.ts",
-  "node/ReplicaStart.ts",
-  "jobs/Layout.ts",
-  "recipes/Holder.ts",
-  "node/Origin.ts"
-].map((path) => `packages/core/src/${path}`)
+  "packages/backup/src/Marks.ts",
+  "packages/core/src/Spans.ts",
+  "packages/core/src/node/Offline.ts",
+  "packages/core/src/node/Origin.ts",
+  "packages/core/src/node/RaftNode.ts",
+  "packages/core/src/node/ReplicaStart.ts",
+  "packages/core/src/recipes/Holder.ts",
+  "packages/jobs/src/Layout.ts"
+]
 const allowedNodeModules = ["node:buffer", "node:zlib"]
 
 /** True if an identifier refers to a variable, and does not name a property or a declaration. @param {Node} node */

@@ -3,7 +3,7 @@
 //   domain → formats → ports → store → raft → node → replicas → service → DistKvLayer → server
 //                                       requests → recipes ↗
 //
-// A module is a folder or a file at the top of a package's `src`, and `raft/rules`.
+// A module is a folder or a file at the top of a package's `src`, or one of `nestedModules`.
 import { dirname, join, posix, sep } from "node:path"
 
 const vocabulary = ["core/domain", "core/DistKvError"]
@@ -24,23 +24,11 @@ const contracts = [
   "core/DistKvSettings"
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
-const machinery = [
-  ...replica,
-  "core/node",
-  "core/replicas",
-  "core/requests",
-  "core/recipes",
-  "core/service",
-  "core/backup"
-]
-const core = [
-  ...machinery,
-  "core/collections",
-  "core/jobs",
-  "core/NamedSettings",
-  "core/DistKvConfig",
-  "core/DistKvLayer"
-]
+const machinery = [...replica, "core/node", "core/replicas", "core/requests", "core/recipes", "core/service"]
+const core = [...machinery, "core/collections", "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
+/** What a client may load: neither Raft nor the store. */
+const forClients = [...contracts, "core/requests", "core/recipes", "core/collections"]
+const jobs = ["@distkv/jobs", "@distkv/jobs/internal"]
 
 /**
  * The allowed imports of each module. Other packages are named by their entry points.
@@ -65,7 +53,6 @@ export const arrows = {
   "core/requests": contracts,
   "core/recipes": [...contracts, "core/requests"],
   "core/collections": [...contracts, "core/requests", "core/recipes"],
-  "core/jobs": [...contracts, "core/requests", "core/recipes", "core/collections"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],
@@ -80,22 +67,26 @@ export const arrows = {
   "core/raft/rules": vocabulary,
   "core/raft": [...contracts, "core/store", "core/raft/rules"],
   "core/node": replica,
-  "core/backup": [...replica, "core/node"],
-  "core/replicas": [...replica, "core/node", "core/backup"],
+  "core/replicas": [...replica, "core/node"],
   "core/service": machinery,
   "core/DistKvLayer": [...machinery, "core/DistKvConfig"],
   "core/index": [...core, "core/deprecated"],
   "core/deprecated": ["core/internal"],
-  "core/contract": [...contracts, "core/requests", "core/recipes", "core/collections", "core/jobs"],
+  "core/contract": forClients,
   "core/internal": core,
-  "core/testing": core,
+  "core/internal/jobs": forClients,
+  jobs: ["@distkv/core/internal/contract", "@distkv/core/internal/jobs"],
+  backup: ["@distkv/core", "@distkv/core/internal/backup"],
+  simulator: ["@distkv/core", "@distkv/core/internal/simulator", "@distkv/backup/internal/testing"],
   files: [],
   "transport-ssh": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
   "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
-  client: ["@distkv/core/internal/contract"],
-  effect: ["@distkv/core", "@distkv/core/internal"],
+  client: ["@distkv/core/internal/contract", ...jobs],
+  effect: ["@distkv/core", "@distkv/core/internal", ...jobs],
   redis: ["@distkv/core", "@distkv/core/internal"],
   server: [
+    ...jobs,
+    "@distkv/backup/internal",
     "@distkv/redis/internal",
     "@distkv/core",
     "@distkv/core/internal",
@@ -111,6 +102,7 @@ export const arrows = {
     "@distkv/client/internal"
   ],
   promises: [
+    ...jobs,
     "@distkv/core",
     "@distkv/core/internal",
     "@distkv/core/internal/contract",
@@ -123,7 +115,8 @@ export const arrows = {
   // The entry points of the package that users install, which contains all others.
   distkv: [
     "@distkv/core",
-    "@distkv/core/testing",
+    "@distkv/jobs",
+    "@distkv/simulator",
     "@distkv/effect",
     "@distkv/promises",
     "@distkv/promises/adapters",
@@ -141,12 +134,19 @@ export const arrows = {
  */
 export const typesOnly = { "core/store": ["core/ports"] }
 
-/** Only code that is never published may import these. */
-export const testEntryPoints = ["@distkv/core/testing", "@distkv/core/internal/testing", "@distkv/harness"]
+/** No module lists these, so only code that is never published may import them. */
+export const testEntryPoints = ["@distkv/simulator/internal", "@distkv/simulator/internal/calls", "@distkv/harness"]
 export const entryPoints = [
+  "@distkv/backup/internal",
+  "@distkv/backup/internal/testing",
   "@distkv/core",
   "@distkv/core/internal",
+  "@distkv/core/internal/backup",
   "@distkv/core/internal/contract",
+  "@distkv/core/internal/jobs",
+  "@distkv/core/internal/simulator",
+  ...jobs,
+  "@distkv/simulator",
   "@distkv/effect",
   "@distkv/effect/internal",
   "@distkv/files",
@@ -172,6 +172,8 @@ export const entryPoints = [
   "@distkv/server/internal"
 ]
 
+const nestedModules = ["raft/rules", "internal/jobs"]
+
 /**
  * Returns a file's package (null outside `packages`), its top folder there (`src`, `test`, …) and its module.
  * @param {string} root
@@ -181,8 +183,8 @@ export const locateFile = (root, file) => {
   const path = (file.startsWith(root) ? file.slice(root.length + 1) : file).split(sep).join("/")
   const [top, name = "", folder = "", first = "", ...rest] = path.split("/")
   if (top !== "packages") return { path, package: null, folder: top ?? "", module: top ?? "" }
-  const isRules = first === "raft" && rest[0] === "rules"
-  const inner = isRules ? "raft/rules" : rest.length === 0 ? first.replace(/\.ts$/, "") : first
+  const nested = `${first}/${rest[0]}`.replace(/\.ts$/, "")
+  const inner = nestedModules.includes(nested) ? nested : first.replace(/\.ts$/, "")
   return { path, package: name, folder, module: name === "core" ? `core/${inner}` : name }
 }
 

@@ -35,7 +35,8 @@ export const readPartEntries = (root: string): ReadonlyArray<Entry> =>
     if (manifest.private === true) return []
     return Object.entries(manifest.publishConfig.exports).filter(([, target]) => target !== null).map(([path]) => {
       const specifier = manifest.name + path.slice(1)
-      const source = manifest.exports[path]
+      // The published core includes jobs and the simulator, and the build gives it the entry points of `distkv`.
+      const source = name === "core" ? `../distkv/src/${path === "." ? "index" : path}.ts` : manifest.exports[path]
       if (source == null) throw new Error(`${specifier} is published, but "exports" gives no source for it`)
       return { specifier, source: join(folder, source) }
     })

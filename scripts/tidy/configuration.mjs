@@ -1,6 +1,7 @@
 // Checks that the configurations of the linters still refer to existing files, modules and entry points.
 import { posix } from "node:path"
 import { arrows, entryPoints, locateFile, testEntryPoints, typesOnly } from "../lint/modules.mjs"
+import { checkPackageCircles } from "./circles.mjs"
 import { checkGlobs } from "./paths.mjs"
 
 /** @import { File, Problem, Tree } from "./paths.mjs" */
@@ -44,6 +45,7 @@ export const checkConfigurations = (tree, files) => {
     ...checkGlobs(tree, ".oxlintrc.json", overrides.flatMap((override) => override.files)),
     ...checkGlobs(tree, "knip.json", knipGlobs),
     ...checkGlobs(tree, "package.json", [...new Set(programs)]),
-    ...checkImportRules(tree, files)
+    ...checkImportRules(tree, files),
+    ...checkPackageCircles(arrows)
   ]
 }

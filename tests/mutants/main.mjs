@@ -71,18 +71,15 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
   process.once(signal, () => process.exit(128 + constants.signals[signal]))
 }
 
-/** The package of the mutant's test, or else the core. @param {Mutant} mutant */
-const findPackage = ({ fails: [file = "packages/core"] }) => file.split("/", 2).join("/")
-
 /**
- * Makes a copy of the core, or of all packages if the test is in another one, with the mutant's changes.
+ * Makes a copy of the packages with the mutant's changes.
  * @param {Mutant} mutant
  * @param {string} directory
  */
 const copyWith = async (mutant, directory) => {
   // The links between packages are relative, so the copies use each other.
   const filter = (/** @type {string} */ path) => !/^(packages|tests)\/[\w-]+\/dist$/.test(relative(root, path))
-  for (const name of [findPackage(mutant) === "packages/core" ? "packages/core" : "packages", "tests/harness"]) {
+  for (const name of ["packages", "tests/harness"]) {
     await cp(join(root, name), join(directory, name), { recursive: true, verbatimSymlinks: true, filter })
   }
   for (const name of await readdir(root)) {
@@ -101,7 +98,7 @@ const copyWith = async (mutant, directory) => {
  */
 const simulate = (mutant, directory, done, last = maxSeeds) =>
   new Promise((resolve) => {
-    const entry = pathToFileURL(join(directory, "packages/core/src/testing/index.ts")).href
+    const entry = pathToFileURL(join(directory, "packages/simulator/src/index.ts")).href
     const worker = new Worker(new URL("./worker.mjs", import.meta.url), {
       workerData: { entry, from: done + 1, seeds: last - done, tail },
       // Most objects of a run die young.
@@ -155,16 +152,17 @@ const run = promisify(execFile)
 const test = async (mutant, directory, file) => {
   const vitest = join(root, "node_modules/vitest/vitest.mjs")
   const output = join(directory, "report.json")
+  const project = file.split("/", 2).join("/")
   const args = [
     vitest,
     "run",
     "--root",
-    join(directory, findPackage(mutant)),
+    join(directory, project),
     // One failure is enough, and a later test may wait forever.
     "--bail=1",
     "--reporter=json",
     `--outputFile=${output}`,
-    file.slice(findPackage(mutant).length + 1)
+    file.slice(project.length + 1)
   ]
   // A failing test is the expected result. Other failures show in the report, or leave none.
   await run(process.execPath, args, { cwd: root, maxBuffer: 1 << 28, timeout: 600_000 }).catch(() => {})

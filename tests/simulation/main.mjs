@@ -67,7 +67,7 @@ const kind = [
   ...(options.off === undefined ? [] : [`.off-${options.off.split(",").join("-")}`])
 ].join("")
 
-/** @typedef {import("../../packages/core/src/testing/Simulation.ts").SimReport} SimReport */
+/** @typedef {import("../../packages/simulator/src/Simulation.ts").SimReport} SimReport */
 
 /** @param {SimReport} report */
 const line = ({ token, violation }) => `${token}: ${violation?.invariant} ${violation?.message.split("\n")[0]}`
@@ -87,11 +87,11 @@ const print = (report) => {
  * @param {SimReport} report
  */
 const shrink = async (pool, report) => {
-  const { faultClasses } = await import("@distkv/core/testing")
-  const { planOf, tokenOf: write } = await import("@distkv/core/internal/testing")
+  const { faultClasses } = await import("@distkv/simulator")
+  const { planOf, tokenOf: write } = await import("@distkv/simulator/internal")
   let best = report
   const tryPlan = async (
-    /** @type {import("../../packages/core/src/testing/SimPlan.ts").PlanOverrides} */ overrides
+    /** @type {import("../../packages/simulator/src/SimPlan.ts").PlanOverrides} */ overrides
   ) => {
     const plan = planOf(best.token)
     const token = write({ ...plan, overrides: { ...plan.overrides, ...overrides } })

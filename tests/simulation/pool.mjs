@@ -1,7 +1,7 @@
 // Worker threads that run simulations, one at a time each.
 import { Worker } from "node:worker_threads"
 
-/** @typedef {import("../../packages/core/src/testing/Simulation.ts").SimReport} SimReport */
+/** @typedef {import("../../packages/simulator/src/Simulation.ts").SimReport} SimReport */
 
 export class Pool {
   /** @param {number} size */

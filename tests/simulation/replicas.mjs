@@ -1,11 +1,6 @@
 // The simulations of identical replicas, for tests/simulation/main.mjs.
-import {
-  simulateBucket,
-  simulateDeployments,
-  simulateReplacements,
-  simulateReplicas
-} from "@distkv/core/internal/testing"
-import { SimulationFailed } from "@distkv/core/testing"
+import { SimulationFailed } from "@distkv/simulator"
+import { simulateBucket, simulateDeployments, simulateReplacements, simulateReplicas } from "@distkv/simulator/internal"
 
 /** @typedef {{ from: number, seeds: number, minutes: number }} Range */
 

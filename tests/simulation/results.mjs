@@ -4,7 +4,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { performance } from "node:perf_hooks"
 import { Totals } from "./totals.mjs"
 
-/** @typedef {import("../../packages/core/src/testing/Simulation.ts").SimReport} SimReport */
+/** @typedef {import("../../packages/simulator/src/Simulation.ts").SimReport} SimReport */
 /** @typedef {{ revision: string, began: string, seeds: number, seconds: number }} Call One call of the program. */
 
 const saveEveryMs = 10_000

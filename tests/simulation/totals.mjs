@@ -1,8 +1,8 @@
 // The totals of many simulated runs.
-import { addCounts, missingFrom } from "@distkv/core/internal/testing"
+import { addCounts, missingFrom } from "@distkv/simulator/internal"
 import { performance } from "node:perf_hooks"
 
-/** @typedef {import("../../packages/core/src/testing/Simulation.ts").SimReport} SimReport */
+/** @typedef {import("../../packages/simulator/src/Simulation.ts").SimReport} SimReport */
 
 const hourMs = 3_600_000
 const added = /** @type {const} */ ([

@@ -1,5 +1,5 @@
 // Runs the simulations that tests/simulation/main.mjs hands out, one after the other.
-import { planOf, simulatePlan } from "@distkv/core/internal/testing"
+import { planOf, simulatePlan } from "@distkv/simulator/internal"
 import { parentPort } from "node:worker_threads"
 
 parentPort?.on("message", (/** @type {{ token: string, events?: number }} */ task) => {

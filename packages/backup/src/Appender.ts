@@ -5,13 +5,9 @@
  * last entry is in this log. A writer of an earlier term appends nothing after one of a later term, and only the sole
  * voter appends after a seal.
  */
+import type { LogStore, StorageFailed } from "@distkv/core"
+import { type BucketFailed, checksumOf, type Permit, type RaftNode } from "@distkv/core/internal/backup"
 import { Data, Effect } from "effect"
-import type { StorageFailed } from "../DistKvError.ts"
-import { checksumOf } from "../formats/RecordCodec.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
-import type { LogStore } from "../ports/LogStore.ts"
-import type { BucketFailed } from "../ports/ObjectStore.ts"
-import type { Permit } from "../raft/leases/Permit.ts"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
 import { listSetbacks } from "./chain/Setbacks.ts"

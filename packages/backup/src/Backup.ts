@@ -1,17 +1,18 @@
 /** Assembles the continuous backup of one node (`docs/internals/decisions/0022-the-chain-in-a-bucket.md`). */
+import { InvalidRequest, LogStore, type Revision, type SettingsInput, StorageFailed } from "@distkv/core"
+import {
+  backupSettings,
+  type BackupStatus,
+  type Bucket,
+  type MakeBackup,
+  monotonicMs,
+  type NoteFile,
+  outdatedData,
+  Permit,
+  type RaftNode,
+  Setting
+} from "@distkv/core/internal/backup"
 import { Clock, Duration, Effect } from "effect"
-import { InvalidRequest, StorageFailed } from "../DistKvError.ts"
-import { backupSettings, type SettingsInput } from "../DistKvSettings.ts"
-import type { BackupStatus } from "../DistKvStatus.ts"
-import { monotonicMs } from "../domain/Milliseconds.ts"
-import type { Revision } from "../domain/Position.ts"
-import type { MakeBackup, NoteFile } from "../node/BackupHook.ts"
-import { outdatedData } from "../node/OutdatedData.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
-import { LogStore } from "../ports/LogStore.ts"
-import type { Bucket } from "../ports/ObjectStore.ts"
-import { Permit } from "../raft/leases/Permit.ts"
-import * as Setting from "../Setting.ts"
 import { Appender } from "./Appender.ts"
 import { Chain } from "./chain/Chain.ts"
 import { withRetries, withTimeLimits } from "./chain/Patience.ts"

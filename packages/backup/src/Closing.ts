@@ -5,9 +5,9 @@
  * Invariant: a seal comes after the last entry of the log, and after the last answer of the node. Before it, all
  * objects that a restore needs were found in the bucket, or were replaced by a snapshot (I152).
  */
+import type { SnapshotUnwritten } from "@distkv/core"
+import { BucketFailed } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import { BucketFailed } from "../ports/ObjectStore.ts"
-import type { SnapshotUnwritten } from "../ports/StateStore.ts"
 import type { AppendError } from "./Appender.ts"
 import { describeMissing, findMissing, findWholeFloor } from "./chain/Inventory.ts"
 import { type Head, withBase } from "./chain/Record.ts"

@@ -10,10 +10,9 @@
  * Every follower and every deposed leader may lack some. So only a sole voter stops for that, or a leader that a quorum
  * has confirmed after it has read the chain.
  */
+import { StorageFailed } from "@distkv/core"
+import { isQuorum, type NoteFile } from "@distkv/core/internal/backup"
 import { Effect, Latch, Option, Schema, Semaphore } from "effect"
-import { StorageFailed } from "../DistKvError.ts"
-import type { NoteFile } from "../node/BackupHook.ts"
-import { isQuorum } from "../raft/rules/Quorum.ts"
 import type { Chain } from "./chain/Chain.ts"
 import { ChainUnusable, type Link } from "./chain/Record.ts"
 import { isSettledLeader, type LogParts, type Match, matchLastEntry } from "./LogReading.ts"

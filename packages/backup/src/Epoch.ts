@@ -6,19 +6,28 @@
  * try, one succeeds, and none while the old cluster writes. Its revisions begin above all that the old one can have
  * had. A node that belongs to a cluster installs nothing.
  */
+import {
+  type IncomingSnapshot,
+  type MalformedSnapshot,
+  type Membership,
+  ownFeatures,
+  type StartError,
+  type StateStore,
+  type StorageFailed
+} from "@distkv/core"
+import {
+  drawChance,
+  findLongestTtl,
+  foundedClusterId,
+  founding,
+  loadTables,
+  type Permit,
+  type RaftNode,
+  SnapshotRenewal,
+  stepsPerMs,
+  takeoverLease
+} from "@distkv/core/internal/backup"
 import { Effect, type Scope, Stream } from "effect"
-import type { StartError, StorageFailed } from "../DistKvError.ts"
-import { ownFeatures } from "../domain/Features.ts"
-import { foundedClusterId, type Membership } from "../domain/Membership.ts"
-import { stepsPerMs } from "../domain/order/FirstRevision.ts"
-import type { MalformedSnapshot } from "../domain/Snapshot.ts"
-import { drawChance } from "../node/Identify.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
-import { loadTables } from "../node/TableLoading.ts"
-import type { IncomingSnapshot, StateStore } from "../ports/StateStore.ts"
-import { findLongestTtl, type Permit, takeoverLease } from "../raft/leases/Permit.ts"
-import { founding } from "../raft/rules/Reconfiguration.ts"
-import { SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"
 import { type Base, ChainUnusable, type Head, headOfEpoch, type Link, withBase } from "./chain/Record.ts"

@@ -4,10 +4,9 @@
  * Invariants: an object that the latest state needs, and that has vanished, is made up for by a snapshot (I152). A
  * change is in a snapshot after a quarter of `backupKeep`, so that what it has replaced can be pruned (I154).
  */
+import type { SnapshotUnwritten, StorageFailed } from "@distkv/core"
+import type { BucketFailed } from "@distkv/core/internal/backup"
 import { Effect, Latch } from "effect"
-import type { StorageFailed } from "../DistKvError.ts"
-import type { BucketFailed } from "../ports/ObjectStore.ts"
-import type { SnapshotUnwritten } from "../ports/StateStore.ts"
 import { describeMissing, findMissing, findWholeFloor } from "./chain/Inventory.ts"
 import { findFloor, prune } from "./chain/Pruning.ts"
 import type { Base, Link } from "./chain/Record.ts"

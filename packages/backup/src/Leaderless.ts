@@ -3,8 +3,8 @@
  * its quorum never gets it back, so with `takeoverAfter` a member declares it dead, and the replicas start again from
  * the bucket.
  */
+import type { RaftNode } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import type { RaftNode } from "../node/RaftNode.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { headAfter } from "./chain/Record.ts"
 import type { Problem } from "./Problem.ts"

@@ -3,10 +3,9 @@
  * one uploads snapshots and prunes. None of them holds more than a few objects, and no call waits for them, except for
  * the permit of `takeoverAfter`.
  */
+import type { StorageFailed } from "@distkv/core"
+import { findLongestTtl, type Permit, type RaftNode } from "@distkv/core/internal/backup"
 import { Duration, Effect, Latch } from "effect"
-import type { StorageFailed } from "../DistKvError.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
-import { findLongestTtl, type Permit } from "../raft/leases/Permit.ts"
 import type { Appender, AppendError } from "./Appender.ts"
 import type { Chain } from "./chain/Chain.ts"
 import { type Head, withBase } from "./chain/Record.ts"

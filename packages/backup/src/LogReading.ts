@@ -1,11 +1,7 @@
 /** The part of a node's log that may go into the chain. */
+import type { LogEntry, LogIndex, LogStore, StorageFailed } from "@distkv/core"
+import { checksumOf, type RaftNode } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import type { StorageFailed } from "../DistKvError.ts"
-import type { LogEntry } from "../domain/LogEntry.ts"
-import type { LogIndex } from "../domain/Position.ts"
-import { checksumOf } from "../formats/RecordCodec.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
-import type { LogStore } from "../ports/LogStore.ts"
 import { objectBytes } from "./chain/Parts.ts"
 import type { Link } from "./chain/Record.ts"
 

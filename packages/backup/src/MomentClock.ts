@@ -4,9 +4,8 @@
  *
  * Invariant (I155): one machine's wrong clock neither changes what a time restores, nor prunes a kept moment.
  */
+import { type Bucket, type BucketFailed, monotonicMs } from "@distkv/core/internal/backup"
 import { type Clock, Effect } from "effect"
-import { monotonicMs } from "../domain/Milliseconds.ts"
-import type { Bucket, BucketFailed } from "../ports/ObjectStore.ts"
 import { readWallClock } from "./Marks.ts"
 
 /** Clocks that differ by less agree, since a bucket may tell only whole seconds. */

@@ -4,11 +4,8 @@
  *
  * Invariant (I154): no entry follows a snapshot in the chain if it would fail for the history that the snapshot lacks.
  */
-import { commandKind } from "../domain/Command.ts"
-import type { LogEntry } from "../domain/LogEntry.ts"
-import { hasFeature, type Membership } from "../domain/Membership.ts"
-import type { SnapshotContent } from "../ports/StateStore.ts"
-import { decodeCommand } from "../store/Commands.ts"
+import type { LogEntry, Membership, SnapshotContent } from "@distkv/core"
+import { commandKind, decodeCommand, hasFeature } from "@distkv/core/internal/backup"
 import type { Base, Link } from "./chain/Record.ts"
 
 /** The oldest revision on which the changes of an entry depend; infinite if they depend on none. */

@@ -5,18 +5,26 @@
  * Invariant: the result is exactly the state after one entry. Each record must continue the one before it, and the
  * revisions that the writer marked must come out again.
  */
+import {
+  after,
+  isStorageFailed,
+  type LogEntry,
+  type SnapshotUnwritten,
+  type StateStore,
+  StorageFailed,
+  type StoredSnapshot,
+  type Term
+} from "@distkv/core"
+import {
+  type Command,
+  describeThrown,
+  encodeCommand,
+  flawOfFeatures,
+  loadTables,
+  stamp,
+  StateMachine
+} from "@distkv/core/internal/backup"
 import { Effect, type Scope, Stream } from "effect"
-import { isStorageFailed, StorageFailed } from "../DistKvError.ts"
-import { describeThrown } from "../domain/calls/Realms.ts"
-import type { Command } from "../domain/Command.ts"
-import { flawOfFeatures } from "../domain/Features.ts"
-import type { LogEntry } from "../domain/LogEntry.ts"
-import { after, type Term } from "../domain/Position.ts"
-import { stamp } from "../formats/RecordCodec.ts"
-import { loadTables } from "../node/TableLoading.ts"
-import type { SnapshotUnwritten, StateStore, StoredSnapshot } from "../ports/StateStore.ts"
-import { encodeCommand } from "../store/Commands.ts"
-import { StateMachine } from "../store/StateMachine.ts"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { concurrency, readParts, snapshotsPrefix } from "./chain/Parts.ts"
 import type { Base, ChainRecord, Link } from "./chain/Record.ts"

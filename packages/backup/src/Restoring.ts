@@ -1,7 +1,6 @@
 /** Finds a moment in the chain, and restores or checks it, for commands that run no node. */
+import type { SnapshotHeader, StateStore } from "@distkv/core"
 import { Clock, DateTime, Effect, type Scope, Stream } from "effect"
-import type { SnapshotHeader } from "../domain/Snapshot.ts"
-import type { StateStore } from "../ports/StateStore.ts"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { readParts } from "./chain/Parts.ts"
 import { firstKept } from "./chain/Pruning.ts"

@@ -1,11 +1,15 @@
 /** Prepares a replayed state for a new epoch: it ends what has expired while no replica ran, or cannot be trusted. */
+import type { LeaseId, StorageFailed } from "@distkv/core"
+import {
+  type Command,
+  isNote,
+  isWorkerLease,
+  type Lease,
+  noteIds,
+  readNote,
+  takeoverLease
+} from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import type { StorageFailed } from "../DistKvError.ts"
-import type { Command } from "../domain/Command.ts"
-import { isWorkerLease, type LeaseId } from "../domain/Lease.ts"
-import { takeoverLease } from "../raft/leases/Permit.ts"
-import { isNote, noteIds, readNote } from "../raft/notes/Notes.ts"
-import type { Lease } from "../store/tables/Leases.ts"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import type { Link } from "./chain/Record.ts"
 import type { Replayed } from "./Replay.ts"

@@ -4,11 +4,9 @@
  *
  * Invariant (I156): its revisions begin above all that the chain's cluster can have had, and no moment is removed.
  */
+import type { MalformedSnapshot, StateStore } from "@distkv/core"
+import { drawChance, drawClusterId, renewedHeader, SnapshotRenewal } from "@distkv/core/internal/backup"
 import { Clock, Effect, type Scope, Stream } from "effect"
-import type { MalformedSnapshot } from "../domain/Snapshot.ts"
-import { drawChance, drawClusterId } from "../node/Identify.ts"
-import type { StateStore } from "../ports/StateStore.ts"
-import { renewedHeader, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"
 import { ChainUnusable, type Head, headOfEpoch, type Link, withBase } from "./chain/Record.ts"

@@ -4,7 +4,7 @@
  * Invariant: it never counts more than the time since that record was first seen. Time in which this node did not look,
  * as when all machines were paused, hardly counts, so that the cluster gets its chance to write.
  */
-import type { Bucket } from "../ports/ObjectStore.ts"
+import type { Bucket } from "@distkv/core/internal/backup"
 import type { Link } from "./chain/Record.ts"
 
 /** How often a waiting node reads the chain, in milliseconds. */

@@ -1,9 +1,7 @@
 /** Uploads a node's state as a snapshot, beside the records that go on meanwhile. */
+import { SnapshotUnwritten, type StorageFailed, type StoredSnapshot } from "@distkv/core"
+import type { BucketFailed, RaftNode } from "@distkv/core/internal/backup"
 import { Effect, Stream } from "effect"
-import type { StorageFailed } from "../DistKvError.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
-import type { BucketFailed } from "../ports/ObjectStore.ts"
-import { SnapshotUnwritten, type StoredSnapshot } from "../ports/StateStore.ts"
 import type { Appender } from "./Appender.ts"
 import type { Chain } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"

@@ -4,14 +4,16 @@
  * Invariants: a bucket that does not answer never counts as empty. No empty store is founded over a chain with data. An
  * open chain is taken over only after the silence that its cluster has promised to respect.
  */
+import type { ClusterId, LogIndex, Term } from "@distkv/core"
+import {
+  type BucketFounder,
+  chooseOrigin,
+  encodeCommand,
+  foundedClusterId,
+  stamp,
+  type Verdict
+} from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import type { ClusterId } from "../domain/Identity.ts"
-import { foundedClusterId } from "../domain/Membership.ts"
-import type { LogIndex, Term } from "../domain/Position.ts"
-import { stamp } from "../formats/RecordCodec.ts"
-import type { BucketFounder, Verdict } from "../node/BackupHook.ts"
-import { chooseOrigin } from "../node/Origin.ts"
-import { encodeCommand } from "../store/Commands.ts"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { headOfEpoch, type Link } from "./chain/Record.ts"
 import { aboveLostWrites, beginEpoch, type EpochParts, hasMoved, isEmpty, soleMembership } from "./Epoch.ts"

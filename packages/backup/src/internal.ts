@@ -1,4 +1,4 @@
-/** The continuous backup, for the server. It is loaded only if there is a bucket. */
+/** `@distkv/backup/internal`: the continuous backup, for the server, which loads it only if there is a bucket. */
 export { backupTo, openChain } from "./Backup.ts"
 export { declareDead, restoreMoment, verifyChain } from "./Restoring.ts"
 export { rewindChain } from "./Rewinding.ts"

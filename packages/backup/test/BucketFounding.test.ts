@@ -1,12 +1,10 @@
 /** Founding where a bucket decides: by fewer replicas than expected (I148), and with late news (I149). */
+import type { Membership } from "@distkv/core"
+import { foundedClusterId, replyText, requestText } from "@distkv/core/internal/simulator"
+import { BucketWorld, clustersOf, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { recordsPrefix } from "../../src/backup/chain/Chain.ts"
-import { foundedClusterId, type Membership } from "../../src/domain/Membership.ts"
-import { replyText, requestText } from "../../src/replicas/Meeting.ts"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { keysOf, write } from "../backup/worlds.ts"
-import { clustersOf } from "./worlds.ts"
+import { recordsPrefix } from "../src/chain/Chain.ts"
+import { keysOf, write } from "./worlds.ts"
 
 describe("with a bucket", () => {
   it.each([1, 2])("%i of three replicas found a cluster, start from its seal, and grow", (count) => {

@@ -1,9 +1,8 @@
 /** A chain that ends with the record by which a new cluster has claimed the bucket. */
+import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { recordsPrefix } from "../../src/backup/chain/Chain.ts"
-import { aboveLostWrites } from "../../src/backup/Epoch.ts"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
+import { recordsPrefix } from "../src/chain/Chain.ts"
+import { aboveLostWrites } from "../src/Epoch.ts"
 import { write } from "./worlds.ts"
 
 const hourMs = 3_600_000

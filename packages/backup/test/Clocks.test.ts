@@ -1,7 +1,6 @@
 /** Restores by time, after a clock was wrong (I155). */
+import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { logOf, restoredKeys, wallClock, write } from "./worlds.ts"
 
 const hourMs = 3_600_000

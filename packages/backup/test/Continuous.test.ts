@@ -1,9 +1,8 @@
 /** The continuous backup of a running cluster, and restores from it. */
+import { BucketFailed } from "@distkv/core/internal"
+import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { recordKey } from "../../src/backup/chain/Chain.ts"
-import { BucketFailed } from "../../src/ports/ObjectStore.ts"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
+import { recordKey } from "../src/chain/Chain.ts"
 import { backedUp, backupOf, keysOf, leaderOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
 
 const persistent = { ephemeral: false }

@@ -1,11 +1,9 @@
 /** Sealing, founding from the bucket, and taking over. `npm run sim -- --bucket` runs more seeds. */
+import { BucketWorld, simulateBucket, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
-import { numberOf } from "../../src/backup/chain/Chain.ts"
-import { Silence } from "../../src/backup/Silence.ts"
-import { simulateBucket } from "../../src/testing/bucket/BucketStorm.ts"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
+import { numberOf } from "../src/chain/Chain.ts"
+import { Silence } from "../src/Silence.ts"
 import { backedUp, backupOf, isServed, keysOf, leaderOf, restoredKeys, write } from "./worlds.ts"
 
 const takeoverAfter = 8 * T

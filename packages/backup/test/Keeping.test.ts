@@ -1,10 +1,9 @@
 /** What the bucket must keep (I152), and what must leave it (I154). */
+import { Op } from "@distkv/core"
+import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { recordKey } from "../../src/backup/chain/Chain.ts"
-import type { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { Op } from "../../src/Txn.ts"
+import { recordKey } from "../src/chain/Chain.ts"
 import { backedUp, keysOf, leaderOf, logOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
 
 const losses: ReadonlyArray<[string, (world: BucketWorld) => ReadonlyArray<string>]> = [

@@ -1,7 +1,6 @@
 /** Nodes that start on directories that may be older than their backup (I151). */
+import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import type { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { backedUp, backupOf, isServed, keysOf, leaderOf, logOf, restoredKeys, write, writeFor } from "./worlds.ts"
 
 const settings = { ephemeral: false, limits: { logEntries: 4 } }

@@ -1,12 +1,9 @@
 /** What a start from the bucket does to times to live (I141), to locks (I142), and to workers. */
+import { type DistKv, type LeaseId, Op } from "@distkv/core"
+import { acquireSharedLease } from "@distkv/core/internal/simulator"
+import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import type { DistKv } from "../../src/DistKv.ts"
-import type { LeaseId } from "../../src/domain/Lease.ts"
-import { acquireSharedLease } from "../../src/recipes/leases/SharedLease.ts"
-import type { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { Op } from "../../src/Txn.ts"
 import { backedUp, isServed, keysOf, leaderOf } from "./worlds.ts"
 
 const takeoverAfter = 8 * T

@@ -1,9 +1,8 @@
 /** Who may continue a chain (I150, I153, I156), and what a node says while it waits for that. */
+import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { Chain } from "../../src/backup/chain/Chain.ts"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
+import { Chain } from "../src/chain/Chain.ts"
 import { backedUp, backupOf, keysOf, logOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
 
 const rename = (world: BucketWorld, name: string): void => {

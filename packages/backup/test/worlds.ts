@@ -1,9 +1,8 @@
 /** Simulated replicas with a bucket, in the states from which tests begin. */
+import type { SettingsInput } from "@distkv/core"
+import type { BackupStatus } from "@distkv/core/internal/simulator"
+import { BucketWorld, T } from "@distkv/simulator/internal"
 import { Exit } from "effect"
-import type { SettingsInput } from "../../src/DistKvSettings.ts"
-import type { BackupStatus } from "../../src/DistKvStatus.ts"
-import { BucketWorld } from "../../src/testing/bucket/BucketWorld.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
 
 /** A whole cluster whose bucket has the key `a`. */
 export const backedUp = (settings: SettingsInput = {}, count = 3): BucketWorld => {

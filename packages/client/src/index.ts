@@ -3,9 +3,7 @@
  * of the interface, `RemoteDistKv` provides the service `DistKv`.
  */
 export {
-  type AddedJob,
   awaitReady,
-  type CancelJobOptions,
   Collection,
   type CollectionEntriesOptions,
   type CollectionEntry,
@@ -19,14 +17,24 @@ export {
   DecodeFailed,
   DistKv,
   type DurationInput,
-  type FailedAttempt,
-  type FailedJob,
-  type FailedJobs,
-  type FailedJobsOptions,
   Guard,
   type IncrementError,
   type IncrementOptions,
   type IncrementResult,
+  Op,
+  type ReadyOptions,
+  type UpdateError,
+  type UpdateOptions,
+  type UpdateResult,
+  type ValueFormat
+} from "@distkv/core/internal/contract"
+export {
+  type AddedJob,
+  type CancelJobOptions,
+  type FailedAttempt,
+  type FailedJob,
+  type FailedJobs,
+  type FailedJobsOptions,
   type Job,
   type JobCounts,
   type JobDetails,
@@ -37,16 +45,10 @@ export {
   type JobState,
   type JobWorker,
   type ListJobsOptions,
-  Op,
   Permanent,
   type QueueOptions,
-  type ReadyOptions,
-  type UpdateError,
-  type UpdateOptions,
-  type UpdateResult,
-  type ValueFormat,
   type WorkOptions
-} from "@distkv/core/internal/contract"
+} from "@distkv/jobs"
 export { Unreachable } from "./calls/Unreachable.ts"
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"
 export {

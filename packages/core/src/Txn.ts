@@ -19,7 +19,6 @@ export type {
   TxnDeleteRangeResponse,
   TxnDeleteResponse,
   TxnListResponse,
-  TxnResponse,
   TxnSetResponse
 } from "./domain/Txn.ts"
 

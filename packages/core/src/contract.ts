@@ -97,37 +97,6 @@ export { AccessRole, type Rights } from "./domain/Rights.ts"
 export * as SettingText from "./domain/SettingText.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export type { Comparison, TxnResponse } from "./domain/Txn.ts"
-export { makeScheduleControls } from "./jobs/cron/Controls.ts"
-export { checkSchedule } from "./jobs/cron/Options.ts"
-export { describeCause, shorten } from "./jobs/Failure.ts"
-export { JobFailed } from "./jobs/inspection/JobFailed.ts"
-export type {
-  CancelJobOptions,
-  FailedJob,
-  FailedJobs,
-  FailedJobsOptions,
-  JobCounts,
-  JobDetails,
-  JobPage,
-  JobState,
-  ListJobsOptions,
-  ManagementCalls
-} from "./jobs/inspection/ManagementCalls.ts"
-export { JobQueue } from "./jobs/JobQueue.ts"
-export type {
-  AddedJob,
-  FailedAttempt,
-  Job,
-  JobOptions,
-  JobWorker,
-  QueueOptions,
-  WorkOptions
-} from "./jobs/JobQueueCalls.ts"
-export { checkCloseOptions, checkWorkOptions } from "./jobs/Options.ts"
-export { Permanent } from "./jobs/Permanent.ts"
-export { makeProducer } from "./jobs/Producer.ts"
-export type { Handler, StopReason } from "./jobs/worker/Attempt.ts"
-export type { RunningWorker } from "./jobs/worker/Worker.ts"
 export { Counter } from "./recipes/counters/Counter.ts"
 export type { IncrementError, IncrementResult } from "./recipes/counters/Increment.ts"
 export { findSums, type IncrementOptions } from "./recipes/counters/Sums.ts"

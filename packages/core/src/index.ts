@@ -205,32 +205,6 @@ export { decodeMessage, encodedSize, encodeMessage, MalformedMessage, SharedEnco
 export { entryAt, flawOfRecord, readRecord } from "./formats/RecordCodec.ts"
 export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.ts"
 export { SnapshotWriter } from "./formats/SnapshotWriter.ts"
-export type { CronSchedule } from "./jobs/cron/Controls.ts"
-export { CronJob, type CronRun } from "./jobs/cron/CronJob.ts"
-export type { CronOptions } from "./jobs/cron/Options.ts"
-export { JobFailed } from "./jobs/inspection/JobFailed.ts"
-export type {
-  CancelJobOptions,
-  FailedJob,
-  FailedJobs,
-  FailedJobsOptions,
-  JobCounts,
-  JobDetails,
-  JobPage,
-  JobState,
-  ListJobsOptions
-} from "./jobs/inspection/ManagementCalls.ts"
-export { JobQueue } from "./jobs/JobQueue.ts"
-export type {
-  AddedJob,
-  FailedAttempt,
-  Job,
-  JobOptions,
-  JobWorker,
-  QueueOptions,
-  WorkOptions
-} from "./jobs/JobQueueCalls.ts"
-export { Permanent } from "./jobs/Permanent.ts"
 export { version } from "./node/RaftNode.ts"
 export { Discovery } from "./ports/Discovery.ts"
 export {

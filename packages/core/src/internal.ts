@@ -1,8 +1,4 @@
 /** `@distkv/core/internal`: for distkv's own packages, and closed to users. */
-import type * as Backup from "./backup/index.ts"
-
-export const loadBackup = (): Promise<typeof Backup> => import("./backup/index.ts")
-
 export { writeJson } from "./collections/Json.ts"
 export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
@@ -96,31 +92,6 @@ export {
   unacknowledgedOf,
   unstamped
 } from "./formats/RecordCodec.ts"
-export { addUnlessKnown, makeElementOps } from "./jobs/Adding.ts"
-export { makeScheduleControls } from "./jobs/cron/Controls.ts"
-export { parseInstants } from "./jobs/cron/Instants.ts"
-export { measureLateness } from "./jobs/cron/Lateness.ts"
-export { locateSchedule, readSchedule, toCronPrefix } from "./jobs/cron/Layout.ts"
-export { startSchedule } from "./jobs/cron/Start.ts"
-export { findUpcoming } from "./jobs/cron/Timing.ts"
-export { describeCause, shorten } from "./jobs/Failure.ts"
-export { type ActivityReport, readActivity } from "./jobs/inspection/Activity.ts"
-export { cancelJob, endDelay } from "./jobs/inspection/Changing.ts"
-export { isStored, type QueueSummary, summarizeQueue } from "./jobs/inspection/Counting.ts"
-export { describeFailed, type StoredJob, toFailedPrefix } from "./jobs/inspection/Describing.ts"
-export { listJobs } from "./jobs/inspection/Listing.ts"
-export { readDetails, readEntries } from "./jobs/inspection/Lookup.ts"
-export { forget, resolveFailed } from "./jobs/inspection/Settled.ts"
-export * from "./jobs/Layout.ts"
-export { setPaused } from "./jobs/Pausing.ts"
-export * from "./jobs/Segments.ts"
-export { makeSharedTxn, type SharedTxn } from "./jobs/SharedTxns.ts"
-export { explainUnsupported, makeUpgradeRequest } from "./jobs/StoreClaim.ts"
-export { warnOfFailedJob } from "./jobs/worker/Claim.ts"
-export type { Ending } from "./jobs/worker/Ending.ts"
-export { type Consumer, type Engine, makeEngine, type Taken } from "./jobs/worker/Engine.ts"
-export { returnJobs } from "./jobs/worker/returnJobs.ts"
-export { startWorker } from "./jobs/worker/Worker.ts"
 export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.ts"
 export { MakeBackup, type NoteFile } from "./node/BackupHook.ts"
 export * as Offline from "./node/Offline.ts"

@@ -1,2 +1,3 @@
 /** `distkv`: the service, the Layer that builds a node, and its twins in memory. */
 export * from "@distkv/core"
+export * from "@distkv/jobs"

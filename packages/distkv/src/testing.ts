@@ -1,2 +1,2 @@
 /** `distkv/testing`: clusters in a simulated world, for tests of distkv and of services on it. */
-export * from "@distkv/core/testing"
+export * from "@distkv/simulator"

@@ -16,8 +16,8 @@ console.log(JSON.stringify(urls))`
 
 /** Matches a module of core, in the sources, in `distkv` and in `@distkv/core`. The group is its path there. */
 const inCore = /\/(?:core\/src|dist\/core|core\/dist)\/(.*)$/
-const partOfNode = /^(node|ports|raft|service|store|testing)\//
-const nodePackage = /\/(lmdb|ssh2|storage-lmdb|transport-ssh)\/|\/server\/(src\/|dist\/)?http\//
+const partOfNode = /^(node|ports|raft|service|store)\//
+const nodePackage = /\/(lmdb|ssh2|storage-lmdb|transport-ssh|backup|simulator)\/|\/server\/(src\/|dist\/)?http\//
 
 /** The parts of a node that `specifier` loads. The client avoids them by importing only core's contract entry. */
 export const listLoadedNodeParts = (directory: string, specifier: string, use = ""): ReadonlyArray<string> => {

@@ -156,6 +156,19 @@ const partEntries = fs.readdirSync(path.join(root, "packages")).flatMap((part) =
   return manifest.private === true ? [] : Object.keys(manifest.exports).map((entry) => manifest.name + entry.slice(1))
 }).filter((entry) => !entry.endsWith("*"))
 
+/** A program that imports each public name from each entry point that has it. Importing `register` starts a node. */
+const writeImportsOfAllNames = (): string => {
+  const lists = fs.readFileSync(path.join(root, "scripts/reference/names.txt"), "utf8").split("\n\n")
+  const imports = lists.flatMap((list) => {
+    const names = [...list.matchAll(/^ {2}(\w+): (type)?/gm)].map(([, name, type]) => ({ name, type }))
+    return list.split("\n", 1)[0]!.split(", ").filter(() => names.length > 0).map((entry) => ({ entry, names }))
+  })
+  assert.includeMembers(imports.map(({ entry }) => entry), ["distkv", "@distkv/core", "@distkv/core/testing"])
+  return imports.map(({ entry, names }, i) =>
+    `export { ${names.map(({ name, type = "" }) => `${type} ${name} as ${name}_${i}`).join(", ")} } from "${entry}"\n`
+  ).join("")
+}
+
 const assertMarksInternalNames = (directory: string): void => {
   const file = path.join(directory, "marked.ts")
   fs.writeFileSync(
@@ -171,8 +184,7 @@ export const values = [DistKv, Requests, swapped, DistKvClient, entryText, simul
 }
 
 beforeAll(() => {
-  const flags = ["--to", packed, ...isFull ? [] : ["--no-parts"]]
-  execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), ...flags], { stdio: "pipe" })
+  execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), "--to", packed], { stdio: "pipe" })
 })
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }))
 
@@ -199,7 +211,7 @@ describe("an installed distkv", () => {
     assert.isBelow(tag.bytes, 1_000)
     const all = await bundled(directory, `import * as distkv from "distkv"\nconsole.log(distkv)`)
     assert.match(all.modules, /core.dist|dist.core/)
-    assert.notMatch(all.modules, /[\\/]testing[\\/]/, "the simulator is loaded only where it is asked for")
+    assert.notMatch(all.modules, /[\\/]simulator[\\/]/, "the simulator is loaded only where it is asked for")
     assert.deepStrictEqual(listLoadedNodeParts(directory, "distkv/client"), [])
     assertMarksInternalNames(directory)
     assert.notInclude(tryImports(directory, ["distkv/internal", "distkv/dist/core/internal.js"]), "loaded")
@@ -217,9 +229,6 @@ describe("an installed distkv", () => {
     assert.strictEqual(await visits(directory, "effect"), "visit 1, visit 2")
     assertWorksWithRequire((args) => run(directory, process.execPath, args))
   })
-
-  // Only the full run packs these packages.
-  if (!isFull) return
 
   it("works beside the packages that it is made of, which know its service and errors as theirs", () => {
     const directory = install("beside", [...tarballs(/./), "effect", "@effect/platform-node", "@types/node@24"])
@@ -248,9 +257,7 @@ console.log(isStorageFailed(new core.StorageFailed({ message: "the disk is gone"
     const closed = partEntries.filter((entry) => entry.includes("/internal"))
     assert.include(closed, "@distkv/core/internal")
     assert.deepStrictEqual(tryImports(directory, closed), closed.map(() => "ERR_PACKAGE_PATH_NOT_EXPORTED"))
-    const open = partEntries.filter((entry) => !closed.includes(entry))
-    const imports = open.map((entry, i) => `export * as entry${i} from "${entry}"\n`)
-    fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
+    fs.writeFileSync(path.join(directory, "entries.ts"), writeImportsOfAllNames())
     run(directory, process.execPath, ["entries.ts"])
     typeChecks(directory, "nodenext", "nodenext")
   })

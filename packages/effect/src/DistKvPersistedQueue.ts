@@ -3,7 +3,8 @@
  * its process's lease, so the elements of a lost process become available again without a sweeper.
  */
 import { DistKv, type DurationInput } from "@distkv/core"
-import { defaultQueuePrefix, makeEngine, makeProcessLease, makeSharedTxn, queueAt } from "@distkv/core/internal"
+import { makeProcessLease } from "@distkv/core/internal"
+import { defaultQueuePrefix, makeEngine, makeSharedTxn, queueAt } from "@distkv/jobs/internal"
 import { Effect, Layer, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { type PrefixOption, segment } from "./internal/Keys.ts"

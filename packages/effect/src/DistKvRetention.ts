@@ -7,7 +7,8 @@
  * ```
  */
 import { DistKv, type DurationInput, InvalidRequest } from "@distkv/core"
-import { defaultQueuePrefix, makeProcessLease, millisOf } from "@distkv/core/internal"
+import { makeProcessLease, millisOf } from "@distkv/core/internal"
+import { defaultQueuePrefix } from "@distkv/jobs/internal"
 import { Clock, Duration, Effect, Layer } from "effect"
 import { layoutFor } from "./cluster/Options.ts"
 import { makeRecords } from "./cluster/Records.ts"

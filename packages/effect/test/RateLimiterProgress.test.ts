@@ -1,6 +1,6 @@
 /** I54 for rate limits: every process is served, however far it is from the leader. */
-import { SimCluster } from "@distkv/core/testing"
 import { listSeeds } from "@distkv/harness"
+import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { RateLimiter } from "effect/persistence"

@@ -6,7 +6,7 @@
  * `revision` is that of the first claim that it counts, so no two processes share an entry. `queue` is empty for the
  * sum of the queues that a process does not name.
  */
-import { sortable, textOf } from "../formats/JobRecord.ts"
+import { sortable, textOf } from "@distkv/core/internal/jobs"
 
 export interface Activity {
   /** The attempts whose handlers have returned. */

@@ -1,9 +1,7 @@
 /** Adds elements to a queue. */
+import { Guard, Op, type Ops, type ServiceError, type SetOp } from "@distkv/core/internal/contract"
+import { countUtf8Bytes, defaultPriority, placeOf, readyKey, readyValue, textOf } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { defaultPriority, placeOf, readyKey, readyValue, textOf } from "../formats/JobRecord.ts"
-import { countUtf8Bytes } from "../requests/Values.ts"
-import { Guard, Op, type Ops, type SetOp } from "../Txn.ts"
 import { isStamp, type StoredQueue } from "./Layout.ts"
 import { segment } from "./Segments.ts"
 

@@ -1,6 +1,6 @@
 /** The cause of a failed attempt, as text that is stored with its element. */
+import { textOf } from "@distkv/core/internal/jobs"
 import { Cause, Option, Schema } from "effect"
-import { textOf } from "../formats/JobRecord.ts"
 import { type ErrorFacts, listErrors } from "./ErrorFacts.ts"
 
 export interface Failure {

@@ -1,10 +1,7 @@
 /** Typed job queues, built on the calls of `DistKv`, so that nodes and remote clients share them. */
+import { capture, DistKv, InvalidRequest } from "@distkv/core/internal/contract"
+import { refuse, schemaCodec, schemaRule } from "@distkv/core/internal/jobs"
 import { Effect, Schema } from "effect"
-import { schemaCodec } from "../collections/Codec.ts"
-import { DistKv } from "../DistKv.ts"
-import { InvalidRequest } from "../DistKvError.ts"
-import { capture } from "../domain/calls/Capture.ts"
-import { refuse, schemaRule } from "../recipes/Arguments.ts"
 import type { JobQueueCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { checkWorkOptions } from "./Options.ts"
 import { makeProducer } from "./Producer.ts"

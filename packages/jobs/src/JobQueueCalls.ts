@@ -1,8 +1,6 @@
 /** The calls of a job queue, with their options and results. */
+import type { DurationInput, InvalidRequest, Op, ServiceError, SetOp } from "@distkv/core/internal/contract"
 import type { Effect, Scope } from "effect"
-import type { InvalidRequest, ServiceError } from "../DistKvError.ts"
-import type { DurationInput } from "../domain/Milliseconds.ts"
-import type { Op, SetOp } from "../Txn.ts"
 import type { ManagementCalls } from "./inspection/ManagementCalls.ts"
 
 /** The rules of a queue. They are not stored: producers apply `remember`, and workers the others. */

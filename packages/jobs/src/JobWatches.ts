@@ -2,12 +2,9 @@
  * Tells the parts of a process of the changes in a queue. A store handle has one watch for each queue, and one for the
  * queues of all its schedules.
  */
+import type { DistKv, ServiceError, WatchEvent, WatchMessage, WatchRange } from "@distkv/core/internal/contract"
+import { keepWatching, PerStore } from "@distkv/core/internal/jobs"
 import { Effect, type Fiber, FiberSet, type Scope } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import type { ServiceError } from "../DistKvError.ts"
-import type { WatchEvent, WatchMessage, WatchRange } from "../DistKvWatch.ts"
-import { keepWatching } from "../recipes/Outages.ts"
-import { PerStore } from "../recipes/PerStore.ts"
 import type { StoredQueue } from "./Layout.ts"
 
 /** A listener reads the queue after it has subscribed, and again after each `onStart`. */

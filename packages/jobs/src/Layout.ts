@@ -1,7 +1,7 @@
 /** A queue in a store, and the values that only its users read. `formats/JobRecord.ts` lists the keys. */
+import type { DistKv } from "@distkv/core/internal/contract"
+import { makeQueueKeys, type QueueKeys, sortable, textOf } from "@distkv/core/internal/jobs"
 import { Clock, Effect, Option, Schema } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import { makeQueueKeys, type QueueKeys, sortable, textOf } from "../formats/JobRecord.ts"
 
 export const defaultQueuePrefix = "queue/"
 

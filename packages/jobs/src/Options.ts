@@ -1,11 +1,13 @@
 /** Checks the options of queues, jobs and workers, and fills in their defaults. Times become milliseconds. */
-import { InvalidRequest } from "../DistKvError.ts"
-import { findUnknownName } from "../domain/calls/Capture.ts"
-import { maxRunningLimit } from "../domain/calls/JobClaim.ts"
-import { maxTtlMs } from "../domain/Lease.ts"
-import { defaultTimeoutMs, type DurationInput } from "../domain/Milliseconds.ts"
-import { defaultPriority, priorities } from "../formats/JobRecord.ts"
-import { type Checked, invalid, isObject, readMillis } from "../requests/Checks.ts"
+import {
+  type Checked,
+  defaultTimeoutMs,
+  type DurationInput,
+  findUnknownName,
+  InvalidRequest,
+  readMillis
+} from "@distkv/core/internal/contract"
+import { defaultPriority, invalid, isObject, maxRunningLimit, maxTtlMs, priorities } from "@distkv/core/internal/jobs"
 import type { JobOptions, QueueOptions, WorkOptions } from "./JobQueueCalls.ts"
 
 export type QueueTerms = Readonly<Record<keyof QueueOptions, number>>

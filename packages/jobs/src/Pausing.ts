@@ -1,7 +1,6 @@
 /** Pauses and resumes a queue for all replicas. */
+import { Op, type ServiceError } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import { Op } from "../Txn.ts"
 import type { StoredQueue } from "./Layout.ts"
 import { requireStoreClaims } from "./StoreClaim.ts"
 

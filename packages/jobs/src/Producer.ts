@@ -1,12 +1,15 @@
 /** All calls of a job queue but `work`, so that a process which only adds jobs loads no worker. */
+import {
+  capture,
+  type Checked,
+  type Codec,
+  Guard,
+  InvalidRequest,
+  Op,
+  type ServiceError
+} from "@distkv/core/internal/contract"
+import { defaultPriority, invalid, isObject, refuse, runCodec, textOf } from "@distkv/core/internal/jobs"
 import { Array as Arr, Effect, Random } from "effect"
-import { type Codec, runCodec } from "../collections/Codec.ts"
-import { InvalidRequest, type ServiceError } from "../DistKvError.ts"
-import { capture } from "../domain/calls/Capture.ts"
-import { defaultPriority, textOf } from "../formats/JobRecord.ts"
-import { refuse } from "../recipes/Arguments.ts"
-import { type Checked, invalid, isObject } from "../requests/Checks.ts"
-import { Guard, Op } from "../Txn.ts"
 import { addUnlessKnown, makeAddOps } from "./Adding.ts"
 import { makeManagementCalls } from "./inspection/Management.ts"
 import type { JobOptions, ProducerCalls, QueueOptions } from "./JobQueueCalls.ts"

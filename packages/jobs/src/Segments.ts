@@ -1,6 +1,5 @@
 /** How names and numbers become segments of keys. Segments are separated by `/`. */
-import { hashUtf16 } from "../recipes/ThisProcess.ts"
-import { countUtf8Bytes } from "../requests/Values.ts"
+import { countUtf8Bytes, hashUtf16 } from "@distkv/core/internal/jobs"
 
 /** A longer segment is hashed, so that three of them and a prefix fit into a key. */
 const maxSegmentBytes = 256

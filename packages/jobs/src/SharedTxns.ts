@@ -2,12 +2,17 @@
  * Joins the guarded writes that a process makes at the same time into one txn. If that is refused, it has changed
  * nothing, and each write is sent by itself.
  */
+import {
+  type DistKv,
+  type Guards,
+  type IncrementOp,
+  maxTxnOperations,
+  Op,
+  type Ops,
+  type ServiceError
+} from "@distkv/core/internal/contract"
+import { isTransient } from "@distkv/core/internal/jobs"
 import { Deferred, Effect } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import type { ServiceError } from "../DistKvError.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
-import { isTransient } from "../recipes/Store.ts"
-import { type Guards, type IncrementOp, Op, type Ops } from "../Txn.ts"
 
 /** It must not depend on the order in which it and concurrent writes are executed. */
 export interface Write {

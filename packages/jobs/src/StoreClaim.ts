@@ -1,9 +1,7 @@
 /** Sends the claim that the store executes, and finds out whether the cluster supports it. */
+import type { JobClaim, ServiceError, Txn } from "@distkv/core/internal/contract"
+import { type ClaimResponse, invalid } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import type { ServiceError } from "../DistKvError.ts"
-import type { ClaimResponse, JobClaim } from "../domain/calls/JobClaim.ts"
-import { invalid } from "../requests/Checks.ts"
-import type { Txn } from "../Txn.ts"
 import type { StoredQueue } from "./Layout.ts"
 
 export interface Claimed extends ClaimResponse {

@@ -1,5 +1,5 @@
 /** The laws of the service hold through its twin. */
-import { distKvLaws } from "@distkv/core/testing"
+import { distKvLaws } from "@distkv/simulator"
 import { Effect } from "effect"
 import { it } from "vitest"
 import { open } from "../src/index.ts"

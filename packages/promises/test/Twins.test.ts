@@ -1,6 +1,7 @@
 /** The compiler checks that no call, option, field or error of the service is missing here. */
 import type { ClientOptions } from "@distkv/client"
 import type * as Core from "@distkv/core"
+import type * as Jobs from "@distkv/jobs"
 import type { HttpLimits, ServerOptions } from "@distkv/server"
 import type { SshTunnels } from "@distkv/transport-ssh"
 import type { Effect, Stream } from "effect"
@@ -74,8 +75,8 @@ it("every call has its twin", () => {
       Missing<Core.LiveValue<number>, Plain.LiveValue<number>>,
       Missing<Core.LiveMap<number>, Plain.LiveMap<number>>,
       Missing<Values, PlainValues>,
-      Missing<Core.JobQueue<number>, Plain.Queue<number>>,
-      Missing<Core.Job<number>, Plain.Job<number>>,
+      Missing<Jobs.JobQueue<number>, Plain.Queue<number>>,
+      Missing<Jobs.Job<number>, Plain.Job<number>>,
       Missing<Values["op"], PlainValues["op"]>,
       Missing<typeof Core.Guard, typeof Plain.Guard>,
       Missing<typeof Core.Op, typeof Plain.Op>
@@ -102,10 +103,10 @@ it("every option has its twin", () => {
       MissingOptions<Service["members"], Plain.Members, "add" | "remove" | "promote" | "demote" | "updateAddress">,
       MissingOptions<Values, PlainValues, "get" | "set" | "update" | "delete" | "list" | "entries" | "watch" | "live">,
       MissingOptions<typeof Core.Op, typeof Plain.Op, keyof typeof Core.Op>,
-      Missing<Core.QueueOptions, Plain.QueueOptions>,
-      MissingOptions<Core.JobQueue<number>, Plain.Queue<number>, "add" | "ops" | "work" | "failed">,
-      Missing<Core.ListJobsOptions, Plain.ListJobsOptions>,
-      Missing<Core.CancelJobOptions, Plain.CancelJobOptions>,
+      Missing<Jobs.QueueOptions, Plain.QueueOptions>,
+      MissingOptions<Jobs.JobQueue<number>, Plain.Queue<number>, "add" | "ops" | "work" | "failed">,
+      Missing<Jobs.ListJobsOptions, Plain.ListJobsOptions>,
+      Missing<Jobs.CancelJobOptions, Plain.CancelJobOptions>,
       Missing<Core.Txn, Plain.Txn>,
       Missing<Core.WatchRange, Plain.WatchRange>,
       Missing<ClientOptions, Plain.ConnectOptions>,
@@ -124,7 +125,7 @@ it("every field of a result has its twin", () => {
       MissingFields<Service, Plain.DistKv, DataCalls | "status" | "metrics" | "join" | "transferLeadership">,
       MissingFields<Core.Leases, Plain.Leases, keyof Core.Leases>,
       MissingFields<Values, PlainValues, "list" | "entries" | "watch">,
-      Lacks<Core.JobPage, Plain.JobPage>,
+      Lacks<Jobs.JobPage, Plain.JobPage>,
       Lacks<Core.ElectedLeader, Plain.ElectedLeader>,
       Missing<Core.LiveValueState<number>, Plain.LiveValueState<number>>
     ][number]

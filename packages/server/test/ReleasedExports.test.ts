@@ -18,9 +18,17 @@ const values = Object.entries({ second, third, fourth }).flatMap(([release, reco
   Object.entries(recorded).map(([entry, names]) => ({ release, entry, names: names.split(" ") }))
 )
 
+/** The packed `@distkv/core` includes jobs and the simulator. `Installed.slow.test.ts` checks the packed files. */
+const packedAs: Readonly<Record<string, string>> = {
+  "@distkv/core": "@distkv/distkv",
+  "@distkv/core/testing": "@distkv/distkv/testing"
+}
+
 /** A package can import itself by its name, so this also finds those that the server does not depend on. */
-const load = (entry: string): Promise<object> =>
-  import(createRequire(join(packages, entry.split("/")[1]!, "package.json")).resolve(entry))
+const load = (released: string): Promise<object> => {
+  const entry = packedAs[released] ?? released
+  return import(createRequire(join(packages, entry.split("/")[1]!, "package.json")).resolve(entry))
+}
 
 for (const { entry, names, release } of values) {
   it(`${entry} exports what the ${release} release did`, async () => {

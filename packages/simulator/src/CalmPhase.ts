@@ -3,8 +3,7 @@
  * receive or send, is partly connected, is suspended, or is slow. The leader must stay the same for a hundred election
  * timeouts, and the faulty member must not slow down the others (I31, I32, I34).
  */
-import type { NodeId } from "../domain/Identity.ts"
-import type { Term } from "../domain/Position.ts"
+import type { NodeId, Term } from "@distkv/core"
 import { type MemberFault, memberFaults } from "./faults/MemberFault.ts"
 import { majority } from "./invariants/GlobalView.ts"
 import type { Prng } from "./world/Prng.ts"

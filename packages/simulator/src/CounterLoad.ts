@@ -4,9 +4,8 @@
  * I110: a counter returns no value twice within a window, each value is a part of the write at its revision, and no
  * call is counted twice, or although it was refused.
  */
+import { Counter, type IncrementResult } from "@distkv/core"
 import { Effect } from "effect"
-import { Counter } from "../recipes/counters/Counter.ts"
-import type { IncrementResult } from "../recipes/counters/Increment.ts"
 import { type Moment, StoreMoments } from "./clients/StoreMoments.ts"
 import type { Prng } from "./world/Prng.ts"
 import type { SimCluster } from "./world/SimCluster.ts"

@@ -2,8 +2,8 @@
  * Counts events of simulated runs: transitions between roles, and which messages nodes received in which role. A run
  * proves nothing about events that did not occur, so the totals are asserted.
  */
-import type { PeerMessage } from "../domain/PeerMessage.ts"
-import type { Role } from "../domain/Role.ts"
+import type { PeerMessage } from "@distkv/core"
+import type { Role } from "@distkv/core/internal/simulator"
 import { leaseHappenings } from "./clients/LeaseClient.ts"
 import { lockHappenings } from "./clients/LockClient.ts"
 import { modifyHappenings } from "./clients/ModifyCalls.ts"

@@ -1,7 +1,7 @@
 /** The leases of a random run: one client on each node that takes and leaves them, and their end after the run. */
+import { DistKv } from "@distkv/core"
+import { maxCallMs } from "@distkv/core/internal/simulator"
 import { Context } from "effect"
-import { DistKv } from "../DistKv.ts"
-import { maxCallMs } from "../domain/PeerMessage.ts"
 import { longestTtls, runLeaseClient } from "./clients/LeaseClient.ts"
 import { StoreMoments } from "./clients/StoreMoments.ts"
 import { RecipeLoad } from "./RecipeLoad.ts"

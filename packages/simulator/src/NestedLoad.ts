@@ -4,14 +4,17 @@
  * I131: a nested txn takes the sides, and returns the responses, that the sequential model gives at its revision. One
  * that is answered was executed exactly once, and one that is refused changes nothing.
  */
+import { DistKv, type Op } from "@distkv/core"
+import {
+  Comparison,
+  findNodeCalls,
+  type ForkGuard,
+  type NestedResult,
+  type NestedTxn,
+  sideAfter,
+  trunk
+} from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import { DistKv } from "../DistKv.ts"
-import { sideAfter, trunk } from "../domain/calls/NestedTxn.ts"
-import { Comparison } from "../domain/Txn.ts"
-import type { ForkGuard, NestedTxn } from "../requests/NestedChecks.ts"
-import { findNodeCalls } from "../service/backend/NodeCalls.ts"
-import type { NestedResult } from "../service/NestedTxns.ts"
-import type { Op } from "../Txn.ts"
 import { choosePath, executeTxn } from "./clients/SequentialTxn.ts"
 import { StoreMoments } from "./clients/StoreMoments.ts"
 import { responseText } from "./clients/TxnCalls.ts"

@@ -1,6 +1,6 @@
 /** The recipes of a random run: users of locks and a live map on each node, and the end of all queues after the run. */
+import { DistKv, type LiveMapState } from "@distkv/core"
 import { Context, Effect, Schema, Stream } from "effect"
-import { DistKv, type LiveMapState } from "../DistKv.ts"
 import { longestTtls } from "./clients/LeaseClient.ts"
 import { runLockClients } from "./clients/LockClient.ts"
 import { StoreMoments } from "./clients/StoreMoments.ts"

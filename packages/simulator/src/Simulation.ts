@@ -2,8 +2,8 @@
  * One random run from a seed. First, faults occur under load. Then they end, and the cluster must recover, serve and
  * converge, still under load. Finally the clients' history is checked.
  */
+import { DistKv } from "@distkv/core"
 import { Context, Effect } from "effect"
-import { DistKv } from "../DistKv.ts"
 import { CalmPhase } from "./CalmPhase.ts"
 import { callCounts } from "./clients/CallCounts.ts"
 import { History, resultText } from "./clients/History.ts"

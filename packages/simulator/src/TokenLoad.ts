@@ -5,10 +5,9 @@
  * I60: once a change of a token has returned, it holds on every member that has confirmed it, and on every node that
  * starts later.
  */
+import { DistKv } from "@distkv/core"
+import { type Access, accessOf, type Token } from "@distkv/core/internal/simulator"
 import { Context, Effect } from "effect"
-import { DistKv } from "../DistKv.ts"
-import type { Token } from "../domain/Token.ts"
-import { type Access, accessOf } from "../service/access/Access.ts"
 import type { Prng } from "./world/Prng.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
 import type { SimHost } from "./world/SimHost.ts"

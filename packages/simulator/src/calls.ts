@@ -1,15 +1,20 @@
 /** Calls of the store as effects that a `SimCluster` runs on a node, and log entries to prepare disks with. */
+import {
+  DistKv,
+  type Key,
+  type LogEntry,
+  type LogIndex,
+  type PeerMessage,
+  type PeerMessageOf,
+  type ReadOptions,
+  type SetOptions,
+  type Term
+} from "@distkv/core"
+import { encodeCommand, stamp } from "@distkv/core/internal/simulator"
 import { Cause, Effect, Exit } from "effect"
-import { DistKv, type ReadOptions, type SetOptions } from "../../src/DistKv.ts"
-import type { Key } from "../../src/domain/Entry.ts"
-import type { LogEntry } from "../../src/domain/LogEntry.ts"
-import type { PeerMessage, PeerMessageOf } from "../../src/domain/PeerMessage.ts"
-import type { LogIndex, Term } from "../../src/domain/Position.ts"
-import { stamp } from "../../src/formats/RecordCodec.ts"
-import { encodeCommand } from "../../src/store/Commands.ts"
-import { addressOf } from "../../src/testing/world/Founding.ts"
-import type { Packet } from "../../src/testing/world/NetworkFaults.ts"
-import type { SimCluster } from "../../src/testing/world/SimCluster.ts"
+import { addressOf } from "./world/Founding.ts"
+import type { Packet } from "./world/NetworkFaults.ts"
+import type { SimCluster } from "./world/SimCluster.ts"
 
 export const set = (key: string, value: string, options?: SetOptions) =>
   Effect.flatMap(DistKv, (kv) => kv.set(key, value, options))

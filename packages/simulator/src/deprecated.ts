@@ -1,6 +1,6 @@
 /**
  * Internal names that a release exported. They stay for the programs that use them, and no name is added.
- * Our own code imports them from `@distkv/core/internal/testing`.
+ * Our own code imports them from `@distkv/simulator/internal`.
  */
 export {
   /** @deprecated Internal to distkv. */ addCounts,

@@ -1,5 +1,5 @@
 /**
- * `@distkv/core/testing`: a cluster of production nodes in a simulated world, for tests of distkv and of services on
+ * `distkv/testing`: a cluster of production nodes in a simulated world, for tests of distkv and of services on
  * it.
  *
  * `simulate` tests your own service against random partitions and crashes, one seed after another. `SimCluster` is the

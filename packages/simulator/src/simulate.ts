@@ -20,9 +20,8 @@
  * node's `DistKv`. Clients call it repeatedly while faults occur. Then all faults end, the cluster recovers, and
  * `verify` runs on every node. A failure names its seed, and `only` repeats that seed.
  */
+import type { DistKv, SettingsInput } from "@distkv/core"
 import { Cause, type Context, Effect, Exit, type Layer } from "effect"
-import type { DistKv } from "../DistKv.ts"
-import type { SettingsInput } from "../DistKvSettings.ts"
 import { Adversary } from "./faults/Adversary.ts"
 import { drawPlan, type FaultClass, faultClasses, type SimPlan } from "./SimPlan.ts"
 import { calmNetwork } from "./world/NetworkFaults.ts"

@@ -1,12 +1,12 @@
 /** The documented lists of invariants and faults match the code. */
 import { assert, describe, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
-import { GlobalView } from "../../src/testing/invariants/GlobalView.ts"
-import { allInvariants } from "../../src/testing/invariants/index.ts"
-import { faultClasses } from "../../src/testing/SimPlan.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
+import { GlobalView } from "../src/invariants/GlobalView.ts"
+import { allInvariants } from "../src/invariants/index.ts"
+import { faultClasses } from "../src/SimPlan.ts"
+import { SimWorld } from "../src/world/SimWorld.ts"
 
-const list = readFileSync(new URL("../../../../docs/internals/invariants.md", import.meta.url), "utf8")
+const list = readFileSync(new URL("../../../docs/internals/invariants.md", import.meta.url), "utf8")
 
 describe("docs/internals/invariants.md", () => {
   it("lists every invariant that is checked at each step", () => {

@@ -1,8 +1,8 @@
 /** Compares the checker's verdicts with known ones, and with those of a search that tries every order. */
 import { assert, describe, it } from "@effect/vitest"
-import { type EntryInput, entryModel, type EntryOutput } from "../../src/testing/clients/EntryModel.ts"
-import { checkLinearizable, type Model, type Operation } from "../../src/testing/clients/Linearizability.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
+import { type EntryInput, entryModel, type EntryOutput } from "../src/clients/EntryModel.ts"
+import { checkLinearizable, type Model, type Operation } from "../src/clients/Linearizability.ts"
+import { makePrng } from "../src/world/Prng.ts"
 
 type Op = Operation<EntryInput, EntryOutput>
 

@@ -1,14 +1,11 @@
 /** Shows to the model answers and refusals that are right and wrong. */
+import { Compacted, InvalidRequest, type Key, ownFeatures, type Revision } from "@distkv/core"
+import type { Command } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { Compacted, InvalidRequest } from "../../src/DistKvError.ts"
-import type { Command } from "../../src/domain/Command.ts"
-import type { Key } from "../../src/domain/Entry.ts"
-import { ownFeatures } from "../../src/domain/Features.ts"
-import type { Revision } from "../../src/domain/Position.ts"
-import { comparePast, compareRefusal } from "../../src/testing/clients/PastAnswers.ts"
-import type { PastInput } from "../../src/testing/clients/PastCalls.ts"
-import { StoreMoments } from "../../src/testing/clients/StoreMoments.ts"
-import { membershipOf } from "../../src/testing/world/Founding.ts"
+import { comparePast, compareRefusal } from "../src/clients/PastAnswers.ts"
+import type { PastInput } from "../src/clients/PastCalls.ts"
+import { StoreMoments } from "../src/clients/StoreMoments.ts"
+import { membershipOf } from "../src/world/Founding.ts"
 
 const put = (key: string, value: string): Command => ({
   _tag: "Put",

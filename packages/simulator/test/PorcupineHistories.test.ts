@@ -5,11 +5,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { existsSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import { type AppendInput, appendModel, type AppendOutput } from "../../src/testing/clients/AppendModel.ts"
-import { checkLinearizable, type Operation } from "../../src/testing/clients/Linearizability.ts"
+import { type AppendInput, appendModel, type AppendOutput } from "../src/clients/AppendModel.ts"
+import { checkLinearizable, type Operation } from "../src/clients/Linearizability.ts"
 
 const folder = process.env["DISTKV_PORCUPINE_KV"] ??
-  fileURLToPath(new URL("../../../../../shared/quality/porcupine-kv", import.meta.url))
+  fileURLToPath(new URL("../../../../shared/quality/porcupine-kv", import.meta.url))
 
 const line = /^\{:process (\d+), :type :(invoke|ok), :f :(get|put|append), :key "([^"]*)", :value (nil|"(.*)")\}$/
 

@@ -1,6 +1,6 @@
 /** The partition in which all nodes reach a majority. */
 import { assert, describe, it } from "@effect/vitest"
-import { cutsOfRing } from "../../src/testing/faults/Ring.ts"
+import { cutsOfRing } from "../src/faults/Ring.ts"
 
 describe("a ring", () => {
   for (const nodes of [4, 5, 6, 7]) {

@@ -1,8 +1,8 @@
 import { Effect, Exit } from "effect"
 import { describe, expect, it } from "vitest"
-import { objectStoreLaws } from "../../src/testing/bucket/ObjectStoreLaws.ts"
-import { roughBucket, SimBucket } from "../../src/testing/bucket/SimBucket.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
+import { objectStoreLaws } from "../src/bucket/ObjectStoreLaws.ts"
+import { roughBucket, SimBucket } from "../src/bucket/SimBucket.ts"
+import { SimWorld } from "../src/world/SimWorld.ts"
 
 const bytes = Uint8Array.of(1)
 

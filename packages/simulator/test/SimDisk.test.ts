@@ -1,17 +1,14 @@
 /** The simulated disk's record of earlier content and damage, on which the invariants rely. */
+import type { Key, LogEntry, LogIndex, NodeId, Term } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import type { Key } from "../../src/domain/Entry.ts"
-import type { NodeId } from "../../src/domain/Identity.ts"
-import type { LogEntry } from "../../src/domain/LogEntry.ts"
-import type { LogIndex, Term } from "../../src/domain/Position.ts"
-import { Coverage } from "../../src/testing/Coverage.ts"
-import { meta } from "../../src/testing/laws/StateSamples.ts"
-import { identityOf } from "../../src/testing/world/Founding.ts"
-import { type DiskObserver, SimDisk } from "../../src/testing/world/SimDisk.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
-import { SnapshotLedger } from "../../src/testing/world/SnapshotLedger.ts"
-import { putEntry } from "../simulation/calls.ts"
+import { putEntry } from "../src/calls.ts"
+import { Coverage } from "../src/Coverage.ts"
+import { meta } from "../src/laws/StateSamples.ts"
+import { identityOf } from "../src/world/Founding.ts"
+import { type DiskObserver, SimDisk } from "../src/world/SimDisk.ts"
+import { SimWorld } from "../src/world/SimWorld.ts"
+import { SnapshotLedger } from "../src/world/SnapshotLedger.ts"
 
 const node = "n1" as NodeId
 

@@ -1,13 +1,13 @@
 /** Runs the laws of the stores on the simulated disks. */
+import type { NodeId } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, type Effect as AnyEffect, Exit } from "effect"
-import type { NodeId } from "../../src/domain/Identity.ts"
-import { type LogStoreHarness, logStoreLaws } from "../../src/testing/laws/LogStoreLaws.ts"
-import { statePastLaws } from "../../src/testing/laws/StatePastLaws.ts"
-import { meta } from "../../src/testing/laws/StateSamples.ts"
-import { laterStateLaws, type StateStoreHarness, stateStoreLaws } from "../../src/testing/laws/StateStoreLaws.ts"
-import { SimDisk } from "../../src/testing/world/SimDisk.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
+import { type LogStoreHarness, logStoreLaws } from "../src/laws/LogStoreLaws.ts"
+import { statePastLaws } from "../src/laws/StatePastLaws.ts"
+import { meta } from "../src/laws/StateSamples.ts"
+import { laterStateLaws, type StateStoreHarness, stateStoreLaws } from "../src/laws/StateStoreLaws.ts"
+import { SimDisk } from "../src/world/SimDisk.ts"
+import { SimWorld } from "../src/world/SimWorld.ts"
 
 /** The reason why the check failed; null if it succeeded. */
 const flawOf = (world: SimWorld, check: AnyEffect.Effect<void, unknown>): string | null => {

@@ -1,17 +1,16 @@
 /** Shows to some invariants a node that violates them. */
+import type { LogId, LogIndex, NodeId, Term } from "@distkv/core"
+import type { FollowerView } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
-import type { NodeId } from "../../src/domain/Identity.ts"
-import type { LogId, LogIndex, Term } from "../../src/domain/Position.ts"
-import type { FollowerView } from "../../src/raft/roles/Observer.ts"
-import { committedImmutable } from "../../src/testing/invariants/CommittedImmutable.ts"
-import { durableBeforeSend } from "../../src/testing/invariants/DurableBeforeSend.ts"
-import { GlobalView, markOf } from "../../src/testing/invariants/GlobalView.ts"
-import { ordering } from "../../src/testing/invariants/Ordering.ts"
-import { identityOf } from "../../src/testing/world/Founding.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { SimDisk } from "../../src/testing/world/SimDisk.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
-import { putEntry } from "../simulation/calls.ts"
+import { putEntry } from "../src/calls.ts"
+import { committedImmutable } from "../src/invariants/CommittedImmutable.ts"
+import { durableBeforeSend } from "../src/invariants/DurableBeforeSend.ts"
+import { GlobalView, markOf } from "../src/invariants/GlobalView.ts"
+import { ordering } from "../src/invariants/Ordering.ts"
+import { identityOf } from "../src/world/Founding.ts"
+import { SimCluster } from "../src/world/SimCluster.ts"
+import { SimDisk } from "../src/world/SimDisk.ts"
+import { SimWorld } from "../src/world/SimWorld.ts"
 
 const follower = "n2" as NodeId
 

@@ -1,5 +1,5 @@
 import type { HistoryEvent, Key, Revision } from "@distkv/core"
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { join } from "node:path"

@@ -1,6 +1,6 @@
 /** A cut can leave many rows. Each commit removes a limited number of them, and later ones go on. */
 import type { Revision } from "@distkv/core"
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"

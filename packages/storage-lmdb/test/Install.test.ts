@@ -1,4 +1,4 @@
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { statSync } from "node:fs"

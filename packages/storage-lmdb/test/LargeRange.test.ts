@@ -1,6 +1,6 @@
 import type { Checkpoint, Key, LogIndex, Revision, StateStore, Term } from "@distkv/core"
 import { type Command, entryOf } from "@distkv/core/internal"
-import { StateMachine } from "@distkv/core/internal/testing"
+import { StateMachine } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { open } from "lmdb"

@@ -1,5 +1,5 @@
 import type { Key } from "@distkv/core"
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { assert, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { HistoryReader } from "../src/tables/HistoryReader.ts"

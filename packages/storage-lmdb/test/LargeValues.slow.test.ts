@@ -9,7 +9,7 @@ import {
   type Term
 } from "@distkv/core"
 import { type Command, entryOf } from "@distkv/core/internal"
-import { PastScript, StateMachine } from "@distkv/core/internal/testing"
+import { PastScript, StateMachine } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { open } from "lmdb"

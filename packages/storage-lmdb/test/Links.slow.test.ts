@@ -1,6 +1,6 @@
 /** Cut events stay on disk only while later ones can refer to their values, also if revisions are large. */
 import type { Key, StateStore } from "@distkv/core"
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"

@@ -1,6 +1,6 @@
 /** A past in which checkpoint n is the same in every process, so that a test knows every revision after a crash. */
 import type { Key } from "@distkv/core"
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { crc32 } from "node:zlib"
 
 /** A pseudo-random number below `below`, determined by the step and the purpose. */

@@ -1,5 +1,5 @@
 import { encodeMessage, type Incarnation, type PeerMessage } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Socket } from "node:net"
 import { Duplex } from "node:stream"

@@ -17,9 +17,9 @@ import {
   type PeerIdentity,
   type Term
 } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
-import { SimCluster } from "@distkv/core/testing"
 import { isFull } from "@distkv/harness"
+import { SimCluster } from "@distkv/simulator"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { setImmediate } from "node:timers/promises"

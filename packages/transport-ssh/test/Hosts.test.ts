@@ -1,6 +1,6 @@
 /** Hosts with a member's key that accept a connection and then misbehave. */
 import type { Address } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

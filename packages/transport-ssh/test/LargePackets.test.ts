@@ -1,4 +1,4 @@
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Socket } from "node:net"
 import { Duplex } from "node:stream"

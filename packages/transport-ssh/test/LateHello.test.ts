@@ -1,5 +1,5 @@
 import { encodeMessage } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { encodeHello } from "../src/wire/Hello.ts"

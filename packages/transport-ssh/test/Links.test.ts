@@ -1,5 +1,5 @@
 import { type Address, type ClusterId, encodeMessage } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { SshTransport, type SshTransportOptions } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"

@@ -1,6 +1,6 @@
 /** The addresses by which members are recognised before authentication. */
 import { emptyMembership } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Socket } from "node:net"

@@ -3,7 +3,7 @@
  * membership to their removal.
  */
 import type { Membership } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

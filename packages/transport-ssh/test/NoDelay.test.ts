@@ -1,5 +1,5 @@
 /** Both ends of a connection switch Nagle's algorithm off. */
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, beforeAll, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { syncBuiltinESMExports } from "node:module"

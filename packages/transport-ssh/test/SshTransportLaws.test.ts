@@ -1,4 +1,4 @@
-import { type TransportHarness, transportLaws } from "@distkv/core/testing"
+import { type TransportHarness, transportLaws } from "@distkv/simulator"
 import { describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { makeNodes } from "./support/nodes.ts"

@@ -1,5 +1,5 @@
 /** The audit must reject each kind of invalid history. */
-import type { EntryInput, EntryOutput } from "@distkv/core/internal/testing"
+import type { EntryInput, EntryOutput } from "@distkv/simulator/internal"
 import { assert, describe, it } from "vitest"
 import type { Call } from "../workloads/Protocol.ts"
 import { audit } from "./Audit.ts"

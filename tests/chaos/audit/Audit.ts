@@ -1,7 +1,7 @@
 /** Checks the history of all clients: no acknowledged write is lost or applied twice, and calls are linearizable. */
-import { entryModel, type EntryOutput, type ShownEntry } from "@distkv/core/internal/testing"
-import { checkLinearizable } from "@distkv/core/testing"
 import { nowMicros } from "@distkv/harness"
+import { checkLinearizable } from "@distkv/simulator"
+import { entryModel, type EntryOutput, type ShownEntry } from "@distkv/simulator/internal"
 import type { Call } from "../workloads/Protocol.ts"
 import { type FinalEntry, type FinalState, isSameEntry } from "./FinalState.ts"
 import { limitProblems } from "./Problems.ts"

@@ -1,6 +1,6 @@
 /** Reads the store after the load has stopped, and checks that all nodes agree on it. */
-import type { ShownEntry } from "@distkv/core/internal/testing"
 import { nowMicros, until, Violation } from "@distkv/harness"
+import type { ShownEntry } from "@distkv/simulator/internal"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import type { Cluster } from "../cluster/Cluster.ts"
 

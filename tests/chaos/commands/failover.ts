@@ -2,8 +2,8 @@
  * Measures failover: the time from a leader's failure to the first acknowledgement of a write that began after it.
  * Every other leader is killed. The rest are paused or cut off silently.
  */
-import { makePrng } from "@distkv/core/testing"
 import { describeError, maximum, nowMicros, Violation } from "@distkv/harness"
+import { makePrng } from "@distkv/simulator"
 import { setTimeout as sleep } from "node:timers/promises"
 import { audit } from "../audit/Audit.ts"
 import { readFinalState } from "../audit/FinalState.ts"

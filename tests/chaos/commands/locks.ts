@@ -3,8 +3,8 @@
  *
  * scenario: CS14
  */
-import { makePrng } from "@distkv/core/testing"
 import { describeError, end, isAlive, pidOf, until, Violation } from "@distkv/harness"
+import { makePrng } from "@distkv/simulator"
 import type { ChildProcess } from "node:child_process"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"

@@ -2,8 +2,8 @@
  * Injects random faults under load, one after the other: kills, pauses, partitions and disk faults. After each, the
  * cluster must accept writes again. The history of all clients is audited after every round.
  */
-import { makePrng } from "@distkv/core/testing"
 import { describeError, until, Violation } from "@distkv/harness"
+import { makePrng } from "@distkv/simulator"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { isWrite } from "../audit/Gaps.ts"

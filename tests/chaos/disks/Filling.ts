@@ -1,6 +1,6 @@
 /** Volumes that the store fills with its own data, again and again, while nodes are killed. */
-import { makePrng, type Prng } from "@distkv/core/testing"
 import { until } from "@distkv/harness"
+import { makePrng, type Prng } from "@distkv/simulator"
 import { hash } from "node:crypto"
 import { setTimeout as sleep } from "node:timers/promises"
 import { inject } from "../faults/Injection.ts"

@@ -1,5 +1,5 @@
 /** The definition of a fault, its context, and helpers for faults. */
-import type { Prng } from "@distkv/core/testing"
+import type { Prng } from "@distkv/simulator"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import type { Cluster } from "../cluster/Cluster.ts"

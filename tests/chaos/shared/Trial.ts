@@ -1,6 +1,6 @@
 /** Workers of `node:cluster` count in one shared directory, while its owner is killed again and again. */
-import { makePrng } from "@distkv/core/testing"
 import { atExit, describeError, end, isAlive, pidOf, until, Violation } from "@distkv/harness"
+import { makePrng } from "@distkv/simulator"
 import { open } from "distkv/promises"
 import type { ChildProcess } from "node:child_process"
 import cluster from "node:cluster"

@@ -1,6 +1,6 @@
 /** Runs orders through the example's shop, with retention, while its processes are killed. */
-import { makePrng } from "@distkv/core/testing"
 import { describeError, endAll, maximum, until, Violation } from "@distkv/harness"
+import { makePrng } from "@distkv/simulator"
 import { randomInt } from "node:crypto"
 import { tmpdir } from "node:os"
 import { setTimeout as sleep } from "node:timers/promises"

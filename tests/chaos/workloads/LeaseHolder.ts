@@ -2,8 +2,8 @@
  * Lease holders beside one node. Each attaches a key to a lease, keeps the lease alive for a while, and then revokes it
  * or lets it expire. It reports the time until which it could rely on the lease.
  */
-import type { Prng } from "@distkv/core/testing"
 import { nowMicros } from "@distkv/harness"
+import type { Prng } from "@distkv/simulator"
 import { Agent } from "node:http"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { HeldKey } from "./Protocol.ts"

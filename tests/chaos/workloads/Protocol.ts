@@ -1,5 +1,5 @@
 /** The messages between a run and its client processes, and the records of calls. */
-import type { EntryInput, EntryOutput } from "@distkv/core/internal/testing"
+import type { EntryInput, EntryOutput } from "@distkv/simulator/internal"
 
 /** One call of a client. Times are monotonic microseconds, comparable between processes. */
 export interface Call {

@@ -4,9 +4,9 @@
  *
  * Every value is written only once in a run, so a value identifies its write.
  */
-import type { EntryInput, EntryOutput, ShownEntry } from "@distkv/core/internal/testing"
-import { makePrng, type Prng } from "@distkv/core/testing"
 import { nowMicros } from "@distkv/harness"
+import { makePrng, type Prng } from "@distkv/simulator"
+import type { EntryInput, EntryOutput, ShownEntry } from "@distkv/simulator/internal"
 import { Agent } from "node:http"
 import { setTimeout as sleep } from "node:timers/promises"
 import { fill } from "./fill.ts"

@@ -27,9 +27,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..")
 const findFlaws = (mutant) => {
   const { changes, fails, name } = mutant
   const found = fails.filter((path) => !existsSync(join(root, path))).map((path) => `the mutant ${name}: no ${path}`)
-  const isInCore = fails[0]?.startsWith("packages/core/") ?? true
-  if (isTried(mutant) && isInCore && !changes.every(({ path }) => path.startsWith("packages/core/src/"))) {
-    found.push(`the mutant ${name}: the core's tests and the simulation see changes of packages/core/src only`)
+  if (mutant.breaks.length > 0 && !changes.every(({ path }) => /^packages\/(core|simulator)\/src\//.test(path))) {
+    found.push(`the mutant ${name}: the simulation sees changes of the core and the simulator only`)
   }
   try {
     mutate(mutant, (path) => readFileSync(join(root, path), "utf8"))

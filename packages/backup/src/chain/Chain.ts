@@ -9,10 +9,9 @@
  * Invariant (I150): a node gets no tail of a chain that has another name than its own, so it neither restores nor
  * continues nor ends that chain.
  */
+import type { LogEntry } from "@distkv/core"
+import { type Bucket, BucketFailed, getU32 } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import { getU32 } from "../../domain/Bytes.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import { type Bucket, BucketFailed } from "../../ports/ObjectStore.ts"
 import { type ChainRecord, ChainUnusable, decodeRecord, encodeRecord, type Head, type Link } from "./Record.ts"
 
 export type ChainError = BucketFailed | ChainUnusable

@@ -1,6 +1,6 @@
 /** Finds objects that have vanished from a bucket, as by a lifecycle rule. It lists them, and reads no snapshot. */
+import type { BucketFailed } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import type { BucketFailed } from "../../ports/ObjectStore.ts"
 import { type Chain, numberOf, recordKey, recordsPrefix } from "./Chain.ts"
 import { partKey, snapshotsPrefix } from "./Parts.ts"
 import type { Base, Link } from "./Record.ts"

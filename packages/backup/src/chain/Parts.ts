@@ -2,11 +2,9 @@
  * A snapshot in a bucket: its bytes, cut into the objects `snapshots/<from>-<random>/<part>`. Only a record makes it
  * part of the chain. Each upload has a folder of its own, so an abandoned one is never mistaken for another.
  */
+import { type BucketFailed, drawIncarnation, getU32, putU32 } from "@distkv/core/internal/backup"
 import { Effect, Stream } from "effect"
 import { crc32 } from "node:zlib"
-import { getU32, putU32 } from "../../domain/Bytes.ts"
-import { drawIncarnation } from "../../node/Identify.ts"
-import type { BucketFailed } from "../../ports/ObjectStore.ts"
 import { type Chain, type ChainError, padded } from "./Chain.ts"
 import type { Base } from "./Record.ts"
 

@@ -1,7 +1,6 @@
 /** Time limits and further attempts for the requests to a bucket. */
+import { type Bucket, BucketFailed, monotonicMs } from "@distkv/core/internal/backup"
 import { Clock, Duration, Effect, Schedule } from "effect"
-import { monotonicMs } from "../../domain/Milliseconds.ts"
-import { type Bucket, BucketFailed } from "../../ports/ObjectStore.ts"
 
 const longestMs = 120_000
 

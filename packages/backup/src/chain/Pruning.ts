@@ -4,8 +4,8 @@
  * Invariant: only objects below a floor that a record has published are removed. Floors never fall, so a writer that
  * was paused or deposed removes nothing that is needed.
  */
+import type { BucketFailed } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
-import type { BucketFailed } from "../../ports/ObjectStore.ts"
 import { type Chain, padded, recordKey, recordsPrefix } from "./Chain.ts"
 import { concurrency, snapshotsPrefix } from "./Parts.ts"
 import type { Base, Link } from "./Record.ts"

@@ -12,12 +12,10 @@
  * | 12 | … | `Head` as JSON; fields that a later version adds are ignored |
  * | … | … | entries of the log, each as its length u32 and its record (`domain/LogEntry.ts`) |
  */
+import { ClusterId, entryAt, flawOfRecord, type LogEntry } from "@distkv/core"
+import { getU32, putU32 } from "@distkv/core/internal/backup"
 import { Data, Option, Schema } from "effect"
 import { crc32 } from "node:zlib"
-import { getU32, putU32 } from "../../domain/Bytes.ts"
-import { ClusterId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import { entryAt, flawOfRecord } from "../../formats/RecordCodec.ts"
 
 const version = 1
 const headAt = 12

@@ -1,6 +1,6 @@
 /** The real client on a simulated host, and its load. */
 import { type DistKv, Op, type ServiceError } from "@distkv/core"
-import type { Prng, SimCluster } from "@distkv/core/testing"
+import type { Prng, SimCluster } from "@distkv/simulator"
 import { Cause, Effect, Exit, Stream } from "effect"
 import type { Call } from "../../src/calls/Call.ts"
 import type { Address, Resolve } from "../../src/choice/Job.ts"

@@ -1,6 +1,6 @@
 /** Notes what a simulated client was told, and compares it with the store. Each write has a key of its own. */
 import type { Entry, ServiceError, WatchMessage } from "@distkv/core"
-import type { SimCluster } from "@distkv/core/testing"
+import type { SimCluster } from "@distkv/simulator"
 import { Result } from "effect"
 
 /** The deadline of each call, and the time after it within which the call must have ended. */

@@ -3,8 +3,8 @@
  * may fail. Every fourth has a storm, in which calls must only be reported truly.
  */
 import { DistKv } from "@distkv/core"
-import { Adversary, drawPlan } from "@distkv/core/internal/testing"
-import { calmNetwork, commonFaults, faultClasses, SimCluster } from "@distkv/core/testing"
+import { calmNetwork, commonFaults, faultClasses, SimCluster } from "@distkv/simulator"
+import { Adversary, drawPlan } from "@distkv/simulator/internal"
 import { Stream } from "effect"
 import { type ClientWorld, nobody, startClients } from "./Clients.ts"
 import { Ledger } from "./Ledger.ts"

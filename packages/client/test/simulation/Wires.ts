@@ -1,6 +1,6 @@
 /** The network between a simulated client and the nodes. Connections behave like TCP: in order, or not at all. */
 import { DistKv } from "@distkv/core"
-import type { SimCluster } from "@distkv/core/testing"
+import type { SimCluster } from "@distkv/simulator"
 import { Context } from "effect"
 
 export type Host = ReturnType<SimCluster["world"]["host"]>

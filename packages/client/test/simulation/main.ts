@@ -1,5 +1,5 @@
 /** The program behind `npm run sim -- --clients`: `main.ts FROM SEEDS [timeline]`. */
-import { SimulationFailed } from "@distkv/core/testing"
+import { SimulationFailed } from "@distkv/simulator"
 import { simulateClients } from "./Simulation.ts"
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)

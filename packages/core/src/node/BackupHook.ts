@@ -1,4 +1,4 @@
-/** What a node knows of its continuous backup. The code is in `backup/`, which only a node with a bucket loads. */
+/** What a node knows of its continuous backup. Only a node with a bucket loads its code, `packages/backup`. */
 import { Context, type Effect, type Scope } from "effect"
 import type { StartError, StorageFailed } from "../DistKvError.ts"
 import type { SettingsInput } from "../DistKvSettings.ts"

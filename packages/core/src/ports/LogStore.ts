@@ -1,5 +1,5 @@
 /**
- * The port to the durable log. Laws, checked by `testing/laws/LogStoreLaws.ts` on every implementation:
+ * The port to the durable log. Laws, checked by `simulator/src/laws/LogStoreLaws.ts` on every implementation:
  *
  * - a `write` that succeeds has reached stable storage, hard state and entries together or not at all;
  * - indexes are contiguous from the first index kept, which is 1 until the log is compacted; no write leaves a hole;

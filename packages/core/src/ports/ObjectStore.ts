@@ -2,7 +2,7 @@
  * The port to a bucket, which holds a cluster's continuous backup. Keys are relative to the bucket's prefix, and
  * consist of lower-case letters, digits, `-` and `/`. No key is a folder of another. An object has at most 64 MiB.
  *
- * Laws (`testing/bucket/ObjectStoreLaws.ts`):
+ * Laws (`simulator/src/bucket/ObjectStoreLaws.ts`):
  *
  * 1. An object is whole and never changes. Of all calls that create a key, one takes effect, until the key is removed.
  * 2. `read` and `list` show every `create` and `remove` that has succeeded before they began.

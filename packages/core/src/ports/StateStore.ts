@@ -1,7 +1,7 @@
 /**
  * The port to the checkpointed state: the state of the store at some entry of the log.
  *
- * After a crash, the log is replayed from the last checkpoint. Laws, checked by `testing/laws/StateStoreLaws.ts`:
+ * After a crash, the log is replayed from the last checkpoint. Laws, checked by `simulator/src/laws/StateStoreLaws.ts`:
  *
  * - a checkpoint is one atomic step: after a crash, either all or nothing of it is there;
  * - a checkpoint that succeeds has reached stable storage; checkpoints are serialised in the order of their calls;

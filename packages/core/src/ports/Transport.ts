@@ -1,5 +1,5 @@
 /**
- * The port to the other nodes. Laws, checked by `testing/laws/TransportLaws.ts` on every implementation:
+ * The port to the other nodes. Laws, checked by `simulator/src/laws/TransportLaws.ts` on every implementation:
  *
  * - a message may be lost, repeated, delayed, and reordered across connections; it is never invented or changed;
  * - the sender named on an arriving envelope is the authenticated one;

@@ -1,10 +1,10 @@
 /** Counters on the nodes of a simulated cluster. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { baseline, feature, ownFeatures } from "../../src/domain/Features.ts"
 import { Counter, DistKv, type IncrementOptions, InvalidRequest, Op, OutcomeUnknown } from "../../src/index.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set, tagOf } from "../simulation/calls.ts"
 
 const older = ownFeatures & ~feature.counters
 const most = Number.MAX_SAFE_INTEGER

@@ -1,8 +1,7 @@
 /** Random runs with all faults, to which the clients of counters are added. `DISTKV_SEEDS` is the number of seeds. */
+import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { baseline, feature, ownFeatures } from "../../src/domain/Features.ts"
-import { drawPlan } from "../../src/testing/SimPlan.ts"
-import { simulatePlan } from "../../src/testing/Simulation.ts"
 
 const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 2))
 

@@ -1,3 +1,4 @@
+import { membership as sample } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { ClusterId } from "../../src/domain/Identity.ts"
@@ -6,7 +7,6 @@ import { chooseFirstRevision } from "../../src/domain/order/FirstRevision.ts"
 import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../../src/domain/Snapshot.ts"
 import { chooseStart, renewedHeader } from "../../src/store/SnapshotRenewal.ts"
-import { membership as sample } from "../../src/testing/laws/StateSamples.ts"
 
 const clusterId = "e".repeat(32) as ClusterId
 

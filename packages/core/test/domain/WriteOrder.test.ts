@@ -1,8 +1,8 @@
+import { makePrng } from "@distkv/simulator"
 import { assert, it } from "@effect/vitest"
 import type { Footprint } from "../../src/domain/calls/Footprint.ts"
 import { type Turn, WriteOrder } from "../../src/domain/calls/WriteOrder.ts"
 import { isWithin, keysWith } from "../../src/domain/KeyInterval.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
 
 const keys = ["a", "b", "c", "d"].flatMap((first) => ["1", "2", "3"].map((second) => first + second))
 

@@ -1,6 +1,6 @@
 /** Fuzzes the records of a bucket. One that is read must be written and read again as the same. */
+import { decodeRecord, encodeRecord, headOfEpoch, withBase } from "@distkv/backup/internal/testing"
 import assert from "node:assert/strict"
-import { decodeRecord, encodeRecord, headOfEpoch, withBase } from "../../src/backup/chain/Record.ts"
 import { LogEntryFields } from "../../src/domain/LogEntry.ts"
 import { commandIn, entryOf } from "../../src/store/Commands.ts"
 import { clusterId } from "../store/Machine.ts"

@@ -1,8 +1,7 @@
+import { type LogStoreHarness, logStoreLaws } from "@distkv/simulator"
 import { describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as MemoryLogStore from "../../src/ports/MemoryLogStore.ts"
-import type { LogStoreHarness } from "../../src/testing/laws/LogStoreLaws.ts"
-import { logStoreLaws } from "../../src/testing/laws/LogStoreLaws.ts"
 
 const harness = (): LogStoreHarness => {
   const log = new MemoryLogStore.MemoryLog()

@@ -1,12 +1,10 @@
+import { laterStateLaws, statePastLaws, type StateStoreHarness, stateStoreLaws } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Entry, Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import { StateMachine } from "../../src/store/StateMachine.ts"
-import { statePastLaws } from "../../src/testing/laws/StatePastLaws.ts"
-import type { StateStoreHarness } from "../../src/testing/laws/StateStoreLaws.ts"
-import { laterStateLaws, stateStoreLaws } from "../../src/testing/laws/StateStoreLaws.ts"
 import { put } from "../raft/Entries.ts"
 
 /** Rows are held as they are and not as bytes, so there is nothing to damage. */

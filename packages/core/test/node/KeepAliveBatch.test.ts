@@ -1,12 +1,12 @@
 /** Keep-alives that wait for a leader that does not answer yet. */
+import { SimWorld } from "@distkv/simulator/internal"
+import { tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Latch, Scheduler } from "effect"
 import { TestClock } from "effect/testing"
 import { NoLeader } from "../../src/DistKvError.ts"
 import { type LeaseId, maxLeasesAtOnce } from "../../src/domain/Lease.ts"
 import { KeepAliveBatch, maxWaitingLeases, unanswered } from "../../src/recipes/leases/KeepAliveBatch.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
-import { tagOf } from "../simulation/calls.ts"
 
 const lease = 7 as LeaseId
 

@@ -1,10 +1,10 @@
+import { checkpoint } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { LogIndex } from "../../src/domain/Position.ts"
 import { loadTables } from "../../src/node/TableLoading.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import { WriteSessions } from "../../src/store/tables/WriteSessions.ts"
-import { checkpoint } from "../../src/testing/laws/StateSamples.ts"
 
 const count = 1000
 

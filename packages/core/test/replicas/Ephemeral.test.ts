@@ -1,9 +1,8 @@
 /** Replicas that close in order, and do not come back. */
+import { Platform, type ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { DistKv } from "../../src/DistKv.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
-import { Platform } from "../../src/testing/replicas/Platform.ts"
-import { type ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { followerOf, sparesOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 const withKey = (count: number, expect = 3): readonly [ReplicaWorld, Platform] => {

@@ -1,9 +1,9 @@
 /** Replicas find the cluster that exists, and found no other. */
+import { clustersOf, ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Address } from "../../src/domain/Identity.ts"
-import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { clustersOf, discover, followerOf, waitingOf, wholeCluster } from "./worlds.ts"
+import { discover, followerOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 describe("a cluster that exists", () => {
   it("is not founded again if two of three lose their disks, and all say what to do", () => {

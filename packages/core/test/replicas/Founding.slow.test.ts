@@ -1,9 +1,8 @@
 /** Identical replicas found one cluster, or say what they wait for. */
+import { clustersOf, ReplicaWorld, type SimNode, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import type { SimNode } from "../../src/testing/world/SimNode.ts"
-import { clustersOf, discover, waitingOf } from "./worlds.ts"
+import { discover, waitingOf } from "./worlds.ts"
 
 const hasAccepted = ({ disk }: SimNode): boolean => disk.identity?.pledge?.accepted != null
 

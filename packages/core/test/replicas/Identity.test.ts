@@ -1,8 +1,8 @@
 /** Which cluster a replica belongs to, where its numbers begin, and which links it keeps. */
+import { clustersOf, ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { clustersOf, discover, followerOf, sparesOf, waitingOf, wholeCluster } from "./worlds.ts"
+import { discover, followerOf, sparesOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 it("an empty replica does not join a cluster that only comes to it, until its own peers give a member", () => {
   const replicas = wholeCluster(3)

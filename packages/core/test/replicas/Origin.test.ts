@@ -1,9 +1,9 @@
 /** The first revision of a cluster whose founders run different versions (`replicas/Proposal.ts`). */
+import { clustersOf, ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { Pledge } from "../../src/domain/Identity.ts"
-import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { clustersOf, waitingOf } from "./worlds.ts"
+import { waitingOf } from "./worlds.ts"
 
 /** Lets these replicas meet as version 0.3.0 does: without the feature, and without the field in any membership. */
 const playOld = (replicas: ReplicaWorld, old: ReadonlyArray<string>): void => {

@@ -1,11 +1,10 @@
 /**
  * When a replica gives up its directory. Worlds with one seed make equal disks, and only their meetings are connected.
  */
+import { type SimNode, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Cause, Context, Effect } from "effect"
 import { SetsAside } from "../../src/replicas/Outdated.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import type { SimNode } from "../../src/testing/world/SimNode.ts"
 import { followerOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 const asksToBeEmptied = "has to start again with an empty directory"

@@ -1,13 +1,11 @@
 /** The old volumes of a cluster that `distkv recover` has replaced (I147). */
+import { publicKeyOf, type ReplicaWorld, type SimNode, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Cause, Context, Effect } from "effect"
 import type { ClusterId } from "../../src/domain/Identity.ts"
 import { beginFrom, remains } from "../../src/node/Offline.ts"
 import { LogStore } from "../../src/ports/LogStore.ts"
 import { StateStore } from "../../src/ports/StateStore.ts"
-import { type ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { publicKeyOf } from "../../src/testing/world/SimEndpoint.ts"
-import type { SimNode } from "../../src/testing/world/SimNode.ts"
 import { discover, wholeCluster } from "./worlds.ts"
 
 /** A meeting that began while the successor was down has to time out first. */

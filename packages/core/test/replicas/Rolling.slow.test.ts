@@ -1,8 +1,6 @@
 /** Rolling updates of replicas without lasting disks, by an orchestrator that only waits for readiness. */
+import { replaceOldest, simulateReplacements, T, Writer } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { replaceOldest, simulateReplacements } from "../../src/testing/replicas/Rolling.ts"
-import { Writer } from "../../src/testing/replicas/Writer.ts"
 import { followerOf, sparesOf, wholeCluster } from "./worlds.ts"
 
 describe("a rolling update", () => {

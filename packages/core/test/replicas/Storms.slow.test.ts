@@ -1,7 +1,6 @@
 /** Random runs of replicas. `npm run sim -- --replicas` runs more. */
+import { simulateDeployments, simulateReplicas } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { simulateDeployments } from "../../src/testing/replicas/Deployments.ts"
-import { simulateReplicas } from "../../src/testing/replicas/Storm.ts"
 
 it("replicas found one cluster under faults, and it serves within 20 T", () => {
   const reports = Array.from({ length: 12 }, (_, i) => simulateReplicas(i + 1, { foundingOnly: true }))

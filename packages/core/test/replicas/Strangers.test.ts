@@ -1,9 +1,9 @@
 /** Only a common secret lets replicas meet. */
+import { clustersOf, ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Address } from "../../src/domain/Identity.ts"
-import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { clustersOf, waitingOf, wholeCluster } from "./worlds.ts"
+import { waitingOf, wholeCluster } from "./worlds.ts"
 
 it("a stranger gets nothing with recorded proofs, as a replica or as a cluster", () => {
   const replicas = new ReplicaWorld()

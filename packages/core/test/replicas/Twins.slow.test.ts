@@ -1,8 +1,8 @@
 /** Sole voters beside their rivals. Worlds with one seed make equal disks, and only their meetings are connected. */
+import { type ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
 import type { Address } from "../../src/domain/Identity.ts"
-import { type ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { waitingOf, wholeCluster } from "./worlds.ts"
 
 /** Closed clusters of one, which discover each other. Those with the same seed are copies. */

@@ -1,8 +1,8 @@
 /** The leader keeps the expected voters, and the membership small. */
+import { T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { DistKv } from "../../src/DistKv.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
-import { T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { changesOf, followerOf, sparesOf, standingOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 describe("a silent voter", () => {

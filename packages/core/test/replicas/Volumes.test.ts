@@ -1,12 +1,12 @@
 /** Replicas that close in order, and come back with their disks (I145, I146). */
+import { clustersOf, ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Context } from "effect"
 import { feature } from "../../src/domain/Features.ts"
 import { voterIds } from "../../src/domain/Membership.ts"
 import { mustShrink } from "../../src/raft/rules/Shrinking.ts"
 import { KeepsVotes } from "../../src/replicas/ReplicaSettings.ts"
-import { ReplicaWorld, type ReplicaWorldOptions, T } from "../../src/testing/replicas/ReplicaWorld.ts"
-import { clustersOf, followerOf, waitingOf, wholeCluster } from "./worlds.ts"
+import { followerOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 const three = (options: ReplicaWorldOptions = {}): ReplicaWorld => wholeCluster(3, { omitsExpect: true, ...options })
 

@@ -1,6 +1,6 @@
 /** The leader spreads the voters over the zones. */
+import { ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { ReplicaWorld, T } from "../../src/testing/replicas/ReplicaWorld.ts"
 import { changesOf } from "./worlds.ts"
 
 const addIn = (replicas: ReplicaWorld, ...zones: ReadonlyArray<string>): void => {

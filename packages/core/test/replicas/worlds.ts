@@ -1,7 +1,7 @@
 /** Simulated replicas in the states from which tests begin. */
+import { ReplicaWorld, type ReplicaWorldOptions } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import type { Member } from "../../src/domain/Membership.ts"
-import { ReplicaWorld, type ReplicaWorldOptions } from "../../src/testing/replicas/ReplicaWorld.ts"
 
 /** A whole cluster of so many replicas, three of which vote unless the options say otherwise. */
 export const wholeCluster = (count: number, options: ReplicaWorldOptions = {}): ReplicaWorld => {
@@ -12,11 +12,6 @@ export const wholeCluster = (count: number, options: ReplicaWorldOptions = {}): 
 }
 
 export const waitingOf = (replicas: ReplicaWorld, id: string): string => replicas.status(id)?.replica?.waiting ?? ""
-
-/** The clusters that replicas have on their disks. */
-export const clustersOf = (
-  { all }: ReplicaWorld
-): ReadonlyArray<string> => [...new Set(all.flatMap(({ disk }) => disk.identity?.clusterId ?? []))]
 
 export const standingOf = ({ leader }: ReplicaWorld, id: string): Member["standing"] | undefined =>
   leader?.membership.members.find((member) => member.id === id)?.standing

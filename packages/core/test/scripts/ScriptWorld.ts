@@ -2,12 +2,11 @@
  * The world that a script plays in: a simulated cluster whose links and disks take the same time for every message, so
  * that the order of events follows from what is sent and not from what is drawn.
  */
+import { type Packet, type PacketFate, SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import type { Exit, Fiber } from "effect"
 import type { NodeId } from "../../src/domain/Identity.ts"
 import { voterIds } from "../../src/domain/Membership.ts"
 import type { NodeView } from "../../src/raft/roles/Observer.ts"
-import type { Packet, PacketFate } from "../../src/testing/world/NetworkFaults.ts"
-import { SimCluster, type SimClusterOptions } from "../../src/testing/world/SimCluster.ts"
 import { ScriptFailed } from "./Script.ts"
 import { Trace } from "./Trace.ts"
 

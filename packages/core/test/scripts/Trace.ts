@@ -2,8 +2,8 @@
  * What happened, as text that stays the same until the behaviour changes: no times, rounds or ids, no heartbeats and
  * no acknowledgement that says what was said before. It is kept beside the script as `<name>.trace`.
  */
-import { messageText } from "../../src/testing/world/MessageText.ts"
-import type { Packet } from "../../src/testing/world/NetworkFaults.ts"
+import type { Packet } from "@distkv/simulator"
+import { messageText } from "@distkv/simulator/internal"
 
 interface Step {
   readonly role: string

@@ -11,12 +11,12 @@
  * Each takes `timeout 500`. A call has to succeed, unless `is VALUE` or `fails [TAG …]` follows. After `w = ` it goes
  * on in the background.
  */
+import { addressOf } from "@distkv/simulator"
+import { publicKeyOf } from "@distkv/simulator/internal"
+import { get, set } from "@distkv/simulator/internal/calls"
 import { Effect } from "effect"
 import { type ChangeOptions, type Consistency, DistKv } from "../../src/DistKv.ts"
 import type { Member } from "../../src/domain/Membership.ts"
-import { addressOf } from "../../src/testing/world/Founding.ts"
-import { publicKeyOf } from "../../src/testing/world/SimEndpoint.ts"
-import { get, set } from "../simulation/calls.ts"
 import { ScriptFailed } from "./Script.ts"
 
 export interface ClientCall {

@@ -40,9 +40,9 @@
  *
  * `@leader` is the leader, `@1` and `@2` are the other nodes in order.
  */
+import { crashPoints } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { crashPoints } from "../../src/testing/world/CrashPoint.ts"
 import { conditionOf, numberOf } from "./conditions.ts"
 import { forge, linkOf, patternOf } from "./packets.ts"
 import { prepare } from "./preparing.ts"

@@ -9,7 +9,7 @@
  *
  * or a comparison of numbers, as in `commit:n2 >= commit:n1`.
  */
-import { tagOf } from "../simulation/calls.ts"
+import { tagOf } from "@distkv/simulator/internal/calls"
 import { patternOf } from "./packets.ts"
 import { ScriptFailed } from "./Script.ts"
 import type { ScriptWorld } from "./ScriptWorld.ts"

@@ -1,10 +1,10 @@
 /** How a script names messages: which ones a rule of the network is about, and what a forged one says. */
+import type { Packet } from "@distkv/simulator"
+import { putEntry } from "@distkv/simulator/internal/calls"
 import type { LogEntry } from "../../src/domain/LogEntry.ts"
 import type { PeerMessage } from "../../src/domain/PeerMessage.ts"
 import { logStart } from "../../src/domain/Position.ts"
 import type { LogId, LogIndex, Term } from "../../src/domain/Position.ts"
-import type { Packet } from "../../src/testing/world/NetworkFaults.ts"
-import { putEntry } from "../simulation/calls.ts"
 import { ScriptFailed } from "./Script.ts"
 
 /** Whether a packet is of one kind: a message's tag, or a finer name. */

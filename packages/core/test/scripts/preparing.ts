@@ -1,10 +1,10 @@
 /** Logs that nodes begin with, as if they had been written long ago. */
+import { membershipOf } from "@distkv/simulator/internal"
+import { putEntry } from "@distkv/simulator/internal/calls"
 import type { LogEntry } from "../../src/domain/LogEntry.ts"
 import type { LogIndex, Term } from "../../src/domain/Position.ts"
 import { stamp } from "../../src/formats/RecordCodec.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
-import { membershipOf } from "../../src/testing/world/Founding.ts"
-import { putEntry } from "../simulation/calls.ts"
 import { ScriptFailed } from "./Script.ts"
 import type { ScriptWorld } from "./ScriptWorld.ts"
 

@@ -1,9 +1,9 @@
 /** The laws of the service, with each call that a backend has going through the backend. */
+import { distKvLaws } from "@distkv/simulator"
 import { describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { DistKv, DistKvLayer, type LeaseId, LeaseNotFound, type ReadEntry } from "../../src/index.ts"
 import { type Backend, backendFor, type Cancel, type Done } from "../../src/internal.ts"
-import { distKvLaws } from "../../src/testing/laws/DistKvLaws.ts"
 
 type Service = DistKv["Service"]
 

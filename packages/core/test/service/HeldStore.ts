@@ -1,11 +1,11 @@
 /** A store of one key, in simulated time, whose writes wait until a test answers them. */
+import { SimWorld } from "@distkv/simulator/internal"
 import { Cause, Effect, Exit, type Fiber } from "effect"
 import type { DistKv, EntryChange, ReadEntry, SetResult } from "../../src/DistKv.ts"
 import { CompareFailed, KeyNotFound, type WriteError } from "../../src/DistKvError.ts"
 import type { Entry, Key } from "../../src/domain/Entry.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import { modifyOver, type QueuesByKey } from "../../src/recipes/Modify.ts"
-import { SimWorld } from "../../src/testing/world/SimWorld.ts"
 
 type Service = DistKv["Service"]
 

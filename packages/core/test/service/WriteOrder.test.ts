@@ -1,9 +1,9 @@
 /** Writes that the callers of one node make to one key take effect in their order. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set } from "../simulation/calls.ts"
 
 const isInOrder = (cluster: SimCluster, id: string, writes: ReadonlyArray<ReturnType<typeof set>>): boolean => {
   const revisions = cluster.call(id, Effect.all(writes, { concurrency: "unbounded" })).map(({ revision }) => revision)

@@ -1,8 +1,17 @@
 /** What counts as committed (paper §5.4.2), and what is applied once it is. */
+import { SimCluster } from "@distkv/simulator"
+import {
+  appendRequest,
+  followersOf,
+  get,
+  joinAsLearner,
+  leaderOf,
+  putEntry,
+  set,
+  tagOf
+} from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import type { Key } from "../../src/domain/Entry.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { appendRequest, followersOf, get, joinAsLearner, leaderOf, putEntry, set, tagOf } from "./calls.ts"
 
 describe("commitment", () => {
   // fails-with: commits-older-terms

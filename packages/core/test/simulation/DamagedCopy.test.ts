@@ -1,11 +1,11 @@
 /** A copy reads rows that no other call may ever ask for. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import type { ServiceError } from "../../src/DistKvError.ts"
 import type { Key } from "../../src/domain/Entry.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set } from "./calls.ts"
 
 const copies: Record<string, (kv: DistKv["Service"]) => Stream.Stream<unknown, ServiceError>> = {
   entries: (kv) => kv.entries({ prefix: "k" }),

@@ -1,11 +1,11 @@
 /** A leader sends at once only to as many followers as a quorum needs. */
+import { SimCluster } from "@distkv/simulator"
+import { defaultTiming, followersOf, get, joinAsLearner, leaderOf, record, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { feature } from "../../src/domain/Features.ts"
 import { maxDeferredBytes, minWaitMs } from "../../src/raft/rules/Deferral.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { defaultTiming, followersOf, get, joinAsLearner, leaderOf, record, set } from "./calls.ts"
 
 type Call = Effect.Effect<unknown, unknown, DistKv>
 

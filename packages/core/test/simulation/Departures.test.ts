@@ -1,9 +1,9 @@
 /** Members that leave, are made learners, or are refused for good (thesis §4.1, §4.2.2, §4.2.3). */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, record, sentBy, set, status, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { type ChangeOptions, DistKv } from "../../src/DistKv.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, record, sentBy, set, status, tagOf } from "./calls.ts"
 
 const remove = (id: string, options: ChangeOptions = { timeout: 10_000 }) =>
   Effect.flatMap(DistKv, (kv) => kv.members.remove(id, options))

@@ -1,11 +1,10 @@
 /**
  * What a cluster knows about time after all its nodes were down: the lives of keys (I141), and the age of revisions.
  */
+import { makePrng, SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
-import { SimCluster, type SimClusterOptions } from "../../src/testing/world/SimCluster.ts"
 
 const minute = 60_000
 const settings = { electionTimeout: 1000, heartbeat: 200, countDowntime: true }

@@ -1,10 +1,20 @@
 /** Elections, pre-votes and votes (paper §5.2, §5.4.1; thesis §4.2.3, §9.6), message by message. */
+import { SimCluster } from "@distkv/simulator"
+import {
+  appendRequest,
+  followersOf,
+  get,
+  leaderOf,
+  putEntry,
+  record,
+  sentBy,
+  set,
+  voteRequest
+} from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import type { PeerMessage } from "../../src/domain/PeerMessage.ts"
 import type { LogIndex, Term } from "../../src/domain/Position.ts"
 import { logStart } from "../../src/domain/Position.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { appendRequest, followersOf, get, leaderOf, putEntry, record, sentBy, set, voteRequest } from "./calls.ts"
 
 const electionTimeoutMs = 300
 

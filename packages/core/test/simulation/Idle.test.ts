@@ -1,10 +1,10 @@
 /** When a node makes checkpoints, and fibers that wait for a change of an idle node. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { directCalls } from "../../src/service/backend/PublicParts.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set } from "./calls.ts"
 
 describe("a busy node", () => {
   it("makes a checkpoint every five seconds, and one as soon as the writes pause", () => {

@@ -1,10 +1,10 @@
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, record, set, status, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import type { Revision } from "../../src/domain/Position.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Op } from "../../src/Txn.ts"
-import { followersOf, leaderOf, record, set, status, tagOf } from "./calls.ts"
 
 /** Appends are lost until `deliver` is called. */
 const start = () => {

@@ -1,5 +1,5 @@
 import { DistKv, Guard, Op } from "@distkv/core"
-import { SimCluster } from "@distkv/core/testing"
+import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 

@@ -1,12 +1,12 @@
 /** Reads by the leader's lease (thesis §6.4.1), with a stated bound on the drift of clocks. */
+import { SimCluster } from "@distkv/simulator"
+import type { SimHostOptions } from "@distkv/simulator/internal"
+import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv, type ReadOptions } from "../../src/DistKv.ts"
 import type { LogIndex, Term } from "../../src/domain/Position.ts"
 import type { Consistency } from "../../src/index.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import type { SimHostOptions } from "../../src/testing/world/SimHost.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
 
 const T = 300
 

@@ -1,10 +1,9 @@
 /** Adding members (thesis §4.1, §4.2 with the correction of 2015): one change at a time, rolled back with its entry. */
+import { addressOf, SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set, status, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { addressOf } from "../../src/testing/world/Founding.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set, status, tagOf } from "./calls.ts"
 
 const join = (id: string, timeout = 20_000) => Effect.flatMap(DistKv, (kv) => kv.join(addressOf(id), { timeout }))
 

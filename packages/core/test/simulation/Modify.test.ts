@@ -1,4 +1,6 @@
 /** Calls of `modify` on several nodes, which change the same key. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { type CallOptions, DistKv, type EntryChange } from "../../src/DistKv.ts"
@@ -7,8 +9,6 @@ import { modifyOver } from "../../src/recipes/Modify.ts"
 import { idDigits, linePrefix, ticketsPrefix } from "../../src/recipes/Tickets.ts"
 import { accessOf } from "../../src/service/access/Access.ts"
 import { restrict } from "../../src/service/access/Restricted.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
 
 type Kv = DistKv["Service"]
 

@@ -1,14 +1,13 @@
 /** Nested txns on the nodes of a simulated cluster. `DISTKV_SEEDS` is the number of seeds. */
+import { SimCluster } from "@distkv/simulator"
+import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
+import { followersOf, leaderOf, record, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
-import { drawPlan } from "../../src/testing/SimPlan.ts"
-import { simulatePlan } from "../../src/testing/Simulation.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Guard, Op } from "../../src/Txn.ts"
-import { followersOf, leaderOf, record, set, tagOf } from "./calls.ts"
 
 const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 30 : 2))
 const older = ownFeatures & ~feature.nestedTxns

@@ -1,10 +1,10 @@
 /** More than a cluster can do: what is refused is refused at once, what is taken is done in time, and it recovers. */
+import { SimCluster } from "@distkv/simulator"
+import { leftovers } from "@distkv/simulator/internal"
+import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
 import type { DistKv } from "../../src/DistKv.ts"
-import { leftovers } from "../../src/testing/invariants/Quiescence.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "./calls.ts"
 
 interface Outcome {
   readonly tag: string

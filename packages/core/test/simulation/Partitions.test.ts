@@ -1,7 +1,7 @@
 /** Networks that are cut in part: who leads, who does not, and that everybody is answered. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
 
 const electionTimeoutMs = 300
 

@@ -1,9 +1,9 @@
 /** Reads of the past while the history is cut. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Stream } from "effect"
 import { DistKv, type EntriesOptions } from "../../src/DistKv.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set, tagOf } from "./calls.ts"
 
 const keys = Array.from({ length: 10 }, (_, i) => `k${i}`)
 

@@ -1,7 +1,7 @@
 /** Linearizable reads without log entries (thesis §6.4), and stale ones. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, joinAsLearner, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, joinAsLearner, leaderOf, set, tagOf } from "./calls.ts"
 
 describe("reads", () => {
   // fails-with: reads-without-quorum

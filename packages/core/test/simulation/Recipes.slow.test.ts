@@ -1,11 +1,11 @@
 /** What recipes cost, and what they do when replies, history or the leader are lost. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, Scope, Stream } from "effect"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { DistKv, OutcomeUnknown, type ServiceError } from "../../src/index.ts"
 import { accessOf, restrict, withRecipes } from "../../src/internal.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set, tagOf } from "./calls.ts"
 
 type Kv = DistKv["Service"]
 

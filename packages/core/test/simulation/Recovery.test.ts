@@ -1,8 +1,8 @@
 /** Crashes at every moment, of one node, of several, of all. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
 
 const onCrash = ["none", "all", "prefix"] as const
 

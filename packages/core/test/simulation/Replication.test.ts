@@ -1,9 +1,7 @@
 /** Log replication (paper §5.3), with appends delivered late, twice, out of order, and before the disk. */
+import { makePrng, type Packet, SimCluster } from "@distkv/simulator"
+import { appendRequest, followersOf, leaderOf, putEntry, record, sentBy, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import type { Packet } from "../../src/testing/world/NetworkFaults.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { appendRequest, followersOf, leaderOf, putEntry, record, sentBy, set } from "./calls.ts"
 
 /** A follower that runs alone, with a log of term 1: the founding entry, then five writes. Its leader has term 5. */
 const loneFollower = (hardTerm = 4) => {

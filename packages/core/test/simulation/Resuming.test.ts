@@ -1,11 +1,11 @@
 /** Watches that begin or resume beyond the revision of their node. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import type { ServedWatch } from "../../src/DirectCalls.ts"
 import { DistKv, type WatchOptions } from "../../src/DistKv.ts"
 import { backendFor } from "../../src/service/backend/Backend.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set } from "./calls.ts"
 
 type Service = DistKv["Service"]
 

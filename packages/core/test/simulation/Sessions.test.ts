@@ -1,12 +1,12 @@
 /** Writes that are sent more than once: each takes effect once, whoever repeats it, wherever, and however late. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv, type WriteOptions } from "../../src/DistKv.ts"
 import { isMemberSession } from "../../src/domain/Position.ts"
 import { sessionOf } from "../../src/formats/RecordCodec.ts"
 import { clientResults, clientSessions } from "../../src/store/tables/WriteSessions.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "./calls.ts"
 
 const open = Effect.flatMap(DistKv, (kv) => Effect.map(kv.openSession(), ({ session }) => session))
 

@@ -1,7 +1,7 @@
 /** Snapshots on their way between nodes: damaged, large, beside load. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set } from "./calls.ts"
 
 const electionTimeoutMs = 300
 

@@ -1,7 +1,7 @@
 /** Nodes that are short of CPU time: they run for moments, between pauses that grow with the overload. */
+import { SimCluster } from "@distkv/simulator"
+import { defaultTiming, followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { defaultTiming, followersOf, leaderOf, set, tagOf } from "./calls.ts"
 
 const start = (seed = 1) => {
   const cluster = SimCluster.make({ seed, settings: defaultTiming })

@@ -1,13 +1,12 @@
 /** Clusters at work for long: many writes of all sizes, many changes of the membership, a command that breaks all. */
+import { makePrng, SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, putEntry, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { recordHeaderBytes } from "../../src/domain/LogEntry.ts"
 import type { LogIndex, Term } from "../../src/domain/Position.ts"
 import { stamp } from "../../src/formats/RecordCodec.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, putEntry, set, tagOf } from "./calls.ts"
 
 describe("a cluster", () => {
   // scenario: R01

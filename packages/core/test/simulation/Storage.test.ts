@@ -1,10 +1,10 @@
 /** Disks that fail, hang, or are full: the node stops or hands over, and the others go on. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import type { LogIndex } from "../../src/domain/Position.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
 
 const electionTimeoutMs = 300
 

@@ -1,4 +1,7 @@
 /** When a node may rely on its tokens, and what a change of them waits for. */
+import { SimCluster } from "@distkv/simulator"
+import { sampleToken } from "@distkv/simulator/internal"
+import { followersOf, leaderOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
@@ -8,9 +11,6 @@ import { type Access, accessOf } from "../../src/service/access/Access.ts"
 import type { Need } from "../../src/service/access/KnownTokens.ts"
 import { restrict } from "../../src/service/access/Restricted.ts"
 import { directCalls } from "../../src/service/backend/PublicParts.ts"
-import { sampleToken } from "../../src/testing/TokenLoad.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf } from "./calls.ts"
 
 const token = sampleToken(1)
 const stale: Need = { revision: 0 }

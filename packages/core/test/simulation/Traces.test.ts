@@ -1,9 +1,9 @@
+import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Option, Tracer } from "effect"
 import { inspect } from "node:util"
 import { DistKv } from "../../src/DistKv.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
-import { SimCluster, type SimClusterOptions } from "../../src/testing/world/SimCluster.ts"
 
 const set = Effect.flatMap(DistKv, (kv) => kv.set("secret-key", "secret-value", { ifRevision: 0 }))
 

@@ -1,9 +1,9 @@
 /** Leadership transfer (thesis §3.10) under load, in whole simulated clusters. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, get, leaderOf, set, tagOf } from "./calls.ts"
 
 const T = 300
 

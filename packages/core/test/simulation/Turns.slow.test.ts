@@ -1,9 +1,9 @@
 /** Applying takes time: whatever it is that nodes apply, they go on hearing each other. */
+import { SimCluster } from "@distkv/simulator"
+import { leaderOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { leaderOf } from "./calls.ts"
 
 const groups = 60
 const keysPerGroup = 250

@@ -1,12 +1,12 @@
 /** Transactions on the nodes of a cluster. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { LeaseId } from "../../src/domain/Lease.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Guard, Op } from "../../src/Txn.ts"
-import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "./calls.ts"
 
 const commits = Effect.flatMap(DistKv, (kv) => Effect.map(kv.status, ({ commit }) => commit))
 

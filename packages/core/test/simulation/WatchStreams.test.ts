@@ -1,4 +1,6 @@
 /** Watches beside a compaction, and the progress of a stream on demand. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import type { ServedWatch, WatchFeed } from "../../src/DirectCalls.ts"
@@ -6,8 +8,6 @@ import { DistKv } from "../../src/DistKv.ts"
 import { InvalidRequest } from "../../src/DistKvError.ts"
 import { serverCalls } from "../../src/service/backend/Fallback.ts"
 import { StreamProgress } from "../../src/service/StreamProgress.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set } from "./calls.ts"
 
 const settings = { electionTimeout: 1000, heartbeat: 100, checkpointInterval: 1000 }
 

@@ -1,14 +1,12 @@
 /** Watches on followers: when they get changes, and what they say without a leader. */
+import { SimCluster } from "@distkv/simulator"
+import { drawPlan, History, runWatcher } from "@distkv/simulator/internal"
+import { followersOf, leaderOf, record, sentBy, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Stream } from "effect"
 import { DistKv, type WatchMessage, type WatchOptions, type WatchRange } from "../../src/DistKv.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
-import { History } from "../../src/testing/clients/History.ts"
-import { runWatcher } from "../../src/testing/clients/WatchCalls.ts"
-import { drawPlan } from "../../src/testing/SimPlan.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Guard, Op } from "../../src/Txn.ts"
-import { followersOf, leaderOf, record, sentBy, set } from "./calls.ts"
 
 const electionTimeout = 1000
 const heartbeat = 100

@@ -1,9 +1,9 @@
 /** Compares the index with a search of all intervals. */
+import { makePrng, type Prng } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { compareKeys } from "../../src/domain/Entry.ts"
 import { isWithin, type KeyInterval, keysWith, onlyKey } from "../../src/domain/KeyInterval.ts"
 import { IntervalIndex } from "../../src/raft/watches/IntervalIndex.ts"
-import { makePrng, type Prng } from "../../src/testing/world/Prng.ts"
 
 const characters = ["a", "b", "\0", "\ud7ff", "\uffff", "\u{10000}", "\u{10ffff}"]
 

@@ -1,4 +1,5 @@
 /** A state machine over a store in memory. It applies entries of term 1, unless another term is given. */
+import { makeExpiryIndex } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import type { Command, Outcome } from "../../src/domain/Command.ts"
 import type { ClusterId } from "../../src/domain/Identity.ts"
@@ -8,7 +9,6 @@ import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import type { Checkpoint, StateStore } from "../../src/ports/StateStore.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
 import { StateMachine } from "../../src/store/StateMachine.ts"
-import { makeExpiryIndex } from "../../src/testing/world/SimExpiryIndex.ts"
 
 export const clusterId = "0123456789abcdef0123456789abcdef" as ClusterId
 

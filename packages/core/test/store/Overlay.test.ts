@@ -1,3 +1,4 @@
+import { checkpoint, previous, row } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import type { Entry, Key } from "../../src/domain/Entry.ts"
@@ -8,7 +9,6 @@ import { make, MemoryState } from "../../src/ports/MemoryStateStore.ts"
 import type { HistoryEvent, Scan } from "../../src/ports/StateStore.ts"
 import { Overlay } from "../../src/store/keys/Overlay.ts"
 import { rowWork } from "../../src/store/keys/Work.ts"
-import { checkpoint, previous, row } from "../../src/testing/laws/StateSamples.ts"
 
 const Name = Schema.Literals(["a", "ab", "b", "ba", "\ue000", "\u{10000}"])
 

@@ -1,3 +1,4 @@
+import { membershipOf } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import type { Command } from "../../src/domain/Command.ts"
@@ -6,7 +7,6 @@ import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import type { Scan } from "../../src/ports/StateStore.ts"
 import { RangeAt } from "../../src/store/keys/RangeAt.ts"
-import { membershipOf } from "../../src/testing/world/Founding.ts"
 import { Machine } from "./Machine.ts"
 
 const Name = Schema.Literals(["a", "ab", "b", "ba", "\ue000", "\u{10000}"])

@@ -1,11 +1,11 @@
 /** A range delete that takes several turns is the same as one that takes none. */
+import { makePrng } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import type { Key } from "../../src/domain/Entry.ts"
 import type { LogIndex, Term } from "../../src/domain/Position.ts"
 import { stamp } from "../../src/formats/RecordCodec.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
 import { rowWork } from "../../src/store/keys/Work.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
 import { applyInParts, Machine } from "./Machine.ts"
 
 const value = new Uint8Array(1)

@@ -1,4 +1,5 @@
 /** Tests the answers to copies of a command after the event that set their entry was cut. */
+import { membershipOf } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import type { Command } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
@@ -8,7 +9,6 @@ import { stamp } from "../../src/formats/RecordCodec.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import { encodeCommand } from "../../src/store/Commands.ts"
 import { StateMachine } from "../../src/store/StateMachine.ts"
-import { membershipOf } from "../../src/testing/world/Founding.ts"
 import { plain } from "../domain/Samples.ts"
 import { Machine } from "./Machine.ts"
 

@@ -1,4 +1,5 @@
 /** A second table beside the write sessions, in a store that knows nothing of it. */
+import { checkpoint } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { allocate } from "../../src/domain/Bytes.ts"
@@ -6,7 +7,6 @@ import type { LogIndex, SessionId } from "../../src/domain/Position.ts"
 import { putSessionKey, sessionKeyBytes, type SessionRow } from "../../src/domain/SessionRow.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import { type RowTable, RowTables, tableSpan } from "../../src/store/tables/RowTables.ts"
-import { checkpoint } from "../../src/testing/laws/StateSamples.ts"
 
 /** Table 5: a byte under each id. */
 class Ledger implements RowTable {

@@ -1,11 +1,11 @@
 /** Tests which session ends when a new one needs room. */
+import { makePrng } from "@distkv/simulator"
+import { membershipOf } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { NodeId } from "../../src/domain/Identity.ts"
 import type { SessionId } from "../../src/domain/Position.ts"
 import { clientSessions } from "../../src/store/tables/WriteSessions.ts"
-import { membershipOf } from "../../src/testing/world/Founding.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
 import { Machine } from "./Machine.ts"
 
 const founded = (features = ownFeatures): Machine => {

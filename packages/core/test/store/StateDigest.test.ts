@@ -1,4 +1,5 @@
 /** The digest of the applied state: a function of what the log did, and of nothing else. */
+import { putEntry } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import type { Entry, Key } from "../../src/domain/Entry.ts"
 import type { LogEntry } from "../../src/domain/LogEntry.ts"
@@ -11,7 +12,6 @@ import { digestsKept } from "../../src/store/StateDigest.ts"
 import { StateMachine } from "../../src/store/StateMachine.ts"
 import { cluster } from "../raft/Clusters.ts"
 import { configure } from "../raft/Entries.ts"
-import { putEntry } from "../simulation/calls.ts"
 
 const put = (index: number, key: string, value: string): LogEntry => putEntry(1, index, key, value)
 

@@ -1,10 +1,10 @@
 /** The tables of tokens and of the owners of sessions. */
+import { sampleToken } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { SessionId } from "../../src/domain/Position.ts"
 import { maxTokens } from "../../src/domain/Token.ts"
 import { clientSessions } from "../../src/store/tables/WriteSessions.ts"
-import { sampleToken } from "../../src/testing/TokenLoad.ts"
 import { Machine } from "./Machine.ts"
 
 const create = (machine: Machine, serial: number) =>

@@ -1,4 +1,6 @@
 /** Txns that attach keys to leases, or set them for a time, on a state machine alone. */
+import { makePrng, type Prng } from "@distkv/simulator"
+import { SequentialStore } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import type { Command, CommandOf, Outcome } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
@@ -8,8 +10,6 @@ import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { Term } from "../../src/domain/Position.ts"
 import type { TxnOperation, TxnOperationOf } from "../../src/domain/Txn.ts"
 import { encodeCommand, missingFeature, needsClock } from "../../src/store/Commands.ts"
-import { SequentialStore } from "../../src/testing/clients/SequentialStore.ts"
-import { makePrng, type Prng } from "../../src/testing/world/Prng.ts"
 import { applyInParts, Machine } from "./Machine.ts"
 
 type SetOptions = Partial<TxnOperationOf<"Set">>

@@ -1,4 +1,6 @@
 /** Tests how txns are executed, on a state machine alone. */
+import { makePrng } from "@distkv/simulator"
+import { drawTxn, executeTxn, responseText, SequentialStore } from "@distkv/simulator/internal"
 import { assert, describe, it, vi } from "@effect/vitest"
 import type { CommandOf, Outcome } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
@@ -13,10 +15,6 @@ import {
 import { txnCommand } from "../../src/requests/TxnChecks.ts"
 import { encodeCommand, freesSpace } from "../../src/store/Commands.ts"
 import { TxnRun } from "../../src/store/commands/TxnRun.ts"
-import { SequentialStore } from "../../src/testing/clients/SequentialStore.ts"
-import { executeTxn } from "../../src/testing/clients/SequentialTxn.ts"
-import { drawTxn, responseText } from "../../src/testing/clients/TxnCalls.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
 import { applyInParts, Machine } from "./Machine.ts"
 
 type Txn = CommandOf<"GuardedTxn">

@@ -1,19 +1,10 @@
+import { type TransportHarness, transportLaws } from "@distkv/simulator"
+import { clusterA, connect, identityOf, joinOf, say, start, until, vote } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import type { NodeId } from "../../src/domain/Identity.ts"
 import * as MemoryTransport from "../../src/ports/MemoryTransport.ts"
 import { Transport } from "../../src/ports/Transport.ts"
-import { type TransportHarness, transportLaws } from "../../src/testing/laws/TransportLaws.ts"
-import {
-  clusterA,
-  connect,
-  identityOf,
-  joinOf,
-  say,
-  start,
-  until,
-  vote
-} from "../../src/testing/laws/TransportStation.ts"
 
 const onNetwork = Effect.fnUntraced(function*(
   network: Context.Context<MemoryTransport.MemoryNetwork>,

@@ -1,6 +1,6 @@
 /** Effect's `ClusterCron` catches the failure of a run before the storage sees it. So the run itself must record it. */
 import { DistKv, Op } from "@distkv/core"
-import { defaultQueuePrefix, describeCause, queueAt, segment, stampOf } from "@distkv/core/internal"
+import { defaultQueuePrefix, describeCause, queueAt, segment, stampOf } from "@distkv/jobs/internal"
 import { Cause, Clock, DateTime, Effect, Exit } from "effect"
 import { CurrentScheduledTime } from "effect/cluster/ClusterCron"
 import type { PrefixOption } from "../internal/Keys.ts"

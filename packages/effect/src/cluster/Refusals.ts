@@ -3,7 +3,7 @@
  * without end. So a refusal that will never pass becomes a defect for whoever waits.
  */
 import type { InvalidRequest } from "@distkv/core"
-import { describeCause } from "@distkv/core/internal"
+import { describeCause } from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import type { PersistenceError } from "effect/cluster/ClusterError"
 import type * as MessageStorage from "effect/cluster/MessageStorage"

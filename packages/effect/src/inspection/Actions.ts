@@ -1,9 +1,10 @@
 /** What the command line and the dashboard do to jobs, queues and schedules, with the functions behind `JobQueue`. */
-import { InvalidRequest, type JobState, type ServiceError } from "@distkv/core"
+import { InvalidRequest, type ServiceError } from "@distkv/core"
+import { idIn } from "@distkv/core/internal"
+import type { JobState } from "@distkv/jobs"
 import {
   cancelJob,
   endDelay,
-  idIn,
   listJobs,
   makeScheduleControls,
   readEntries,
@@ -11,7 +12,7 @@ import {
   setPaused,
   type StoredJob,
   toFailedPrefix
-} from "@distkv/core/internal"
+} from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import { type NamedQueue, toSegment } from "./Queues.ts"
 import { findSchedule } from "./Schedules.ts"

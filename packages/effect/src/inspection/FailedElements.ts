@@ -1,15 +1,15 @@
 /** Shapes the failed jobs of a queue for the command line and the dashboard. */
 import type { Entry, ServiceError } from "@distkv/core"
+import { idIn } from "@distkv/core/internal"
 import {
   describeFailed,
-  idIn,
   listJobs,
   shorten,
   type StoredJob,
   type StoredQueue,
   toFailedPrefix,
   unescape
-} from "@distkv/core/internal"
+} from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import { toText } from "./Outcomes.ts"
 import type { FailedElement, JobReport, Page } from "./Reports.ts"

@@ -1,5 +1,6 @@
 /** Shapes the jobs of a queue for the command line and the dashboard. */
-import type { DistKv, JobState, ServiceError } from "@distkv/core"
+import type { DistKv, ServiceError } from "@distkv/core"
+import type { JobState } from "@distkv/jobs"
 import {
   listJobs as listStored,
   readClaimant,
@@ -8,7 +9,7 @@ import {
   type StoredJob,
   type StoredQueue,
   unescape
-} from "@distkv/core/internal"
+} from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import { type FailedQuery, shortenTexts } from "./FailedElements.ts"
 import { toText } from "./Outcomes.ts"

@@ -1,6 +1,6 @@
 /** The queues below a prefix, with their numbers of jobs. */
 import type { DistKv, ServiceError } from "@distkv/core"
-import { isStored, queueAt, type StoredQueue, summarizeQueue } from "@distkv/core/internal"
+import { isStored, queueAt, type StoredQueue, summarizeQueue } from "@distkv/jobs/internal"
 import { Effect, Predicate, Stream } from "effect"
 import { isHash, segment, unescape } from "../internal/Keys.ts"
 import { listFolders, skipFolder } from "../runs/Indexes.ts"

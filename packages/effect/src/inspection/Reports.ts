@@ -2,8 +2,8 @@
  * The results of inspection, as JSON. Times are milliseconds since 1970. Names, payloads, results and causes are text
  * from the store, which may hold any character.
  */
-import type { JobState } from "@distkv/core"
-import type { QueueSummary } from "@distkv/core/internal"
+import type { JobState } from "@distkv/jobs"
+import type { QueueSummary } from "@distkv/jobs/internal"
 
 export type RunState = "running" | "suspended" | "succeeded" | "failed" | "interrupted" | "unreadable"
 

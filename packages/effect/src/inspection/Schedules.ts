@@ -1,5 +1,6 @@
 /** The schedules that belong to the queues below a prefix. */
 import { type DistKv, type Entry, Op, type ServiceError } from "@distkv/core"
+import { readyOf, textOf } from "@distkv/core/internal"
 import {
   findUpcoming,
   locateSchedule,
@@ -7,11 +8,9 @@ import {
   parseInstants,
   readClaimant,
   readSchedule,
-  readyOf,
-  textOf,
   toCronPrefix,
   wallTime
-} from "@distkv/core/internal"
+} from "@distkv/jobs/internal"
 import { Effect, Option, Predicate, Result } from "effect"
 import { describeElement, type FailedQuery } from "./FailedElements.ts"
 import type { Page, ScheduleReport } from "./Reports.ts"

@@ -1,5 +1,6 @@
 /** The parts that the keys of all Layers are made of. */
-export { escape, hash, isHash, segment, sortable, unescape } from "@distkv/core/internal"
+export { sortable } from "@distkv/core/internal"
+export { escape, hash, isHash, segment, unescape } from "@distkv/jobs/internal"
 
 /** The option that keeps a Layer's keys apart from all others. */
 export interface PrefixOption {

@@ -28,4 +28,4 @@ export const makeUnstorableDefect = (subject: string, cause: InvalidRequest): Er
     { cause }
   )
 
-export { shorten } from "@distkv/core/internal"
+export { shorten } from "@distkv/jobs/internal"

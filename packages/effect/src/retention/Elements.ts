@@ -4,7 +4,7 @@
  * deleted together or not at all, whichever part of retention is switched off.
  */
 import { Guard, type Guards, Op, type Ops } from "@distkv/core"
-import { defaultQueuePrefix, isStamp, queueAt, stampOf } from "@distkv/core/internal"
+import { defaultQueuePrefix, isStamp, queueAt, stampOf } from "@distkv/jobs/internal"
 import { Effect, Predicate } from "effect"
 import { ClusterRefused, textOf } from "../cluster/Failures.ts"
 import type { Records } from "../cluster/Records.ts"

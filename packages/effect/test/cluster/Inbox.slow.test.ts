@@ -1,6 +1,6 @@
 import { DistKv, type Entry, Op } from "@distkv/core"
-import { SimCluster } from "@distkv/core/testing"
 import { listSeeds } from "@distkv/harness"
+import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Fiber, Layer, Random, Scope, Stream } from "effect"
 import { MessageStorage, ShardId, type Snowflake } from "effect/cluster"

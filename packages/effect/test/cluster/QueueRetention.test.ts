@@ -1,5 +1,5 @@
 import { DistKv } from "@distkv/core"
-import { SimCluster } from "@distkv/core/testing"
+import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer, Logger, References, Schema } from "effect"
 import { PersistedQueue } from "effect/persistence"

@@ -1,6 +1,6 @@
 import { DistKv } from "@distkv/core"
-import { simulate } from "@distkv/core/testing"
 import { isFull, listSeeds } from "@distkv/harness"
+import { simulate } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Clock, Context, Effect, Layer } from "effect"
 import {

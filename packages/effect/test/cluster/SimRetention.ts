@@ -1,6 +1,6 @@
 /** Workflows of all shapes on simulated runners that delete old runs, and a judge of each deletion. */
 import { DistKv, Op } from "@distkv/core"
-import { SimCluster } from "@distkv/core/testing"
+import { SimCluster } from "@distkv/simulator"
 import { assert } from "@effect/vitest"
 import { Context, Cron, Effect, Layer, Option, References, Schedule, Schema, Stream } from "effect"
 import {

@@ -1,6 +1,6 @@
 import { Guard } from "@distkv/core"
-import { SimCluster, simulate } from "@distkv/core/testing"
 import { listSeeds } from "@distkv/harness"
+import { SimCluster, simulate } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { deepStrictEqual } from "@effect/vitest/utils"
 import { Array as Arr, Context, Effect, Layer, Option, Schedule } from "effect"

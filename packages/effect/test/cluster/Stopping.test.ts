@@ -1,5 +1,5 @@
 import { DistKv } from "@distkv/core"
-import { SimCluster } from "@distkv/core/testing"
+import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Logger, Schema, Scope } from "effect"
 import { RunnerHealth, Runners, Sharding, ShardingConfig } from "effect/cluster"

@@ -1,7 +1,6 @@
 /** The calls that run, pause and resume a schedule in all replicas. They need no ticker or worker in this process. */
+import type { DistKv, ServiceError } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
 import type { JobWorker } from "../JobQueueCalls.ts"
 import { wallTime } from "../Layout.ts"
 import { setPaused } from "../Pausing.ts"

@@ -1,8 +1,7 @@
 /** Cron jobs that run once for all replicas. */
+import { DistKv, InvalidRequest } from "@distkv/core/internal/contract"
+import { refuse } from "@distkv/core/internal/jobs"
 import { DateTime, Effect, Layer, type Scope } from "effect"
-import { DistKv } from "../../DistKv.ts"
-import { InvalidRequest } from "../../DistKvError.ts"
-import { refuse } from "../../recipes/Arguments.ts"
 import type { Job } from "../JobQueueCalls.ts"
 import { type CronSchedule, makeScheduleControls } from "./Controls.ts"
 import { checkSchedule, type CronOptions } from "./Options.ts"

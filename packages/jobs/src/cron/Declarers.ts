@@ -4,7 +4,7 @@
  * The newest declaration holds. A process of 0.4.0 stores its pattern in the record, then writes an empty `declared`
  * entry, and from then on follows the record. So whoever replaces its pattern keeps a copy, to put it back later.
  */
-import type { Entry } from "../../domain/Entry.ts"
+import type { Entry } from "@distkv/core/internal/contract"
 import { type Declaration, type Presence, readPresence } from "./Layout.ts"
 
 export interface Declarer extends Presence {

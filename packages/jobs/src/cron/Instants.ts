@@ -1,7 +1,7 @@
 /** The instants of a cron pattern in a time zone, in milliseconds since 1970. Croner only computes them. */
+import { InvalidRequest } from "@distkv/core/internal/contract"
 import { Cron } from "croner"
 import { DateTime, Predicate, Result } from "effect"
-import { InvalidRequest } from "../../DistKvError.ts"
 import { expandPattern, nicknames } from "./Patterns.ts"
 
 export interface Instants {

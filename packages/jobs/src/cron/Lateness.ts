@@ -1,6 +1,6 @@
 /** Decides whether a schedule that is declared and not paused is late. */
+import type { Ready } from "@distkv/core/internal/jobs"
 import { DateTime, Option } from "effect"
-import type { Ready } from "../../formats/JobRecord.ts"
 import type { Instants } from "./Instants.ts"
 import type { ScheduleRecord } from "./Layout.ts"
 import { graceMs } from "./Timing.ts"

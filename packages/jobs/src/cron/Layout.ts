@@ -6,9 +6,9 @@
  *     cron/<name>/declared/<lease>            empty, on the lease of a process of 0.4.0 that declares it
  *     cron/<name>/succeeded                   the id of the last job that succeeded, stored with its completion
  */
+import type { DistKv } from "@distkv/core/internal/contract"
+import { textOf } from "@distkv/core/internal/jobs"
 import { Option, Schema } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import { textOf } from "../../formats/JobRecord.ts"
 import { queueAt, type StoredQueue } from "../Layout.ts"
 import { segment } from "../Segments.ts"
 

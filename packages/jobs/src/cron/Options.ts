@@ -1,8 +1,7 @@
 /** Checks the arguments of a schedule, and fills in their defaults. */
+import { type Checked, findUnknownName, InvalidRequest } from "@distkv/core/internal/contract"
+import { invalid, isObject } from "@distkv/core/internal/jobs"
 import { Result } from "effect"
-import { InvalidRequest } from "../../DistKvError.ts"
-import { findUnknownName } from "../../domain/calls/Capture.ts"
-import { type Checked, invalid, isObject } from "../../requests/Checks.ts"
 import type { QueueOptions, WorkOptions } from "../JobQueueCalls.ts"
 import { defaultQueuePrefix } from "../Layout.ts"
 import { checkName, checkQueueOptions, checkWorkOptions, type QueueTerms, type WorkTerms } from "../Options.ts"

@@ -3,11 +3,9 @@
  *
  * Call `findRank` with each view, and `announce` if it finds none. Otherwise call `findCorrection`. `withdraw` is last.
  */
+import { Op, type ServiceError } from "@distkv/core/internal/contract"
+import { isTransient, type ProcessLease } from "@distkv/core/internal/jobs"
 import { Effect, Random } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
-import { isTransient } from "../../recipes/Store.ts"
-import { Op } from "../../Txn.ts"
 import { type Declarer, findLegacy, findSuccessor, isSameDeclaration } from "./Declarers.ts"
 import type { Declaration, Presence, ScheduleRecord, StoredSchedule } from "./Layout.ts"
 import { readView, type ScheduleView, writeRecord } from "./Records.ts"

@@ -1,8 +1,7 @@
 /** Reads the entries of a schedule, and changes its record. */
+import { Guard, type Guards, Op, type Ops, type ServiceError } from "@distkv/core/internal/contract"
+import { refuse } from "@distkv/core/internal/jobs"
 import { DateTime, Effect, Option, Stream } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import { refuse } from "../../recipes/Arguments.ts"
-import { Guard, type Guards, Op, type Ops } from "../../Txn.ts"
 import { makeAddOps } from "../Adding.ts"
 import { wallTime } from "../Layout.ts"
 import { type Declarer, sortDeclarers } from "./Declarers.ts"

@@ -1,12 +1,7 @@
 /** Starts the two parts of a schedule: the ticker that adds its jobs, and an ordinary worker of their queue. */
+import { type DistKv, InvalidRequest, Op, type ServiceError, warnSparingly } from "@distkv/core/internal/contract"
+import { acquireSharedLease, textOf, untilAvailable } from "@distkv/core/internal/jobs"
 import { Effect, Exit, Fiber, Schema, Scope } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import { InvalidRequest, type ServiceError } from "../../DistKvError.ts"
-import { textOf } from "../../formats/JobRecord.ts"
-import { acquireSharedLease } from "../../recipes/leases/SharedLease.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
-import { warnSparingly } from "../../requests/Warnings.ts"
-import { Op } from "../../Txn.ts"
 import { checkCloseOptions } from "../Options.ts"
 import type { Handler } from "../worker/Attempt.ts"
 import { type RunningWorker, startWorker } from "../worker/Worker.ts"
@@ -40,7 +35,11 @@ const keepWithdrawing = ({ name, queue: { kv } }: StoredSchedule, own: OwnDeclar
 }
 
 /** The handler's `data` is the instant, in milliseconds since 1970. */
-export const startSchedule = Effect.fnUntraced(function*<R>(
+export const startSchedule: <R>(
+  kv: DistKv["Service"],
+  terms: ScheduleTerms,
+  handler: Handler<number, R>
+) => Effect.Effect<RunningWorker, never, Scope.Scope | R> = Effect.fnUntraced(function*<R>(
   kv: DistKv["Service"],
   { declaration, prefix, queue: terms, work }: ScheduleTerms,
   handler: Handler<number, R>

@@ -5,10 +5,9 @@
  * To save the txns that would fail, only the newest declarer and the one that closed the last instant act at once. The
  * others act as if their clocks lagged, and so normally find the instant closed.
  */
+import { type InvalidRequest, type ServiceError, warnSparingly } from "@distkv/core/internal/contract"
+import { untilAvailable } from "@distkv/core/internal/jobs"
 import { type Context, Effect, Fiber, Random, type Result } from "effect"
-import type { InvalidRequest, ServiceError } from "../../DistKvError.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
-import { warnSparingly } from "../../requests/Warnings.ts"
 import { wallTime } from "../Layout.ts"
 import { chooseLag } from "./Declarers.ts"
 import { type Instants, parseInstants } from "./Instants.ts"

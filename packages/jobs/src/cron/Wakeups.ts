@@ -1,11 +1,7 @@
 /** Wakes the tickers of one store handle, with one timer, and one watch for each prefix of their records. */
+import type { DistKv, ServiceError, WatchMessage } from "@distkv/core/internal/contract"
+import { type Alarm, keepWatching, PerStore, stopSkipsAt } from "@distkv/core/internal/jobs"
 import { Cause, Effect, type Fiber, FiberSet, Latch, type Scope, Semaphore } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { WatchMessage } from "../../DistKvWatch.ts"
-import { keepWatching } from "../../recipes/Outages.ts"
-import { PerStore } from "../../recipes/PerStore.ts"
-import { type Alarm, stopSkipsAt } from "../../TimeSkips.ts"
 import { findEventKey } from "../JobWatches.ts"
 import { wallTime } from "../Layout.ts"
 

@@ -1,8 +1,7 @@
 /** Sums up what the workers of all processes have counted. */
+import type { DistKv, ServiceError } from "@distkv/core/internal/contract"
+import { idIn } from "@distkv/core/internal/jobs"
 import { Effect, Stream } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
-import { idIn } from "../../formats/JobRecord.ts"
 import { type Activity, decodeActivity, minuteMs, toActivityKey, toMinute } from "../ActivityRecord.ts"
 import { wallTime } from "../Layout.ts"
 import { unescape } from "../Segments.ts"
@@ -17,12 +16,12 @@ export interface ActivityReport {
 const nothing: Activity = { completed: 0, failed: 0, waitedMs: 0 }
 
 /** Reads the last `length` minutes. `only` is the name of one queue, as a segment. */
-export const readActivity = Effect.fnUntraced(function*(
+export const readActivity: (
   kv: DistKv["Service"],
   prefix: string,
   length: number,
   only?: string
-): Effect.fn.Return<ActivityReport, ServiceError> {
+) => Effect.Effect<ActivityReport, ServiceError> = Effect.fnUntraced(function*(kv, prefix, length, only) {
   const end = toMinute(yield* wallTime) + minuteMs
   const minutes = Array.from({ length }, (_, index) => ({ ...nothing, at: end - (length - index) * minuteMs }))
   const byKey = new Map(minutes.map((minute) => [toActivityKey(prefix, minute.at), minute]))

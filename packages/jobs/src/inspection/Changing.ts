@@ -1,10 +1,7 @@
 /** Removes jobs, or ends their delay. Removing only deletes, so it also works on a full disk. Ids are segments. */
+import { type Entry, Guard, maxTxnOperations, Op, type ServiceError } from "@distkv/core/internal/contract"
+import { findPlace, idIn, placeOf, readyKey, textOf } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import { maxTxnOperations } from "../../domain/Command.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { findPlace, idIn, placeOf, readyKey, textOf } from "../../formats/JobRecord.ts"
-import { Guard, Op } from "../../Txn.ts"
 import { readPlace, type StoredQueue, wallTime } from "../Layout.ts"
 import { findReady, readEntries } from "./Lookup.ts"
 import { forget } from "./Settled.ts"

@@ -1,9 +1,7 @@
 /** Counts the jobs of a queue, and measures how it is doing. */
+import { type Entry, Op, type ServiceError } from "@distkv/core/internal/contract"
+import { findPlace, idIn, readProgress } from "@distkv/core/internal/jobs"
 import { Effect, Number as Num } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { findPlace, idIn, readProgress } from "../../formats/JobRecord.ts"
-import { Op } from "../../Txn.ts"
 import { readClaimant, type StoredQueue } from "../Layout.ts"
 import { readDueTime, toFailedPrefix } from "./Describing.ts"
 import type { JobCounts } from "./ManagementCalls.ts"

@@ -1,8 +1,15 @@
 /** Turns the entries of a job into its description. Any of them may be damaged. */
+import type { Entry } from "@distkv/core/internal/contract"
+import {
+  countLoss,
+  defaultPriority,
+  idIn,
+  parsePlace,
+  type QueueKeys,
+  type Ready,
+  textOf
+} from "@distkv/core/internal/jobs"
 import { DateTime, Option, Result } from "effect"
-import type { Entry } from "../../domain/Entry.ts"
-import { defaultPriority, idIn, parsePlace, type QueueKeys, type Ready, textOf } from "../../formats/JobRecord.ts"
-import { countLoss } from "../../formats/JobState.ts"
 import { readFailure } from "../Failure.ts"
 import { decodeCompletion, decodeElement, readClaimant, readPlace } from "../Layout.ts"
 import { unescape } from "../Segments.ts"

@@ -1,8 +1,7 @@
 /** Lists the jobs of one state. A page is read at one revision, with a bounded amount of work. */
+import type { Entry, ServiceError } from "@distkv/core/internal/contract"
+import { findPlace, idIn, readyOf } from "@distkv/core/internal/jobs"
 import { Array as Arr, Effect } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { findPlace, idIn, readyOf } from "../../formats/JobRecord.ts"
 import type { StoredQueue } from "../Layout.ts"
 import {
   describeFailed,

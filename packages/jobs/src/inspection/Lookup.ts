@@ -1,8 +1,7 @@
 /** Finds one job by its id. All ids here are segments of keys. */
+import type { Entry, ServiceError } from "@distkv/core/internal/contract"
+import { idIn, readyOf, textOf } from "@distkv/core/internal/jobs"
 import { Effect, Option, Stream } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { idIn, readyOf, textOf } from "../../formats/JobRecord.ts"
 import { isStamp, readPlace, type StoredQueue, wallTime } from "../Layout.ts"
 import {
   describeFailed,

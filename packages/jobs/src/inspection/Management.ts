@@ -1,8 +1,7 @@
 /** Checks the arguments of the calls that look at jobs and manage them. */
+import { capture, InvalidRequest, type ServiceError } from "@distkv/core/internal/contract"
+import { checkOptions, refuse } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import { InvalidRequest, type ServiceError } from "../../DistKvError.ts"
-import { capture } from "../../domain/calls/Capture.ts"
-import { checkOptions, refuse } from "../../recipes/Arguments.ts"
 import type { StoredQueue } from "../Layout.ts"
 import { checkName, type QueueTerms } from "../Options.ts"
 import { segment } from "../Segments.ts"

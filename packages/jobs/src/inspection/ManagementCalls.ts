@@ -1,6 +1,6 @@
 /** The calls that look at a queue's jobs and manage them, with their options and results. */
+import type { ServiceError } from "@distkv/core/internal/contract"
 import type { Effect } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
 import type { JobFailed } from "./JobFailed.ts"
 
 /** A waiting job is due. A delayed one is not, because of its `delay` or the pause before a retry. */

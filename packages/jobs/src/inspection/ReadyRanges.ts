@@ -1,8 +1,7 @@
 /** Divides the unfinished jobs of a queue into those that are due and the others. Counts and lists both use this. */
+import { Op, type ServiceError } from "@distkv/core/internal/contract"
+import { findReadyRange, priorities, sortable } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import { findReadyRange, priorities, sortable } from "../../formats/JobRecord.ts"
-import { Op } from "../../Txn.ts"
 import { type StoredQueue, wallTime } from "../Layout.ts"
 
 export interface KeyRange {

@@ -1,9 +1,7 @@
 /** Waits for the result of a job. Its `ready` entry is deleted when it settles, which the queue's watch reports. */
+import { NotFound, type ServiceError } from "@distkv/core/internal/contract"
+import { idIn, pauseAfter, PerStore } from "@distkv/core/internal/jobs"
 import { Effect, Queue, type Scope, Semaphore } from "effect"
-import { NotFound, type ServiceError } from "../../DistKvError.ts"
-import { idIn } from "../../formats/JobRecord.ts"
-import { PerStore } from "../../recipes/PerStore.ts"
-import { pauseAfter } from "../../recipes/Store.ts"
 import { causeLength, shorten } from "../Failure.ts"
 import { acquireJobWatches, type QueueListener } from "../JobWatches.ts"
 import type { StoredQueue } from "../Layout.ts"

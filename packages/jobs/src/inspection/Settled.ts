@@ -1,10 +1,16 @@
 /** Forgets settled elements, and retries or drops failed ones. */
+import { Guard, maxTxnOperations, Op, type ServiceError } from "@distkv/core/internal/contract"
+import {
+  countUtf8Bytes,
+  defaultPriority,
+  idIn,
+  parsePlace,
+  placeOf,
+  readyKey,
+  readyValue,
+  textOf
+} from "@distkv/core/internal/jobs"
 import { Effect, Option, Result } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import { maxTxnOperations } from "../../domain/Command.ts"
-import { defaultPriority, idIn, parsePlace, placeOf, readyKey, readyValue, textOf } from "../../formats/JobRecord.ts"
-import { countUtf8Bytes } from "../../requests/Values.ts"
-import { Guard, Op } from "../../Txn.ts"
 import {
   decodeElement,
   encodeElement,

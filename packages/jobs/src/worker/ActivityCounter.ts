@@ -3,9 +3,8 @@
  *
  * Invariant: it makes no call and has no timer, and its entries have no ttl. So it never causes a log entry.
  */
-import type { ServiceError } from "../../DistKvError.ts"
-import { isTransient } from "../../recipes/Store.ts"
-import { Op } from "../../Txn.ts"
+import { Op, type ServiceError } from "@distkv/core/internal/contract"
+import { isTransient } from "@distkv/core/internal/jobs"
 import { type Activity, encodeActivity, keptActivityMs, minuteMs, toActivityKey, toMinute } from "../ActivityRecord.ts"
 import { readDueTime } from "../inspection/Describing.ts"
 import type { Attachment } from "../SharedTxns.ts"

@@ -7,15 +7,16 @@
  *     timeout      a failure, at once                                                when the handler has ended
  *     cancel       none, since the job is gone                                       likewise, but after 2 s at most
  */
+import {
+  capture,
+  DeadlineExceeded,
+  InvalidRequest,
+  maxTxnOperations,
+  type Op,
+  txnCommand
+} from "@distkv/core/internal/contract"
+import { invalid, runCodec, writeJson } from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
-import { runCodec } from "../../collections/Codec.ts"
-import { writeJson } from "../../collections/Json.ts"
-import { DeadlineExceeded, InvalidRequest } from "../../DistKvError.ts"
-import { capture } from "../../domain/calls/Capture.ts"
-import { maxTxnOperations } from "../../domain/Command.ts"
-import { invalid } from "../../requests/Checks.ts"
-import { txnCommand } from "../../requests/TxnChecks.ts"
-import type { Op } from "../../Txn.ts"
 import { describeCause } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
 import { isPermanent } from "../Permanent.ts"

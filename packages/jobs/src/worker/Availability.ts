@@ -4,9 +4,8 @@
  *
  * Invariant: once the watch has caught up, no job that can be claimed is due before `dueAt`, or lies before `after`.
  */
-import type { WatchEvent } from "../../DistKvWatch.ts"
-import { compareKeys, type Key } from "../../domain/Entry.ts"
-import { findPlace, idIn, type QueueKeys } from "../../formats/JobRecord.ts"
+import type { Key, WatchEvent } from "@distkv/core/internal/contract"
+import { compareKeys, findPlace, idIn, type QueueKeys } from "@distkv/core/internal/jobs"
 import { findEventKey } from "../JobWatches.ts"
 import type { Claimed } from "../StoreClaim.ts"
 

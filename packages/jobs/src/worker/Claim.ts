@@ -1,10 +1,7 @@
 /** A job that this process has claimed. */
+import { type Entry, escapeLogText, type LeaseId, warnSparingly } from "@distkv/core/internal/contract"
+import { type Ready, readyOf } from "@distkv/core/internal/jobs"
 import type { Effect } from "effect"
-import type { Entry } from "../../domain/Entry.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import { type Ready, readyOf } from "../../formats/JobRecord.ts"
-import { escapeLogText } from "../../requests/LogText.ts"
-import { warnSparingly } from "../../requests/Warnings.ts"
 import type { StoredQueue } from "../Layout.ts"
 
 /** `attempts` includes this one. */

@@ -4,14 +4,9 @@
  *
  * Invariant: an ending counts only if nothing has happened to the job since its claim. The claim itself may be gone.
  */
+import { Guard, type Guards, Op, type ServiceError, warnSparingly } from "@distkv/core/internal/contract"
+import { isTransient, readyKey, readyValue, toReturned, untilAvailable } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import { readyKey, readyValue } from "../../formats/JobRecord.ts"
-import { toReturned } from "../../formats/JobState.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
-import { isTransient } from "../../recipes/Store.ts"
-import { warnSparingly } from "../../requests/Warnings.ts"
-import { Guard, type Guards, Op } from "../../Txn.ts"
 import { type StoredQueue, wallTime } from "../Layout.ts"
 import type { Write } from "../SharedTxns.ts"
 import { type Claim, nameClaim } from "./Claim.ts"

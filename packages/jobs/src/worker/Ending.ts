@@ -1,9 +1,7 @@
 /** The ways in which a claim ends, and the writes for each. */
+import { Op, type Ops, type ServiceError } from "@distkv/core/internal/contract"
+import { placeOf, readyKey, readyValue, sortable, textOf, toDelayed, toReturned } from "@distkv/core/internal/jobs"
 import type { Effect } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import { placeOf, readyKey, readyValue, sortable, textOf } from "../../formats/JobRecord.ts"
-import { toDelayed, toReturned } from "../../formats/JobState.ts"
-import { Op, type Ops } from "../../Txn.ts"
 import { addFailure, causeLength, shorten } from "../Failure.ts"
 import { type Completion, type Element, readPlace, stampOf } from "../Layout.ts"
 import { type Claim, findHungKey } from "./Claim.ts"

@@ -4,15 +4,16 @@
  *
  * A consumer calls `join`, gets jobs through its `start`, and must call `end` once for each.
  */
+import {
+  type Key,
+  type LeaseId,
+  LockHolder,
+  maxHostLength,
+  monotonicMs,
+  type ServiceError
+} from "@distkv/core/internal/contract"
+import { describeExhaustion, isLastChance, isSuspect, type ProcessLease, textOf } from "@distkv/core/internal/jobs"
 import { Cause, Clock, Deferred, Effect, Exit, Fiber, FiberSet, Iterable, Option, Result, type Scope } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Key } from "../../domain/Entry.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import { monotonicMs } from "../../domain/Milliseconds.ts"
-import { textOf } from "../../formats/JobRecord.ts"
-import { describeExhaustion, isLastChance, isSuspect } from "../../formats/JobState.ts"
-import { LockHolder, maxHostLength } from "../../recipes/Holder.ts"
-import type { ProcessLease } from "../../recipes/leases/ProcessLease.ts"
 import { acquireJobWatches, type JobWatches } from "../JobWatches.ts"
 import { decodeElement, type Element, readWallTime, type StoredQueue } from "../Layout.ts"
 import { findCarriers, makeSharedTxn, type SharedTxn, type Write } from "../SharedTxns.ts"
@@ -236,11 +237,11 @@ export class Engine {
 }
 
 /** Engines that share an `Isolation` count as one process. Without one, the engine is the whole process. */
-export const makeEngine = Effect.fnUntraced(function*(
+export const makeEngine: (
   kv: StoredQueue["kv"],
   lease: ProcessLease,
   shared?: Isolation
-): Effect.fn.Return<Engine, never, Scope.Scope> {
+) => Effect.Effect<Engine, never, Scope.Scope> = Effect.fnUntraced(function*(kv, lease, shared) {
   const watches = yield* acquireJobWatches(kv)
   const fork = yield* FiberSet.makeRuntime()
   const engine = new Engine(kv, { lease, watches, fork, shared, clock: yield* Clock.Clock, holder: yield* LockHolder })

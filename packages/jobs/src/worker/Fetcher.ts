@@ -4,14 +4,9 @@
  *
  * Call `wake` after anything that may allow a claim.
  */
+import type { JobClaim, Key, LeaseId, ServiceError, WatchEvent } from "@distkv/core/internal/contract"
+import { isTransient, maxClaimedJobs, untilAvailable } from "@distkv/core/internal/jobs"
 import { Deferred, Effect, Exit, type Fiber } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { WatchEvent } from "../../DistKvWatch.ts"
-import { type JobClaim, maxClaimedJobs } from "../../domain/calls/JobClaim.ts"
-import type { Key } from "../../domain/Entry.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
-import { isTransient } from "../../recipes/Store.ts"
 import type { QueueListener } from "../JobWatches.ts"
 import type { StoredQueue } from "../Layout.ts"
 import type { Carrier, Write } from "../SharedTxns.ts"

@@ -2,13 +2,9 @@
  * The claims that a process holds in one queue. It stops their handlers if a claim is lost or a job is cancelled, and
  * finds the claims on its lease of which it has never heard, because a reply was lost.
  */
+import { type Entry, Guard, type LeaseId, Op, type ServiceError, type WatchEvent } from "@distkv/core/internal/contract"
+import { idIn, readyKey, textOf } from "@distkv/core/internal/jobs"
 import { Effect, Stream } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { WatchEvent } from "../../DistKvWatch.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import { idIn, readyKey, textOf } from "../../formats/JobRecord.ts"
-import { Guard, Op } from "../../Txn.ts"
 import { findReady } from "../inspection/Lookup.ts"
 import { findEventKey } from "../JobWatches.ts"
 import type { StoredQueue } from "../Layout.ts"

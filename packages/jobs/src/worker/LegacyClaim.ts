@@ -2,22 +2,27 @@
  * Claims jobs while the cluster lacks the store's claim: it lists a page, and tries a guarded txn. It knows no
  * priorities and no `maxRunning`, which cannot be used before then.
  */
-import { Effect, Random } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { JobClaim } from "../../domain/calls/JobClaim.ts"
-import { maxTxnOperations } from "../../domain/Command.ts"
-import type { Entry } from "../../domain/Entry.ts"
 import {
+  type Entry,
+  Guard,
+  type JobClaim,
+  maxTxnOperations,
+  Op,
+  type ServiceError
+} from "@distkv/core/internal/contract"
+import {
+  countLoss,
   defaultPriority,
   findReadyRange,
   idIn,
+  isSuspect,
   maxClaimedBytes,
   type Progress,
   readyOf,
-  readyValue
-} from "../../formats/JobRecord.ts"
-import { countLoss, isSuspect, toRunning } from "../../formats/JobState.ts"
-import { Guard, Op } from "../../Txn.ts"
+  readyValue,
+  toRunning
+} from "@distkv/core/internal/jobs"
+import { Effect, Random } from "effect"
 import type { StoredQueue } from "../Layout.ts"
 import type { Write } from "../SharedTxns.ts"
 import type { Claimed } from "../StoreClaim.ts"

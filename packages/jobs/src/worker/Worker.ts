@@ -1,13 +1,15 @@
 /** A worker of a job queue: its slots, its shutdown, and the cleanup of failed jobs. */
+import {
+  capture,
+  defaultTimeoutMs,
+  escapeLogText,
+  InvalidRequest,
+  Op,
+  type ServiceError,
+  warnSparingly
+} from "@distkv/core/internal/contract"
+import { acquireSharedLease, PerStore } from "@distkv/core/internal/jobs"
 import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
-import { InvalidRequest, type ServiceError } from "../../DistKvError.ts"
-import { capture } from "../../domain/calls/Capture.ts"
-import { defaultTimeoutMs } from "../../domain/Milliseconds.ts"
-import { acquireSharedLease } from "../../recipes/leases/SharedLease.ts"
-import { PerStore } from "../../recipes/PerStore.ts"
-import { escapeLogText } from "../../requests/LogText.ts"
-import { warnSparingly } from "../../requests/Warnings.ts"
-import { Op } from "../../Txn.ts"
 import type { JobWorker } from "../JobQueueCalls.ts"
 import { defaultQueuePrefix, type StoredQueue } from "../Layout.ts"
 import { checkCloseOptions, type WorkTerms } from "../Options.ts"

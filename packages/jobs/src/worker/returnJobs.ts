@@ -1,9 +1,7 @@
 /** Gives back the jobs of a process that exits, whose own workers can no longer run. */
+import type { DistKv, LeaseId, ServiceError } from "@distkv/core/internal/contract"
+import { untilAvailable } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import { untilAvailable } from "../../recipes/Outages.ts"
 import { queueAt } from "../Layout.ts"
 import { storeMark } from "./Completer.ts"
 import { HeldClaims } from "./HeldClaims.ts"

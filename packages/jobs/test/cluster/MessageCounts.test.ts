@@ -1,11 +1,11 @@
 /** The messages that ordinary loads take, with default settings and callers on all nodes. */
+import type { DistKv } from "@distkv/core"
+import { clockGrainMs } from "@distkv/core/internal/simulator"
+import { SimCluster } from "@distkv/simulator"
+import { defaultTiming, followersOf, get, leaderOf, record, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import type { DistKv } from "../../src/DistKv.ts"
-import { clockGrainMs } from "../../src/store/tables/Attachment.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
 import { Shop } from "../queues/Shop.ts"
-import { defaultTiming, followersOf, get, leaderOf, record, set } from "./calls.ts"
 
 const seconds = 3
 

@@ -1,10 +1,8 @@
 /** Leases, locks and jobs with a ttl of 30 s, while the server refuses their holder's token. */
+import { DistKv, InvalidRequest } from "@distkv/core"
+import { leaseOver, makeProcessLease, withRecipes } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Latch, Stream } from "effect"
-import { DistKv, InvalidRequest } from "../../src/index.ts"
-import { leaseOver } from "../../src/recipes/leases/HeldLease.ts"
-import { makeProcessLease } from "../../src/recipes/leases/ProcessLease.ts"
-import { withRecipes } from "../../src/recipes/Recipes.ts"
 import { Shop } from "../queues/Shop.ts"
 
 type Service = DistKv["Service"]

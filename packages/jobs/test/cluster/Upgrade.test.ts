@@ -1,10 +1,10 @@
 /** I140: an upgraded cluster can be rolled back for 24 hours, unless a caller needs the new features. */
+import { DistKv, ownFeatures } from "@distkv/core"
+import { feature } from "@distkv/core/internal/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { DistKv } from "../../../src/DistKv.ts"
-import { feature, ownFeatures } from "../../../src/domain/Features.ts"
-import { makeUpgradeRequest } from "../../../src/jobs/StoreClaim.ts"
-import { Shop } from "../../queues/Shop.ts"
+import { makeUpgradeRequest } from "../../src/StoreClaim.ts"
+import { Shop } from "../queues/Shop.ts"
 
 const hour = 3_600_000
 const older = ownFeatures & ~feature.level

@@ -1,8 +1,8 @@
+import { InvalidRequest } from "@distkv/core"
 import { Effect, Scope } from "effect"
 import { assert, describe, it } from "vitest"
-import { InvalidRequest } from "../../src/index.ts"
-import { checkSchedule } from "../../src/jobs/cron/Options.ts"
-import { startSchedule } from "../../src/jobs/cron/Start.ts"
+import { checkSchedule } from "../../src/cron/Options.ts"
+import { startSchedule } from "../../src/cron/Start.ts"
 import { startWorld } from "./World.ts"
 
 const every10s = "*/10 * * * * *"

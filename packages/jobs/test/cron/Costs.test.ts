@@ -1,7 +1,9 @@
+import { DistKv } from "@distkv/core"
+import { denyRange } from "@distkv/core/internal"
 import { Effect, Schema, Scope, Stream } from "effect"
 import { assert, describe, it } from "vitest"
-import { CronJob, DistKv, JobQueue } from "../../src/index.ts"
-import { denyRange } from "../../src/service/access/Reach.ts"
+import { CronJob } from "../../src/cron/CronJob.ts"
+import { JobQueue } from "../../src/JobQueue.ts"
 import { startWorld } from "./World.ts"
 
 const every10s = "*/10 * * * * *"

@@ -1,7 +1,7 @@
+import { InvalidRequest } from "@distkv/core"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
-import { InvalidRequest } from "../../src/index.ts"
-import { wallTime } from "../../src/jobs/Layout.ts"
+import { wallTime } from "../../src/Layout.ts"
 import { startWorld } from "./World.ts"
 
 const [first, second, third] = ["*/10 * * * * *", "0 0 1 7 *", "0 0 1 8 *"]

@@ -1,12 +1,13 @@
 /** A schedule on every node, through kills, partitions, and clocks that are skewed and jump. */
+import { DistKv, Op } from "@distkv/core"
+import { textOf } from "@distkv/core/internal"
 import { isFull, listSeeds } from "@distkv/harness"
+import { calmNetwork, commonFaults, faultClasses, makePrng, SimCluster } from "@distkv/simulator"
+import { Adversary, drawPlan } from "@distkv/simulator/internal"
 import { Clock, Effect, Layer, Random, References, Stream } from "effect"
 import { assert, describe, it } from "vitest"
-import { textOf } from "../../src/formats/JobRecord.ts"
-import { CronJob, type CronRun, DistKv, Op } from "../../src/index.ts"
-import { findEventKey } from "../../src/jobs/JobWatches.ts"
-import { calmNetwork, commonFaults, faultClasses, makePrng, SimCluster } from "../../src/testing/index.ts"
-import { Adversary, drawPlan } from "../../src/testing/internal.ts"
+import { CronJob, type CronRun } from "../../src/cron/CronJob.ts"
+import { findEventKey } from "../../src/JobWatches.ts"
 
 const pausedKey = "queue/cron%2Ftick/paused"
 const faults = new Set([...commonFaults, "close", "rolling", "clockRate", "clockJump", "strobe"])

@@ -1,8 +1,8 @@
 import { Cron } from "croner"
 import { Result } from "effect"
 import { assert, describe, it } from "vitest"
-import { findLatest, parseInstants } from "../../src/jobs/cron/Instants.ts"
-import { checkSchedule } from "../../src/jobs/cron/Options.ts"
+import { findLatest, parseInstants } from "../../src/cron/Instants.ts"
+import { checkSchedule } from "../../src/cron/Options.ts"
 
 const toTime = (minute: string): number => Date.parse(`2026-${minute}Z`)
 

@@ -1,7 +1,7 @@
 import { Result } from "effect"
 import { assert, it } from "vitest"
-import { parseInstants } from "../../src/jobs/cron/Instants.ts"
-import { measureLateness } from "../../src/jobs/cron/Lateness.ts"
+import { parseInstants } from "../../src/cron/Instants.ts"
+import { measureLateness } from "../../src/cron/Lateness.ts"
 
 const minuteMs = 60_000
 const record = { name: "a", pattern: "0 * * * *", timeZone: "UTC", last: 60 * minuteMs, gaps: [] }

@@ -1,6 +1,6 @@
+import { DistKv } from "@distkv/core"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
-import { DistKv } from "../../src/index.ts"
 import { startWorld } from "./World.ts"
 
 const every10s = "*/10 * * * * *"

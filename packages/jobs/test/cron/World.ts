@@ -1,8 +1,11 @@
 /** Simulated nodes that declare one schedule. Their clocks begin at midnight, and times are seconds since then. */
+import { DistKv } from "@distkv/core"
+import { textOf } from "@distkv/core/internal"
+import { SimCluster } from "@distkv/simulator"
 import { Effect, Fiber, Logger } from "effect"
-import { textOf } from "../../src/formats/JobRecord.ts"
-import { CronJob, type CronOptions, type CronRun, type CronSchedule, DistKv } from "../../src/index.ts"
-import { SimCluster } from "../../src/testing/index.ts"
+import type { CronSchedule } from "../../src/cron/Controls.ts"
+import { CronJob, type CronRun } from "../../src/cron/CronJob.ts"
+import type { CronOptions } from "../../src/cron/Options.ts"
 
 const midnight = Date.parse("2026-01-01T00:00Z")
 

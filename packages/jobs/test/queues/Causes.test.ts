@@ -2,7 +2,7 @@
 import { Cause, Data, Effect, Exit } from "effect"
 import { runInNewContext } from "node:vm"
 import { assert, expect, it } from "vitest"
-import { causeLength, describeCause } from "../../src/jobs/Failure.ts"
+import { causeLength, describeCause } from "../../src/Failure.ts"
 
 const describeThrown = (thrown: unknown): string => describeCause(Cause.die(thrown))
 const makeError = (message: string, fields: object): Error => Object.assign(new Error(message), fields)

@@ -1,7 +1,7 @@
 /** Checks each claim in the history of a simulated cluster against pauses, priorities and `maxRunning`. */
+import type { SimCluster } from "@distkv/simulator"
+import { StoreMoments } from "@distkv/simulator/internal"
 import { assert } from "@effect/vitest"
-import { StoreMoments } from "../../src/testing/clients/StoreMoments.ts"
-import type { SimCluster } from "../../src/testing/world/SimCluster.ts"
 
 /** Returns how often each rule has held a job back, so that a test can show that it was tried. */
 export const checkClaims = (

@@ -1,8 +1,8 @@
 /** The log entries, leases and watches that jobs take, and the queue in a cluster without the store's claim. */
+import { type DistKv, ownFeatures } from "@distkv/core"
+import { feature } from "@distkv/core/internal/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
-import type { DistKv } from "../../src/index.ts"
 import { Shop } from "./Shop.ts"
 
 const countEntries = ({ cluster }: Shop): number => cluster.view.node(cluster.leader()!).log.length

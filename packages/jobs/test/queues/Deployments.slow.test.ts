@@ -1,7 +1,7 @@
 /** Jobs whose workers are stopped, killed, cut off, or get no reply. */
+import { type DistKv, InvalidRequest, OutcomeUnknown, type Txn } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { type DistKv, InvalidRequest, OutcomeUnknown, type Txn } from "../../src/index.ts"
 import { Shop } from "./Shop.ts"
 
 const sole = { nodes: 1 }

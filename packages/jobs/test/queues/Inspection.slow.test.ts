@@ -1,10 +1,10 @@
 /** Inspection of entries that only crashes, long queues and races leave, and waits through outages. */
+import { InvalidRequest, Op } from "@distkv/core"
+import { type Ready, readyKey, readyValue } from "@distkv/core/internal/simulator"
 import { assert, expect, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { type Ready, readyKey, readyValue } from "../../src/formats/JobRecord.ts"
-import { InvalidRequest, Op } from "../../src/index.ts"
-import { summarizeQueue } from "../../src/jobs/inspection/Counting.ts"
-import { queueAt, wallTime } from "../../src/jobs/Layout.ts"
+import { summarizeQueue } from "../../src/inspection/Counting.ts"
+import { queueAt, wallTime } from "../../src/Layout.ts"
 import { Shop } from "./Shop.ts"
 
 type Stored = Partial<Ready> & { readonly id: string; readonly start?: number }

@@ -1,6 +1,6 @@
 /** A model of the txns of a worker of 0.3.0. It knows no lanes or suspects, and drops unknown fields. */
+import { DistKv, Guard, Op } from "@distkv/core"
 import { Effect } from "effect"
-import { DistKv, Guard, Op } from "../../src/index.ts"
 
 const parse = (value: Uint8Array) => JSON.parse(new TextDecoder().decode(value))
 

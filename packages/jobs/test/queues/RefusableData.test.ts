@@ -1,8 +1,8 @@
 /** Which txns of a queue a nearly full store takes for new jobs. */
+import { tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { CronJob } from "../../src/index.ts"
-import { tagOf } from "../simulation/calls.ts"
+import { CronJob } from "../../src/cron/CronJob.ts"
 import { Shop } from "./Shop.ts"
 
 /** A store with three jobs, in which another key has taken all but a twentieth of the quota. */

@@ -1,7 +1,8 @@
+import { type DistKv, Guard, Op } from "@distkv/core"
+import { followersOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import { type DistKv, Guard, type Job, Op } from "../../src/index.ts"
-import { followersOf, set, tagOf } from "../simulation/calls.ts"
+import type { Job } from "../../src/JobQueueCalls.ts"
 import { Shop } from "./Shop.ts"
 
 const sole = { nodes: 1 }

@@ -1,9 +1,11 @@
 /** A simulated cluster with a queue of numbers. Each completed job commits the key `done/<number>`. */
+import { DistKv, Op } from "@distkv/core"
+import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { assert } from "@effect/vitest"
 import { Effect, Schema, Stream } from "effect"
-import { DistKv, type Job, JobQueue, Op, type QueueOptions, type WorkOptions } from "../../src/index.ts"
-import type { RunningWorker } from "../../src/jobs/worker/Worker.ts"
-import { SimCluster, type SimClusterOptions } from "../../src/testing/world/SimCluster.ts"
+import { JobQueue } from "../../src/JobQueue.ts"
+import type { Job, QueueOptions, WorkOptions } from "../../src/JobQueueCalls.ts"
+import type { RunningWorker } from "../../src/worker/Worker.ts"
 
 export interface Run {
   readonly node: string

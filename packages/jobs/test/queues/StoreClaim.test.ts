@@ -1,10 +1,11 @@
 /** The claim as the store executes it, without workers. `DISTKV_SEEDS` runs more seeds. */
+import { DistKv, DistKvLayer, Op, type Txn } from "@distkv/core"
+import type { ClaimResponse, JobClaim } from "@distkv/core/internal/simulator"
 import { isFull, listSeeds } from "@distkv/harness"
+import { makePrng } from "@distkv/simulator"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Effect, Schema } from "effect"
-import type { ClaimResponse, JobClaim } from "../../src/domain/calls/JobClaim.ts"
-import { DistKv, DistKvLayer, JobQueue, Op, type Txn } from "../../src/index.ts"
-import { makePrng } from "../../src/testing/world/Prng.ts"
+import { JobQueue } from "../../src/JobQueue.ts"
 
 const setUp = Effect.gen(function*() {
   const kv = yield* DistKv

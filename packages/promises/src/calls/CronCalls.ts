@@ -1,5 +1,5 @@
 /** The twin of `CronJob`. */
-import { checkSchedule, makeScheduleControls } from "@distkv/core/internal/contract"
+import { checkSchedule, makeScheduleControls } from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import type { CronRun } from "../api/Cron.ts"
 import type { DistKv } from "../api/DistKv.ts"

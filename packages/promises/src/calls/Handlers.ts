@@ -1,11 +1,6 @@
 /** Runs a caller's async function as the handler of a job. */
-import {
-  DeadlineExceeded,
-  type Handler,
-  InvalidRequest,
-  LeaseNotFound,
-  type StopReason
-} from "@distkv/core/internal/contract"
+import { DeadlineExceeded, InvalidRequest, LeaseNotFound } from "@distkv/core/internal/contract"
+import type { Handler, StopReason } from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import { AsyncResource } from "node:async_hooks"
 import type { FailedAttempt, Job } from "../api/Queue.ts"

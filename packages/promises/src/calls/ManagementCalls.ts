@@ -1,5 +1,5 @@
 /** The twins of the calls that look at a queue's jobs and manage them. */
-import type { ManagementCalls } from "@distkv/core/internal/contract"
+import type { ManagementCalls } from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import { JobFailed, type JobManagement } from "../api/JobManagement.ts"
 import { unwrap } from "../running/Failures.ts"

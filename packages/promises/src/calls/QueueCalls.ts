@@ -1,5 +1,7 @@
 /** The twin of `JobQueue`, with a Standard Schema as its codec. */
-import { checkWorkOptions, type Codec, makeProducer, type WorkOptions } from "@distkv/core/internal/contract"
+import type { Codec } from "@distkv/core/internal/contract"
+import type { WorkOptions } from "@distkv/jobs"
+import { checkWorkOptions, makeProducer } from "@distkv/jobs/internal"
 import { Effect } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { Queue, QueueOptions } from "../api/Queue.ts"

@@ -2,7 +2,8 @@
  * A worker or schedule as its caller sees it. It takes jobs unless it is closed, a namesake has replaced it, or a stop
  * signal has come. The last two can be undone, so it may start several times.
  */
-import { capture, checkCloseOptions, type Handler } from "@distkv/core/internal/contract"
+import { capture } from "@distkv/core/internal/contract"
+import { checkCloseOptions, type Handler } from "@distkv/jobs/internal"
 import { Effect, Predicate } from "effect"
 import type { Job, Worker, WorkOptions } from "../api/Queue.ts"
 import { closedBefore, invalid, orThrow, toError } from "../running/Failures.ts"

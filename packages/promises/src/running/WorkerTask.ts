@@ -1,5 +1,5 @@
 /** One start of a worker or schedule. It ends with its store at the latest. */
-import type { RunningWorker } from "@distkv/core/internal/contract"
+import type { RunningWorker } from "@distkv/jobs/internal"
 import { Effect, Exit, type Scope } from "effect"
 import { closedMeanwhile, type Failure, unwrap } from "./Failures.ts"
 import type { Runner } from "./Runner.ts"

@@ -1,5 +1,6 @@
 /** The log of a store: plain lines on standard error, or entries for the caller's function. */
-import { describeCause, escapeLogText, isError, shorten } from "@distkv/core/internal/contract"
+import { escapeLogText, isError } from "@distkv/core/internal/contract"
+import { describeCause, shorten } from "@distkv/jobs/internal"
 import { Cause, Context, Formatter, Logger, type LogLevel as EffectLevel, Predicate, References } from "effect"
 import { AsyncResource } from "node:async_hooks"
 import type { LogEntry, LogLevel, StartOptions } from "../api/StartOptions.ts"

@@ -1,5 +1,5 @@
 /** Random arguments. */
-import type { Prng } from "@distkv/core/testing"
+import type { Prng } from "@distkv/simulator"
 import type { CallOptions, KeyBounds, Value } from "../../src/index.ts"
 
 const KiB = 1024

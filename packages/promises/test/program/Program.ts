@@ -1,5 +1,5 @@
 /** Plays the steps in the order of a seed. For a new subject, write a file of steps, and add it to `repeated`. */
-import { makePrng } from "@distkv/core/testing"
+import { makePrng } from "@distkv/simulator"
 import { hash } from "node:crypto"
 import { assert } from "vitest"
 import { type DistKv, DistKvError, Guard, Op } from "../../src/index.ts"

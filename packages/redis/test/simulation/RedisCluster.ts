@@ -1,6 +1,6 @@
 /** Simulated nodes that serve Redis with the production code, and clients for them. */
 import { DistKv, StorageFull } from "@distkv/core"
-import { SimCluster, type SimClusterOptions } from "@distkv/core/testing"
+import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
 import type { Connection } from "../../src/connections/Connection.ts"
 import type { StopOptions } from "../../src/connections/DrainingPeers.ts"

@@ -1,6 +1,6 @@
 /** The lanes between simulated nodes. Like SSH, they stall while a link is cut, and close if that lasts. */
 import type { LaneReceiver, TakeLane } from "@distkv/core/internal"
-import type { Prng, SimCluster } from "@distkv/core/testing"
+import type { Prng, SimCluster } from "@distkv/simulator"
 
 type Cluster = Pick<SimCluster, "world" | "network">
 export type Host = Cluster["world"]["root"]

@@ -1,7 +1,7 @@
 /** Redis under random faults. `DISTKV_SEEDS` sets the number of runs, and `-t "seed 7:"` repeats one. */
 import { DistKv } from "@distkv/core"
-import { makePrng, type Prng } from "@distkv/core/testing"
 import { isFull, listSeeds } from "@distkv/harness"
+import { makePrng, type Prng } from "@distkv/simulator"
 import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { RedisCluster } from "./RedisCluster.ts"

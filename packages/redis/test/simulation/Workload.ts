@@ -2,7 +2,7 @@
  * Clients of all nodes, and the checks of what they have seen. A write is a transaction that appends a unique token to
  * two lists and publishes it. So the final list shows which writes have happened, and in which order.
  */
-import { checkLinearizable, type Model, type Operation, type Prng } from "@distkv/core/testing"
+import { checkLinearizable, type Model, type Operation, type Prng } from "@distkv/simulator"
 import { isDeepStrictEqual } from "node:util"
 import type { Plain, RedisCluster, SimClient } from "./RedisCluster.ts"
 

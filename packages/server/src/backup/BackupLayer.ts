@@ -1,6 +1,6 @@
 /** Gives a node its continuous backup. Only a node with the option loads this. */
 import type { StartError } from "@distkv/core"
-import { loadBackup, MakeBackup } from "@distkv/core/internal"
+import { MakeBackup } from "@distkv/core/internal"
 import { Effect, Layer } from "effect"
 import type { BucketOptions } from "../bucket/BucketOptions.ts"
 import { openBucket } from "../bucket/openBucket.ts"
@@ -16,7 +16,7 @@ export const backupLayer = (
     MakeBackup,
     Effect.gen(function*() {
       const bucket = yield* openBucket(typeof backup === "string" ? { url: backup } : backup)
-      const { backupTo } = yield* Effect.promise(loadBackup)
+      const { backupTo } = yield* Effect.promise(() => import("@distkv/backup/internal"))
       return backupTo({ bucket, name, scratch: openScratch(dataDir), noteFile: makeNoteFile(dataDir) })
     })
   )

@@ -1,6 +1,7 @@
 /** The entry point of a node's thread. It runs the node until the service closes it. */
 import { Discovery, DistKv, type LeaseId, type StartError } from "@distkv/core"
-import { findNodeCalls, returnJobs } from "@distkv/core/internal"
+import { findNodeCalls } from "@distkv/core/internal"
+import { returnJobs } from "@distkv/jobs/internal"
 import { awaitCommits, Disk, realDisk } from "@distkv/storage-lmdb/internal"
 import { Context, Effect, Exit, Layer, Logger, References, Scope, Tracer } from "effect"
 import { receiveMessageOnPort, workerData } from "node:worker_threads"

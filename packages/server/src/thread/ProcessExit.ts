@@ -2,7 +2,8 @@
  * Makes an exiting process wait until the nodes in its threads have closed. Node calls `exit` listeners after
  * `process.exit` and after an uncaught error. The event loop never runs again then, but other threads do.
  */
-import { describeCause, escapeLogText, isError } from "@distkv/core/internal"
+import { escapeLogText, isError } from "@distkv/core/internal"
+import { describeCause } from "@distkv/jobs/internal"
 import { Cause, Effect, Result, type Scope } from "effect"
 import { writeSync } from "node:fs"
 import { unpackFailure } from "./Failures.ts"

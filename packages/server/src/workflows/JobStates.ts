@@ -1,6 +1,6 @@
 /** The states of jobs and queues. This module loads nothing, so the command line and the page share it. */
-import type { JobState } from "@distkv/core"
 import type { QueueReport } from "@distkv/effect/internal"
+import type { JobState } from "@distkv/jobs"
 
 export const jobStates: ReadonlyArray<JobState> = ["waiting", "delayed", "running", "completed", "failed"]
 

@@ -1,5 +1,5 @@
-import { objectStoreLaws } from "@distkv/core/internal/testing"
 import { fileSystem } from "@distkv/files/internal"
+import { objectStoreLaws } from "@distkv/simulator/internal"
 import { afterEach, beforeEach, describe, expect, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fs from "node:fs"

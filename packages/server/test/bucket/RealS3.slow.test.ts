@@ -1,7 +1,7 @@
 /** A long form, on a MinIO of the test's own. Only a real server checks signatures. */
 import type { Bucket } from "@distkv/core/internal"
-import { objectStoreLaws } from "@distkv/core/internal/testing"
 import { isFull, type S3Server, startS3Server } from "@distkv/harness"
+import { objectStoreLaws } from "@distkv/simulator/internal"
 import { afterAll, beforeAll, describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { mkdtempSync, rmSync } from "node:fs"

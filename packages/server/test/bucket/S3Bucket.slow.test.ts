@@ -1,5 +1,5 @@
 /** `fetch` and the variables are the test's own, so no request leaves the process. */
-import { objectStoreLaws } from "@distkv/core/internal/testing"
+import { objectStoreLaws } from "@distkv/simulator/internal"
 import { describe, expect, it, onTestFinished } from "@effect/vitest"
 import { AwsV4Signer } from "aws4fetch"
 import { Effect, Fiber } from "effect"

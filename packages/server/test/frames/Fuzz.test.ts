@@ -1,7 +1,7 @@
 /** Damaged messages and arguments of the wrong type, on both sides. The seeds are fixed. */
 import { FrameLink, type FrameRequest, requestNames } from "@distkv/client/internal"
-import { makePrng, type Prng } from "@distkv/core/testing"
 import { isFull } from "@distkv/harness"
+import { makePrng, type Prng } from "@distkv/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Stream } from "effect"
 import type { Caller } from "../../src/access/Caller.ts"

@@ -1,8 +1,8 @@
 /** Tests the laws of `DistKv` on a node with SSH and disk, and on clients of it over frames and over HTTP. */
 import { DistKv } from "@distkv/core"
-import { distKvLaws } from "@distkv/core/testing"
 import { HttpServer, ServerLayer } from "@distkv/server"
 import { RemoteDistKv } from "@distkv/server/client"
+import { distKvLaws } from "@distkv/simulator"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { temporaryDirectory } from "../process/TestNode.ts"

@@ -1,8 +1,8 @@
 /** A node in its own thread has the services of one that is not. */
 import { DistKv, isStorageFailed } from "@distkv/core"
-import { distKvLaws } from "@distkv/core/testing"
 import { isFull } from "@distkv/harness"
 import { HttpServer, ServerLayer } from "@distkv/server"
+import { distKvLaws } from "@distkv/simulator"
 import { SshTransport } from "@distkv/transport-ssh"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Logger, Option, References, Stream, Tracer } from "effect"

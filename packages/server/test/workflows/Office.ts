@@ -1,5 +1,6 @@
 /** Leaves schedules and jobs in every state, for as long as the scope is open. */
-import { CronJob, DistKv, JobQueue, LockHolder } from "@distkv/core"
+import { DistKv, LockHolder } from "@distkv/core"
+import { CronJob, JobQueue } from "@distkv/jobs"
 import { Effect, Latch, References, Schedule, Schema } from "effect"
 
 const awaitKeys = (prefix: string) =>

@@ -3,7 +3,7 @@
  * must serve again (I100): by itself if all stops were orderly or it has `takeoverAfter`, and otherwise after an
  * operator has declared it dead. The replicas are ephemeral, except in runs of the kind `volumes`.
  */
-import { numberOf } from "../../backup/chain/Chain.ts"
+import { numberOf } from "@distkv/backup/internal/testing"
 import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import { BucketWorld } from "./BucketWorld.ts"

@@ -4,18 +4,25 @@
  * It checks every record (I95): the chain is never forked or emptied, and only its owner continues it. Its name
  * stays (I150), no node is wrongly taken for an old copy (I151), and a seal has all objects that it needs (I152).
  */
+import {
+  backupTo,
+  type Base,
+  declareDead,
+  decodeRecord,
+  type Link,
+  type Moment,
+  openChain,
+  partKey,
+  recordKey,
+  recordsPrefix,
+  restoreMoment,
+  rewindChain,
+  type Rewound,
+  verifyChain
+} from "@distkv/backup/internal/testing"
+import { type Entry, MemoryStateStore, type SettingsInput, SnapshotReader } from "@distkv/core"
+import { MakeBackup, type NoteFile } from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, Stream } from "effect"
-import { backupTo, openChain } from "../../backup/Backup.ts"
-import { recordKey, recordsPrefix } from "../../backup/chain/Chain.ts"
-import { partKey } from "../../backup/chain/Parts.ts"
-import { type Base, decodeRecord, type Link } from "../../backup/chain/Record.ts"
-import { declareDead, type Moment, restoreMoment, verifyChain } from "../../backup/Restoring.ts"
-import { rewindChain, type Rewound } from "../../backup/Rewinding.ts"
-import type { SettingsInput } from "../../DistKvSettings.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { SnapshotReader } from "../../formats/SnapshotReader.ts"
-import { MakeBackup, type NoteFile } from "../../node/BackupHook.ts"
-import * as MemoryStateStore from "../../ports/MemoryStateStore.ts"
 import { ReplicaWorld, type ReplicaWorldOptions, T } from "../replicas/ReplicaWorld.ts"
 import type { SimNode } from "../world/SimNode.ts"
 import { type BucketChange, SimBucket } from "./SimBucket.ts"

@@ -7,10 +7,8 @@
  * - I141: no key with a time to live ends early, although each start from the bucket advances the clock.
  * - I99: a restore gives exactly the state at one revision.
  */
+import { DistKv, type LeaseId, Op } from "@distkv/core"
 import { Effect, Exit, Stream } from "effect"
-import { DistKv } from "../../DistKv.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import { Op } from "../../Txn.ts"
 import { T } from "../replicas/ReplicaWorld.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { BucketWorld } from "./BucketWorld.ts"

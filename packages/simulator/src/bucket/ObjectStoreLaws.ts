@@ -1,6 +1,6 @@
 /** The laws of the `ObjectStore` port. Run them on every implementation, without faults. */
+import type { Bucket, BucketFailed } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Bucket, BucketFailed } from "../../ports/ObjectStore.ts"
 import { draws, expectEqual, type LawBroken } from "../laws/StoreLaw.ts"
 
 /** One law. `check` needs two clients of one empty bucket, and fails if the law is violated. */

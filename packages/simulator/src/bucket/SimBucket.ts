@@ -2,8 +2,8 @@
  * A bucket in a simulated world. A request travels on the world's timers, so it takes effect even if its caller has
  * failed, was interrupted or has crashed meanwhile. Only the reply needs the caller.
  */
+import { type Bucket, BucketFailed, type KeyPage } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import { type Bucket, BucketFailed, type KeyPage } from "../../ports/ObjectStore.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import type { SimWorld } from "../world/SimWorld.ts"

@@ -1,6 +1,5 @@
 /** The calls of simulated clients, with their times and answers. */
-import type { ServiceError } from "../../DistKvError.ts"
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId, ServiceError } from "@distkv/core"
 import type { EntryOutput, ShownEntry } from "./EntryModel.ts"
 import { type ModifyInput, type ModifyOutput, modifyText } from "./ModifyCalls.ts"
 import { type PastInput, type PastOutput, pastText } from "./PastCalls.ts"

@@ -2,9 +2,8 @@
  * Simulated holders of leases, and setters of keys with a time to live. Some keep their leases alive for a while, some
  * revoke them, and all leave some behind. Their keys begin with `l/`.
  */
+import { type DistKv, Op, type TxnSetOptions } from "@distkv/core"
 import { Effect, Result } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import { Op, type TxnSetOptions } from "../../Txn.ts"
 import type { Coverage } from "../Coverage.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimHost } from "../world/SimHost.ts"

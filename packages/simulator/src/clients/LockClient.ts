@@ -1,9 +1,15 @@
 /** Simulated users of locks, semaphores and elections. Some give up, and some are interrupted at any point. */
+import {
+  type DistKv,
+  type Lock,
+  Op,
+  OutcomeUnknown,
+  type ServiceError,
+  type Txn,
+  type WriteOptions
+} from "@distkv/core"
+import { withRecipes } from "@distkv/core/internal/simulator"
 import { Effect, Option } from "effect"
-import type { DistKv, Lock, WriteOptions } from "../../DistKv.ts"
-import { OutcomeUnknown, type ServiceError } from "../../DistKvError.ts"
-import { withRecipes } from "../../recipes/Recipes.ts"
-import { Op, type Txn } from "../../Txn.ts"
 import type { LockHolders } from "../invariants/LockHolders.ts"
 import { drawTtl, type LeaseClientParts } from "./LeaseClient.ts"
 

@@ -2,10 +2,8 @@
  * Calls of simulated clients that modify an entry. The entry counts them: it is a list of marks, one for each call that
  * added to it, and so shows which calls took effect, how often, and in which order.
  */
+import type { DistKv, Entry, EntryChange, ServiceError } from "@distkv/core"
 import { Effect } from "effect"
-import type { DistKv, EntryChange } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
 import { marksIn } from "../invariants/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { Call } from "./History.ts"

@@ -1,5 +1,5 @@
 /** What the calls of `PastCalls` must answer, and when they may be refused. */
-import type { ServiceError } from "../../DistKvError.ts"
+import type { ServiceError } from "@distkv/core"
 import type { ShownEntry } from "./EntryModel.ts"
 import type { PastInput, PastOutput } from "./PastCalls.ts"
 import type { StoreMoments } from "./StoreMoments.ts"

@@ -1,9 +1,7 @@
 /** Calls of simulated clients that read the past, or several keys at one revision, and that drop the history. */
+import type { DistKv, Entry, ServiceError } from "@distkv/core"
+import { copyRange } from "@distkv/core/internal/simulator"
 import { Effect, Stream } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { copyRange } from "../../service/backend/PublicParts.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { ShownEntry } from "./EntryModel.ts"

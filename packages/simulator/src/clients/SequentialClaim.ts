@@ -1,5 +1,5 @@
 /** The claim of jobs in the simplest form, written independently of the production rule, and without its bounds. */
-import type { JobClaim } from "../../domain/calls/JobClaim.ts"
+import type { JobClaim } from "@distkv/core/internal/simulator"
 import { byBytes, type StoredEntry } from "./StoredEntries.ts"
 
 type Entries = ReadonlyMap<string, StoredEntry>

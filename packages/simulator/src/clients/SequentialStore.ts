@@ -2,9 +2,7 @@
  * The simplest form of the store, which executes one command at a time. All answers of the cluster are compared with
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
-import type { Command, CommandOf } from "../../domain/Command.ts"
-import { hasFeature } from "../../domain/Membership.ts"
-import { isNote } from "../../raft/notes/Notes.ts"
+import { type Command, type CommandOf, hasFeature, isNote } from "@distkv/core/internal/simulator"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import { choosePath, executeTxn } from "./SequentialTxn.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"

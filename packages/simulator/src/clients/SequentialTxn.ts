@@ -1,8 +1,6 @@
 /** Transactions in the simplest form, written independently of the production rule; see `SequentialStore.ts`. */
-import type { NestedGuard } from "../../domain/calls/NestedTxn.ts"
-import type { CommandOf } from "../../domain/Command.ts"
-import type { Key } from "../../domain/Entry.ts"
-import type { TxnOperation, TxnOperationOf } from "../../domain/Txn.ts"
+import type { Key } from "@distkv/core"
+import type { CommandOf, NestedGuard, TxnOperation, TxnOperationOf } from "@distkv/core/internal/simulator"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import { listClaimSets } from "./SequentialClaim.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"

@@ -4,11 +4,8 @@
  * Every value is written only once per run, so that a read identifies its write. Keys beginning with `m/` are for calls
  * on several keys, the others for calls on a single key.
  */
+import type { DistKv, Entry, IdempotencyKey, NodeId, ServiceError } from "@distkv/core"
 import { Effect, Result } from "effect"
-import type { DistKv, IdempotencyKey } from "../../DistKv.ts"
-import type { ServiceError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import type { NodeId } from "../../domain/Identity.ts"
 import { type AppliedHistory, textOf } from "../invariants/AppliedHistory.ts"
 import { deadlineGraceMs } from "../invariants/FinalFailures.ts"
 import type { Prng } from "../world/Prng.ts"

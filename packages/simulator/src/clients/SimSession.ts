@@ -2,9 +2,8 @@
  * Write sessions of simulated clients: some writes have an idempotency key and are retried if their outcome is unknown;
  * for others the client requests the outcome afterwards.
  */
+import { type DistKv, type IdempotencyKey, OutcomeUnknown, type ServiceError } from "@distkv/core"
 import { Effect } from "effect"
-import type { DistKv, IdempotencyKey } from "../../DistKv.ts"
-import { OutcomeUnknown, type ServiceError } from "../../DistKvError.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { CallOutput } from "./History.ts"
 

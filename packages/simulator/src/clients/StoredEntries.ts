@@ -1,5 +1,5 @@
 /** The entries of the sequential store, and the ranges that commands select from them. */
-import type { KeyRange } from "../../domain/Command.ts"
+import type { KeyRange } from "@distkv/core/internal/simulator"
 import type { ShownEntry } from "./EntryModel.ts"
 
 export interface StoredEntry extends ShownEntry {

@@ -2,13 +2,18 @@
  * Transactions of simulated clients. Both branches set at most one key, to the same unique value, so that the log shows
  * whether the txn took effect, whatever its branch.
  */
+import {
+  type DistKv,
+  type Entry,
+  Guard,
+  InvalidRequest,
+  Op,
+  type ServiceError,
+  type Txn,
+  type TxnResponse
+} from "@distkv/core"
+import { type CommandOf, txnCommand } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import { InvalidRequest, type ServiceError } from "../../DistKvError.ts"
-import type { CommandOf } from "../../domain/Command.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { txnCommand } from "../../requests/TxnChecks.ts"
-import { Guard, Op, type Txn, type TxnResponse } from "../../Txn.ts"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { Call } from "./History.ts"

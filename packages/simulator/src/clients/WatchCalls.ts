@@ -2,8 +2,8 @@
  * Clients that watch a prefix, and compare each message with the committed log (I41): events are whole revisions, in
  * order, and none is missing, whatever happens to the nodes.
  */
+import type { ServiceError } from "@distkv/core"
 import { Effect, Exit, Stream } from "effect"
-import type { ServiceError } from "../../DistKvError.ts"
 import type { AppliedHistory } from "../invariants/AppliedHistory.ts"
 import type { ClientParts } from "./SimClient.ts"
 import { WatchCheck } from "./WatchCheck.ts"

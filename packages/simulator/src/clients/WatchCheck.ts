@@ -1,6 +1,5 @@
 /** Compares the messages of a watch with the committed log (I41). */
-import type { ReplacedEntry, WatchEvent, WatchMessage } from "../../DistKv.ts"
-import type { Entry } from "../../domain/Entry.ts"
+import type { Entry, ReplacedEntry, WatchEvent, WatchMessage } from "@distkv/core"
 import { type AppliedHistory, textOf } from "../invariants/AppliedHistory.ts"
 import type { ClientParts } from "./SimClient.ts"
 import { byBytes, type StoredEntry } from "./StoredEntries.ts"

@@ -2,7 +2,7 @@
  * The places up to which simulated clients have watched the store. A place outlives its node: when that has ended,
  * another client goes on from there, on any node.
  */
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId } from "@distkv/core"
 import type { AppliedHistory } from "../invariants/AppliedHistory.ts"
 import { StoreMoments } from "./StoreMoments.ts"
 

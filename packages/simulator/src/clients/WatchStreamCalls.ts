@@ -2,12 +2,16 @@
  * A client that has several watches on one stream, as a server has them, and asks for their progress (I42). Their
  * changes are compared with the log like those of other watches (I41).
  */
+import { InvalidRequest } from "@distkv/core"
+import {
+  findNodeCalls,
+  type NodeCalls,
+  type ProgressMember,
+  type Run,
+  StreamProgress,
+  type WatchFeed
+} from "@distkv/core/internal/simulator"
 import { Effect, type Scope, Stream } from "effect"
-import type { WatchFeed } from "../../DirectCalls.ts"
-import { InvalidRequest } from "../../DistKvError.ts"
-import type { Run } from "../../service/backend/Callbacks.ts"
-import { findNodeCalls, type NodeCalls } from "../../service/backend/NodeCalls.ts"
-import { type ProgressMember, StreamProgress } from "../../service/StreamProgress.ts"
 import type { AppliedHistory } from "../invariants/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { ClientParts } from "./SimClient.ts"

@@ -1,5 +1,5 @@
 /** Causes faults in a simulated cluster, at random times and places derived from the seed. */
-import { feature } from "../../domain/Features.ts"
+import { feature } from "@distkv/core/internal/simulator"
 import { majority } from "../invariants/GlobalView.ts"
 import { votersOf } from "../invariants/Voters.ts"
 import { type FaultClass, isQuiet, type SimPlan } from "../SimPlan.ts"

@@ -1,7 +1,15 @@
 /** Forged messages: from unknown nodes, members of another cluster, and senders with a false identity. */
-import type { ClusterId, Incarnation, NodeId, PublicKey } from "../../domain/Identity.ts"
-import type { Envelope, PeerMessage } from "../../domain/PeerMessage.ts"
-import { type LogIndex, logStart, type Term } from "../../domain/Position.ts"
+import {
+  type ClusterId,
+  type Envelope,
+  type Incarnation,
+  type LogIndex,
+  logStart,
+  type NodeId,
+  type PeerMessage,
+  type PublicKey,
+  type Term
+} from "@distkv/core"
 import { forgedTerm } from "../invariants/Identity.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimDisk } from "../world/SimDisk.ts"

@@ -2,9 +2,8 @@
  * A simulated operator, who changes the cluster during the faults: adds and removes members, replaces lost ones,
  * promotes and demotes, through any running node. Whatever the result of a command, the cluster must stay consistent.
  */
+import { type Address, DistKv, type NodeId } from "@distkv/core"
 import { Effect } from "effect"
-import { DistKv } from "../../DistKv.ts"
-import type { Address, NodeId } from "../../domain/Identity.ts"
 import type { FaultClass, SimPlan } from "../SimPlan.ts"
 import { addressOf } from "../world/Founding.ts"
 import type { Prng } from "../world/Prng.ts"

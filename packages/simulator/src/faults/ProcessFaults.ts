@@ -1,9 +1,8 @@
 /**
  * Faults of processes and machines: pauses, stalls, crashes at specific points, restarts in any order, clock changes.
  */
+import { DistKv, ownFeatures } from "@distkv/core"
 import { Effect } from "effect"
-import { DistKv } from "../../DistKv.ts"
-import { ownFeatures } from "../../domain/Features.ts"
 import { type CrashPoint, crashPoints, rareCrashPoints, rarelyReached } from "../world/CrashPoint.ts"
 import type { Acts, Adversary } from "./Adversary.ts"
 import { FaultMaker } from "./FaultMaker.ts"

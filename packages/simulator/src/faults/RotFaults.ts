@@ -2,7 +2,7 @@
  * Corruption of stored data: a bit flips in the log, in a row of the state, in the hard state or identity, or in a
  * snapshot.
  */
-import type { LogIndex } from "../../domain/Position.ts"
+import type { LogIndex } from "@distkv/core"
 import type { SimNode } from "../world/SimNode.ts"
 import type { Acts, Adversary } from "./Adversary.ts"
 import { FaultMaker } from "./FaultMaker.ts"

@@ -1,9 +1,13 @@
 /** The effects of the committed log, recorded once for the whole cluster: each command with its revision. */
-import type { Command, CommandOf, Outcome } from "../../domain/Command.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import { sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
-import { ticketsPrefix } from "../../recipes/Tickets.ts"
-import { decodeCommand } from "../../store/Commands.ts"
+import type { LogEntry, Outcome } from "@distkv/core"
+import {
+  type Command,
+  type CommandOf,
+  decodeCommand,
+  sequenceOf,
+  sessionOf,
+  ticketsPrefix
+} from "@distkv/core/internal/simulator"
 
 const noOp: Command = { _tag: "NoOp" }
 

@@ -2,7 +2,7 @@
  * No follower stops the writers: a leader that makes writes wait takes the next one as soon as 512 KiB a second
  * have paid for the last. The times are the leader's own, so pauses and wrong clocks do not matter.
  */
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

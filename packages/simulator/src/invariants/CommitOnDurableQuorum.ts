@@ -2,7 +2,7 @@
  * When a leader increases its commit index, the entry is on the disks of a majority of the current voters (paper §5.3).
  * The disks of crashed voters count, those of learners do not.
  */
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 import { votersOf } from "./Voters.ts"

@@ -3,9 +3,8 @@
  * it is committed. A node that does not know may still follow an earlier leader without the entry, through a delayed
  * append: it has acknowledged nothing to the leader that committed the entry. Its disk may follow even later.
  */
-import { getU32 } from "../../domain/Bytes.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import type { LogIndex } from "../../domain/Position.ts"
+import type { LogIndex, NodeId } from "@distkv/core"
+import { getU32 } from "@distkv/core/internal/simulator"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

@@ -2,11 +2,8 @@
  * A node sends no promise that a crash could undo: it sends votes, candidacies and acknowledgements, even of whole
  * snapshots, only after their content is on its disk (paper figure 2: "updated on stable storage before responding").
  */
-import { getU32 } from "../../domain/Bytes.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
-import type { LogId, LogIndex, Term } from "../../domain/Position.ts"
-import type { DurableClaim } from "../../ports/Transport.ts"
+import type { DurableClaim, LogId, LogIndex, NodeId, PeerMessage, Term } from "@distkv/core"
+import { getU32 } from "@distkv/core/internal/simulator"
 import type { GlobalView, NodeRecord } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

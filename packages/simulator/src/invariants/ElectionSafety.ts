@@ -1,8 +1,7 @@
 /**
  * There is at most one leader per term, and only that leader replicates in it (paper §5.2, figure 3: Election Safety).
  */
-import type { NodeId } from "../../domain/Identity.ts"
-import type { Term } from "../../domain/Position.ts"
+import type { NodeId, Term } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

@@ -3,13 +3,16 @@
  * longer remembered (thesis §6.3). A command that was sealed or forgotten is never executed. The entry
  * in a result is repeated as long as the node can read it.
  */
-import { entryIn } from "../../domain/Command.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { hasFeature } from "../../domain/Membership.ts"
-import { sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
-import { decodeCommand } from "../../store/Commands.ts"
-import { isLostAnswer } from "../../store/ExactlyOnce.ts"
-import type { StateMachine } from "../../store/StateMachine.ts"
+import type { Entry } from "@distkv/core"
+import {
+  decodeCommand,
+  entryIn,
+  hasFeature,
+  isLostAnswer,
+  sequenceOf,
+  sessionOf,
+  type StateMachine
+} from "@distkv/core/internal/simulator"
 import { StoreMoments } from "../clients/StoreMoments.ts"
 import { isRefusedBySession } from "./AppliedHistory.ts"
 import type { GlobalView } from "./GlobalView.ts"

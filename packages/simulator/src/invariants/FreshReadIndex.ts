@@ -2,7 +2,7 @@
  * A follower's read index covers all that was committed anywhere when it asked (thesis §6.4). The check of the clients'
  * history notices a lower one only if the read concerns a changed key.
  */
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

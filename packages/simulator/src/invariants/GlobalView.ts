@@ -2,18 +2,19 @@
  * The complete state of a simulated cluster, as seen by an omniscient observer: each node's log in memory and on disk,
  * the leader of each term, and all committed and applied entries. The invariants are checked against it.
  */
-import { getU32 } from "../../domain/Bytes.ts"
-import { commandKind, type Outcome } from "../../domain/Command.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { Membership } from "../../domain/Membership.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
-import type { LogId, LogIndex, Term } from "../../domain/Position.ts"
-import type { Role } from "../../domain/Role.ts"
-import type { HardState } from "../../ports/LogStore.ts"
-import type { DurableClaim } from "../../ports/Transport.ts"
-import type { NodeView } from "../../raft/roles/Observer.ts"
-import { decodeCommand } from "../../store/Commands.ts"
+import type {
+  DurableClaim,
+  HardState,
+  LogEntry,
+  LogId,
+  LogIndex,
+  Membership,
+  NodeId,
+  Outcome,
+  PeerMessage,
+  Term
+} from "@distkv/core"
+import { commandKind, decodeCommand, getU32, type NodeView, type Role } from "@distkv/core/internal/simulator"
 import type { Calm } from "../CalmPhase.ts"
 import { LeaseLedger } from "../clients/LeaseLedger.ts"
 import { Coverage } from "../Coverage.ts"

@@ -1,6 +1,6 @@
 /** I79: a node that holds only some of its expiring keys in memory counts them all, and overlooks no end. */
-import type { NodeId } from "../../domain/Identity.ts"
-import { firstPlace } from "../../store/expiry/Places.ts"
+import type { NodeId } from "@distkv/core"
+import { firstPlace } from "@distkv/core/internal/simulator"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

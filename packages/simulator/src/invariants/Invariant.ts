@@ -2,14 +2,8 @@
  * A property that holds at every step. Each invariant is a small object that receives events and reports violations.
  * Events without a method cost nothing. `docs/internals/invariants.md` lists them with their place in the paper.
  */
-import type { Outcome } from "../../domain/Command.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
-import type { LogId, LogIndex } from "../../domain/Position.ts"
-import type { HardState } from "../../ports/LogStore.ts"
-import type { DurableClaim } from "../../ports/Transport.ts"
-import type { NodeView } from "../../raft/roles/Observer.ts"
+import type { DurableClaim, HardState, LogEntry, LogId, LogIndex, NodeId, Outcome, PeerMessage } from "@distkv/core"
+import type { NodeView } from "@distkv/core/internal/simulator"
 import type { Mark, NodeRecord, Snapshot } from "./GlobalView.ts"
 
 export interface Invariant {

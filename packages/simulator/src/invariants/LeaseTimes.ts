@@ -2,8 +2,7 @@
  * I39: no lease, and no key with a time to live, ends before its time by the clock of the client that holds it,
  * whatever happens to leaders meanwhile.
  */
-import type { Command } from "../../domain/Command.ts"
-import { commandKind } from "../../domain/Command.ts"
+import { type Command, commandKind } from "@distkv/core/internal/simulator"
 import { StoreMoments } from "../clients/StoreMoments.ts"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"

@@ -3,8 +3,8 @@
  * The entry of a holder is created only once.
  * I51: no body that can be interrupted runs on once its lease can have ended.
  */
-import type { Contender } from "../../DistKv.ts"
-import { holderSuffix } from "../../recipes/Holder.ts"
+import type { Contender } from "@distkv/core"
+import { holderSuffix } from "@distkv/core/internal/simulator"
 import type { StoreMoments } from "../clients/StoreMoments.ts"
 import type { GlobalView } from "./GlobalView.ts"
 

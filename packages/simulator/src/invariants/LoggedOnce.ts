@@ -4,9 +4,8 @@
  *
  * A member that receives a snapshot does not see its own entries, and may have to send another copy to get an answer.
  */
-import { commandKind } from "../../domain/Command.ts"
-import { isMemberSession } from "../../domain/Position.ts"
-import { sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
+import { isMemberSession } from "@distkv/core"
+import { commandKind, sequenceOf, sessionOf } from "@distkv/core/internal/simulator"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

@@ -3,9 +3,8 @@
  * committed an entry of its own term (thesis §4.1 with the correction of 2015). Successive configurations differ by at
  * most one voter, and the current configuration is the last one in the log.
  */
-import type { NodeId } from "../../domain/Identity.ts"
-import { emptyMembership, type Membership } from "../../domain/Membership.ts"
-import type { NodeView } from "../../raft/roles/Observer.ts"
+import { emptyMembership, type Membership, type NodeId } from "@distkv/core"
+import type { NodeView } from "@distkv/core/internal/simulator"
 import type { GlobalView, Mark, NodeRecord } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 import { configText } from "./Voters.ts"

@@ -2,7 +2,7 @@
  * These values never decrease: the term on disk, across restarts; the term, commit index, applied index and revision
  * within a run; each follower's match index within a leadership. (`SimState` checks the checkpoints.)
  */
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

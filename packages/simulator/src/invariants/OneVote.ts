@@ -2,8 +2,7 @@
  * A node votes at most once per term, across all crashes and restarts (paper §5.2; term and vote are written together).
  * A node that starts with an empty disk is another voter, and its votes do not count for the lost one.
  */
-import type { NodeId } from "../../domain/Identity.ts"
-import type { Term } from "../../domain/Position.ts"
+import type { NodeId, Term } from "@distkv/core"
 import type { GlobalView, NodeRecord } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

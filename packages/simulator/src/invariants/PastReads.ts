@@ -1,11 +1,13 @@
 /** I37: a read or a count of the past shows the store as it was at that revision, on every node. */
-import type { Entry, Key } from "../../domain/Entry.ts"
-import { isWithin } from "../../domain/KeyInterval.ts"
-import type { Revision } from "../../domain/Position.ts"
-import type { Scan } from "../../ports/StateStore.ts"
-import { type EntrySource, RangeAt } from "../../store/keys/RangeAt.ts"
-import { type CountedRange, RecentCounts } from "../../store/keys/RecentCounts.ts"
-import type { StateMachine } from "../../store/StateMachine.ts"
+import type { Entry, Key, Revision, Scan } from "@distkv/core"
+import {
+  type CountedRange,
+  type EntrySource,
+  isWithin,
+  RangeAt,
+  RecentCounts,
+  type StateMachine
+} from "@distkv/core/internal/simulator"
 import type { StoredEntry } from "../clients/StoredEntries.ts"
 import { StoreMoments } from "../clients/StoreMoments.ts"
 import { textOf } from "./AppliedHistory.ts"

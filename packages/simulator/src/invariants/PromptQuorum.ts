@@ -2,8 +2,7 @@
  * Deferral never holds up a commit: a leader and the voters for which it defers no uncommitted entry are a majority.
  * The turn in which a leader steps down sends nothing, so only a second turn without such a majority is a violation.
  */
-import type { NodeId } from "../../domain/Identity.ts"
-import type { Term } from "../../domain/Position.ts"
+import type { NodeId, Term } from "@distkv/core"
 import { type GlobalView, majority } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 import { votersOf } from "./Voters.ts"

@@ -3,7 +3,7 @@
  * requests nor grants votes, across all restarts. The refusal on its disk counts. (It may still acknowledge its own
  * removal.)
  */
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
+import type { PeerMessage } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

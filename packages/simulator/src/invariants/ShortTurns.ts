@@ -3,8 +3,7 @@
  * receives nor sends, and a leader that blocks for an election timeout is replaced. A single command is never split,
  * however long it takes.
  */
-import type { Outcome } from "../../domain/Command.ts"
-import type { NodeId } from "../../domain/Identity.ts"
+import type { NodeId, Outcome } from "@distkv/core"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

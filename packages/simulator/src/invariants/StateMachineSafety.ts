@@ -2,10 +2,8 @@
  * No two nodes apply different commands at the same index, and all get the same result (paper figure 3: State Machine
  * Safety; revisions depend on the log alone). Each run applies only committed entries, in order and without gaps.
  */
-import { getU32 } from "../../domain/Bytes.ts"
-import { entryIn, numberIn, type Outcome } from "../../domain/Command.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import { isLostAnswer } from "../../store/ExactlyOnce.ts"
+import type { NodeId, Outcome } from "@distkv/core"
+import { entryIn, getU32, isLostAnswer, numberIn } from "@distkv/core/internal/simulator"
 import type { GlobalView } from "./GlobalView.ts"
 import type { Invariant } from "./Invariant.ts"
 

@@ -1,6 +1,5 @@
 /** Evaluates memberships independently of the production rules, so that the two do not share mistakes. */
-import type { NodeId } from "../../domain/Identity.ts"
-import type { Membership } from "../../domain/Membership.ts"
+import type { Membership, NodeId } from "@distkv/core"
 
 export const votersOf = (membership: Membership): ReadonlyArray<NodeId> =>
   membership.members.flatMap(({ id, standing }) => standing === "voter" ? [id] : [])

@@ -1,7 +1,5 @@
 /** The events of a revision are all changes of its command, each once, in the order of its operations. */
-import type { Key } from "../../domain/Entry.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import type { Revision } from "../../domain/Position.ts"
+import type { Key, NodeId, Revision } from "@distkv/core"
 import { StoreMoments } from "../clients/StoreMoments.ts"
 import { textOf } from "./AppliedHistory.ts"
 import type { GlobalView } from "./GlobalView.ts"

@@ -1,9 +1,6 @@
 /** The laws of collections on the `DistKv` service. */
+import { Collection, type CollectionEntry, type CollectionMessage, type DecodeFailed, DistKv } from "@distkv/core"
 import { Effect, Fiber, Option, Schema, Stream } from "effect"
-import { Collection } from "../../collections/Collection.ts"
-import type { CollectionEntry, CollectionMessage } from "../../collections/CollectionCalls.ts"
-import type { DecodeFailed } from "../../collections/DecodeFailed.ts"
-import { DistKv } from "../../DistKv.ts"
 import { type DistKvLaw, text } from "./DistKvLaw.ts"
 import { tagOf } from "./DistKvLeaseLaws.ts"
 import { after, quietLaw } from "./DistKvLiveLaws.ts"

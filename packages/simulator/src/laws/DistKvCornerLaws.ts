@@ -1,7 +1,6 @@
 /** The laws of the `DistKv` service for corners in which it answers as etcd does. */
+import { type DistKv, Guard, Op } from "@distkv/core"
 import { Effect, Stream } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import { Guard, Op } from "../../Txn.ts"
 import { type DistKvLaw, law } from "./DistKvLaw.ts"
 import { hour, keysOf, tagOf } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"

@@ -1,7 +1,6 @@
 /** The laws of the `DistKv` service for elections. */
+import { type ElectedLeader, type Leadership, LockLost } from "@distkv/core"
 import { Effect, Fiber, Option, Queue, Stream } from "effect"
-import type { ElectedLeader, Leadership } from "../../DistKv.ts"
-import { LockLost } from "../../DistKvError.ts"
 import { type DistKvLaw, text } from "./DistKvLaw.ts"
 import { keysOf, tagOf } from "./DistKvLeaseLaws.ts"
 import { queued, scopedLaw } from "./DistKvLockLaws.ts"

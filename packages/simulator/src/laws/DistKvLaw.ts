@@ -1,6 +1,6 @@
 /** The form of a law of the `DistKv` service. */
+import type { DistKv } from "@distkv/core"
 import { Effect } from "effect"
-import type { DistKv } from "../../DistKv.ts"
 
 type Store = DistKv["Service"]
 

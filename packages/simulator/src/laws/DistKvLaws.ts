@@ -2,8 +2,8 @@
  * The laws of the `DistKv` service for every Layer that provides it: a node in memory, a node with SSH and disk, or an
  * HTTP client. Errors and limits are in `DistKvRefusals.ts`.
  */
+import { SnapshotReader } from "@distkv/core"
 import { Effect, Fiber, Schema, Stream } from "effect"
-import { SnapshotReader } from "../../formats/SnapshotReader.ts"
 import { distKvCollectionLaws } from "./DistKvCollectionLaws.ts"
 import { distKvCornerLaws } from "./DistKvCornerLaws.ts"
 import { distKvElectionLaws } from "./DistKvElectionLaws.ts"

@@ -1,6 +1,6 @@
 /** The laws of the `DistKv` service for leases and times to live. */
+import type { DistKv, LeaseListOptions } from "@distkv/core"
 import { Duration, Effect, Stream } from "effect"
-import type { DistKv, LeaseListOptions } from "../../DistKv.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 

@@ -1,7 +1,6 @@
 /** The laws of the `DistKv` service for live values and live maps. */
+import { type Live, type LiveStatus, Op } from "@distkv/core"
 import { Effect, Logger, Option, Schema, Stream } from "effect"
-import type { Live, LiveStatus } from "../../DistKv.ts"
-import { Op } from "../../Txn.ts"
 import type { DistKvLaw } from "./DistKvLaw.ts"
 import { tagOf } from "./DistKvLeaseLaws.ts"
 import { scopedLaw } from "./DistKvLockLaws.ts"

@@ -1,8 +1,6 @@
 /** The laws of the `DistKv` service for locks and semaphores. */
+import { type DistKv, LockHolder, type LockOptions, Op } from "@distkv/core"
 import { Deferred, Effect, Fiber, Option, type Scope } from "effect"
-import type { DistKv, LockOptions } from "../../DistKv.ts"
-import { LockHolder } from "../../recipes/Holder.ts"
-import { Op } from "../../Txn.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { hour, keysOf, tagOf } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"

@@ -1,8 +1,7 @@
 /** The laws of the `DistKv` service for `modify`. */
+import type { DistKv, Entry, EntryChange, ReadEntry } from "@distkv/core"
+import { modifyOver } from "@distkv/core/internal/simulator"
 import { Effect, Exit } from "effect"
-import type { DistKv, EntryChange, ReadEntry } from "../../DistKv.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { modifyOver } from "../../recipes/Modify.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { tagOf } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"

@@ -1,7 +1,6 @@
 /** The laws of the `DistKv` service for reads of the past, of many keys and of whole ranges, and for `compact`. */
+import type { DistKv, Entry } from "@distkv/core"
 import { Effect, Fiber, Stream } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { Entry } from "../../domain/Entry.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 

@@ -1,8 +1,6 @@
 /** The laws of the `DistKv` service about refused calls: they fail with the right error and change nothing. */
+import { type DistKv, type DurationInput, Op } from "@distkv/core"
 import { Effect, type Result, Schema, type Scope, Stream } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { DurationInput } from "../../domain/Milliseconds.ts"
-import { Op } from "../../Txn.ts"
 import { type DistKvLaw, law } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 

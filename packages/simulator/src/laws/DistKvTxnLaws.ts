@@ -1,8 +1,6 @@
 /** The laws of the `DistKv` service about transactions. */
+import { type DistKv, type Entry, Guard, Op } from "@distkv/core"
 import { Effect } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { Entry } from "../../domain/Entry.ts"
-import { Guard, Op } from "../../Txn.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { txnLimitLaws } from "./DistKvTxnLimits.ts"
 import { expectEqual } from "./StoreLaw.ts"

@@ -1,8 +1,6 @@
 /** The laws of the `DistKv` service about transactions that attach keys to leases, or set them for a time. */
+import { type Entry, Guard, maxLeaseKeys, Op, type Ops } from "@distkv/core"
 import { Effect } from "effect"
-import type { Entry } from "../../domain/Entry.ts"
-import { maxLeaseKeys } from "../../domain/Lease.ts"
-import { Guard, Op, type Ops } from "../../Txn.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { hour, keysOf, nowMs, tagOf, whenGone } from "./DistKvLeaseLaws.ts"
 import { expectEqual } from "./StoreLaw.ts"

@@ -1,7 +1,6 @@
 /** The laws of the `DistKv` service about the limits of transactions, and about transactions in a session. */
+import { type Entry, Guard, Op, type Ops, type TxnRange } from "@distkv/core"
 import { Effect } from "effect"
-import type { Entry } from "../../domain/Entry.ts"
-import { Guard, Op, type Ops, type TxnRange } from "../../Txn.ts"
 import { type DistKvLaw, law } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 

@@ -1,6 +1,6 @@
 /** The laws of the `DistKv` service for `watch`. */
+import type { DistKv, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "@distkv/core"
 import { Effect, Queue, type Scope, Stream } from "effect"
-import type { DistKv, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "../../DistKv.ts"
 import { type DistKvLaw, law, text } from "./DistKvLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 

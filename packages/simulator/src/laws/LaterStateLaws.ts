@@ -2,11 +2,9 @@
  * The laws about what the `StateStore` port has gained since the first release. They are not among `stateStoreLaws`,
  * because a store that was written for the first release does not satisfy them and works all the same.
  */
+import { type HistoryEvent, type HistoryPlace, type Key, withoutHistory } from "@distkv/core"
+import { MemoryState } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Key } from "../../domain/Entry.ts"
-import type { HistoryEvent, HistoryPlace } from "../../domain/HistoryEvent.ts"
-import { MemoryState } from "../../ports/MemoryStateStore.ts"
-import { withoutHistory } from "../../ports/StateStore.ts"
 import type { StateStoreLaw } from "./StateSamples.ts"
 import { checkpoint, event, law, meta, opened, previous, rev, row, type Store } from "./StateSamples.ts"
 import { clusterId, sample } from "./StateSnapshotLaws.ts"

@@ -1,8 +1,6 @@
 /** The laws of the `LogStore` port about compaction, and about restarting a log after a snapshot. */
+import type { LogEntry, LogId, LogStore, Term } from "@distkv/core"
 import { Effect } from "effect"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { LogId, Term } from "../../domain/Position.ts"
-import type { LogStore } from "../../ports/LogStore.ts"
 import { at, entries, expectLog, founded, hard, identity, law, opened, unlimited, write } from "./LogSamples.ts"
 import type { LogStoreHarness, LogStoreLaw } from "./LogSamples.ts"
 import { expectEqual, expectStorageFailed } from "./StoreLaw.ts"

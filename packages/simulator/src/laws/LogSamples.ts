@@ -1,12 +1,20 @@
 /** Sample entries and checks for the laws of the `LogStore` port. */
+import {
+  type HardState,
+  type Identity,
+  type Incarnation,
+  type Key,
+  type LogEntry,
+  type LogId,
+  type LogIndex,
+  logStart,
+  type LogStore,
+  type NodeId,
+  type Term,
+  type TermRun
+} from "@distkv/core"
+import { type Command, entryOf } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Command } from "../../domain/Command.ts"
-import type { Key } from "../../domain/Entry.ts"
-import type { Identity, Incarnation, NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import { type LogId, type LogIndex, logStart, type Term } from "../../domain/Position.ts"
-import type { HardState, LogStore, TermRun } from "../../ports/LogStore.ts"
-import { entryOf } from "../../store/Commands.ts"
 import type { StoreHarness, StoreLaw } from "./StoreLaw.ts"
 import { expectEqual } from "./StoreLaw.ts"
 

@@ -1,9 +1,7 @@
 /** The laws of the `LogStore` port. Run them on every implementation. */
+import { type ClusterId, type LogEntry, logStart } from "@distkv/core"
+import type { Command } from "@distkv/core/internal/simulator"
 import { Effect, Fiber } from "effect"
-import type { Command } from "../../domain/Command.ts"
-import type { ClusterId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import { logStart } from "../../domain/Position.ts"
 import { logCompactionLaws } from "./LogCompactionLaws.ts"
 import {
   at,

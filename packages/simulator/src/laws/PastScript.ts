@@ -2,13 +2,21 @@
  * A written history for the laws of the past: it makes the checkpoints of a store as the state machine would, and knows
  * which entry each key had at each revision.
  */
+import {
+  type Checkpoint,
+  compareKeys,
+  type Entry,
+  type EntryCopy,
+  type HistoryEvent,
+  type Key,
+  type LogIndex,
+  type Membership,
+  type PastStore,
+  type StateMeta,
+  type Term
+} from "@distkv/core"
+import { feature, utf8Length } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import { utf8Length } from "../../domain/Bytes.ts"
-import { compareKeys, type Entry, type Key } from "../../domain/Entry.ts"
-import { feature } from "../../domain/Features.ts"
-import type { Membership } from "../../domain/Membership.ts"
-import type { LogIndex, Term } from "../../domain/Position.ts"
-import type { Checkpoint, EntryCopy, HistoryEvent, PastStore, StateMeta } from "../../ports/StateStore.ts"
 import { everything, membership, rev, type Store } from "./StateSamples.ts"
 import { expectEqual, LawBroken, reading } from "./StoreLaw.ts"
 

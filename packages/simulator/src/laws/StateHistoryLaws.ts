@@ -1,6 +1,6 @@
 /** The laws of the `StateStore` port about the history, and about damage. */
+import type { Key } from "@distkv/core"
 import { Effect, Exit } from "effect"
-import type { Key } from "../../domain/Entry.ts"
 import {
   checkpoint,
   event,

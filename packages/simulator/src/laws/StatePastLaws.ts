@@ -2,10 +2,9 @@
  * The laws of the reads of the past, for every store that has `past`. A store of the first release has none, and a
  * cluster runs with it all the same.
  */
+import type { Key, Scan } from "@distkv/core"
+import { linkReach } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Key } from "../../domain/Entry.ts"
-import { linkReach } from "../../domain/HistoryEvent.ts"
-import type { Scan } from "../../ports/StateStore.ts"
 import { pastOf, PastScript, readCopy } from "./PastScript.ts"
 import { statePastSnapshotLaws } from "./StatePastSnapshotLaws.ts"
 import { everything, law, opened, rev } from "./StateSamples.ts"

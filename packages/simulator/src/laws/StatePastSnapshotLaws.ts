@@ -1,13 +1,13 @@
 /** The laws of snapshots with the readable past, for every store that has `past`. */
+import { type ClusterId, headerOfState, type Key, SnapshotReader, type StoredSnapshot } from "@distkv/core"
+import {
+  linkReach,
+  MemoryState,
+  pastSnapshotVersion,
+  snapshotOf,
+  snapshotVersion
+} from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Key } from "../../domain/Entry.ts"
-import { linkReach } from "../../domain/HistoryEvent.ts"
-import type { ClusterId } from "../../domain/Identity.ts"
-import { pastSnapshotVersion, snapshotVersion } from "../../domain/Snapshot.ts"
-import { SnapshotReader } from "../../formats/SnapshotReader.ts"
-import { snapshotOf } from "../../ports/MemorySnapshot.ts"
-import { MemoryState } from "../../ports/MemoryStateStore.ts"
-import { headerOfState, type StoredSnapshot } from "../../ports/StateStore.ts"
 import { pastOf, PastScript } from "./PastScript.ts"
 import { everything, law, opened, type StateStoreLaw, type Store } from "./StateSamples.ts"
 import { expectEqual, LawBroken, reading } from "./StoreLaw.ts"

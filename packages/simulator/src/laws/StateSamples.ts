@@ -1,12 +1,26 @@
 /** Sample data and checks for the laws of the `StateStore` port. */
+import {
+  type Address,
+  type Checkpoint,
+  emptyMembership,
+  type Entry,
+  type EntryMetadata,
+  type HistoryEvent,
+  type Incarnation,
+  type Key,
+  type LeaseId,
+  type LogIndex,
+  type Membership,
+  type NodeId,
+  type PreviousEntry,
+  type PublicKey,
+  type Revision,
+  type Scan,
+  type StateMeta,
+  type StateStore,
+  type Term
+} from "@distkv/core"
 import { Effect } from "effect"
-import type { Entry, EntryMetadata, Key } from "../../domain/Entry.ts"
-import type { Address, Incarnation, NodeId, PublicKey } from "../../domain/Identity.ts"
-import type { LeaseId } from "../../domain/Lease.ts"
-import type { Membership } from "../../domain/Membership.ts"
-import { emptyMembership } from "../../domain/Membership.ts"
-import type { LogIndex, Revision, Term } from "../../domain/Position.ts"
-import type { Checkpoint, HistoryEvent, PreviousEntry, Scan, StateMeta, StateStore } from "../../ports/StateStore.ts"
 import type { StoreHarness, StoreLaw } from "./StoreLaw.ts"
 import { reading } from "./StoreLaw.ts"
 

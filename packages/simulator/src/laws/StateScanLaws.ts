@@ -1,7 +1,6 @@
 /** The laws of the `StateStore` port about entries and their order. */
+import type { Entry, Key, Scan, StateStore } from "@distkv/core"
 import { Effect } from "effect"
-import type { Entry, Key } from "../../domain/Entry.ts"
-import type { Scan, StateStore } from "../../ports/StateStore.ts"
 import { checkpoint, everything, keysIn, law, lease, opened, rev, row, rowsOf } from "./StateSamples.ts"
 import type { StateStoreHarness, StateStoreLaw } from "./StateSamples.ts"
 import { draws, expectEqual, reading } from "./StoreLaw.ts"

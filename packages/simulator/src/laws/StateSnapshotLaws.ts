@@ -1,12 +1,18 @@
 /** The laws of the `StateStore` port about snapshots. */
+import {
+  type Checkpoint,
+  type ClusterId,
+  type IncomingSnapshot,
+  type Key,
+  MalformedSnapshot,
+  type SessionId,
+  type SessionRow,
+  type SnapshotId,
+  type StateStore,
+  type StoredSnapshot
+} from "@distkv/core"
+import { MemoryState, sessionKey } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Key } from "../../domain/Entry.ts"
-import type { ClusterId } from "../../domain/Identity.ts"
-import type { SessionId } from "../../domain/Position.ts"
-import { sessionKey, type SessionRow } from "../../domain/SessionRow.ts"
-import { MalformedSnapshot, type SnapshotId } from "../../domain/Snapshot.ts"
-import { MemoryState } from "../../ports/MemoryStateStore.ts"
-import type { Checkpoint, IncomingSnapshot, StateStore, StoredSnapshot } from "../../ports/StateStore.ts"
 import {
   checkpoint,
   event,

@@ -1,8 +1,7 @@
 /** The laws of the `StateStore` port. Run them on every implementation. */
+import type { Key, SessionId, SessionRow } from "@distkv/core"
+import { sessionKey } from "@distkv/core/internal/simulator"
 import { Effect, Fiber } from "effect"
-import type { Key } from "../../domain/Entry.ts"
-import type { SessionId } from "../../domain/Position.ts"
-import { sessionKey, type SessionRow } from "../../domain/SessionRow.ts"
 import { stateHistoryLaws } from "./StateHistoryLaws.ts"
 import {
   checkpoint,

@@ -1,10 +1,8 @@
 /** Types and checks for both suites of store laws. */
+import { type LogId, type StartError, StorageFailed } from "@distkv/core"
 import type { Scope } from "effect"
 import { Effect, Schema } from "effect"
 import { crc32 } from "node:zlib"
-import type { StartError } from "../../DistKvError.ts"
-import { StorageFailed } from "../../DistKvError.ts"
-import type { LogId } from "../../domain/Position.ts"
 
 /**
  * Gives the laws access to an implementation. `open` opens the store with the data from its last close. It is closed

@@ -1,9 +1,15 @@
 /** The laws of the `Transport` port. Run them on every implementation, with a running clock. */
+import {
+  type Address,
+  type AdminResult,
+  encodeMessage,
+  type Envelope,
+  type Incarnation,
+  type NodeId,
+  type PublicKey,
+  removedNotice
+} from "@distkv/core"
 import { Effect, type Scope } from "effect"
-import type { Address, Incarnation, NodeId, PublicKey } from "../../domain/Identity.ts"
-import { removedNotice } from "../../domain/PeerDirectory.ts"
-import type { AdminResult, Envelope } from "../../domain/PeerMessage.ts"
-import { encodeMessage } from "../../formats/PeerCodec.ts"
 import { expectEqual } from "./StoreLaw.ts"
 import {
   answerWith,
@@ -24,8 +30,6 @@ import {
   until,
   vote
 } from "./TransportStation.ts"
-
-export type { TransportHarness } from "./TransportStation.ts"
 
 /** One law. `check` needs a new harness, and fails if the law is violated. */
 export interface TransportLaw {
@@ -49,9 +53,7 @@ const pair = Effect.fnUntraced(function*(harness: TransportHarness) {
 
 const three = Effect.fnUntraced(function*(harness: TransportHarness) {
   const [first, second, third] = yield* stations(harness, 3)
-  if (first === undefined || second === undefined || third === undefined) {
-    return yield* Effect.die("the harness makes too few transports")
-  }
+  if (!first || !second || !third) return yield* Effect.die("the harness makes too few transports")
   return [first, second, third] as const
 })
 

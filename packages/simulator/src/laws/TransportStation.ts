@@ -1,11 +1,25 @@
 /** A minimal node that sends and receives messages, with sample messages, for the laws of the `Transport` port. */
+import {
+  type AdminCommand,
+  type AdminResult,
+  type ClusterId,
+  emptyMembership,
+  type Envelope,
+  type Identity,
+  type Incarnation,
+  type LogIndex,
+  logStart,
+  type Member,
+  type Membership,
+  type NodeId,
+  type OpenTransport,
+  type PeerMessage,
+  type PeerMessageOf,
+  type StartError,
+  type Term,
+  type Transport
+} from "@distkv/core"
 import { Effect, Exit, Scope } from "effect"
-import type { StartError } from "../../DistKvError.ts"
-import type { ClusterId, Identity, Incarnation, NodeId } from "../../domain/Identity.ts"
-import { emptyMembership, type Member, type Membership } from "../../domain/Membership.ts"
-import type { AdminCommand, AdminResult, Envelope, PeerMessage, PeerMessageOf } from "../../domain/PeerMessage.ts"
-import { type LogIndex, logStart, type Term } from "../../domain/Position.ts"
-import type { OpenTransport, Transport } from "../../ports/Transport.ts"
 import { entry, put } from "./LogSamples.ts"
 import { LawBroken } from "./StoreLaw.ts"
 

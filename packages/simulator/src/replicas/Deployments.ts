@@ -3,7 +3,7 @@
  * or are cut off for a while. After each deployment the cluster must serve, and in the end have all acknowledged
  * writes.
  */
-import { feature } from "../../domain/Features.ts"
+import { feature } from "@distkv/core/internal/simulator"
 import { calmNetwork } from "../world/NetworkFaults.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import type { SimNode } from "../world/SimNode.ts"

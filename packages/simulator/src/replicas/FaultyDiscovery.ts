@@ -1,6 +1,6 @@
 /** Discovery that is late, partial and stale. Every answer has the address of one replica, which keeps its disk. */
+import type { Address } from "@distkv/core"
 import { Duration, Effect } from "effect"
-import type { Address } from "../../domain/Identity.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimNode } from "../world/SimNode.ts"
 import { type ReplicaWorld, T } from "./ReplicaWorld.ts"

@@ -1,7 +1,8 @@
 /**
  * A platform without lasting disks: it asks replicas to close, kills them after a grace period, and takes their disks.
  */
-import { type Membership, voterIds } from "../../domain/Membership.ts"
+import type { Membership } from "@distkv/core"
+import { voterIds } from "@distkv/core/internal/simulator"
 import type { SimNode } from "../world/SimNode.ts"
 import { type ReplicaWorld, T } from "./ReplicaWorld.ts"
 

@@ -1,5 +1,6 @@
 /** The faults of a storm among replicas. A disk is lost only if a majority of voters keeps its disks. */
-import { type Membership, voterIds } from "../../domain/Membership.ts"
+import type { Membership } from "@distkv/core"
+import { voterIds } from "@distkv/core/internal/simulator"
 import type { CrashPoint } from "../world/CrashPoint.ts"
 import { calmNetwork } from "../world/NetworkFaults.ts"
 import type { Prng } from "../world/Prng.ts"

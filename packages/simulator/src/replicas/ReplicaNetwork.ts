@@ -2,13 +2,21 @@
  * A simulated network in which addresses matter: two members have a link only if one of them knows where the other is.
  * It also has the meetings of replicas, which are lost, delayed and cut like messages.
  */
+import {
+  type Address,
+  type DurableClaim,
+  emptyMembership,
+  firstCallId,
+  type Meetings,
+  type Membership,
+  type Met,
+  type NodeId,
+  type OpenTransport,
+  type PeerMessage,
+  type Transport
+} from "@distkv/core"
+import { findMember, type Mac, needsLink } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import type { Address, NodeId } from "../../domain/Identity.ts"
-import { emptyMembership, findMember, type Membership, needsLink } from "../../domain/Membership.ts"
-import { firstCallId } from "../../domain/PeerDirectory.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
-import type { Mac } from "../../ports/SecretProofs.ts"
-import type { DurableClaim, Meetings, Met, OpenTransport, Transport } from "../../ports/Transport.ts"
 import { type Endpoint, publicKeyOf } from "../world/SimEndpoint.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import { SimNetwork } from "../world/SimNetwork.ts"

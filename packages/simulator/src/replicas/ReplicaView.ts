@@ -1,11 +1,14 @@
 /** The invariants of replicas, beside those of Raft. */
-import { commandKind, type Outcome } from "../../domain/Command.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import { emptyMembership, findMember, type Membership, voterIds } from "../../domain/Membership.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
-import type { LogId } from "../../domain/Position.ts"
-import type { NodeView } from "../../raft/roles/Observer.ts"
+import {
+  emptyMembership,
+  type LogEntry,
+  type LogId,
+  type Membership,
+  type NodeId,
+  type Outcome,
+  type PeerMessage
+} from "@distkv/core"
+import { commandKind, findMember, type NodeView, voterIds } from "@distkv/core/internal/simulator"
 import { GlobalView, majority } from "../invariants/GlobalView.ts"
 import { allInvariants } from "../invariants/index.ts"
 import type { SimWorld } from "../world/SimWorld.ts"

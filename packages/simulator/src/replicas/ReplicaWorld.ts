@@ -1,10 +1,7 @@
 /** Identical replicas in a simulated world, with the operations of an orchestrator. No operator ever calls them. */
+import { type Address, DistKv, type NodeId, type SettingsInput, type Status } from "@distkv/core"
+import { type NodeView, voterIds } from "@distkv/core/internal/simulator"
 import { Cause, Effect, Exit } from "effect"
-import { DistKv, type Status } from "../../DistKv.ts"
-import type { SettingsInput } from "../../DistKvSettings.ts"
-import type { Address, NodeId } from "../../domain/Identity.ts"
-import { voterIds } from "../../domain/Membership.ts"
-import type { NodeView } from "../../raft/roles/Observer.ts"
 import { SimulationFailed } from "../SimulationFailed.ts"
 import { SimDisk } from "../world/SimDisk.ts"
 import type { SimHostOptions } from "../world/SimHost.ts"
@@ -233,3 +230,8 @@ export class ReplicaWorld {
     throw new SimulationFailed(violation, lines.join("\n"), this.options.replay ?? null)
   }
 }
+
+/** The clusters that replicas have on their disks. */
+export const clustersOf = (
+  { all }: ReplicaWorld
+): ReadonlyArray<string> => [...new Set(all.flatMap(({ disk }) => disk.identity?.clusterId ?? []))]

@@ -1,5 +1,5 @@
 /** A rolling update of replicas without lasting disks, by an orchestrator that waits for readiness and nothing else. */
-import { mostSilentLearners } from "../../raft/rules/Upkeep.ts"
+import { mostSilentLearners } from "@distkv/core/internal/simulator"
 import { ReplicaWorld, T } from "./ReplicaWorld.ts"
 import { Writer } from "./Writer.ts"
 

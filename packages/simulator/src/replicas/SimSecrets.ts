@@ -2,8 +2,8 @@
  * Introductions by a secret in the simulated network, with the production's proofs, and a stranger that has recorded
  * all of them. As over SSH, each end has only its own key.
  */
+import { answerProofs, type Ends, isAnswerRight, type Mac, offerProofs } from "@distkv/core/internal/simulator"
 import { createHmac } from "node:crypto"
-import { answerProofs, type Ends, isAnswerRight, type Mac, offerProofs } from "../../ports/SecretProofs.ts"
 import type { SimWorld } from "../world/SimWorld.ts"
 
 export const macFor = (secret: string): Mac => (text) => createHmac("sha256", secret).update(text).digest("hex")

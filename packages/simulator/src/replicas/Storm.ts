@@ -2,7 +2,7 @@
  * One random run of 1 to 15 replicas: faults while they found their cluster, a calm in which it must serve, faults
  * while it runs, and a calm in which it must become whole and have all acknowledged writes.
  */
-import type { Address } from "../../domain/Identity.ts"
+import type { Address } from "@distkv/core"
 import { makePrng } from "../world/Prng.ts"
 import { FaultyDiscovery } from "./FaultyDiscovery.ts"
 import { type ReplicaFault, ReplicaFaults, replicaFaults } from "./ReplicaFaults.ts"

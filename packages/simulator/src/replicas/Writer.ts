@@ -1,6 +1,6 @@
 /** Writes through random replicas all the time, and checks in the end that no acknowledged write is lost. */
+import { DistKv } from "@distkv/core"
 import { Effect, Exit, Stream } from "effect"
-import { DistKv } from "../../DistKv.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { ReplicaWorld } from "./ReplicaWorld.ts"
 

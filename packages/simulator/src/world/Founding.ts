@@ -1,11 +1,18 @@
 /** The initial state of simulated nodes that start as an existing cluster. */
-import { ownFeatures } from "../../domain/Features.ts"
-import type { Address, ClusterId, Identity, Incarnation, NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { Member, Membership } from "../../domain/Membership.ts"
-import type { LogIndex, Term } from "../../domain/Position.ts"
-import { stamp } from "../../formats/RecordCodec.ts"
-import { encodeCommand } from "../../store/Commands.ts"
+import {
+  type Address,
+  type ClusterId,
+  type Identity,
+  type Incarnation,
+  type LogEntry,
+  type LogIndex,
+  type Member,
+  type Membership,
+  type NodeId,
+  ownFeatures,
+  type Term
+} from "@distkv/core"
+import { encodeCommand, stamp } from "@distkv/core/internal/simulator"
 import { publicKeyOf } from "./SimEndpoint.ts"
 
 const clusterId = "5".repeat(32) as ClusterId

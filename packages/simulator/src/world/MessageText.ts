@@ -1,6 +1,6 @@
 /** Formats messages as short text for the timeline. */
-import { commandKind } from "../../domain/Command.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
+import type { PeerMessage } from "@distkv/core"
+import { commandKind } from "@distkv/core/internal/simulator"
 
 const kindNames = new Map(Object.entries(commandKind).map(([name, kind]) => [kind, name]))
 

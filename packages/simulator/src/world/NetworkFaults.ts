@@ -1,6 +1,5 @@
 /** The faults of a simulated network. */
-import type { NodeId } from "../../domain/Identity.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
+import type { NodeId, PeerMessage } from "@distkv/core"
 
 /** The current behaviour of all links. Times are in milliseconds. */
 export interface NetworkFaults {

@@ -14,13 +14,8 @@
  * Every step checks Raft's invariants. Each method that lets time pass throws `SimulationFailed` with a timeline as
  * soon as one is violated.
  */
+import type { Address, DistKv, LogEntry, NodeId, PeerMessage, SettingsInput, Term } from "@distkv/core"
 import { Cause, type Effect, Exit, type Fiber, type Tracer } from "effect"
-import type { DistKv } from "../../DistKv.ts"
-import type { SettingsInput } from "../../DistKvSettings.ts"
-import type { Address, NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { PeerMessage } from "../../domain/PeerMessage.ts"
-import type { Term } from "../../domain/Position.ts"
 import { GlobalView } from "../invariants/GlobalView.ts"
 import { allInvariants } from "../invariants/index.ts"
 import { SimulationFailed } from "../SimulationFailed.ts"

@@ -10,8 +10,8 @@
  * are single LMDB commits, one after another. Log and state are separate devices, so any prefix of one can occur with
  * any prefix of the other.
  */
+import { StorageFailed } from "@distkv/core"
 import { Effect } from "effect"
-import { StorageFailed } from "../../DistKvError.ts"
 import type { Prng } from "./Prng.ts"
 import type { DiskObserver } from "./SimDisk.ts"
 import type { SimHost } from "./SimHost.ts"

@@ -4,25 +4,29 @@
  * All data here is already durable. It is written through two devices with separate queues, for the log and for the
  * state, as in production. Invariants read it directly.
  */
-import { Effect } from "effect"
-import type { Context } from "effect"
-import { StorageFailed } from "../../DistKvError.ts"
-import { commandKind } from "../../domain/Command.ts"
-import type { Identity, NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
-import type { Membership } from "../../domain/Membership.ts"
-import { after, type LogId, type LogIndex, logStart, type Term } from "../../domain/Position.ts"
-import { readRecord } from "../../formats/RecordCodec.ts"
 import {
+  after,
   flawOfWrite,
   type HardState,
+  type Identity,
+  type LogEntry,
+  type LogId,
+  type LogIndex,
+  logStart,
   LogStore,
   type LogWrite,
+  type Membership,
+  type NodeId,
+  readRecord,
   type RecoveredLog,
+  type StateStore,
+  StorageFailed,
+  type Term,
   type TermRun
-} from "../../ports/LogStore.ts"
-import type { StateStore } from "../../ports/StateStore.ts"
-import { decodeCommand } from "../../store/Commands.ts"
+} from "@distkv/core"
+import { commandKind, decodeCommand } from "@distkv/core/internal/simulator"
+import { Effect } from "effect"
+import type { Context } from "effect"
 import { SimDevice } from "./SimDevice.ts"
 import type { SimHost } from "./SimHost.ts"
 import { SimState, type StateCopy } from "./SimState.ts"

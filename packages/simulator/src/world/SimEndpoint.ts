@@ -1,18 +1,27 @@
 /** The `Transport` of one process in the simulated network, from `open` until its scope closes or its host dies. */
-import { Effect, type Scope } from "effect"
-import { NoLeader } from "../../DistKvError.ts"
-import type { Address, ClusterId, Identity, NodeId, PublicKey } from "../../domain/Identity.ts"
-import { emptyMembership, type Membership } from "../../domain/Membership.ts"
 import {
+  type Address,
+  type AdminCommand,
+  type AdminResult,
+  type ClusterId,
+  emptyMembership,
+  type Envelope,
   firstCallId,
+  type Identity,
   type Introduction,
   judgePeer,
+  type Link,
   maySay,
+  type Membership,
+  type NodeId,
+  NoLeader,
+  type OpenTransport,
   type PeerIdentity,
-  type PeerStanding
-} from "../../domain/PeerDirectory.ts"
-import type { AdminCommand, AdminResult, Envelope, Link } from "../../domain/PeerMessage.ts"
-import type { OpenTransport, PeerTraffic } from "../../ports/Transport.ts"
+  type PeerStanding,
+  type PeerTraffic,
+  type PublicKey
+} from "@distkv/core"
+import { Effect, type Scope } from "effect"
 import type { SimHost } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
 

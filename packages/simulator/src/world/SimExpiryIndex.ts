@@ -1,7 +1,5 @@
 /** An index of expiring keys that searches all rows. Its pages and cache are tiny, so that a few keys exercise them. */
-import type { ExpiringKey, ExpiryIndex } from "../../ports/ExpiryIndex.ts"
-import { decodeExpiryRow } from "../../store/expiry/ExpiryRows.ts"
-import { comparePlaces } from "../../store/expiry/Places.ts"
+import { comparePlaces, decodeExpiryRow, type ExpiringKey, type ExpiryIndex } from "@distkv/core/internal/simulator"
 
 const pageKeys = 2
 

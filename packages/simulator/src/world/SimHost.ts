@@ -4,9 +4,9 @@
  * `crash` cuts the power: all fibers disappear immediately, without finalisers. `pause` suspends the processor while
  * clocks and the world continue. Events in the meantime are queued, expired timers before messages.
  */
+import { LockHolder } from "@distkv/core"
 import { Clock, Context, Duration, Effect, type Fiber, Logger, Random, Scheduler } from "effect"
 import { SecureRandom, WebCrypto } from "effect/crypto"
-import { LockHolder } from "../../recipes/Holder.ts"
 import { CrashTrap } from "./CrashPoint.ts"
 import type { Prng } from "./Prng.ts"
 import type { SimWorld } from "./SimWorld.ts"

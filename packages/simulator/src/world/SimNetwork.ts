@@ -2,13 +2,21 @@
  * The network between simulated nodes. Every message passes through the production codec. Faults are random, derived
  * from the world's seed. Links can be cut in one direction, clogged, or controlled message by message with a filter.
  */
+import {
+  decodeMessage,
+  type DurableClaim,
+  encodeMessage,
+  type Envelope,
+  firstCallId,
+  type Introduction,
+  laneOf,
+  type NodeId,
+  ownFeatures,
+  type PeerMessage,
+  removedNotice,
+  type Transport
+} from "@distkv/core"
 import { crc32 } from "node:zlib"
-import { ownFeatures } from "../../domain/Features.ts"
-import type { NodeId } from "../../domain/Identity.ts"
-import { firstCallId, type Introduction, removedNotice } from "../../domain/PeerDirectory.ts"
-import { type Envelope, laneOf, type PeerMessage } from "../../domain/PeerMessage.ts"
-import { decodeMessage, encodeMessage } from "../../formats/PeerCodec.ts"
-import type { DurableClaim, Transport } from "../../ports/Transport.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
 import { messageText } from "./MessageText.ts"
 import {

@@ -1,18 +1,24 @@
 /** One node of a simulated cluster across all its runs, with one disk and successive processes. */
+import {
+  type Address,
+  DistKv,
+  DistKvLayer,
+  LogStore,
+  type NodeId,
+  type SettingsInput,
+  StateStore,
+  Transport
+} from "@distkv/core"
+import {
+  commandKind,
+  EntriesPage,
+  HistoryFloor,
+  type NodeObserver,
+  Observer,
+  TurnWork,
+  turnWork
+} from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, type Fiber, Layer, Tracer } from "effect"
-import { DistKv } from "../../DistKv.ts"
-import { DistKvLayer } from "../../DistKvLayer.ts"
-import type { SettingsInput } from "../../DistKvSettings.ts"
-import { commandKind } from "../../domain/Command.ts"
-import type { Address, NodeId } from "../../domain/Identity.ts"
-import { EntriesPage } from "../../node/EntriesPage.ts"
-import { TurnWork } from "../../node/TurnWork.ts"
-import { HistoryFloor } from "../../ports/HistoryFloor.ts"
-import { LogStore } from "../../ports/LogStore.ts"
-import { StateStore } from "../../ports/StateStore.ts"
-import { Transport } from "../../ports/Transport.ts"
-import { type NodeObserver, Observer } from "../../raft/roles/Observer.ts"
-import { turnWork } from "../../store/keys/Work.ts"
 import type { GlobalView } from "../invariants/GlobalView.ts"
 import { applyingMs } from "../invariants/ShortTurns.ts"
 import type { CrashPoint } from "./CrashPoint.ts"

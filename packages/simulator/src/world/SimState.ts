@@ -1,32 +1,46 @@
 /** The checkpointed state on a simulated disk: rows, history and the meta record. Each checkpoint is atomic. */
-import { Effect } from "effect"
-import { isStorageFailed, StorageFailed } from "../../DistKvError.ts"
-import { compareKeys, type Entry, type Key, withoutValue } from "../../domain/Entry.ts"
-import type { ClusterId, NodeId } from "../../domain/Identity.ts"
-import { hasFeature } from "../../domain/Membership.ts"
-import type { LogId, LogIndex, Revision, Term } from "../../domain/Position.ts"
-import { SessionRowMap } from "../../domain/SessionRow.ts"
-import type { ExpiryIndex } from "../../ports/ExpiryIndex.ts"
-import { MemoryPast, metadataOf, pastStore } from "../../ports/MemoryPast.ts"
-import { MemoryReceiver, type ReadSnapshot, snapshotOf } from "../../ports/MemorySnapshot.ts"
-import { pageOf } from "../../ports/MemoryStateStore.ts"
 import {
   type Checkpoint,
+  type ClusterId,
+  compareKeys,
+  type Entry,
   type EventPage,
   headerOfState,
   type HistoryEvent,
   type HistoryPlace,
   type IncomingSnapshot,
+  isStorageFailed,
+  type Key,
+  type LogId,
+  type LogIndex,
   metaOfSnapshot,
+  type NodeId,
   type PastStore,
+  type Revision,
   type Scan,
+  SessionRowMap,
   type SnapshotContent,
   SnapshotUnwritten,
   type StateMeta,
   StateStore,
+  StorageFailed,
   type StoredSnapshot,
-  withoutHistory
-} from "../../ports/StateStore.ts"
+  type Term,
+  withoutHistory,
+  withoutValue
+} from "@distkv/core"
+import {
+  type ExpiryIndex,
+  hasFeature,
+  MemoryPast,
+  MemoryReceiver,
+  metadataOf,
+  pageOf,
+  pastStore,
+  type ReadSnapshot,
+  snapshotOf
+} from "@distkv/core/internal/simulator"
+import { Effect } from "effect"
 import type { SimDevice } from "./SimDevice.ts"
 import type { DiskObserver } from "./SimDisk.ts"
 import { makeExpiryIndex } from "./SimExpiryIndex.ts"

@@ -1,6 +1,6 @@
 /** The space of a simulated disk, and the members of a state store that deal with it. */
+import { SnapshotUnwritten, type StateSpace, type StateStore } from "@distkv/core"
 import { Effect } from "effect"
-import { SnapshotUnwritten, type StateSpace, type StateStore } from "../../ports/StateStore.ts"
 import type { DiskObserver, SimDisk } from "./SimDisk.ts"
 
 const MiB = 1024 * 1024

@@ -1,6 +1,5 @@
 /** Records the events of snapshots in a simulated cluster, and their generations. */
-import type { LogId } from "../../domain/Position.ts"
-import type { SnapshotId } from "../../domain/Snapshot.ts"
+import type { LogId, SnapshotId } from "@distkv/core"
 import type { Coverage } from "../Coverage.ts"
 
 export class SnapshotLedger {

@@ -3,9 +3,9 @@
  * the invariant and prints the command that replays it. `npm run sim` plays more seeds, each to its end.
  */
 import { assert, it } from "@effect/vitest"
-import { addCounts, missingFrom } from "../../src/testing/Coverage.ts"
-import { drawPlan, type SimPlan } from "../../src/testing/SimPlan.ts"
-import { replayCommand, type SimReport, simulatePlan } from "../../src/testing/Simulation.ts"
+import { addCounts, missingFrom } from "../../src/Coverage.ts"
+import { drawPlan, type SimPlan } from "../../src/SimPlan.ts"
+import { replayCommand, type SimReport, simulatePlan } from "../../src/Simulation.ts"
 
 export interface Sample {
   readonly firstSeed: number

@@ -1,8 +1,8 @@
 /** A time to live passes over restarts of the whole cluster, however short its runs are. */
+import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { DistKv } from "../../src/DistKv.ts"
-import { SimCluster } from "../../src/testing/world/SimCluster.ts"
-import { leaderOf, set } from "./calls.ts"
+import { leaderOf, set } from "../../src/calls.ts"
+import { SimCluster } from "../../src/world/SimCluster.ts"
 
 const ttl = 60_000
 const runs = 4

@@ -1,6 +1,6 @@
 import { type Key, MemoryStateStore, StateStore, type Term } from "@distkv/core"
 import { Offline } from "@distkv/core/internal"
-import { StateMachine } from "@distkv/core/internal/testing"
+import { StateMachine } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"

@@ -1,7 +1,7 @@
 /** A fixed series of commands on keys with leases, with times to live, and with neither. */
 import { emptyMembership, type Key, type LeaseId, type LogIndex, type Term } from "@distkv/core"
 import { type Command, entryOf } from "@distkv/core/internal"
-import type { StateMachine } from "@distkv/core/internal/testing"
+import type { StateMachine } from "@distkv/simulator/internal"
 
 export const keyCount = 3000
 export const leases = [1, 2, Number.MAX_SAFE_INTEGER] as Array<LeaseId>

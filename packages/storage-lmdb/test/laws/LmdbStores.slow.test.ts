@@ -8,7 +8,7 @@ import {
   type StateMeta,
   type StateStore
 } from "@distkv/core"
-import { laterStateLaws, logStoreLaws, statePastLaws, stateStoreLaws } from "@distkv/core/testing"
+import { laterStateLaws, logStoreLaws, statePastLaws, stateStoreLaws } from "@distkv/simulator"
 import { describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"

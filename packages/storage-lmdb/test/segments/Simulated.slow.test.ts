@@ -5,7 +5,7 @@
  */
 import type { LogId, LogWrite } from "@distkv/core"
 import { DistKv } from "@distkv/core"
-import { SimCluster } from "@distkv/core/testing"
+import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Step } from "../../src/log/segments/Frame.ts"

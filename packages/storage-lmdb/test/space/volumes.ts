@@ -1,6 +1,6 @@
 /** Stores on a volume whose free space is its size less the files in the directory. */
 import { emptyMembership, logStart } from "@distkv/core"
-import { PastScript } from "@distkv/core/internal/testing"
+import { PastScript } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { readdirSync, statSync } from "node:fs"
 import { join } from "node:path"

@@ -19,7 +19,7 @@ import {
   type PeerMessage,
   type Term
 } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { readFileSync } from "node:fs"
 import { connect } from "node:net"
 import { join } from "node:path"

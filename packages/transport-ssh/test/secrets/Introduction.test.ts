@@ -1,5 +1,5 @@
 /** Nodes whose keys a secret introduces, over real SSH. */
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,6 +1,6 @@
 /** Meetings at discovered addresses, whatever listens there, and the addresses of a name. */
 import type { Address } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"

@@ -1,6 +1,6 @@
 /** What replicas need on a platform: a name for their cluster, both IP versions, and few links. */
 import { ownFeatures } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { networkInterfaces } from "node:os"

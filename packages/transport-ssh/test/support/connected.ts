@@ -1,5 +1,5 @@
 /** Connected nodes of one cluster. */
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { makePair } from "./nodes.ts"
 

@@ -1,6 +1,6 @@
 /** The links of a node without a network. */
 import type { Address, Envelope, Member } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import type { Socket } from "node:net"
 import { parseAuthorizedKeys } from "../../src/keys/AuthorizedKeys.ts"

@@ -1,6 +1,6 @@
 /** Transports with secrets, and peers of a test that know a secret or pretend to. */
 import type { Address } from "@distkv/core"
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Effect, Redacted } from "effect"
 import type { AnyAuthMethod } from "ssh2"
 import { Introduction } from "../../src/secrets/Introduction.ts"

@@ -1,5 +1,5 @@
 /** A node that accepts connections from a test. */
-import { TransportStation } from "@distkv/core/internal/testing"
+import { TransportStation } from "@distkv/simulator/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"

@@ -1,5 +1,5 @@
 /**
- * What the roles share with the fibers of the continuous backup (`backup/`). With `takeoverAfter`, empty replicas
+ * What the roles share with the continuous backup (`packages/backup`). With `takeoverAfter`, empty replicas
  * replace a cluster whose chain is silent, so a leader serves only for as long as its last record allows.
  *
  * Invariants: a leader takes no write, and confirms no read or keep-alive, after its permit has ended. It grants no

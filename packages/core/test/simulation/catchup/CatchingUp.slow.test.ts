@@ -1,10 +1,10 @@
 /** A follower behind a narrow link, while writers are faster than that link. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, joinAsLearner, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../../src/DistKv.ts"
 import type { NodeId } from "../../../src/domain/Identity.ts"
-import { SimCluster } from "../../../src/testing/world/SimCluster.ts"
-import { followersOf, joinAsLearner, leaderOf, set, tagOf } from "../calls.ts"
 
 const KiB = 1024
 const value = "x".repeat(16 * KiB)

@@ -1,10 +1,11 @@
 /** The order in which a cluster refuses writes as its disks fill. */
+import { JobQueue } from "@distkv/jobs"
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Schema } from "effect"
 import { cacheMark } from "../../../src/formats/CacheMark.ts"
-import { DistKv, JobQueue, Op } from "../../../src/index.ts"
-import { SimCluster } from "../../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set, tagOf } from "../calls.ts"
+import { DistKv, Op } from "../../../src/index.ts"
 
 type Write = (n: number) => Effect.Effect<unknown, { readonly _tag: string }, DistKv>
 

@@ -1,4 +1,5 @@
 /** Simulated processes at a distance: one in each node, and clients whose answers come late. */
+import { SimCluster } from "@distkv/simulator"
 import { Effect, Stream } from "effect"
 import { DistKv } from "../../../src/DistKv.ts"
 import type { ReadError } from "../../../src/DistKvError.ts"
@@ -7,7 +8,6 @@ import { leaseOver } from "../../../src/recipes/leases/HeldLease.ts"
 import { KeepAliveBatch, unanswered } from "../../../src/recipes/leases/KeepAliveBatch.ts"
 import { modifyOver } from "../../../src/recipes/Modify.ts"
 import { withRecipes } from "../../../src/recipes/Recipes.ts"
-import { SimCluster } from "../../../src/testing/world/SimCluster.ts"
 
 export type Kv = DistKv["Service"]
 

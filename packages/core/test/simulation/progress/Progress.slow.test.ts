@@ -3,11 +3,11 @@
  * `DISTKV_SEEDS=100 vitest run Progress` tries more seeds.
  */
 import { listSeeds } from "@distkv/harness"
+import type { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
 import type { EntryChange } from "../../../src/DistKv.ts"
 import type { Entry } from "../../../src/domain/Entry.ts"
-import type { SimCluster } from "../../../src/testing/world/SimCluster.ts"
 import { type Kv, lateClient, type Process, startCluster } from "./Processes.ts"
 
 const seeds = listSeeds(1)

@@ -1,10 +1,10 @@
 /** Disks that the cluster's own data fill. I77 fails a run in which a node writes more than its disk holds. */
+import { SimCluster } from "@distkv/simulator"
+import { followersOf, get, leaderOf, record, set, status, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../../src/DistKv.ts"
-import { SimCluster } from "../../../src/testing/world/SimCluster.ts"
 import { Op } from "../../../src/Txn.ts"
-import { followersOf, get, leaderOf, record, set, status, tagOf } from "../calls.ts"
 
 const MiB = 1024 * 1024
 const value = "v".repeat(MiB / 2)

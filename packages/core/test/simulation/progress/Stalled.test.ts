@@ -1,12 +1,12 @@
 /** A follower that hears its leader, but applies nothing, because its disk is full. */
+import { SimCluster } from "@distkv/simulator"
+import { sampleToken } from "@distkv/simulator/internal"
+import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Fiber, Stream } from "effect"
 import { DistKv } from "../../../src/DistKv.ts"
 import { accessOf } from "../../../src/service/access/Access.ts"
 import { findNodeCalls } from "../../../src/service/backend/NodeCalls.ts"
-import { sampleToken } from "../../../src/testing/TokenLoad.ts"
-import { SimCluster } from "../../../src/testing/world/SimCluster.ts"
-import { followersOf, leaderOf, set, tagOf } from "../calls.ts"
 
 const electionTimeout = 1000
 const MiB = 1024 * 1024

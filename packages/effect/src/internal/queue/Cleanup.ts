@@ -1,6 +1,7 @@
 /** Forgetting settled elements. */
 import type { DistKv, ServiceError } from "@distkv/core"
-import { forget, idIn, queueAt } from "@distkv/core/internal"
+import { idIn } from "@distkv/core/internal"
+import { forget, queueAt } from "@distkv/jobs/internal"
 import { Clock, Duration, Effect } from "effect"
 import { durableQueuePrefix } from "../../runs/Run.ts"
 import { escape, isHash } from "../Keys.ts"

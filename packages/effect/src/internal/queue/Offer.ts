@@ -1,6 +1,6 @@
 /** Adding an element to a queue. */
 import { Guard, type ServiceError } from "@distkv/core"
-import { addUnlessKnown, encodeElement, makeElementOps, type SharedTxn, type StoredQueue } from "@distkv/core/internal"
+import { addUnlessKnown, encodeElement, makeElementOps, type SharedTxn, type StoredQueue } from "@distkv/jobs/internal"
 import { Clock, Duration, Effect, type Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { segment } from "../Keys.ts"

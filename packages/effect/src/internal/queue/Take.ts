@@ -9,7 +9,7 @@ import {
   type StoredQueue,
   type Taken,
   warnOfFailedJob
-} from "@distkv/core/internal"
+} from "@distkv/jobs/internal"
 import { Cause, Deferred, Duration, Effect, Exit, Predicate, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 

@@ -1,1 +1,1 @@
-export { startSchedule } from "@distkv/core/internal"
+export { startSchedule } from "@distkv/jobs/internal"

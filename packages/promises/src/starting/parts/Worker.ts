@@ -1,1 +1,1 @@
-export { startWorker } from "@distkv/core/internal"
+export { startWorker } from "@distkv/jobs/internal"

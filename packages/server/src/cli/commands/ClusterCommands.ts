@@ -1,6 +1,7 @@
 /** `status`, `member`, `transfer` and `upgrade`: commands about the cluster, sent to any node over HTTP. */
 import { ClusterJson, type MemberChangedJson } from "@distkv/client/internal"
-import { explainUnsupported, makeUpgradeRequest, SettingText } from "@distkv/core/internal"
+import { SettingText } from "@distkv/core/internal"
+import { explainUnsupported, makeUpgradeRequest } from "@distkv/jobs/internal"
 import { type Duration, Effect, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"

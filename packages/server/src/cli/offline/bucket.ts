@@ -1,5 +1,4 @@
 /** `restore`, `verify` and `recover` for a continuous backup. The bucket's credentials come from the environment. */
-import { loadBackup } from "@distkv/core/internal"
 import { fileSystem } from "@distkv/files/internal"
 import { Effect, Exit, Pull, Scope, Stream } from "effect"
 import { mkdtemp } from "node:fs/promises"
@@ -14,7 +13,7 @@ import { asFailure, createFirstNode, printRestored, type RestoreFlags } from "./
 
 const connect = Effect.fnUntraced(function*(url: string) {
   const bucket = yield* Effect.mapError(openBucket({ url }), ({ message }) => misused(message))
-  const backup = yield* Effect.promise(loadBackup)
+  const backup = yield* Effect.promise(() => import("@distkv/backup/internal"))
   return { ...backup, chain: backup.openChain(bucket) }
 })
 

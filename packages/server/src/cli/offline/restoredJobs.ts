@@ -1,6 +1,7 @@
 /** Finds the jobs in a restored state, and pauses them. Any worker that opens a copy would otherwise run them. */
 import { type Key, type LogIndex, LogStore, StateStore, type StorageFailed } from "@distkv/core"
-import { encodeCommand, makeQueueKeys, readSchedule, segment, stamp } from "@distkv/core/internal"
+import { encodeCommand, makeQueueKeys, stamp } from "@distkv/core/internal"
+import { readSchedule, segment } from "@distkv/jobs/internal"
 import { Effect, Option } from "effect"
 
 export interface RestoredJobs {

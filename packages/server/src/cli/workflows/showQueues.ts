@@ -1,6 +1,7 @@
 /** `queues`: the queues and schedules, the jobs of one queue, one job, or a change. */
-import type { DistKv, JobState } from "@distkv/core"
+import type { DistKv } from "@distkv/core"
 import * as Inspection from "@distkv/effect/internal"
+import type { JobState } from "@distkv/jobs"
 import { Effect, Schedule, Stream } from "effect"
 import { listConditions } from "../../workflows/JobStates.ts"
 import { failed, misused } from "../ExitStatus.ts"

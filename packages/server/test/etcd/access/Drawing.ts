@@ -1,5 +1,5 @@
 /** Random messages, with the values at which code tends to break. */
-import type { Prng } from "@distkv/core/testing"
+import type { Prng } from "@distkv/simulator"
 import type { Field, Layout } from "../../../src/etcd/wire/Layout.ts"
 import type { Message } from "../Etcd.ts"
 

@@ -1,7 +1,7 @@
 /** Random and damaged requests for every method. The seeds are fixed. */
 import { DistKvLayer } from "@distkv/core"
-import { makePrng, type Prng } from "@distkv/core/testing"
 import { isFull } from "@distkv/harness"
+import { makePrng, type Prng } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer } from "effect"
 import { inspect } from "node:util"

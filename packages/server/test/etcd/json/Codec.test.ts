@@ -1,4 +1,4 @@
-import { makePrng } from "@distkv/core/testing"
+import { makePrng } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Status } from "../../../src/etcd/calls/Status.ts"
 import { JsonObjects } from "../../../src/etcd/json/JsonObjects.ts"

@@ -1,0 +1,48 @@
+/**
+ * `@distkv/core/internal/jobs`: what jobs need of core beyond `contract.ts`. Clients run jobs too, so this list also
+ * loads neither Raft nor the store.
+ */
+export { runCodec, schemaCodec } from "../collections/Codec.ts"
+export { writeJson } from "../collections/Json.ts"
+export { type ClaimResponse, maxClaimedJobs, maxRunningLimit } from "../domain/calls/JobClaim.ts"
+export { compareKeys } from "../domain/Entry.ts"
+export { maxTtlMs } from "../domain/Lease.ts"
+export {
+  defaultPriority,
+  findPlace,
+  findReadyRange,
+  idIn,
+  makeQueueKeys,
+  maxClaimedBytes,
+  parsePlace,
+  placeOf,
+  priorities,
+  type Progress,
+  type QueueKeys,
+  readProgress,
+  type Ready,
+  readyKey,
+  readyOf,
+  readyValue,
+  sortable,
+  textOf
+} from "../formats/JobRecord.ts"
+export {
+  countLoss,
+  describeExhaustion,
+  isLastChance,
+  isSuspect,
+  toDelayed,
+  toReturned,
+  toRunning
+} from "../formats/JobState.ts"
+export { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
+export type { ProcessLease } from "../recipes/leases/ProcessLease.ts"
+export { acquireSharedLease } from "../recipes/leases/SharedLease.ts"
+export { keepWatching, untilAvailable } from "../recipes/Outages.ts"
+export { PerStore } from "../recipes/PerStore.ts"
+export { isTransient, pauseAfter } from "../recipes/Store.ts"
+export { hashUtf16 } from "../recipes/ThisProcess.ts"
+export { invalid, isObject } from "../requests/Checks.ts"
+export { countUtf8Bytes } from "../requests/Values.ts"
+export { type Alarm, stopSkipsAt } from "../TimeSkips.ts"

@@ -1,0 +1,3 @@
+import { defineSimulatingProject } from "../../tests/harness/Projects.ts"
+
+export default defineSimulatingProject("simulator")

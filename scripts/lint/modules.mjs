@@ -31,6 +31,33 @@ const forClients = [...contracts, "core/requests", "core/recipes", "core/collect
 const jobs = ["@distkv/jobs", "@distkv/jobs/internal"]
 
 /**
+ * Gives the modules of a package an order, in which each may import those before it, and all may import `others`.
+ * @param {string} name
+ * @param {ReadonlyArray<string>} modules
+ * @param {ReadonlyArray<string>} others
+ */
+const inOrder = (name, modules, others) => {
+  const all = modules.map((module) => `${name}/${module}`)
+  return Object.fromEntries(all.map((module, i) => [module, [...all.slice(0, i), ...others]]))
+}
+
+const redisOrder = [
+  "protocol",
+  "copy",
+  "keyspace",
+  "scripting",
+  "state",
+  "commands",
+  "engine",
+  "forwarding",
+  "connections",
+  "execution",
+  "replication",
+  "RedisReplica",
+  "internal"
+]
+
+/**
  * The allowed imports of each module. Other packages are named by their entry points.
  * @type {Record<string, ReadonlyArray<string>>}
  */
@@ -83,7 +110,7 @@ export const arrows = {
   "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
   client: ["@distkv/core/internal/contract", ...jobs],
   effect: ["@distkv/core", "@distkv/core/internal", ...jobs],
-  redis: ["@distkv/core", "@distkv/core/internal"],
+  ...inOrder("redis", redisOrder, ["@distkv/core", "@distkv/core/internal"]),
   server: [
     ...jobs,
     "@distkv/backup/internal",
@@ -185,7 +212,7 @@ export const locateFile = (root, file) => {
   if (top !== "packages") return { path, package: null, folder: top ?? "", module: top ?? "" }
   const nested = `${first}/${rest[0]}`.replace(/\.ts$/, "")
   const inner = nestedModules.includes(nested) ? nested : first.replace(/\.ts$/, "")
-  return { path, package: name, folder, module: name === "core" ? `core/${inner}` : name }
+  return { path, package: name, folder, module: name in arrows ? name : `${name}/${inner}` }
 }
 
 /**

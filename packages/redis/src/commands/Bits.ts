@@ -3,9 +3,9 @@ import type { Database } from "../keyspace/Database.ts"
 import type { ValueTypes } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail } from "../protocol/Reply.ts"
+import { type Definitions, grows, type Handler, reads } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { type Span, syntaxError, toBetween, toChoice, toInt64, toInteger, toStringSpan } from "./arguments/Parsing.ts"
-import { type Definitions, grows, type Handler, reads } from "./Command.ts"
 import { overwrite, patch } from "./Strings.ts"
 
 interface Field {

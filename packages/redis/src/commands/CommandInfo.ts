@@ -1,6 +1,6 @@
 /** What `COMMAND` tells clients about the table. */
 import { type Reply, set, status } from "../protocol/Reply.ts"
-import type { Access, Command } from "./Command.ts"
+import type { Access, Command } from "../state/Command.ts"
 
 type KeyPositions = readonly [first: number, last: number, step: number]
 

@@ -1,5 +1,4 @@
 /** Logins are checked by the replica that holds the socket. The commands here act like a Redis without a password. */
-import type { Client } from "../engine/Client.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import {
   checkReplySize,
@@ -12,10 +11,11 @@ import {
   status,
   verbatim
 } from "../protocol/Reply.ts"
+import { redisVersion } from "../protocol/Version.ts"
+import type { Client } from "../state/Client.ts"
+import { type Definitions, type Handler, keyless } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toChoice, toInteger, toPositive, wrongArity } from "./arguments/Parsing.ts"
-import { type Definitions, type Handler, keyless } from "./Command.ts"
-import { redisVersion } from "./Info.ts"
 import { toDatabase } from "./Keys.ts"
 import { endTransaction } from "./Transactions.ts"
 

@@ -1,11 +1,11 @@
-import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import { noDeadline } from "../keyspace/Effect.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail } from "../protocol/Reply.ts"
+import type { Client } from "../state/Client.ts"
+import { type Definitions, type Handler, reads, writes } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { type TimeUnit, toDeadline } from "./arguments/Parsing.ts"
-import { type Definitions, type Handler, reads, writes } from "./Command.ts"
 
 /** The key must be there. */
 export const expireAt = ({ db, now }: Client, key: Bytes, deadline: number): void =>

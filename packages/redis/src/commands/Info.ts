@@ -1,10 +1,8 @@
-import type { ServerState } from "../engine/ServerState.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { verbatim } from "../protocol/Reply.ts"
-import type { Handler } from "./Command.ts"
-
-/** Clients choose their commands by this version. */
-export const redisVersion = "7.0.15"
+import { redisVersion } from "../protocol/Version.ts"
+import type { Handler } from "../state/Command.ts"
+import type { ServerState } from "../state/ServerState.ts"
 
 const inMiB = (bytes: number): string => `${(bytes / MiB).toFixed(2)}M`
 

@@ -2,9 +2,9 @@ import type { Database } from "../keyspace/Database.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { maxStringBytes } from "../protocol/Limits.ts"
 import { fail, record } from "../protocol/Reply.ts"
+import type { Handler } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toInteger } from "./arguments/Parsing.ts"
-import type { Handler } from "./Command.ts"
 
 /** A stretch that both strings have. */
 interface Match {

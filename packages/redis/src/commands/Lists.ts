@@ -1,11 +1,11 @@
-import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import type { List } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail, nullArray, ok, type Reply } from "../protocol/Reply.ts"
+import type { Client } from "../state/Client.ts"
+import { type Args, type Definitions, grows, type Handler, reads, Wait, writes } from "../state/Command.ts"
 import { Options, parseMultiPop } from "./arguments/Options.ts"
 import { syntaxError, toChoice, toCount, toInteger, toSpan, toTimeout, wrongArity } from "./arguments/Parsing.ts"
-import { type Args, type Definitions, grows, type Handler, reads, Wait, writes } from "./Command.ts"
 import { type Pop, popFirst, popOrWait } from "./Popping.ts"
 
 type Side = "LEFT" | "RIGHT"

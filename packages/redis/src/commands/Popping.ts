@@ -1,9 +1,9 @@
 /** Pops from the first of several lists or sorted sets that has something. */
-import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Reply } from "../protocol/Reply.ts"
-import { Wait } from "./Command.ts"
+import type { Client } from "../state/Client.ts"
+import { Wait } from "../state/Command.ts"
 
 export interface Pop {
   readonly type: "list" | "zset"

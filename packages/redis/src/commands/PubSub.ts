@@ -1,8 +1,8 @@
-import type { Client } from "../engine/Client.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
+import { matchesGlob } from "../protocol/Glob.ts"
 import { fail, push, type Reply, several } from "../protocol/Reply.ts"
-import { matchesGlob } from "./arguments/Glob.ts"
-import { type Definitions, type Handler, keyless, publishes } from "./Command.ts"
+import type { Client } from "../state/Client.ts"
+import { type Definitions, type Handler, keyless, publishes } from "../state/Command.ts"
 
 type Kind = "channels" | "patterns"
 

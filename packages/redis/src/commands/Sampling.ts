@@ -1,12 +1,12 @@
 /** The random picks of `HRANDFIELD`, `SRANDMEMBER`, `ZRANDMEMBER` and `SPOP`. */
-import type { Client } from "../engine/Client.ts"
 import type { ValueTypes } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { maxInt64 } from "../protocol/Numbers.ts"
 import { fail, pairs, type Reply } from "../protocol/Reply.ts"
+import type { Client } from "../state/Client.ts"
+import type { Handler } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toBetween } from "./arguments/Parsing.ts"
-import type { Handler } from "./Command.ts"
 
 const maxRepeatedPicks = 1024 * 1024
 

@@ -1,14 +1,14 @@
 /** `SCAN`, `HSCAN`, `SSCAN` and `ZSCAN`. `Dictionary` explains the cursors. */
-import type { Client } from "../engine/Client.ts"
 import type { Dictionary } from "../keyspace/Dictionary.ts"
 import { MemberSet, smallSize, typeOf, type ValueTypes } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
+import { matchesGlob } from "../protocol/Glob.ts"
 import { parseInt64 } from "../protocol/Numbers.ts"
 import { fail } from "../protocol/Reply.ts"
-import { matchesGlob } from "./arguments/Glob.ts"
+import type { Client } from "../state/Client.ts"
+import type { Handler } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toInteger } from "./arguments/Parsing.ts"
-import type { Handler } from "./Command.ts"
 
 interface Page {
   readonly cursor: Bytes

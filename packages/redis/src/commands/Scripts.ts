@@ -1,8 +1,8 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail, ok, ReplyError } from "../protocol/Reply.ts"
+import { type Definitions, type Handler, keyless, reads, runs } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { toInteger } from "./arguments/Parsing.ts"
-import { type Definitions, type Handler, keyless, reads, runs } from "./Command.ts"
 
 const noScript = (): never => {
   throw new ReplyError("NOSCRIPT No matching script. Please use EVAL.")

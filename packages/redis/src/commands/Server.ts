@@ -1,10 +1,10 @@
-import type { ServerState } from "../engine/ServerState.ts"
 import { databaseCount } from "../keyspace/Keyspace.ts"
+import { matchesGlob } from "../protocol/Glob.ts"
 import { maxStringBytes } from "../protocol/Limits.ts"
 import { fail, map, ok } from "../protocol/Reply.ts"
-import { matchesGlob } from "./arguments/Glob.ts"
+import { type Definitions, type Handler, keyless } from "../state/Command.ts"
+import type { ServerState } from "../state/ServerState.ts"
 import { Options } from "./arguments/Options.ts"
-import { type Definitions, type Handler, keyless } from "./Command.ts"
 import { describeCommand, listFamilies } from "./CommandInfo.ts"
 import { info } from "./Info.ts"
 
@@ -45,7 +45,7 @@ const setSettings: Handler = ({ server }, args) => {
   return ok
 }
 
-const describeCommands: Handler = ({ server: { commands } }, names) => {
+const describeCommands: Handler = ({ server: { table: { commands } } }, names) => {
   if (names.length > 10 * commands.length) fail("too many command names")
   return (names.length > 0 ? names : listFamilies(commands)).map((name) =>
     describeCommand(commands, name.toLowerCase())
@@ -54,13 +54,13 @@ const describeCommands: Handler = ({ server: { commands } }, names) => {
 
 export const serverCommands: Definitions = {
   COMMAND: keyless(-1, describeCommands),
-  "COMMAND COUNT": keyless(2, ({ server }) => listFamilies(server.commands).length),
+  "COMMAND COUNT": keyless(2, ({ server }) => listFamilies(server.table.commands).length),
   // At this error, redis-cli uses the help that is built into it.
   "COMMAND DOCS": keyless(-2, () => fail("distkv has no help texts for commands: see Redis' documentation")),
   "COMMAND INFO": keyless(-2, describeCommands),
   "COMMAND LIST": keyless(-2, ({ server }, args) => {
     if (args.length > 0) fail("distkv does not support FILTERBY")
-    return server.commands.map(({ name }) => name)
+    return server.table.commands.map(({ name }) => name)
   }),
   "CONFIG GET": keyless(-3, getSettings, "noScript"),
   "CONFIG SET": keyless(-4, setSettings, "noScript"),

@@ -1,13 +1,13 @@
-import type { Client } from "../engine/Client.ts"
 import { type Database, wrongType } from "../keyspace/Database.ts"
 import { sizeOfItem } from "../keyspace/Memory.ts"
 import { List, MemberSet, SortedSet } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { parseDouble } from "../protocol/Numbers.ts"
 import { checkReplySize, fail } from "../protocol/Reply.ts"
+import type { Client } from "../state/Client.ts"
+import type { Handler } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toInteger } from "./arguments/Parsing.ts"
-import type { Handler } from "./Command.ts"
 import { membersOf } from "./Sets.ts"
 
 interface Plan {

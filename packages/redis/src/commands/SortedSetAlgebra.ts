@@ -1,12 +1,12 @@
 /** Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are 1. */
-import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import { type MemberSet, ranksBefore, type SortedSet } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail } from "../protocol/Reply.ts"
+import type { Client } from "../state/Client.ts"
+import type { Args, Handler } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toChoice, toDouble, toInteger } from "./arguments/Parsing.ts"
-import type { Args, Handler } from "./Command.ts"
 import { combine, emptySet, type Operator, parseCardinalityLimit } from "./Sets.ts"
 import type { Selection } from "./SortedSetRanges.ts"
 

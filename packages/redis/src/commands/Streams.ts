@@ -1,13 +1,13 @@
-import type { Client } from "../engine/Client.ts"
 import type { Database } from "../keyspace/Database.ts"
 import { sizeOfEntry } from "../keyspace/Memory.ts"
 import type { Stream, StreamEntry, StreamId } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { checkReplySize, fail, map, nullArray, ok, record, type Reply } from "../protocol/Reply.ts"
+import type { Client } from "../state/Client.ts"
+import { type Definitions, grows, type Handler, reads, Wait, writes } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, timeoutAfter, toInteger, wrongArity } from "./arguments/Parsing.ts"
 import { formatId, maxId, toBound, toId, toNewIds } from "./arguments/StreamIds.ts"
-import { type Definitions, grows, type Handler, reads, Wait, writes } from "./Command.ts"
 import { entriesPerBlock, Trimming } from "./StreamTrimming.ts"
 
 const describe = (entry: StreamEntry | undefined): Reply =>

@@ -1,9 +1,9 @@
 /** All commands. The reference page is generated from `groups` and `leftOut`. */
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { fail } from "../protocol/Reply.ts"
+import type { Command, Definitions } from "../state/Command.ts"
 import { wrongArity } from "./arguments/Parsing.ts"
 import { bitCommands } from "./Bits.ts"
-import type { Command, Definitions } from "./Command.ts"
 import { connectionCommands } from "./Connection.ts"
 import { expiryCommands } from "./Expiry.ts"
 import { hashCommands } from "./Hashes.ts"
@@ -90,9 +90,6 @@ export const findCommand = (request: Request): Command | undefined => {
   if (family === undefined || family.subcommands.size === 0 || request.length === 1) return family?.command
   return family.subcommands.get(request[1]!.toLowerCase())
 }
-
-export const fitsArity = ({ arity }: Command, { length }: Request): boolean =>
-  arity < 0 ? length >= -arity : length === arity
 
 /** The name of an unknown command or subcommand, without arguments, which may be secret. */
 export const nameOfUnknown = (request: Request): string =>

@@ -1,7 +1,7 @@
-import type { Client } from "../engine/Client.ts"
-import { Transaction } from "../engine/Transaction.ts"
 import { encodedArray, fail, nullArray, ok, ReplyError } from "../protocol/Reply.ts"
-import { type Definitions, type Handler, keyless, reads, runs } from "./Command.ts"
+import type { Client } from "../state/Client.ts"
+import { type Definitions, type Handler, keyless, reads, runs } from "../state/Command.ts"
+import { Transaction } from "../state/Transaction.ts"
 
 export const endTransaction = (client: Client): void => {
   client.transaction = undefined

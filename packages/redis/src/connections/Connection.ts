@@ -10,11 +10,11 @@
  */
 import { Effect } from "effect"
 import { mayWrite } from "../commands/Table.ts"
-import type { ClientState } from "../engine/Engine.ts"
 import { isSubscribed, type Output, type ToOwner } from "../forwarding/Messages.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { limitsBeforeLogin, requestLimits } from "../protocol/Limits.ts"
 import { ProtocolError, RequestParser } from "../protocol/RequestParser.ts"
+import type { ClientState } from "../state/ClientState.ts"
 import * as Limits from "./Limits.ts"
 import { isNamed, type LogIn, type Permit, splitLogin } from "./Login.ts"
 

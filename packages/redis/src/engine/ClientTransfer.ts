@@ -1,10 +1,10 @@
 /** Carries a client from one engine to another. */
 import { findCommand } from "../commands/Table.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
-import { Client } from "./Client.ts"
-import type { ClientState } from "./Engine.ts"
-import type { ServerState } from "./ServerState.ts"
-import { Transaction } from "./Transaction.ts"
+import { Client } from "../state/Client.ts"
+import type { ClientState } from "../state/ClientState.ts"
+import type { ServerState } from "../state/ServerState.ts"
+import { Transaction } from "../state/Transaction.ts"
 
 const listIfAny = (names: ReadonlySet<Bytes>): Array<Bytes> | undefined => names.size === 0 ? undefined : [...names]
 

@@ -1,11 +1,11 @@
 /** Decides whether a client's request is refused, queued or run. */
 import { wrongArity } from "../commands/arguments/Parsing.ts"
-import type { Command, Wait } from "../commands/Command.ts"
-import { findCommand, fitsArity, refuseUnknown } from "../commands/Table.ts"
+import { findCommand, refuseUnknown } from "../commands/Table.ts"
 import { endTransaction } from "../commands/Transactions.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { fail, type Reply, ReplyError, status } from "../protocol/Reply.ts"
-import type { Client } from "./Client.ts"
+import type { Client } from "../state/Client.ts"
+import { type Command, fitsArity, type Wait } from "../state/Command.ts"
 
 const queued = status("QUEUED")
 

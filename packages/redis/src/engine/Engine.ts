@@ -6,57 +6,9 @@
  * It ends a batch with `takeEffects`, and sends the collected output when those effects and all earlier ones are
  * committed. A follower only calls `apply`, and can go on as the owner at any time.
  */
-import type { Bytes, Request } from "../protocol/Bytes.ts"
-
-export type EvictionPolicy = "noeviction" | "volatile-lru" | "allkeys-lru"
-
-/** Takes the engine's output. Its functions must not call the engine. */
-export interface EngineHost {
-  /** The encoded answer to a client's request. Each request gets exactly one, in order. */
-  reply(client: number, bytes: Bytes): void
-  /** An encoded message for a subscriber. It must keep its place among the replies. */
-  push(client: number, bytes: Bytes): void
-  /** `QUIT` or `CLIENT KILL` has disconnected the client. Its socket is to be closed after its earlier output. */
-  close(client: number): void
-  /** Reports `redis.log`, an unknown command (once for each name), memory above 80 %, and defects. */
-  log(level: "debug" | "info" | "warning" | "error", message: string): void
-}
-
-export interface EngineOptions {
-  readonly host: EngineHost
-  /** In bytes, as `INFO` counts them. */
-  readonly maxMemory: number
-  readonly policy: EvictionPolicy
-  /** The time after which a script, or a search with a pattern, fails. Default: 5,000. */
-  readonly timeLimitMs?: number
-  /** The clock for that limit. Default: `performance.now`. */
-  readonly monotonicMs?: () => number
-  /** Chooses for `SPOP`, eviction and the like. Default: `Math.random`. */
-  readonly random?: () => number
-}
-
-/** All that another engine needs to go on serving a client. It survives JSON. `{}` is a new client. */
-export interface ClientState {
-  /** The `host:port` of the client, and of the listener, for `CLIENT LIST`. */
-  readonly address?: string | undefined
-  readonly localAddress?: string | undefined
-  readonly connectedAt?: number | undefined
-  readonly database?: number | undefined
-  readonly protocol?: 2 | 3 | undefined
-  readonly name?: Bytes | undefined
-  /** An open `MULTI`. It is `refused` if a request could not be queued. */
-  readonly transaction?: { readonly requests: ReadonlyArray<Request>; readonly refused: boolean } | undefined
-  /** The client watches keys. On another engine, its next `EXEC` aborts. */
-  readonly watching?: boolean | undefined
-  /** These two are undefined if they would be empty. */
-  readonly channels?: ReadonlyArray<Bytes> | undefined
-  readonly patterns?: ReadonlyArray<Bytes> | undefined
-  /**
-   * The client's oldest unanswered request is blocked, and has had no effect. Execute it again on the other engine,
-   * which then keeps this deadline (0 for none), and what `$` meant to `XREAD`.
-   */
-  readonly blocked?: { readonly request: Request; readonly deadline: number } | undefined
-}
+import type { Request } from "../protocol/Bytes.ts"
+import type { ClientState } from "../state/ClientState.ts"
+import type { EngineStats } from "../state/EngineOptions.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
 export interface Image {
@@ -67,19 +19,6 @@ export interface Image {
   next(bytes: number): Uint8Array | undefined
   /** Gives up an image before its end. */
   cancel(): void
-}
-
-export interface EngineStats {
-  readonly keys: number
-  readonly usedMemory: number
-  readonly clients: number
-  readonly blockedClients: number
-  /** These three count from the creation of this engine. */
-  readonly commands: number
-  readonly expiredKeys: number
-  readonly evictedKeys: number
-  /** The names of the missing commands that it has warned of. */
-  readonly unknownCommands: ReadonlyArray<string>
 }
 
 /** The disk is nearly full, so commands that grow get `OOM`, and nothing is evicted for them. */

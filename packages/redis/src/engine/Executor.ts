@@ -1,15 +1,18 @@
-import { Wait } from "../commands/Command.ts"
+import { commands, findCommand, nameOfUnknown } from "../commands/Table.ts"
 import { writtenKey } from "../keyspace/Effect.ts"
 import { sizeOfEffect } from "../keyspace/Memory.ts"
 import { deleteExpired, nextExpiry } from "../keyspace/Reclaiming.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { LimitExceeded } from "../protocol/Limits.ts"
 import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
-import type { Client } from "./Client.ts"
+import type { Client } from "../state/Client.ts"
+import type { ClientState } from "../state/ClientState.ts"
+import { Wait } from "../state/Command.ts"
+import type { EngineHost, EngineOptions, EngineStats } from "../state/EngineOptions.ts"
+import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
-import type { ClientState, DiskLimit, Engine, EngineHost, EngineOptions, EngineStats, Image } from "./Engine.ts"
-import { ServerState } from "./ServerState.ts"
+import type { DiskLimit, Engine, Image } from "./Engine.ts"
 
 const expiriesPerTick = 1000
 /** Expired keys that nobody reads are deleted only this often, because each time takes a commit. */
@@ -38,7 +41,7 @@ class Executor implements Engine {
   private sweptAt = 0
 
   constructor(options: EngineOptions) {
-    this.server = new ServerState(options)
+    this.server = new ServerState(options, { commands, findCommand, nameOfUnknown })
     this.host = options.host
   }
 

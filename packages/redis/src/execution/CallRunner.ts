@@ -1,6 +1,6 @@
 /** The port to a `Runner`. A thread provides it, and the simulator calls one directly. */
 import { Data, type Effect } from "effect"
-import type { EngineHost, EngineOptions } from "../engine/Engine.ts"
+import type { EngineHost, EngineOptions } from "../state/EngineOptions.ts"
 import type { Runner } from "./Runner.ts"
 
 /** The runner has died with its key space. Every further call fails too, until a `reset`. */

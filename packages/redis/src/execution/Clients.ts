@@ -1,8 +1,10 @@
 /** The owner's clients: their waiting requests, whose turn it is, and their output since the last batch. */
 import { maxBufferedBytes, maxUnreadBytes } from "../connections/Limits.ts"
-import type { ClientState, Engine, EngineHost } from "../engine/Engine.ts"
+import type { Engine } from "../engine/Engine.ts"
 import type { Output, ToOwner } from "../forwarding/Messages.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
+import type { ClientState } from "../state/ClientState.ts"
+import type { EngineHost } from "../state/EngineOptions.ts"
 
 /** The clients behind one channel. */
 interface Replica {

@@ -3,11 +3,12 @@
  * calls the public methods through `CallRunner`, so their arguments and results are plain data.
  */
 import { isNamed } from "../connections/Login.ts"
-import type { DiskLimit, Engine, EngineHost, EngineOptions, EngineStats, Image } from "../engine/Engine.ts"
+import type { DiskLimit, Engine, Image } from "../engine/Engine.ts"
 import { createEngine } from "../engine/Executor.ts"
 import { decodePacket, encodePacket, type ToOwner } from "../forwarding/Messages.ts"
 import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
+import type { EngineHost, EngineOptions, EngineStats } from "../state/EngineOptions.ts"
 import { Clients } from "./Clients.ts"
 
 export interface RunnerOptions extends Omit<EngineOptions, "host"> {

@@ -7,7 +7,7 @@
  * to no channel, and has its value in the place of that number.
  */
 import type { LaneReceiver, TakeLane } from "@distkv/core/internal"
-import { joinBytes } from "../joinBytes.ts"
+import { joinBytes } from "../protocol/joinBytes.ts"
 
 export interface Channel {
   readonly peer: string

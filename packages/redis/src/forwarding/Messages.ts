@@ -5,8 +5,8 @@
  * A packet has the size of its header (u32), the header, and the bytes of all `texts`. The header is the messages as
  * JSON, with the length of each text in its place.
  */
-import type { ClientState } from "../engine/Engine.ts"
 import { type Bytes, readBytes, type Request, writeBytes } from "../protocol/Bytes.ts"
+import type { ClientState } from "../state/ClientState.ts"
 
 export type ToOwner =
   | { readonly _tag: "Open"; readonly id: number; readonly state: ClientState }

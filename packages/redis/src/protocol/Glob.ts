@@ -1,5 +1,5 @@
-import type { TimeLimit } from "../../engine/TimeLimit.ts"
-import type { Bytes } from "../../protocol/Bytes.ts"
+import type { Bytes } from "./Bytes.ts"
+import type { TimeLimit } from "./TimeLimit.ts"
 
 /** Matches a class such as `[^a-c]`, whose content begins at `start`. Returns the index after it, or -1. */
 const matchClass = (pattern: Bytes, start: number, char: string, timeLimit: TimeLimit): number => {

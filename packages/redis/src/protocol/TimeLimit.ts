@@ -1,4 +1,4 @@
-import { LimitExceeded } from "../protocol/Limits.ts"
+import { LimitExceeded } from "./Limits.ts"
 
 const stepsPerCheck = 50_000
 

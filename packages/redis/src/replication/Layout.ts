@@ -11,7 +11,7 @@
  */
 import type { Entry } from "@distkv/core"
 import { Data, Effect, Schema } from "effect"
-import { joinBytes } from "../joinBytes.ts"
+import { joinBytes } from "../protocol/joinBytes.ts"
 
 export const formatVersion = 1
 

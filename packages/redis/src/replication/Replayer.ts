@@ -7,8 +7,8 @@
  */
 import type { Compacted, DistKv, ReadError } from "@distkv/core"
 import { Effect } from "effect"
-import type { EngineStats } from "../engine/Engine.ts"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
+import type { EngineStats } from "../state/EngineOptions.ts"
 import * as Layout from "./Layout.ts"
 
 /** A place in the log. */

@@ -1,7 +1,7 @@
-import type { TimeLimit } from "../engine/TimeLimit.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
+import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import { pushArray, readStringField, ResultReader } from "./Conversions.ts"
 import { bit } from "./libraries/Bit.ts"
 import { cjson } from "./libraries/Json.ts"

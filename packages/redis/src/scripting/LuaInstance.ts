@@ -1,5 +1,5 @@
-import type { TimeLimit } from "../engine/TimeLimit.ts"
 import { LimitExceeded, maxLuaBytes, MiB } from "../protocol/Limits.ts"
+import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import { meterLoops } from "./LoopMetering.ts"
 import type { LuaApi, Pointer } from "./LuaApi.ts"
 import { readLuaBinary } from "./LuaBinary.ts"

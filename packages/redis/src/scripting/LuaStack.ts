@@ -1,6 +1,6 @@
-import type { TimeLimit } from "../engine/TimeLimit.ts"
 import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
 import { LimitExceeded, maxStringBytes, MiB } from "../protocol/Limits.ts"
+import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import { type LuaApi, LuaType, type Pointer } from "./LuaApi.ts"
 import { LuaInstance } from "./LuaInstance.ts"
 

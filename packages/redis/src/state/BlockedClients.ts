@@ -1,10 +1,10 @@
-import type { Wait } from "../commands/Command.ts"
 import { ChunkedList } from "../keyspace/ChunkedList.ts"
 import { noDeadline } from "../keyspace/Effect.ts"
 import { databaseCount } from "../keyspace/Keyspace.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import type { Client } from "./Client.ts"
 import { ClientIndex } from "./ClientIndex.ts"
+import type { Wait } from "./Command.ts"
 
 export interface Blocked {
   readonly client: Client

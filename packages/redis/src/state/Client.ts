@@ -1,7 +1,7 @@
 import type { Database } from "../keyspace/Database.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Protocol } from "../protocol/Reply.ts"
-import type { ClientState } from "./Engine.ts"
+import type { ClientState } from "./ClientState.ts"
 import type { ServerState } from "./ServerState.ts"
 import type { Transaction } from "./Transaction.ts"
 

@@ -1,6 +1,6 @@
-import type { Client } from "../engine/Client.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import type { Reply } from "../protocol/Reply.ts"
+import type { Client } from "./Client.ts"
 
 /** The arguments after a command's name. Only those that its arity demands are sure to exist: use `at` for others. */
 export type Args = readonly [Bytes, Bytes, Bytes, Bytes, Bytes, ...Array<Bytes>]
@@ -60,6 +60,16 @@ export interface Command extends Definition {
   /** The number of words in the name. */
   readonly words: number
 }
+
+/** The commands, for the code below them: scripts call them, and `COMMAND` lists them. */
+export interface CommandTable {
+  readonly commands: ReadonlyArray<Command>
+  readonly findCommand: (request: Request) => Command | undefined
+  readonly nameOfUnknown: (request: Request) => string
+}
+
+export const fitsArity = ({ arity }: Command, { length }: Request): boolean =>
+  arity < 0 ? length >= -arity : length === arity
 
 type Define = (arity: number, run: Handler, ...flags: Array<Flag>) => Definition
 

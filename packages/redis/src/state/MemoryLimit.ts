@@ -1,8 +1,8 @@
-import type { Command } from "../commands/Command.ts"
 import type { Database } from "../keyspace/Database.ts"
 import { deleteExpired, evictOne } from "../keyspace/Reclaiming.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { ReplyError } from "../protocol/Reply.ts"
+import type { Command } from "./Command.ts"
 import type { ServerState } from "./ServerState.ts"
 
 /** The warning is repeated only after the use has been below the second share. */

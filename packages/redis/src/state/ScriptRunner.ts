@@ -1,13 +1,12 @@
-import type { Command } from "../commands/Command.ts"
-import { findCommand, fitsArity } from "../commands/Table.ts"
-import { Client, scriptClientId } from "../engine/Client.ts"
-import type { ServerState } from "../engine/ServerState.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { LimitExceeded, maxLineBytes, maxLoadedScriptBytes } from "../protocol/Limits.ts"
 import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
-import { Interpreter, type Invocation } from "./Interpreter.ts"
-import { type LogLevel, type ScriptHost, sha1 } from "./libraries/Redis.ts"
-import { isCrash } from "./LuaInstance.ts"
+import { Interpreter, type Invocation } from "../scripting/Interpreter.ts"
+import { type LogLevel, type ScriptHost, sha1 } from "../scripting/libraries/Redis.ts"
+import { isCrash } from "../scripting/LuaInstance.ts"
+import { Client, scriptClientId } from "./Client.ts"
+import { type Command, fitsArity } from "./Command.ts"
+import type { ServerState } from "./ServerState.ts"
 
 const [maxLogLines, maxLogLineLength] = [100, 1024]
 const knownFlags = new Set(["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"])
@@ -82,7 +81,7 @@ export class ScriptRunner implements ScriptHost {
   }
 
   private admit(request: Request): Command {
-    const command = findCommand(request)
+    const command = this.server.table.findCommand(request)
     if (command === undefined) {
       this.server.logUnknown(request)
       return fail("Unknown Redis command called from script")

@@ -1,16 +1,15 @@
-import { type Args, type Command, Wait } from "../commands/Command.ts"
-import { commands, nameOfUnknown } from "../commands/Table.ts"
 import { Keyspace } from "../keyspace/Keyspace.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { defaultTimeLimitMs, minChangeLimitBytes } from "../protocol/Limits.ts"
 import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
-import { ScriptRunner } from "../scripting/ScriptRunner.ts"
+import { TimeLimit } from "../protocol/TimeLimit.ts"
 import { BlockedClients } from "./BlockedClients.ts"
 import type { Client } from "./Client.ts"
-import type { EngineOptions, EngineStats } from "./Engine.ts"
+import { type Args, type Command, type CommandTable, Wait } from "./Command.ts"
+import type { EngineOptions, EngineStats } from "./EngineOptions.ts"
 import { MemoryLimit } from "./MemoryLimit.ts"
+import { ScriptRunner } from "./ScriptRunner.ts"
 import { Subscriptions } from "./Subscriptions.ts"
-import { TimeLimit } from "./TimeLimit.ts"
 import { Watches } from "./Watches.ts"
 
 const maxLoggedNames = 100
@@ -18,7 +17,7 @@ const maxLoggedNames = 100
 /** What the commands of all clients share. */
 export class ServerState {
   readonly options: EngineOptions
-  readonly commands: ReadonlyArray<Command> = commands
+  readonly table: CommandTable
   readonly keyspace: Keyspace
   readonly timeLimit: TimeLimit
   readonly memory: MemoryLimit = new MemoryLimit(this)
@@ -40,9 +39,10 @@ export class ServerState {
   private unknownCommands: ReadonlyArray<string> = []
   private readonly loggedNames = new Set<string>()
 
-  constructor(options: EngineOptions) {
+  constructor(options: EngineOptions, table: CommandTable) {
     const { monotonicMs = () => performance.now(), random = Math.random, timeLimitMs = defaultTimeLimitMs } = options
     this.options = options
+    this.table = table
     this.pick = (size) => Math.floor(random() * size)
     this.keyspace = new Keyspace(Math.max(options.maxMemory, minChangeLimitBytes), () => this.timeLimit.check())
     this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs)
@@ -75,7 +75,7 @@ export class ServerState {
   }
 
   logUnknown(request: Request): void {
-    const name = nameOfUnknown(request)
+    const name = this.table.nameOfUnknown(request)
     if (this.loggedNames.has(name) || this.loggedNames.size >= maxLoggedNames) return
     this.loggedNames.add(name)
     // ioredis and node-redis try this on every connection, and do without it.

@@ -1,10 +1,10 @@
-import { matchesGlob } from "../commands/arguments/Glob.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
+import { matchesGlob } from "../protocol/Glob.ts"
 import { LimitExceeded, maxReplyBytes } from "../protocol/Limits.ts"
 import { encodeReply, type Protocol, push } from "../protocol/Reply.ts"
+import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import type { Client } from "./Client.ts"
 import { ClientIndex } from "./ClientIndex.ts"
-import type { TimeLimit } from "./TimeLimit.ts"
 
 export interface Delivery {
   readonly client: Client

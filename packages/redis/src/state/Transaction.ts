@@ -1,8 +1,8 @@
-import type { Command } from "../commands/Command.ts"
 import { sizeOfItem } from "../keyspace/Memory.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { requestLimits } from "../protocol/Limits.ts"
 import { fail } from "../protocol/Reply.ts"
+import type { Command } from "./Command.ts"
 
 /** The requests between `MULTI` and `EXEC`. */
 export class Transaction {

@@ -1,12 +1,12 @@
 /** Work and memory that must not grow with the rest of the data. */
 import { assert, it, vi } from "vitest"
-import { ClientIndex } from "../../src/engine/ClientIndex.ts"
 import { Runner } from "../../src/execution/Runner.ts"
 import { encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
 import { ChunkedList } from "../../src/keyspace/ChunkedList.ts"
 import { Dictionary, type Undo } from "../../src/keyspace/Dictionary.ts"
 import { Hash } from "../../src/keyspace/Values.ts"
 import { maxClientNameBytes, MiB } from "../../src/protocol/Limits.ts"
+import { ClientIndex } from "../../src/state/ClientIndex.ts"
 import { countingClock, createRandom, TestEngine } from "./TestEngine.ts"
 
 const names = (length: number): Array<string> => Array.from({ length }, (_, i) => `n${i}`)

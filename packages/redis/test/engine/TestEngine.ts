@@ -1,10 +1,12 @@
-import type { ClientState, Engine, EngineOptions, Image } from "../../src/engine/Engine.ts"
+import type { Engine, Image } from "../../src/engine/Engine.ts"
 import { createEngine } from "../../src/engine/Executor.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
 import { splitInline } from "../../src/protocol/Inline.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
 import { type Reply, ReplyError } from "../../src/protocol/Reply.ts"
 import { parseReply } from "../../src/protocol/ReplyParser.ts"
+import type { ClientState } from "../../src/state/ClientState.ts"
+import type { EngineOptions } from "../../src/state/EngineOptions.ts"
 
 /** Numbers from 0 to 1 that depend only on the seed. */
 export const createRandom = (seed: number): () => number => {

@@ -1,10 +1,10 @@
 /** The library `redis`. */
 import { hash } from "node:crypto"
-import { redisVersion } from "../../commands/Info.ts"
 import type { Bytes, Request } from "../../protocol/Bytes.ts"
 import { requestLimits } from "../../protocol/Limits.ts"
 import { formatDouble } from "../../protocol/Numbers.ts"
 import { fail, type Protocol, type Reply, ReplyError } from "../../protocol/Reply.ts"
+import { redisVersion } from "../../protocol/Version.ts"
 import { pushReply } from "../Conversions.ts"
 import { LuaType } from "../LuaApi.ts"
 import { type Library, type LuaFunction, type LuaStack, returning } from "../LuaStack.ts"

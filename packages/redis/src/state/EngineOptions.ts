@@ -1,0 +1,42 @@
+/** What an engine is given, and what it reports. */
+import type { Bytes } from "../protocol/Bytes.ts"
+
+export type EvictionPolicy = "noeviction" | "volatile-lru" | "allkeys-lru"
+
+/** Takes the engine's output. Its functions must not call the engine. */
+export interface EngineHost {
+  /** The encoded answer to a client's request. Each request gets exactly one, in order. */
+  reply(client: number, bytes: Bytes): void
+  /** An encoded message for a subscriber. It must keep its place among the replies. */
+  push(client: number, bytes: Bytes): void
+  /** `QUIT` or `CLIENT KILL` has disconnected the client. Its socket is to be closed after its earlier output. */
+  close(client: number): void
+  /** Reports `redis.log`, an unknown command (once for each name), memory above 80 %, and defects. */
+  log(level: "debug" | "info" | "warning" | "error", message: string): void
+}
+
+export interface EngineOptions {
+  readonly host: EngineHost
+  /** In bytes, as `INFO` counts them. */
+  readonly maxMemory: number
+  readonly policy: EvictionPolicy
+  /** The time after which a script, or a search with a pattern, fails. Default: 5,000. */
+  readonly timeLimitMs?: number
+  /** The clock for that limit. Default: `performance.now`. */
+  readonly monotonicMs?: () => number
+  /** Chooses for `SPOP`, eviction and the like. Default: `Math.random`. */
+  readonly random?: () => number
+}
+
+export interface EngineStats {
+  readonly keys: number
+  readonly usedMemory: number
+  readonly clients: number
+  readonly blockedClients: number
+  /** These three count from the creation of this engine. */
+  readonly commands: number
+  readonly expiredKeys: number
+  readonly evictedKeys: number
+  /** The names of the missing commands that it has warned of. */
+  readonly unknownCommands: ReadonlyArray<string>
+}

@@ -1,6 +1,6 @@
 /** Sends the claim that the store executes, and finds out whether the cluster supports it. */
 import type { JobClaim, ServiceError, Txn } from "@distkv/core/internal/contract"
-import { type ClaimResponse, invalid } from "@distkv/core/internal/jobs"
+import { type ClaimResponse, invalid, makeUpgradeClaim } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import type { StoredQueue } from "./Layout.ts"
 
@@ -31,11 +31,8 @@ export const explainUnsupported = (what: string, error: ServiceError): ServiceEr
     ? invalid(`${what} needs a version after 0.4.0 on all members (${error.message})`)
     : error
 
-/** A claim of no jobs, which finishes the cluster's upgrade. `use` names the reason for the log. */
-export const makeUpgradeRequest = (queue: string, use: string): Txn => {
-  const nothing = { lease: null, limit: 0, now: 0, maxRunning: 0, suspects: "stop", sole: false, after: [] } as const
-  return { claim: { ...nothing, queue, claimant: use } } as Txn
-}
+/** The txn that finishes the cluster's upgrade to level 1. `use` names the reason for the log. */
+export const makeUpgradeRequest = (queue: string, use: string): Txn => ({ claim: makeUpgradeClaim(queue, use) }) as Txn
 
 const supported = new WeakSet<StoredQueue["kv"]>()
 

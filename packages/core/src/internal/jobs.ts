@@ -5,6 +5,7 @@
 export { runCodec, schemaCodec } from "../collections/Codec.ts"
 export { writeJson } from "../collections/Json.ts"
 export { type ClaimResponse, maxClaimedJobs, maxRunningLimit } from "../domain/calls/JobClaim.ts"
+export { makeUpgradeClaim } from "../domain/calls/UpgradeRequest.ts"
 export { compareKeys } from "../domain/Entry.ts"
 export { maxTtlMs } from "../domain/Lease.ts"
 export {

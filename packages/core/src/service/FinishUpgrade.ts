@@ -1,17 +1,12 @@
 /** Finishes an upgrade early, because a caller uses something that 0.4.0 lacks (`raft/membership/Upgrade.ts`). */
 import { Duration, Effect } from "effect"
 import { InvalidRequest, type ReadError } from "../DistKvError.ts"
-import type { JobClaim } from "../domain/calls/JobClaim.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { ask } from "./Administration.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 
 const retryMs = 100
-
-/** What the caller has asked for. Null for an ordinary claim, which can do without the new features. */
-export const findExplicitUse = ({ claimant, lease, maxRunning }: JobClaim): string | null =>
-  lease === null ? claimant : maxRunning > 0 ? "maxRunning" : null
 
 /** Returns when this node has the feature `level`. It waits for members that are away, but not for older ones. */
 export const finishUpgrade = Effect.fnUntraced(function*(

@@ -18,6 +18,7 @@ import {
   SessionExpired,
   type WriteError
 } from "../DistKvError.ts"
+import { findUpgradeUse } from "../domain/calls/UpgradeRequest.ts"
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { maxLeases } from "../domain/Lease.ts"
@@ -46,7 +47,7 @@ import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/c
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
-import { findExplicitUse, finishUpgrade } from "./FinishUpgrade.ts"
+import { finishUpgrade } from "./FinishUpgrade.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
@@ -157,7 +158,7 @@ class TxnCall {
       return resume(this.read(command, linearizable))
     }
     const missing = missingFeature(command, membership)
-    const use = missing === "level" && claim !== undefined ? findExplicitUse(claim) : null
+    const use = missing === "level" && claim !== undefined ? findUpgradeUse(claim) : null
     if (use !== null) {
       const again = Effect.callback<TxnResult, WriteError | Refused>((next) => this.begin(next))
       return resume(Effect.andThen(finishUpgrade(this.node, use, this.left), again))

@@ -12,7 +12,7 @@ import { type DistKv, Guard, type NodeMetrics, Op, type Shutdown } from "@distkv
 import { Effect } from "effect"
 import type { DiskLimit } from "../engine/Engine.ts"
 import { MiB } from "../protocol/Limits.ts"
-import { ownerKey, prefix } from "./Layout.ts"
+import { ownerKey } from "./Layout.ts"
 
 /** The part of the capacity that is left to the rest of the store, as for caches. */
 const sparedShare = 0.2
@@ -23,11 +23,7 @@ const leastHistoryBytes = MiB
 /** Only the store's next checkpoint frees the space of a cut. Commands wait for it, with at most so many pauses. */
 const cutWait = { pauses: 40, pauseMs: 50 }
 
-/**
- * A full store still takes a few small txns with a guard on a claim, so that queues can drain. With these, a replica
- * can take over, read and delete even if other data has filled the disk. Half of them is left to the store's queues.
- */
-export const allowanceKey = `${prefix}claim/`
+/** A full store still takes a few small txns (`withAllowance`). Half of their bytes is left to the store's queues. */
 const allowanceBytes = 64 * 1024
 /** With less of the reserve left, the node may be unable to apply a write, and all reads would wait behind that. */
 const leastFreeBytes = 4 * MiB

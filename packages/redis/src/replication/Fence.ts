@@ -5,16 +5,15 @@
 import { type DistKv, Guard, Op, type TxnResult } from "@distkv/core"
 import { Data, Effect, Schedule } from "effect"
 import { outageTimeoutMs } from "../connections/Limits.ts"
-import { allowanceKey, type DiskRoom } from "./DiskRoom.ts"
+import type { DiskRoom } from "./DiskRoom.ts"
 import { ownerKey } from "./Layout.ts"
+import { withAllowance, type Write } from "./withAllowance.ts"
 
 export class Deposed extends Data.TaggedError("Deposed") {
   override readonly message = "another replica has taken over, or the keys below redis/ were changed"
 }
 
 export type CommitError = Deposed | Effect.Error<ReturnType<DistKv["Service"]["txn"]>>
-
-const allowanceGuard: Guard = Guard.absent(allowanceKey)
 
 const retryMs = 50
 const whileOverloaded = { schedule: Schedule.spaced(retryMs), times: outageTimeoutMs / retryMs }
@@ -31,26 +30,24 @@ export class Fence {
     this.#revision = revision
   }
 
-  /**
-   * Moves the fence, and returns its new revision. That adds nothing to a full store, so it uses the part of the
-   * allowance that is kept for txns with a delete.
-   */
+  /** Moves the fence, also in a full store, and returns its new revision. */
   setOwner(record: string): Effect.Effect<number, CommitError> {
-    const ops = [Op.set(ownerKey, record), Op.delete(allowanceKey)]
-    return Effect.map(this.#commit([allowanceGuard], ops), ({ revision }) => this.#revision = revision)
+    const write = withAllowance({ guards: [], ops: [Op.set(ownerKey, record)] }, { addsNothing: true })
+    return Effect.map(this.#commit(write), ({ revision }) => this.#revision = revision)
   }
 
   /** Succeeds if this was still the owner at some time after the call. It writes nothing. */
-  readonly confirm: Effect.Effect<unknown, CommitError> = Effect.suspend(() => this.#commit([], []))
+  readonly confirm: Effect.Effect<unknown, CommitError> = Effect.suspend(() => this.#commit({ guards: [], ops: [] }))
 
   /** Returns the revision of the write. */
   set(key: string, value: Uint8Array | string, guards: ReadonlyArray<Guard> = []): Effect.Effect<number, CommitError> {
-    const ops = [Op.set(key, value)]
-    return this.#commit(guards, ops).pipe(
+    const write = { guards, ops: [Op.set(key, value)] }
+    return this.#commit(write).pipe(
       Effect.catchTag("StorageFull", (full) => {
         if (!this.#room.takeAllowance(key.length + value.length)) return full
         const endAllowance = Effect.sync(() => this.#room.endAllowance())
-        return Effect.tapErrorTag(this.#commit([...guards, allowanceGuard], ops), "StorageFull", () => endAllowance)
+        const again = this.#commit(withAllowance(write, { addsNothing: false }))
+        return Effect.tapErrorTag(again, "StorageFull", () => endAllowance)
       }),
       Effect.map(({ revision }) => revision)
     )
@@ -58,11 +55,11 @@ export class Fence {
 
   /** Deletes in steps, from the first key on. `limit` is the size of a step. */
   deleteRange(from: string, to: string, limit: number): Effect.Effect<unknown, CommitError> {
-    const step = Effect.suspend(() => this.#commit([], [Op.deleteRange({ from, to, limit })]))
+    const step = Effect.suspend(() => this.#commit({ guards: [], ops: [Op.deleteRange({ from, to, limit })] }))
     return Effect.repeat(step, { while: ({ responses }) => (responses[0] as { deleted: number }).deleted === limit })
   }
 
-  #commit(guards: ReadonlyArray<Guard>, then: ReadonlyArray<Op>): Effect.Effect<TxnResult, CommitError> {
+  #commit({ guards, ops: then }: Write): Effect.Effect<TxnResult, CommitError> {
     const txn = { if: [Guard.modRevision(ownerKey, "=", this.#revision), ...guards], then }
     const attempt = this.#kv.txn(txn, { timeout: outageTimeoutMs })
     return attempt.pipe(

@@ -55,10 +55,11 @@ export const define = <Input, Value extends Schema.Top>(
 
 /** A finite duration within bounds, both included. Callers can give it as any `DurationInput`. */
 export const duration = (
-  { flag, ...given }: {
+  { flag, name, ...given }: {
     readonly minimum: Duration.Input
     readonly maximum?: Duration.Input
     readonly default: Duration.Input
+    readonly name?: string
     readonly flag?: string
   }
 ): Setting<DurationInput, Schema.Duration> => {
@@ -72,6 +73,7 @@ export const duration = (
     value: Schema.Duration.check(Schema.makeFilter((value) => isWithin(value) || `it must be ${text.expected}`)),
     default: initial,
     text,
+    ...(name === undefined ? {} : { name }),
     ...(flag === undefined ? {} : { flag: `${flag} (default: ${SettingText.durationText(initial)})` }),
     convert: (input) => parseDuration(input as DurationInput)
   })

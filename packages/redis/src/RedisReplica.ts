@@ -7,6 +7,7 @@ import { Forwarder } from "./connections/Forwarder.ts"
 import type { CallRunner } from "./execution/CallRunner.ts"
 import type { Channels } from "./forwarding/Channels.ts"
 import { DiskRoom } from "./replication/DiskRoom.ts"
+import { ForeignKeys } from "./replication/ForeignKeys.ts"
 import type { JournalSizes } from "./replication/Parts.ts"
 import { Replayer } from "./replication/Replayer.ts"
 import { Succession } from "./replication/Succession.ts"
@@ -15,6 +16,7 @@ export interface ReplicaOptions extends JournalSizes {
   readonly channels: Channels
   readonly run: CallRunner
   readonly stop: StopOptions
+  readonly outageTimeoutMs: number
 }
 
 export interface RedisReplica extends Pick<Forwarder, "accept"> {
@@ -37,16 +39,19 @@ export const startReplica = Effect.fnUntraced(function*(
   const fork = (effect: Effect.Effect<void>): void => void forkNow(Effect.andThen(Effect.yieldNow, effect))
   const { nodeId } = yield* kv.status
   options.channels.addLoopback(nodeId)
-  const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), { fork, now })
+  const host = { fork, now, outageTimeoutMs: options.outageTimeoutMs }
+  const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), host)
   const peers = new DrainingPeers(options.channels, options.stop, now)
   const replayer = new Replayer(kv, options.run)
   const succession = new Succession({ ...options, kv, nodeId, now, replayer, room: new DiskRoom(kv, now) }, forwarder)
+  const foreignKeys = new ForeignKeys(kv, now)
 
-  const check = Effect.map(Effect.delay(kv.status, checkMs), (status) => {
+  const check = Effect.flatMap(Effect.delay(kv.status, checkMs), (status) => {
     succession.check(status)
     peers.announce(forwarder.size)
     const isOwnerComing = status.ready.leader && (forwarder.awaitsWelcome || replayer.isLoading)
     forwarder.checkLimits(isOwnerComing ? null : succession.problem)
+    return foreignKeys.check(status.revision)
   })
   for (const loop of [forwarder.sendPackets, succession.followLog, succession.findOwners, Effect.forever(check)]) {
     yield* Effect.forkScoped(loop)
@@ -61,7 +66,7 @@ export const startReplica = Effect.fnUntraced(function*(
     accept: (socket) => forwarder.accept(socket),
     readStatus: () => ({
       owner: forwarder.owner,
-      problem: succession.problem?.replace(/^\w+ /, "") ?? null,
+      problem: succession.problem?.reason ?? foreignKeys.problem,
       connections: forwarder.size,
       commands: forwarder.answered,
       unknownCommands: [...replayer.stats?.unknownCommands ?? []],

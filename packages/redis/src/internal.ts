@@ -1,5 +1,5 @@
 /** `@distkv/redis/internal`: for the server, and closed to users, who give a node the option `redis`. */
-export { loginTimeoutMs, maxConnections, outageTimeoutMs } from "./connections/Limits.ts"
+export { loginTimeoutMs, maxConnections, quorumTimeoutMs } from "./connections/Limits.ts"
 export type { LogIn } from "./connections/Login.ts"
 export { serveSocket } from "./connections/serveSocket.ts"
 export { copyKeys } from "./copy/copyKeys.ts"

@@ -34,6 +34,8 @@ export interface RedisOptions {
   readonly maxMemory?: number | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
   readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
+  /** How long commands wait without a quorum. Their connection is then closed without a reply. Default: 30 seconds. */
+  readonly outageTimeout?: DurationInput | undefined
 }
 
 /** `ServerOptions` with a value for each field. */

@@ -1,52 +1,13 @@
-/** Logins are checked by the replica that holds the socket. The commands here act like a Redis without a password. */
 import type { Bytes } from "../protocol/Bytes.ts"
-import {
-  checkReplySize,
-  fail,
-  nullArray,
-  ok,
-  record,
-  type Reply,
-  ReplyError,
-  status,
-  verbatim
-} from "../protocol/Reply.ts"
-import { redisVersion } from "../protocol/Version.ts"
+import { checkReplySize, fail, nullArray, ok, ReplyError, status, verbatim } from "../protocol/Reply.ts"
 import type { Client } from "../state/Client.ts"
 import { type Definitions, type Handler, keyless } from "../state/Command.ts"
 import { Options } from "./arguments/Options.ts"
 import { syntaxError, toChoice, toInteger, toPositive, wrongArity } from "./arguments/Parsing.ts"
-import { toDatabase } from "./Keys.ts"
+import { greetings } from "./Greeting.ts"
 import { endTransaction } from "./Transactions.ts"
 
 type Filter = (client: Client) => boolean
-
-const setName = (client: Client, name: Bytes): Reply => {
-  if (/[^!-~]/.test(name)) fail("Client names cannot contain spaces, newlines or special characters.")
-  client.name = name
-  return ok
-}
-
-const authenticate: Handler = (_, { length }) => {
-  if (length > 2) syntaxError()
-  return length === 2 ? ok : fail(
-    "AUTH <password> called without any password configured for the default user. " +
-      "Are you sure your configuration is correct?"
-  )
-}
-
-const hello: Handler = (client, args) => {
-  const proto = toInteger(args.at(0) ?? String(client.protocol), "Protocol version is not an integer or out of range")
-  if (proto !== 2 && proto !== 3) throw new ReplyError("NOPROTO unsupported protocol version")
-  for (const options = new Options(args, 1); options.remaining > 0;) {
-    if (options.accept("AUTH", 2)) options.take(2)
-    else if (options.accept("SETNAME", 1)) setName(client, options.next())
-    else fail(`Syntax error in HELLO option '${options.next()}'`)
-  }
-  client.protocol = proto
-  const { id } = client
-  return record({ server: "redis", version: redisVersion, proto, id, mode: "standalone", role: "master", modules: [] })
-}
 
 const ping: Handler = (client, args) => {
   if (args.length > 1) wrongArity("ping")
@@ -61,7 +22,7 @@ const quit: Handler = (client) => {
 const reset: Handler = (client) => {
   endTransaction(client)
   client.server.subscriptions.clear(client)
-  client.db = toDatabase(client, "0")
+  client.database = 0
   client.protocol = 2
   client.name = ""
   return status("RESET")
@@ -144,23 +105,20 @@ const unblock: Handler = ({ server }, args) => {
 }
 
 export const connectionCommands: Definitions = {
-  AUTH: keyless(-2, authenticate, "noScript"),
+  AUTH: keyless(-2, greetings.auth, "noScript"),
   "CLIENT GETNAME": keyless(2, ({ name }) => name || null, "noScript"),
   "CLIENT ID": keyless(2, ({ id }) => id, "noScript"),
   "CLIENT INFO": keyless(2, (client) => verbatim(describe(client)), "noScript"),
   "CLIENT KILL": keyless(-3, kill, "noScript"),
   "CLIENT LIST": keyless(-2, list, "noScript"),
   // Redis 7.0 lacks this one. Current clients send it on every connection, which should not cause a warning.
-  "CLIENT SETINFO": keyless(4, () => ok, "noScript"),
-  "CLIENT SETNAME": keyless(3, (client, [name]) => setName(client, name), "noScript"),
+  "CLIENT SETINFO": keyless(4, greetings["client|setinfo"], "noScript"),
+  "CLIENT SETNAME": keyless(3, greetings["client|setname"], "noScript"),
   "CLIENT UNBLOCK": keyless(-3, unblock, "noScript"),
   ECHO: keyless(2, (_, [message]) => message),
-  HELLO: keyless(-1, hello, "noScript"),
+  HELLO: keyless(-1, greetings.hello, "noScript"),
   PING: keyless(-1, ping, "whileSubscribed"),
   QUIT: keyless(-1, quit, "noScript", "notQueued", "whileSubscribed"),
   RESET: keyless(1, reset, "noScript", "notQueued", "whileSubscribed"),
-  SELECT: keyless(2, (client, [index]) => {
-    client.db = toDatabase(client, index)
-    return ok
-  })
+  SELECT: keyless(2, greetings.select)
 }

@@ -24,7 +24,7 @@ const encodings: Record<TypeName, string> = {
 
 const sameObjects = "source and destination objects are the same"
 
-export const toDatabase = ({ server }: Client, index: Bytes): Database =>
+const toDatabase = ({ server }: Client, index: Bytes): Database =>
   server.keyspace.databases[checkDatabase(toInt32(index))]!
 
 const deleteKeys: Handler = ({ db }, keys) => keys.filter((key) => db.delete(key)).length

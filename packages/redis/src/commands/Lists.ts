@@ -90,11 +90,20 @@ const findPositions: Handler = ({ db }, args) => {
 
 /** Unlike in Redis, moves do not count as growth, so that queues can be drained when the memory is full. */
 export const listCommands: Definitions = {
-  BLMOVE: writes(6, (client, args) => blockingMove(client, args, toSide(args[2]), toSide(args[3])), "noScript"),
-  BLMPOP: writes(-5, (client, args) => popOrWait(client, multiPop(client.db, args, 1), toTimeout(args[0], client.now))),
-  BLPOP: writes(-3, blockingPop("LEFT"), "noScript"),
-  BRPOP: writes(-3, blockingPop("RIGHT"), "noScript"),
-  BRPOPLPUSH: writes(4, (client, args) => blockingMove(client, args, "RIGHT", "LEFT"), "noScript"),
+  BLMOVE: writes(
+    6,
+    (client, args) => blockingMove(client, args, toSide(args[2]), toSide(args[3])),
+    "noScript",
+    "waitsToPop"
+  ),
+  BLMPOP: writes(
+    -5,
+    (client, args) => popOrWait(client, multiPop(client.db, args, 1), toTimeout(args[0], client.now)),
+    "waitsToPop"
+  ),
+  BLPOP: writes(-3, blockingPop("LEFT"), "noScript", "waitsToPop"),
+  BRPOP: writes(-3, blockingPop("RIGHT"), "noScript", "waitsToPop"),
+  BRPOPLPUSH: writes(4, (client, args) => blockingMove(client, args, "RIGHT", "LEFT"), "noScript", "waitsToPop"),
   LINDEX: reads(3, ({ db }, [key, index]) => {
     const list = db.get(key, "list")
     return list?.at(toIndex(index, list)) ?? null

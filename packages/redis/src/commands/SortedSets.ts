@@ -120,9 +120,13 @@ const describeScanned = (members: Array<Bytes>, set: SortedSet): Array<Bytes> =>
     .flatMap(({ member, score }) => [member, formatDouble(score)])
 
 export const sortedSetCommands: Definitions = {
-  BZMPOP: writes(-5, (client, args) => popOrWait(client, multiPop(client.db, args, 1), toTimeout(args[0], client.now))),
-  BZPOPMAX: writes(-3, blockingPop("MAX"), "noScript"),
-  BZPOPMIN: writes(-3, blockingPop("MIN"), "noScript"),
+  BZMPOP: writes(
+    -5,
+    (client, args) => popOrWait(client, multiPop(client.db, args, 1), toTimeout(args[0], client.now)),
+    "waitsToPop"
+  ),
+  BZPOPMAX: writes(-3, blockingPop("MAX"), "noScript", "waitsToPop"),
+  BZPOPMIN: writes(-3, blockingPop("MIN"), "noScript", "waitsToPop"),
   ZADD: grows(-4, add({ increments: false })),
   ZCARD: reads(2, ({ db }, [key]) => db.sizeOf(key, "zset")),
   ZCOUNT: reads(4, countRange("BYSCORE")),

@@ -118,3 +118,5 @@ export const mayWrite = (request: Request): boolean => {
   const access = findCommand(request)?.access ?? "none"
   return access !== "none" && access !== "reads"
 }
+
+export const waitsToPop = (request: Request): boolean => findCommand(request)?.flags.includes("waitsToPop") === true

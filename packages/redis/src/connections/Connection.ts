@@ -1,6 +1,5 @@
 /**
- * One client of this replica. It keeps each request until the owner has answered it, and the state with which another
- * owner can go on.
+ * One client of this replica: its socket, its login, its greeting and its limits. `RemoteClient` has its requests.
  *
  *     phase       meaning
  *     loggingIn   A login is being checked, and further requests wait.
@@ -9,14 +8,17 @@
  *     closed      The owner has forgotten the client. The socket may still be sending.
  */
 import { Effect } from "effect"
-import { mayWrite } from "../commands/Table.ts"
-import { isSubscribed, type Output, type ToOwner } from "../forwarding/Messages.ts"
+import type { Settings } from "../commands/Greeting.ts"
+import { waitsToPop } from "../commands/Table.ts"
+import type { Output } from "../forwarding/Messages.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { limitsBeforeLogin, requestLimits } from "../protocol/Limits.ts"
 import { ProtocolError, RequestParser } from "../protocol/RequestParser.ts"
 import type { ClientState } from "../state/ClientState.ts"
+import { answerGreeting } from "./answerGreeting.ts"
 import * as Limits from "./Limits.ts"
 import { isNamed, type LogIn, type Permit, splitLogin } from "./Login.ts"
+import { type OwnerLink, RemoteClient } from "./RemoteClient.ts"
 
 /** The listener calls the connection's `receive`, `endInput` and `destroy` for the events of this socket. */
 export interface ClientSocket {
@@ -30,29 +32,35 @@ export interface ClientSocket {
   readonly destroy: () => void
 }
 
-export interface ConnectionHost {
+export interface ConnectionHost extends OwnerLink {
   /** Monotonic milliseconds. */
   readonly now: () => number
   readonly fork: (effect: Effect.Effect<void>) => void
-  /** Sends a message to the owner, or drops it if there is none. */
-  readonly post: (message: ToOwner) => void
   readonly remove: (connection: Connection) => void
+  /** The option `outageTimeout`. */
+  readonly outageTimeoutMs: number
+}
+
+/** Why requests find no owner. */
+export interface Outage {
+  readonly reason: string
+  /** The code of an error for the clients, such as `OOM`. Null if the cause may pass by itself. */
+  readonly code: string | null
 }
 
 /** The owner is told of read output in steps of this size. */
 const readStepBytes = 16 * 1024
 
-/** A read is repeated only this often, because it may be what makes the owners fail. */
-const maxRepeats = 2
-
-const measure = (request: Request): number => request.reduce((sum, { length }) => sum + length + 8, 0)
+/** A client whose input ends after so long a wait has given up. Others, such as `nc`, end it at once, and still read. */
+const patienceMs = 100
+/** The pause before a login that found no quorum is checked again. */
+const loginRetryMs = 100
 
 const encodeError = (text: string): Bytes => `-${Buffer.from(text.replace(/[\r\n]/g, " ")).toString("latin1")}\r\n`
 
 export class Connection {
   readonly id: number
-  /** As of the last answer. Null if only the owner knows it. */
-  state: ClientState | null
+  readonly remote: RemoteClient
   permit: Permit | null = null
   #phase: "loggingIn" | "open" | "ending" | "closed" = "loggingIn"
   readonly #socket: ClientSocket
@@ -60,24 +68,27 @@ export class Connection {
   readonly #parser = new RequestParser(limitsBeforeLogin)
   /** What was parsed, but has to wait. */
   #next: Request | ProtocolError | undefined
-  #hasInputEnded = false
-  #isKnownToOwner = false
-  /** The owners that have failed with the oldest unanswered request. */
-  #losses = 0
-  readonly #unanswered: Array<Request> = []
-  readonly #bytes = { unparsed: 0, unanswered: 0, unread: 0, unreported: 0 }
-  /** When the waits for a login, for the next answer, and for the client to read have begun. */
-  readonly #since = { login: 0, answer: 0, read: 0 }
+  /** What the greeting has chosen. */
+  readonly #settings: Settings
+  /** How long the oldest request has waited during outages. */
+  #outageMs = 0
+  /** Why the login that is being checked has to wait. */
+  #loginProblem: string | null = null
+  readonly #bytes = { unparsed: 0, unread: 0, unreported: 0 }
+  /** When the waits for a login, for its check, for the next answer, and for the client to read have begun. */
+  readonly #since = { login: 0, check: 0, answer: 0, read: 0 }
+  #inputEndedAt: number | null = null
 
   constructor(id: number, socket: ClientSocket, host: ConnectionHost) {
     this.id = id
-    this.state = socket.addresses
+    this.remote = new RemoteClient(id, socket.addresses, host)
+    this.#settings = { id, protocol: 2, name: "", database: 0 }
     this.#socket = socket
     this.#host = host
   }
 
   get bufferedBytes(): number {
-    return this.#bytes.unparsed + this.#bytes.unanswered + this.#bytes.unread
+    return this.#bytes.unparsed + this.remote.bytes + this.#bytes.unread
   }
 
   /** Leaves the client with the rights that its connection has without a secret. This is also the first call. */
@@ -96,7 +107,7 @@ export class Connection {
 
   /** The requests that have arrived are still answered. */
   endInput(): void {
-    this.#hasInputEnded = true
+    this.#inputEndedAt ??= this.#host.now()
     this.#readRequests()
   }
 
@@ -106,50 +117,53 @@ export class Connection {
     this.#socket.destroy()
   }
 
-  takeOutput({ answered, close, state, texts: [text] }: Output): void {
+  takeOutput(output: Output): void {
     if (this.#phase === "closed") return
-    if (close === "now") return this.destroy()
-    if (state !== undefined) this.state = state
-    for (const request of this.#unanswered.splice(0, answered)) this.#bytes.unanswered -= measure(request)
+    if (output.close === "now") return this.destroy()
+    this.remote.takeOutput(output)
     this.#since.answer = this.#host.now()
-    this.#losses = 0
-    this.#write(text)
-    if (close === undefined) this.#readRequests()
+    this.#outageMs = 0
+    this.#write(output.texts[0])
+    if (output.close === undefined) this.#readRequests()
     else this.#close()
   }
 
-  /** After an end without a `Goodbye`, a write may or may not have happened. Only a closed connection says that. */
   loseOwner(isOrderly: boolean): void {
-    const { state } = this
-    if (!isOrderly && this.#unanswered.length > 0 && ++this.#losses > maxRepeats) return this.#close()
-    if (state === null || (!isOrderly && (isSubscribed(state) || this.#unanswered.some(mayWrite)))) this.#close()
-    else if (isOrderly || state.blocked !== undefined) this.#since.answer = this.#host.now()
+    if (this.#phase !== "closed" && !this.remote.loseOwner(isOrderly)) this.#close()
   }
 
-  /** A subscriber that may have missed messages is closed, so that it knows. */
   joinOwner(isSeamless: boolean): void {
-    if (this.#phase === "closed" || !this.#isKnownToOwner) return
-    const { id } = this
-    const state = this.state!
-    if (!isSeamless && isSubscribed(state)) return this.#close()
-    this.#host.post({ _tag: "Open", id, state })
-    for (const texts of this.#unanswered) this.#host.post({ _tag: "Request", id, texts })
-    if (this.#phase === "ending") this.#host.post({ _tag: "End", id })
+    if (this.#phase !== "closed" && !this.remote.joinOwner(isSeamless)) this.#close()
   }
 
-  /**
-   * Enforces the time limits. `outage` is the error for requests that find no owner. The connection is closed after it,
-   * because the requests behind a failed `SELECT` or `MULTI` must not run.
-   */
-  checkTimes(now: number, outage: string | null): void {
+  /** Enforces the time limits of the client itself. */
+  checkTimes(now: number): void {
     const since = this.#since
     const mustRead = this.#phase === "closed" || this.#bytes.unread >= Limits.maxUnreadBytes
     if (mustRead && now - since.read > Limits.stallTimeoutMs) return this.destroy()
-    if (this.permit === null ? now - since.login > Limits.loginTimeoutMs : !this.permit.isValid()) return this.destroy()
-    if (outage !== null && this.#unanswered.length > 0 && now - since.answer >= Limits.outageTimeoutMs) {
-      this.#close(encodeError(outage).repeat(this.#unanswered.length))
-    }
+    const isLate = this.#phase !== "loggingIn" && now - since.login > Limits.loginTimeoutMs
+    if (this.permit === null ? isLate : !this.permit.isValid()) return this.destroy()
     if (this.#next !== undefined) this.#readRequests()
+  }
+
+  /**
+   * Counts the time of an outage, and returns its reason if the connection has waited too long and is closed. Clients
+   * take an error as final, but wait for a Redis that is gone. So there is no reply unless waiting cannot help. Even
+   * then the connection closes, because the requests behind a failed `SELECT` or `MULTI` must not run.
+   */
+  waitOut(outage: Outage | null, elapsedMs: number): string | null {
+    const isChecking = this.#phase === "loggingIn" && this.#loginProblem !== null
+    if (isChecking && this.#host.now() - this.#since.check >= this.#host.outageTimeoutMs) {
+      this.#close()
+      return this.#loginProblem
+    }
+    if (outage === null || this.#phase === "closed" || this.remote.size === 0) return null
+    this.#outageMs += Math.min(elapsedMs, this.#host.now() - this.#since.answer)
+    const { code, reason } = outage
+    const limitMs = Math.min(this.#host.outageTimeoutMs, code === null ? Infinity : Limits.lastingFailureMs)
+    if (this.#outageMs < limitMs) return null
+    this.#close(code === null ? "" : encodeError(`${code} ${reason}`).repeat(this.remote.size))
+    return reason
   }
 
   #readRequests(): void {
@@ -158,7 +172,7 @@ export class Connection {
       this.#parser.limits = this.permit === null ? limitsBeforeLogin : requestLimits
       const next = this.#next ?? this.#parser.next()
       if (next === undefined) {
-        if (this.#hasInputEnded) this.#end()
+        if (this.#inputEndedAt !== null) this.#end()
         break
       }
       this.#next = this.#mustWait(next) ? next : undefined
@@ -167,16 +181,20 @@ export class Connection {
       if (next instanceof ProtocolError) this.#close(next.reply)
       else this.#dispatch(next)
     }
-    this.#socket.setPaused(this.#phase === "loggingIn" || this.#next !== undefined)
+    // A socket that is paused would not tell that the client has left during its login.
+    const hasMuchInput = this.#phase === "loggingIn" && this.#bytes.unparsed > limitsBeforeLogin.bytes
+    this.#socket.setPaused(hasMuchInput || this.#next !== undefined)
   }
 
   /** What this replica may answer itself waits for all earlier answers, to keep their order. */
   #mustWait(next: Request | ProtocolError): boolean {
-    const { length } = this.#unanswered
+    const { bytes, size } = this.remote
     if (this.permit === null || next instanceof ProtocolError || splitLogin(next) !== undefined) {
-      return length > 0 || this.#bytes.unread > 0
+      return size > 0 || this.#bytes.unread > 0
     }
-    return length >= Limits.pipelineRequests || this.#bytes.unanswered >= Limits.pipelineBytes || !this.permit.admit()
+    // The owner limits the output of its replies, but it does not see those to a greeting.
+    if (!this.remote.hasBegun && this.#bytes.unread >= readStepBytes) return true
+    return size >= Limits.pipelineRequests || bytes >= Limits.pipelineBytes || !this.permit.admit()
   }
 
   #dispatch(request: Request): void {
@@ -198,24 +216,37 @@ export class Connection {
 
   #logIn(secret: string | undefined, then: (refusal: string | null) => void): void {
     this.#phase = "loggingIn"
-    this.#host.fork(Effect.match(this.#socket.logIn(secret), {
-      onFailure: (reason) => this.#close(this.#unanswered.length > 0 ? "" : encodeError(`CLUSTERDOWN ${reason}`)),
-      onSuccess: (verdict) => {
-        if (this.#phase !== "loggingIn") return
-        this.#phase = "open"
-        if (typeof verdict !== "string") this.permit = verdict
-        then(typeof verdict === "string" ? verdict : null)
-        this.#readRequests()
-      }
-    }))
+    this.#loginProblem = null
+    this.#since.check = this.#host.now()
+    const check: Effect.Effect<void> = Effect.matchEffect(this.#socket.logIn(secret), {
+      onFailure: (reason) => {
+        this.#loginProblem = reason
+        return this.#phase === "loggingIn" ? Effect.delay(check, loginRetryMs) : Effect.void
+      },
+      onSuccess: (verdict) =>
+        Effect.sync(() => {
+          if (this.#phase !== "loggingIn") return
+          this.#phase = "open"
+          this.#since.login += this.#host.now() - this.#since.check
+          if (typeof verdict !== "string") this.permit = verdict
+          then(typeof verdict === "string" ? verdict : null)
+          this.#readRequests()
+        })
+    })
+    this.#host.fork(check)
   }
 
   #forward(request: Request): void {
-    if (!this.#isKnownToOwner) this.#host.post({ _tag: "Open", id: this.id, state: this.state! })
-    this.#isKnownToOwner = true
-    if (this.#unanswered.push(request) === 1) this.#since.answer = this.#host.now()
-    this.#bytes.unanswered += measure(request)
-    this.#host.post({ _tag: "Request", id: this.id, texts: request })
+    const { remote } = this
+    const reply = remote.hasBegun ? undefined : answerGreeting(this.#settings, request)
+    if (reply !== undefined) {
+      const { id: _, ...settings } = this.#settings
+      remote.greet(settings)
+      return this.#write(reply)
+    }
+    if (this.#host.now() - (this.#inputEndedAt ?? Infinity) > patienceMs && waitsToPop(request)) return this.#end()
+    if (remote.size === 0) this.#since.answer = this.#host.now()
+    remote.add(request)
   }
 
   #write(text: Bytes): void {
@@ -228,8 +259,8 @@ export class Connection {
       bytes.unread -= length
       bytes.unreported += length
       if (bytes.unread > 0) this.#since.read = this.#host.now()
-      if (bytes.unreported >= readStepBytes && this.#isKnownToOwner) {
-        this.#host.post({ _tag: "Read", id: this.id, bytes: bytes.unreported })
+      if (bytes.unreported >= readStepBytes) {
+        this.remote.reportRead(bytes.unreported)
         bytes.unreported = 0
       }
       if (this.#next !== undefined) this.#readRequests()
@@ -237,9 +268,9 @@ export class Connection {
   }
 
   #end(): void {
-    if (this.#unanswered.length === 0) return this.#close()
+    if (this.remote.size === 0) return this.#close()
     this.#phase = "ending"
-    this.#host.post({ _tag: "End", id: this.id })
+    this.remote.end(this.#host.now() - this.#since.answer > patienceMs)
   }
 
   #close(lastOutput: Bytes = ""): void {
@@ -251,8 +282,7 @@ export class Connection {
   }
 
   #leaveOwner(): void {
-    if (this.#isKnownToOwner) this.#host.post({ _tag: "Close", id: this.id })
-    this.#isKnownToOwner = false
+    this.remote.close()
     this.#phase = "closed"
     this.#next = undefined
   }

@@ -5,8 +5,12 @@
 import { Effect, Latch } from "effect"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
 import { decodePacket, encodePacket, type ToOwner, type ToReplica } from "../forwarding/Messages.ts"
-import { type ClientSocket, Connection, type ConnectionHost } from "./Connection.ts"
+import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
 import { maxBufferedBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+
+/** A longer time between two checks was a pause of this process, and is no outage. */
+const longestCheckMs = 1000
+const warningMs = 10_000
 
 export class Forwarder {
   /** True while a member has taken the channel, and is getting ready to own. */
@@ -24,15 +28,18 @@ export class Forwarder {
   #channel: Channel | null = null
   #outbox: Array<ToOwner> = []
   #nextId: number
+  #checkedAt: number
+  #warnedAt = -Infinity
 
   /** The ids of clients count from `firstId`, which is random so that those of different replicas do not meet. */
-  constructor(channels: Channels, firstId: number, { fork, now }: Pick<ConnectionHost, "fork" | "now">) {
+  constructor(channels: Channels, firstId: number, host: Pick<ConnectionHost, "fork" | "now" | "outageTimeoutMs">) {
     this.#channels = channels
     this.#nextId = firstId
     const remove = ({ id }: Connection): void => {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
-    this.#host = { fork, now, post: (message) => this.post(message), remove }
+    this.#checkedAt = host.now()
+    this.#host = { ...host, post: (message) => this.post(message), remove }
   }
 
   get owner(): string | null {
@@ -88,11 +95,19 @@ export class Forwarder {
     })
   }
 
-  /** `outage` is the error for requests that have waited too long for an owner. With null, they wait on. */
-  checkLimits(outage: string | null): void {
+  /** Without an `outage`, requests wait for an owner without a limit. */
+  checkLimits(outage: Outage | null): void {
     const now = this.#host.now()
+    const elapsedMs = Math.min(now - this.#checkedAt, longestCheckMs)
+    this.#checkedAt = now
     const all = [...this.#connections.values()]
-    for (const connection of all) connection.checkTimes(now, this.#channel === null ? outage : null)
+    for (const connection of all) {
+      connection.checkTimes(now)
+      const reason = connection.waitOut(this.#channel === null ? outage : null, elapsedMs)
+      if (reason === null || now - this.#warnedAt < warningMs) continue
+      this.#warnedAt = now
+      this.#host.fork(Effect.logWarning(`closing connections of Redis' clients that cannot be served: ${reason}`))
+    }
     for (const oldest of all.filter(({ permit }) => permit === null).slice(0, -maxConnectionsBeforeLogin)) {
       oldest.destroy()
     }
@@ -140,10 +155,7 @@ export class Forwarder {
         for (const connection of this.#connections.values()) connection.joinOwner(message.isSeamless)
         return void this.#hasMessages.openUnsafe()
       case "Goodbye":
-        for (const [id, state] of message.states) {
-          const connection = this.#connections.get(id)
-          if (connection !== undefined) connection.state = state
-        }
+        for (const [id, state] of message.states) this.#connections.get(id)?.remote.takeState(state)
         this.#loseOwner(true)
         return channel.close()
     }

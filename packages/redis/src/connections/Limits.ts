@@ -18,5 +18,7 @@ export const stallTimeoutMs = 60_000
 /** If the input and output of a replica's clients exceed this, the client with the most is disconnected. */
 export const maxBufferedBytes: number = 384 * MiB
 
-/** How long requests wait for an owner, and the owner for a quorum. */
-export const outageTimeoutMs = 5000
+/** How long one commit, or one check of a login, waits for a quorum. */
+export const quorumTimeoutMs = 5000
+/** Requests get the error of a failure that waiting cannot mend after this time, unless `outageTimeout` is shorter. */
+export const lastingFailureMs = 5000

@@ -1,4 +1,5 @@
 /** The owner's clients: their waiting requests, whose turn it is, and their output since the last batch. */
+import { waitsToPop } from "../commands/Table.ts"
 import { maxBufferedBytes, maxUnreadBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
 import type { Output, ToOwner } from "../forwarding/Messages.ts"
@@ -19,6 +20,7 @@ interface Client {
   readonly requests: Array<Request>
   awaitsReply: boolean
   hasEnded: boolean
+  hasLeft: boolean
   unreadBytes: number
   text: Bytes
   answered: number
@@ -53,7 +55,7 @@ export class Clients implements Omit<EngineHost, "log"> {
     if (client?.replica.channel !== channel) return
     if (message._tag === "Close") return this.#remove(client)
     if (message._tag === "Request") client.requests.push(message.texts)
-    else if (message._tag === "End") client.hasEnded = true
+    else if (message._tag === "End") Object.assign(client, { hasEnded: true, hasLeft: message.hasLeft === true })
     else this.#countUnread(client, -Math.min(message.bytes, client.unreadBytes))
     this.#schedule(client)
   }
@@ -132,7 +134,7 @@ export class Clients implements Omit<EngineHost, "log"> {
   #open(channel: number, id: number, state: ClientState, now: number): void {
     const replica = this.#replicas.get(channel) ?? { channel, clients: new Set(), unreadBytes: 0 }
     const idle = { awaitsReply: false, hasEnded: false, unreadBytes: 0, text: "", answered: 0, close: undefined }
-    const client: Client = { id, replica, requests: [], ...idle }
+    const client: Client = { id, replica, requests: [], hasLeft: false, ...idle }
     this.#replicas.set(channel, replica)
     this.#byId.set(id, client)
     replica.clients.add(client)
@@ -143,7 +145,8 @@ export class Clients implements Omit<EngineHost, "log"> {
     if (client.close !== undefined) return
     if (client.awaitsReply || client.requests.length === 0) {
       if (client.hasEnded) this.#close(client, "afterOutput")
-    } else if (client.unreadBytes < maxUnreadBytes) this.#ready.add(client)
+    } else if (client.hasLeft && waitsToPop(client.requests[0]!)) this.#close(client, "afterOutput")
+    else if (client.unreadBytes < maxUnreadBytes) this.#ready.add(client)
   }
 
   #write(client: Client, bytes: Bytes): void {

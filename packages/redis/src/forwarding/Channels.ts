@@ -131,6 +131,10 @@ export class Channels {
     return [...this.#lanes].some((lane) => lane.notice === notice)
   }
 
+  hasLane(peer: string): boolean {
+    return [...this.#lanes].some((lane) => lane.peer === peer)
+  }
+
   /** Returns false if there is no lane to that member. */
   dial(peer: string, use: UseChannel): boolean {
     const lane = [...this.#lanes].findLast((one) => one.peer === peer)

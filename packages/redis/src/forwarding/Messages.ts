@@ -13,8 +13,11 @@ export type ToOwner =
   | { readonly _tag: "Request"; readonly id: number; readonly texts: Request }
   /** The client has read this much more of its output. */
   | { readonly _tag: "Read"; readonly id: number; readonly bytes: number }
-  /** The client sends no more. The owner closes it after its last request, or when one blocks. */
-  | { readonly _tag: "End"; readonly id: number }
+  /**
+   * The client sends no more. The owner closes it after its last request, or when one blocks. With `hasLeft`, it has
+   * given up waiting, and is closed before a blocking pop too.
+   */
+  | { readonly _tag: "End"; readonly id: number; readonly hasLeft?: boolean | undefined }
   /** The client is gone. */
   | { readonly _tag: "Close"; readonly id: number }
   /** The sender leads the cluster, and is ready to take over. */

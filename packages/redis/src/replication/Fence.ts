@@ -4,7 +4,7 @@
  */
 import { type DistKv, Guard, Op, type TxnResult } from "@distkv/core"
 import { Data, Effect, Schedule } from "effect"
-import { outageTimeoutMs } from "../connections/Limits.ts"
+import { quorumTimeoutMs } from "../connections/Limits.ts"
 import type { DiskRoom } from "./DiskRoom.ts"
 import { ownerKey } from "./Layout.ts"
 import { withAllowance, type Write } from "./withAllowance.ts"
@@ -16,7 +16,7 @@ export class Deposed extends Data.TaggedError("Deposed") {
 export type CommitError = Deposed | Effect.Error<ReturnType<DistKv["Service"]["txn"]>>
 
 const retryMs = 50
-const whileOverloaded = { schedule: Schedule.spaced(retryMs), times: outageTimeoutMs / retryMs }
+const whileOverloaded = { schedule: Schedule.spaced(retryMs), times: quorumTimeoutMs / retryMs }
 
 export class Fence {
   readonly #kv: DistKv["Service"]
@@ -61,7 +61,7 @@ export class Fence {
 
   #commit({ guards, ops: then }: Write): Effect.Effect<TxnResult, CommitError> {
     const txn = { if: [Guard.modRevision(ownerKey, "=", this.#revision), ...guards], then }
-    const attempt = this.#kv.txn(txn, { timeout: outageTimeoutMs })
+    const attempt = this.#kv.txn(txn, { timeout: quorumTimeoutMs })
     return attempt.pipe(
       Effect.catchTag(
         "Overloaded",

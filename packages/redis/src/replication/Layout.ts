@@ -28,6 +28,15 @@ export const imagePieceKey = (upTo: number, i: number): string => `${imageKey}/$
 
 export const isJournalKey = (key: string): boolean => /^redis\/(owner|log\/\d{16}|image(\/\d{16}\/\d{16})?)$/.test(key)
 
+/** The ranges below the prefix between those of the journal's keys. No number reaches 13 digits. */
+export const foreignRanges: ReadonlyArray<{ readonly from: string; readonly after?: string; readonly to: string }> = [
+  { from: prefix, to: imageKey },
+  { from: prefix, after: imageKey, to: `${imageKey}/0000` },
+  { from: `${imageKey}/0001`, to: logKey(1) },
+  { from: "redis/log/0001", to: ownerKey },
+  { from: prefix, after: ownerKey, to: prefixEnd }
+]
+
 /** The keys below the prefix are not a journal that this version can read. They are neither served nor changed. */
 export class JournalDamaged extends Data.TaggedError("JournalDamaged")<{ readonly message: string }> {}
 

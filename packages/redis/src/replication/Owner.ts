@@ -12,7 +12,8 @@
  * memory is given up too.
  */
 import { Guard } from "@distkv/core"
-import { Effect, type Fiber, Latch } from "effect"
+import { Effect, Latch, type Scope } from "effect"
+import { Alarm } from "./Alarm.ts"
 import { Fence } from "./Fence.ts"
 import { ImageWriter } from "./ImageWriter.ts"
 import { encodeOwner, logKey, measurePiece, splitRecord } from "./Layout.ts"
@@ -46,8 +47,6 @@ export class Owner {
   #isResigning = false
   #confirmedAt = -Infinity
   #doubtedAt = -Infinity
-  #alarm: Fiber.Fiber<void> | null = null
-  #alarmAt = Infinity
 
   /** `revision` is that of the `redis/owner` to replace. */
   constructor(parts: Parts, revision: number) {
@@ -68,9 +67,9 @@ export class Owner {
     if (this.#doubtedAt >= this.#confirmedAt && now - this.#confirmedAt >= confirmMs) this.#hasWork.openUnsafe()
   }
 
-  /** `awaited` are the replicas of the previous owner. `onReady` runs as soon as replicas can be served. */
+  /** `awaited` are the replicas of the previous owner. `onReady` runs once, when replicas can be served. */
   readonly own = Effect.fnUntraced(
-    function*(this: Owner, awaited: ReadonlyArray<string>, onReady: Effect.Effect<unknown>) {
+    function*(this: Owner, awaited: ReadonlyArray<string>, onReady: Effect.Effect<unknown, never, Scope.Scope>) {
       const { channels, nodeId, replayer } = this.#parts
       yield* replayer.checkKeys
       // Others may see the claim before this node does.
@@ -80,6 +79,7 @@ export class Owner {
         const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
         yield* replayer.catchUp
         yield* onReady
+        onReady = Effect.void
         yield* this.#gather(awaited)
         const serve = Effect.catchTag(this.#serve(images), "StorageFull", Effect.succeed)
         const refusal = yield* Effect.raceFirst(serve, images.writeImages)
@@ -102,6 +102,7 @@ export class Owner {
 
   readonly #serve = Effect.fnUntraced(function*(this: Owner, images: ImageWriter) {
     const { now, replayer, room, run } = this.#parts
+    const alarm = new Alarm(now, () => this.#hasWork.openUnsafe())
     let position = replayer.position!
     this.#confirmedAt = now()
     let measured = { at: -Infinity, bytes: 0 }
@@ -129,7 +130,8 @@ export class Owner {
       yield* images.startIfDue(position, batch.stats.usedMemory)
       if (batch.idleMs === 0) continue
       if (batch.hasRead && this.#replicas.inputs.length > 0) yield* awaitNextRequests
-      yield* this.#awaitWork(ranAt + Math.min(batch.idleMs, longestIdleMs))
+      yield* alarm.set(ranAt + Math.min(batch.idleMs, longestIdleMs))
+      yield* this.#nextWork
     }
   })
 
@@ -175,21 +177,6 @@ export class Owner {
     this.#replicas.closeAll()
     if (replayer.position === null) return Effect.void
     return Effect.catch(run("dismiss"), () => Effect.sync(() => void (replayer.position = null)))
-  }
-
-  /** Waits for input, at most until `at`. An earlier alarm is kept, which saves a timer for each batch. */
-  #awaitWork(at: number): Effect.Effect<void> {
-    if (this.#alarmAt <= at) return this.#nextWork
-    this.#alarm?.interruptUnsafe()
-    this.#alarmAt = at
-    const ring = Effect.map(Effect.sleep(Math.ceil(Math.max(1, at - this.#parts.now()))), () => {
-      this.#alarmAt = Infinity
-      this.#hasWork.openUnsafe()
-    })
-    return Effect.flatMap(Effect.forkChild(ring), (fiber) => {
-      this.#alarm = fiber
-      return this.#nextWork
-    })
   }
 
   #awaitReplicas(isDone: () => boolean): Effect.Effect<unknown> {

@@ -12,6 +12,7 @@
  */
 import type { Status } from "@distkv/core"
 import { Effect, Latch, Semaphore } from "effect"
+import type { Outage } from "../connections/Connection.ts"
 import type { Forwarder } from "../connections/Forwarder.ts"
 import { Fence } from "./Fence.ts"
 import { decodeOwner, encodeOwner, ownerKey } from "./Layout.ts"
@@ -28,17 +29,19 @@ const joinMs = 50
 /** The pause after a failure that needs an operator. */
 const repairMs = 2000
 
-const noOwner = "CLUSTERDOWN no voter that serves Redis can be reached: give all replicas the option redis"
+const passing = (reason: string): Outage => ({ reason, code: null })
+const loading = passing("Redis' keys are being loaded")
+const noOwner = passing("no voter that serves Redis can be reached")
+const noOption = passing("none of the voters serves Redis: give all replicas the option redis")
 
 interface Failure {
   readonly _tag: string
   readonly message: string
 }
 
-/** The codes of the failures that do not pass by themselves. */
+/** The codes of the failures that do not pass by themselves. Only these reach the clients as errors. */
 const lastingCodes: Readonly<Record<string, string>> = {
   JournalDamaged: "ERR",
-  RunnerFailed: "ERR",
   InvalidRequest: "ERR",
   StorageFull: "OOM"
 }
@@ -51,13 +54,15 @@ export class Succession {
   readonly #forwarder: Forwarder
   /** Held by whoever uses the runner: the follower or the owner. */
   readonly #runnerLock = Semaphore.makeUnsafe(1)
-  /** The last failure of each loop, as an error of Redis. */
-  readonly #failures: Record<"search" | "follow", string | null> = { search: null, follow: null }
+  /** The last failure of each loop. */
+  readonly #failures: Record<"search" | "follow", Outage | null> = { search: null, follow: null }
   /** Opened when the journal may have changed, for each of the two loops. */
   readonly #news = { search: Latch.makeUnsafe(false), follow: Latch.makeUnsafe(true) }
   #checkedRevision = -1
   #owner: Owner | null = null
   #isClosing = false
+  /** Since when all voters are connected, and none has a lane for Redis. */
+  #lacksLanesSince = Infinity
   /** False until some replica has had a client. Until then, nothing is written to the store. */
   #isWanted = false
   /** The revision of `redis/owner` under which no owner was found, and since when. */
@@ -68,10 +73,12 @@ export class Succession {
     this.#forwarder = forwarder
   }
 
-  /** Why there is no owner, or why this replica could not take over, as an error of Redis. */
-  get problem(): string | null {
-    return this.#failures.follow ??
-      (this.#isWanted && this.#forwarder.owner === null ? this.#failures.search ?? noOwner : null)
+  /** Why there is no owner, or why this replica could not take over. */
+  get problem(): Outage | null {
+    const { follow, search } = this.#failures
+    if (follow !== null || !this.#isWanted || this.#forwarder.owner !== null) return follow
+    if (this.#parts.replayer.isLoading) return loading
+    return search ?? (this.#parts.now() - this.#lacksLanesSince > unreachableMs ? noOption : noOwner)
   }
 
   readonly findOwners: Effect.Effect<never> = Effect.suspend(() => this.#repeat("search", this.#search))
@@ -81,6 +88,12 @@ export class Succession {
   check(status: Status): void {
     const hasChanged = status.revision !== this.#checkedRevision
     this.#checkedRevision = status.revision
+    const { channels, now } = this.#parts
+    const lacksLanes = status.members.some(({ standing }) => standing === "voter") &&
+      status.members.every(({ connected, id, standing }) =>
+        standing !== "voter" || (connected && !channels.hasLane(id))
+      )
+    this.#lacksLanesSince = lacksLanes ? Math.min(this.#lacksLanesSince, now()) : Infinity
     if (hasChanged) this.#news.search.openUnsafe()
     if (hasChanged || (isVoter(status) && !this.#isReady)) this.#news.follow.openUnsafe()
     this.#owner?.check(hasChanged || !status.ready.leader || !status.ready.applied)
@@ -135,12 +148,15 @@ export class Succession {
   })
 
   #own(revision: number, replicas: ReadonlyArray<string>): Effect.Effect<void, Failure> {
+    // The owner closes its own replica's channel like any other, and `#search` does not run meanwhile.
+    const forward = Effect.andThen(this.#forwarder.forwardTo(this.#parts.nodeId), Effect.sleep(leastPauseMs))
     const onReady = Effect.andThen(
       Effect.logInfo("this node now executes Redis' commands"),
-      Effect.forkChild(this.#forwarder.forwardTo(this.#parts.nodeId), { startImmediately: true })
+      Effect.forkScoped(Effect.repeat(forward, { until: () => this.#isClosing }), { startImmediately: true })
     )
     this.#owner = new Owner(this.#parts, revision)
     return this.#owner.own(replicas, onReady).pipe(
+      Effect.scoped,
       Effect.tapError(({ message }) => Effect.logInfo(`this node does not execute Redis' commands: ${message}`)),
       Effect.ensuring(Effect.sync(() => {
         this.#owner = null
@@ -161,11 +177,11 @@ export class Succession {
 
   #repeat(loop: "search" | "follow", step: Effect.Effect<number, Failure>): Effect.Effect<never> {
     const fail = ({ _tag, message }: Failure): Effect.Effect<void> => {
-      const code = lastingCodes[_tag]
-      const earlier = this.#failures[loop]
-      const failure = this.#failures[loop] = `${code ?? "CLUSTERDOWN"} ${message}`
-      if (code === undefined) return Effect.sleep(_tag === "Deposed" ? leastPauseMs : mostPauseMs)
-      const report = failure === earlier ? Effect.void : Effect.logError(`this node cannot serve Redis: ${message}`)
+      const code = lastingCodes[_tag] ?? null
+      const isNew = this.#failures[loop]?.reason !== message
+      this.#failures[loop] = { reason: message, code }
+      if (code === null && _tag !== "RunnerFailed") return Effect.sleep(_tag === "Deposed" ? leastPauseMs : mostPauseMs)
+      const report = isNew ? Effect.logError(`this node cannot serve Redis: ${message}`) : Effect.void
       return Effect.andThen(report, Effect.sleep(repairMs))
     }
     return step.pipe(

@@ -39,6 +39,14 @@ export class Client {
     this.activeAt = this.now
   }
 
+  get database(): number {
+    return this.db.index
+  }
+
+  set database(index: number) {
+    this.db = this.server.keyspace.databases[index]!
+  }
+
   get now(): number {
     return this.server.keyspace.now
   }

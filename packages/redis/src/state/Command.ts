@@ -39,9 +39,10 @@ export type Access = "none" | "reads" | "writes" | "grows" | "publishes" | "runs
 /**
  * - `noScript`: Scripts cannot call it.
  * - `notQueued`: It runs at once after `MULTI`.
+ * - `waitsToPop`: It takes an element, and may block until there is one.
  * - `whileSubscribed`: A subscriber may call it in RESP 2.
  */
-export type Flag = "noScript" | "notQueued" | "whileSubscribed"
+export type Flag = "noScript" | "notQueued" | "waitsToPop" | "whileSubscribed"
 
 export interface Definition {
   readonly access: Access

@@ -11,7 +11,7 @@ const begin = () => {
   let now = 0
   const fork = (effect: Effect.Effect<void>): void =>
     Effect.runSync(Effect.provideService(effect, References.MinimumLogLevel, "None"))
-  const forwarder = new Forwarder(new Channels(), 1, { fork, now: () => now })
+  const forwarder = new Forwarder(new Channels(), 1, { fork, now: () => now, outageTimeoutMs: 30_000 })
   const connect = (isLoggedIn = true) => {
     const socket = { isClosed: false, isPaused: false, unread: [] as Array<() => void> }
     const connection = forwarder.accept({

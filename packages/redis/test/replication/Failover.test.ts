@@ -2,14 +2,7 @@
 import { assert, it } from "vitest"
 import { maxUnreadBytes } from "../../src/connections/Limits.ts"
 import { encodeOwner, ownerKey } from "../../src/replication/Layout.ts"
-import { RedisCluster, type RedisClusterOptions } from "../simulation/RedisCluster.ts"
-
-const begin = (options?: RedisClusterOptions) => {
-  const cluster = new RedisCluster(options)
-  const owner = cluster.awaitOwner()
-  const [other, third] = cluster.sim.ids.filter((id) => id !== owner)
-  return { cluster, sim: cluster.sim, owner, other: other!, third: third! }
-}
+import { beginCluster as begin } from "../simulation/RedisCluster.ts"
 
 it("databases, transactions, blocked reads and scripts outlast an owner that closes, and only a WATCH aborts", () => {
   const { cluster, other, owner, sim } = begin()
@@ -63,19 +56,6 @@ it("an owner forgets a batch that was not committed", () => {
   sim.converge()
   cluster.store(owner, (kv) => kv.transferLeadership(owner))
   assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "GET a"), [null])
-})
-
-it("without a quorum, commands fail after five seconds and never run, and idle subscribers are closed", () => {
-  const { cluster, owner, sim } = begin()
-  const subscriber = cluster.connect(owner)
-  cluster.ask(subscriber, "SUBSCRIBE news")
-  sim.isolate(owner)
-  sim.until("the subscriber's end", () => subscriber.isClosed)
-  const began = sim.now
-  assert.match(cluster.ask(owner, "SET a 1")[0] as string, /^-CLUSTERDOWN /)
-  assert.closeTo(sim.now - began, 5150, 150)
-  sim.converge()
-  assert.deepStrictEqual(cluster.ask(owner, "GET a"), [null])
 })
 
 it("the next owner waits for the subscribers of a slow replica (I164)", () => {

@@ -4,6 +4,7 @@ import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
 import type { Connection } from "../../src/connections/Connection.ts"
 import type { StopOptions } from "../../src/connections/DrainingPeers.ts"
+import type { LogIn } from "../../src/connections/Login.ts"
 import { type CallRunner, RunnerFailed } from "../../src/execution/CallRunner.ts"
 import { Runner } from "../../src/execution/Runner.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
@@ -18,6 +19,7 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   /** The nodes that lack the option `redis`. */
   readonly without?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
+  readonly outageTimeoutMs?: number
 }
 
 /** Replies as plain data. A status begins with `+`, and an error with `-`. */
@@ -30,7 +32,7 @@ const toPlain = (reply: Reply): Plain => {
   return reply.kind === "error" ? `-${reply.message}` : "text" in reply ? `+${reply.text}` : null
 }
 
-const permit = { isAnonymous: true, isValid: () => true, admit: () => true }
+export const permit = { isAnonymous: true, isValid: () => true, admit: () => true }
 
 export class SimClient {
   readonly replies: Array<Plain> = []
@@ -40,7 +42,7 @@ export class SimClient {
   readonly #host: Host
   #isClosed = false
 
-  constructor(replica: RedisReplica, host: Host) {
+  constructor(replica: RedisReplica, host: Host, logIn: LogIn = () => Effect.succeed(permit)) {
     const close = (): void => {
       if (!this.#isClosed) host.after(0, () => this.connection.destroy())
       this.#isClosed = true
@@ -53,7 +55,6 @@ export class SimClient {
       if (this.unread === null) host.after(0, written)
       else this.unread.push(written)
     }
-    const logIn = () => Effect.succeed(permit)
     this.#host = host
     this.connection = replica.accept({ addresses: {}, logIn, write, setPaused: () => {}, end: close, destroy: close })!
   }
@@ -84,6 +85,10 @@ export class RedisCluster {
   lists = 0
   /** While this is set, pieces are refused as by a full store, without a warning. */
   refusesPieces = false
+  /** How long the runners take to apply records of the journal. */
+  applyMs = 0
+  /** The warnings and errors of Redis on all nodes. */
+  readonly logged: Array<string> = []
   readonly #replicas = new Map<string, { readonly replica: RedisReplica; readonly host: Host }>()
 
   constructor(options: RedisClusterOptions = {}) {
@@ -114,15 +119,15 @@ export class RedisCluster {
     return findOwner()!
   }
 
-  connect(id: string): SimClient {
+  connect(id: string, logIn?: LogIn): SimClient {
     const { host, replica } = this.#replicas.get(id)!
-    return new SimClient(replica, host)
+    return new SimClient(replica, host, logIn)
   }
 
   /** Sends requests, and returns their replies, or fewer if the connection closes. */
   ask(via: string | SimClient, ...requests: ReadonlyArray<string>): Array<Plain> {
     const client = (typeof via === "string" ? this.connect(via) : via).send(...requests)
-    this.sim.until("an answer (I166)", () => client.isClosed || client.replies.length >= requests.length, 30_000)
+    this.sim.until("an answer (I166)", () => client.isClosed || client.replies.length >= requests.length, 60_000)
     return client.replies.splice(0)
   }
 
@@ -133,7 +138,7 @@ export class RedisCluster {
 
   #serve(options: RedisClusterOptions): Effect.Effect<void, unknown, DistKv | Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
-      const { leastLogBytes = 4000, pieceBytes = 200, without = [] } = options
+      const { leastLogBytes = 4000, outageTimeoutMs = 30_000, pieceBytes = 200, without = [] } = options
       const kv = yield* DistKv
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
@@ -141,7 +146,8 @@ export class RedisCluster {
       const run = this.#makeRunner(id, yield* Clock.Clock)
       // A defect is logged together with what was thrown.
       const findDefects = Logger.make(({ logLevel, message }) => {
-        const thrown = [message].flat()[1] as Error | undefined
+        const [text, thrown] = [message].flat() as [string, Error?]
+        if (logLevel === "Warn" || logLevel === "Error") this.logged.push(text)
         if (logLevel === "Error" && thrown !== undefined) this.sim.world.violate("a defect", String(thrown.stack))
       })
       const stop = {
@@ -150,7 +156,7 @@ export class RedisCluster {
         isEphemeral: false,
         ...options.stop
       }
-      const replica = yield* startReplica({ channels, run, stop, pieceBytes, leastLogBytes }).pipe(
+      const replica = yield* startReplica({ channels, run, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
         Effect.provideService(DistKv, this.#intercept(kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )
@@ -193,7 +199,16 @@ export class RedisCluster {
         if (name === "reset") this.deadRunners.delete(id)
         if (this.deadRunners.has(id)) return new RunnerFailed({ message: "the thread has died" })
         this.calls[name] = (this.calls[name] ?? 0) + 1
-        return Effect.as(Effect.sleep(random.exponential(0.5)), Reflect.apply(runner[name], runner, args) as never)
+        const delayMs = random.exponential(0.5) + (name === "apply" ? this.applyMs : 0)
+        return Effect.as(Effect.sleep(delayMs), Reflect.apply(runner[name], runner, args) as never)
       })
   }
+}
+
+/** A cluster with an owner, and the names of two other nodes. */
+export const beginCluster = (options?: RedisClusterOptions) => {
+  const cluster = new RedisCluster(options)
+  const owner = cluster.awaitOwner()
+  const [other, third] = cluster.sim.ids.filter((id) => id !== owner)
+  return { cluster, sim: cluster.sim, owner, other: other!, third: third! }
 }

@@ -2,7 +2,7 @@
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import { backendFor, findNodeCalls, MemberLanes, ReadRedisStatus, type RedisStatus } from "@distkv/core/internal"
 import { Channels, makeRunnerThread, serveSocket, startReplica } from "@distkv/redis/internal"
-import { Context, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Layer } from "effect"
 import { type GateOptions, openGate } from "../access/Gate.ts"
 import type { LocalOptions } from "../local/LocalListener.ts"
 import type { ServerOptions } from "../ServerConfig.ts"
@@ -49,7 +49,8 @@ export const withRedis = <Services>(
       timeoutMs: shutdownMs,
       isEphemeral: (settings?.ephemeral ?? options.ephemeral) === true
     }
-    const replica = yield* startReplica({ channels, run, stop, pieceBytes, leastLogBytes }).pipe(
+    const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
+    const replica = yield* startReplica({ channels, run, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),
       Effect.withTracerEnabled(false),
       Effect.orDie

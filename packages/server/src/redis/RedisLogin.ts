@@ -1,6 +1,6 @@
 /** Checks the credentials of Redis' clients at a gate, by the rules of HTTP. */
 import { hasRole } from "@distkv/core/internal"
-import { type LogIn, outageTimeoutMs, prefix } from "@distkv/redis/internal"
+import { type LogIn, prefix, quorumTimeoutMs } from "@distkv/redis/internal"
 import { Effect, Redacted } from "effect"
 import { Caller } from "../access/Caller.ts"
 import type { Gate } from "../access/Gate.ts"
@@ -13,7 +13,7 @@ export const logInAt = (gate: Gate, connection: object, ownPassword: Redacted.Re
   Effect.fnUntraced(function*(secret) {
     if (ownPassword !== undefined && isSameSecret(secret ?? "", Redacted.value(ownPassword))) return ownPermit
     if (gate.isInDoubt(gate.identify(connection, secret))) {
-      yield* Effect.mapError(gate.catchUp("leader", outageTimeoutMs), ({ message }) => message)
+      yield* Effect.mapError(gate.catchUp("leader", quorumTimeoutMs), ({ message }) => message)
     }
     const caller = gate.identify(connection, secret)
     if (!(caller instanceof Caller)) return caller.message

@@ -18,6 +18,13 @@ export const redisSettings = {
     text: SettingText.oneOf(...policies),
     name: "redisPolicy",
     flag: "With --redis: which keys are evicted at that limit (default: noeviction)"
+  }),
+  outageTimeout: Setting.duration({
+    minimum: "1 second",
+    maximum: "1 hour",
+    default: "30 seconds",
+    name: "redisOutageTimeout",
+    flag: "With --redis: how long commands wait without a quorum, until their connection is closed"
   })
 }
 

@@ -62,7 +62,7 @@ const startFlags = {
   redis: orUndefined(
     valued("redis", SettingText.hostPort, "Also serve Redis' protocol at this address, such as 127.0.0.1:6379")
   ),
-  redisMemory: settingFlags(redisSettings),
+  redisSettings: settingFlags(redisSettings),
   bootstrap: toggle(
     "bootstrap",
     "Create a new cluster with this node as its only member; requires a new data directory"
@@ -123,8 +123,8 @@ const checkFlags = Effect.fnUntraced(function*(
   if (!hasSecret && (times.replaceAfter !== undefined || times.forgetAfter !== undefined)) {
     return yield* misused("--replace-after and --forget-after are for replicas, which need a secret")
   }
-  if (flags.redis === undefined && Object.values(flags.redisMemory).some((value) => value !== undefined)) {
-    return yield* misused("--redis-max-memory and --redis-policy need --redis")
+  if (flags.redis === undefined && Object.values(flags.redisSettings).some((value) => value !== undefined)) {
+    return yield* misused("--redis-max-memory, --redis-policy and --redis-outage-timeout need --redis")
   }
   yield* listenerOptions(flags.http, flags.listener)
   const findsItself = hasSecret && !flags.bootstrap

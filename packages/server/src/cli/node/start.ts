@@ -115,7 +115,7 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
     raft: flags.raft,
     http: flags.http,
     ...(yield* listenerOptions(flags.http, flags.listener)),
-    redis: flags.redis && { ...flags.redis, ...flags.redisMemory },
+    redis: flags.redis && { ...flags.redis, ...flags.redisSettings },
     secret: flags.secrets,
     operatorTokenFile: flags.replica.operatorTokenFile,
     backup: flags.backup,

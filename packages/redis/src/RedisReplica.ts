@@ -9,6 +9,7 @@ import type { Channels } from "./forwarding/Channels.ts"
 import { DiskRoom } from "./replication/DiskRoom.ts"
 import { ForeignKeys } from "./replication/ForeignKeys.ts"
 import type { JournalSizes } from "./replication/Parts.ts"
+import { RedisClock } from "./replication/RedisClock.ts"
 import { Replayer } from "./replication/Replayer.ts"
 import { Succession } from "./replication/Succession.ts"
 
@@ -43,13 +44,19 @@ export const startReplica = Effect.fnUntraced(function*(
   const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), host)
   const peers = new DrainingPeers(options.channels, options.stop, now)
   const replayer = new Replayer(kv, options.run)
-  const succession = new Succession({ ...options, kv, nodeId, now, replayer, room: new DiskRoom(kv, now) }, forwarder)
+  const wallMs = (): number => Math.floor(clock.currentTimeMillisUnsafe())
+  const redisClock = new RedisClock({ channels: options.channels, wallMs, now, isLoading: () => replayer.isLoading })
+  const parts = { ...options, kv, nodeId, now, replayer, clock: redisClock, room: new DiskRoom(kv, now) }
+  const succession = new Succession(parts, forwarder)
   const foreignKeys = new ForeignKeys(kv, now)
 
   const check = Effect.flatMap(Effect.delay(kv.status, checkMs), (status) => {
     succession.check(status)
     peers.announce(forwarder.size)
-    const isOwnerComing = status.ready.leader && (forwarder.awaitsWelcome || replayer.isLoading)
+    const lacksOwner = forwarder.owner === null && succession.problem !== null
+    for (const warning of redisClock.check(status, forwarder.owner, lacksOwner)) fork(Effect.logWarning(warning))
+    const isLoading = replayer.isLoading || redisClock.isVoterLoading
+    const isOwnerComing = status.ready.leader && (forwarder.awaitsWelcome || isLoading)
     forwarder.checkLimits(isOwnerComing ? null : succession.problem)
     return foreignKeys.check(status.revision)
   })

@@ -11,7 +11,7 @@ const post = (message: FromThread): void => parentPort!.postMessage(message)
 
 const runner = new Runner({
   ...workerData as ThreadOptions,
-  wallMs: () => Date.now(),
+  elapsedMs: () => performance.now(),
   monotonicMs: () => performance.now(),
   log: (...log) => {
     if (++lines <= maxLinesPerCall) post({ log })

@@ -12,13 +12,22 @@ import type { EngineHost, EngineOptions, EngineStats } from "../state/EngineOpti
 import { Clients } from "./Clients.ts"
 
 export interface RunnerOptions extends Omit<EngineOptions, "host"> {
-  readonly wallMs: () => number
+  /** The monotonic clock by which Redis' time goes on during a batch. */
+  readonly elapsedMs: () => number
+  /** The clock by which work is limited. */
   readonly monotonicMs: () => number
   readonly log: EngineHost["log"]
 }
 
 /** A packet from a replica, or null when its channel has closed. */
 export type Input = readonly [channel: number, packet: Uint8Array | null]
+
+/** What only the node's thread knows. */
+export interface Conditions {
+  readonly diskLimit: DiskLimit | null
+  /** Redis' time. */
+  readonly time: number
+}
 
 export interface Batch {
   readonly effects: Uint8Array | undefined
@@ -72,9 +81,10 @@ export class Runner {
     }
   }
 
-  runBatch(inputs: ReadonlyArray<Input>, diskLimit: DiskLimit | null): Batch {
-    const { monotonicMs, wallMs } = this.#options
-    const [engine, clients, now] = [this.#engine, this.#clients, wallMs()]
+  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, time: now }: Conditions): Batch {
+    const { elapsedMs, monotonicMs } = this.#options
+    const [engine, clients, began] = [this.#engine, this.#clients, elapsedMs()]
+    const readTime = (): number => now + Math.floor(elapsedMs() - began)
     let [hasRead, isAskedToResign] = [false, false]
     for (const [channel, packet] of inputs) {
       if (packet === null) clients.dropChannel(channel)
@@ -86,12 +96,12 @@ export class Runner {
     engine.diskLimit = diskLimit
     if (engine.nextTickAt() <= now) engine.tick(now)
     const end = monotonicMs() + batchMs
-    clients.execute(wallMs, ([name]) => {
+    clients.execute(readTime, ([name]) => {
       hasRead ||= !isNamed(name, "publish") && !isNamed(name, "ping")
       return engine.pendingBytes < batchEffectBytes && clients.outputBytes < batchOutputBytes && monotonicMs() < end
     })
     const packets = Array.from(clients.takeOutput(), ([channel, output]) => [channel, encodePacket(output)] as const)
-    const idleMs = clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - wallMs())
+    const idleMs = clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime())
     return { effects: engine.takeEffects(), hasRead, packets, idleMs, isAskedToResign, stats: engine.stats() }
   }
 

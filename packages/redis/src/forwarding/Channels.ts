@@ -4,7 +4,8 @@
  *
  * A frame of a lane has its kind (u8), the number of its channel (i32), and a part of a packet. Each side numbers the
  * channels that it opens from 1, and knows those of the other side by their negated numbers. A `notice` belongs
- * to no channel, and has its value in the place of that number.
+ * to no channel, and has its value in the place of that number. Nor does a `letter`, which has the number 0 and a whole
+ * packet. Version 0.5.0 ignores letters.
  */
 import type { LaneReceiver, TakeLane } from "@distkv/core/internal"
 import { joinBytes } from "../protocol/joinBytes.ts"
@@ -19,7 +20,7 @@ export interface Channel {
 /** Gets a channel before its first packet. `closed` is called once, whichever side closes. */
 export type UseChannel = (channel: Channel) => LaneReceiver
 
-const Kind = { open: 1, part: 2, lastPart: 3, close: 4, notice: 5 } as const
+const Kind = { open: 1, part: 2, lastPart: 3, close: 4, notice: 5, letter: 6 } as const
 const headerBytes = 5
 const partBytes = 256 * 1024
 
@@ -48,11 +49,16 @@ class Lane implements LaneReceiver {
     if (notice !== this.#ownNotice) this.#write(Kind.notice, this.#ownNotice = notice)
   }
 
+  sendLetter(letter: Uint8Array): void {
+    this.#write(Kind.letter, 0, letter)
+  }
+
   receive(frame: Uint8Array): void {
     if (frame.length < headerBytes) return
     const [kind] = frame
     const number = -new DataView(frame.buffer, frame.byteOffset).getInt32(1)
     if (kind === Kind.notice) return void (this.notice = -number)
+    if (kind === Kind.letter) return this.#channels.takeLetter?.(this.peer, frame.subarray(headerBytes))
     const open = this.#open.get(number)
     if (open === undefined) {
       if (kind !== Kind.open) return
@@ -101,6 +107,7 @@ class Lane implements LaneReceiver {
 export class Channels {
   /** Takes the channels that replicas open, but must not send during the call. While it is null, they are refused. */
   accept: UseChannel | null = null
+  takeLetter: ((peer: string, letter: Uint8Array) => void) | null = null
   readonly #lanes = new Set<Lane>()
 
   /** Provide this to the transport as `MemberLanes`. */
@@ -132,13 +139,24 @@ export class Channels {
   }
 
   hasLane(peer: string): boolean {
-    return [...this.#lanes].some((lane) => lane.peer === peer)
+    return this.#findLane(peer) !== undefined
+  }
+
+  /** Sends a small packet outside of any channel. Returns false if there is no lane to that member. */
+  sendLetter(peer: string, letter: Uint8Array): boolean {
+    const lane = this.#findLane(peer)
+    lane?.sendLetter(letter)
+    return lane !== undefined
   }
 
   /** Returns false if there is no lane to that member. */
   dial(peer: string, use: UseChannel): boolean {
-    const lane = [...this.#lanes].findLast((one) => one.peer === peer)
+    const lane = this.#findLane(peer)
     lane?.dial(use)
     return lane !== undefined
+  }
+
+  #findLane(peer: string): Lane | undefined {
+    return [...this.#lanes].findLast((lane) => lane.peer === peer)
   }
 }

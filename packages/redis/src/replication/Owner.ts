@@ -70,7 +70,7 @@ export class Owner {
   /** `awaited` are the replicas of the previous owner. `onReady` runs once, when replicas can be served. */
   readonly own = Effect.fnUntraced(
     function*(this: Owner, awaited: ReadonlyArray<string>, onReady: Effect.Effect<unknown, never, Scope.Scope>) {
-      const { channels, nodeId, replayer } = this.#parts
+      const { channels, clock, kv, nodeId, replayer } = this.#parts
       yield* replayer.checkKeys
       // Others may see the claim before this node does.
       channels.accept = this.#replicas.accept
@@ -78,6 +78,7 @@ export class Owner {
         const revision = yield* this.#fence.setOwner(encodeOwner({ node: nodeId }))
         const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
         yield* replayer.catchUp
+        yield* clock.takeOver(yield* kv.status)
         yield* onReady
         onReady = Effect.void
         yield* this.#gather(awaited)
@@ -101,7 +102,7 @@ export class Owner {
   }
 
   readonly #serve = Effect.fnUntraced(function*(this: Owner, images: ImageWriter) {
-    const { now, replayer, room, run } = this.#parts
+    const { clock, now, replayer, room, run } = this.#parts
     const alarm = new Alarm(now, () => this.#hasWork.openUnsafe())
     let position = replayer.position!
     this.#confirmedAt = now()
@@ -116,7 +117,10 @@ export class Owner {
       }
 
       replayer.position = null
-      const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), room.limit)
+      const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), {
+        diskLimit: room.limit,
+        time: clock.read()
+      })
       const ranAt = now()
       if (batch.effects !== undefined) position = yield* this.#append(position, batch.effects)
       replayer.position = position

@@ -2,6 +2,7 @@ import type { DistKv } from "@distkv/core"
 import type { CallRunner } from "../execution/CallRunner.ts"
 import type { Channels } from "../forwarding/Channels.ts"
 import type { DiskRoom } from "./DiskRoom.ts"
+import type { RedisClock } from "./RedisClock.ts"
 import type { Replayer } from "./Replayer.ts"
 
 /** The simulator makes these tiny, so that short runs have torn records and many images. */
@@ -20,6 +21,7 @@ export interface Parts extends JournalSizes {
   readonly channels: Channels
   readonly replayer: Replayer
   readonly room: DiskRoom
+  readonly clock: RedisClock
   /** Monotonic milliseconds. */
   readonly now: () => number
 }

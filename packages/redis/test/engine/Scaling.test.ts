@@ -71,8 +71,14 @@ it("BITPOS finds bits in any part of a long string", () => {
 })
 
 it("a batch does not copy a client's earlier subscriptions", () => {
-  const runner = new Runner({ maxMemory: MiB, policy: "noeviction", wallMs: () => 1, monotonicMs: () => 0, log() {} })
-  const send = (message: ToOwner) => runner.runBatch([[1, encodePacket([message])]], null)
+  const runner = new Runner({
+    maxMemory: MiB,
+    policy: "noeviction",
+    elapsedMs: () => 0,
+    monotonicMs: () => 0,
+    log() {}
+  })
+  const send = (message: ToOwner) => runner.runBatch([[1, encodePacket([message])]], { diskLimit: null, time: 1 })
   send({ _tag: "Open", id: 1, state: { channels: ["a"] } })
   const channels = new Set(["a", "b"])
   using namesOf = vi.spyOn(ClientIndex.prototype, "namesOf")

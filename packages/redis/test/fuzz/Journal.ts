@@ -8,7 +8,7 @@ import * as Layout from "../../src/replication/Layout.ts"
 import { Replayer } from "../../src/replication/Replayer.ts"
 
 const makeRunner = (): Runner =>
-  new Runner({ maxMemory: 2 ** 24, policy: "noeviction", wallMs: () => 1, monotonicMs: () => 0, log: () => {} })
+  new Runner({ maxMemory: 2 ** 24, policy: "noeviction", elapsedMs: () => 0, monotonicMs: () => 0, log: () => {} })
 
 /** Loads entries that are in the order of their keys. Returns the number of Redis' keys, or the damage. */
 export const loadJournal = (entries: ReadonlyArray<Entry>): number | string => {
@@ -47,7 +47,8 @@ export const fuzz = (input: Buffer): boolean => {
 
 export const listSeeds = (): ReadonlyArray<Uint8Array> => {
   const runner = makeRunner()
-  const send = (...messages: Array<ToOwner>) => runner.runBatch([[1, encodePacket(messages)]], null).effects!
+  const send = (...messages: Array<ToOwner>) =>
+    runner.runBatch([[1, encodePacket(messages)]], { diskLimit: null, time: 1 }).effects!
   const execute = (...requests: Array<string>): Uint8Array =>
     send(...requests.map((request): ToOwner => ({ _tag: "Request", id: 1, texts: request.split(" ") })))
   const entry = (key: string, value: Uint8Array) => Buffer.from([keys.indexOf(key), value.length, ...value])

@@ -189,7 +189,7 @@ export class RedisCluster {
       maxMemory: 2 ** 28,
       policy: "noeviction",
       random: random.next,
-      wallMs: () => Math.floor(clock.currentTimeMillisUnsafe()),
+      elapsedMs: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
       // A batch ends after a few requests.
       monotonicMs: () => workMs += random.exponential(1),
       log: (level, message) => void (level === "error" && this.sim.world.violate("a defect", message))

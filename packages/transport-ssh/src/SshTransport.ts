@@ -218,6 +218,7 @@ const openTransport = Effect.fnUntraced(function*(
     links: () => links.links(),
     traffic: () => links.traffic(),
     features: (id) => links.features(id),
+    level: (id) => links.level(id),
     call: makeCall(parts, links),
     identify: (address, publicKey, remainingMs) =>
       Effect.flatMap(

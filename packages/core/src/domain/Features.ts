@@ -10,7 +10,9 @@
  * - A new kind of message to a peer is sent under the same condition, or if that peer has announced its bit. An older
  *   program closes the connection when it receives an unknown message.
  *
- * A node that lacks a bit of the membership refuses to take part, and reports that its program is too old.
+ * Since 0.5.0, a release gets a level instead of bits, and the same rules hold for it.
+ *
+ * A node that lacks a bit or the level of the membership refuses to take part, and reports that its program is too old.
  */
 
 /** The bit of each feature. Numbers are never reused. */
@@ -85,10 +87,19 @@ export type Feature = keyof typeof feature
 export const ownFeatures: number = Object.values(feature).reduce((all, bit) => all | bit, 0)
 
 /**
- * The level of this program. Level 1 comes with the bit, and is not written: txns that claim jobs, `FinishUpgrade`,
- * `uploaded` in `LeaseTimes`, and `wallMs`, `watched` and `starved` in `LinkReport`.
+ * The last release of each earlier level, to which a cluster of that level can return. Add one to begin a new level.
+ *
+ * - Level 1 comes with the bit, and is not written: txns that claim jobs, `FinishUpgrade`, `uploaded` in `LeaseTimes`,
+ *   and `wallMs`, `watched` and `starved` in `LinkReport`.
+ * - Level 2 is `RaiseLevel`, and all else that 0.5.0 cannot read.
  */
-const ownLevel = 1
+export const releaseOfLevel: ReadonlyArray<string> = ["0.4.0", "0.5.0"]
+
+/** The level of this program. */
+export const ownLevel: number = releaseOfLevel.length
+
+/** The field `level` of a membership or a message. Up to level 1 it is absent, because 0.4.0 refuses it. */
+export const toLevelField = (level: number): { readonly level?: number } => level > 1 ? { level } : {}
 
 /** The names of the bits of `needed` that `known` lacks. A bit that this program does not know has a number instead. */
 export const missingFeatures = (needed: number, known: number): ReadonlyArray<string> => {
@@ -99,8 +110,8 @@ export const missingFeatures = (needed: number, known: number): ReadonlyArray<st
 }
 
 /** Why this program must not take part in a cluster that uses these features; null if it may. */
-export const flawOfFeatures = (needed: number, level: number = ownLevel): string | null => {
-  const missing = [...missingFeatures(needed, ownFeatures), ...(level > ownLevel ? [`level ${level}`] : [])]
+export const flawOfFeatures = (needed: number, level = 1, knownLevel: number = ownLevel): string | null => {
+  const missing = [...missingFeatures(needed, ownFeatures), ...(level > knownLevel ? [`level ${level}`] : [])]
   return missing.length === 0
     ? null
     : `this version of distkv is too old for its cluster, which uses features it does not support (${

@@ -79,6 +79,9 @@ export const findMember = (membership: Membership, id: NodeId): Member | undefin
 export const hasFeature = (membership: Membership, name: Feature): boolean =>
   ((membership.features ?? 0) & feature[name]) !== 0
 
+/** The level whose formats may be used in the log (`Features.ts`). */
+export const levelOf = (membership: Membership): number => hasFeature(membership, "level") ? membership.level ?? 1 : 0
+
 /** The ids of the voters, in order of id. */
 export const voterIds = (membership: Membership): ReadonlyArray<NodeId> =>
   membership.members.filter((member) => member.standing === "voter").map((member) => member.id)

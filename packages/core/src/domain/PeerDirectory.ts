@@ -17,6 +17,8 @@ export interface PeerIdentity {
   readonly publicKey: PublicKey
   /** The bits of `Features.ts` that it announces. */
   readonly features?: number | undefined
+  /** The level of `Features.ts` that it announces. */
+  readonly level?: number | undefined
 }
 
 /** The addresses that a node states for itself; `http` is null if it serves no HTTP. */
@@ -108,5 +110,6 @@ export const envelopeOf = (peer: PeerIdentity, message: PeerMessage): Envelope =
   publicKey: peer.publicKey,
   clusterId: peer.clusterId,
   features: peer.features,
+  ...(peer.level !== undefined && { level: peer.level }),
   message
 })

@@ -71,8 +71,10 @@ export const AdminCommand = Schema.TaggedUnion({
     renews: Schema.Boolean,
     uploaded: Schema.optionalKey(Schema.Literal(true))
   },
-  /** Switches all features on, without waiting for the end of the time for a rollback. */
-  FinishUpgrade: {}
+  /** Switches all features of level 1 on, without waiting for the end of the time for a rollback. */
+  FinishUpgrade: {},
+  /** Does the same for all levels up to this one. Only a leader of level 2 or more knows it. */
+  RaiseLevel: { level: count }
 })
 export type AdminCommand = typeof AdminCommand.Type
 
@@ -87,7 +89,7 @@ export const AdminResult = Schema.TaggedUnion({
   Reported: { report: ClusterReport },
   /** Milliseconds until each lease ends unless it is kept alive; null if there is none, or its end has been decided. */
   LeaseTimes: { times: Schema.Array(Schema.NullOr(count)) },
-  /** All features are on. `isNew` is true if this request has switched them on. */
+  /** The requested features are on. `isNew` is true if this request has switched them on. */
   Upgraded: { isNew: Schema.Boolean },
   Failed: { error: DistKvError },
   /** This node is not the leader, or not any more; nothing was done. */
@@ -253,6 +255,8 @@ export interface Envelope {
   readonly clusterId: ClusterId | null
   /** The features that the sender announced, if the transport knows them. */
   readonly features?: number | undefined
+  /** The level that the sender announced, if the transport knows it. */
+  readonly level?: number | undefined
   readonly message: PeerMessage
 }
 

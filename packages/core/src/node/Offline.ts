@@ -6,7 +6,7 @@ import { Clock, Effect, Result, type Scope } from "effect"
 import { isStorageFailed, StorageFailed } from "../DistKvError.ts"
 import { describeThrown } from "../domain/calls/Realms.ts"
 import { compareKeys, type Key } from "../domain/Entry.ts"
-import { ownFeatures } from "../domain/Features.ts"
+import { ownFeatures, ownLevel } from "../domain/Features.ts"
 import type { HistoryEvent } from "../domain/HistoryEvent.ts"
 import type { ClusterId, Identity } from "../domain/Identity.ts"
 import { hasFeature, type Member, type Membership } from "../domain/Membership.ts"
@@ -293,7 +293,7 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   const predecessors = replaces === undefined
     ? []
     : [...listPredecessors(replaces.membership), { clusterId: replaces.clusterId, last: replaces.applied }]
-  const membership = { ...withPredecessors(founding(self), predecessors), features: ownFeatures }
+  const membership = { ...withPredecessors(founding(self), predecessors), features: ownFeatures, level: ownLevel }
   const beginning = { ...options, nowMs: yield* Clock.currentTimeMillis, chance: yield* drawChance }
   const renewal = new SnapshotRenewal({ ...beginning, clusterId: identity.clusterId, membership })
   const incoming = yield* stateStore.receive

@@ -5,7 +5,7 @@
 import { Clock, Duration, Effect, type Fiber, FiberSet, Random, type Scope } from "effect"
 import { type StartError, untrustedData } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
-import { ownFeatures } from "../domain/Features.ts"
+import { ownFeatures, toLevelField } from "../domain/Features.ts"
 import type { Address, Identity } from "../domain/Identity.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex, Term } from "../domain/Position.ts"
@@ -31,6 +31,7 @@ import * as Committer from "./Committer.ts"
 import { EntriesPage } from "./EntriesPage.ts"
 import { drawClusterId, identify } from "./Identify.ts"
 import * as Lifecycle from "./Lifecycle.ts"
+import { ProgramLevel } from "./ProgramLevel.ts"
 import { recoverState } from "./Recovery.ts"
 import { beginPledge, introduce, makeReplicaState } from "./ReplicaStart.ts"
 import { makeSkipping } from "./Skipping.ts"
@@ -94,6 +95,7 @@ export const make = Effect.fnUntraced(function*(
     ...timing,
     admission,
     version,
+    level: yield* ProgramLevel,
     hardState,
     log,
     machine,
@@ -198,7 +200,7 @@ const settle = Effect.fnUntraced(function*(
   if (identity.founding) {
     const { incarnation, nodeId } = identity
     const founder = { id: nodeId, incarnation, publicKey, address, http: settings.http }
-    const membership = { ...founding(founder), features: ownFeatures }
+    const membership = { ...founding(founder), features: ownFeatures, ...toLevelField((yield* ProgramLevel)()) }
     const term = 1 as Term
     const entry = stamp(encodeCommand({ _tag: "Configure", membership }), term, 1 as LogIndex)
     yield* store.write({ hardState: { term, votedFor: null }, entries: [entry] })

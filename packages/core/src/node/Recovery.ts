@@ -17,6 +17,7 @@ import { MembershipLog } from "../raft/membership/MembershipLog.ts"
 import { decodeCommand } from "../store/Commands.ts"
 import { StateMachine } from "../store/StateMachine.ts"
 import { TokenChanges } from "../store/tables/TokenChanges.ts"
+import { ProgramLevel } from "./ProgramLevel.ts"
 
 const pageBytes = 4 * 1024 * 1024
 
@@ -81,7 +82,7 @@ export const recoverState = Effect.fnUntraced(function*(
     from += page.length
   }
   for (let i = window.length - 1; i >= 0; i--) log.prepend(window[i]!)
-  const flaw = flawOfFeatures(memberships.current.features ?? 0, memberships.current.level)
+  const flaw = flawOfFeatures(memberships.current.features ?? 0, memberships.current.level, (yield* ProgramLevel)())
   if (flaw !== null) return yield* new StorageFailed({ message: flaw })
   return { log, memberships, machine: new StateMachine(stateStore, meta, tokenChanges) }
 })

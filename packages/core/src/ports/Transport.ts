@@ -97,6 +97,11 @@ export interface OpenTransport {
   /** The features (bits of `Features.ts`) that a peer announced when it last connected to this process; else null. */
   readonly features: (id: NodeId) => number | null
   /**
+   * The same for a peer's level, which is 1 if it announced none. This operation is optional. Without it, only a leader
+   * learns the levels, from the reports of its followers.
+   */
+  readonly level?: ((id: NodeId) => number | null) | undefined
+  /**
    * Sends a request to a node of which only the address is known, and waits for its answer. Its key must be trusted.
    * Fails with `NoLeader` if the node cannot be reached in time; the message says why, and which key to authorise on
    * which node.

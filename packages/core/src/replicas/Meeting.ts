@@ -15,6 +15,8 @@ export const Presence = Schema.Struct({
   address: Schema.NullOr(Address),
   http: Schema.NullOr(HttpAddress),
   features: Schema.Int,
+  /** The level of its program (`Features.ts`). Absent up to version 0.5.0. */
+  level: Schema.optionalKey(Schema.Int),
   /** Null while it is empty. */
   clusterId: Schema.NullOr(ClusterId),
   hasLeader: Schema.Boolean,

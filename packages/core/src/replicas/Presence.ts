@@ -1,5 +1,5 @@
 /** What a node's state says about the node itself, for its meetings and its report. */
-import { ownFeatures } from "../domain/Features.ts"
+import { ownFeatures, toLevelField } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { foundedClusterId, voterIds } from "../domain/Membership.ts"
 import { listPredecessors } from "../raft/membership/TombstoneNotes.ts"
@@ -29,6 +29,7 @@ export const readPresence = (node: NodeState): Presence => ({
   address: node.introduction?.address ?? null,
   http: node.parts.http,
   features: ownFeatures,
+  ...toLevelField(node.parts.level()),
   clusterId: readClusterId(node),
   hasLeader: node.ownMembership.refused === null && hasLeader(node),
   expect: node.replica?.mayFound === true ? node.replica.expect : null,

@@ -5,7 +5,7 @@
  * of one proposal. So a proposal has an `origin` only if all replicas know it, it is never shown to one that does not,
  * and one that has lost its `origin` on the way is neither accepted nor continued.
  */
-import { missingFeatures } from "../domain/Features.ts"
+import { missingFeatures, toLevelField } from "../domain/Features.ts"
 import { compareBallots } from "../domain/Identity.ts"
 import { hasFeature, type Member, type Membership } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -52,8 +52,10 @@ export const findObstacle = (answers: ReadonlyArray<Answer>, expect: number): st
   const twin = replicas.find((one) => replicas.some((more) => more !== one && more.from.id === one.from.id))
   if (twin !== undefined) return `several replicas have the id ${twin.from.id}: empty their directories, and set no id`
   if (new Set(replicas.map(({ publicKey }) => publicKey)).size < replicas.length) return "several replicas have one key"
-  const needed = listAccepted(answers).at(-1)?.features ?? 0
-  const older = answers.find(({ from }) => missingFeatures(needed, from.features).length > 0)
+  const { features = 0, level = 1 } = listAccepted(answers).at(-1) ?? {}
+  const older = answers.find(({ from }) =>
+    missingFeatures(features, from.features).length > 0 || (from.level ?? 1) < level
+  )
   if (older !== undefined) {
     return `${older.address} runs an older version than the replicas that began to found the cluster: upgrade or stop it`
   }
@@ -77,7 +79,8 @@ export const propose = (answers: ReadonlyArray<Answer>, expect: number, origin: 
     tombstones: [],
     outgoing: null,
     features: answers.reduce((common, { from }) => common & from.features, -1),
-    upkeep: { expect, changeCount: 0, changes: [] }
+    upkeep: { expect, changeCount: 0, changes: [] },
+    ...toLevelField(Math.min(...answers.map(({ from }) => from.level ?? 1)))
   }
   return hasFeature(membership, "origin") ? { ...membership, origin } : membership
 }

@@ -4,6 +4,7 @@ import type { DistKv, Status } from "../DistKv.ts"
 import type { Shutdown } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import type { ClusterReport } from "../domain/MemberReport.ts"
+import { levelOf } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { leaseOver } from "../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
@@ -19,6 +20,7 @@ import * as Administration from "./Administration.ts"
 import { type NodeCalls, type ServerCalls, withNodeCalls } from "./backend/NodeCalls.ts"
 import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
+import { finishAllLevels } from "./FinishUpgrade.ts"
 import { LeaderReports } from "./LeaderReports.ts"
 import { keepAllAlive, makeLeaseCalls } from "./LeaseCalls.ts"
 import { makeLeaseQuestions } from "./LeaseQuestions.ts"
@@ -46,6 +48,8 @@ const makeNodeCalls = (
   ...others,
   nestedTxn: makeNestedCall(node, calls),
   holdsWrites: () => !calls.turns.isIdle,
+  readLevel: () => levelOf(node.state.machine.membership),
+  finishUpgrade: (options) => finishAllLevels(node, options),
   get: makeDirectGet(node, calls),
   set: (key, value, options, done) =>
     calls.beginWrite(

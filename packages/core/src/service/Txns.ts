@@ -47,7 +47,7 @@ import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/c
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
-import { finishUpgrade } from "./FinishUpgrade.ts"
+import { finishFirstLevel } from "./FinishUpgrade.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
@@ -161,7 +161,7 @@ class TxnCall {
     const use = missing === "level" && claim !== undefined ? findUpgradeUse(claim) : null
     if (use !== null) {
       const again = Effect.callback<TxnResult, WriteError | Refused>((next) => this.begin(next))
-      return resume(Effect.andThen(finishUpgrade(this.node, use, this.left), again))
+      return resume(Effect.andThen(finishFirstLevel(this.node, use, this.left), again))
     }
     // A member refuses these at once, so that the caller can do without them.
     if ((missing === "counters" || missing === "level") && membership.members.length > 0) {

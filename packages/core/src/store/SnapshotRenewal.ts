@@ -7,9 +7,9 @@
  *
  * Revisions and log indexes, from which session ids derive, continue at the wall clock (`order/FirstRevision.ts`).
  */
-import { feature } from "../domain/Features.ts"
+import { feature, toLevelField } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
-import { hasFeature, type Membership, sessionNumber } from "../domain/Membership.ts"
+import { hasFeature, levelOf, type Membership, sessionNumber } from "../domain/Membership.ts"
 import { type Beginning, chooseFirstRevision, type FirstRevision } from "../domain/order/FirstRevision.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
@@ -51,11 +51,17 @@ export const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || i
 /** The same if it keeps leases: all rows of their table, and of the keys that expire. */
 const isOfLeases = (row: Uint8Array): boolean => numberIn(row, 8) === tableSpan || isExpiryBlock(numberIn(row, 8))
 
-/** Data from an unfinished upgrade can still be rolled back in the new cluster. A snapshot of etcd has no members. */
-const keepRollback = (membership: Membership, old: Membership): Membership =>
-  old.members.length === 0 || hasFeature(old, "level") || membership.features === undefined
-    ? membership
-    : { ...membership, features: membership.features & ~feature.level }
+/**
+ * The new cluster has the level of its data. So an unfinished upgrade can still be rolled back, and a program that is
+ * too old for the data still refuses it. A snapshot of etcd has no members, and no level.
+ */
+const keepLevel = (membership: Membership, old: Membership): Membership => {
+  if (old.members.length === 0 || membership.features === undefined) return membership
+  const { level: _, ...rest } = membership
+  return levelOf(old) === 0
+    ? { ...rest, features: membership.features & ~feature.level }
+    : { ...rest, ...toLevelField(levelOf(old)) }
+}
 
 /** The header of the new cluster's snapshot. */
 export const renewedHeader = (
@@ -67,7 +73,7 @@ export const renewedHeader = (
     ...header,
     clusterId,
     last: { ...header.last, index: revision as number as LogIndex },
-    membership: keepRollback(membership, header.membership),
+    membership: keepLevel(membership, header.membership),
     revision,
     compactRevision: revision,
     ...(keepsLeases && leased > 0 ? { leased } : { keys: header.keys - leased }),

@@ -129,6 +129,7 @@ export class NodeHarness {
       limits: { ...defaultLimits, ...options.limits },
       countDowntime: false,
       wallClock: () => this.wallClock,
+      level: () => 1,
       historyFloor: { ms: 0, bytes: 0 },
       admission: new Admission(defaultLimits),
       maxDirtyBytes: options.maxDirtyBytes ?? Number.POSITIVE_INFINITY,

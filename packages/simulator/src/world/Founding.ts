@@ -12,7 +12,7 @@ import {
   ownFeatures,
   type Term
 } from "@distkv/core"
-import { encodeCommand, stamp } from "@distkv/core/internal/simulator"
+import { encodeCommand, feature, stamp, toLevelField } from "@distkv/core/internal/simulator"
 import { publicKeyOf } from "./SimEndpoint.ts"
 
 const clusterId = "5".repeat(32) as ClusterId
@@ -48,5 +48,7 @@ export const membershipOf = (voters: ReadonlyArray<string>, features = ownFeatur
 })
 
 /** The config entry for these voters, as entry 1 of term 1. */
-export const foundingEntry = (voters: ReadonlyArray<string>, features = ownFeatures): LogEntry =>
-  stamp(encodeCommand({ _tag: "Configure", membership: membershipOf(voters, features) }), 1 as Term, 1 as LogIndex)
+export const foundingEntry = (voters: ReadonlyArray<string>, features = ownFeatures, level = 1): LogEntry => {
+  const membership = { ...membershipOf(voters, features), ...((features & feature.level) !== 0 && toLevelField(level)) }
+  return stamp(encodeCommand({ _tag: "Configure", membership }), 1 as Term, 1 as LogIndex)
+}

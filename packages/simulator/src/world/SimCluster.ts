@@ -20,6 +20,7 @@ import { GlobalView } from "../invariants/GlobalView.ts"
 import { allInvariants } from "../invariants/index.ts"
 import { SimulationFailed } from "../SimulationFailed.ts"
 import { addressOf, foundingEntry, identityOf } from "./Founding.ts"
+import { readFirstLevel, readProgramLevel, setLevel } from "./Levels.ts"
 import { SimDisk } from "./SimDisk.ts"
 import { publicKeyOf } from "./SimEndpoint.ts"
 import type { SimHostOptions } from "./SimHost.ts"
@@ -87,6 +88,7 @@ export class SimCluster<App = never> {
     this.view = new GlobalView(this.world)
     for (const invariant of allInvariants) this.view.add(invariant(this.view))
     this.network = new SimNetwork(this.world, this.view, options.features)
+    setLevel(this, readFirstLevel(options))
     const names = Array.from({ length: options.nodes ?? 3 }, (_, i) => `n${i + 1}`)
     const isFounded = options.begin !== "joined"
     for (const name of names) {
@@ -369,7 +371,7 @@ export class SimCluster<App = never> {
 
   /** The initial config entry of `founded` nodes, as entry 1 of term 1. */
   foundingEntry(voters: ReadonlyArray<string>): LogEntry {
-    return foundingEntry(voters, this.network.announced)
+    return foundingEntry(voters, this.network.announced, readProgramLevel(this))
   }
 
   private found(names: ReadonlyArray<string>): void {

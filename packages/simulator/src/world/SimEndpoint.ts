@@ -22,6 +22,7 @@ import {
   type PublicKey
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
+import { readProgramLevel } from "./Levels.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
 
@@ -148,6 +149,7 @@ class OpenEndpoint implements Endpoint {
       links: () => this.links(),
       traffic: () => this.traffic(),
       features: (id) => this.network.featuresBetween(this.identity.nodeId, id),
+      level: (id) => readProgramLevel({ network: this.network }, id),
       call: (address, command, remainingMs) => this.call(address, command, remainingMs)
     }
   }

@@ -18,6 +18,7 @@ import {
 } from "@distkv/core"
 import { crc32 } from "node:zlib"
 import type { CrashPoint } from "./CrashPoint.ts"
+import { readProgramLevel } from "./Levels.ts"
 import { messageText } from "./MessageText.ts"
 import {
   calmNetwork,
@@ -362,6 +363,7 @@ export class SimNetwork {
         from: packet.from,
         incarnation: identity.incarnation,
         publicKey: publicKeyOf(packet.from),
+        level: readProgramLevel({ network: this }, packet.from),
         clusterId: speaker.clusterId,
         // Each copy is decoded from its own bytes, as on a real network.
         message: decodeMessage(Uint8Array.from(packet.bytes))

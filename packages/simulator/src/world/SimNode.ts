@@ -15,6 +15,7 @@ import {
   HistoryFloor,
   type NodeObserver,
   Observer,
+  ProgramLevel,
   TurnWork,
   turnWork
 } from "@distkv/core/internal/simulator"
@@ -22,6 +23,7 @@ import { Cause, Context, Effect, Exit, type Fiber, Layer, Tracer } from "effect"
 import type { GlobalView } from "../invariants/GlobalView.ts"
 import { applyingMs } from "../invariants/ShortTurns.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
+import { readProgramLevel } from "./Levels.ts"
 import type { SimDisk } from "./SimDisk.ts"
 import type { SimHost, SimHostOptions } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
@@ -153,6 +155,7 @@ export class SimNode<App = never> {
       Context.add(TurnWork, this.parts.turnWork ?? turnWork / world.slowness),
       Context.add(HistoryFloor, { ms: this.parts.historyFloorMs, bytes: 2 ** 31 }),
       Context.add(Tracer.Tracer, this.parts.tracer ?? Tracer.nativeTracer),
+      Context.add(ProgramLevel, () => readProgramLevel(this.parts, this.id)),
       Context.add(EntriesPage, entriesPage),
       Context.merge(this.parts.services?.(host) ?? Context.empty())
     )

@@ -28,7 +28,7 @@ import {
   type PeerTraffic,
   SharedEncoding
 } from "@distkv/core"
-import { findMember, needsLink, type TakeLane } from "@distkv/core/internal"
+import { findMember, needsLink, ownLevel, type TakeLane } from "@distkv/core/internal"
 import type { TrustedKeys } from "../keys/TrustedKeys.ts"
 import { isIntroduced } from "../secrets/Introduction.ts"
 import type { Log, SshCounters } from "../SshLog.ts"
@@ -200,6 +200,10 @@ export class Links {
     return this.peers.get(id)?.features ?? null
   }
 
+  level(id: NodeId): number | null {
+    return this.peers.get(id)?.level ?? null
+  }
+
   /** Registers an authenticated connection. Checks its key again, which may have been revoked in the meantime. */
   adopt(connection: PeerConnection): void {
     const sameKey = [...this.connections].filter((one) => one.key.publicKey === connection.key.publicKey).length
@@ -269,6 +273,7 @@ export class Links {
       highest: wireVersion,
       purpose,
       features: BigInt(ownFeatures),
+      level: ownLevel,
       run: this.run,
       nodeId,
       incarnation,
@@ -316,6 +321,7 @@ export class Links {
     }
     peer.link = connection
     peer.features = connection.peer.features ?? 0
+    peer.level = connection.peer.level ?? 1
     peer.dialer?.connected()
     this.refusals.clear(connection.key.publicKey)
     this.refusals.clear(peer.id)

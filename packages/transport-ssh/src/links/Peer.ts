@@ -9,6 +9,8 @@ export class Peer {
   dialer: MemberDialer | null = null
   /** As announced on the last connection. */
   features: number | null = null
+  /** The same for its level. */
+  level: number | null = null
   sentBytes = 0
   receivedBytes = 0
   droppedMessages = 0

@@ -17,14 +17,17 @@
  * | … | 2 | length of the node's advertised address |
  * | … | … | the address |
  * | … | 2 | length of the URL of its HTTP interface, 0 for none |
- * | … | … | the URL; following bytes are reserved for later versions and ignored |
+ * | … | … | the URL |
+ * | … | 2 | the level of the program, if it is above 1; following bytes are reserved for later versions and ignored |
  *
- * The address and everything after it may be missing, as earlier versions do not send them.
+ * The address and everything after it may be missing, as earlier versions do not send them. A node that has a level and
+ * no address yet sends an empty one, which all versions take for none.
  *
  * A second hello on the same lane announces that the node has joined a cluster, or its new address. Nothing else may
  * have changed.
  */
 import { Address, type ClusterId, type Incarnation, type Introduction, NodeId } from "@distkv/core"
+import { toLevelField } from "@distkv/core/internal"
 import { Schema } from "effect"
 
 /** This program's version of frames and messages. */
@@ -38,6 +41,8 @@ export interface Hello {
   readonly highest: number
   readonly purpose: Purpose
   readonly features: bigint
+  /** Absent up to level 1. */
+  readonly level?: number
   /** 16 hexadecimal digits. They differ between runs of the process. */
   readonly run: string
   readonly nodeId: NodeId
@@ -68,16 +73,29 @@ export const encodeHello = (hello: Hello): Buffer => {
   if (hello.clusterId !== null) bytes.write(hello.clusterId, 40, "hex")
   bytes.writeUInt8(name.length, 56)
   name.copy(bytes, fixedBytes)
-  return hello.introduction === null ? bytes : Buffer.concat([bytes, encodeIntroduction(hello.introduction)])
+  if (hello.introduction === null && hello.level === undefined) return bytes
+  const level = hello.level === undefined ? [] : [encodeU16(hello.level)]
+  return Buffer.concat([bytes, encodeIntroduction(hello.introduction), ...level])
 }
 
-const encodeIntroduction = ({ address, http }: Introduction): Buffer =>
-  Buffer.concat([address, http ?? ""].flatMap((text) => {
+const encodeU16 = (value: number): Buffer => {
+  const bytes = Buffer.alloc(2)
+  bytes.writeUInt16LE(value)
+  return bytes
+}
+
+const encodeIntroduction = (own: Introduction | null): Buffer =>
+  Buffer.concat([own?.address ?? "", own?.http ?? ""].flatMap((text) => {
     const bytes = Buffer.from(text, "utf8")
-    const length = Buffer.alloc(2)
-    length.writeUInt16LE(bytes.length)
-    return [length, bytes]
+    return [encodeU16(bytes.length), bytes]
   }))
+
+/** Decodes the level behind the two addresses that begin at `at`. */
+const decodeLevel = (bytes: Buffer, at: number): Pick<Hello, "level"> => {
+  const skipText = (from: number): number => bytes.length < from + 2 ? Infinity : from + 2 + bytes.readUInt16LE(from)
+  const place = skipText(skipText(at))
+  return bytes.length < place + 2 ? {} : toLevelField(bytes.readUInt16LE(place))
+}
 
 /** Decodes a node's advertised addresses at `at`; null if they are missing or invalid. */
 const decodeIntroduction = (bytes: Buffer, at: number): Introduction | null => {
@@ -111,7 +129,8 @@ export const decodeHello = (frame: Uint8Array): Hello | string => {
     nodeId,
     incarnation: bytes.toString("hex", 24, 40) as Incarnation,
     clusterId: flags === 1 ? bytes.toString("hex", 40, 56) as ClusterId : null,
-    introduction: decodeIntroduction(bytes, fixedBytes + bytes.readUInt8(56))
+    introduction: decodeIntroduction(bytes, fixedBytes + bytes.readUInt8(56)),
+    ...decodeLevel(bytes, fixedBytes + bytes.readUInt8(56))
   }
 }
 

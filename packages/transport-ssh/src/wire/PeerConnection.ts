@@ -267,9 +267,9 @@ export class PeerConnection {
     this.lanes[name].hasClusterId = sent.clusterId !== null
     this.hello = hello
     if (!this.dialled) this.purpose = hello.purpose
-    const { clusterId, incarnation, nodeId } = hello
+    const { clusterId, incarnation, level = 1, nodeId } = hello
     const features = Number(hello.features & knowableFeatures)
-    this.peer = { nodeId, incarnation, clusterId, publicKey: this.key.publicKey, features }
+    this.peer = { nodeId, incarnation, clusterId, publicKey: this.key.publicKey, features, level }
     this.judgeAgain()
     if (this.closed) return
     this.lanes[name].hasHello = true

@@ -103,7 +103,9 @@ export class MembershipChanges {
       case "DemoteMember":
         return demote(membership, command.id, { isLive, force: command.force })
       case "FinishUpgrade":
-        return finishUpgrade(this.node)
+        return finishUpgrade(this.node, 1)
+      case "RaiseLevel":
+        return finishUpgrade(this.node, command.level)
       case "UpdateAddress": {
         const own = this.node.parts.transport.introductions().get(command.id)?.address
         if (own === undefined || own === command.address) return relocate(membership, command.id, command)
@@ -288,7 +290,7 @@ export class MembershipChanges {
   /** The result of a command that has just taken effect, or had nothing to do. */
   private resultOf(command: ChangeCommand, isNew: boolean): AdminResult {
     const { clusterId, membership } = this.node
-    if (command._tag === "FinishUpgrade") return { _tag: "Upgraded", isNew }
+    if (command._tag === "FinishUpgrade" || command._tag === "RaiseLevel") return { _tag: "Upgraded", isNew }
     if (command._tag === "RemoveMember") return { _tag: "Removed", id: command.id }
     const member = findMember(membership, command.id)
     if (member === undefined || clusterId === null) {

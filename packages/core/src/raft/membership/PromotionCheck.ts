@@ -11,6 +11,7 @@ import type { Link, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { mayLackLevel } from "./OlderPeers.ts"
 
 /** A learner that lags by this many entries has not caught up. */
 const caughtUpEntries = 1000
@@ -62,6 +63,8 @@ export class PromotionCheck {
   obstacle(id: NodeId, counts: (voter: NodeId) => boolean = () => true): string | null {
     const { log, parts } = this.node
     if (!this.isLive(id)) return `${id} is not in contact with the leader`
+    // It would stop at the entry that makes it a voter, and the quorum would count on it.
+    if (mayLackLevel(this.node, id)) return `${id} has not announced a version that is new enough for this cluster`
     const lag = log.last - this.replication.match(id)
     const lastRoundMs = this.catchUps.get(id)?.lastRoundMs ?? Number.POSITIVE_INFINITY
     if (lag - this.countJustSent(id) >= caughtUpEntries || lastRoundMs >= parts.electionTimeout) {

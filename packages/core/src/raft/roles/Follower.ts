@@ -5,7 +5,7 @@
  * Invariant: an acknowledgement covers only entries that are durable here and known to match the leader's log. That
  * holds for empty and repeated appends too.
  */
-import { feature } from "../../domain/Features.ts"
+import { feature, toLevelField } from "../../domain/Features.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
@@ -259,6 +259,7 @@ export class Follower implements RoleBehaviour {
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
       ...(node.parts.countDowntime && (features & feature.level) !== 0 ? { wallMs: node.parts.wallClock() } : {}),
       ...(node.now < this.starvedUntil && (features & feature.level) !== 0 ? { starved: true } : {}),
+      ...((features & feature.level) !== 0 ? toLevelField(node.parts.level()) : {}),
       ...this.watched.report(features),
       ...announce(node, features),
       ...(space === undefined ? {} : { space })

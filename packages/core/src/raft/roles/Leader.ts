@@ -62,6 +62,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.node = node
     this.traces = traces
     node.setLeader(node.id)
+    node.reportedLevels.clear()
     this.replication = new Replication(node, readForPeer)
     this.beatPace = new BeatPace(node, this.replication)
     this.changes = new MembershipChanges(node, this.replication, (membership) => this.configure(membership))
@@ -219,6 +220,7 @@ export class Leader implements Leadership, RoleBehaviour {
         this.replication.reported(from, message)
         this.space.reported(from, message.space)
         this.leases.downtime?.reported(from, message.wallMs)
+        node.reportedLevels.set(from, message.level ?? 1)
         this.changes.promotion.reports.set(from, message)
         return this.departures.reply(from, this.log.isSettled)
       case "StateDigest":

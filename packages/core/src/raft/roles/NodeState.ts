@@ -91,6 +91,8 @@ export interface NodeParts extends Omit<OwnMembershipParts, "isReplica">, TurnPa
    */
   readonly maxDirtyBytes: number
   readonly version: string
+  /** The level of this program (`Features.ts`). */
+  readonly level: () => number
   readonly hardState: HardState
   readonly machine: StateMachine
   readonly submit: (number: number, write: LogWrite) => void
@@ -138,6 +140,8 @@ export class NodeState {
   diskSpace: DiskSpace = unmeasured
   readonly space = new OwnSpace(this)
   /** Null unless this node leads. */
+  /** The levels that followers have reported to this node since it last became the leader. */
+  readonly reportedLevels = new Map<NodeId, number>()
   leadership: Leadership | null = null
 
   readonly applying = new Applying(this)
@@ -276,7 +280,7 @@ export class NodeState {
     if (entry.kind !== commandKind.Configure) return
     const command = decodeCommand(entry.record)
     if (command._tag === "Configure") {
-      const flaw = flawOfFeatures(command.membership.features ?? 0, command.membership.level)
+      const flaw = flawOfFeatures(command.membership.features ?? 0, command.membership.level, this.parts.level())
       if (flaw !== null) throw new StorageFailed({ message: flaw })
       this.ownMembership.append(entry.index, command.membership)
     }

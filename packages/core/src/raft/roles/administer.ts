@@ -36,6 +36,7 @@ export const administer = (leader: NodeId, request: Administer, handlers: Handle
     case "PromoteMember":
     case "UpdateAddress":
     case "FinishUpgrade":
+    case "RaiseLevel":
       changes.ask(request, command)
       return false
   }

@@ -2,10 +2,10 @@
  * Forwards callers' requests to the leader, handles its replies, and handles the requests that peers forward. Writes
  * have rules of their own, in `Forwarding.ts`.
  */
-import { MembershipRejected, NoLeader, Overloaded } from "../../DistKvError.ts"
-import { feature, missingFeatures } from "../../domain/Features.ts"
+import { NoLeader, Overloaded } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
-import type { AdminCommand, AdminResult, Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
+import type { AdminResult, Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
+import { refuseOlderJoiner, refuseUnknownCommand } from "../membership/OlderPeers.ts"
 import type { Administer, NodeMessage } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { deadlineOfPeer, distrust, forwardParked, maxHops, refuseForward, takeForwardReply } from "./Forwarding.ts"
@@ -45,11 +45,8 @@ const passOnAdmin = (node: NodeState, leader: NodeId, request: Administer): void
     const message = `${node.id} cannot follow the leader, because its disk is full; free space, or use another member`
     return request.done({ _tag: "Failed", error: new NoLeader({ message }) })
   }
-  if (!knowsCommand(node.parts.transport.features(leader) ?? 0, request.command)) {
-    const reason = `the leader ${leader} runs an older version that does not support this; upgrade it first`
-    const final = request.command._tag === "FinishUpgrade" && node.parts.transport.features(leader) !== null
-    return request.done({ _tag: "Failed", error: new MembershipRejected({ reason, final }) })
-  }
+  const error = refuseUnknownCommand(node.parts.transport, leader, request.command)
+  if (error !== null) return request.done({ _tag: "Failed", error })
   const id = node.nextRequestId()
   const sent = node.send(leader, {
     _tag: "AdminRequest",
@@ -61,14 +58,6 @@ const passOnAdmin = (node: NodeState, leader: NodeId, request: Administer): void
   if (sent) node.changes.forward(id, request)
   else node.changes.wait(request)
 }
-
-/** True if a peer with these features supports the command. */
-const knowsCommand = (features: number, { _tag }: AdminCommand): boolean =>
-  _tag === "Report"
-    ? (features & feature.reports) !== 0
-    : _tag === "FinishUpgrade"
-    ? (features & feature.level) !== 0
-    : _tag !== "LeaseTimes" || (features & feature.leases) !== 0
 
 /** Keeps a caller's request until there is a leader to forward it to, or this node leads. */
 export const keepForLeader = (
@@ -136,19 +125,18 @@ export const takeAnswer = (
  */
 export const peerRequest = (
   node: NodeState,
-  { features, from }: Envelope,
+  envelope: Envelope,
   request: PeerMessageOf<"AdminRequest">
 ): Administer | null => {
+  const { from } = envelope
   const done = (result: AdminResult) => {
     node.send(from, { _tag: "AdminReply", id: request.id, result })
     node.parts.transport.flush()
   }
   const { command } = request
-  const needed = node.membership.features ?? 0
-  if (command._tag === "Join" && command.id === from && features !== undefined && (needed & ~features) !== 0) {
-    const reason = `${from} runs a version that is too old for this cluster: it does not support ` +
-      `${missingFeatures(needed, features).join(", ")}. Start it with version ${node.parts.version}`
-    done({ _tag: "Failed", error: new MembershipRejected({ reason, final: true }) })
+  const error = command._tag === "Join" && command.id === from ? refuseOlderJoiner(node, envelope) : null
+  if (error !== null) {
+    done({ _tag: "Failed", error })
     return null
   }
   return counted(node, {

@@ -127,6 +127,7 @@ const restrictNodeCalls = (
   return {
     accepts,
     holdsWrites: direct.holdsWrites,
+    readLevel: direct.readLevel,
     get: (key, options, done) => {
       const denial = denyKey(rights, key)
       return denial === null ? direct.get(key, options, done) : done(Exit.fail(denial))

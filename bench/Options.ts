@@ -13,7 +13,6 @@ export interface Options {
   readonly keys: ReadonlyArray<number> | undefined
   readonly writes: number | undefined
   readonly minutes: number | undefined
-  readonly mib: number | undefined
   readonly quick: boolean
   /** The parent of the data directories. */
   readonly dir: string
@@ -33,7 +32,6 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --quick          short turns on shared clusters; only shows that everything works
   --clients LIST   numbers of concurrent clients
   --keys LIST      growth, ttl, etcd, redis: numbers of keys; client: number of idle watches; workflows, jobs: the backlog
-  --mib N          stress: size of the snapshot that a follower installs (default 256)
   --minutes N      start no further section after this time
   --writes N       history: number of writes (default 1.5 million)
   --rounds N       number of turns of each contender
@@ -63,7 +61,6 @@ const config = {
   rounds: { type: "string" },
   writes: { type: "string" },
   minutes: { type: "string" },
-  mib: { type: "string" },
   seconds: { type: "string" },
   "warm-up": { type: "string" },
   only: { type: "string" },
@@ -89,7 +86,7 @@ const parsePositive = (name: string, text: string): number => {
 /** Throws if the options are invalid. */
 export const parseOptions = (args: ReadonlyArray<string>): Options => {
   const { values } = parseArgs({ args: [...args], options: config })
-  const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes" | "mib") => {
+  const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes") => {
     const text = values[name]
     return text === undefined ? undefined : parsePositive(name, text)
   }
@@ -101,7 +98,6 @@ export const parseOptions = (args: ReadonlyArray<string>): Options => {
     rounds: number("rounds"),
     writes: number("writes"),
     minutes: number("minutes"),
-    mib: number("mib"),
     seconds: number("seconds"),
     warmUp: number("warm-up"),
     only: values.only?.split(","),

@@ -13,12 +13,10 @@ import { footprint } from "./sections/footprint.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
 import { jobs } from "./sections/jobs.ts"
-import { leases } from "./sections/leases.ts"
 import { ordinary } from "./sections/ordinary.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
 import { redis } from "./sections/redis.ts"
-import { stress } from "./sections/stress.ts"
 import { ttl } from "./sections/ttl.ts"
 import { values } from "./sections/values.ts"
 import { workflows } from "./sections/workflows.ts"
@@ -30,7 +28,6 @@ const everything: ReadonlyArray<Section> = [
   values,
   client,
   etcdProtocol,
-  leases,
   ttl,
   history,
   workflows,
@@ -39,7 +36,6 @@ const everything: ReadonlyArray<Section> = [
   redis,
   footprint,
   cost,
-  stress,
   growth,
   profile
 ]

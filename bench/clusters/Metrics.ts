@@ -2,7 +2,7 @@
 import type { Servers } from "./Servers.ts"
 
 /** A node's metrics by name, without the prefix `distkv_`. */
-export const readMetrics = async (address: string): Promise<ReadonlyMap<string, number>> => {
+const readMetrics = async (address: string): Promise<ReadonlyMap<string, number>> => {
   const text = await (await fetch(`http://${address}/metrics`)).text()
   return new Map([...text.matchAll(/^distkv_(\S+) (\S+)$/gm)].map(([, name = "", value]) => [name, Number(value)]))
 }

@@ -2,7 +2,6 @@
 import { maximum } from "@distkv/harness"
 import type { Measurement } from "../Rounds.ts"
 import type { HistorySize } from "../sections/history.ts"
-import type { Holding } from "../sections/leases.ts"
 import type { WatchRound } from "./ClientTables.ts"
 import { computeInterval } from "./Interval.ts"
 import { median, millis, whole } from "./Summary.ts"
@@ -110,21 +109,6 @@ export const findIdleMemory = (raw: unknown): Found | undefined => {
   }
   const own = idles.filter(({ cluster }) => cluster === "http").map(({ residentMb }) => residentMb)
   return own.length === 0 ? undefined : { value: median(own), rounds: own.length, errors: 0 }
-}
-
-/** Processor time of all nodes while leases are kept alive, relative to the rival's. */
-export const findLeaseCpuRatio = (contender: string, rival: string) => (raw: unknown): Found | undefined => {
-  const { holdings = [] } = raw as { readonly holdings?: ReadonlyArray<Holding> }
-  const cpuTime = ({ cpuMs }: Holding) => cpuMs.reduce((sum, ms) => sum + ms, 0)
-  const pairs = holdings.filter((one) => one.contender === contender).flatMap((own) => {
-    const other = holdings.find((one) => one.contender === rival && one.round === own.round)
-    return other === undefined ? [] : [[own, other] as const]
-  })
-  return pairs.length === 0 ? undefined : {
-    value: median(pairs.map(([own, other]) => cpuTime(own) / cpuTime(other))),
-    rounds: pairs.length,
-    errors: pairs.flat().reduce((sum, { errors }) => sum + errors, 0)
-  }
 }
 
 /** The largest state file while the history was at its limit, in MiB. */

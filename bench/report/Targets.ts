@@ -9,7 +9,6 @@ import {
   cpuTime,
   findIdleMemory,
   findLatencyRatio,
-  findLeaseCpuRatio,
   findMedian,
   findRatio,
   findRatioWithInterval,
@@ -172,18 +171,6 @@ const targets: ReadonlyArray<Target> = [
       same(description === "writing" ? 0.75 : 0.8),
       findRatio(`3,000,000 ${description}`, "http", "10,000 keys")
     )
-  ),
-  atMost(
-    "leases",
-    "processor time for 10,000 leases of one process / etcd's Go client",
-    same(1),
-    findLeaseCpuRatio("http", "etcd")
-  ),
-  atMost(
-    "leases",
-    "processor time for 10,000 leases, a request for each keep-alive / etcd's gateway",
-    same(1),
-    findLeaseCpuRatio("http, each", "etcd's gateway")
   ),
   ...etcdRatios.map(([label, least]) =>
     atLeast("etcd", `etcd's protocol, ${label} / etcd`, same(least), findRatioWithInterval(label, "distkv", "etcd"))

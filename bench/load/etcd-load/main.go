@@ -73,8 +73,6 @@ func main() {
 	serializable := flag.Bool("serializable", false, "read the local state of the node")
 	lock := flag.String("lock", "", "instead take and release locks, with a lease that is new or kept")
 	from := flag.Int("from", 0, "with fill: skip this many keys")
-	leases := flag.Int("leases", 0, "instead keep this many leases alive until the standard input ends")
-	ttl := flag.Int64("ttl", 30, "with leases: their time to live in seconds")
 	filling := flag.Bool("fill", false, "write every key once, and end")
 	update := flag.Bool("update", false, "write as Kubernetes does: compare the revision, put, else get")
 	load := flag.String("load", "", "instead: page, list, fan-out, probe, history or resume")
@@ -94,8 +92,6 @@ func main() {
 
 	value := strings.Repeat("x", *valueBytes)
 	switch {
-	case *leases > 0:
-		must(holdLeases(opened[0], *leases, *ttl))
 	case *filling:
 		fill(opened, *prefix, *from, *keys, *clients, value)
 	case *load == "page":

@@ -79,7 +79,7 @@ export {
 } from "./domain/Snapshot.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export { maxTxnEntries } from "./domain/Txn.ts"
-export { cacheMark } from "./formats/CacheMark.ts"
+export { withCacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
 export { idIn, makeQueueKeys, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"

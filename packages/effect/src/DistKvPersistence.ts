@@ -1,6 +1,6 @@
 /** Effect's `Persistence`, for `PersistedCache` and `RequestResolver.persisted`: caches that all processes share. */
 import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp, StorageFull } from "@distkv/core"
-import { cacheMark, warnSparingly } from "@distkv/core/internal"
+import { warnSparingly, withCacheMark } from "@distkv/core/internal"
 import { Array as Arr, Clock, Duration, Effect, Layer, Result, Schema } from "effect"
 import { Persistence } from "effect/persistence"
 import { deletePrefix } from "./internal/DeletePrefix.ts"
@@ -70,7 +70,10 @@ const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): P
     Effect.flatMap(toJson(value), () => {
       const now = clock.currentTimeMillisUnsafe()
       const encoded = codec.encode({ expires: now + Duration.toMillis(ttl ?? Duration.infinity), value }, now)
-      return Effect.map(Effect.fromResult(encoded), ({ ttl, value }) => Op.set(keyOf(key), cacheMark + value, { ttl }))
+      return Effect.map(
+        Effect.fromResult(encoded),
+        ({ ttl, value }) => Op.set(keyOf(key), withCacheMark(value), { ttl })
+      )
     })
   return {
     get: (key) =>

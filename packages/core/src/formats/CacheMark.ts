@@ -1,8 +1,12 @@
 /**
- * The first bytes of a cached value, by which a leader knows that it may refuse the value early. They are white space,
- * so older versions read the JSON after them. `distkv/adapters` imports nothing, and has a copy.
+ * Marks values as cached, so that a leader that runs out of space can refuse them before all others.
+ *
+ * The mark is white space at the start of the value, because older versions then still read the JSON after it.
+ * `distkv/adapters` imports nothing, and has a copy of the writer.
  */
-export const cacheMark = "\t\r \r\t"
+const cacheMark = "\t\r \r\t"
+
+export const withCacheMark = (json: string): string => cacheMark + json
 
 export const hasCacheMark = (value: Uint8Array): boolean =>
   String.fromCharCode(...value.subarray(0, cacheMark.length)) === cacheMark

@@ -2,6 +2,7 @@
 import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
 import type { Entry } from "../api/Keys.ts"
+import { withCacheMark } from "./CacheMark.ts"
 import { toTtl } from "./Checks.ts"
 
 export interface Expiring {
@@ -22,8 +23,6 @@ export const encodeExpiring = (
   return { value: JSON.stringify({ key, deadline: now + ttl, value } satisfies Expiring), ttl }
 }
 
-/** The store refuses values that begin with this before all others (`core/src/formats/CacheMark.ts`). */
-const cacheMark = "\t\r \r\t"
 const maxValueBytes = 1024 * 1024
 /** The last field of an entry whose text is not escaped. */
 const jsonField = ',"json":'
@@ -48,11 +47,10 @@ export const encodeCached = (
   now: number
 ): ReturnType<typeof encodeExpiring> => {
   const { ttl, value } = encodeExpiring(key, text, lifeMs, now)
-  if (cacheMark.length + Buffer.byteLength(value) <= maxValueBytes || !isJson(text)) {
-    return { value: cacheMark + value, ttl }
-  }
+  const marked = withCacheMark(value)
+  if (Buffer.byteLength(marked) <= maxValueBytes || !isJson(text)) return { value: marked, ttl }
   const head = JSON.stringify({ key, deadline: 0, until: now + ttl }).slice(0, -1)
-  return { value: `${cacheMark}${head}${jsonField}${text}}`, ttl }
+  return { value: withCacheMark(`${head}${jsonField}${text}}`), ttl }
 }
 
 const parseExpiring = (text: string): Expiring => {

@@ -4,7 +4,7 @@ import { SimCluster } from "@distkv/simulator"
 import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Schema } from "effect"
-import { cacheMark } from "../../../src/formats/CacheMark.ts"
+import { withCacheMark } from "../../../src/formats/CacheMark.ts"
 import { DistKv, Op } from "../../../src/index.ts"
 
 type Write = (n: number) => Effect.Effect<unknown, { readonly _tag: string }, DistKv>
@@ -14,8 +14,9 @@ const MiB = 1024 * 1024
 const value = "v".repeat(MiB / 8)
 const quotaBytes = 100 * value.length
 
-const cache: Write = (n) => set(`c${n}`, cacheMark + value)
-const cacheInTxn: Write = (n) => Effect.flatMap(DistKv, (kv) => kv.txn({ then: [Op.set(`c${n}`, cacheMark + value)] }))
+const cache: Write = (n) => set(`c${n}`, withCacheMark(value))
+const cacheInTxn: Write = (n) =>
+  Effect.flatMap(DistKv, (kv) => kv.txn({ then: [Op.set(`c${n}`, withCacheMark(value))] }))
 const addJob: Write = () => Effect.flatMap(JobQueue.make("q", Schema.String), (queue) => queue.add(value))
 const setKey: Write = (n) => set(`k${n}`, value)
 

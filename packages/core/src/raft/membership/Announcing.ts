@@ -18,10 +18,7 @@ export const mustAnnounce = ({ now, parts, replica, term }: NodeState): boolean 
   (replica.told?.term !== term ||
     (replica.reply?.released !== true && now - replica.told.lastAt >= parts.heartbeat / 2))
 
-/**
- * True if this voter has to give up its vote under a leader of version 0.4.0. That takes only the votes of ephemeral
- * members, so this one passes for such a member.
- */
+/** True if this voter has to give up its vote, and its leader runs version 0.4.0, which does not know that. */
 export const shrinksUnderOldLeader = (node: NodeState): boolean => {
   const { leader, membership, parts, replica, term } = node
   if (replica?.mayShrink !== true || replica.reply?.term !== term || leader === null || !node.isVoter) return false
@@ -35,16 +32,25 @@ export const shrinksUnderOldLeader = (node: NodeState): boolean => {
   )
 }
 
+/**
+ * The field `ephemeral` of a report. It is also true for a voter with a lasting disk that has waited to give up its
+ * vote, because a leader of 0.4.0 demotes only ephemeral voters.
+ */
+const reportsAsEphemeral = (node: NodeState): boolean => {
+  const { now, parts, replica, term } = node
+  const hasWaited = replica?.told?.term === term && now - replica.told.at >= atOnceWithin * parts.electionTimeout
+  return replica?.ephemeral === true || (hasWaited && shrinksUnderOldLeader(node))
+}
+
 /** The replica's part of a report to a leader with these features. */
 export const announce = (
   node: NodeState,
   features: number
 ): Pick<PeerMessageOf<"LinkReport">, "leaving" | "ephemeral" | "zone"> => {
-  const { now, parts, replica, term } = node
+  const { now, replica, term } = node
   if (replica === null) return {}
   const { isLeaving, told, zone } = replica
-  const hasWaited = told?.term === term && now - told.at >= atOnceWithin * parts.electionTimeout
-  const ephemeral = replica.ephemeral || (hasWaited && shrinksUnderOldLeader(node))
+  const ephemeral = reportsAsEphemeral(node)
   if (isLeaving) replica.told = { term, at: told?.term === term ? told.at : now, lastAt: now }
   return {
     ...(isLeaving && (features & feature.upkeep) !== 0 && { leaving: true }),

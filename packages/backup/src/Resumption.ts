@@ -2,12 +2,12 @@
 import type { LeaseId, StorageFailed } from "@distkv/core"
 import {
   type Command,
-  isNote,
+  expireNote,
   isWorkerLease,
   type Lease,
-  noteIds,
   readNote,
-  takeoverLease
+  takeoverLease,
+  withoutNotes
 } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
@@ -27,7 +27,7 @@ export const countDowntime = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, ChainError | StorageFailed> {
   const { machine } = replayed
   // Otherwise the first leader would count the same time again.
-  if (readNote(machine.leases, "clock") !== null) yield* replayed.execute([endLease(noteIds.clock)])
+  if (readNote(machine.leases, "clock") !== null) yield* replayed.execute([expireNote("clock")])
   if (machine.ends.timedCount === 0) return
   // An operator may declare a cluster dead long after its own last record.
   const isDeclaration = tail.standing === "dead" && tail.base?.record !== tail.number
@@ -50,7 +50,7 @@ export const countDowntime = Effect.fnUntraced(function*(
 export const awaitLostLeases = (replayed: Replayed, tail: Link): Effect.Effect<void, StorageFailed> => {
   const { ends, leases } = replayed.machine
   const [shortMs] = (tail.takeoverMs === null ? null : readNote(leases, "uploads")) ?? [Infinity]
-  const all = [...leases.values()].filter((lease) => !isNote(lease))
+  const all = [...withoutNotes(leases).values()]
   const mayHoldLock = ({ id }: Lease): boolean => id !== takeoverLease.id && !isWorkerLease(id)
   const locks = all.filter(mayHoldLock)
   // A long lease may wait behind a short one, and must not get its turn at once. So the short ones then stay too.

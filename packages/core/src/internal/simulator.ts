@@ -27,7 +27,7 @@ export { MemoryReceiver, type ReadSnapshot, snapshotOf } from "../ports/MemorySn
 export { MemoryState, pageOf } from "../ports/MemoryStateStore.ts"
 export { type Bucket, BucketFailed, type KeyPage } from "../ports/ObjectStore.ts"
 export { answerProofs, type Ends, isAnswerRight, type Mac, offerProofs } from "../ports/SecretProofs.ts"
-export { isNote } from "../raft/notes/Notes.ts"
+export { writesNote } from "../raft/notes/Notes.ts"
 export { type NodeObserver, type NodeView, Observer } from "../raft/roles/Observer.ts"
 export { mostSilentLearners } from "../raft/rules/Upkeep.ts"
 export { holderSuffix } from "../recipes/Holder.ts"

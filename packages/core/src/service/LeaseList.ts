@@ -5,7 +5,7 @@
 import { Exit } from "effect"
 import type { Lease } from "../DistKv.ts"
 import type { LeaseId } from "../domain/Lease.ts"
-import { isNote } from "../raft/notes/Notes.ts"
+import { withoutNotes } from "../raft/notes/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { LeasePage } from "../requests/LeaseListChecks.ts"
 import type { Look } from "./Calls.ts"
@@ -25,7 +25,7 @@ export const lookAtLeases = (
   const perTurn = Math.ceil(parts.turnWork / 4 / leaseWeight)
   const { after, limit } = page ?? { after: 0, limit: Number.POSITIVE_INFINITY }
   let table = machine.leases
-  let rest = table.values()
+  let rest = withoutNotes(table).values()
   let found = new Map<LeaseId, Lease>()
   // No higher id can be on the page.
   let highest = Number.POSITIVE_INFINITY
@@ -33,7 +33,7 @@ export const lookAtLeases = (
     if (table !== machine.leases) {
       // A snapshot has replaced the state.
       table = machine.leases
-      rest = table.values()
+      rest = withoutNotes(table).values()
       found = new Map()
       highest = Number.POSITIVE_INFINITY
     }
@@ -44,7 +44,7 @@ export const lookAtLeases = (
         return Exit.succeed(page === null ? Array.from(found.values()) : keepLowest(found, limit))
       }
       const { id, ttl } = lease
-      if (id <= after || id > highest || isNote(lease) || (owner !== null && lease.owner !== owner)) continue
+      if (id <= after || id > highest || (owner !== null && lease.owner !== owner)) continue
       if (found.set(id, { id, ttl }).size < 2 * limit) continue
       const lowest = keepLowest(found, limit)
       found = new Map(lowest.map((one) => [one.id, one]))

@@ -6,7 +6,7 @@ import { findMember, needsLink } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { readUpgradeStatus } from "../raft/membership/Upgrade.ts"
-import { countNotes } from "../raft/notes/Notes.ts"
+import { withoutNotes } from "../raft/notes/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { hasPlace } from "../replicas/Place.ts"
 import { readReplicaStatus } from "../replicas/Report.ts"
@@ -114,7 +114,7 @@ export interface CallCounters {
 
 const readStoreMetrics = ({ applying: { counts }, machine }: NodeState, watches: number): StoreMetrics => ({
   watches,
-  leases: machine.leases.count - countNotes(machine.leases),
+  leases: withoutNotes(machine.leases).count(),
   leasesExpired: counts.leasesExpired,
   ttlKeys: machine.ends.timedCount,
   ttlKeysExpired: counts.ttlKeysExpired,

@@ -2,7 +2,7 @@
  * The simplest form of the store, which executes one command at a time. All answers of the cluster are compared with
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
-import { type Command, type CommandOf, hasFeature, isNote } from "@distkv/core/internal/simulator"
+import { type Command, type CommandOf, hasFeature, writesNote } from "@distkv/core/internal/simulator"
 import { textOf } from "../invariants/AppliedHistory.ts"
 import { choosePath, executeTxn } from "./SequentialTxn.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
@@ -75,7 +75,7 @@ export class SequentialStore {
       case "DeleteRange":
         return this.deleteRange(command)
       case "GrantLease":
-        if (!isNote(command)) this.leases.add(command.lease)
+        if (!writesNote(command)) this.leases.add(command.lease)
         return false
       case "EndLease":
         return this.leases.delete(command.lease) && this.end(this.ends.filter(({ lease }) => lease === command.lease))

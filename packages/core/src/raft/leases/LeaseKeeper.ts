@@ -21,7 +21,7 @@ import type { Lease } from "../../store/tables/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
 import { noteUpgrade } from "../membership/Upgrade.ts"
-import { isNote } from "../notes/Notes.ts"
+import { withoutNotes } from "../notes/Notes.ts"
 import { slotMs } from "../roles/Deadlines.ts"
 import type { Administer } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -231,9 +231,10 @@ export class LeaseKeeper {
 
   private timesOf({ command: { leases, renews } }: LeaseRequest): Asked["times"] {
     const { leaseTime: now, node: { machine } } = this
+    const held = withoutNotes(machine.leases)
     return leases.map((id) => {
-      const lease = machine.leases.find(id)
-      if (lease === undefined || isNote(lease) || (renews && isLostLease(machine, lease))) return null
+      const lease = held.find(id)
+      if (lease === undefined || (renews && isLostLease(machine, lease))) return null
       return renews || !this.ends.has(id) ? this.ends.renew(lease, now) : this.ends.left(id, now)
     })
   }
@@ -263,11 +264,12 @@ export class LeaseKeeper {
     }
     if (mayAppend) this.writeNotes()
     this.beganMs = this.clock
-    this.inherited = leases.values()
-    leases.observer = {
-      granted: (lease) => void (isNote(lease) || this.ends.renew(lease, this.leaseTime)),
+    const held = withoutNotes(leases)
+    this.inherited = held.values()
+    held.observe({
+      granted: (lease) => void this.ends.renew(lease, this.leaseTime),
       ended: (id) => this.ends.forget(id)
-    }
+    })
     const { early } = this
     this.early = []
     for (const request of early) this.take(request)
@@ -293,7 +295,7 @@ export class LeaseKeeper {
         this.inherited = null
         return
       }
-      if (!this.ends.has(value.id) && !isNote(value)) this.ends.renew(value, this.leaseTime)
+      if (!this.ends.has(value.id)) this.ends.renew(value, this.leaseTime)
     }
   }
 

@@ -14,7 +14,7 @@ import { decodeCommand } from "../../store/Commands.ts"
 import { isGranting } from "../../store/commands/GuardedTxn.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import type { Lease, Leases } from "../../store/tables/Leases.ts"
-import { isNote } from "../notes/Notes.ts"
+import { withoutNotes } from "../notes/Notes.ts"
 import { shortLeaseMs } from "./LongLeases.ts"
 
 /** A takeover leaves this lease behind. While it lasts, no other is granted. */
@@ -30,8 +30,8 @@ export const isLostLease = (machine: StateMachine, { id, ttl }: Lease): boolean 
 /** The longest ttl of the leases that may hold a lock. */
 export const findLongestTtl = (leases: Leases): number => {
   let longest = 0
-  for (const lease of leases.values()) {
-    if (!isNote(lease) && !isWorkerLease(lease.id)) longest = Math.max(longest, lease.ttl)
+  for (const lease of withoutNotes(leases).values()) {
+    if (!isWorkerLease(lease.id)) longest = Math.max(longest, lease.ttl)
   }
   return longest
 }

@@ -1,10 +1,9 @@
 /** Changes the notes of `Notes.ts`. A leader calls `write` with each heartbeat until the state has what it wants. */
 import type { Command } from "../../domain/Command.ts"
-import { maxLeases } from "../../domain/Lease.ts"
 import { hasFeature } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { NodeState } from "../roles/NodeState.ts"
-import { noteIds, type NoteName, type Notes, readNote, toNoteOwner } from "./Notes.ts"
+import { type NoteName, type Notes, toNoteCommands } from "./Notes.ts"
 
 export class NoteWriter {
   private readonly node: NodeState
@@ -23,12 +22,6 @@ export class NoteWriter {
   write<Name extends NoteName>(name: Name, numbers: Notes[Name] | null): void {
     const { machine: { applied, leases }, membership } = this.node
     if (applied < (this.changedAt.get(name) ?? this.firstIndex) || !hasFeature(membership, "leases")) return
-    if (readNote(leases, name)?.join() === numbers?.join()) return
-    const lease = noteIds[name]
-    if (leases.find(lease) !== undefined) {
-      this.changedAt.set(name, this.add({ _tag: "EndLease", lease, expired: false }))
-    }
-    if (numbers === null || leases.count >= maxLeases) return
-    this.changedAt.set(name, this.add({ _tag: "GrantLease", lease, ttl: 1, owner: toNoteOwner(numbers) }))
+    for (const command of toNoteCommands(leases, name, numbers)) this.changedAt.set(name, this.add(command))
   }
 }

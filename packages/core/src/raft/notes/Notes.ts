@@ -4,9 +4,12 @@
  * Each is stored as a lease with a fixed id, whose owner is `note` and the numbers. That needs no new format, so it
  * works while a cluster can still be rolled back. Our leaders never end such a lease, and callers do not see it. A
  * leader of 0.4.0 lets it expire at once, which is right, because it would not keep the note true.
+ *
+ * Only this file knows that form. Code that lists, counts or times leases takes them from `withoutNotes`.
  */
-import type { LeaseId } from "../../domain/Lease.ts"
-import type { Lease, Leases } from "../../store/tables/Leases.ts"
+import type { Command } from "../../domain/Command.ts"
+import { type LeaseId, maxLeases } from "../../domain/Lease.ts"
+import type { Lease, LeaseObserver, Leases } from "../../store/tables/Leases.ts"
 
 /** The numbers of each note. Wall times are in milliseconds since 1970. */
 export interface Notes {
@@ -23,7 +26,7 @@ export type NoteName = keyof Notes
 
 const firstId = 9_007_000_000_000_000
 
-export const noteIds = {
+const noteIds = {
   upgrade: firstId,
   history: firstId + 1,
   clock: firstId + 2,
@@ -32,9 +35,7 @@ export const noteIds = {
 
 const ownerPrefix = "note "
 
-export const isNote = ({ owner }: Pick<Lease, "owner">): boolean => owner?.startsWith(ownerPrefix) === true
-
-export const toNoteOwner = (numbers: ReadonlyArray<number>): string => ownerPrefix + numbers.join(" ")
+const isNote = ({ owner }: Pick<Lease, "owner">): boolean => owner?.startsWith(ownerPrefix) === true
 
 export const readNote = <Name extends NoteName>(leases: Leases, name: Name): Notes[Name] | null => {
   const lease = leases.find(noteIds[name])
@@ -42,5 +43,47 @@ export const readNote = <Name extends NoteName>(leases: Leases, name: Name): Not
   return lease.owner!.slice(ownerPrefix.length).split(" ").map(Number) as ReadonlyArray<number> as Notes[Name]
 }
 
-export const countNotes = (leases: Leases): number =>
-  Object.keys(noteIds).filter((name) => readNote(leases, name as NoteName) !== null).length
+/** The commands that replace a note, or remove it with null. While the table of leases is full, it is only removed. */
+export const toNoteCommands = <Name extends NoteName>(
+  leases: Leases,
+  name: Name,
+  numbers: Notes[Name] | null
+): ReadonlyArray<Command> => {
+  if (readNote(leases, name)?.join() === numbers?.join()) return []
+  const lease = noteIds[name]
+  const removal: ReadonlyArray<Command> = leases.find(lease) === undefined
+    ? []
+    : [{ _tag: "EndLease", lease, expired: false }]
+  if (numbers === null || leases.count >= maxLeases) return removal
+  return [...removal, { _tag: "GrantLease", lease, ttl: 1, owner: ownerPrefix + numbers.join(" ") }]
+}
+
+/** The command that removes a note which is no longer true, from a state that no leader serves yet. */
+export const expireNote = (name: NoteName): Command => ({ _tag: "EndLease", lease: noteIds[name], expired: true })
+
+/** True if the command stores a note, and so grants nobody a lease. */
+export const writesNote = (command: Command): boolean => command._tag === "GrantLease" && isNote(command)
+
+/** The leases that somebody holds. The members mean the same as in `Leases`. */
+export interface HeldLeases extends Pick<Leases, "find" | "values"> {
+  readonly count: () => number
+  /** Makes this the table's observer. */
+  readonly observe: (observer: LeaseObserver) => void
+}
+
+function* skipNotes(all: Iterable<Lease>): IterableIterator<Lease> {
+  for (const lease of all) if (!isNote(lease)) yield lease
+}
+
+/** A view of the table that hides the notes, because they must neither expire nor be shown to callers. */
+export const withoutNotes = (leases: Leases): HeldLeases => ({
+  find: (id) => {
+    const lease = leases.find(id)
+    return lease === undefined || isNote(lease) ? undefined : lease
+  },
+  values: () => skipNotes(leases.values()),
+  count: () => leases.count - Object.keys(noteIds).filter((name) => readNote(leases, name as NoteName) !== null).length,
+  observe: ({ ended, granted }) => {
+    leases.observer = { granted: (lease) => void (isNote(lease) || granted(lease)), ended }
+  }
+})

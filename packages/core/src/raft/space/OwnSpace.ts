@@ -5,13 +5,13 @@
  *
  * Invariant: neither the log nor a checkpoint is given more than the disk had room for when it was last measured.
  */
-import { commandKind, type Grant } from "../../domain/Command.ts"
+import { commandKind } from "../../domain/Command.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { SpaceReport } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { StateSpace } from "../../ports/StateStore.ts"
 import { decodeCommand, freesSpace } from "../../store/Commands.ts"
-import { isNote } from "../notes/Notes.ts"
+import { writesNote } from "../notes/Notes.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 
 const MiB = 1024 * 1024
@@ -159,5 +159,5 @@ export class OwnSpace {
 
 const addsData = ({ kind, record }: LogEntry): boolean =>
   kind === commandKind.GrantLease
-    ? !isNote(decodeCommand(record) as Grant)
+    ? !writesNote(decodeCommand(record))
     : !ownKinds.has(kind) && !freesSpace(record)

@@ -21,6 +21,7 @@ export { trackHandle } from "./domain/calls/OpenHandles.ts"
 export { describeThrown, isByteArray, isError } from "./domain/calls/Realms.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
 export { isBound, keyRule, maxBoundBytes } from "./domain/Entry.ts"
+export { ownLevel, toLevelField } from "./domain/Features.ts"
 export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"
 export {
   formatHostPort,
@@ -79,7 +80,7 @@ export {
 } from "./domain/Snapshot.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export { maxTxnEntries } from "./domain/Txn.ts"
-export { cacheMark } from "./formats/CacheMark.ts"
+export { withCacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
 export { idIn, makeQueueKeys, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"

@@ -18,6 +18,8 @@ export interface ReplicaOptions extends JournalSizes {
   readonly run: CallRunner
   readonly stop: StopOptions
   readonly outageTimeoutMs: number
+  /** The level of the features that the cluster has committed. */
+  readonly readLevel: () => number
 }
 
 export interface RedisReplica extends Pick<Forwarder, "accept"> {
@@ -46,7 +48,8 @@ export const startReplica = Effect.fnUntraced(function*(
   const replayer = new Replayer(kv, options.run)
   const wallMs = (): number => Math.floor(clock.currentTimeMillisUnsafe())
   const redisClock = new RedisClock({ channels: options.channels, wallMs, now, isLoading: () => replayer.isLoading })
-  const parts = { ...options, kv, nodeId, now, replayer, clock: redisClock, room: new DiskRoom(kv, now) }
+  const storesReplies = (): boolean => options.readLevel() >= 2
+  const parts = { ...options, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room: new DiskRoom(kv, now) }
   const succession = new Succession(parts, forwarder)
   const foreignKeys = new ForeignKeys(kv, now)
 

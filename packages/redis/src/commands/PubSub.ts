@@ -2,25 +2,24 @@ import type { Bytes } from "../protocol/Bytes.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
 import { fail, push, type Reply, several } from "../protocol/Reply.ts"
 import type { Client } from "../state/Client.ts"
+import type { SubscriptionKind } from "../state/ClientState.ts"
 import { type Definitions, type Handler, keyless, publishes } from "../state/Command.ts"
-
-type Kind = "channels" | "patterns"
 
 const confirm = (client: Client, action: string, name: Bytes | null): Reply =>
   push([action, name, client.server.subscriptions.countOf(client)])
 
-const subscribe = (action: string, kind: Kind): Handler => (client, names) =>
+const subscribe = (action: string, kind: SubscriptionKind): Handler => (client, names) =>
   client.server.subscriptions[kind].findRefusal(client, names) ?? several(names.map((name) => {
-    client.server.subscriptions[kind].add(client, name)
+    client.server.subscriptions.change(client, kind, name, true)
     return confirm(client, action, name)
   }))
 
-const unsubscribe = (action: string, kind: Kind): Handler => (client, args) => {
+const unsubscribe = (action: string, kind: SubscriptionKind): Handler => (client, args) => {
   const index = client.server.subscriptions[kind]
   const names = args.length > 0 ? args : [...index.namesOf(client)]
   if (names.length === 0) return confirm(client, action, null)
   return several(names.map((name) => {
-    index.delete(client, name)
+    client.server.subscriptions.change(client, kind, name, false)
     return confirm(client, action, name)
   }))
 }

@@ -1,4 +1,4 @@
-import { databaseCount } from "../keyspace/Keyspace.ts"
+import { databaseCount } from "../keyspace/Effect.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
 import { maxStringBytes } from "../protocol/Limits.ts"
 import { fail, map, ok } from "../protocol/Reply.ts"

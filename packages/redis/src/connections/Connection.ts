@@ -88,7 +88,7 @@ export class Connection {
   }
 
   get bufferedBytes(): number {
-    return this.#bytes.unparsed + this.remote.bytes + this.#bytes.unread
+    return this.#bytes.unparsed + this.remote.bytes + this.remote.state.bytes + this.#bytes.unread
   }
 
   /** Leaves the client with the rights that its connection has without a secret. This is also the first call. */
@@ -124,16 +124,26 @@ export class Connection {
     this.#since.answer = this.#host.now()
     this.#outageMs = 0
     this.#write(output.texts[0])
-    if (output.close === undefined) this.#readRequests()
-    else this.#close()
+    if (output.close !== undefined) this.#close()
+    else if (this.remote.hasGap) this.#end()
+    else this.#readRequests()
   }
 
   loseOwner(isOrderly: boolean): void {
-    if (this.#phase !== "closed" && !this.remote.loseOwner(isOrderly)) this.#close()
+    const { remote } = this
+    if (this.#phase === "closed") return
+    if (!remote.loseOwner(isOrderly) || (remote.hasGap && remote.size === 0)) this.#close()
+  }
+
+  /** The journal may lack the replies that earlier owners have stored. */
+  loseReplies(): void {
+    if (this.remote.mayHaveWritten) this.#close()
   }
 
   joinOwner(isSeamless: boolean): void {
-    if (this.#phase !== "closed" && !this.remote.joinOwner(isSeamless)) this.#close()
+    if (this.#phase === "closed") return
+    this.remote.joinOwner(isSeamless, this.#inputEndedAt !== null)
+    if (this.remote.hasGap) this.#end()
   }
 
   /** Enforces the time limits of the client itself. */
@@ -162,7 +172,9 @@ export class Connection {
     const { code, reason } = outage
     const limitMs = Math.min(this.#host.outageTimeoutMs, code === null ? Infinity : Limits.lastingFailureMs)
     if (this.#outageMs < limitMs) return null
-    this.#close(code === null ? "" : encodeError(`${code} ${reason}`).repeat(this.remote.size))
+    this.#close(
+      code === null || this.remote.mayHaveWritten ? "" : encodeError(`${code} ${reason}`).repeat(this.remote.size)
+    )
     return reason
   }
 
@@ -270,7 +282,8 @@ export class Connection {
   #end(): void {
     if (this.remote.size === 0) return this.#close()
     this.#phase = "ending"
-    this.remote.end(this.#host.now() - this.#since.answer > patienceMs)
+    this.#next = undefined
+    this.remote.end(this.#inputEndedAt !== null && this.#host.now() - this.#since.answer > patienceMs)
   }
 
   #close(lastOutput: Bytes = ""): void {

@@ -4,13 +4,23 @@
  */
 import { Effect, Latch } from "effect"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
-import { decodePacket, encodePacket, type ToOwner, type ToReplica } from "../forwarding/Messages.ts"
+import {
+  decodePacket,
+  encodePacket,
+  type Registration,
+  type ToOwner,
+  type ToReplica,
+  type Welcome
+} from "../forwarding/Messages.ts"
 import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
 import { maxBufferedBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+import type { Service } from "./RemoteClient.ts"
 
 /** A longer time between two checks was a pause of this process, and is no outage. */
 const longestCheckMs = 1000
 const warningMs = 10_000
+/** Replies are confirmed with the next packet. So many bytes of them are worth a packet of their own. */
+const confirmBytes = 256 * 1024
 
 export class Forwarder {
   /** True while a member has taken the channel, and is getting ready to own. */
@@ -26,7 +36,12 @@ export class Forwarder {
   readonly #isEmpty = Latch.makeUnsafe(true)
   /** Set from the owner's `Welcome` until its end. */
   #channel: Channel | null = null
+  #service: Service = "none"
   #outbox: Array<ToOwner> = []
+  /** The `Output`s of this channel, those among them that the owner was told of, and the size of the others. */
+  #outputs = { count: 0, confirmed: 0, bytes: 0 }
+  /** This replica's run. It begins anew in another cluster, and if the journal has lost it. */
+  #run: { readonly id: string; readonly clusterId: string | undefined; isRegistered: boolean } | null = null
   #nextId: number
   #checkedAt: number
   #warnedAt = -Infinity
@@ -39,7 +54,7 @@ export class Forwarder {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
     this.#checkedAt = host.now()
-    this.#host = { ...host, post: (message) => this.post(message), remove }
+    this.#host = { ...host, post: (message) => this.post(message), readService: () => this.#service, remove }
   }
 
   get owner(): string | null {
@@ -68,7 +83,7 @@ export class Forwarder {
   readonly sendPackets: Effect.Effect<never> = Effect.forever(
     Effect.map(Effect.andThen(this.#hasMessages.await, Effect.yieldNow), () => {
       this.#hasMessages.closeUnsafe()
-      this.#channel?.send(encodePacket(this.#outbox.splice(0)))
+      this.#sendPacket()
     }),
     { disableYield: true }
   )
@@ -132,7 +147,16 @@ export class Forwarder {
 
   /** Leaves the owner, so that its successor does not wait for this replica. */
   close(): void {
+    this.post({ _tag: "Leave" })
+    this.#sendPacket()
     this.#channel?.close()
+  }
+
+  #sendPacket(): void {
+    const { confirmed, count } = this.#outputs
+    if (count > confirmed) this.#outbox.push({ _tag: "Confirm", outputs: count })
+    this.#outputs = { count, confirmed: count, bytes: 0 }
+    this.#channel?.send(encodePacket(this.#outbox.splice(0)))
   }
 
   #receive(channel: Channel, packet: Uint8Array): void {
@@ -148,12 +172,13 @@ export class Forwarder {
     switch (message._tag) {
       case "Output":
         this.answered += message.answered
+        this.#outputs.count++
+        if ((this.#outputs.bytes += message.texts[0].length) >= confirmBytes) this.#hasMessages.openUnsafe()
         return this.#connections.get(message.id)?.takeOutput(message)
       case "Welcome":
-        this.#channel = channel
-        this.awaitsWelcome = false
-        for (const connection of this.#connections.values()) connection.joinOwner(message.isSeamless)
-        return void this.#hasMessages.openUnsafe()
+        return this.#join(channel, message)
+      case "Registration":
+        return this.#takeRegistration(channel, message)
       case "Goodbye":
         for (const [id, state] of message.states) this.#connections.get(id)?.remote.takeState(state)
         this.#loseOwner(true)
@@ -161,9 +186,42 @@ export class Forwarder {
     }
   }
 
+  #join(channel: Channel, { clusterId, isSeamless, storesReplies = false }: Welcome): void {
+    if (this.#run?.clusterId !== clusterId) this.#run = null
+    // The ids of clients are random and never repeat, so one of them serves as that of the run.
+    const { id: run, isRegistered } = this.#run ??= {
+      id: (this.#nextId++).toString(36),
+      clusterId,
+      isRegistered: false
+    }
+    if (!isRegistered || !storesReplies) {
+      for (const connection of this.#connections.values()) {
+        connection.loseReplies()
+      }
+    }
+    this.#channel = channel
+    this.#service = !storesReplies ? "plain" : isRegistered ? "storing" : "registering"
+    this.#outputs = { count: 0, confirmed: 0, bytes: 0 }
+    this.awaitsWelcome = false
+    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs: this.#host.outageTimeoutMs })
+    for (const connection of this.#connections.values()) connection.joinOwner(isSeamless)
+  }
+
+  #takeRegistration(channel: Channel, { outcome }: Registration): void {
+    if (outcome === "unknown") {
+      this.#run = null
+      this.#loseOwner(true)
+      return channel.close()
+    }
+    this.#run!.isRegistered = outcome === "registered"
+    this.#service = outcome === "registered" ? "storing" : "plain"
+    for (const { remote } of this.#connections.values()) remote.send()
+  }
+
   #loseOwner(isOrderly: boolean): void {
     if (this.#channel === null) return
     this.#channel = null
+    this.#service = "none"
     this.#outbox = []
     for (const connection of this.#connections.values()) connection.loseOwner(isOrderly)
   }

@@ -22,3 +22,9 @@ export const maxBufferedBytes: number = 384 * MiB
 export const quorumTimeoutMs = 5000
 /** Requests get the error of a failure that waiting cannot mend after this time, unless `outageTimeout` is shorter. */
 export const lastingFailureMs = 5000
+
+/** The most unconfirmed replies that are stored for one connection, and for all. Beyond them, a crash closes it. */
+export const maxStoredReplyBytes: number = MiB
+export const maxAllStoredReplyBytes: number = 64 * MiB
+/** A request is sent to only so many owners that fail, because it may be what makes them fail. */
+export const maxLosses = 5

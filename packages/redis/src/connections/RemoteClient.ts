@@ -1,41 +1,54 @@
 /**
- * A connection as the owners know it. It keeps each request until it is answered, and the state with which another owner
- * can go on.
+ * A connection as the owners know it. It numbers its requests from 1, keeps each until it is answered, and sends them to
+ * one owner after another (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`).
+ *
+ * Invariant (I161): a request that may have written is sent again only if its reply would be in the journal.
  */
 import { mayWrite, waitsToPop } from "../commands/Table.ts"
-import { isSubscribed, type Output, type ToOwner } from "../forwarding/Messages.ts"
+import type { Output, ToOwner } from "../forwarding/Messages.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import type { ClientState } from "../state/ClientState.ts"
+import { KnownState, measureRequest } from "./KnownState.ts"
+import { maxLosses } from "./Limits.ts"
+
+/**
+ * - `none`: There is no owner.
+ * - `registering`: Requests wait until the owner has registered this replica's run.
+ * - `storing`, `plain`: The owner executes requests, and stores their replies or does not.
+ */
+export type Service = "none" | "registering" | "storing" | "plain"
 
 export interface OwnerLink {
   /** Sends a message to the owner, or drops it if there is none. */
   readonly post: (message: ToOwner) => void
+  readonly readService: () => Service
 }
-
-/** A read is repeated only this often, because it may be what makes the owners fail. */
-const maxRepeats = 2
-
-const measure = (request: Request): number => request.reduce((sum, { length }) => sum + length + 8, 0)
 
 export class RemoteClient {
   /** The size of the unanswered requests. */
   bytes = 0
   /** False until the first request. Until then, only this replica changes the state. */
   hasBegun = false
+  /** True for a subscriber that may have missed messages. It must be closed once its requests are answered. */
+  hasGap = false
+  readonly state: KnownState = new KnownState()
   readonly #id: number
   readonly #link: OwnerLink
-  /** As of the last answer. Null if only the owner knows it. */
-  #state: ClientState | null
   readonly #unanswered: Array<Request> = []
+  /**
+   * The numbers of the last request that was answered, that this owner has got, that it has got while it stored no
+   * replies, and that an earlier owner may have executed.
+   */
+  readonly #last = { answered: 0, sent: 0, plain: 0, inDoubt: 0 }
   #isOpen = false
-  #end: "none" | "ended" | "left" = "none"
+  #end: { hasLeft: boolean; isSent: boolean } | null = null
   /** The owners that have failed with the oldest unanswered request. */
   #losses = 0
 
   constructor(id: number, state: ClientState, link: OwnerLink) {
     this.#id = id
-    this.#state = state
     this.#link = link
+    this.state.replace(state)
   }
 
   /** The number of unanswered requests. */
@@ -43,10 +56,15 @@ export class RemoteClient {
     return this.#unanswered.length
   }
 
+  /** True if an earlier owner may have executed an unanswered request that can write. */
+  get mayHaveWritten(): boolean {
+    return this.#mayWriteUpTo(this.#last.inDoubt)
+  }
+
   /** Changes the state before the first request. The owner learns of the client, so that `CLIENT LIST` shows it. */
   greet(settings: ClientState): void {
     this.close()
-    this.#state = { ...this.#state, ...settings }
+    this.state.replace({ ...this.state.read(), ...settings })
     this.#open()
   }
 
@@ -54,14 +72,30 @@ export class RemoteClient {
     if (!this.#isOpen) this.#open()
     this.hasBegun = true
     this.#unanswered.push(request)
-    this.bytes += measure(request)
-    this.#link.post({ _tag: "Request", id: this.#id, texts: request })
+    this.bytes += measureRequest(request)
+    this.send()
   }
 
   /** The client sends no more. If it `hasLeft`, it takes no element any more. */
   end(hasLeft: boolean): void {
-    this.#end = hasLeft ? "left" : "ended"
-    this.#link.post({ _tag: "End", id: this.#id, hasLeft })
+    this.#end ??= { hasLeft, isSent: false }
+    this.send()
+  }
+
+  /** Sends what the owner has not got yet, if it is ready for that. */
+  send(): void {
+    const [id, last, end, service] = [this.#id, this.#last, this.#end, this.#link.readService()]
+    if (!this.#isOpen || service === "none" || service === "registering") return
+    for (; last.sent < last.answered + this.size; last.sent++) {
+      const texts = this.#unanswered[last.sent - last.answered]!
+      // It would take an element that was pushed long after its client had gone.
+      if (end?.hasLeft === true && waitsToPop(texts)) break
+      this.#link.post({ _tag: "Request", id, texts })
+    }
+    if (service === "plain") last.plain = last.sent
+    if (end?.isSent !== false) return
+    end.isSent = true
+    this.#link.post({ _tag: "End", id, hasLeft: end.hasLeft })
   }
 
   reportRead(bytes: number): void {
@@ -73,43 +107,53 @@ export class RemoteClient {
     this.#isOpen = false
   }
 
-  takeOutput({ answered, state }: Output): void {
-    if (state !== undefined) this.#state = state
-    for (const request of this.#unanswered.splice(0, answered)) this.bytes -= measure(request)
+  takeOutput(output: Output): void {
+    const requests = this.#unanswered.splice(0, output.answered)
+    for (const request of requests) this.bytes -= measureRequest(request)
+    this.state.update(output, requests)
+    this.#last.answered += output.answered
+    this.#last.sent = Math.max(this.#last.sent, this.#last.answered)
+    this.hasGap ||= output.hasGap === true
     this.#losses = 0
   }
 
   /** Takes the state from an owner's `Goodbye`. */
   takeState(state: ClientState): void {
-    if (this.hasBegun) this.#state = state
+    if (this.hasBegun) this.state.replace(state)
   }
 
   /**
-   * Returns whether the connection can go on. After an end without a `Goodbye`, a write may or may not have happened,
-   * and only a closed connection says that.
+   * Returns whether the connection can go on. Without a `Goodbye` and without stored replies, a write may or may not
+   * have happened, and only a closed connection says that.
    */
   loseOwner(isOrderly: boolean): boolean {
-    const state = this.#state
-    if (state === null) return false
-    if (isOrderly) return true
-    return (this.size === 0 || ++this.#losses <= maxRepeats) && !isSubscribed(state) && !this.#unanswered.some(mayWrite)
+    const last = this.#last
+    if (!isOrderly) {
+      if (this.#mayWriteUpTo(last.plain) || (last.sent > last.answered && ++this.#losses >= maxLosses)) return false
+      last.inDoubt = Math.max(last.inDoubt, last.sent)
+      this.hasGap ||= this.state.isSubscribed
+    }
+    last.sent = last.plain = last.answered
+    return this.state.isKnown
   }
 
-  /** Returns whether the connection can go on. A subscriber that may have missed messages cannot, so that it knows. */
-  joinOwner(isSeamless: boolean): boolean {
-    if (!this.#isOpen) return true
-    if (!isSeamless && isSubscribed(this.#state!)) return false
-    // Its pop would take an element that was pushed long after it had gone.
-    const pop = this.#end === "none" ? -1 : this.#unanswered.findIndex(waitsToPop)
-    if (pop >= 0) { for (const request of this.#unanswered.splice(pop)) this.bytes -= measure(request) }
+  /** `hasLeft` says that the client's input has ended. */
+  joinOwner(isSeamless: boolean, hasLeft: boolean): void {
+    if (!this.#isOpen) return
+    this.hasGap ||= !isSeamless && this.state.isSubscribed
+    this.#end &&= { hasLeft, isSent: false }
     this.#open()
-    for (const texts of this.#unanswered) this.#link.post({ _tag: "Request", id: this.#id, texts })
-    if (this.#end !== "none") this.end(true)
-    return true
+    this.send()
+  }
+
+  #mayWriteUpTo(number: number): boolean {
+    return this.#unanswered.slice(0, Math.max(0, number - this.#last.answered)).some(mayWrite)
   }
 
   #open(): void {
+    const { answered, inDoubt } = this.#last
+    const numbers = this.hasBegun && { answered, inDoubt, hasGap: this.hasGap }
     this.#isOpen = true
-    this.#link.post({ _tag: "Open", id: this.#id, state: this.#state! })
+    this.#link.post({ _tag: "Open", id: this.#id, state: this.state.read(), ...numbers })
   }
 }

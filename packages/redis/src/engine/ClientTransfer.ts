@@ -2,14 +2,15 @@
 import { findCommand } from "../commands/Table.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { Client } from "../state/Client.ts"
-import type { ClientState } from "../state/ClientState.ts"
+import type { ClientState, StateChange } from "../state/ClientState.ts"
 import type { ServerState } from "../state/ServerState.ts"
 import { Transaction } from "../state/Transaction.ts"
 
 const listIfAny = (names: ReadonlySet<Bytes>): Array<Bytes> | undefined => names.size === 0 ? undefined : [...names]
 
-export const saveClient = (client: Client): ClientState => {
-  const { address, connectedAt, localAddress, name, protocol, server, transaction } = client
+/** All but the transaction and the subscriptions. */
+const saveRest = (client: Client): ClientState => {
+  const { address, connectedAt, localAddress, name, protocol, server } = client
   const blocked = server.blocked.find(client)
   return {
     address,
@@ -18,13 +19,28 @@ export const saveClient = (client: Client): ClientState => {
     database: client.db.index,
     protocol,
     name,
-    transaction: transaction &&
-      { requests: transaction.queued.map(({ request }) => request), refused: transaction.refused },
     watching: server.watches.has(client),
-    channels: listIfAny(server.subscriptions.channels.namesOf(client)),
-    patterns: listIfAny(server.subscriptions.patterns.namesOf(client)),
     blocked: blocked === undefined ? client.resumed : { request: blocked.request, deadline: blocked.deadline }
   }
+}
+
+export const saveClient = (client: Client): ClientState => {
+  const { server: { subscriptions }, transaction } = client
+  return {
+    ...saveRest(client),
+    transaction: transaction &&
+      { requests: transaction.queued.map(({ request }) => request), refused: transaction.refused },
+    channels: listIfAny(subscriptions.channels.namesOf(client)),
+    patterns: listIfAny(subscriptions.patterns.namesOf(client))
+  }
+}
+
+export const takeStateChange = (client: Client): StateChange => {
+  const { subscriptionChanges: subscriptions, transaction: open } = client
+  client.subscriptionChanges = []
+  if (!client.isSubscribed && open === undefined) return { state: saveRest(client) }
+  const transaction = open && { queued: open.queued.length, refused: open.refused }
+  return { state: null, partial: { rest: saveRest(client), subscriptions, transaction } }
 }
 
 export const restoreClient = (server: ServerState, id: number, state: ClientState): Client => {

@@ -6,8 +6,9 @@
  * It ends a batch with `takeEffects`, and sends the collected output when those effects and all earlier ones are
  * committed. A follower only calls `apply`, and can go on as the owner at any time.
  */
+import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Request } from "../protocol/Bytes.ts"
-import type { ClientState } from "../state/ClientState.ts"
+import type { ClientState, StateChange } from "../state/ClientState.ts"
 import type { EngineStats } from "../state/EngineOptions.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
@@ -35,8 +36,10 @@ export interface Engine {
   /**
    * Executes a request of a connected client, and then the blocked requests that it has made ready. Returns false if it
    * blocks. Its reply then comes during a later `execute` or `tick`, and the client's next requests must wait for that.
+   *
+   * A request that `isRepeated` may have published already, so it delivers no message unless it changes a key.
    */
-  execute(client: number, request: Request, now: number): boolean
+  execute(client: number, request: Request, now: number, isRepeated?: boolean): boolean
   /** Ends the blocked requests whose time is up, and deletes a bounded number of expired keys. */
   tick(now: number): void
   /** When `tick` next has work. That may be in the past, or `Infinity`. */
@@ -44,14 +47,17 @@ export interface Engine {
   diskLimit: DiskLimit | null
 
   stateOf(client: number): ClientState
-  /** Null during subscriptions and transactions, which can be too large to copy for each batch. */
-  smallStateOf(client: number): ClientState | null
+  /** A short form of its state, for one who has seen all earlier ones and all requests. */
+  takeStateChange(client: number): StateChange
   /** The connected clients whose state may have changed since the last call. */
   takeChangedClients(): Array<number>
 
+  readonly runs: Pick<RunTable, "all" | "bytes">
+  changeRuns(change: RunChange): void
+
   /** Roughly the size of what `takeEffects` would return. It is 0 only if there is nothing. */
   readonly pendingBytes: number
-  /** The changes of keys and loaded scripts since the last call, if any. They begin with their format's version. */
+  /** The changes of keys, loaded scripts and runs since the last call, if any. They begin with their format's version. */
   takeEffects(): Uint8Array | undefined
   /**
    * Applies one whole result of `takeEffects` or `Image.next`, while no client is connected. Throws `InvalidEffects` if

@@ -2,15 +2,16 @@ import { commands, findCommand, nameOfUnknown } from "../commands/Table.ts"
 import { writtenKey } from "../keyspace/Effect.ts"
 import { sizeOfEffect } from "../keyspace/Memory.ts"
 import { deleteExpired, nextExpiry } from "../keyspace/Reclaiming.ts"
+import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { LimitExceeded } from "../protocol/Limits.ts"
 import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
 import type { Client } from "../state/Client.ts"
-import type { ClientState } from "../state/ClientState.ts"
+import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
 import type { EngineHost, EngineOptions, EngineStats } from "../state/EngineOptions.ts"
 import { ServerState } from "../state/ServerState.ts"
-import { restoreClient, saveClient } from "./ClientTransfer.ts"
+import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
 import type { DiskLimit, Engine, Image } from "./Engine.ts"
 
@@ -39,6 +40,8 @@ class Executor implements Engine {
   private readonly host: EngineHost
   /** When the last expired key was deleted. */
   private sweptAt = 0
+  /** Whether the last unit must not be executed again. */
+  private hasWritten = false
 
   constructor(options: EngineOptions) {
     this.server = new ServerState(options, { commands, findCommand, nameOfUnknown })
@@ -47,6 +50,14 @@ class Executor implements Engine {
 
   get pendingBytes(): number {
     return this.server.keyspace.pending.length
+  }
+
+  get runs(): RunTable {
+    return this.server.keyspace.runs
+  }
+
+  changeRuns(change: RunChange): void {
+    this.server.keyspace.changeRuns(change)
   }
 
   connect(id: number, state: ClientState, now: number): void {
@@ -69,13 +80,13 @@ class Executor implements Engine {
     server.clients.delete(id)
   }
 
-  execute(id: number, given: Request, now: number): boolean {
+  execute(id: number, given: Request, now: number, isRepeated: boolean = false): boolean {
     const { server } = this
     const client = this.findClient(id)
     const { resumed } = client
     const request = resumed?.request ?? given
     server.keyspace.now = now
-    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null))
+    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null), isRepeated)
     client.resumed = undefined
     if (resumed !== undefined || result instanceof Wait) server.changedClients.add(id)
     if (result instanceof Wait) {
@@ -87,7 +98,7 @@ class Executor implements Engine {
       })
       return false
     }
-    this.host.reply(id, result!)
+    this.host.reply(id, result!, this.hasWritten ? client : undefined)
     if (server.closing.size > 0) this.closeClients()
     if (server.blocked.ready.size > 0) this.serveBlocked()
     return true
@@ -111,9 +122,8 @@ class Executor implements Engine {
     return saveClient(this.findClient(id))
   }
 
-  smallStateOf(id: number): ClientState | null {
-    const client = this.findClient(id)
-    return client.isSubscribed || client.transaction !== undefined ? null : saveClient(client)
+  takeStateChange(id: number): StateChange {
+    return takeStateChange(this.findClient(id))
   }
 
   takeChangedClients(): Array<number> {
@@ -157,25 +167,37 @@ class Executor implements Engine {
   }
 
   /** Encodes the reply of `run`. If that exceeds a limit, its changes and messages are discarded. */
-  private runAsUnit(client: Client, run: () => Reply | Wait | undefined): Bytes | Wait | undefined {
-    const { db, protocol, server } = client
-    server.timeLimit.restart()
-    const { expiredKeys } = server.keyspace
+  private runAsUnit(
+    client: Client,
+    run: () => Reply | Wait | undefined,
+    isRepeated: boolean = false
+  ): Bytes | Wait | undefined {
+    const { db, protocol, server: { keyspace, subscriptions, timeLimit } } = client
+    timeLimit.restart()
+    const { expiredKeys } = keyspace
+    let output: Bytes | Wait | undefined
     try {
       const result = catchReplyError(run)
-      const output = result === undefined || result instanceof Wait ? result : encodeReply(result, client.protocol)
-      if (this.isDiskFull) this.fitChanges(client, server.keyspace.expiredKeys - expiredKeys)
-      return output
+      output = result === undefined || result instanceof Wait ? result : encodeReply(result, client.protocol)
+      if (this.isDiskFull) this.fitChanges(client, keyspace.expiredKeys - expiredKeys)
     } catch (error) {
-      server.keyspace.discardChanges()
-      server.subscriptions.takeDeliveries()
+      keyspace.discardChanges()
+      subscriptions.takeDeliveries()
       client.db = db
       client.protocol = protocol
-      return encodeReply(this.report(client, error), protocol)
-    } finally {
-      this.keepChanges()
-      for (const delivery of server.subscriptions.takeDeliveries()) this.host.push(delivery.client.id, delivery.bytes)
+      output = encodeReply(this.report(client, error), protocol)
     }
+    // A request that was queued has at most evicted keys.
+    this.hasWritten = client.transaction === undefined && keyspace.changes.length > keyspace.expiredKeys - expiredKeys
+    this.keepChanges()
+    const deliveries = subscriptions.takeDeliveries()
+    if (deliveries.length === 0) return output
+    const isPublish = client.lastCommand === "publish"
+    if (isRepeated && !this.hasWritten) return isPublish ? encodeReply(0, protocol) : output
+    // If it ran again, a script or transaction might change a key, and so deliver its messages twice.
+    this.hasWritten ||= !isPublish && !this.isDiskFull
+    for (const delivery of deliveries) this.host.push(delivery.client.id, delivery.bytes)
+    return output
   }
 
   /**
@@ -240,7 +262,7 @@ class Executor implements Engine {
       for (const client of waiters) {
         if (!client.db.table.entries.has(key)) break
         const text = this.runAsUnit(client, () => blocked.find(client)!.wait.retry(key))
-        if (typeof text === "string") this.server.unblock(client, { kind: "encoded", text })
+        if (typeof text === "string") this.server.unblock(client, { kind: "encoded", text }, this.hasWritten)
       }
     }
   }

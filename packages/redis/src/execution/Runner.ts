@@ -27,6 +27,8 @@ export interface Conditions {
   readonly diskLimit: DiskLimit | null
   /** Redis' time. */
   readonly time: number
+  /** True from level 2 of the cluster's features on. */
+  readonly storesReplies: boolean
 }
 
 export interface Batch {
@@ -61,7 +63,7 @@ export class Runner {
   reset(): void {
     const clients = this.#clients = new Clients(() => this.#engine)
     const host: EngineHost = {
-      reply: (id, bytes) => clients.reply(id, bytes),
+      reply: (id, bytes, writer) => clients.reply(id, bytes, writer),
       push: (id, bytes) => clients.push(id, bytes),
       close: (id) => clients.close(id),
       log: this.#options.log
@@ -81,7 +83,7 @@ export class Runner {
     }
   }
 
-  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, time: now }: Conditions): Batch {
+  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, storesReplies, time: now }: Conditions): Batch {
     const { elapsedMs, monotonicMs } = this.#options
     const [engine, clients, began] = [this.#engine, this.#clients, elapsedMs()]
     const readTime = (): number => now + Math.floor(elapsedMs() - began)
@@ -94,6 +96,7 @@ export class Runner {
       }
     }
     engine.diskLimit = diskLimit
+    if (storesReplies) clients.runs.register()
     if (engine.nextTickAt() <= now) engine.tick(now)
     const end = monotonicMs() + batchMs
     clients.execute(readTime, ([name]) => {
@@ -101,6 +104,7 @@ export class Runner {
       return engine.pendingBytes < batchEffectBytes && clients.outputBytes < batchOutputBytes && monotonicMs() < end
     })
     const packets = Array.from(clients.takeOutput(), ([channel, output]) => [channel, encodePacket(output)] as const)
+    clients.runs.removeUnneeded(now)
     const idleMs = clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime())
     return { effects: engine.takeEffects(), hasRead, packets, idleMs, isAskedToResign, stats: engine.stats() }
   }

@@ -60,6 +60,7 @@ export const writtenKey = (effect: Effect): Bytes | undefined => {
 }
 
 export const noDeadline = 0
+export const databaseCount = 16
 
 /** Effects are damaged, have a newer format, or do not fit the key space. */
 export class InvalidEffects extends Error {}

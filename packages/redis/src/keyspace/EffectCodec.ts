@@ -4,8 +4,11 @@
  */
 import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
 import { type Effect, InvalidEffects } from "./Effect.ts"
+import type { RunChange } from "./RunTable.ts"
 
 export { InvalidEffects }
+
+export type Recorded = Effect | RunChange
 
 const formatVersion = 1
 const [versionCode, selectCode] = [0, 1]
@@ -15,7 +18,7 @@ const sameKey = 0x80
 /** A count is an unsigned LEB128. Bytes and lists follow their length. Doubles and ids are big-endian. */
 type Field = "key" | "bytes" | "list" | "count" | "double" | "id"
 
-const layouts: Record<Effect[0], readonly [code: number, ...fields: Array<Field>]> = {
+const layouts: Record<Recorded[0], readonly [code: number, ...fields: Array<Field>]> = {
   setString: [2, "key", "bytes"],
   patchString: [3, "key", "count", "bytes"],
   setField: [4, "key", "bytes", "bytes"],
@@ -35,7 +38,13 @@ const layouts: Record<Effect[0], readonly [code: number, ...fields: Array<Field>
   flush: [18],
   swap: [19, "count"],
   addScript: [20, "bytes", "bytes"],
-  deleteScript: [21, "bytes"]
+  deleteScript: [21, "bytes"],
+  // Version 0.5.0 cannot read these, so they need level 2 of the cluster's features. Their key is the run's id.
+  addRun: [22, "key", "count"],
+  deleteRun: [23, "key"],
+  storeReplies: [24, "key", "double", "double", "double", "double", "bytes", "count", "count", "bytes", "count"],
+  storeSubscriptions: [25, "key", "double", "list", "list"],
+  forgetReplies: [26, "key", "double"]
 }
 
 const layoutsByCode = new Map(Object.entries(layouts).map(([kind, [code, ...fields]]) => [code, { kind, fields }]))
@@ -48,7 +57,7 @@ export class EffectWriter {
   private database = 0
   private key: unknown
 
-  write(database: number, effect: Effect): void {
+  write(database: number, effect: Recorded): void {
     if (this.length === 0) this.writeHead(versionCode, formatVersion)
     if (database !== this.database) this.writeHead(selectCode, database)
     this.database = database
@@ -121,7 +130,7 @@ export class EffectReader {
     if (bytes.length > 0 && bytes[0] !== versionCode) this.fail()
   }
 
-  next(): Effect | undefined {
+  next(): Recorded | undefined {
     while (this.offset < this.buffer.length) {
       const code = this.buffer[this.offset++]!
       if (code === versionCode) this.readVersion()
@@ -131,7 +140,7 @@ export class EffectReader {
         if (fields[0] === "key" && code < sameKey) this.key = this.readString()
         const effect: Array<unknown> = [kind]
         for (const field of fields) effect.push(this.readField(field))
-        return effect as unknown as Effect
+        return effect as unknown as Recorded
       }
     }
     return undefined

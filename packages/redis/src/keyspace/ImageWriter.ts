@@ -1,6 +1,6 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { type Effect, noDeadline } from "./Effect.ts"
-import { EffectWriter } from "./EffectCodec.ts"
+import { EffectWriter, type Recorded } from "./EffectCodec.ts"
 import type { Entry } from "./KeyTable.ts"
 
 function* generate<Item>(
@@ -43,9 +43,9 @@ export class ImageWriter {
   private steps: Iterator<void> | undefined
 
   /** It keeps the arrays. All their entries have an `image` below `number`, and later ones must not. */
-  constructor(number: number, databases: ReadonlyArray<ReadonlyArray<Entry>>, scripts: ReadonlyArray<Effect>) {
+  constructor(number: number, databases: ReadonlyArray<ReadonlyArray<Entry>>, others: ReadonlyArray<Recorded>) {
     this.number = number
-    this.steps = this.writeAll(databases, scripts)
+    this.steps = this.writeAll(databases, others)
   }
 
   get isOpen(): boolean {
@@ -72,8 +72,8 @@ export class ImageWriter {
     return describeEntry(entry, entry.key)
   }
 
-  private *writeAll(databases: ReadonlyArray<ReadonlyArray<Entry>>, scripts: ReadonlyArray<Effect>): Generator<void> {
-    for (const script of scripts) yield this.writer.write(0, script)
+  private *writeAll(databases: ReadonlyArray<ReadonlyArray<Entry>>, others: ReadonlyArray<Recorded>): Generator<void> {
+    for (const other of others) yield this.writer.write(0, other)
     for (const [database, entries] of databases.entries()) {
       for (const entry of entries) {
         for (const effect of this.preserved.get(entry) ?? this.describe(entry)) {

@@ -2,15 +2,22 @@ import type { Bytes } from "../protocol/Bytes.ts"
 import { LimitExceeded } from "../protocol/Limits.ts"
 import { Database } from "./Database.ts"
 import { Dictionary, type Undo } from "./Dictionary.ts"
-import { deletingKinds, type Effect, mismatch, noDeadline, type ValueEffect, writtenKey } from "./Effect.ts"
+import {
+  databaseCount,
+  deletingKinds,
+  type Effect,
+  mismatch,
+  noDeadline,
+  type ValueEffect,
+  writtenKey
+} from "./Effect.ts"
 import { EffectReader, EffectWriter } from "./EffectCodec.ts"
 import { ImageWriter } from "./ImageWriter.ts"
 import { type Entry, KeyTable } from "./KeyTable.ts"
 import { sizeOfEffect, sizeOfKey, sizeOfScript } from "./Memory.ts"
+import { isRunChange, type RunChange, RunTable } from "./RunTable.ts"
 import { changeValue, createValue, isEmptyCollection } from "./ValueChanges.ts"
 import { typeOf } from "./Values.ts"
-
-export const databaseCount = 16
 
 const longKeyBytes = 1024
 
@@ -21,7 +28,7 @@ export interface Change {
 }
 
 /**
- * All that is replicated: the databases and the loaded scripts.
+ * All that is replicated: the databases, the loaded scripts, and the replicas' runs.
  *
  * On the owner, a command calls `change`, and sees the result at once. Afterwards, `keepChanges` adds its effects
  * to `pending`, or `discardChanges` takes them back. A follower gives those bytes to `replay`.
@@ -30,6 +37,7 @@ export class Keyspace {
   readonly databases: ReadonlyArray<Database> = Array.from({ length: databaseCount }, (_, i) => new Database(this, i))
   /** The sources by their SHA-1. */
   readonly scripts: Dictionary<Bytes> = new Dictionary()
+  readonly runs: RunTable = new RunTable()
   readonly pending: EffectWriter = new EffectWriter()
   scriptBytes = 0
   /** The wall time. It stands still during a command, transaction or script. */
@@ -76,6 +84,12 @@ export class Keyspace {
     return this.takeChanges()
   }
 
+  /** It happens between two requests, and cannot be taken back. */
+  changeRuns(change: RunChange): void {
+    this.runs.apply(change)
+    this.pending.write(0, change)
+  }
+
   discardChanges(): void {
     for (const { undo } of this.takeChanges().reverse()) undo()
   }
@@ -83,7 +97,8 @@ export class Keyspace {
   replay(effects: Uint8Array): void {
     const reader = new EffectReader(effects)
     for (let effect = reader.next(); effect !== undefined; effect = reader.next()) {
-      this.apply(this.databases[reader.database] ?? mismatch(), effect)
+      if (isRunChange(effect)) this.runs.apply(effect)
+      else this.apply(this.databases[reader.database] ?? mismatch(), effect)
     }
   }
 
@@ -92,7 +107,7 @@ export class Keyspace {
     if (this.image?.isOpen === true) throw new Error("Finish or cancel an image before the next is started")
     const entries = this.databases.map((db) => db.table.entries.values.slice())
     const scripts = this.scripts.names.map((sha, i): Effect => ["addScript", sha, this.scripts.values[i]!])
-    this.image = new ImageWriter(++this.imageNumber, entries, scripts)
+    this.image = new ImageWriter(++this.imageNumber, entries, [...scripts, ...this.runs.describe()])
     return this.image
   }
 

@@ -44,6 +44,8 @@ export class Owner {
   /** It yields, so that the packets of one turn of the event loop form one batch. */
   readonly #nextWork = Effect.andThen(this.#hasWork.await, Effect.yieldNow)
   readonly #replicas = new ServedReplicas(() => this.#hasWork.openUnsafe())
+  /** What replicas are told, and what the batches do. */
+  readonly #facts = { clusterId: "", storesReplies: false }
   #isResigning = false
   #confirmedAt = -Infinity
   #doubtedAt = -Infinity
@@ -63,6 +65,7 @@ export class Owner {
   /** Call it regularly. An owner is in doubt if the store has changed, or if its node would not hear of a change. */
   check(isInDoubt: boolean): void {
     const now = this.#parts.now()
+    if (this.#facts.storesReplies !== this.#parts.storesReplies()) this.#hasWork.openUnsafe()
     if (isInDoubt || this.#parts.room.isLow) this.#doubtedAt = now
     if (this.#doubtedAt >= this.#confirmedAt && now - this.#confirmedAt >= confirmMs) this.#hasWork.openUnsafe()
   }
@@ -78,7 +81,9 @@ export class Owner {
         const revision = yield* this.#fence.setOwner(encodeOwner({ node: nodeId }))
         const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
         yield* replayer.catchUp
-        yield* clock.takeOver(yield* kv.status)
+        const status = yield* kv.status
+        Object.assign(this.#facts, { clusterId: status.clusterId, storesReplies: this.#parts.storesReplies() })
+        yield* clock.takeOver(status)
         yield* onReady
         onReady = Effect.void
         yield* this.#gather(awaited)
@@ -95,7 +100,7 @@ export class Owner {
 
   #gather(awaited: ReadonlyArray<string>): Effect.Effect<void> {
     const haveJoined = (): boolean => {
-      this.#replicas.welcome(awaited)
+      this.#replicas.welcome(this.#facts, awaited)
       return awaited.every((id) => this.#replicas.joined.includes(id))
     }
     return Effect.map(this.#awaitReplicas(haveJoined), () => this.#replicas.closeLate())
@@ -110,17 +115,16 @@ export class Owner {
     while (true) {
       this.#hasWork.closeUnsafe()
       if (this.#isResigning) return
-      this.#replicas.welcome()
+      const storesReplies = this.#facts.storesReplies ||= this.#parts.storesReplies()
+      this.#replicas.welcome(this.#facts)
       if (now() - measured.at > measureMs || position.bytes - measured.bytes > measureBytes) {
         measured = { at: now(), bytes: position.bytes }
         yield* room.measure(replayer.stats!.usedMemory)
       }
 
       replayer.position = null
-      const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), {
-        diskLimit: room.limit,
-        time: clock.read()
-      })
+      const conditions = { diskLimit: room.limit, time: clock.read(), storesReplies }
+      const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), conditions)
       const ranAt = now()
       if (batch.effects !== undefined) position = yield* this.#append(position, batch.effects)
       replayer.position = position

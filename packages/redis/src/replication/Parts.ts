@@ -22,6 +22,8 @@ export interface Parts extends JournalSizes {
   readonly replayer: Replayer
   readonly room: DiskRoom
   readonly clock: RedisClock
+  /** True once the cluster has level 2 of the features, which lets the journal have runs. */
+  readonly storesReplies: () => boolean
   /** Monotonic milliseconds. */
   readonly now: () => number
 }

@@ -8,7 +8,7 @@
  *     has just started                the time of any voter that has one
  *     hears no other voter            its clock plus the last offset
  *
- * Invariant (I182): while at most one of three clocks is wrong, no change of owner moves Redis' time noticeably.
+ * Invariant (I192): while at most one of three clocks is wrong, no change of owner moves Redis' time noticeably.
  */
 import type { Status } from "@distkv/core"
 import { Effect } from "effect"

@@ -1,7 +1,7 @@
 /** The owner's ends of the channels. It only collects their packets, which the runner reads. */
 import type { Input, Runner } from "../execution/Runner.ts"
 import type { Channel, UseChannel } from "../forwarding/Channels.ts"
-import { encodePacket } from "../forwarding/Messages.ts"
+import { encodePacket, type Welcome } from "../forwarding/Messages.ts"
 
 interface Replica {
   readonly channel: Channel
@@ -45,12 +45,12 @@ export class ServedReplicas {
   }
 
   /** Welcomes the new replicas. Those in `awaited` are promised that no command runs before they have joined. */
-  welcome(awaited: ReadonlyArray<string> = []): void {
+  welcome(facts: Pick<Welcome, "clusterId" | "storesReplies">, awaited: ReadonlyArray<string> = []): void {
     for (const replica of this.#replicas.values()) {
       if (replica.phase !== "new") continue
       const isSeamless = awaited.includes(replica.channel.peer)
       replica.phase = isSeamless ? "promised" : "welcomed"
-      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless }]))
+      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, ...facts }]))
     }
   }
 

@@ -1,6 +1,5 @@
 import { ChunkedList } from "../keyspace/ChunkedList.ts"
-import { noDeadline } from "../keyspace/Effect.ts"
-import { databaseCount } from "../keyspace/Keyspace.ts"
+import { databaseCount, noDeadline } from "../keyspace/Effect.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import type { Client } from "./Client.ts"
 import { ClientIndex } from "./ClientIndex.ts"

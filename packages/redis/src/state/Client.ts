@@ -1,7 +1,9 @@
 import type { Database } from "../keyspace/Database.ts"
+import type { Settings, Subscribed } from "../keyspace/RunTable.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Protocol } from "../protocol/Reply.ts"
-import type { ClientState } from "./ClientState.ts"
+import type { ClientState, SubscriptionChange } from "./ClientState.ts"
+import type { Writer } from "./EngineOptions.ts"
 import type { ServerState } from "./ServerState.ts"
 import type { Transaction } from "./Transaction.ts"
 
@@ -9,7 +11,7 @@ import type { Transaction } from "./Transaction.ts"
 export const scriptClientId = 0
 
 /** The caller of a command: a connection, or a script. */
-export class Client {
+export class Client implements Writer {
   readonly server: ServerState
   readonly id: number
   readonly address: string
@@ -25,6 +27,8 @@ export class Client {
   lastCommand = "NULL"
   /** The memory of its subscriptions, and of the keys that it watches or waits for. */
   nameBytes = 0
+  /** Since its state was last taken. */
+  subscriptionChanges: Array<SubscriptionChange> = []
 
   constructor(server: ServerState, id: number, state: ClientState) {
     this.server = server
@@ -45,6 +49,19 @@ export class Client {
 
   set database(index: number) {
     this.db = this.server.keyspace.databases[index]!
+  }
+
+  get settings(): Settings {
+    return [this.db.index, this.protocol, this.name, Number(this.server.watches.has(this))]
+  }
+
+  get hasNewSubscriptions(): boolean {
+    return this.subscriptionChanges.length > 0
+  }
+
+  get subscribed(): Subscribed {
+    const { channels, patterns } = this.server.subscriptions
+    return { channels: [...channels.namesOf(this)], patterns: [...patterns.namesOf(this)] }
   }
 
   get now(): number {

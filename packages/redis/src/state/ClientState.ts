@@ -22,3 +22,22 @@ export interface ClientState {
    */
   readonly blocked?: { readonly request: Request; readonly deadline: number } | undefined
 }
+
+export type SubscriptionKind = "channels" | "patterns"
+export type SubscriptionChange = readonly [kind: SubscriptionKind, name: Bytes, isAdded: boolean]
+
+/** The state of a client with subscriptions or a transaction, which can be too large to copy for each batch. */
+export interface PartialState {
+  /** All but these two. */
+  readonly rest: ClientState
+  /** The changes since the last state that was taken. */
+  readonly subscriptions: ReadonlyArray<SubscriptionChange>
+  /** The queued requests are the client's last ones, without those that run at once. */
+  readonly transaction?: { readonly queued: number; readonly refused: boolean } | undefined
+}
+
+export interface StateChange {
+  /** Null if there is a `partial` one instead. An owner of 0.5.0 then sends none. */
+  readonly state?: ClientState | null | undefined
+  readonly partial?: PartialState | undefined
+}

@@ -1,12 +1,24 @@
 /** What an engine is given, and what it reports. */
+import type { Settings, Subscribed } from "../keyspace/RunTable.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 
 export type EvictionPolicy = "noeviction" | "volatile-lru" | "allkeys-lru"
 
+/** A client just after a request that has written. */
+export interface Writer {
+  readonly settings: Settings
+  /** True if they have changed since its state was last taken. */
+  readonly hasNewSubscriptions: boolean
+  readonly subscribed: Subscribed
+}
+
 /** Takes the engine's output. Its functions must not call the engine. */
 export interface EngineHost {
-  /** The encoded answer to a client's request. Each request gets exactly one, in order. */
-  reply(client: number, bytes: Bytes): void
+  /**
+   * The encoded answer to a client's request. Each request gets exactly one, in order. `writer` is set if the request
+   * must not be executed again, and is valid during this call.
+   */
+  reply(client: number, bytes: Bytes, writer?: Writer): void
   /** An encoded message for a subscriber. It must keep its place among the replies. */
   push(client: number, bytes: Bytes): void
   /** `QUIT` or `CLIENT KILL` has disconnected the client. Its socket is to be closed after its earlier output. */

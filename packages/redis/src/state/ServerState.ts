@@ -68,10 +68,10 @@ export class ServerState {
     return !(result instanceof Wait) ? result : result.atOnce === undefined ? nullArray : result.atOnce
   }
 
-  unblock(client: Client, reply: Reply): void {
+  unblock(client: Client, reply: Reply, hasWritten: boolean = false): void {
     this.blocked.delete(client)
     this.changedClients.add(client.id)
-    this.options.host.reply(client.id, encodeReply(reply, client.protocol))
+    this.options.host.reply(client.id, encodeReply(reply, client.protocol), hasWritten ? client : undefined)
   }
 
   logUnknown(request: Request): void {

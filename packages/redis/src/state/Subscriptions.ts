@@ -5,6 +5,7 @@ import { encodeReply, type Protocol, push } from "../protocol/Reply.ts"
 import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import type { Client } from "./Client.ts"
 import { ClientIndex } from "./ClientIndex.ts"
+import type { SubscriptionChange } from "./ClientState.ts"
 
 export interface Delivery {
   readonly client: Client
@@ -29,9 +30,17 @@ export class Subscriptions {
     return this.channels.namesOf(client).size + this.patterns.namesOf(client).size
   }
 
+  change(client: Client, ...change: SubscriptionChange): void {
+    const [kind, name, isAdded] = change
+    if (isAdded) this[kind].add(client, name)
+    else this[kind].delete(client, name)
+    client.subscriptionChanges.push(change)
+  }
+
   clear(client: Client): void {
-    this.channels.clear(client)
-    this.patterns.clear(client)
+    for (const kind of ["channels", "patterns"] as const) {
+      for (const name of this[kind].namesOf(client)) this.change(client, kind, name, false)
+    }
   }
 
   /** Returns the number of deliveries. */

@@ -1,5 +1,5 @@
 import type { Database } from "../keyspace/Database.ts"
-import { databaseCount } from "../keyspace/Keyspace.ts"
+import { databaseCount } from "../keyspace/Effect.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Client } from "./Client.ts"
 import { ClientIndex } from "./ClientIndex.ts"

@@ -78,7 +78,8 @@ it("a batch does not copy a client's earlier subscriptions", () => {
     monotonicMs: () => 0,
     log() {}
   })
-  const send = (message: ToOwner) => runner.runBatch([[1, encodePacket([message])]], { diskLimit: null, time: 1 })
+  const send = (message: ToOwner) =>
+    runner.runBatch([[1, encodePacket([message])]], { diskLimit: null, time: 1, storesReplies: true })
   send({ _tag: "Open", id: 1, state: { channels: ["a"] } })
   const channels = new Set(["a", "b"])
   using namesOf = vi.spyOn(ClientIndex.prototype, "namesOf")

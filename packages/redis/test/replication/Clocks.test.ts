@@ -1,4 +1,4 @@
-/** One wrong clock changes no time to live (I182). */
+/** One wrong clock changes no time to live (I192). */
 import { assert, describe, it } from "vitest"
 import { beginCluster as begin, RedisCluster } from "../simulation/RedisCluster.ts"
 

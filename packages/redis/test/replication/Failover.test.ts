@@ -1,4 +1,5 @@
 /** What clients see of a change of owner, and of their own limits. */
+import { atLevel } from "@distkv/simulator/internal"
 import { assert, it } from "vitest"
 import { maxUnreadBytes } from "../../src/connections/Limits.ts"
 import { encodeOwner, ownerKey } from "../../src/replication/Layout.ts"
@@ -17,8 +18,8 @@ it("databases, transactions, blocked reads and scripts outlast an owner that clo
   assert.deepStrictEqual(reader.replies, ["+OK", [["events", [["5-0", ["a", "b"]]]]]])
 })
 
-it("a crash closes writers and subscribers, and readers and idle clients go on without a new load", () => {
-  const { cluster, other, owner, sim } = begin()
+it("below level 2, a crash closes writers and subscribers, and the others go on without a new load", () => {
+  const { cluster, other, owner, sim } = begin(atLevel(1))
   const clients = Array.from({ length: 4 }, () => cluster.connect(other))
   for (const client of clients) cluster.ask(client, "SELECT 1", "SET a 1")
   cluster.ask(clients[0]!, "SUBSCRIBE news")
@@ -38,17 +39,17 @@ it.for(["GET a", "INCR b"])("an owner that was replaced unawares does not answer
   sim.run(1)
   sim.isolate(owner)
   sim.until("another owner", () => ![null, owner].includes(cluster.find(other)!.readStatus().owner))
-  cluster.ask(other, "SET a new")
+  cluster.ask(other, "MSET a new b 5")
   client.send(request)
   sim.heal()
   sim.run(3000)
-  assert.deepStrictEqual(client.replies, request === "GET a" ? ["new"] : [])
+  assert.deepStrictEqual(client.replies, [request === "GET a" ? "new" : 6])
   cluster.store(owner, (kv) => kv.transferLeadership(owner))
-  assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "MGET a b"), [["new", null]])
+  assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "MGET a b"), [["new", request === "GET a" ? "5" : "6"]])
 })
 
 it("an owner forgets a batch that was not committed", () => {
-  const { cluster, other, owner, sim, third } = begin()
+  const { cluster, other, owner, sim, third } = begin({ outageTimeoutMs: 3000 })
   sim.crash(other)
   sim.crash(third)
   sim.until("no leader", () => sim.leader() === null)

@@ -72,10 +72,11 @@ it("all replicas begin empty after the prefix was deleted", () => {
 
 it("a running owner does not overwrite a key in the place of its next piece", () => {
   const cluster = new RedisCluster({ nodes: 1 })
+  // The first piece registers the replica's run.
   cluster.ask("n1", "SET a 1")
-  cluster.store("n1", (kv) => kv.set(logKey(2), "mine"))
+  cluster.store("n1", (kv) => kv.set(logKey(3), "mine"))
   assert.isEmpty(cluster.ask("n1", "SET b 1"))
-  assert.strictEqual(cluster.store("n1", (kv) => kv.get(logKey(2))).version, 1)
+  assert.strictEqual(cluster.store("n1", (kv) => kv.get(logKey(3))).version, 1)
 })
 
 describe("a damaged journal is reported, and neither served nor changed (I168)", () => {

@@ -1,4 +1,4 @@
-/** What clients see while there is no owner (I179). */
+/** What clients see while there is no owner (I191). */
 import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { beginCluster as begin, permit, RedisCluster } from "../simulation/RedisCluster.ts"

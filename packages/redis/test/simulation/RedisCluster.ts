@@ -1,5 +1,6 @@
 /** Simulated nodes that serve Redis with the production code, and clients for them. */
-import { DistKv, StorageFull } from "@distkv/core"
+import { type ClusterId, DistKv, StorageFull } from "@distkv/core"
+import { findNodeCalls } from "@distkv/core/internal"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
 import type { Connection } from "../../src/connections/Connection.ts"
@@ -85,6 +86,10 @@ export class RedisCluster {
   lists = 0
   /** While this is set, pieces are refused as by a full store, without a warning. */
   refusesPieces = false
+  /** Is called when an owner has committed a piece, before it goes on. */
+  afterPiece: ((id: string, key: string) => void) | null = null
+  /** The id that Redis sees in the place of the cluster's own, as after a recovery. */
+  clusterId: string | null = null
   /** How long the runners take to apply records of the journal. */
   applyMs = 0
   /** The warnings and errors of Redis on all nodes. */
@@ -131,6 +136,15 @@ export class RedisCluster {
     return client.replies.splice(0)
   }
 
+  /** Calls `fault` once, between the next commit of a matching piece and the replies that wait for it. */
+  afterNextPiece(fault: (owner: string) => void, pattern: RegExp = /log/): void {
+    this.afterPiece = (id, key) => {
+      if (!pattern.test(key)) return
+      this.afterPiece = null
+      fault(id)
+    }
+  }
+
   /** Calls the store of a node. */
   store<A, E>(id: string, call: (kv: DistKv["Service"]) => Effect.Effect<A, E>): A {
     return this.sim.call(id, Effect.flatMap(DistKv, call))
@@ -156,8 +170,17 @@ export class RedisCluster {
         isEphemeral: false,
         ...options.stop
       }
-      const replica = yield* startReplica({ channels, run, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
-        Effect.provideService(DistKv, this.#intercept(kv)),
+      const readLevel = (): number => findNodeCalls(kv)!.readLevel()
+      const replica = yield* startReplica({
+        channels,
+        run,
+        stop,
+        outageTimeoutMs,
+        readLevel,
+        pieceBytes,
+        leastLogBytes
+      }).pipe(
+        Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )
       this.lanes.add({ id, host, takeLane: channels.takeLane })
@@ -166,7 +189,7 @@ export class RedisCluster {
     })
   }
 
-  #intercept(kv: DistKv["Service"]): DistKv["Service"] {
+  #intercept(id: string, kv: DistKv["Service"]): DistKv["Service"] {
     const list = new Proxy(kv.list, {
       apply: (...call) => {
         this.lists++
@@ -174,12 +197,19 @@ export class RedisCluster {
       }
     })
     const txn: typeof kv.txn = (request, options) => {
-      const isPiece = request.then?.some((op) => "set" in op && /\d$/.test(op.set.key)) === true
-      return isPiece && this.refusesPieces
-        ? Effect.fail(new StorageFull({ message: "no room" }))
-        : kv.txn(request, options)
+      const [piece] = request.then?.flatMap((op) => "set" in op && /\d$/.test(op.set.key) ? op.set.key : []) ?? []
+      if (piece === undefined) return kv.txn(request, options)
+      if (this.refusesPieces) return Effect.fail(new StorageFull({ message: "no room" }))
+      // The hook runs outside of the node, which it may crash, and the node waits for it.
+      const callHook = Effect.suspend(() => {
+        if (this.afterPiece === null) return Effect.void
+        this.sim.world.after(0, () => this.afterPiece?.(id, piece))
+        return Effect.sleep(0.1)
+      })
+      return Effect.tap(kv.txn(request, options), callHook)
     }
-    return { ...kv, list, txn }
+    const status = Effect.map(kv.status, (own) => ({ ...own, clusterId: this.clusterId as ClusterId ?? own.clusterId }))
+    return { ...kv, list, txn, status }
   }
 
   #makeRunner(id: string, clock: Clock.Clock): CallRunner {

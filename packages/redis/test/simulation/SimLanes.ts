@@ -18,6 +18,8 @@ const silenceMs = 300
 export class SimLanes {
   /** The mean delay of a frame, in milliseconds. */
   delayMs = 1
+  /** The nodes that get no frames, while those that they send arrive. */
+  readonly deaf = new Set<string>()
   readonly #cluster: Cluster
   readonly #random: Prng
   readonly #processes = new Map<string, Process>()
@@ -65,7 +67,7 @@ export class SimLanes {
       const [peer, frames] = [ends[1 - i]!, [] as Array<Uint8Array>]
       const deliver = (): void => {
         if (!isOpen) return
-        if (!this.#works(ends)) return void world.after(checkMs, deliver)
+        if (!this.#works(ends) || this.deaf.has(peer.id)) return void world.after(checkMs, deliver)
         const frame = frames.shift()!
         peer.host.arrive(() => receivers[1 - i]!.receive(frame))
       }

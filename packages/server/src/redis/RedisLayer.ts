@@ -50,11 +50,13 @@ export const withRedis = <Services>(
       isEphemeral: (settings?.ephemeral ?? options.ephemeral) === true
     }
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
-    const replica = yield* startReplica({ channels, run, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
-      Effect.provideService(DistKv, kv),
-      Effect.withTracerEnabled(false),
-      Effect.orDie
-    )
+    const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
+    const replica = yield* startReplica({ channels, run, stop, outageTimeoutMs, readLevel, pieceBytes, leastLogBytes })
+      .pipe(
+        Effect.provideService(DistKv, kv),
+        Effect.withTracerEnabled(false),
+        Effect.orDie
+      )
     readStatus = () => ({ url, maxMemory, ...replica.readStatus() })
     yield* serve((socket) => serveSocket(replica, socket, logInAt(gate, socket, redisPassword)))
     yield* Effect.logInfo(`serving Redis' protocol at ${url}`)

@@ -1,6 +1,5 @@
 /** Parses single arguments, and throws Redis' errors. */
-import { noDeadline } from "../../keyspace/Effect.ts"
-import { databaseCount } from "../../keyspace/Keyspace.ts"
+import { databaseCount, noDeadline } from "../../keyspace/Effect.ts"
 import type { Bytes } from "../../protocol/Bytes.ts"
 import { fitsInt64, type Int64, maxInt64, minInt64, parseDouble, parseInt64 } from "../../protocol/Numbers.ts"
 import { fail } from "../../protocol/Reply.ts"

@@ -1,0 +1,59 @@
+/** A client's state as of its last answer, with which another owner can go on. */
+import { findCommand } from "../commands/Table.ts"
+import type { Bytes, Request } from "../protocol/Bytes.ts"
+import type { ClientState, PartialState, StateChange } from "../state/ClientState.ts"
+
+export const measureRequest = (request: Request): number => request.reduce((sum, { length }) => sum + length + 8, 0)
+
+const measureAll = (requests: ReadonlyArray<Request>): number =>
+  requests.reduce((sum, request) => sum + measureRequest(request), 0)
+
+const isQueued = (request: Request): boolean => findCommand(request)?.flags.includes("notQueued") !== true
+
+const listIfAny = (names: ReadonlySet<Bytes>): Array<Bytes> | undefined => names.size === 0 ? undefined : [...names]
+
+export class KnownState {
+  /** False while only an owner of 0.5.0 knows the state. */
+  isKnown = true
+  /** The size of the requests of an open `MULTI`. */
+  bytes = 0
+  #rest: ClientState = {}
+  #subscribed = { channels: new Set<Bytes>(), patterns: new Set<Bytes>() }
+  #transaction: { readonly requests: Array<Request>; refused: boolean } | undefined
+
+  get isSubscribed(): boolean {
+    return this.#subscribed.channels.size + this.#subscribed.patterns.size > 0
+  }
+
+  read(): ClientState {
+    const { channels, patterns } = this.#subscribed
+    // The message is encoded later, when more requests may have been queued.
+    const transaction = this.#transaction && { ...this.#transaction, requests: [...this.#transaction.requests] }
+    return { ...this.#rest, transaction, channels: listIfAny(channels), patterns: listIfAny(patterns) }
+  }
+
+  replace({ channels, patterns, transaction, ...rest }: ClientState): void {
+    this.isKnown = true
+    this.#rest = rest
+    this.#subscribed = { channels: new Set(channels), patterns: new Set(patterns) }
+    this.#transaction = transaction && { ...transaction, requests: [...transaction.requests] }
+    this.bytes = measureAll(transaction?.requests ?? [])
+  }
+
+  /** `answered` are the requests whose replies have come with the change. */
+  update({ partial, state }: StateChange, answered: ReadonlyArray<Request>): void {
+    if (partial !== undefined) this.#updateParts(partial, answered)
+    else if (state === null) this.isKnown = false
+    else if (state !== undefined) this.replace(state)
+  }
+
+  #updateParts({ rest, subscriptions, transaction }: PartialState, answered: ReadonlyArray<Request>): void {
+    this.#rest = rest
+    for (const [kind, name, isAdded] of subscriptions) this.#subscribed[kind][isAdded ? "add" : "delete"](name)
+    const requests = this.#transaction?.requests ?? []
+    const added = transaction === undefined ? [] : answered.filter(isQueued)
+    for (const request of added) requests.push(request)
+    this.bytes += measureAll(added) - measureAll(requests.splice(0, requests.length - (transaction?.queued ?? 0)))
+    this.#transaction = transaction && { requests, refused: transaction.refused }
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * The owner's side of the runs (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`). It registers them,
+ * stores their replies with their writes, finds those again, and removes what is not needed any more.
+ *
+ *     standing     meaning
+ *     new          The replica has said `Hello` in this batch, or the cluster is below level 2.
+ *     postponed    The disk has no room to register the run.
+ *     registered   Its replies are stored.
+ *     unknown      The journal has lost it, so nothing of its channel is executed.
+ *
+ * Invariant (I161): a record with a client's write also has the number of that request.
+ */
+import { maxAllStoredReplyBytes, maxStoredReplyBytes } from "../connections/Limits.ts"
+import type { Engine } from "../engine/Engine.ts"
+import type { Hello, Registration } from "../forwarding/Messages.ts"
+import { measureReplies, measureSubscribed, type StoredClient } from "../keyspace/RunTable.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
+import { UnconfirmedReplies, type Written } from "./UnconfirmedReplies.ts"
+
+interface ServedRun {
+  readonly id: Bytes
+  readonly outageTimeoutMs: number
+  standing: "new" | Registration["outcome"]
+  /** The number of `Output`s on its channel. */
+  outputs: number
+  /** For each `Output` with replies: its number, and that of the last request that it answers. */
+  readonly unconfirmed: Array<{ readonly output: number; readonly replies: UnconfirmedReplies; readonly upTo: number }>
+  /** The clients whose stored replies are not needed any more. */
+  readonly obsolete: Set<number>
+}
+
+/** A run ends when its replica has been away for so many of its `outageTimeout`s. That is checked now and then. */
+const absentTimeouts = 10
+const searchMs = 10_000
+/** More than a change of the runs takes without replies, together with the key of its piece. */
+const changeBytes = 128
+
+export class ServedRuns {
+  readonly #engine: () => Engine
+  readonly #byChannel = new Map<number, ServedRun>()
+  readonly #registrations = new Map<number, Registration>()
+  /** Since when this owner has missed each run. One that has left is missed since ever. */
+  readonly #absentSince = new Map<Bytes, number>()
+  #searchedAt = -Infinity
+
+  constructor(engine: () => Engine) {
+    this.#engine = engine
+  }
+
+  greet(channel: number, { isRegistered, outageTimeoutMs, run: id }: Hello): void {
+    const stored = this.#engine().runs.all.get(id)
+    const standing = stored !== undefined ? "registered" : isRegistered ? "unknown" : "new"
+    // The clients that the replica does not open are gone.
+    const obsolete = new Set(stored?.clients.keys())
+    const run: ServedRun = { id, outageTimeoutMs, standing: "new", outputs: 0, unconfirmed: [], obsolete }
+    this.#byChannel.set(channel, run)
+    this.#absentSince.delete(id)
+    if (standing !== "new") this.#decide(channel, run, standing)
+  }
+
+  isRefused(channel: number): boolean {
+    return this.#byChannel.get(channel)?.standing === "unknown"
+  }
+
+  /** Call it before each batch's requests, from level 2 on. */
+  register(): void {
+    for (const [channel, run] of this.#byChannel) {
+      if (run.standing !== "new" && run.standing !== "postponed") continue
+      if (this.#roomBytes >= 0) {
+        this.#engine().changeRuns(["addRun", run.id, Math.ceil(run.outageTimeoutMs)])
+        this.#decide(channel, run, "registered")
+      } else if (run.standing === "new") this.#decide(channel, run, "postponed")
+    }
+  }
+
+  takeRegistrations(): Array<[channel: number, Registration]> {
+    const all = [...this.#registrations]
+    this.#registrations.clear()
+    return all
+  }
+
+  /** `stored` is set if the client has written after its request `answered`. A replica of 0.5.0 has no run. */
+  open(channel: number, id: number, answered: number): { replies?: UnconfirmedReplies; stored?: StoredClient } {
+    const run = this.#byChannel.get(channel)
+    if (run === undefined) return {}
+    const replies = new UnconfirmedReplies(id, answered)
+    const stored = this.#findStored(run, id)
+    if (stored === undefined || stored.last <= answered) return { replies }
+    run.obsolete.delete(id)
+    replies.skipStored(stored.last)
+    return { replies, stored }
+  }
+
+  /** The replica has closed the client. */
+  close(channel: number, id: number): void {
+    const run = this.#byChannel.get(channel)
+    if (run !== undefined && this.#findStored(run, id) !== undefined) run.obsolete.add(id)
+  }
+
+  confirm(channel: number, outputs: number): void {
+    const run = this.#byChannel.get(channel)
+    if (run === undefined) return
+    const end = run.unconfirmed.findIndex(({ output }) => output > outputs)
+    for (const { replies, upTo } of run.unconfirmed.splice(0, end < 0 ? Infinity : end)) {
+      replies.confirm(upTo)
+      if ((this.#findStored(run, replies.client)?.last ?? Infinity) <= upTo) run.obsolete.add(replies.client)
+    }
+  }
+
+  leave(channel: number): void {
+    const run = this.#byChannel.get(channel)
+    if (run?.standing !== "registered") return
+    this.#absentSince.set(run.id, -Infinity)
+    this.#searchedAt = -Infinity
+  }
+
+  dropChannel(channel: number): void {
+    this.#byChannel.delete(channel)
+  }
+
+  /** Call it for each `Output` at the end of a batch, in their order. */
+  noteOutput(channel: number, replies: UnconfirmedReplies, hasChangedState: boolean): void {
+    const run = this.#byChannel.get(channel)
+    const written = replies.endBatch(hasChangedState)
+    if (run === undefined) return
+    run.outputs++
+    if (replies.answered > replies.confirmed) {
+      run.unconfirmed.push({ output: run.outputs, replies, upTo: replies.answered })
+    }
+    if (written !== undefined && run.standing === "registered") this.#store(run, replies, written)
+  }
+
+  /** Adds the removals to a batch that needs a commit anyway. A full disk keeps its room for requests. */
+  removeUnneeded(now: number): void {
+    const engine = this.#engine()
+    if (engine.pendingBytes === 0 || this.#roomBytes < Infinity) return
+    for (const { id, obsolete } of this.#byChannel.values()) {
+      for (const client of obsolete) engine.changeRuns(["forgetReplies", id, client])
+      obsolete.clear()
+    }
+    if (Math.abs(now - this.#searchedAt) < searchMs) return
+    this.#searchedAt = now
+    const served = new Set(Array.from(this.#byChannel.values(), ({ id }) => id))
+    for (const [id, { outageTimeoutMs }] of engine.runs.all) {
+      if (served.has(id)) continue
+      const since = this.#absentSince.get(id) ?? now
+      this.#absentSince.set(id, since)
+      if (now - since <= absentTimeouts * outageTimeoutMs) continue
+      engine.changeRuns(["deleteRun", id])
+      this.#absentSince.delete(id)
+    }
+  }
+
+  /** Ends the work as the owner. */
+  clear(): void {
+    for (const map of [this.#byChannel, this.#registrations, this.#absentSince]) map.clear()
+  }
+
+  /** What a full disk has left for the replies of one more change. */
+  get #roomBytes(): number {
+    const { diskLimit, pendingBytes } = this.#engine()
+    return (diskLimit?.bytes ?? Infinity) - pendingBytes - changeBytes
+  }
+
+  #decide(channel: number, run: ServedRun, outcome: Registration["outcome"]): void {
+    run.standing = outcome
+    this.#registrations.set(channel, { _tag: "Registration", outcome })
+  }
+
+  #findStored({ id }: ServedRun, client: number): StoredClient | undefined {
+    return this.#engine().runs.all.get(id)?.clients.get(client)
+  }
+
+  #store(run: ServedRun, { client, confirmed }: UnconfirmedReplies, { replies, settings, subscribed }: Written): void {
+    const engine = this.#engine()
+    run.obsolete.delete(client)
+    const kept = this.#findStored(run, client)?.replies.filter(({ to }) => to > confirmed) ?? []
+    const bytes = measureReplies(replies) + measureSubscribed(subscribed) + replies.length * settings[2].length
+    const fits = measureReplies(kept) + bytes <= maxStoredReplyBytes &&
+      engine.runs.bytes + bytes <= maxAllStoredReplyBytes &&
+      bytes + (replies.length - 1) * changeBytes <= this.#roomBytes
+    if (!fits) {
+      const { to } = replies.at(-1)!
+      return engine.changeRuns(["storeReplies", run.id, client, to, to, to, "", 0, 2, "", 0])
+    }
+    for (const { from, text, to } of replies) {
+      engine.changeRuns(["storeReplies", run.id, client, confirmed, from, to, text, ...settings])
+    }
+    if (subscribed !== undefined) {
+      engine.changeRuns(["storeSubscriptions", run.id, client, subscribed.channels, subscribed.patterns])
+    }
+  }
+}

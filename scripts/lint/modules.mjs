@@ -57,6 +57,31 @@ const redisOrder = [
   "internal"
 ]
 
+const serverOrder = [
+  "CallerSpans",
+  "access",
+  "bucket",
+  "backup",
+  "options",
+  "frames",
+  "http",
+  "etcd",
+  "HttpServer",
+  "redis",
+  "local",
+  "mounted",
+  "plan",
+  "assembly",
+  "thread",
+  "starting",
+  "ServerLayer",
+  "cli",
+  "main",
+  "client",
+  "index",
+  "internal"
+]
+
 /**
  * The allowed imports of each module. Other packages are named by their entry points.
  * @type {Record<string, ReadonlyArray<string>>}
@@ -111,7 +136,7 @@ export const arrows = {
   client: ["@distkv/core/internal/contract", ...jobs],
   effect: ["@distkv/core", "@distkv/core/internal", ...jobs],
   ...inOrder("redis", redisOrder, ["@distkv/core", "@distkv/core/internal"]),
-  server: [
+  ...inOrder("server", serverOrder, [
     ...jobs,
     "@distkv/backup/internal",
     "@distkv/redis/internal",
@@ -127,7 +152,7 @@ export const arrows = {
     "@distkv/client",
     "@distkv/client/api",
     "@distkv/client/internal"
-  ],
+  ]),
   promises: [
     ...jobs,
     "@distkv/core",

@@ -4,25 +4,25 @@ import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
 import { backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
 import { Context, Effect, Layer, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
-import type { Pools } from "../access/admission/Limits.ts"
-import { type GateOptions, openGate } from "../access/Gate.ts"
-import type { EtcdParts, EtcdServer } from "../etcd/EtcdServer.ts"
-import { Dispatcher } from "./Dispatcher.ts"
-import { drain } from "./Draining.ts"
-import { isWildcard } from "./listener/Exposure.ts"
-import { makeFrames, refusePlainRequests } from "./listener/FrameUpgrade.ts"
-import { HttpListener, type HttpListenerOptions } from "./listener/HttpListener.ts"
-import { checkTime } from "./listener/Times.ts"
-import type { ProcessSample } from "./metrics/Prometheus.ts"
-import { RequestMetrics } from "./metrics/RequestMetrics.ts"
-import { Heads } from "./protocol/Head.ts"
-import { Outbox } from "./protocol/Outbox.ts"
-import { withTraces } from "./RequestTraces.ts"
-import { BrowserGuard } from "./serving/BrowserGuard.ts"
-import { makeDecoder } from "./serving/Decoding.ts"
-import { NodeView } from "./serving/NodeView.ts"
-import { HeartbeatMs } from "./serving/OpenAnswer.ts"
-import type { Shared } from "./serving/Serving.ts"
+import type { Pools } from "./access/admission/Limits.ts"
+import { type GateOptions, openGate } from "./access/Gate.ts"
+import type { EtcdParts, EtcdServer } from "./etcd/EtcdServer.ts"
+import { Dispatcher } from "./http/Dispatcher.ts"
+import { drain } from "./http/Draining.ts"
+import { isWildcard } from "./http/listener/Exposure.ts"
+import { makeFrames, refusePlainRequests } from "./http/listener/FrameUpgrade.ts"
+import { HttpListener, type HttpListenerOptions } from "./http/listener/HttpListener.ts"
+import { checkTime } from "./http/listener/Times.ts"
+import type { ProcessSample } from "./http/metrics/Prometheus.ts"
+import { RequestMetrics } from "./http/metrics/RequestMetrics.ts"
+import { Heads } from "./http/protocol/Head.ts"
+import { Outbox } from "./http/protocol/Outbox.ts"
+import { withTraces } from "./http/RequestTraces.ts"
+import { BrowserGuard } from "./http/serving/BrowserGuard.ts"
+import { makeDecoder } from "./http/serving/Decoding.ts"
+import { NodeView } from "./http/serving/NodeView.ts"
+import { HeartbeatMs } from "./http/serving/OpenAnswer.ts"
+import type { Shared } from "./http/serving/Serving.ts"
 
 /** Times are in milliseconds. */
 export interface EtcdOptions {
@@ -129,7 +129,7 @@ const startEtcd = Effect.fnUntraced(function*(
   const { electionTimeoutMs = 1000, progressMs = 600_000 } = given === true ? {} : given
   yield* checkTime("etcd.electionTimeoutMs", electionTimeoutMs, 1, maxTimerMs)
   yield* checkTime("etcd.progressMs", progressMs, 1, maxTimerMs)
-  const { serveEtcd } = yield* Effect.promise(() => import("../etcd/EtcdServer.ts"))
+  const { serveEtcd } = yield* Effect.promise(() => import("./etcd/EtcdServer.ts"))
   return yield* serveEtcd({ ...parts, options: { electionTimeoutMs, progressMs } })
 })
 

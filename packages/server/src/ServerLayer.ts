@@ -1,14 +1,14 @@
 /** One node as a server: the store over SSH and LMDB, and its HTTP interface. */
 import type { StartError } from "@distkv/core"
 import { Effect, Layer } from "effect"
-import { takeOptions } from "./GivenOptions.ts"
-import type { NodeServices } from "./NodeAssembly.ts"
-import type { Services } from "./ServerAssembly.ts"
-import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
-import { nodeLayer, serverLayer } from "./ServerPlacement.ts"
-import { planNode, planServer } from "./ServerPlan.ts"
+import type { NodeServices } from "./assembly/NodeAssembly.ts"
+import type { Services } from "./assembly/ServerAssembly.ts"
+import { takeOptions } from "./options/GivenOptions.ts"
+import type { NodeOptions, ServerOptions } from "./options/ServerConfig.ts"
+import { planNode, planServer } from "./plan/ServerPlan.ts"
+import { nodeLayer, serverLayer } from "./starting/ServerPlacement.ts"
 
-export { settingsOf } from "./ServerPlan.ts"
+export { settingsOf } from "./plan/ServerPlan.ts"
 
 /**
  * A node and its HTTP interface: `ServerLayer.layer({ dataDir: "./data", peers: ["kv:12000"], secret })`. When the

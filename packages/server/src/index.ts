@@ -1,5 +1,12 @@
 /** The server as a library: a node with its HTTP interface as one Layer. Clients import `@distkv/server/client`. */
-export { HttpServer } from "./http/HttpServer.ts"
-export type { HttpLimits } from "./HttpSettings.ts"
-export type { Listen, NodeOptions, RedisOptions, ServerConfig, ServerOptions, TlsFiles } from "./ServerConfig.ts"
+export { HttpServer } from "./HttpServer.ts"
+export type { HttpLimits } from "./options/HttpSettings.ts"
+export type {
+  Listen,
+  NodeOptions,
+  RedisOptions,
+  ServerConfig,
+  ServerOptions,
+  TlsFiles
+} from "./options/ServerConfig.ts"
 export * as ServerLayer from "./ServerLayer.ts"

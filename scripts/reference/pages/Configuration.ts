@@ -11,7 +11,7 @@ import { code, page, table, toOneLine } from "./Markdown.ts"
 const tables: ReadonlyArray<readonly [option: string, file: string, table: string, group?: string]> = [
   ["settings", "core/src/DistKvSettings.ts", "nodeSettings"],
   ["settings.limits", "core/src/DistKvSettings.ts", "limitSettings", "limits-"],
-  ["httpLimits", "server/src/HttpSettings.ts", "httpLimits"],
+  ["httpLimits", "server/src/options/HttpSettings.ts", "httpLimits"],
   ["transport", "transport-ssh/src/SshSettings.ts", "sshSettings"],
   ["transport", "transport-ssh/src/SshSettings.ts", "codeSettings"],
   ["storage", "storage-lmdb/src/LmdbSettings.ts", "lmdbSettings"],

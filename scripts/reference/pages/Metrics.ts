@@ -36,7 +36,7 @@ const scrapeNode = async (): Promise<string> => {
 
 const scrapeWorkflows = async (): Promise<string> => {
   type Scrape = (caller: object, query: Map<string, string>) => Effect.Effect<{ readonly body: string }>
-  const { calls } = await load<{ calls: { metrics: Scrape } }>("server/src/workflows/Calls.ts")
+  const { calls } = await load<{ calls: { metrics: Scrape } }>("server/src/http/inspection/Calls.ts")
   return await Effect.gen(function*() {
     yield* (yield* PersistedQueue.make({ name: "mails", schema: Schema.String })).offer("hello")
     const schedule = { name: "report", pattern: "0 0 * * *", timeZone: "UTC", missed: "run", last: 0, gaps: [] }

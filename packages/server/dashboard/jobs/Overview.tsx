@@ -2,7 +2,7 @@
 import type { QueueReport } from "@distkv/effect/internal"
 import type { ComponentChildren, VNode } from "preact"
 import { useState } from "preact/hooks"
-import { listConditions } from "../../src/workflows/JobStates.ts"
+import { listConditions } from "../../src/http/inspection/JobStates.ts"
 import { count, duration, plural, visible } from "../model/Format.ts"
 import { mount } from "../state/Mount.ts"
 import { useStore } from "../state/Store.ts"

@@ -1,8 +1,8 @@
 /** One queue or schedule, with its jobs. */
 import type { VNode } from "preact"
 import { useState } from "preact/hooks"
-import type { QueueDetails } from "../../src/workflows/JobCalls.ts"
-import { jobStates } from "../../src/workflows/JobStates.ts"
+import type { QueueDetails } from "../../src/http/inspection/JobCalls.ts"
+import { jobStates } from "../../src/http/inspection/JobStates.ts"
 import { count, visible } from "../model/Format.ts"
 import { listJobProblems } from "../model/JobProblems.ts"
 import { mount } from "../state/Mount.ts"

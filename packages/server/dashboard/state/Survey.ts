@@ -3,7 +3,7 @@
  * then rests, so that the store's other calls hardly notice however many queues there are.
  */
 import type { Page, QueueReport, ScheduleReport } from "@distkv/effect/internal"
-import type { QueueDetails } from "../../src/workflows/JobCalls.ts"
+import type { QueueDetails } from "../../src/http/inspection/JobCalls.ts"
 import { call, hasCode } from "../api/Http.ts"
 import { type JobFindings, listJobProblems } from "../model/JobProblems.ts"
 import { mount } from "./Mount.ts"

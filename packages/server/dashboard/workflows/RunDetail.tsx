@@ -2,7 +2,7 @@
 import type { RunDetails, StepReport, Wait } from "@distkv/effect/internal"
 import type { ComponentChildren, VNode } from "preact"
 import { useLayoutEffect } from "preact/hooks"
-import type { RunWithSteps } from "../../src/workflows/Calls.ts"
+import type { RunWithSteps } from "../../src/http/inspection/Calls.ts"
 import { call } from "../api/Http.ts"
 import { duration, visible } from "../model/Format.ts"
 import { linkTo } from "../state/Place.ts"

@@ -5,8 +5,8 @@ import { replaceFile } from "@distkv/files"
 import { fileSystem } from "@distkv/files/internal"
 import { Effect, Redacted } from "effect"
 import { join } from "node:path"
-import { newSecret, operatorStart } from "./access/Secrets.ts"
-import { readTokenText } from "./access/TokenFile.ts"
+import { newSecret, operatorStart } from "./Secrets.ts"
+import { readTokenText } from "./TokenFile.ts"
 
 export const operatorFiles = { token: "operator.token", url: "operator.url", listen: "operator.listen" } as const
 

@@ -4,22 +4,22 @@ import { SetsAside } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { SshTransport } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
-import type { HttpListener } from "./http/listener/HttpListener.ts"
-import { warnOfFleetingDisk } from "./local/FleetingDisk.ts"
-import { listenLocally } from "./local/LocalListener.ts"
-import { mayBeOutdated, type NodePlan, type ServerPlan, settingsOf } from "./ServerPlan.ts"
+import type { HttpListener } from "../http/listener/HttpListener.ts"
+import { listenLocally } from "../local/LocalListener.ts"
+import { mayBeOutdated, type NodePlan, type ServerPlan, settingsOf } from "../plan/ServerPlan.ts"
+import { warnOfFleetingDisk } from "./FleetingDisk.ts"
 
 export type NodeServices = DistKv | SshTransport
 
 const backupLayer = ({ backup, dataDir }: NodePlan["options"], name: string | null): Layer.Layer<never, StartError> =>
   backup === undefined ? Layer.empty : Layer.unwrap(
     Effect.map(
-      Effect.promise(() => import("./backup/BackupLayer.ts")),
+      Effect.promise(() => import("../backup/BackupLayer.ts")),
       (code) => code.backupLayer(backup, dataDir, name)
     )
   )
 
-const redisLayer = Effect.promise(() => import("./redis/RedisLayer.ts"))
+const redisLayer = Effect.promise(() => import("../redis/RedisLayer.ts"))
 
 export const assembleNode = (
   { local, operatorToken, options, transport }: NodePlan & Partial<Pick<ServerPlan, "operatorToken">>,

@@ -2,11 +2,11 @@
 import type { StartError } from "@distkv/core"
 import { encryption } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
-import { HttpServer } from "./http/HttpServer.ts"
-import { HttpListener } from "./http/listener/HttpListener.ts"
+import { writeOperatorFiles } from "../access/OperatorFiles.ts"
+import { HttpListener } from "../http/listener/HttpListener.ts"
+import { HttpServer } from "../HttpServer.ts"
+import { type ServerPlan, settingsOf } from "../plan/ServerPlan.ts"
 import { assembleNode, type NodeServices } from "./NodeAssembly.ts"
-import { writeOperatorFiles } from "./OperatorFiles.ts"
-import { type ServerPlan, settingsOf } from "./ServerPlan.ts"
 
 export type Services = NodeServices | HttpListener | HttpServer
 

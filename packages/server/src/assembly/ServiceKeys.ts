@@ -1,8 +1,8 @@
 /** The keys of a node's services, for code that must not load what implements them. The compiler compares the names. */
 import type { SshTransport } from "@distkv/transport-ssh"
 import { Context, type Effect } from "effect"
-import type { HttpServer } from "./http/HttpServer.ts"
-import type { HttpListener } from "./http/listener/HttpListener.ts"
+import type { HttpListener } from "../http/listener/HttpListener.ts"
+import type { HttpServer } from "../HttpServer.ts"
 
 const makeKey = <Self extends { readonly key: string; readonly Service: unknown }>(
   key: Self["key"]

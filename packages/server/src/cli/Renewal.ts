@@ -1,7 +1,7 @@
 /** Reads a command's token file and the operator's files again. A node writes the latter anew at each start. */
 import { decodeFileText, readFileAgain, type Renewed } from "@distkv/client/internal"
 import { join } from "node:path"
-import { operatorFiles } from "../OperatorFiles.ts"
+import { operatorFiles } from "../access/OperatorFiles.ts"
 import { reachesNode } from "./LocalNode.ts"
 
 export const isToken = (text: string): boolean => /^dkv_\w{1,200}$/.test(text)

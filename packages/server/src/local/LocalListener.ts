@@ -5,18 +5,10 @@
 import { DistKv } from "@distkv/core"
 import { Effect, Redacted, Scope } from "effect"
 import type { Socket } from "node:net"
+import type { LocalOptions } from "../options/LocalOptions.ts"
 import { readRedisUrl } from "../redis/RedisSettings.ts"
 import { type Greeting, Purpose } from "./Protocol.ts"
 import { publish } from "./Publishing.ts"
-
-export interface LocalOptions {
-  /** See `Greeting.terms`. Null if the node is not shared, and so serves only commands. */
-  readonly terms: Redacted.Redacted | null
-  /** The option `shutdownTimeout`. */
-  readonly shutdownMs?: number | undefined
-  /** Set with the option `redis`. */
-  readonly redisPassword?: Redacted.Redacted | undefined
-}
 
 interface Facts extends LocalOptions {
   readonly dataDir: string

@@ -4,7 +4,7 @@ import { readHolder } from "@distkv/storage-lmdb/internal"
 import { Option, Schema } from "effect"
 import { readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
-import { writePrivately } from "../OperatorFiles.ts"
+import { writePrivately } from "../access/OperatorFiles.ts"
 import { protocolVersion } from "./Protocol.ts"
 
 export const socketFile = "operator.socket"

@@ -2,9 +2,9 @@
 import type { DistKv, ServiceError } from "@distkv/core"
 import { backendFor, warnSparingly } from "@distkv/core/internal"
 import { Effect } from "effect"
+import { measureJobs } from "../http/inspection/JobMetrics.ts"
 import { Exposition } from "../http/metrics/Exposition.ts"
 import { writeNodeMetrics } from "../http/metrics/Prometheus.ts"
-import { measureJobs } from "../workflows/JobMetrics.ts"
 
 /** If the jobs cannot be read, as without a leader, the node's metrics matter most. So they are returned alone. */
 export const renderMetrics = Effect.fnUntraced(function*(

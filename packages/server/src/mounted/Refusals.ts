@@ -1,5 +1,5 @@
 /** Decides which calls a mounted dashboard serves. Who may use it at all is up to the application's login. */
-import { jobRoutes } from "../workflows/JobRoutes.ts"
+import { jobRoutes } from "../http/inspection/JobRoutes.ts"
 import type { Incoming } from "./Messages.ts"
 
 export interface MountOptions {

@@ -3,8 +3,8 @@ import type { DurationInput, SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SecretOptions, SshTransportOptions, Trust } from "@distkv/transport-ssh"
 import type { Duration } from "effect"
-import type { AccessOptions } from "./access/Gate.ts"
-import type { BucketOptions } from "./bucket/BucketOptions.ts"
+import type { AccessOptions } from "../access/Gate.ts"
+import type { BucketOptions } from "../bucket/BucketOptions.ts"
 import type { HttpLimits } from "./HttpSettings.ts"
 
 /** An address to listen on. Port 0 chooses a free port. */

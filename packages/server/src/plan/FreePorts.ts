@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { randomInt } from "node:crypto"
 import * as net from "node:net"
-import type { Listen } from "./ServerConfig.ts"
+import type { Listen } from "../options/ServerConfig.ts"
 
 /**
  * Ports are drawn below the range that systems use for outgoing connections (from 32768 on Linux, from 49152

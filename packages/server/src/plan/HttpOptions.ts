@@ -2,10 +2,10 @@
 import { defaultSettings, InvalidRequest } from "@distkv/core"
 import { millisOf, parseHostPort, Setting } from "@distkv/core/internal"
 import { Effect } from "effect"
-import type { EtcdOptions, HttpServerOptions } from "./http/HttpServer.ts"
-import type { HttpListenerOptions } from "./http/listener/HttpListener.ts"
-import { etcdSettings, httpLimits } from "./HttpSettings.ts"
-import type { ServerOptions } from "./ServerConfig.ts"
+import type { HttpListenerOptions } from "../http/listener/HttpListener.ts"
+import type { EtcdOptions, HttpServerOptions } from "../HttpServer.ts"
+import { etcdSettings, httpLimits } from "../options/HttpSettings.ts"
+import type { ServerOptions } from "../options/ServerConfig.ts"
 
 export type HttpOptions = HttpListenerOptions & HttpServerOptions
 

@@ -5,13 +5,13 @@ import type { SshTransportOptions } from "@distkv/transport-ssh"
 import { chooseListener, readSecrets } from "@distkv/transport-ssh/internal"
 import { Effect, type Redacted } from "effect"
 import { resolve } from "node:path"
+import { chooseOperatorToken } from "../access/OperatorFiles.ts"
+import { etcdValueBytes } from "../options/HttpSettings.ts"
+import type { LocalOptions } from "../options/LocalOptions.ts"
+import type { NodeOptions, ServerOptions } from "../options/ServerConfig.ts"
+import { planRedis } from "../redis/RedisSettings.ts"
 import { drawPorts } from "./FreePorts.ts"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
-import { etcdValueBytes } from "./HttpSettings.ts"
-import type { LocalOptions } from "./local/LocalListener.ts"
-import { chooseOperatorToken } from "./OperatorFiles.ts"
-import { planRedis } from "./redis/RedisSettings.ts"
-import type { NodeOptions, ServerOptions } from "./ServerConfig.ts"
 
 /** Options that can be combined, with the contents of their files. A file is read once, since it may be a pipe. */
 export interface NodePlan {

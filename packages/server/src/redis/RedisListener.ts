@@ -8,7 +8,7 @@ import { once } from "node:events"
 import { type AddressInfo, createServer, type Socket } from "node:net"
 import { ServedCertificate } from "../http/listener/ServedCertificate.ts"
 import { tlsHandshakes } from "../http/listener/TlsHandshakes.ts"
-import type { Listen, TlsFiles } from "../ServerConfig.ts"
+import type { Listen, TlsFiles } from "../options/ServerConfig.ts"
 
 export interface RedisListener {
   /** The IP address that it is bound to. */

@@ -2,7 +2,7 @@
 import { type DistKv, InvalidRequest } from "@distkv/core"
 import { findUnknownName, isLoopback, Setting, SettingText } from "@distkv/core/internal"
 import { Effect, Predicate, Redacted, Schema } from "effect"
-import type { Listen, ServerOptions } from "../ServerConfig.ts"
+import type { Listen, ServerOptions } from "../options/ServerConfig.ts"
 
 const MiB = 1024 * 1024
 const policies = ["noeviction", "volatile-lru", "allkeys-lru"] as const

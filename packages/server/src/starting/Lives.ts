@@ -6,9 +6,9 @@ import { DistKv, type StartError, StorageFailed } from "@distkv/core"
 import { follow, isOutdated } from "@distkv/core/internal"
 import { isPartlyAside, setAside } from "@distkv/storage-lmdb/internal"
 import { Context, Deferred, Effect, Exit, Layer, Scope } from "effect"
-import type { NodePlan } from "../ServerPlan.ts"
-import { expectCloseKey, httpListenerKey, httpServerKey, transportKey } from "../ServiceKeys.ts"
-import { addStoreHandle } from "./StoreHandles.ts"
+import { expectCloseKey, httpListenerKey, httpServerKey, transportKey } from "../assembly/ServiceKeys.ts"
+import { addStoreHandle } from "../local/StoreHandles.ts"
+import type { NodePlan } from "../plan/ServerPlan.ts"
 
 /** The cluster knows the old node by its key too. */
 const keyFiles = ["id_ed25519", "id_ed25519.pub", "id_rsa", "id_rsa.pub"]

@@ -1,18 +1,13 @@
 /** The layers of a plan, in the thread that it asks for. Each thread loads only the code that runs in it. */
 import type { StartError } from "@distkv/core"
 import { Effect, Layer } from "effect"
-import type { NodeServices } from "./NodeAssembly.ts"
-import type { Services } from "./ServerAssembly.ts"
-import { mayBeOutdated, type NodePlan, type ServerPlan } from "./ServerPlan.ts"
+import { nodeHere, serverHere } from "../assembly/InThisThread.ts"
+import type { NodeServices } from "../assembly/NodeAssembly.ts"
+import type { Services } from "../assembly/ServerAssembly.ts"
+import { mayBeOutdated, type NodePlan, type ServerPlan } from "../plan/ServerPlan.ts"
 
-const threadLayers = Effect.promise(() => import("./thread/ThreadLayers.ts"))
-const lives = Effect.promise(() => import("./local/Lives.ts"))
-
-export const serverHere = (plan: ServerPlan): Layer.Layer<Services, StartError> =>
-  Layer.unwrap(Effect.map(Effect.promise(() => import("./ServerAssembly.ts")), (code) => code.assembleServer(plan)))
-
-export const nodeHere = (plan: NodePlan): Layer.Layer<NodeServices, StartError> =>
-  Layer.unwrap(Effect.map(Effect.promise(() => import("./NodeAssembly.ts")), (code) => code.assembleNode(plan)))
+const threadLayers = Effect.promise(() => import("../thread/ThreadLayers.ts"))
+const lives = Effect.promise(() => import("./Lives.ts"))
 
 const placeServer = (plan: ServerPlan): Layer.Layer<Services, StartError> =>
   plan.options.thread === true

@@ -4,7 +4,7 @@
 import { isError } from "@distkv/core/internal"
 import { Clock, Effect } from "effect"
 import type { BucketCredentials } from "../bucket/BucketOptions.ts"
-import type { NodePlan } from "../ServerPlan.ts"
+import type { NodePlan } from "../plan/ServerPlan.ts"
 import type { LastAnswers } from "./LastAnswers.ts"
 
 export type GiveKeys = () => BucketCredentials | Promise<BucketCredentials>

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs"
 import { dirname, extname, join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { Worker } from "node:worker_threads"
+import { selectExecArgv } from "../options/ExecArgv.ts"
 import type { WorkerData } from "./Messages.ts"
 import { refuseThread } from "./Refusals.ts"
 
@@ -38,21 +39,6 @@ export const findEntry = Effect.fnUntraced(function*(
   // Text has no place of its own from which it could find the packages with native code.
   return { source: `((__filename) => {${source}\n})(${JSON.stringify(findPlace("lmdb") ?? process.execPath)})` }
 })
-
-/** The options that decide how modules are found, what they may do, and how they connect and warn. */
-const keptSwitches =
-  /^--(preserve-symlinks|permission|allow-[\w-]+|no-addons|no-warnings|no-deprecation|enable-source-maps)(=|$)/
-const keptWithValue = /^(-C|--(conditions|allow-fs-read|allow-fs-write|disable-warning|dns-result-order))(=|$)/
-
-/**
- * The options of Node for the worker. It must not inherit all: `--input-type` would fail it, and `--import` would run
- * the service's own code again. The options of V8 apply to the whole process anyway.
- */
-export const selectExecArgv = (given: ReadonlyArray<string>): Array<string> =>
-  given.flatMap((option, index) => {
-    if (keptWithValue.test(option)) return option.includes("=") ? [option] : given.slice(index, index + 2)
-    return keptSwitches.test(option) ? [option] : []
-  })
 
 export const cannotStart = (reason: string): InvalidRequest =>
   refuseThread(`the node's thread cannot be started (${reason})`)

@@ -2,8 +2,8 @@
 import { type AccessRole, DistKv, DistKvLayer } from "@distkv/core"
 import { Effect, Layer, Logger, Redacted, type Scope } from "effect"
 import { DistKvClient } from "../../src/client.ts"
-import { HttpServer, type HttpServerOptions } from "../../src/http/HttpServer.ts"
 import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
+import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
 
 export const operator = "dkv_operator_for_tests"
 

@@ -5,7 +5,7 @@ import * as fs from "node:fs"
 import * as net from "node:net"
 import * as path from "node:path"
 import { makePlan } from "../../src/cli/demo/DemoPlan.ts"
-import { drawPorts } from "../../src/FreePorts.ts"
+import { drawPorts } from "../../src/plan/FreePorts.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
 
 /** Listens on a port that the system draws, until the scope closes. */

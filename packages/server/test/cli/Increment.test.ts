@@ -2,7 +2,7 @@
 import { DistKv } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { jsonOf, onNode } from "../http/Harness.ts"
 import { runInProcess } from "./InProcess.ts"
 

@@ -3,7 +3,7 @@ import { DistKv, LockHolder } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
 import { hostname } from "node:os"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { onNode } from "../http/Harness.ts"
 import { runInProcess } from "./InProcess.ts"
 

@@ -1,7 +1,7 @@
 import { describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as path from "node:path"
-import { drawPorts } from "../../src/FreePorts.ts"
+import { drawPorts } from "../../src/plan/FreePorts.ts"
 import { startNode, temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
 import { chromiumFile } from "./Chromium.ts"
 import { expectText, expectTexts, region, sharedBrowser } from "./Visits.ts"

@@ -3,7 +3,7 @@ import { DistKv, DistKvLayer, type Rights } from "@distkv/core"
 import { Effect, Layer, ManagedRuntime, Scope } from "effect"
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core"
 import { afterAll, assert, beforeAll, expect, onTestFinished } from "vitest"
-import { HttpServer, type HttpServerOptions } from "../../src/http/HttpServer.ts"
+import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
 import { launchChromium } from "./Chromium.ts"
 
 /** The time limit for what must happen. It says nothing about speed. */

@@ -8,8 +8,8 @@ import * as loader from "@grpc/proto-loader"
 import { Effect, Layer, Logger, Queue, Redacted, type Scope } from "effect"
 import { createRequire } from "node:module"
 import { dirname, join } from "node:path"
-import { HttpServer, type HttpServerOptions } from "../../src/http/HttpServer.ts"
 import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
+import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
 import { operator } from "../access/Guarded.ts"
 
 export const protos: string = join(dirname(createRequire(import.meta.url).resolve("etcd3/package.json")), "proto")

@@ -2,7 +2,7 @@
 import { DistKv, type ServiceError } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Option, type Scope } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { type Ask, assertProblem, fetchText, jsonOf, onNode } from "./Harness.ts"
 
 interface Calls {

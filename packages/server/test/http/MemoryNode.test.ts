@@ -9,7 +9,7 @@ import {
 } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Layer } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { assertProblem, jsonOf, onNode } from "./Harness.ts"
 
 /** The disk of a small node waits for this before each write. */

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Layer } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { fakeLayer, FakeStore } from "./FakeDistKv.ts"
 import type { Setup } from "./Harness.ts"
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Stream, Tracer } from "effect"
 import { inspect } from "node:util"
 import { RemoteDistKv } from "../../src/client.ts"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { eventually, patience } from "../process/TestNode.ts"
 import { type Ask, onNode } from "./Harness.ts"
 

@@ -1,6 +1,6 @@
 /** Opens streams of watches, and reads their messages. */
 import { Effect } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { head, open, type RawConnection } from "./RawClient.ts"
 
 export const json = "Content-Type: application/json"

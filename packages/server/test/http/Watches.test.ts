@@ -2,7 +2,7 @@
 import { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Deferred, Effect, Logger, Stream } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { assertProblem, fetchText, onNode, serving } from "./Harness.ts"
 import { head, open, type RawConnection } from "./RawClient.ts"
 import { begin, json, lines, messages } from "./WatchClient.ts"

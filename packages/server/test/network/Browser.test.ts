@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { fileURLToPath } from "node:url"
 import { compileFunction } from "node:vm"
 import { rolldown } from "rolldown"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { onNode } from "../http/Harness.ts"
 import type { run } from "./BrowserProgram.ts"
 

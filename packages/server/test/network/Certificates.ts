@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { KeyObject, randomUUID, webcrypto } from "node:crypto"
 import * as fs from "node:fs"
 import * as path from "node:path"
-import type { TlsFiles } from "../../src/ServerConfig.ts"
+import type { TlsFiles } from "../../src/options/ServerConfig.ts"
 
 export interface Issued {
   readonly cert: string

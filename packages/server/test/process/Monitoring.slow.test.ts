@@ -7,7 +7,7 @@ import * as https from "node:https"
 import * as path from "node:path"
 import { text as textOf } from "node:stream/consumers"
 import { pathToFileURL } from "node:url"
-import { drawPorts } from "../../src/FreePorts.ts"
+import { drawPorts } from "../../src/plan/FreePorts.ts"
 import { issue, writePair } from "../network/Certificates.ts"
 import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 

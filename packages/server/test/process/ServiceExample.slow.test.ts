@@ -4,7 +4,7 @@ import { Duration, Effect } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { fileURLToPath } from "node:url"
-import { drawPorts } from "../../src/FreePorts.ts"
+import { drawPorts } from "../../src/plan/FreePorts.ts"
 import { eventually, type Program, spawnProgram, temporaryDirectory, within } from "./TestNode.ts"
 
 const file = fileURLToPath(new URL("../../../../examples/service/main.ts", import.meta.url))

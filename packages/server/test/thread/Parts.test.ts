@@ -5,12 +5,13 @@ import { Cause, Duration, Effect, Logger, Redacted } from "effect"
 import * as path from "node:path"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
+import { selectExecArgv } from "../../src/options/ExecArgv.ts"
 import { makeGateMemory, passGate, shutGateSync } from "../../src/thread/CommitGate.ts"
 import { packFailure, unpackFailure } from "../../src/thread/Failures.ts"
 import type { Report } from "../../src/thread/Messages.ts"
 import { packPlan, unpack } from "../../src/thread/Options.ts"
 import { maxWaitingReports, Reporter } from "../../src/thread/Reporter.ts"
-import { findEntry, selectExecArgv } from "../../src/thread/Spawning.ts"
+import { findEntry } from "../../src/thread/Spawning.ts"
 
 describe("another thread gets", () => {
   it.effect("options with their secrets and durations", () =>

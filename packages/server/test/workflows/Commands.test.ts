@@ -2,7 +2,7 @@
 import { DistKv, DistKvLayer } from "@distkv/core"
 import { Effect, Layer, ManagedRuntime, Scope } from "effect"
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from "vitest"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { runInProcess } from "../cli/InProcess.ts"
 import { openOffice, storeLateSchedule } from "./Office.ts"
 import { failMail, layerShop, mail, Order, placeOrder, Transfer } from "./Shop.ts"

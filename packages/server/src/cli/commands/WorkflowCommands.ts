@@ -2,8 +2,8 @@
 import { SettingText } from "@distkv/core/internal"
 import { Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
-import { jobStates } from "../../workflows/JobStates.ts"
-import { runFilters } from "../../workflows/RunStates.ts"
+import { jobStates } from "../../http/inspection/JobStates.ts"
+import { runFilters } from "../../http/inspection/RunStates.ts"
 import { choice, count, endpoints, orUndefined, timeout, toggle, valued } from "../Flags.ts"
 
 const optional = (name: string, description: string) =>
@@ -30,7 +30,7 @@ export const workflowsCommand = Command.make(
     id: optional("execution-id", "Show this run: its steps, its result or cause, and what it waits for")
   },
   (flags) =>
-    Effect.flatMap(Effect.promise(() => import("../workflows/showWorkflows.ts")), (code) => code.showWorkflows(flags))
+    Effect.flatMap(Effect.promise(() => import("../inspection/showWorkflows.ts")), (code) => code.showWorkflows(flags))
 )
   .pipe(Command.withDescription("Count, list or show the runs of Effect's durable workflows"))
 
@@ -63,6 +63,6 @@ export const queuesCommand = Command.make(
     name: optional("name", "List the jobs of this queue; those of a schedule are in cron/NAME")
   },
   (flags) =>
-    Effect.flatMap(Effect.promise(() => import("../workflows/showQueues.ts")), (code) => code.showQueues(flags))
+    Effect.flatMap(Effect.promise(() => import("../inspection/showQueues.ts")), (code) => code.showQueues(flags))
 )
   .pipe(Command.withDescription("Show and manage queues, their jobs and cron schedules"))

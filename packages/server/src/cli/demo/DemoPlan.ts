@@ -8,7 +8,7 @@ import { formatHostPort, parseHostPort } from "@distkv/core/internal"
 import { makeDirectory, readFileIfPresent, replaceFile } from "@distkv/files"
 import { Effect, Schema } from "effect"
 import * as path from "node:path"
-import { choosePorts, drawPorts, isFree } from "../../FreePorts.ts"
+import { choosePorts, drawPorts, isFree } from "../../plan/FreePorts.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 
 const PlannedNode = Schema.Struct({ id: Schema.String, raft: Schema.String, http: Schema.String })

@@ -1,7 +1,7 @@
 /** `workflows`: the numbers of runs by name and state, a list of runs, or one run. */
 import * as Inspection from "@distkv/effect/internal"
 import { Effect, Stream } from "effect"
-import { runFilters, runStates } from "../../workflows/RunStates.ts"
+import { runFilters, runStates } from "../../http/inspection/RunStates.ts"
 import { failed, misused } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"
 import { noteLine, printJson, printLine, table, whileOutputIsOpen } from "../Output.ts"

@@ -3,7 +3,7 @@ import { limitSettings, nodeSettings, readSettings, type Setting } from "@distkv
 import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect, Record } from "effect"
-import type { ServerOptions } from "../../ServerConfig.ts"
+import type { ServerOptions } from "../../options/ServerConfig.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 
 const withoutFlags = <Settings extends Setting.Table>(settings: Settings): Settings =>

@@ -7,7 +7,7 @@
 import { InvalidRequest, type ServiceError } from "@distkv/core"
 import * as Inspection from "@distkv/effect/internal"
 import { Effect } from "effect"
-import type { Query } from "../http/protocol/RequestTarget.ts"
+import type { Query } from "../protocol/RequestTarget.ts"
 import { jobStates } from "./JobStates.ts"
 import { answerJson, type Call, type Kv, rowsPerPage, textLength } from "./JsonCall.ts"
 

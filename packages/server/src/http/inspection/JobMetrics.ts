@@ -2,7 +2,7 @@
 import type { DistKv, ServiceError } from "@distkv/core"
 import { listQueues, orIfForbidden, type QueueReport, readActivity } from "@distkv/effect/internal"
 import { Effect } from "effect"
-import type { Exposition } from "../http/metrics/Exposition.ts"
+import type { Exposition } from "../metrics/Exposition.ts"
 import { measureSchedules } from "./ScheduleMetrics.ts"
 
 /** Each queue adds a dozen series to the metrics, and as many reads to a scrape. */

@@ -1,10 +1,10 @@
 /** What the routes for workflows and for queues share. They need only a store, so `kv.dashboard()` runs them too. */
 import type { ServiceError } from "@distkv/core"
 import { Effect } from "effect"
-import { type Answer, jsonAnswer } from "../http/protocol/Answer.ts"
-import { checkNames } from "../http/protocol/Parameters.ts"
-import type { Query } from "../http/protocol/RequestTarget.ts"
-import type { Serving } from "../http/serving/Serving.ts"
+import { type Answer, jsonAnswer } from "../protocol/Answer.ts"
+import { checkNames } from "../protocol/Parameters.ts"
+import type { Query } from "../protocol/RequestTarget.ts"
+import type { Serving } from "../serving/Serving.ts"
 
 export type Kv = Serving["kv"]
 export type Call = (serving: Pick<Serving, "kv" | "view">, query: Query) => Effect.Effect<Answer, ServiceError>

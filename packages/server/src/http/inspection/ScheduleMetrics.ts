@@ -2,7 +2,7 @@
 import type { DistKv, ServiceError } from "@distkv/core"
 import { listSchedules, orIfForbidden, type ScheduleReport } from "@distkv/effect/internal"
 import { Effect } from "effect"
-import type { Exposition } from "../http/metrics/Exposition.ts"
+import type { Exposition } from "../metrics/Exposition.ts"
 
 const maxMeasuredSchedules = 500
 

@@ -5,7 +5,7 @@ import { Result } from "effect"
 import { constants, type X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { createSecureContext, type SecureContextOptions } from "node:tls"
-import type { TlsFiles } from "../../ServerConfig.ts"
+import type { TlsFiles } from "../../options/ServerConfig.ts"
 
 export interface CertificatePair {
   readonly leaf: X509Certificate

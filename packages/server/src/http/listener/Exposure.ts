@@ -3,7 +3,7 @@ import { parseNodeUrl } from "@distkv/client/internal"
 import type { HostPort } from "@distkv/core"
 import { formatHostPort, isLoopback } from "@distkv/core/internal"
 import { hostname } from "node:os"
-import type { TlsFiles } from "../../ServerConfig.ts"
+import type { TlsFiles } from "../../options/ServerConfig.ts"
 
 export interface Exposure {
   /** The name or address to listen on. All but loopback need `tls` or `insecure`. Default: `127.0.0.1`. */

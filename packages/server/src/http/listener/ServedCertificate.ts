@@ -9,7 +9,7 @@ import { describeThrown } from "@distkv/core/internal"
 import { fileSystem } from "@distkv/files/internal"
 import { Clock, Effect, Result, Semaphore } from "effect"
 import { resolve } from "node:path"
-import type { TlsFiles } from "../../ServerConfig.ts"
+import type { TlsFiles } from "../../options/ServerConfig.ts"
 import { type CertificatePair, doubtsAbout, pairOf, type TlsContents } from "./CertificatePair.ts"
 import { CertifiedClients } from "./CertifiedClients.ts"
 

@@ -3,7 +3,7 @@ import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport,
 import type { AccessRole, SettingsInput } from "@distkv/core"
 import { Context, Effect, Layer, Logger, Redacted, Schedule, type Scope } from "effect"
 import { DistKvClient } from "../../../src/client.ts"
-import { HttpServer } from "../../../src/http/HttpServer.ts"
+import { HttpServer } from "../../../src/HttpServer.ts"
 import { operator } from "../../access/Guarded.ts"
 import { type Client, connect, type Etcd } from "../Etcd.ts"
 

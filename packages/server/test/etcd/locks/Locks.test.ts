@@ -1,7 +1,7 @@
 import { DistKv, DistKvLayer, Op } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Exit, Fiber, Layer, Option, Scope } from "effect"
-import { HttpServer } from "../../../src/http/HttpServer.ts"
+import { HttpServer } from "../../../src/HttpServer.ts"
 import { connectAs, until } from "../cluster/Nodes.ts"
 import { connect, onEtcd } from "../Etcd.ts"
 import { countWatches, elect, grant, keysOf, lock, startWaiter, type Store, unknown, unlock } from "./Calls.ts"

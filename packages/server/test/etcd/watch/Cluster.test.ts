@@ -2,7 +2,7 @@
 import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Logger, Schedule, Scope } from "effect"
-import { HttpServer } from "../../../src/http/HttpServer.ts"
+import { HttpServer } from "../../../src/HttpServer.ts"
 import { connect } from "../Etcd.ts"
 import { openWatching } from "./Watching.ts"
 

@@ -8,7 +8,7 @@
 import { type Entry, type Key, maxKeyBytes, type Revision } from "@distkv/core"
 import { isUtf8 } from "node:buffer"
 import { decode, Malformed } from "../../../etcd/wire/Decode.ts"
-import { etcdValueBytes } from "../../../HttpSettings.ts"
+import { etcdValueBytes } from "../../../options/HttpSettings.ts"
 import { type BoltFile, type Bucket, damaged, type Extent, UnusableFile } from "./BoltFile.ts"
 
 /** A revision as a key: the number (u64 big-endian), `_`, and the place within it (u64). A deletion adds `t`. */

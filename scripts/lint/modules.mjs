@@ -1,7 +1,9 @@
 // The allowed imports between modules. A module may import those to its left, and returns results as data.
 //
-//   domain → formats → ports → store → raft → node → replicas → service → DistKvLayer → server
+//   domain → formats → ports → store → raft → node → replicas → service → DistKvLayer
 //                                       requests → recipes ↗
+//
+// The modules of `redis` and `server` have the orders `redisOrder` and `serverOrder`.
 //
 // A module is a folder or a file at the top of a package's `src`, or one of `nestedModules`.
 import { dirname, join, posix, sep } from "node:path"
@@ -29,6 +31,7 @@ const core = [...machinery, "core/collections", "core/NamedSettings", "core/Dist
 /** What a client may load: neither Raft nor the store. */
 const forClients = [...contracts, "core/requests", "core/recipes", "core/collections"]
 const jobs = ["@distkv/jobs", "@distkv/jobs/internal"]
+const jobReports = "@distkv/jobs/internal/reports"
 
 /**
  * Gives the modules of a package an order, in which each may import those before it, and all may import `others`.
@@ -134,10 +137,11 @@ export const arrows = {
   "transport-ssh": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
   "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
   client: ["@distkv/core/internal/contract", ...jobs],
-  effect: ["@distkv/core", "@distkv/core/internal", ...jobs],
+  effect: ["@distkv/core", "@distkv/core/internal", ...jobs, jobReports],
   ...inOrder("redis", redisOrder, ["@distkv/core", "@distkv/core/internal"]),
   ...inOrder("server", serverOrder, [
     ...jobs,
+    jobReports,
     "@distkv/backup/internal",
     "@distkv/redis/internal",
     "@distkv/core",
@@ -198,6 +202,7 @@ export const entryPoints = [
   "@distkv/core/internal/jobs",
   "@distkv/core/internal/simulator",
   ...jobs,
+  jobReports,
   "@distkv/simulator",
   "@distkv/effect",
   "@distkv/effect/internal",

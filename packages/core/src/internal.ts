@@ -81,7 +81,7 @@ export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Toke
 export { maxTxnEntries } from "./domain/Txn.ts"
 export { cacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
-export { idIn, makeQueueKeys, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
+export { idIn, makeQueueKeys, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"
 export {
   checksumOf,

@@ -1,11 +1,12 @@
 /** Finds the message that has waited longest for its reply. The work depends on the shards, not on the backlog. */
 import type { Entry } from "@distkv/core"
+import { listFolders } from "@distkv/jobs/internal"
 import { Array as Arr, Clock, Effect, Stream } from "effect"
 import { idOf, parseTodo } from "../cluster/Layout.ts"
 import { decodeState, type Records } from "../cluster/Records.ts"
 import { isUnprocessed } from "../cluster/RequestState.ts"
 import { sortable } from "../internal/Keys.ts"
-import { endsWithId, listFolders, readOrNull } from "../runs/Indexes.ts"
+import { endsWithId, readOrNull } from "../runs/Indexes.ts"
 import { parseWorkflowType, toPrimary } from "../runs/Run.ts"
 import { readTime, type Stored } from "./Outcomes.ts"
 import type { OldestDue } from "./Reports.ts"

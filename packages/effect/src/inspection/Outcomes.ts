@@ -1,5 +1,6 @@
 /** Turns stored replies and payloads into text of a bounded length. */
-import { Array as Arr, Effect, Option, Predicate, Result, Schema } from "effect"
+import { toText } from "@distkv/jobs/internal/reports"
+import { Array as Arr, Effect, Option, Predicate, Schema } from "effect"
 import * as Snowflake from "effect/cluster/Snowflake"
 import { decodeReply, decodeRequest, type Freshness, type Records } from "../cluster/Records.ts"
 import type { RequestState } from "../cluster/RequestState.ts"
@@ -14,12 +15,6 @@ export const recordsPerRead = 16
 export interface Stored {
   readonly id: string
   readonly state: RequestState
-}
-
-/** A value as JSON. The copy keeps a short text from holding on to a long one. */
-export const toText = (value: unknown, length: number): string => {
-  const json = Result.getOrElse(Result.try(() => JSON.stringify(value ?? null)), () => "(nested too deeply)")
-  return structuredClone(shorten(json, length))
 }
 
 /** The time at which a request was made. */

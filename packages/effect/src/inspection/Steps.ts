@@ -1,5 +1,6 @@
 /** The steps of a run: its activities, sleeps and deferreds in the order in which they began, and then its children. */
 import type { Entry } from "@distkv/core"
+import type { Page } from "@distkv/jobs/internal/reports"
 import { Array as Arr, Effect, Option, Predicate, Schema } from "effect"
 import { textOf } from "../cluster/Failures.ts"
 import { idOf } from "../cluster/Layout.ts"
@@ -8,7 +9,7 @@ import { endsWithId, orNull, readOrNull } from "../runs/Indexes.ts"
 import { toNotePrefix } from "../runs/Notes.ts"
 import { clockPrefix, clockType, decodeRunName, type RunName, toClockEntity, toEntity, toRunKey } from "../runs/Run.ts"
 import { describeExit, plain, readOutcomes, readRequests, readTime, recordsPerRead, type Stored } from "./Outcomes.ts"
-import type { Outcome, Page, StepReport } from "./Reports.ts"
+import type { Outcome, StepReport } from "./Reports.ts"
 
 const decodePayload = Schema.decodeUnknownOption(Schema.Struct({
   name: Schema.String,

@@ -3,9 +3,9 @@
  * last: until then, starting it again returns its result and replays nothing, so a crash in between does no harm.
  */
 import { Guard, type Guards } from "@distkv/core"
+import { skipFolder } from "@distkv/jobs/internal"
 import { Effect, Predicate, Stream } from "effect"
 import { commit } from "../cluster/Commit.ts"
-import { skipFolder } from "../runs/Indexes.ts"
 import { type RunName, toEntity } from "../runs/Run.ts"
 import { type Part, partsPerTxn, type Pass, readParts } from "./Parts.ts"
 import { type Ended, readEnd } from "./Progress.ts"

@@ -1,5 +1,6 @@
 /** Walks the indexes of requests. Keys and records of other forms are passed over. */
 import type { Entry, ListOptions } from "@distkv/core"
+import { listFolders } from "@distkv/jobs/internal"
 import { Effect, Option, Predicate, Stream } from "effect"
 import type { Decode } from "../cluster/Failures.ts"
 import { idOf } from "../cluster/Layout.ts"
@@ -35,33 +36,6 @@ export const listPages = ({ kv, note }: Records, range: ListOptions) =>
       [note(page)],
       page.more ? Option.some(page.entries.at(-1)?.key) : Option.none()
     ]))
-
-/** The folders directly below a prefix, with their first keys. It takes one read for each, whatever they hold. */
-export const listFolders = (
-  { kv, note }: Pick<Records, "kv" | "note">,
-  prefix: string,
-  limit: number,
-  start = prefix
-) =>
-  Stream.paginate(
-    { from: start },
-    Effect.fnUntraced(function*(position: ListOptions) {
-      const range = { from: prefix, to: `${prefix}\u{10ffff}`, ...position }
-      const { entries, revision } = note(yield* kv.list({ ...range, limit, keysOnly: true }))
-      const first = entries[0]?.key
-      if (first === undefined) return [[], Option.none<ListOptions>()] as const
-      // Only the first read needs a quorum.
-      const recent = { consistency: "stale", minRevision: revision } as const
-      const end = first.indexOf("/", prefix.length)
-      if (end < 0) return [[], Option.some<ListOptions>({ ...recent, after: first })] as const
-      const folder = first.slice(0, end + 1)
-      const found = { folder, entries: entries.filter(({ key }) => key.startsWith(folder)) }
-      return [[found], Option.some<ListOptions>({ ...recent, from: skipFolder(folder) })] as const
-    })
-  )
-
-/** The first key after all keys of a folder. */
-export const skipFolder = (folder: string): string => `${folder.slice(0, -1)}0`
 
 /** The types of entities that have requests in `done/`. The type is null if its first records are unreadable. */
 export const listDoneTypes = (records: Records) =>

@@ -1,7 +1,7 @@
 import { DistKv } from "@distkv/core"
+import { listFailed, listQueues, openQueue } from "@distkv/jobs/internal/reports"
 import { Effect } from "effect"
 import { expect, it } from "vitest"
-import { listFailed, listQueues, openQueue } from "../../src/internal.ts"
 import { start } from "./SimRetention.ts"
 
 it("a ClusterCron with recordCronFailures shows its latest failure until a run succeeds", () => {

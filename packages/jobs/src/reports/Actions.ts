@@ -1,19 +1,15 @@
 /** What the command line and the dashboard do to jobs, queues and schedules, with the functions behind `JobQueue`. */
-import { InvalidRequest, type ServiceError } from "@distkv/core"
-import { idIn } from "@distkv/core/internal"
-import type { JobState } from "@distkv/jobs"
-import {
-  cancelJob,
-  endDelay,
-  listJobs,
-  makeScheduleControls,
-  readEntries,
-  resolveFailed,
-  setPaused,
-  type StoredJob,
-  toFailedPrefix
-} from "@distkv/jobs/internal"
+import { InvalidRequest, type ServiceError } from "@distkv/core/internal/contract"
+import { idIn } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
+import { makeScheduleControls } from "../cron/Controls.ts"
+import { cancelJob, endDelay } from "../inspection/Changing.ts"
+import { type StoredJob, toFailedPrefix } from "../inspection/Describing.ts"
+import { listJobs } from "../inspection/Listing.ts"
+import { readEntries } from "../inspection/Lookup.ts"
+import type { JobState } from "../inspection/ManagementCalls.ts"
+import { resolveFailed } from "../inspection/Settled.ts"
+import { setPaused } from "../Pausing.ts"
 import { type NamedQueue, toSegment } from "./Queues.ts"
 import { findSchedule } from "./Schedules.ts"
 

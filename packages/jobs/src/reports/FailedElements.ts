@@ -1,18 +1,14 @@
 /** Shapes the failed jobs of a queue for the command line and the dashboard. */
-import type { Entry, ServiceError } from "@distkv/core"
-import { idIn } from "@distkv/core/internal"
-import {
-  describeFailed,
-  listJobs,
-  shorten,
-  type StoredJob,
-  type StoredQueue,
-  toFailedPrefix,
-  unescape
-} from "@distkv/jobs/internal"
+import type { Entry, ServiceError } from "@distkv/core/internal/contract"
+import { idIn } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
-import { toText } from "./Outcomes.ts"
+import { shorten } from "../Failure.ts"
+import { describeFailed, type StoredJob, toFailedPrefix } from "../inspection/Describing.ts"
+import { listJobs } from "../inspection/Listing.ts"
+import type { StoredQueue } from "../Layout.ts"
+import { unescape } from "../Segments.ts"
 import type { FailedElement, JobReport, Page } from "./Reports.ts"
+import { toText } from "./toText.ts"
 
 /** An id that is too long is shown as it is in the key, so that it still finds its job. */
 export const shortenTexts = (

@@ -1,20 +1,16 @@
 /** Shapes the jobs of a queue for the command line and the dashboard. */
-import type { DistKv, ServiceError } from "@distkv/core"
-import type { JobState } from "@distkv/jobs"
-import {
-  listJobs as listStored,
-  readClaimant,
-  readDetails,
-  readEntries,
-  type StoredJob,
-  type StoredQueue,
-  unescape
-} from "@distkv/jobs/internal"
+import type { DistKv, ServiceError } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
+import type { StoredJob } from "../inspection/Describing.ts"
+import { listJobs as listStored } from "../inspection/Listing.ts"
+import { readDetails, readEntries } from "../inspection/Lookup.ts"
+import type { JobState } from "../inspection/ManagementCalls.ts"
+import { readClaimant, type StoredQueue } from "../Layout.ts"
+import { unescape } from "../Segments.ts"
 import { type FailedQuery, shortenTexts } from "./FailedElements.ts"
-import { toText } from "./Outcomes.ts"
 import { type NamedQueue, toSegment, visitQueues } from "./Queues.ts"
 import type { FullJobReport, HungHandler, JobReport, OpenState, Page } from "./Reports.ts"
+import { toText } from "./toText.ts"
 
 const toReport = (stored: StoredJob, length: number): JobReport => {
   const { attempts, pid, priority, state, times: { dueAt, startedAt } } = stored.job

@@ -1,9 +1,10 @@
 /** The queues below a prefix, with their numbers of jobs. */
-import type { DistKv, ServiceError } from "@distkv/core"
-import { isStored, queueAt, type StoredQueue, summarizeQueue } from "@distkv/jobs/internal"
+import type { DistKv, ServiceError } from "@distkv/core/internal/contract"
 import { Effect, Predicate, Stream } from "effect"
-import { isHash, segment, unescape } from "../internal/Keys.ts"
-import { listFolders, skipFolder } from "../runs/Indexes.ts"
+import { listFolders, skipFolder } from "../Folders.ts"
+import { isStored, summarizeQueue } from "../inspection/Counting.ts"
+import { queueAt, type StoredQueue } from "../Layout.ts"
+import { isHash, segment, unescape } from "../Segments.ts"
 import type { Page, QueueReport } from "./Reports.ts"
 
 /** The segment for a name or id, which may be given as the hash that is shown for it. */
@@ -42,25 +43,26 @@ interface QueueQuery {
 }
 
 /** Reads something of each queue of a page, and leaves out the nulls. */
-export const visitQueues = Effect.fnUntraced(function*<A>(
+export const visitQueues = <A>(
   kv: DistKv["Service"],
   prefix: string,
   { after, concurrency = 4, limit }: QueueQuery,
   read: (queue: NamedQueue) => Effect.Effect<A | null, ServiceError>
-): Effect.fn.Return<Page<A>, ServiceError> {
-  const start = after === undefined ? prefix : skipFolder(prefix + after)
-  const folders = yield* Stream.runCollect(
-    Stream.take(listFolders({ kv, note: (page) => page }, prefix, 1, start), limit + 1)
-  )
-  const shown = folders.slice(0, limit).map(({ folder }) => folder.slice(prefix.length))
-  const queues = yield* Effect.forEach(
-    shown.map((folder) => folder.slice(0, -1)).filter((name) => name === toSegment(unescape(name))),
-    (name) => Effect.andThen(Effect.yieldNow, read(openQueue(kv, prefix, unescape(name)))),
-    { concurrency }
-  )
-  const next = folders.length > limit ? shown.at(-1) ?? null : null
-  return { items: queues.filter(Predicate.isNotNull), next }
-})
+): Effect.Effect<Page<A>, ServiceError> =>
+  Effect.gen(function*() {
+    const start = after === undefined ? prefix : skipFolder(prefix + after)
+    const folders = yield* Stream.runCollect(
+      Stream.take(listFolders({ kv, note: (page) => page }, prefix, 1, start), limit + 1)
+    )
+    const shown = folders.slice(0, limit).map(({ folder }) => folder.slice(prefix.length))
+    const queues = yield* Effect.forEach(
+      shown.map((folder) => folder.slice(0, -1)).filter((name) => name === toSegment(unescape(name))),
+      (name) => Effect.andThen(Effect.yieldNow, read(openQueue(kv, prefix, unescape(name)))),
+      { concurrency }
+    )
+    const next = folders.length > limit ? shown.at(-1) ?? null : null
+    return { items: queues.filter(Predicate.isNotNull), next }
+  })
 
 export const listQueues = (
   kv: DistKv["Service"],

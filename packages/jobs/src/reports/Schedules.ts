@@ -1,21 +1,21 @@
 /** The schedules that belong to the queues below a prefix. */
-import { type DistKv, type Entry, Op, type ServiceError } from "@distkv/core"
-import { readyOf, textOf } from "@distkv/core/internal"
-import {
-  findUpcoming,
-  locateSchedule,
-  measureLateness,
-  parseInstants,
-  readClaimant,
-  readSchedule,
-  toCronPrefix,
-  wallTime
-} from "@distkv/jobs/internal"
-import { Effect, Option, Predicate, Result } from "effect"
+import { type DistKv, type Entry, Op, type ServiceError } from "@distkv/core/internal/contract"
+import { readyOf, textOf } from "@distkv/core/internal/jobs"
+import { Effect, Option, Predicate, Result, Schema } from "effect"
+import { parseInstants } from "../cron/Instants.ts"
+import { measureLateness } from "../cron/Lateness.ts"
+import { locateSchedule, readSchedule, toCronPrefix } from "../cron/Layout.ts"
+import { findUpcoming } from "../cron/Timing.ts"
+import { readClaimant, wallTime } from "../Layout.ts"
 import { describeElement, type FailedQuery } from "./FailedElements.ts"
 import type { Page, ScheduleReport } from "./Reports.ts"
 
 const orNull = (time: number): number | null => Number.isFinite(time) ? time : null
+
+const decodeDate = Schema.decodeOption(Schema.DateFromString)
+
+/** The id of a schedule's job is its instant. Null for any other text. */
+const parseInstant = (id: string): number | null => orNull(Option.getOrNull(decodeDate(id))?.getTime() ?? NaN)
 
 /** Null for an entry that is not the record of a schedule. */
 const describeSchedule = Effect.fnUntraced(
@@ -53,14 +53,14 @@ const describeSchedule = Effect.fnUntraced(
       ["running", claim !== undefined],
       ["waiting", job !== undefined]
     ]
-    const lastSuccessAt = success && orNull(Date.parse(textOf(success.value)))
+    const lastSuccessAt = success && parseInstant(textOf(success.value))
     return {
       name,
       pattern,
       timeZone,
       declared: isDeclared,
       nextAt: instants && orNull(findUpcoming(record, instants, now)),
-      lastAt: failed === null ? lastSuccessAt : orNull(Date.parse(failed.id)),
+      lastAt: failed === null ? lastSuccessAt : parseInstant(failed.id),
       outcome: failed === null ? success && "succeeded" : "failed",
       cause: failed?.cause ?? null,
       state: states.find(([, applies]) => applies)?.[0] ?? "idle",
@@ -93,20 +93,21 @@ export const findSchedule = (
 /** Each schedule has a few keys beside its record. */
 const keysPerSchedule = 8
 
-export const listSchedules = Effect.fnUntraced(function*(
+export const listSchedules = (
   kv: DistKv["Service"],
   queuePrefix: string,
   { after, limit, textLength }: FailedQuery
-) {
-  const prefix = toCronPrefix(queuePrefix)
-  const { entries, more } = yield* kv.list({ prefix, after: after && prefix + after, limit: keysPerSchedule * limit })
-  const records = entries.filter(({ key }) => !key.includes("/", prefix.length))
-  const found = yield* Effect.forEach(
-    records.slice(0, limit),
-    (entry) => describeSchedule(kv, queuePrefix, entry, textLength),
-    { concurrency: 4 }
-  )
-  const last = records.length > limit ? records[limit - 1] : more ? entries.at(-1) : undefined
-  const next = last?.key.slice(prefix.length) ?? null
-  return { items: found.filter(Predicate.isNotNull), next } satisfies Page<ScheduleReport>
-})
+): Effect.Effect<Page<ScheduleReport>, ServiceError> =>
+  Effect.gen(function*() {
+    const prefix = toCronPrefix(queuePrefix)
+    const { entries, more } = yield* kv.list({ prefix, after: after && prefix + after, limit: keysPerSchedule * limit })
+    const records = entries.filter(({ key }) => !key.includes("/", prefix.length))
+    const found = yield* Effect.forEach(
+      records.slice(0, limit),
+      (entry) => describeSchedule(kv, queuePrefix, entry, textLength),
+      { concurrency: 4 }
+    )
+    const last = records.length > limit ? records[limit - 1] : more ? entries.at(-1) : undefined
+    const next = last?.key.slice(prefix.length) ?? null
+    return { items: found.filter(Predicate.isNotNull), next }
+  })

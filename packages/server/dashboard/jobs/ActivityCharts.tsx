@@ -1,5 +1,5 @@
 /** The last hour of all replicas, with a bar for each minute. */
-import type { ActivityReport } from "@distkv/effect/internal"
+import type { ActivityReport } from "@distkv/jobs/internal/reports"
 import type { VNode } from "preact"
 import { useState } from "preact/hooks"
 import { callQueues } from "../api/Queues.ts"

@@ -1,6 +1,6 @@
 /** Makes the changes that the user asks for, one at a time. It asks before the risky ones, and reports each outcome. */
-import type { BulkResult, JobAction, Resolution } from "@distkv/effect/internal"
 import type { JobState } from "@distkv/jobs"
+import type { BulkResult, JobAction, Resolution } from "@distkv/jobs/internal/reports"
 import type { VNode } from "preact"
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks"
 import type { Query } from "../api/Http.ts"

@@ -1,6 +1,6 @@
 /** The jobs of one queue in one state, with the actions for one, some or all of them. */
-import type { FullJobReport, Page } from "@distkv/effect/internal"
 import type { JobState } from "@distkv/jobs"
+import type { FullJobReport, Page } from "@distkv/jobs/internal/reports"
 import type { ComponentChildren, VNode } from "preact"
 import { useState } from "preact/hooks"
 import { callQueues } from "../api/Queues.ts"

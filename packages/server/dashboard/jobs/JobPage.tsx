@@ -1,5 +1,5 @@
 /** One job, and the search for its id in all queues. */
-import type { FullJobReport, Page } from "@distkv/effect/internal"
+import type { FullJobReport, Page } from "@distkv/jobs/internal/reports"
 import type { VNode } from "preact"
 import { callQueues } from "../api/Queues.ts"
 import { coloured } from "../keys/ValueView.tsx"

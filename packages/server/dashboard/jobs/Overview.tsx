@@ -1,5 +1,5 @@
 /** The first page: problems, charts, and all queues and schedules. */
-import type { QueueReport } from "@distkv/effect/internal"
+import type { QueueReport } from "@distkv/jobs/internal/reports"
 import type { ComponentChildren, VNode } from "preact"
 import { useState } from "preact/hooks"
 import { listConditions } from "../../src/http/inspection/JobStates.ts"

@@ -1,6 +1,6 @@
 /** Small parts of the views of jobs. */
-import type { HungHandler } from "@distkv/effect/internal"
 import type { JobState } from "@distkv/jobs"
+import type { HungHandler } from "@distkv/jobs/internal/reports"
 import type { VNode } from "preact"
 import { dateAndClock, duration, visible } from "../model/Format.ts"
 import type { Tone } from "../model/Health.ts"

@@ -1,5 +1,5 @@
 /** The schedules of `kv.cron`. */
-import type { ScheduleReport } from "@distkv/effect/internal"
+import type { ScheduleReport } from "@distkv/jobs/internal/reports"
 import type { ComponentChildren, VNode } from "preact"
 import { visible } from "../model/Format.ts"
 import { Table } from "../ui/Layout.tsx"

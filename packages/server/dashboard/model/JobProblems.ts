@@ -1,6 +1,6 @@
 /** What somebody on call should know about queues and schedules, and where to put it right. */
-import type { QueueReport, ScheduleReport } from "@distkv/effect/internal"
 import type { JobState } from "@distkv/jobs"
+import type { QueueReport, ScheduleReport } from "@distkv/jobs/internal/reports"
 import { type Condition, listConditions } from "../../src/http/inspection/JobStates.ts"
 import { duration, plural } from "./Format.ts"
 import type { Tone } from "./Health.ts"

@@ -2,7 +2,7 @@
  * Reads all queues and schedules again and again, whichever view is open. It asks for one small page at a time, and
  * then rests, so that the store's other calls hardly notice however many queues there are.
  */
-import type { Page, QueueReport, ScheduleReport } from "@distkv/effect/internal"
+import type { Page, QueueReport, ScheduleReport } from "@distkv/jobs/internal/reports"
 import type { QueueDetails } from "../../src/http/inspection/JobCalls.ts"
 import { call, hasCode } from "../api/Http.ts"
 import { type JobFindings, listJobProblems } from "../model/JobProblems.ts"

@@ -1,5 +1,5 @@
 /** Lists whose pages are named by cursors. */
-import type { Page } from "@distkv/effect/internal"
+import type { Page } from "@distkv/jobs/internal/reports"
 import type { VNode } from "preact"
 import { useMemo } from "preact/hooks"
 import { type Loaded, usePolled } from "../state/Polling.ts"

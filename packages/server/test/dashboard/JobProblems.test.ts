@@ -1,4 +1,4 @@
-import type { QueueReport, ScheduleReport } from "@distkv/effect/internal"
+import type { QueueReport, ScheduleReport } from "@distkv/jobs/internal/reports"
 import { assert, it } from "vitest"
 import { judgeJobs, listJobProblems } from "../../dashboard/model/JobProblems.ts"
 

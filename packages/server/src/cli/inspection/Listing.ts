@@ -1,7 +1,7 @@
 /** The store and the output of `workflows` and `queues`. */
 import { RemoteDistKv } from "@distkv/client"
 import { DistKv } from "@distkv/core"
-import type { Page } from "@distkv/effect/internal"
+import type { Page } from "@distkv/jobs/internal/reports"
 import { Context, type Duration, Effect, Layer, Option, Stream } from "effect"
 import { clientOptions } from "../Connection.ts"
 import { type EndpointFlags, Json } from "../Flags.ts"

@@ -6,7 +6,7 @@ import {
   type NamedQueue,
   pauseOrResume,
   triggerSchedule
-} from "@distkv/effect/internal"
+} from "@distkv/jobs/internal/reports"
 import { Effect, Stream } from "effect"
 import { failed } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"

@@ -1,5 +1,5 @@
 /** The table of schedules that `queues` prints. */
-import type { ScheduleReport } from "@distkv/effect/internal"
+import type { ScheduleReport } from "@distkv/jobs/internal/reports"
 import { type Cell, formatAge, formatTime } from "./Listing.ts"
 
 export const scheduleHeading: ReadonlyArray<string> = ["SCHEDULE", "PATTERN", "ZONE", "NEXT", "LAST", "OUTCOME"]

@@ -1,7 +1,7 @@
 /** `queues`: the queues and schedules, the jobs of one queue, one job, or a change. */
 import type { DistKv } from "@distkv/core"
-import * as Inspection from "@distkv/effect/internal"
 import type { JobState } from "@distkv/jobs"
+import * as Reports from "@distkv/jobs/internal/reports"
 import { Effect, Schedule, Stream } from "effect"
 import { listConditions } from "../../http/inspection/JobStates.ts"
 import { failed, misused } from "../ExitStatus.ts"
@@ -29,10 +29,10 @@ interface Flags extends StoreFlags, ChangeFlags {
   readonly hung: boolean
 }
 
-type Queue = Inspection.NamedQueue
+type Queue = Reports.NamedQueue
 
 const readFailed = (queue: Queue, textLength: number) =>
-  readPages((after) => Inspection.listFailed(queue, { after, limit: 500, textLength }))
+  readPages((after) => Reports.listFailed(queue, { after, limit: 500, textLength }))
 
 const chooseTextLength = Effect.map(Json, (isJson) => isJson ? Infinity : 300)
 
@@ -42,8 +42,8 @@ const cutFirstLine = (cause: string | null): string | null => cause?.split("\n")
 const showOverview = Effect.fnUntraced(function*(kv: DistKv["Service"], flags: Flags) {
   const { limit = Infinity, prefix = "queue/" } = flags
   const page = { limit: Math.min(limit, 100), textLength: yield* chooseTextLength }
-  const queues = readPages((after) => Inspection.listQueues(kv, prefix, { ...page, after }))
-  const schedules = readPages((after) => Inspection.listSchedules(kv, prefix, { ...page, after }))
+  const queues = readPages((after) => Reports.listQueues(kv, prefix, { ...page, after }))
+  const schedules = readPages((after) => Reports.listSchedules(kv, prefix, { ...page, after }))
   if (!flags.schedules) {
     let hasQueues = false
     yield* printItems(
@@ -88,12 +88,12 @@ const showJobs = Effect.fnUntraced(function*(queue: Queue, { limit = Infinity, s
   const page = { limit: Math.min(limit, 100), textLength }
   if (state === "completed") {
     return yield* printItems(
-      Stream.take(readPages((after) => Inspection.listFullJobs(queue, state, { ...page, after })), limit),
+      Stream.take(readPages((after) => Reports.listFullJobs(queue, state, { ...page, after })), limit),
       ["ID", "COMPLETED", "ATTEMPTS", "PAYLOAD", "RESULT"],
       (job) => [job.id, formatTime(job.finishedAt), job.attempts, job.payload, job.result]
     )
   }
-  const jobs = Stream.take(readPages((after) => Inspection.listJobs(queue, state, { ...page, after })), limit)
+  const jobs = Stream.take(readPages((after) => Reports.listJobs(queue, state, { ...page, after })), limit)
   yield* state === "running"
     ? printItems(
       jobs,
@@ -109,12 +109,12 @@ const showJobs = Effect.fnUntraced(function*(queue: Queue, { limit = Infinity, s
 
 const showHung = (queue: Queue, { limit = Infinity }: Flags) =>
   printItems(
-    Stream.fromIterableEffect(Inspection.listHung(queue, Math.min(limit, 10_000))),
+    Stream.fromIterableEffect(Reports.listHung(queue, Math.min(limit, 10_000))),
     ["ID", "STARTED", "HOST", "PID"],
     (one) => [one.id, formatTime(one.startedAt), one.host, one.pid]
   )
 
-const printJob = Effect.fnUntraced(function*(job: Inspection.FullJobReport, index: number) {
+const printJob = Effect.fnUntraced(function*(job: Reports.FullJobReport, index: number) {
   if (yield* Json) return yield* printJson(toJson(job))
   const rows = Object.entries(toJson(job) as Record<string, Cell>).flatMap(([name, value]) =>
     value === null
@@ -128,10 +128,10 @@ const showJob = Effect.fnUntraced(
   function*(kv: DistKv["Service"], id: string, { name, prefix = "queue/", wait }: Flags) {
     const found = name === undefined
       ? yield* Stream.runCollect(
-        readPages((after) => Inspection.searchQueues(kv, prefix, id, { after, limit: 100, textLength: Infinity }))
+        readPages((after) => Reports.searchQueues(kv, prefix, id, { after, limit: 100, textLength: Infinity }))
       )
       : [
-        yield* Effect.repeat(Inspection.findJob(Inspection.openQueue(kv, prefix, name), id, Infinity), {
+        yield* Effect.repeat(Reports.findJob(Reports.openQueue(kv, prefix, name), id, Infinity), {
           until: (job): boolean => !wait || job === null || job.state === "completed" || job.state === "failed",
           schedule: Schedule.spaced(250)
         })
@@ -172,9 +172,9 @@ export const showQueues = Effect.fnUntraced(function*(flags: Flags) {
   const kv = yield* openStore(flags)
   if (job !== undefined) return yield* whileOutputIsOpen(showJob(kv, job, flags))
   if (name === undefined) return yield* whileOutputIsOpen(showOverview(kv, flags))
-  const [queue, change] = [Inspection.openQueue(kv, prefix, name), changes[0]]
-  const isSchedule = trigger || ((pause || resume) && (yield* Inspection.findSchedule(kv, prefix, name, 1)) !== null)
-  if (!isSchedule && !(yield* Inspection.isStored(queue))) {
+  const [queue, change] = [Reports.openQueue(kv, prefix, name), changes[0]]
+  const isSchedule = trigger || ((pause || resume) && (yield* Reports.findSchedule(kv, prefix, name, 1)) !== null)
+  if (!isSchedule && !(yield* Reports.isStored(queue))) {
     const missing = `the queue ${JSON.stringify(name)} is empty or does not exist: check its name and --prefix`
     // An empty queue may be paused before its jobs arrive.
     if (change !== undefined && !pause && !resume) return yield* failed(missing)

@@ -1,6 +1,7 @@
 /** Answers the routes for workflows and queues. All of them read and write with the caller's rights. */
 import { InvalidRequest } from "@distkv/core"
 import * as Inspection from "@distkv/effect/internal"
+import type { Page } from "@distkv/jobs/internal/reports"
 import { Effect } from "effect"
 import { Exposition } from "../metrics/Exposition.ts"
 import { prometheusType } from "../metrics/Prometheus.ts"
@@ -20,7 +21,7 @@ export interface Overview {
 export interface RunWithSteps {
   /** Null if it does not exist. */
   readonly run: Inspection.RunDetails | null
-  readonly steps: Inspection.Page<Inspection.StepReport>
+  readonly steps: Page<Inspection.StepReport>
 }
 
 const openCluster = (kv: Kv, query: Query) => Inspection.openCluster(kv, query.get("prefix"))

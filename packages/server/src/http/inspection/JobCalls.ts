@@ -5,16 +5,16 @@
  * cursors are appended to a prefix.
  */
 import { InvalidRequest, type ServiceError } from "@distkv/core"
-import * as Inspection from "@distkv/effect/internal"
+import * as Reports from "@distkv/jobs/internal/reports"
 import { Effect } from "effect"
 import type { Query } from "../protocol/RequestTarget.ts"
 import { jobStates } from "./JobStates.ts"
 import { answerJson, type Call, type Kv, rowsPerPage, textLength } from "./JsonCall.ts"
 
 export interface QueueDetails {
-  readonly queue: Inspection.QueueReport
-  readonly hung: ReadonlyArray<Inspection.HungHandler>
-  readonly schedule: Inspection.ScheduleReport | null
+  readonly queue: Reports.QueueReport
+  readonly hung: ReadonlyArray<Reports.HungHandler>
+  readonly schedule: Reports.ScheduleReport | null
 }
 
 const chartedMinutes = 60
@@ -30,28 +30,28 @@ const toPage = (query: Query) => ({ after: query.get("after"), limit: rowsPerPag
 
 const forQueue = (
   names: ReadonlyArray<string>,
-  read: (queue: Inspection.NamedQueue, query: Query) => Effect.Effect<unknown, ServiceError>
+  read: (queue: Reports.NamedQueue, query: Query) => Effect.Effect<unknown, ServiceError>
 ): Call =>
   answerJson(
     ["name", ...names],
-    (kv, query) => read(Inspection.openQueue(kv, readPrefix(query), query.get("name") ?? ""), query)
+    (kv, query) => read(Reports.openQueue(kv, readPrefix(query), query.get("name") ?? ""), query)
   )
 
-const readQueue = (queue: Inspection.NamedQueue): Effect.Effect<QueueDetails, ServiceError> =>
+const readQueue = (queue: Reports.NamedQueue): Effect.Effect<QueueDetails, ServiceError> =>
   Effect.all({
-    queue: Effect.map(Inspection.summarizeQueue(queue), (summary) => ({ name: queue.name, ...summary })),
-    hung: Inspection.listHung(queue, rowsPerPage),
-    schedule: Inspection.findSchedule(queue.kv, queue.prefix, queue.name, textLength).pipe(
-      Inspection.orIfForbidden(null)
+    queue: Effect.map(Reports.summarizeQueue(queue), (summary) => ({ name: queue.name, ...summary })),
+    hung: Reports.listHung(queue, rowsPerPage),
+    schedule: Reports.findSchedule(queue.kv, queue.prefix, queue.name, textLength).pipe(
+      Reports.orIfForbidden(null)
     )
   })
 
-const readActivity = (kv: Kv, query: Query): Effect.Effect<Inspection.ActivityReport, ServiceError> => {
+const readActivity = (kv: Kv, query: Query): Effect.Effect<Reports.ActivityReport, ServiceError> => {
   const name = query.get("name")
-  return Inspection.readActivity(kv, readPrefix(query), chartedMinutes, name && Inspection.toSegment(name))
+  return Reports.readActivity(kv, readPrefix(query), chartedMinutes, name && Reports.toSegment(name))
 }
 
-const act = (action: Inspection.JobAction): Call =>
+const act = (action: Reports.JobAction): Call =>
   forQueue([
     "id",
     "all",
@@ -63,10 +63,10 @@ const act = (action: Inspection.JobAction): Call =>
       return refuse("give either the id of one job, or all with the state of the jobs")
     }
     if (running !== "true" && running !== "false") return refuse("running must be true or false")
-    if (id !== undefined) return Inspection.actOnJob(queue, action, id, running === "true")
+    if (id !== undefined) return Reports.actOnJob(queue, action, id, running === "true")
     return all === undefined
-      ? Inspection.resolveFailed(queue, handle!, action as "retry" | "drop")
-      : Inspection.actOnJobs(queue, action, all, query.get("after"))
+      ? Reports.resolveFailed(queue, handle!, action as "retry" | "drop")
+      : Reports.actOnJobs(queue, action, all, query.get("after"))
   })
 
 const pauseOrResume = (action: "pause" | "resume"): Call =>
@@ -75,33 +75,33 @@ const pauseOrResume = (action: "pause" | "resume"): Call =>
     (queue) =>
       queue.name === ""
         ? refuse("give the name of a queue")
-        : Effect.as(Inspection.pauseOrResume(queue, action), "done")
+        : Effect.as(Reports.pauseOrResume(queue, action), "done")
   )
 
 export const jobCalls = {
   queues: answerJson(
     ["after"],
-    (kv, query) => Inspection.listQueues(kv, readPrefix(query), { ...toPage(query), concurrency: 1 })
+    (kv, query) => Reports.listQueues(kv, readPrefix(query), { ...toPage(query), concurrency: 1 })
   ),
-  schedules: answerJson(["after"], (kv, query) => Inspection.listSchedules(kv, readPrefix(query), toPage(query))),
+  schedules: answerJson(["after"], (kv, query) => Reports.listSchedules(kv, readPrefix(query), toPage(query))),
   activity: answerJson(["name"], readActivity),
   search: answerJson(
     ["id", "after"],
     (kv, query) =>
-      Inspection.searchQueues(kv, readPrefix(query), query.get("id") ?? "", {
+      Reports.searchQueues(kv, readPrefix(query), query.get("id") ?? "", {
         ...toPage(query),
         limit: queuesPerSearch
       })
   ),
   queue: forQueue([], readQueue),
-  job: forQueue(["id"], (queue, query) => Inspection.findJob(queue, query.get("id") ?? "", jobTextLength)),
+  job: forQueue(["id"], (queue, query) => Reports.findJob(queue, query.get("id") ?? "", jobTextLength)),
   jobs: forQueue(["state", "after"], (queue, query) => {
     const state = jobStates.find((one) => one === query.get("state"))
     return state === undefined
       ? refuse(`state must be one of ${jobStates.join(", ")}`)
-      : Inspection.listFullJobs(queue, state, toPage(query))
+      : Reports.listFullJobs(queue, state, toPage(query))
   }),
-  failed: forQueue(["after"], (queue, query) => Inspection.listFailed(queue, toPage(query))),
+  failed: forQueue(["after"], (queue, query) => Reports.listFailed(queue, toPage(query))),
   retry: act("retry"),
   drop: act("drop"),
   cancel: act("cancel"),
@@ -110,6 +110,6 @@ export const jobCalls = {
   resume: pauseOrResume("resume"),
   trigger: forQueue(
     [],
-    (queue) => Effect.map(Inspection.triggerSchedule(queue), (isAdded) => isAdded ? "done" : "gone")
+    (queue) => Effect.map(Reports.triggerSchedule(queue), (isAdded) => isAdded ? "done" : "gone")
   )
 }

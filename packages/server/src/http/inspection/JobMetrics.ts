@@ -1,6 +1,6 @@
 /** The metrics of queues and schedules. They are read from the store, so all nodes report the same. */
 import type { DistKv, ServiceError } from "@distkv/core"
-import { listQueues, orIfForbidden, type QueueReport, readActivity } from "@distkv/effect/internal"
+import { listQueues, orIfForbidden, type QueueReport, readActivity } from "@distkv/jobs/internal/reports"
 import { Effect } from "effect"
 import type { Exposition } from "../metrics/Exposition.ts"
 import { measureSchedules } from "./ScheduleMetrics.ts"

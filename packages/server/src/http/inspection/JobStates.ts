@@ -1,6 +1,6 @@
 /** The states of jobs and queues. This module loads nothing, so the command line and the page share it. */
-import type { QueueReport } from "@distkv/effect/internal"
 import type { JobState } from "@distkv/jobs"
+import type { QueueReport } from "@distkv/jobs/internal/reports"
 
 export const jobStates: ReadonlyArray<JobState> = ["waiting", "delayed", "running", "completed", "failed"]
 

@@ -1,6 +1,6 @@
 /** The metrics of schedules, which are part of `/metrics/workflows`. */
 import type { DistKv, ServiceError } from "@distkv/core"
-import { listSchedules, orIfForbidden, type ScheduleReport } from "@distkv/effect/internal"
+import { listSchedules, orIfForbidden, type ScheduleReport } from "@distkv/jobs/internal/reports"
 import { Effect } from "effect"
 import type { Exposition } from "../metrics/Exposition.ts"
 

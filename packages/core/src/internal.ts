@@ -81,6 +81,7 @@ export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Toke
 export { maxTxnEntries } from "./domain/Txn.ts"
 export { cacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
+export { splitReadyKey } from "./formats/JobKeys.ts"
 export { idIn, makeQueueKeys, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"
 export {

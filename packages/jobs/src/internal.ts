@@ -1,7 +1,7 @@
 /** `@distkv/jobs/internal`: for distkv's own packages, and closed to users. */
 export { addUnlessKnown, makeElementOps } from "./Adding.ts"
 export { makeScheduleControls } from "./cron/Controls.ts"
-export { readSchedule } from "./cron/Layout.ts"
+export { findQueuePrefix, readSchedule } from "./cron/Layout.ts"
 export { checkSchedule } from "./cron/Options.ts"
 export { startSchedule } from "./cron/Start.ts"
 export { describeCause, shorten } from "./Failure.ts"

@@ -8,6 +8,7 @@ export { type ClaimResponse, maxClaimedJobs, maxRunningLimit } from "../domain/c
 export { makeUpgradeClaim } from "../domain/calls/UpgradeRequest.ts"
 export { compareKeys } from "../domain/Entry.ts"
 export { maxTtlMs } from "../domain/Lease.ts"
+export { findQueueOfClaim } from "../formats/JobKeys.ts"
 export {
   defaultPriority,
   findPlace,

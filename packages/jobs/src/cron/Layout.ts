@@ -24,6 +24,13 @@ export interface StoredSchedule {
 export const toCronPrefix = (queuePrefix: string): string =>
   /(^|\/)queue\/$/.test(queuePrefix) ? `${queuePrefix.slice(0, -"queue/".length)}cron/` : `${queuePrefix}%%cron/`
 
+/** The prefix of the queues beside a schedule's record. Undefined for a key of another form. */
+export const findQueuePrefix = (key: string): string | undefined => {
+  const start = /^(|.*\/|.*%%)cron\/[^/]+$/s.exec(key)?.[1]
+  if (start === undefined) return undefined
+  return start.endsWith("%%") ? start.slice(0, -2) : `${start}queue/`
+}
+
 export const locateSchedule = (kv: DistKv["Service"], queuePrefix: string, name: string): StoredSchedule => {
   const key = toCronPrefix(queuePrefix) + segment(name)
   const queue = queueAt(kv, queuePrefix + segment(`cron/${name}`))

@@ -1,6 +1,6 @@
 /** Gives back the jobs of a process that exits, whose own workers can no longer run. */
 import type { DistKv, LeaseId, ServiceError } from "@distkv/core/internal/contract"
-import { untilAvailable } from "@distkv/core/internal/jobs"
+import { findQueueOfClaim, untilAvailable } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import { queueAt } from "../Layout.ts"
 import { storeMark } from "./Completer.ts"
@@ -11,7 +11,7 @@ const markClaims = Effect.fnUntraced(function*(
   lease: LeaseId
 ): Effect.fn.Return<void, ServiceError> {
   const { keys } = yield* kv.leases.get(lease)
-  for (const base of new Set(keys.flatMap((key) => /^(.*)\/claim\/[^/]*$/s.exec(key)?.[1] ?? []))) {
+  for (const base of new Set(keys.flatMap((key) => findQueueOfClaim(key) ?? []))) {
     const claims = yield* new HeldClaims(queueAt(kv, base), () => undefined).recover(lease)
     yield* Effect.forEach(claims, (claim) => storeMark(claim, true), { concurrency: "unbounded", discard: true })
   }

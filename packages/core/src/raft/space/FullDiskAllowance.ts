@@ -9,6 +9,7 @@ import { utf8Length } from "../../domain/Bytes.ts"
 import type { ClaimResponse, JobClaim } from "../../domain/calls/JobClaim.ts"
 import type { CommandOf } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
+import { findQueueOfClaim } from "../../formats/JobKeys.ts"
 import { idIn, makeQueueKeys } from "../../formats/JobRecord.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
@@ -30,7 +31,7 @@ interface Accepted {
 /** A txn that adds a job is not among them, even if it carries a claim. */
 const isAboutClaim = ({ claim, guards, otherwise, whenHeld }: CommandOf<"GuardedTxn">): boolean =>
   (claim !== undefined && whenHeld.length + otherwise.length === 0) ||
-  guards.some((guard) => guard._tag === "Number" && /\/claim\/[^/]*$/.test(guard.key))
+  guards.some((guard) => guard._tag === "Number" && findQueueOfClaim(guard.key) !== undefined)
 
 type Machine = Pick<StateMachine, "applied" | "get">
 

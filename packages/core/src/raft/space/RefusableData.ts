@@ -1,23 +1,23 @@
 /** Recognises the writes that are refused before the store is full, by what they store. */
 import type { TxnOperation } from "../../domain/Txn.ts"
 import { hasCacheMark } from "../../formats/CacheMark.ts"
+import { splitReadyKey } from "../../formats/JobKeys.ts"
+import { makeQueueKeys } from "../../formats/JobRecord.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 
 export type RefusableData = "cache entries" | "new jobs"
 
-/** The groups are the queue, the due time and the id (`formats/JobRecord.ts`). */
-const readyKey = /^(.*)\/ready\/(\d{16})\/\d{16}\/([^/]*)$/s
-
 /** A new job has a payload and a `ready` entry. The run of a schedule is due at the time 0, and does not count. */
 const addsJob = (setKeys: ReadonlyArray<string>): boolean =>
   setKeys.some((key) => {
-    const [, queue, due, id] = readyKey.exec(key) ?? []
-    return Number(due) > 0 && setKeys.includes(`${queue}/element/${id}`)
+    const ready = splitReadyKey(key)
+    return ready !== undefined && Number(ready.due) > 0 &&
+      setKeys.includes(makeQueueKeys(ready.base).element + ready.id)
   })
 
 /** Such a txn settles or postpones a job. It must pass even if it adds jobs too, or the backlog could not drain. */
 const removesReadyEntry = (operation: TxnOperation): boolean =>
-  operation._tag === "Delete" && readyKey.test(operation.key)
+  operation._tag === "Delete" && splitReadyKey(operation.key) !== undefined
 
 /** Returns null for all other writes. The record must be valid. */
 export const findRefusableData = (record: Uint8Array): RefusableData | null => {

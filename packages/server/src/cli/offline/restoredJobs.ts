@@ -1,7 +1,7 @@
 /** Finds the jobs in a restored state, and pauses them. Any worker that opens a copy would otherwise run them. */
 import { type Key, type LogIndex, LogStore, StateStore, type StorageFailed } from "@distkv/core"
-import { encodeCommand, makeQueueKeys, stamp } from "@distkv/core/internal"
-import { readSchedule, segment } from "@distkv/jobs/internal"
+import { encodeCommand, makeQueueKeys, splitReadyKey, stamp } from "@distkv/core/internal"
+import { findQueuePrefix, readSchedule, segment } from "@distkv/jobs/internal"
 import { Effect, Option } from "effect"
 
 export interface RestoredJobs {
@@ -13,13 +13,10 @@ export interface RestoredJobs {
 }
 
 const keysPerTurn = 4096
-const readyKey = /^(.*)\/ready\/\d{16}\/\d{16}\/[^/]*$/s
-const scheduleKey = /^(|.*\/|.*%%)cron\/[^/]+$/s
 
 const findScheduleQueue = (state: StateStore["Service"], key: Key): string | undefined => {
-  const start = scheduleKey.exec(key)?.[1]
-  if (start === undefined) return undefined
-  const prefix = start.endsWith("%%") ? start.slice(0, -2) : `${start}queue/`
+  const prefix = findQueuePrefix(key)
+  if (prefix === undefined) return undefined
   const schedule = Option.getOrUndefined(readSchedule(state.getUnsafe(key)!.value))
   return schedule && prefix + segment(`cron/${schedule.name}`)
 }
@@ -36,7 +33,7 @@ export const findJobs: Effect.Effect<RestoredJobs, never, StateStore> = Effect.g
     }
     if (keys.length === 0) return found
     for (const key of keys) {
-      const queueOfJob = readyKey.exec(key)?.[1]
+      const queueOfJob = splitReadyKey(key)?.base
       const base = queueOfJob ?? findScheduleQueue(state, key)
       if (base === undefined) continue
       found[queueOfJob === undefined ? "schedules" : "waitingJobs"]++

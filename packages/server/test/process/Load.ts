@@ -1,14 +1,13 @@
 /** Clients that write during faults, remember the acknowledged writes, and check them at the end. */
 import { Deferred, Duration, Effect, Fiber, Ref, type Scope } from "effect"
+import { type KeyHistory, mayBeLast, type Written } from "./LastWrite.ts"
 import { clientOf } from "./TestCluster.ts"
 import { type NodeProcess, TestFailed } from "./TestNode.ts"
 
 /** One client's record of its own key, which no other client writes. */
-interface Knowledge {
+interface Knowledge extends KeyHistory {
   readonly key: string
-  /** The last value acknowledged. */
-  acknowledged: number
-  /** The last value that may have been written. */
+  /** The last number that it has tried to write. */
   attempted: number
 }
 
@@ -39,18 +38,18 @@ export const startLoad = Effect.fnUntraced(function*(
     const value = String(self.attempted + 1)
     self.attempted += 1
     const own = `${self.key}/${value}`
-    const done = yield* Effect.result(Effect.andThen(
-      client.set(`${self.key}/last`, value, { timeout: Duration.seconds(2) }),
-      client.set(own, value, { timeout: Duration.seconds(2) })
-    ))
+    const set = (key: string) => Effect.result(client.set(key, value, { timeout: Duration.seconds(2) }))
+    const last = yield* set(`${self.key}/last`)
+    if (last._tag === "Success") self.acknowledged = { value, revision: last.success.revision }
+    else if (last.failure.applied !== "no") self.unknown.push(value)
+    const done = last._tag === "Success" ? yield* set(own) : last
     if (done._tag === "Failure") return yield* Effect.sleep(Duration.millis(20))
-    self.acknowledged = self.attempted
     acknowledgedKeys.set(own, value)
     yield* Ref.update(total, (count) => count + 1)
   })
   const writers: Array<Fiber.Fiber<void>> = []
   for (let i = 0; i < clients; i++) {
-    const self: Knowledge = { key: `${name}/${i}`, acknowledged: 0, attempted: 0 }
+    const self: Knowledge = { key: `${name}/${i}`, acknowledged: null, unknown: [], attempted: 0 }
     known.push(self)
     writers.push(
       yield* Effect.forkScoped(Effect.whileLoop({
@@ -80,21 +79,21 @@ const compare = Effect.fnUntraced(function*(
   acknowledged: ReadonlyMap<string, string>
 ): Effect.fn.Return<void, TestFailed> {
   const client = yield* clientOf(nodes)
-  const found = new Map<string, string>()
+  const found = new Map<string, Written>()
   let after: string | undefined
   do {
     const page = yield* Effect.mapError(
       client.list({ prefix, after, timeout: Duration.seconds(10) }),
       (error) => new TestFailed({ message: `the audit cannot read: ${error.message}` })
     )
-    for (const entry of page.entries) found.set(entry.key, new TextDecoder().decode(entry.value))
+    for (const { key, modRevision, value } of page.entries) {
+      found.set(key, { value: new TextDecoder().decode(value), revision: modRevision })
+    }
     after = page.more ? page.entries.at(-1)?.key : undefined
   } while (after !== undefined)
-  const lost = Array.from(acknowledged).filter(([key, value]) => found.get(key) !== value)
-  const wrong = known.filter(({ acknowledged, attempted, key }) => {
-    const last = Number(found.get(`${key}/last`) ?? 0)
-    return last < acknowledged || last > attempted
-  })
+  const lost = Array.from(acknowledged).filter(([key, value]) => found.get(key)?.value !== value)
+  const wrong = known.map((one) => ({ ...one, found: found.get(`${one.key}/last`) ?? null }))
+    .filter((one) => !mayBeLast(one, one.found))
   if (lost.length + wrong.length > 0) {
     return yield* new TestFailed({
       message: `of ${acknowledged.size} acknowledged writes ${lost.length} are lost (${

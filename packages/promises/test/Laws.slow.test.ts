@@ -5,7 +5,7 @@ import { it } from "vitest"
 import { open } from "../src/index.ts"
 import { reverse } from "./Reversed.ts"
 
-/** The twin takes the holder as an option of `open`, not from the context of a call: see `Bodies.test.ts`. */
+/** The twin takes the holder as an option of `open`, not from the context of a call: see `Bodies.slow.test.ts`. */
 const laws = distKvLaws.filter(({ name }) => !name.startsWith("a lock names its holder"))
 
 it.for(laws)("$name", async ({ check }, { expect }) => {

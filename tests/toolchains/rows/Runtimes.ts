@@ -47,7 +47,7 @@ export const runtimes: Rows = {
     template: "node",
     tools: [nodeTool(oldestNode)],
     check: async (project) => {
-      const files = ["test/http", "test/frames", "--exclude=**/*.{slow,long}.test.*"]
+      const files = ["test/http", "test/frames", "--exclude=**/{Laws.slow,SnapshotRoute.slow,*.long}.test.*"]
       const command = [otherNode(project), vitest, "run", "--project", "server", ...files] as const
       const output = await project.run(command, { NODE_OPTIONS: "--experimental-strip-types" }, repository)
       expectText("vitest", output, /Tests +\d+ passed/)

@@ -5,7 +5,7 @@
  * The real stores can have exactly the same results after a power loss. The log's segments write one frame at a time,
  * each only after the previous one is durable, and a frame (hard state, base and entries of one step) either matches
  * its checksums or is ignored as a torn end. So lost, torn or reordered sectors always leave a prefix of the log
- * (`SegmentRecovery.ts` of `storage-lmdb`, and its `PowerLoss.test.ts` with random subsets of sectors). An
+ * (`SegmentRecovery.ts` of `storage-lmdb`, and its `PowerLoss.slow.test.ts` with random subsets of sectors). An
  * identity is written in several steps, and counts only after the last one, the identity file. Checkpoints and installs
  * are single LMDB commits, one after another. Log and state are separate devices, so any prefix of one can occur with
  * any prefix of the other.

@@ -57,7 +57,7 @@ const finish = (cluster: RedisCluster, workload: Workload): void => {
   assert.isAbove(workload.counts.messages, 0)
 }
 
-it.for(listSeeds(isFull ? 60 : 1))(
+it.for(listSeeds(isFull ? 60 : 2))(
   "seed %i: faults lose, repeat and reorder nothing",
   { timeout: 600_000 },
   (seed) => {
@@ -82,7 +82,7 @@ it.for(listSeeds(isFull ? 60 : 1))(
   }
 )
 
-it.for(listSeeds(isFull ? 40 : 1))(
+it.for(listSeeds(isFull ? 40 : 2))(
   "seed %i: orderly changes of owner are invisible (I163)",
   { timeout: 600_000 },
   (seed) => {

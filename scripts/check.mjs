@@ -5,7 +5,7 @@
 // `--slow` runs only the second tier: the two slowest static checks, and the files named *.slow.test.ts. `--only tests`
 // chooses from all files. `--full` runs all, also *.long.test.ts, with DISTKV_TESTS=full for the tests' long forms.
 // If DISTKV_TEST_REPORT names a file, vitest also writes its results there as JSON.
-import { spawn, spawnSync } from "node:child_process"
+import { spawn } from "node:child_process"
 import { dirname, join } from "node:path"
 import { performance } from "node:perf_hooks"
 import { fileURLToPath } from "node:url"
@@ -26,8 +26,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..")
 const vitest = (args) => {
   const report = process.env["DISTKV_TEST_REPORT"]
   const json = report === undefined ? [] : ["--reporter=json", `--outputFile.json=${report}`]
-  const reporters = ["--reporter=default", "--reporter=./scripts/slowest.mjs", ...json]
-  return ["vitest", "run", "--config", "vitest.workspace.ts", ...reporters, ...args]
+  const reporters = ["default", "./scripts/slowest.mjs", "./scripts/skipped.mjs"].map((name) => `--reporter=${name}`)
+  return ["vitest", "run", "--config", "vitest.workspace.ts", "--includeTaskLocation", ...reporters, ...json, ...args]
 }
 
 /**
@@ -139,19 +139,6 @@ for (const [i, round] of rounds.entries()) {
   const left = rounds.slice(i + 1).flat().filter((stage) => chosen.includes(stage)).map(({ name }) => name)
   if (left.length > 0) console.error(`  not run: ${left.join(", ")}`)
   process.exit(1)
-}
-if (chosen.some(({ name }) => name === "tests") && spawnSync("promtool", ["--version"]).status !== 0) {
-  console.log(
-    "\nSkipped, because promtool is not on the PATH: the lint of /metrics, the tests of the alert rules, and the " +
-      "syntax of the Grafana board's queries. promtool comes with Prometheus; `bash .ci/run` fetches it."
-  )
-}
-const readRedisVersion = () => String(spawnSync("redis-server", ["--version"]).stdout)
-if (chosen.some(({ name }) => name === "tests") && !readRedisVersion().includes("v=7.0.15 ")) {
-  console.log(
-    "\nSkipped, because redis-server 7.0.15 is not on the PATH: the comparisons with Redis. On Debian 12 and " +
-      "Ubuntu 24.04, `bash .ci/run` fetches it."
-  )
 }
 console.log(
   `\nPassed: ${chosen.map(({ name }) => name).join(", ")} (${((performance.now() - began) / 1000).toFixed(0)} s)`

@@ -10,6 +10,7 @@ import { checkLinearizable, type Operation } from "../src/clients/Linearizabilit
 
 const folder = process.env["DISTKV_PORCUPINE_KV"] ??
   fileURLToPath(new URL("../../../../shared/quality/porcupine-kv", import.meta.url))
+const hasHistories = existsSync(folder)
 
 const line = /^\{:process (\d+), :type :(invoke|ok), :f :(get|put|append), :key "([^"]*)", :value (nil|"(.*)")\}$/
 
@@ -35,7 +36,7 @@ const parse = (text: string): ReadonlyArray<Operation<AppendInput, AppendOutput>
   return history
 }
 
-describe.runIf(existsSync(folder))("recorded histories", () => {
+describe.runIf(hasHistories)("recorded histories", () => {
   for (const clients of ["c01", "c10", "c50"]) {
     for (const verdict of ["ok", "bad"]) {
       it(`${clients}-${verdict} is ${verdict === "ok" ? "linearizable" : "not linearizable"}`, () => {

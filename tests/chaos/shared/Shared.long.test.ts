@@ -24,9 +24,10 @@ describe.runIf(process.platform === "linux")("a shared directory", { timeout: 30
     assert.deepStrictEqual({ kills, problems }, { kills: 4, problems: [] }, `seed ${seed}`)
   })
 
-  it.for(["careless", ...isFull ? ["with a hook", "careless, in a thread", "careless, attached"] : []])(
+  it.for(["careless", "with a hook", "careless, in a thread", "careless, attached"])(
     "has one scheduler and no more handles after 30 hot reloads: %s",
-    async (mode, { signal }) => {
+    async (mode, { signal, skip }) => {
+      skip(!isFull && mode !== "careless", "a long form")
       const modes = mode.split(/\W+/)
       const directory = makeDirectory()
       const [dataDir, app] = [join(directory, "data"), await bundleService(directory, join(programs, "app.ts"))]

@@ -19,7 +19,8 @@ const cases: ReadonlyArray<[keyof typeof statuses, Partial<NodeOptions>]> = [
 ]
 
 // fails-with: exits-without-closing, exit-keeps-the-jobs, exit-blames-after-a-signal, exit-never-blames
-it.for(isFull ? cases : cases.slice(0, 2))("keeps all writes and returns its job (%s, %o)", async ([how, given]) => {
+it.for(cases)("keeps all writes and returns its job (%s, %o)", async ([how, given], { skip }) => {
+  skip(!isFull && (how === "exit" || given.thread === true), "a long form")
   const backup = given.ephemeral ? pathToFileURL(makeDirectory()).href : undefined
   const options = { ...given, backup, dataDir: makeDirectory() }
   const program = join(import.meta.dirname, "../children/exiting.ts")

@@ -10,9 +10,10 @@ import { makeDirectory } from "../Stores.ts"
 const isLinux = process.platform === "linux"
 const flags = ["--import", new URL("../children/otherSystem.ts", import.meta.url).href]
 
-it.for(isLinux ? ["win32", ...isFull ? ["darwin"] : []] : [process.platform])(
+it.for(isLinux ? ["win32", "darwin"] : [process.platform])(
   "on %s, processes and commands share a directory with an accent, also after its owner was killed",
-  async (platform) => {
+  async (platform, { skip }) => {
+    skip(!isFull && isLinux && platform === "darwin", "a long form")
     const folder = makeDirectory()
     const dataDir = join(folder, "café")
     onTestFinished(() => void vi.unstubAllEnvs())

@@ -151,12 +151,16 @@ describe("a backup", () => {
       assert.deepStrictEqual(fs.readdirSync(dir), ["all"])
     }), testLimitMs)
 
-  it.live("to a reader that ends too early, or to a full disk, fails", () =>
+  it.live("to a reader that ends too early fails", () =>
     Effect.gen(function*() {
       const node = yield* nodeWith(copyAt(7))
       const program = yield* spawnProgram(["backup", "-", "--endpoint", node.endpoint], { unread: true })
       assert.strictEqual((yield* program.ended).status, 1)
-      if (!fs.existsSync("/dev/full")) return
+    }), testLimitMs)
+
+  it.live.runIf(process.platform === "linux")("to a full disk fails", () =>
+    Effect.gen(function*() {
+      const node = yield* nodeWith(copyAt(7))
       const full = fs.openSync("/dev/full", "w")
       const { status, stderr } = yield* toOutput(["--endpoint", node.endpoint], full)
       fs.closeSync(full)

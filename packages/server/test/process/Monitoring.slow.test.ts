@@ -13,7 +13,6 @@ import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, 
 
 const folder = path.join(import.meta.dirname, "../../../../docs/monitoring")
 const read = (file: string): string => fs.readFileSync(path.join(folder, file), "utf8")
-/** If it is missing, `scripts/check.mjs` says what was left out. */
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0
 
 /** Returns `ok`, or what promtool objects to. */

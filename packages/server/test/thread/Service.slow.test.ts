@@ -39,12 +39,14 @@ const node = Layer.unwrap(
   ])
 )
 
-/** The frames have their own tests of all laws, so the short run takes every fifth. */
-const laws = distKvLaws.filter((_, index) => isFull || index % 5 === 0)
-
 layer(node, { timeout: 60_000, excludeTestServices: true })("a node in its own thread", (it) => {
-  for (const { check, name } of laws) {
-    it.effect(name, () => DistKv.use((kv) => Effect.andThen(kv.deleteRange({ all: true }), check(kv))), 60_000)
+  // The frames have their own tests of all laws, so the short run takes every fifth.
+  for (const [index, { check, name }] of distKvLaws.entries()) {
+    it.effect.runIf(isFull || index % 5 === 0)(
+      name,
+      () => DistKv.use((kv) => Effect.andThen(kv.deleteRange({ all: true }), check(kv))),
+      60_000
+    )
   }
 
   it.effect("logs to the service's logger, with levels and annotations", () =>

@@ -12,7 +12,7 @@ import { connect, onEtcd } from "../Etcd.ts"
 import { leases, RandomRequests } from "./RandomRequests.ts"
 import { ask, get, send } from "./Requests.ts"
 
-const program = process.env["DISTKV_ETCD"]
+const etcdProgram = process.env["DISTKV_ETCD"]
 
 const startEtcd = Effect.gen(function*() {
   const port = yield* Effect.promise(drawPort)
@@ -23,7 +23,7 @@ const startEtcd = Effect.gen(function*() {
   )
   const member = { name: "twin", dataDir: join(directory, "twin"), url: `http://127.0.0.1:${port}`, peer }
   yield* Effect.acquireRelease(
-    Effect.sync(() => spawnEtcd(member, [member], ["--unsafe-no-fsync"], program)),
+    Effect.sync(() => spawnEtcd(member, [member], ["--unsafe-no-fsync"], etcdProgram)),
     (child) => Effect.promise(() => end(child))
   )
   const client = yield* connect(port)
@@ -47,6 +47,6 @@ const compareAnswers = (seed: number) =>
     }
   })
 
-describe.skipIf(program === undefined)("beside a real etcd", () => {
+describe.skipIf(etcdProgram === undefined)("beside a real etcd", () => {
   it.live.each(listSeeds(5))("a node gives the same answers, seed %i", compareAnswers, 600_000)
 })

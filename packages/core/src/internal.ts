@@ -82,7 +82,8 @@ export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Toke
 export { maxTxnEntries } from "./domain/Txn.ts"
 export { withCacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
-export { idIn, makeQueueKeys, readyOf, sortable, textOf } from "./formats/JobRecord.ts"
+export { splitReadyKey } from "./formats/JobKeys.ts"
+export { idIn, makeQueueKeys, sortable, textOf } from "./formats/JobRecord.ts"
 export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/MessageLayout.ts"
 export {
   checksumOf,

@@ -1,8 +1,8 @@
 /** The first page: problems, charts, and all queues and schedules. */
-import type { QueueReport } from "@distkv/effect/internal"
+import type { QueueReport } from "@distkv/jobs/internal/reports"
 import type { ComponentChildren, VNode } from "preact"
 import { useState } from "preact/hooks"
-import { listConditions } from "../../src/workflows/JobStates.ts"
+import { listConditions } from "../../src/http/inspection/JobStates.ts"
 import { count, duration, plural, visible } from "../model/Format.ts"
 import { mount } from "../state/Mount.ts"
 import { useStore } from "../state/Store.ts"

@@ -7,13 +7,12 @@ import * as https from "node:https"
 import * as path from "node:path"
 import { text as textOf } from "node:stream/consumers"
 import { pathToFileURL } from "node:url"
-import { drawPorts } from "../../src/FreePorts.ts"
+import { drawPorts } from "../../src/plan/FreePorts.ts"
 import { issue, writePair } from "../network/Certificates.ts"
 import { eventually, type NodeProcess, patience, startNode, temporaryDirectory, testLimitMs } from "./TestNode.ts"
 
 const folder = path.join(import.meta.dirname, "../../../../docs/monitoring")
 const read = (file: string): string => fs.readFileSync(path.join(folder, file), "utf8")
-/** If it is missing, `scripts/check.mjs` says what was left out. */
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0
 
 /** Returns `ok`, or what promtool objects to. */

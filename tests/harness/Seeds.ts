@@ -3,9 +3,14 @@
 /** True in the third tier, where the longest tests run in their long form. */
 export const isFull: boolean = process.env["DISTKV_TESTS"] === "full"
 
-/** The seeds from 1 to `count`, or to the number in `DISTKV_SEEDS`. */
+const readNumber = (name: string, otherwise: number): number => {
+  const text = process.env[name] ?? String(otherwise)
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`${name} must be a positive whole number, not "${text}"`)
+  return Number(text)
+}
+
+/** So many seeds, or the number in `DISTKV_SEEDS`. They count from 1, or from `DISTKV_FIRST_SEED`. */
 export const listSeeds = (count: number): Array<number> => {
-  const text = process.env["DISTKV_SEEDS"] ?? String(count)
-  if (!/^[1-9]\d*$/.test(text)) throw new Error(`DISTKV_SEEDS must be a number of seeds, not "${text}"`)
-  return Array.from({ length: Number(text) }, (_, i) => i + 1)
+  const first = readNumber("DISTKV_FIRST_SEED", 1)
+  return Array.from({ length: readNumber("DISTKV_SEEDS", count) }, (_, i) => first + i)
 }

@@ -40,6 +40,8 @@ export class SimClient {
   readonly connection: Connection
   /** While this is set, the client reads nothing. It holds the callbacks of the writes. */
   unread: Array<() => void> | null = null
+  /** Is called once, after the next reply or the end of the connection. */
+  onNews: (() => void) | null = null
   readonly #host: Host
   #isClosed = false
 
@@ -47,6 +49,7 @@ export class SimClient {
     const close = (): void => {
       if (!this.#isClosed) host.after(0, () => this.connection.destroy())
       this.#isClosed = true
+      this.tell()
     }
     const write = (bytes: string, written: () => void): void => {
       const buffer = Buffer.from(bytes, "latin1")
@@ -55,6 +58,7 @@ export class SimClient {
       }
       if (this.unread === null) host.after(0, written)
       else this.unread.push(written)
+      this.tell()
     }
     this.#host = host
     this.connection = replica.accept({ addresses: {}, logIn, write, setPaused: () => {}, end: close, destroy: close })!
@@ -62,6 +66,12 @@ export class SimClient {
 
   get isClosed(): boolean {
     return this.#isClosed || this.#host.isDead
+  }
+
+  tell(): void {
+    const { onNews } = this
+    this.onNews = null
+    onNews?.()
   }
 
   /** The words of a request are separated by spaces. */

@@ -2,9 +2,10 @@
 import { DistKv } from "@distkv/core"
 import { isFull, listSeeds } from "@distkv/harness"
 import { makePrng, type Prng } from "@distkv/simulator"
+import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, it } from "vitest"
-import { RedisCluster } from "./RedisCluster.ts"
+import { RedisCluster, type RedisClusterOptions } from "./RedisCluster.ts"
 import { Workload } from "./Workload.ts"
 
 type Fault = (cluster: RedisCluster, id: string, random: Prng) => void
@@ -17,6 +18,22 @@ const faults: Readonly<Record<string, Fault>> = {
   kill: ({ sim }, id) => sim.crash(id),
   killAll: ({ sim }) => sim.ids.forEach((id) => sim.crash(id)),
   killWithinBatch: ({ sim }, id, random) => sim.node(id).armCrash("entry applied", random.int(1, 5), () => {}),
+  killAfterCommit: (cluster) => cluster.afterNextPiece((owner) => cluster.sim.crash(owner)),
+  killTwice: (cluster) =>
+    cluster.afterNextPiece((first) => {
+      cluster.sim.crash(first)
+      cluster.sim.restart(first)
+      cluster.afterNextPiece((second) => cluster.sim.crash(second))
+    }),
+  killWithinImage: (cluster) => cluster.afterNextPiece((owner) => cluster.sim.crash(owner), /image/),
+  loseReplies: ({ lanes, sim }, id, random) => {
+    const deaf = random.pick(sim.ids.filter((other) => other !== id))
+    lanes.deaf.add(deaf)
+    sim.world.after(random.between(50, 500), () => {
+      lanes.reset(deaf)
+      lanes.deaf.delete(deaf)
+    })
+  },
   close: ({ sim }, id) => sim.node(id).close(),
   pause: ({ sim }, id) => sim.pause(id),
   isolate: ({ sim }, id) => sim.isolate(id),
@@ -28,18 +45,59 @@ const faults: Readonly<Record<string, Fault>> = {
   fillDisks: ({ sim }) => sim.nodes.forEach(({ disk }) => void (disk.spaceLeft = 0))
 }
 
-const begin = (seed: number, without: ReadonlyArray<string>, skewMs: number = 3000): [RedisCluster, Workload, Prng] => {
+const begin = (seed: number, options: RedisClusterOptions = {}): [RedisCluster, Workload, Prng] => {
   const random = makePrng(seed)
   const cluster = new RedisCluster({
     seed,
-    without,
+    without: seed % 3 === 0 ? ["n1"] : [],
+    // Faults may follow each other for long.
+    outageTimeoutMs: 120_000,
     nodes: seed % 5 === 0 ? 5 : 3,
     fuzz: seed % 2 === 0 ? { preemptEvery: 50 } : undefined,
-    clocks: () => ({ wallOffsetMs: random.int(-skewMs, skewMs) })
+    clocks: () => ({ wallOffsetMs: random.int(-3000, 3000) }),
+    ...options
   })
   cluster.lanes.delayMs = random.pick([0.5, 5, 20])
   cluster.awaitOwner()
   return [cluster, new Workload(cluster), random]
+}
+
+/** Without any other work, the owner must still end a blocked request in time. */
+const idle = (cluster: RedisCluster, workload: Workload, random: Prng): void => {
+  const { sim } = cluster
+  workload.isIdle = true
+  sim.converge()
+  sim.run(random.pick([2000, 12_000]))
+  const [owner, began] = [cluster.awaitOwner(), sim.now]
+  assert.deepStrictEqual(cluster.ask(owner, "BLPOP nothing 0.3"), [null])
+  if (sim.now - began > 5000) sim.world.violate("I166", "a blocked request has not ended in time")
+  workload.isIdle = false
+}
+
+/** Plays each fault once. Only a full disk may close connections, since it has no room for their replies. */
+const play = (cluster: RedisCluster, workload: Workload, random: Prng, names: ReadonlyArray<string>): void => {
+  const { sim } = cluster
+  const { mustStayOpen } = workload
+  for (const name of random.shuffle(names)) {
+    const owners = sim.ids.filter((id) => cluster.find(id)?.readStatus().owner === id)
+    const id = random.pick(owners.length > 0 && random.chance(0.75) ? owners : sim.ids)
+    sim.world.timeline.record(sim.now, null, `fault: ${name} ${id}`)
+    workload.mustStayOpen &&= name !== "fillDisks"
+    faults[name]!(cluster, id, random)
+    sim.run(random.pick([5, 100, 1000, 1500, 6000]) * random.between(1, 1.2))
+    if (random.chance(0.25)) continue
+    sim.mend()
+    sim.run(random.between(0, 1500))
+    if (workload.mustStayOpen === mustStayOpen && !random.chance(0.1)) continue
+    cluster.afterPiece = null
+    idle(cluster, workload, random)
+    workload.mustStayOpen = mustStayOpen
+  }
+  cluster.afterPiece = null
+  for (let round = 0; round < 2; round++) {
+    sim.mend()
+    sim.run(2000)
+  }
 }
 
 /** Checks the owner's memory, and then what the journal alone holds. */
@@ -61,32 +119,43 @@ it.for(listSeeds(isFull ? 60 : 2))(
   "seed %i: faults lose, repeat and reorder nothing",
   { timeout: 600_000 },
   (seed) => {
-    const [cluster, workload, random] = begin(seed, seed % 3 === 0 ? ["n1"] : [])
-    const { sim } = cluster
-    for (const [name, fault] of random.shuffle(Object.entries(faults))) {
-      const owners = sim.ids.filter((id) => cluster.find(id)?.readStatus().owner === id)
-      const id = random.pick(owners.length > 0 && random.chance(0.75) ? owners : sim.ids)
-      sim.world.timeline.record(sim.now, null, `fault: ${name} ${id}`)
-      fault(cluster, id, random)
-      sim.run(random.pick([5, 100, 1000, 1500, 6000]) * random.between(1, 1.2))
-      if (random.chance(0.25)) continue
-      sim.mend()
-      sim.run(random.between(0, 1500))
-    }
-    for (let round = 0; round < 2; round++) {
-      sim.mend()
-      sim.run(2000)
-    }
+    const [cluster, workload, random] = begin(seed)
+    workload.mustStayOpen = true
+    play(cluster, workload, random, Object.keys(faults))
     finish(cluster, workload)
     assert.isNotEmpty(workload.disturbances)
   }
 )
 
+it.for(listSeeds(isFull ? 40 : 1))("seed %i: one wrong clock changes nothing (I192)", { timeout: 600_000 }, (seed) => {
+  const wrong = `n${1 + seed % 3}`
+  const clocks = (id: string) => ({ wallOffsetMs: id === wrong ? (seed % 4 < 2 ? 3_600_000 : -3_600_000) : 0 })
+  const [cluster, workload, random] = begin(seed, { clocks, without: [] })
+  workload.mustStayOpen = true
+  workload.watchTime(cluster.awaitOwner())
+  const names = ["transfer", "transfer", "close", "killAfterCommit", "isolate", "pause", "resetLanes"]
+  play(cluster, workload, random, names)
+  finish(cluster, workload)
+})
+
+it.for(listSeeds(isFull ? 40 : 1))("seed %i: an upgrade finishes among faults (I161)", { timeout: 600_000 }, (seed) => {
+  const [cluster, workload, random] = begin(seed, atLevel(1))
+  const { sim } = cluster
+  const finishes = Effect.eventually(Effect.delay(finishUpgrade, 100))
+  setLevel(sim, 2)
+  sim.world.after(
+    random.between(0, 6000),
+    () => sim.ids.forEach((id) => cluster.find(id) && sim.node(id).fork(finishes))
+  )
+  play(cluster, workload, random, ["killAfterCommit", "killTwice", "loseReplies", "loseReplies", "transfer"])
+  finish(cluster, workload)
+})
+
 it.for(listSeeds(isFull ? 40 : 2))(
   "seed %i: orderly changes of owner are invisible (I163)",
   { timeout: 600_000 },
   (seed) => {
-    const [cluster, workload, random] = begin(seed, seed % 3 === 0 ? ["n1"] : [])
+    const [cluster, workload, random] = begin(seed)
     const { sim } = cluster
     for (let round = 0; round < 6; round++) {
       sim.run(random.between(100, 600))
@@ -105,7 +174,7 @@ it.for(listSeeds(isFull ? 40 : 2))(
 
 it.for(listSeeds(isFull ? 40 : 1))("seed %i: refused batches have no effect (I177)", { timeout: 600_000 }, (seed) => {
   // With skewed clocks, I165 needs room on the disk.
-  const [cluster, workload, random] = begin(seed, seed % 3 === 0 ? ["n1"] : [], 0)
+  const [cluster, workload, random] = begin(seed, { clocks: () => ({}) })
   const { sim } = cluster
   for (const fault of [undefined, random.pick([transfer, faults["kill"], faults["close"], faults["resetLanes"]])]) {
     sim.run(random.between(1500, 2000))
@@ -117,7 +186,7 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: refused batches have no effect (I17
     fault?.(cluster, owner, random)
   }
   sim.run(500)
-  sim.converge()
+  idle(cluster, workload, random)
   finish(cluster, workload)
   assert.isAbove(workload.counts.refused, 0)
 })

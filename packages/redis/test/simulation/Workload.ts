@@ -19,13 +19,16 @@ const lengthModel: Model<number, string | null, number> = {
   isLook: (token) => token === null
 }
 
-const pollMs = 3
 const isError = (reply: Plain | undefined): boolean => typeof reply === "string" && reply.startsWith("-")
 
 export class Workload {
   readonly counts = { written: 0, unknown: 0, refused: 0, expired: 0, messages: 0 }
   /** The closed connections and the errors on nodes that went on serving. */
   readonly disturbances: Array<string> = []
+  /** While this is set, no client begins anything. */
+  isIdle = false
+  /** While this is set, a closed connection of a living replica is a violation, unless it is a subscriber's. */
+  mustStayOpen = false
   readonly #cluster: RedisCluster
   readonly #random: Prng
   readonly #calls: Array<Call> = []
@@ -33,6 +36,13 @@ export class Workload {
   readonly #subscribers: Array<SimClient> = []
   readonly #moved: Array<Plain> = []
   readonly #timed: Array<{ readonly key: string; wasGone: boolean }> = []
+  /** The messages of plain `PUBLISH`es, which need no commit. */
+  readonly #listeners: Array<{ readonly id: string; readonly client: SimClient }> = []
+  /** The pops whose replies nobody got, and the optimistic increments that have happened or may have. */
+  readonly #open = { moves: 0, swaps: 0 }
+  #swaps = 0
+  /** The real time at which the key `lease` expires. */
+  #leaseEnd: number | null = null
   #tokens = 0
   #isStopped = false
 
@@ -44,12 +54,22 @@ export class Workload {
       this.#keepRunning(id, () => this.#read())
       this.#keepRunning(id, () => this.#move())
       this.#keepRunning(id, () => this.#expire())
-      this.#keepRunning(id, null)
+      this.#keepRunning(id, () => this.#count(), 400)
+      this.#keepRunning(id, () => this.#swap(), 400)
+      this.#keepRunning(id, "news")
+      this.#keepRunning(id, "plain")
     }
   }
 
   stop(): void {
     this.#isStopped = true
+  }
+
+  /** From now on, Redis' time must follow the real one. */
+  watchTime(id: string): void {
+    this.#cluster.ask(id, "SELECT 3", "SET lease 1 PX 100000000")
+    this.#leaseEnd = this.#cluster.sim.now + 100_000_000
+    for (const via of this.#cluster.sim.ids) this.#keepRunning(via, () => this.#readLease(), 400)
   }
 
   /** Call it when all clients have stopped. */
@@ -66,6 +86,13 @@ export class Workload {
     this.#expect("I161", new Set(this.#moved).size === this.#moved.length, "two clients have taken one element")
     this.#expect("I162", isDeepStrictEqual([...done, ...queue], all), "a part of a transaction has happened")
     this.#expect("I160", this.#moved.every((token) => done.includes(token as string)), "a move was lost")
+    this.#expect("I190", done.length - this.#moved.length <= this.#open.moves, "nobody has got a moved element")
+    const swaps = Number(this.#cluster.ask(id, "SELECT 3", "GET swapped")[1]) - this.#swaps
+    this.#expect("I161", swaps >= 0 && swaps <= this.#open.swaps, `${swaps} increments under WATCH are unexplained`)
+    for (const listeners of Map.groupBy(this.#listeners, (one) => one.id).values()) {
+      const got = listeners.flatMap(({ client }) => client.replies.slice(1).map((one) => (one as Array<string>)[2]))
+      this.#expect("I164", new Set(got).size === got.length, "a message has arrived twice")
+    }
     for (const call of this.#calls) {
       if (call.input === null) continue
       const place = places.get(call.input)
@@ -114,8 +141,47 @@ export class Workload {
   }
 
   *#move(): Program {
+    this.#open.moves++
     const [token] = yield ["BLMOVE queue done LEFT RIGHT 0.5"]
+    this.#open.moves--
     if (token !== null && !isError(token)) this.#moved.push(token!)
+  }
+
+  /** A pipeline on a key of its own, so that each reply is known. */
+  *#count(): Program {
+    const key = `c${++this.#tokens}`
+    const script = `EVAL redis.call('publish','plain',KEYS[1])return(redis.call('incr',KEYS[1])) 1 ${key}`
+    const steps: ReadonlyArray<readonly [string, Plain | undefined]> = [
+      ["SELECT 4", "+OK"],
+      [`GET ${key}`, null],
+      [`INCR ${key}`, 1],
+      [`PUBLISH plain p${key}`, undefined],
+      [`GET ${key}`, "1"],
+      [script, 2],
+      [`GETDEL ${key}`, "2"],
+      ["SELECT 3", "+OK"],
+      [`GET ${key}`, null]
+    ]
+    const replies = yield steps.map(([request]) => request)
+    if (replies.some(isError)) return
+    const isRight = steps.every(([, expected], i) => expected === undefined || replies[i] === expected)
+    this.#expect("I161", isRight, `a pipeline has got ${JSON.stringify(replies)}`)
+  }
+
+  *#swap(): Program {
+    const [, value] = yield ["WATCH swapped", "GET swapped"]
+    this.#open.swaps++
+    const result = (yield ["MULTI", `SET swapped ${Number(value) + 1}`, "EXEC"]).at(-1)
+    this.#open.swaps--
+    if (Array.isArray(result)) this.#swaps++
+  }
+
+  *#readLease(): Program {
+    const asked = this.#cluster.sim.now
+    const [left] = yield ["PTTL lease"]
+    const [least, most] = [this.#leaseEnd! - this.#cluster.sim.now, this.#leaseEnd! - asked]
+    const isRight = typeof left === "number" && left > least - 1000 && left < most + 1000
+    this.#expect("I192", isRight, `a key has ${JSON.stringify(left)} ms left, and should have ${least} to ${most}`)
   }
 
   *#expire(): Program {
@@ -137,19 +203,31 @@ export class Workload {
     return this.#calls.at(-1)!
   }
 
-  /** Repeats a program on one connection after another. Without a program, the client subscribes. */
-  #keepRunning(id: string, step: (() => Program) | null): void {
+  /** Repeats a program on one connection after another. With a channel instead, the client subscribes. */
+  #keepRunning(id: string, step: (() => Program) | "news" | "plain", pauseMs: number = 80): void {
     const { world } = this.#cluster.sim
-    const reconnect = (): void => void world.after(100, () => this.#keepRunning(id, step))
+    const reconnect = (): void => void world.after(100, () => this.#keepRunning(id, step, pauseMs))
     const replica = this.#cluster.find(id)
     if (this.#isStopped) return
     if (replica === undefined) return reconnect()
-    const client = this.#cluster.connect(id).send(step === null ? "SUBSCRIBE news" : "SELECT 3")
-    if (step === null) this.#subscribers.push(client)
+    const subscribes = typeof step === "string"
+    const client = this.#cluster.connect(id).send(subscribes ? `SUBSCRIBE ${step}` : "SELECT 3")
+    if (step === "news") this.#subscribers.push(client)
+    if (step === "plain") this.#listeners.push({ id, client })
+    // Nothing tells a client that its process has died.
+    const watch = (): void => void (client.isClosed ? client.tell() : this.#isStopped || world.after(200, watch))
+    watch()
+    const begin = (): void => {
+      if (this.#isStopped || subscribes) return
+      if (this.isIdle) world.after(100, begin)
+      else poll(step(), 0)
+    }
     const poll = (program: Program | undefined, expected: number): void => {
       if (client.replies.length < expected) {
-        if (!client.isClosed) return void world.after(step === null ? 50 : pollMs, () => poll(program, expected))
-        if (this.#cluster.find(id) === replica) this.disturbances.push(`${world.now}: a connection to ${id} was closed`)
+        if (!client.isClosed) return void (client.onNews = () => world.after(0, () => poll(program, expected)))
+        if (this.#cluster.find(id) !== replica) return reconnect()
+        this.disturbances.push(`${world.now}: a connection to ${id} was closed`)
+        this.#expect("I190", subscribes || !this.mustStayOpen, `a connection to ${id} was closed`)
         return reconnect()
       }
       const replies = client.replies.splice(0)
@@ -157,11 +235,14 @@ export class Workload {
       if (replies.some(isError)) this.disturbances.push(`${world.now}: ${id} has answered ${JSON.stringify(replies)}`)
       const requests = program?.next(replies).value
       if (requests !== undefined) {
-        client.send(...requests)
+        // The parts of a pipeline often fall into different batches.
+        const cut = this.#random.int(1, requests.length)
+        client.send(...requests.slice(0, cut))
+        if (cut < requests.length) world.after(this.#random.exponential(2), () => client.send(...requests.slice(cut)))
         poll(program, requests.length)
-      } else if (!this.#isStopped) world.after(this.#random.exponential(80), () => poll(step!(), 0))
+      } else world.after(this.#random.exponential(pauseMs), begin)
     }
-    poll(undefined, step === null ? Infinity : 1)
+    poll(undefined, subscribes ? Infinity : 1)
   }
 
   #expect(invariant: string, holds: boolean, otherwise: string): void {

@@ -115,7 +115,7 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
 
   it("a subscriber gets its replies, but no more messages, and is then closed", () => {
     const scene = begin()
-    const { client, cluster, hold, other, sim, third } = scene
+    const { client, cluster, hold, other, sim } = scene
     const writer = cluster.connect(other)
     cluster.ask(client, "SUBSCRIBE a", "SUBSCRIBE b", "SUBSCRIBE c")
     cluster.ask(client, "UNSUBSCRIBE c")
@@ -124,7 +124,8 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
     writer.send("SUBSCRIBE b", "INCR n", "SUBSCRIBE c", "BLPOP nothing 0")
     hold()
     fail(scene)
-    cluster.connect(third).send(...Array.from({ length: 200 }, () => "PUBLISH b late"))
+    sim.until("no owner", () => cluster.find(other)!.readStatus().owner === null)
+    cluster.connect(other).send("PUBLISH b late", "PUBLISH b later")
     assert.deepStrictEqual(awaitReplies(scene, client, 3), [["unsubscribe", "a", 1], ["pong", ""]])
     sim.until("its end", () => writer.isClosed)
     assert.deepStrictEqual(writer.replies, [["subscribe", "b", 1], 1, ["subscribe", "c", 2]])
@@ -181,10 +182,11 @@ it("a repeated request delivers no message twice, and one that was never sent de
   const { client, cluster, hold, other, sim, third } = scene
   const subscriber = cluster.connect(third)
   cluster.ask(subscriber, "SUBSCRIBE news")
-  cluster.ask(third, "SET lock 1")
+  const script = "redis.call('publish','news','two')return(redis.call('setnx','lock','1'))"
+  cluster.ask(third, "SET lock 1", `SCRIPT LOAD ${script}`)
   const second = cluster.connect(other)
   hold("PUBLISH news one")
-  second.send("EVAL redis.call('publish','news','two')return(redis.call('setnx','lock','1')) 0")
+  second.send(`EVAL ${script} 0`)
   hold()
   cluster.ask(third, "DEL lock")
   cluster.lanes.reset(other)

@@ -69,7 +69,7 @@ export interface Status {
 
 /** An upgrade whose new features are still switched off. */
 export interface UpgradeStatus {
-  /** The version to which the cluster can return. */
+  /** The oldest version to which the cluster can return. */
   readonly rollbackTo: string
   /** When the upgrade finishes by itself, in milliseconds since 1970; null until all members are upgraded. */
   readonly finishesAt: number | null

@@ -28,6 +28,7 @@ import { SideLoads } from "./SideLoads.ts"
 import { clockRates, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
 import { SimulationFailed } from "./SimulationFailed.ts"
 import { mixStores } from "./world/FirstReleaseStores.ts"
+import { atLevel } from "./world/Levels.ts"
 import { calmNetwork } from "./world/NetworkFaults.ts"
 import { makePrng } from "./world/Prng.ts"
 import { SimCluster } from "./world/SimCluster.ts"
@@ -101,6 +102,7 @@ class Simulation {
       begin: plan.begin,
       settings: plan.settings,
       features: plan.features,
+      ...(plan.classes.has("upgrade") && atLevel(1)),
       fuzz: plan.fuzz,
       slowness: plan.slowness,
       turnWork: plan.turnWork,

@@ -1,4 +1,4 @@
-import { encodeMessage, type Incarnation, type PeerMessage } from "@distkv/core"
+import { type Address, encodeMessage, type Incarnation, type PeerMessage } from "@distkv/core"
 import { TransportStation } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Socket } from "node:net"
@@ -84,6 +84,16 @@ describe("a hello", () => {
     for (const hello of hellos) {
       assert.deepStrictEqual(decodeHello(encodeHello(hello)), hello)
       assert.deepStrictEqual(decodeHello(Buffer.concat([encodeHello(hello), Buffer.from("later")])), hello)
+    }
+  })
+
+  it("carries a level behind the addresses, with or without them", () => {
+    for (const introduction of [null, { address: "a:1" as Address, http: "http://a" }]) {
+      const older = helloOf("n1", { introduction })
+      const [hello, bytes] = [{ ...older, level: 2 }, encodeHello({ ...older, level: 2 })]
+      assert.deepStrictEqual(decodeHello(Buffer.concat([bytes, Buffer.from("later")])), hello)
+      assert.deepStrictEqual(decodeHello(bytes.subarray(0, -2)), older)
+      assert.deepStrictEqual(decodeHello(encodeHello(older)), older)
     }
   })
 

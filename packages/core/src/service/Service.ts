@@ -20,7 +20,6 @@ import * as Administration from "./Administration.ts"
 import { type NodeCalls, type ServerCalls, withNodeCalls } from "./backend/NodeCalls.ts"
 import { backup } from "./Backup.ts"
 import { Calls } from "./Calls.ts"
-import { finishAllLevels } from "./FinishUpgrade.ts"
 import { LeaderReports } from "./LeaderReports.ts"
 import { keepAllAlive, makeLeaseCalls } from "./LeaseCalls.ts"
 import { makeLeaseQuestions } from "./LeaseQuestions.ts"
@@ -49,7 +48,6 @@ const makeNodeCalls = (
   nestedTxn: makeNestedCall(node, calls),
   holdsWrites: () => !calls.turns.isIdle,
   readLevel: () => levelOf(node.state.machine.membership),
-  finishUpgrade: (options) => finishAllLevels(node, options),
   get: makeDirectGet(node, calls),
   set: (key, value, options, done) =>
     calls.beginWrite(

@@ -170,3 +170,11 @@ it("a new cluster has the feature level unless its data comes from an unfinished
   )
   assert.deepStrictEqual(features, [older.features, ownFeatures, ownFeatures])
 })
+
+it("a new cluster has the level of its data, which is neither raised nor lowered (I140)", () => {
+  const founded = { ...current, level: 2 }
+  const into = { clusterId, membership: founded, nowMs: today, chance: 0 }
+  const sources = [{ ...sample, features: ownFeatures & ~feature.level }, current, founded, { ...current, level: 3 }]
+  const renewed = [...sources, emptyMembership].map((from) => renewedHeader(headerAt(7, from), into).membership)
+  assert.deepStrictEqual(renewed.map(({ level }) => level), [undefined, undefined, 2, 3, 2])
+})

@@ -1,10 +1,12 @@
 /** I140: which level a cluster has, and when it rises. */
-import { DistKv, ownFeatures, type UpgradeStatus } from "@distkv/core"
+import { DistKv, ownFeatures, type Txn, type UpgradeStatus } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
-import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
+import { atLevel, finishUpgrade, ReplicaWorld, setLevel } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Cause, Effect } from "effect"
+import { makeUpgradeClaim } from "../../src/domain/calls/UpgradeRequest.ts"
 import { feature } from "../../src/domain/Features.ts"
+import { levelOf } from "../../src/domain/Membership.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
 
 const readLevel = DistKv.useSync((kv) => findNodeCalls(kv)!.readLevel())
@@ -32,12 +34,143 @@ const upgradeAll = (cluster: SimCluster): void => {
 
 const findFollower = (cluster: SimCluster): string => cluster.ids.find((id) => id !== cluster.leader())!
 
+const hour = 3_600_000
+
+/** All nodes are down for so long. */
+const restartAfter = (cluster: SimCluster, hours: number): void => {
+  for (const id of cluster.ids) cluster.crash(id)
+  cluster.run(hours * hour)
+  for (const id of cluster.ids) cluster.restart(id)
+  cluster.run(3000)
+}
+
 describe("a new cluster", () => {
   it.each(["founded", "joined"] as const)("that is %s has level 2 at once", (begin) => {
     const cluster = SimCluster.make({ begin })
     cluster.start()
     assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
     assert.isUndefined(readUpgrade(cluster))
+  })
+
+  it.each([[2, []], [1, ["r1"]], [1, ["r3"]]])(
+    "of replicas has level %i if those of level 1 are %j",
+    (level, older) => {
+      const replicas = new ReplicaWorld()
+      setLevel(replicas, 1, older)
+      replicas.add(3)
+      replicas.awaitWhole()
+      assert.strictEqual(levelOf(replicas.leader!.membership), level)
+    }
+  )
+})
+
+describe("an upgraded cluster", () => {
+  it.each([[1, 1], [1, 3], [0, 3]])("of level %i with %i nodes gets level 2 after 24 hours", (level, nodes) => {
+    const cluster = startAt(level, nodes)
+    restartAfter(cluster, 48)
+    upgradeAll(cluster)
+    const upgrade = readUpgrade(cluster)
+    assert.strictEqual(upgrade?.rollbackTo, level === 0 ? "0.4.0" : "0.5.0")
+    assert.isNumber(upgrade?.finishesAt)
+    restartAfter(cluster, 23.9)
+    assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [level, upgrade])
+    restartAfter(cluster, 0.1)
+    assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [2, undefined])
+  })
+
+  it("shows its callers no lease for that time", () => {
+    const cluster = startAt(1)
+    upgradeAll(cluster)
+    const [leases, { store }] = cluster.call("n1", DistKv.use((kv) => Effect.all([kv.leases.list(), kv.metrics])))
+    assert.deepStrictEqual([leases, store?.leases], [[], 0])
+  })
+
+  it.each(["leader", "follower"])("begins its 24 hours anew after a %s of level 1 has returned", (role) => {
+    const cluster = startAt(1)
+    upgradeAll(cluster)
+    restartAfter(cluster, 23)
+    const older = role === "leader" ? cluster.leader()! : findFollower(cluster)
+    setLevel(cluster, 1, [older])
+    cluster.run(1000)
+    const newer = cluster.ids.find((id) => id !== older)
+    assert.deepStrictEqual(readUpgrade(cluster, newer), { rollbackTo: "0.5.0", finishesAt: null })
+    upgradeAll(cluster)
+    restartAfter(cluster, 23)
+    assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
+    restartAfter(cluster, 1)
+    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+  })
+
+  it("waits for a member that is away when the 24 hours end", () => {
+    const cluster = startAt(1)
+    upgradeAll(cluster)
+    for (const id of cluster.ids) cluster.crash(id)
+    cluster.run(25 * hour)
+    for (const id of ["n1", "n2"]) cluster.restart(id)
+    cluster.run(3000)
+    assert.include(cluster.call("n1", Effect.flip(finishUpgrade)).message, "n3 cannot be reached")
+    assert.strictEqual(cluster.call("n1", readLevel), 1)
+    cluster.restart("n3")
+    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+  })
+
+  it("keeps its way back to 0.5.0 when a call finishes level 1", () => {
+    const cluster = startAt(0)
+    upgradeAll(cluster)
+    cluster.call("n1", DistKv.use((kv) => kv.txn({ claim: makeUpgradeClaim("q/", "pause") } as Txn)))
+    assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
+    assert.strictEqual(readUpgrade(cluster)?.rollbackTo, "0.5.0")
+    assert.isNumber(readUpgrade(cluster)?.finishesAt)
+  })
+})
+
+describe("in a cluster of level 2, a node of level 1", () => {
+  const expectStop = (cluster: SimCluster, id: string, message: string): void => {
+    const node = cluster.node(id)
+    cluster.until(`the stop of ${id}`, () => node.condition === "stopped")
+    assert.include(Cause.pretty(node.failure!), message)
+  }
+
+  const makeOlder = (cluster: SimCluster, id: string): void => {
+    cluster.node(id).onEnd = () => {}
+    setLevel(cluster, 1, [id])
+  }
+
+  it("does not start", () => {
+    const cluster = startAt(2, 1)
+    cluster.close("n1")
+    makeOlder(cluster, "n1")
+    cluster.restart("n1")
+    expectStop(cluster, "n1", "does not support (level 2)")
+  })
+
+  it("is not admitted", () => {
+    const cluster = startAt(2)
+    cluster.addNode("n4", "await").start()
+    makeOlder(cluster, "n4")
+    cluster.run(100)
+    const join = DistKv.use((kv) => Effect.flip(kv.join(cluster.node("n2").address)))
+    assert.include(cluster.call("n4", join).message, "it does not support level 2")
+    assert.isFalse(cluster.isMember("n4"))
+  })
+
+  it("gets no vote", () => {
+    const cluster = startAt(2)
+    const [leader, older] = [cluster.leader()!, findFollower(cluster)]
+    cluster.call(leader, DistKv.use((kv) => kv.members.demote(older)))
+    cluster.converge()
+    makeOlder(cluster, older)
+    cluster.exit(leader, DistKv.use((kv) => kv.members.promote(older)))
+    const members = cluster.call(leader, DistKv.use((kv) => kv.members.list))
+    assert.strictEqual(members.find(({ id }) => id === older)?.standing, "learner")
+  })
+
+  it("stops even if it holds the membership already, as after a snapshot", () => {
+    const cluster = startAt(2)
+    cluster.converge()
+    const older = findFollower(cluster)
+    makeOlder(cluster, older)
+    expectStop(cluster, older, "does not support (level 2)")
   })
 })
 
@@ -64,6 +197,24 @@ describe("the finish", () => {
       assert.match(cluster.call(id, Effect.flip(finishUpgrade)).message, new RegExp(`${older} .*upgrade`))
     }
     assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
+  })
+
+  it("needs the leader if the transport tells no levels, and relies on the followers' reports", () => {
+    const cluster = SimCluster.make(atLevel(1))
+    const makeTransport = cluster.network.transport.bind(cluster.network)
+    cluster.network.transport = (...args) => {
+      const { open, publicKey } = makeTransport(...args)
+      return { publicKey, open: (...own) => Effect.map(open(...own), ({ level: _, ...rest }) => rest) }
+    }
+    cluster.start()
+    const [leader, follower] = [cluster.leader()!, findFollower(cluster)]
+    setLevel(cluster, 2, cluster.ids.filter((id) => id !== follower))
+    cluster.run(1000)
+    assert.include(cluster.call(leader, Effect.flip(finishUpgrade)).message, `${follower} must be upgraded`)
+    upgradeAll(cluster)
+    assert.include(cluster.call(follower, Effect.flip(finishUpgrade)).message, "send the request to that node")
+    cluster.call(leader, finishUpgrade)
+    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
   })
 
   it("does not count as long as its entry is not committed", () => {

@@ -31,8 +31,8 @@ class Upgraded {
     cluster.run(3000)
   }
 
-  get canRollBack(): boolean {
-    return this.shop.call((_, kv) => kv.status).upgrade !== undefined
+  get rollbackTo(): string | undefined {
+    return this.shop.call((_, kv) => kv.status).upgrade?.rollbackTo
   }
 }
 
@@ -46,9 +46,9 @@ describe("an upgraded cluster", () => {
     shop.add(5)
     shop.cluster.until("the jobs", () => shop.runs.length === 5)
     upgraded.restartAfter(23.9)
-    assert.isTrue(upgraded.canRollBack)
+    assert.strictEqual(upgraded.rollbackTo, "0.4.0")
     upgraded.restartAfter(0.1)
-    assert.isFalse(upgraded.canRollBack)
+    assert.isUndefined(upgraded.rollbackTo)
   })
 
   it("shows its callers no lease and no key for that time", () => {
@@ -66,10 +66,10 @@ describe("an upgraded cluster", () => {
     upgraded.restartAfter(48)
     upgraded.announce(ownFeatures)
     upgraded.restartAfter(23)
-    assert.isTrue(upgraded.canRollBack)
+    assert.strictEqual(upgraded.rollbackTo, "0.4.0")
   })
 
-  it.each(["pause", "priority", "maxRunning"])("finishes its upgrade at the first use of %s, and logs that", (use) => {
+  it.each(["pause", "priority", "maxRunning"])("finishes only level 1 at the first use of %s, and logs that", (use) => {
     const upgraded = new Upgraded()
     const { shop } = upgraded
     const lines: Array<string> = []
@@ -77,7 +77,7 @@ describe("an upgraded cluster", () => {
     if (use === "maxRunning") shop.work("n2", () => Effect.void, { maxRunning: 1 })
     else shop.call((queue) => use === "pause" ? queue.pause : Effect.asVoid(queue.add(0, { priority: 1 })))
     shop.cluster.run(1000)
-    assert.isFalse(upgraded.canRollBack)
+    assert.strictEqual(upgraded.rollbackTo, "0.5.0")
     assert.deepStrictEqual(lines.map((line) => line.includes(use)), [true])
   })
 
@@ -87,9 +87,9 @@ describe("an upgraded cluster", () => {
     cluster.crash("n3")
     cluster.run(3000)
     for (const id of ["n1", "n2"]) assert.include(cluster.call(id, Effect.flip(finish)).message, "n3 cannot be reached")
-    assert.isTrue(upgraded.canRollBack)
+    assert.strictEqual(upgraded.rollbackTo, "0.4.0")
     cluster.restart("n3")
     cluster.call("n3", finish)
-    assert.isFalse(upgraded.canRollBack)
+    assert.strictEqual(upgraded.rollbackTo, "0.5.0")
   })
 })

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { type CrashPoint, crashPoints, rareCrashPoints, rarelyReached } from "../world/CrashPoint.ts"
 import type { Acts, Adversary } from "./Adversary.ts"
 import { FaultMaker } from "./FaultMaker.ts"
+import { LevelFaults } from "./LevelFaults.ts"
 
 class ProcessFaults<App> extends FaultMaker<App> {
   readonly pause = () => {
@@ -154,6 +155,7 @@ class ProcessFaults<App> extends FaultMaker<App> {
 export const processFaults = <App>(adversary: Adversary<App>): Acts => {
   const faults = new ProcessFaults(adversary)
   const { burst, clockJump, close, crash, crashAll, crashPoint, crashRare } = faults
+  const levels = new LevelFaults(adversary)
   const { pause, rolling, stall, strobe, transfer, upgrade } = faults
   return {
     pause,
@@ -166,7 +168,7 @@ export const processFaults = <App>(adversary: Adversary<App>): Acts => {
     clockJump,
     burst,
     transfer,
-    upgrade,
+    upgrade: () => [upgrade(), levels.step()].includes(true),
     crashRare,
     strobe
   }

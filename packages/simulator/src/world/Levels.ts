@@ -11,7 +11,7 @@
  * They are kept beside the network and the cluster's options, because the types of both are released.
  */
 import { DistKv, type ReadError } from "@distkv/core"
-import { findNodeCalls, ownLevel } from "@distkv/core/internal/simulator"
+import { accessOf, ownLevel } from "@distkv/core/internal/simulator"
 import type { Effect } from "effect"
 
 interface Levels {
@@ -51,6 +51,4 @@ export const readProgramLevel = ({ network }: Networked, id = ""): number => {
 }
 
 /** What `distkv upgrade --finish` does on a node. */
-export const finishUpgrade: Effect.Effect<void, ReadError, DistKv> = DistKv.use((kv) =>
-  findNodeCalls(kv)!.finishUpgrade!()
-)
+export const finishUpgrade: Effect.Effect<void, ReadError, DistKv> = DistKv.use((kv) => accessOf(kv)!.finishUpgrade())

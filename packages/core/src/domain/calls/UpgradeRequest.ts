@@ -1,6 +1,7 @@
 /**
  * The request that finishes the upgrade to level 1. It travels as a claim without a lease, whose `claimant` is the
  * reason. That is released: a node of 0.4.0 refuses any claim, so the same txn also tells whether claims are supported.
+ * Later levels have a request of their own, `RaiseLevel`.
  */
 import type { JobClaim } from "./JobClaim.ts"
 

@@ -17,6 +17,7 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { admit, bind, type Change, demote, promote, relocate, remove } from "../rules/Reconfiguration.ts"
 import { Departures } from "./Departures.ts"
 import type { LeadershipTransfer } from "./LeadershipTransfer.ts"
+import { stopOlderMembers } from "./OlderPeers.ts"
 import { PromotionCheck } from "./PromotionCheck.ts"
 import { finishUpgrade, raiseFeatures } from "./Upgrade.ts"
 import { expectedVoters, Upkeep } from "./Upkeep.ts"
@@ -164,6 +165,7 @@ export class MembershipChanges {
     }
     this.upkeep.count()
     if (!mayBegin || this.node.memberships.isChanging) return
+    if (this.append(stopOlderMembers(this.node, (id) => this.replication.match(id)), null)) return
     if (!this.keepVoters(joining) && !this.append(raiseFeatures(this.node), null)) this.relocateNext()
   }
 

@@ -4,8 +4,10 @@ import { feature, missingFeatures } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import { levelOf } from "../../domain/Membership.ts"
 import type { AdminCommand, Envelope } from "../../domain/PeerMessage.ts"
+import type { LogIndex } from "../../domain/Position.ts"
 import type { OpenTransport } from "../../ports/Transport.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import type { Change } from "../rules/Reconfiguration.ts"
 
 /** The level that a peer has told this leader, which is at least 1; null if it has told none yet. */
 export const findLevel = ({ parts: { transport }, reportedLevels }: NodeState, id: NodeId): number | null =>
@@ -50,4 +52,16 @@ export const refuseOlderJoiner = (
   const reason = `${from} runs a version that is too old for this cluster: it does not support ` +
     `${missing.join(", ")}. Start it with version ${parts.version}`
   return new MembershipRejected({ reason, final: true })
+}
+
+/**
+ * Repeats the membership if a member is too old for it, and yet holds it. 0.5.0 checks the level of a config entry, but
+ * not that of a snapshot. The new entry makes it stop with its message, instead of serving what it cannot read.
+ */
+export const stopOlderMembers = (node: NodeState, match: (id: NodeId) => LogIndex): Change => {
+  const { id: own, membership, memberships } = node
+  const isOlder = (id: NodeId): boolean => id !== own && (findLevel(node, id) ?? Infinity) < levelOf(membership)
+  return membership.members.some(({ id }) => isOlder(id) && match(id) >= memberships.index)
+    ? { _tag: "Change", membership }
+    : { _tag: "Already", member: null }
 }

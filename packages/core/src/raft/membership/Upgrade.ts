@@ -1,13 +1,14 @@
 /**
- * Decides when a leader switches features on. Those up to 0.4.0 follow as soon as all members have them. `level` waits
- * for another 24 hours, or until a caller needs it, so that the cluster can be rolled back.
+ * Decides when a leader switches features on. Those up to 0.4.0 follow as soon as all members have them. A level waits
+ * for another 24 hours, or until a caller asks for it, so that the cluster can be rolled back.
  *
- * Invariant (I140): nothing else switches `level` on, and the 24 hours begin anew after an older member has returned.
+ * Invariant (I140): nothing else raises the level, and its 24 hours begin anew after an older member has returned. A
+ * call that needs level 1 raises the cluster no higher.
  */
 import type { UpgradeStatus } from "../../DistKvStatus.ts"
-import { feature, ownFeatures, toLevelField } from "../../domain/Features.ts"
+import { feature, ownFeatures, releaseOfLevel, toLevelField } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
-import { hasFeature, levelOf } from "../../domain/Membership.ts"
+import { levelOf } from "../../domain/Membership.ts"
 import { readNote } from "../notes/Notes.ts"
 import type { NoteWriter } from "../notes/NoteWriter.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -57,29 +58,64 @@ const switchOn = ({ membership }: NodeState, { common }: Support, level: number)
     : { _tag: "Change", membership: raised }
 }
 
-/** Keeps the note that says since when all members are upgraded. */
+/** True if a note has this start, and no wrong clock has put it into the distant future. */
+const hasBegun = (since: number | undefined, now: number): boolean => since !== undefined && since <= now + rollbackMs
+
+const noteFirstLevel = (node: NodeState, notes: NoteWriter, support: Support): void => {
+  if (levelOf(node.membership) > 0 || listOlder(support, 1).length > 0) return notes.write("upgrade", null)
+  const [now, since] = [node.parts.wallClock(), readNote(node.machine.leases, "upgrade")?.[0]]
+  if (support.away.length === 0 && !hasBegun(since, now)) notes.write("upgrade", [now])
+}
+
+const noteLaterLevel = (node: NodeState, notes: NoteWriter, { away, levels }: Support): void => {
+  const lowest = Math.min(...levels.values())
+  const [now, [noted = 0, since] = []] = [node.parts.wallClock(), readNote(node.machine.leases, "level") ?? undefined]
+  if (lowest < noted || lowest <= Math.max(1, levelOf(node.membership))) return notes.write("level", null)
+  if (away.length === 0 && (noted < lowest || !hasBegun(since, now))) notes.write("level", [lowest, now])
+}
+
+/** Keeps the notes that say since when all members are upgraded. Both times run side by side, so none waits twice. */
 export const noteUpgrade = (node: NodeState, notes: NoteWriter): void => {
-  if (hasFeature(node.membership, "level")) return notes.write("upgrade", null)
+  if (levelOf(node.membership) >= node.parts.level()) {
+    notes.write("upgrade", null)
+    return notes.write("level", null)
+  }
   const support = findSupport(node)
-  if (listOlder(support, 1).length > 0) return notes.write("upgrade", null)
-  const now = node.parts.wallClock()
-  // A start in the distant future comes from a wrong clock.
-  const [since] = readNote(node.machine.leases, "upgrade") ?? [Infinity]
-  if (support.away.length === 0 && since > now + rollbackMs) notes.write("upgrade", [now])
+  noteFirstLevel(node, notes, support)
+  noteLaterLevel(node, notes, support)
 }
 
-/** Null once the upgrade is finished. */
-export const readUpgradeStatus = ({ machine, membership }: NodeState): UpgradeStatus | null => {
-  if (membership.members.length === 0 || hasFeature(membership, "level")) return null
-  const note = readNote(machine.leases, "upgrade")
-  return { rollbackTo: "0.4.0", finishesAt: note === null ? null : note[0] + rollbackMs }
+interface Step {
+  readonly level: number
+  /** Milliseconds since 1970. */
+  readonly dueAt: number
 }
 
-/** The features that a leader switches on by itself. */
+/** The level to which the cluster rises next by itself; null if its time has not begun. */
+const findNextStep = ({ machine: { leases }, membership }: NodeState): Step | null => {
+  const first = readNote(leases, "upgrade")
+  const note = levelOf(membership) === 0 ? first && [1, first[0]] as const : readNote(leases, "level")
+  return note === null || note[0] <= levelOf(membership) ? null : { level: note[0], dueAt: note[1] + rollbackMs }
+}
+
+/** The oldest release to which the cluster can return. Null once the upgrade is finished. */
+export const readUpgradeStatus = (node: NodeState): UpgradeStatus | null => {
+  const level = levelOf(node.membership)
+  if (node.membership.members.length === 0 || level >= node.parts.level()) return null
+  return { rollbackTo: releaseOfLevel[level]!, finishesAt: findNextStep(node)?.dueAt ?? null }
+}
+
+/** The features and the level that a leader switches on by itself. */
 export const raiseFeatures = (node: NodeState): Change => {
-  if (((node.membership.features ?? 0) & ownFeatures) === ownFeatures) return unchanged
-  const isDue = node.parts.wallClock() >= (readUpgradeStatus(node)?.finishesAt ?? Infinity)
-  return switchOn(node, findSupport(node), isDue ? 1 : 0)
+  const { log, machine, membership, parts, term } = node
+  if (((membership.features ?? 0) & ownFeatures) === ownFeatures && levelOf(membership) >= parts.level()) {
+    return unchanged
+  }
+  const [step, support] = [findNextStep(node), findSupport(node)]
+  // The entries of earlier leaders may remove the note, so they must be applied first.
+  const isDue = step !== null && parts.wallClock() >= step.dueAt && log.termAt(machine.applied) === term
+  const mayRise = isDue && support.away.length === 0 && listOlder(support, step.level).length === 0
+  return switchOn(node, support, mayRise ? step.level : 0)
 }
 
 /** Raises the cluster to this level for a caller. If a member is older, it does not raise it to a lower one either. */

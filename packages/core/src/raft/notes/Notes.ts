@@ -5,6 +5,9 @@
  * works while a cluster can still be rolled back. Our leaders never end such a lease, and callers do not see it. A
  * leader of 0.4.0 lets it expire at once, which is right, because it would not keep the note true.
  *
+ * A leader of 0.5.0 keeps such leases, also those that it does not know. So the note `level`, which must not outlast
+ * such a leader, has an owner that begins with `level-note`.
+ *
  * Only this file knows that form. Code that lists, counts or times leases takes them from `withoutNotes`.
  */
 import type { Command } from "../../domain/Command.ts"
@@ -13,8 +16,10 @@ import type { Lease, LeaseObserver, Leases } from "../../store/tables/Leases.ts"
 
 /** The numbers of each note. Wall times are in milliseconds since 1970. */
 export interface Notes {
-  /** All members have run this version since this wall time. */
+  /** All members have had level 1 since this wall time. */
   readonly upgrade: readonly [since: number]
+  /** All members have had this level, which is above 1, since this wall time. */
+  readonly level: readonly [level: number, since: number]
   /** The store had this revision by this wall time. */
   readonly history: readonly [revision: number, at: number]
   /** In this term, the store's clock shows `ms` no later than at the wall time `origin + ms * permille / 1000`. */
@@ -30,17 +35,19 @@ const noteIds = {
   upgrade: firstId,
   history: firstId + 1,
   clock: firstId + 2,
-  uploads: firstId + 3
+  uploads: firstId + 3,
+  level: firstId + 4
 } as Readonly<Record<NoteName, LeaseId>>
 
-const ownerPrefix = "note "
+const prefixOf = (name: NoteName): string => name === "level" ? "level-note " : "note "
 
-const isNote = ({ owner }: Pick<Lease, "owner">): boolean => owner?.startsWith(ownerPrefix) === true
+const isNote = ({ owner }: Pick<Lease, "owner">): boolean =>
+  owner != null && (owner.startsWith(prefixOf("upgrade")) || owner.startsWith(prefixOf("level")))
 
 export const readNote = <Name extends NoteName>(leases: Leases, name: Name): Notes[Name] | null => {
   const lease = leases.find(noteIds[name])
   if (lease === undefined || !isNote(lease)) return null
-  return lease.owner!.slice(ownerPrefix.length).split(" ").map(Number) as ReadonlyArray<number> as Notes[Name]
+  return lease.owner!.slice(prefixOf(name).length).split(" ").map(Number) as ReadonlyArray<number> as Notes[Name]
 }
 
 /** The commands that replace a note, or remove it with null. While the table of leases is full, it is only removed. */
@@ -55,7 +62,7 @@ export const toNoteCommands = <Name extends NoteName>(
     ? []
     : [{ _tag: "EndLease", lease, expired: false }]
   if (numbers === null || leases.count >= maxLeases) return removal
-  return [...removal, { _tag: "GrantLease", lease, ttl: 1, owner: ownerPrefix + numbers.join(" ") }]
+  return [...removal, { _tag: "GrantLease", lease, ttl: 1, owner: prefixOf(name) + numbers.join(" ") }]
 }
 
 /** The command that removes a note which is no longer true, from a state that no leader serves yet. */

@@ -1,9 +1,12 @@
 /** The tokens and owners with which a server checks its callers. Calls inside the node's own process need no rights. */
-import type { DistKv } from "../../DistKv.ts"
+import type { Effect } from "effect"
+import type { CallOptions, DistKv } from "../../DistKv.ts"
+import type { ReadError } from "../../DistKvError.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
+import { finishAllLevels } from "../FinishUpgrade.ts"
 import { leastTtl } from "../LeaseCalls.ts"
 import type { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
@@ -20,6 +23,8 @@ export interface Access {
   readonly maxValueBytes: number
   /** The shortest time to live that the node grants to a lease. */
   readonly leastTtlMs: number
+  /** Raises the cluster to the level of this program. Like the calls on tokens, it is only for admins. */
+  readonly finishUpgrade: (options?: CallOptions) => Effect.Effect<void, ReadError>
 }
 
 /** A property, so that a copy like `{ ...kv, get }` keeps it, and a server of that copy still requires tokens. */
@@ -40,6 +45,7 @@ export const addAccess = (
     maxValueBytes: node.state.parts.limits.valueBytes,
     leastTtlMs: leastTtl(node),
     known,
+    finishUpgrade: (options) => finishAllLevels(node, options),
     ownership: (owner) => new Ownership(node, calls, renewals, owner),
     ownerName: (lease) => {
       const owner = node.state.machine.leases.find(lease)?.owner ?? null

@@ -1,7 +1,7 @@
 /** The calls that a node offers to servers beside its `DistKv` service. */
 import type { Effect, Scope } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
-import type { CallOptions, DistKv, EntriesOptions, Status } from "../../DistKv.ts"
+import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
 import type { CallDurations } from "../Durations.ts"
@@ -21,8 +21,6 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly holdsWrites: () => boolean
   /** The level of the applied membership (`domain/Features.ts`). It is committed, so it never falls. */
   readonly readLevel: () => number
-  /** Raises the cluster to the level of this program, which ends the time for a rollback. Not in a restricted service. */
-  readonly finishUpgrade?: (options?: CallOptions) => Effect.Effect<void, ReadError>
   /** See `Backend`. A restricted service has none. */
   readonly compactRevision?: () => number
   /** See `Backend`. A restricted service has none. */

@@ -1,6 +1,7 @@
 /** `/v1/cluster`: the members and their roles. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+import { UpgradedJson } from "../contract/UpgradeWire.ts"
 import {
   AddMemberJson,
   AddressJson,
@@ -85,6 +86,16 @@ const transfer = HttpApiEndpoint.post("transfer", "/v1/cluster/transfer", {
   error: clusterFailures
 }).annotate(OpenApi.Description, "Transfers leadership to `to`, or to the most up-to-date voter.")
 
+const finishUpgrade = HttpApiEndpoint.post("finishUpgrade", "/v1/cluster/upgrade/finish", {
+  query: timeout,
+  success: UpgradedJson,
+  error: clusterFailures
+}).annotate(
+  OpenApi.Description,
+  "Switches all features of this version on, so that the cluster can no longer be rolled back. While a member is " +
+    "older or cannot be reached, nothing changes, and the status is 400."
+)
+
 const compact = HttpApiEndpoint.post("compact", "/v1/cluster/compact", {
   query: timeout,
   payload: CompactJson,
@@ -97,4 +108,4 @@ const compact = HttpApiEndpoint.post("compact", "/v1/cluster/compact", {
 )
 
 export const Cluster = HttpApiGroup.make("cluster").add(cluster).add(addMember).add(removeMember).add(updateAddress)
-  .add(promote).add(demote).add(transfer).add(compact)
+  .add(promote).add(demote).add(transfer).add(finishUpgrade).add(compact)

@@ -5,6 +5,7 @@ import type { Failure } from "../calls/Link.ts"
 import type { Chooser } from "../choice/Chooser.ts"
 import { maxTimeoutMs } from "../contract/Timeout.ts"
 import type { DistKvClient } from "../DistKvClient.ts"
+import { withAsker } from "../http/FinishUpgrade.ts"
 import type { Asker, Reply } from "../http/Operation.ts"
 import { overHttp } from "../http/OverHttp.ts"
 import { makeReads, makeWrites } from "../service/EntryCalls.ts"
@@ -31,7 +32,8 @@ const makeAsker = (chooser: Chooser<NodeLink>): Asker => ({
 })
 
 export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
-  const http = overHttp(makeAsker(chooser))
+  const asker = makeAsker(chooser)
+  const http = overHttp(asker)
   // A command makes one write, for which a session would be a second commit.
   const remote = remoteOverChooser(chooser, 1)
   // This client does not convert failures to those of `DistKv`.
@@ -45,7 +47,7 @@ export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
       return Exit.isExit(call) ? second!(...args) : call
     }) as Client[Name]
   }
-  return {
+  return withAsker({
     ...http,
     get: prefer("get"),
     set: prefer("set"),
@@ -53,5 +55,5 @@ export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
     list: prefer("list"),
     deleteRange: prefer("deleteRange"),
     txn: prefer("txn")
-  }
+  }, asker)
 }

@@ -121,6 +121,7 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
   "POST /v1/cluster/members/:id/promote": [admin(`${member}/promote`, { status: 404 })],
   "POST /v1/cluster/members/:id/demote": [admin(`${member}/demote`, { status: 404 })],
   "POST /v1/cluster/transfer": [admin("/v1/cluster/transfer", { body: { to: "nobody" }, status: 404 })],
+  "POST /v1/cluster/upgrade/finish": [admin("/v1/cluster/upgrade/finish")],
   "POST /v1/cluster/compact": [
     write("/v1/cluster/compact", { body: { revision: "999999" }, status: 400, isWide: true })
   ],

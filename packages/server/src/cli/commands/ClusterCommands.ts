@@ -1,5 +1,5 @@
 /** `status`, `member`, `transfer` and `upgrade`: commands about the cluster, sent to any node over HTTP. */
-import { ClusterJson, type MemberChangedJson } from "@distkv/client/internal"
+import { ClusterJson, finishUpgrade, type MemberChangedJson } from "@distkv/client/internal"
 import { SettingText } from "@distkv/core/internal"
 import { explainUnsupported, makeUpgradeRequest } from "@distkv/jobs/internal"
 import { type Duration, Effect, Schema } from "effect"
@@ -8,7 +8,7 @@ import * as fs from "node:fs"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { type EndpointFlags, endpoints, Json, timeout, toggle, valued } from "../Flags.ts"
-import { printJson, printLine, styled } from "../Output.ts"
+import { noteLine, printJson, printLine, styled } from "../Output.ts"
 import { describeUpgrade, memberTable, statusLines } from "./StatusView.ts"
 
 const fetchCluster = (flags: {
@@ -150,9 +150,14 @@ export const upgradeCommand = Command.make("upgrade", {
     }
     const store = yield* connect(flags.endpoints)
     const use = "distkv upgrade --finish"
-    yield* Effect.mapError(
-      store.txn(makeUpgradeRequest("upgrade/", use), { timeout: flags.timeout }),
-      (error) => error._tag === "InvalidRequest" ? explainUnsupported(use, error) : error
-    )
+    const options = { timeout: flags.timeout }
+    // A node of 0.5.0 lacks the route. It knows only level 1, and the claim that finishes that.
+    yield* Effect.catchTag(finishUpgrade(store, options), "NotFound", () =>
+      store.txn(makeUpgradeRequest("upgrade/", use), options).pipe(
+        Effect.mapError((error) =>
+          error._tag === "InvalidRequest" ? explainUnsupported(use, error) : error
+        ),
+        Effect.andThen(noteLine("this node runs 0.5.0, so only the upgrade to that version could be finished"))
+      ))
     yield* (yield* Json) ? printJson({ upgrade: null }) : printLine("the upgrade is finished")
   })).pipe(Command.withDescription("Show whether an upgrade can still be rolled back, or finish it"))

@@ -1,6 +1,6 @@
 /** `/v1/cluster`: a node's view of its cluster, and changes of the membership. */
 import type { ClusterJson, EncryptionJson, MemberJson } from "@distkv/client/internal"
-import type { DistKvError, Member, MemberStatus, Status } from "@distkv/core"
+import { type DistKvError, InvalidRequest, type Member, type MemberStatus, type Status } from "@distkv/core"
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
 import { jsonAnswer } from "../protocol/Answer.ts"
@@ -133,6 +133,14 @@ export const cluster: Rows<"cluster"> = {
         kv.transferLeadership(payload.to, query),
         ({ leader, term }) => jsonAnswer(JSON.stringify({ leader, term: String(term) }), view.headers())
       )
+  },
+  finishUpgrade: {
+    operation: "cluster",
+    rights: "admin",
+    call: ({ backend: { access }, view }, { query }) =>
+      access === undefined
+        ? Effect.fail(new InvalidRequest({ message: "this server has no node that could finish the upgrade" }))
+        : Effect.map(access.finishUpgrade(query), () => jsonAnswer(`{"upgrade":null}`, view.headers()))
   },
   compact: {
     operation: "compact",

@@ -1,0 +1,39 @@
+/** `distkv upgrade`, against a node in memory (I140). */
+import { DistKv } from "@distkv/core"
+import { findNodeCalls } from "@distkv/core/internal"
+import { ProgramLevel } from "@distkv/core/internal/simulator"
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { HttpServer } from "../../src/http/HttpServer.ts"
+import { onNode } from "../http/Harness.ts"
+import { runInProcess } from "./InProcess.ts"
+
+const readLevel = DistKv.useSync((kv) => findNodeCalls(kv)?.readLevel())
+
+const runUpgrade = (...flags: ReadonlyArray<string>) =>
+  HttpServer.use(({ url }) => runInProcess(["upgrade", "--endpoint", url, ...flags]))
+
+it.live("a new node has nothing to finish", () =>
+  onNode(() =>
+    Effect.gen(function*() {
+      yield* (yield* DistKv).set("k", "v")
+      assert.strictEqual(yield* readLevel, 2)
+      assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")
+      assert.include(yield* runUpgrade("--finish", "--json"), { status: 0, stdout: `{"upgrade":null}\n` })
+    })
+  ))
+
+it.live("an upgraded node names its way back, until the command finishes the upgrade", () => {
+  let level = 1
+  return onNode(() =>
+    Effect.gen(function*() {
+      yield* (yield* DistKv).set("k", "v")
+      level = 2
+      assert.strictEqual(yield* readLevel, 1)
+      assert.include((yield* runUpgrade()).stdout, "a rollback to 0.5.0 is possible until")
+      assert.include(yield* runUpgrade("--finish"), { status: 0, stdout: "the upgrade is finished\n" })
+      assert.strictEqual(yield* readLevel, 2)
+      assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")
+    })
+  ).pipe(Effect.provideService(ProgramLevel, () => level))
+})

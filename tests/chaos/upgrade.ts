@@ -30,6 +30,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { parseArgs } from "node:util"
+import { type Build, checkWindow, expectText, type MixedCluster, type Upgrade } from "./UpgradeWindow.ts"
 
 const [oldest = ""] = releases.keys()
 
@@ -53,8 +54,6 @@ const readRevision = (): string => {
   }
 }
 
-type Build = "old" | "new"
-
 interface Node {
   readonly name: string
   readonly build: Build
@@ -65,10 +64,13 @@ interface Node {
 
 interface ClusterJson {
   readonly leader: string | null
+  readonly upgrade?: Upgrade
   readonly members: ReadonlyArray<{ readonly id: string; readonly voter: boolean; readonly address: string }>
 }
 
-const programs: Readonly<Record<Build, string>> = { new: programFile, old: checkOut(readRevision()).program }
+const revision = readRevision()
+const programs: Readonly<Record<Build, string>> = { new: programFile, old: checkOut(revision).program }
+const isFromLevelOne = findCommit(revision) === findCommit("0.5.0")
 const home = mkdtempSync(join(tmpdir(), "distkv-mixed-"))
 const names = ["n1", "n2", "n3"]
 const nodes = new Map<string, Node>()
@@ -209,8 +211,8 @@ const audit = async (name: string): Promise<void> => {
 }
 
 const startOldCluster = async (): Promise<void> => {
-  for (const name of names) runCommand("old", name, "init")
-  shareKeys(names.map((name) => join(home, name)))
+  for (const name of [...names, "late"]) runCommand("old", name, "init")
+  shareKeys([...names, "late"].map((name) => join(home, name)))
   await launch("n1", "old", ["--node-id", "n1", "--bootstrap"])
   const { members } = await readCluster("n1")
   for (const name of ["n2", "n3"]) await launch(name, "old", ["--node-id", name, "--join", members[0]?.address ?? ""])
@@ -244,7 +246,23 @@ const checkNewFeatures = async (): Promise<void> => {
   for (const name of names) await waitForExpiry(name, since)
 }
 
-/** Reports what the older build does with upgraded data. Both running and refusing are allowed. */
+const cluster: MixedCluster = {
+  readUpgrade: async () => (await readCluster("n1")).upgrade,
+  recreate: async (build) => {
+    await Promise.all(names.map(stop))
+    nodes.clear()
+    await Promise.all(names.map((name) => launch(name, build)))
+  },
+  finish: (build) => runCommand(build, "n1", "upgrade", "--finish"),
+  joinWithOld: async () => {
+    const { members } = await readCluster("n1")
+    const { child } = spawn("late", "old", ["--node-id", "late", "--join", members[0]?.address ?? ""])
+    await until("the old node gives up its join", limitMs, () => !isAlive(child) || undefined)
+    return readFileSync(logFileFor(join(home, "late")), "utf8")
+  }
+}
+
+/** Reports what the older build does with upgraded data. It may run, unless the upgrade was finished. */
 const tryDowngrade = async (): Promise<void> => {
   const { child } = spawn("n1", "old")
   const log = logFileFor(join(home, "n1"))
@@ -257,12 +275,14 @@ const tryDowngrade = async (): Promise<void> => {
   await sleep(3000)
   const result = isAlive(child) ? "keeps running" : `ends with ${child.exitCode ?? child.signalCode}`
   console.log(`the older build on upgraded data ${result}`)
+  if (isFromLevelOne) expectText("its log", readFileSync(log, "utf8").slice(before), "does not support (level 2)")
 }
 
 try {
   bundleProgram()
   await startOldCluster()
   await upgrade()
+  if (isFromLevelOne) await checkWindow(cluster)
   for (const name of names) await audit(name)
   await checkNewFeatures()
   for (const name of names) await stop(name)

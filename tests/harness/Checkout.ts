@@ -13,7 +13,8 @@ export const releases: ReadonlyMap<string, string> = new Map([
   ["0.1.0", "12486c8"],
   ["0.2.0", "6eca871b"],
   ["0.3.0", "efcc8405"],
-  ["0.4.0", "fdad8aea"]
+  ["0.4.0", "fdad8aea"],
+  ["0.5.0", "9d0267ae"]
 ])
 
 /** The path is the same in all releases. */

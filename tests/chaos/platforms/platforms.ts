@@ -13,10 +13,16 @@ import { scenarios } from "./Scenarios.ts"
 const help = `usage: npm run chaos -- platforms [options]
 
   --tarball FILE   for volumes-* and bucket-*: install this file, instead of packing the checkout
-  --old-tarball F  the same for version 0.4.0
+  --tarball-0.4.0 F, --tarball-0.5.0 F
+                   the same for these versions
 ${describeSeries(scenarios)}`
 
-const options = { ...seriesOptions, "tarball": { type: "string" }, "old-tarball": { type: "string" } } as const
+const options = {
+  ...seriesOptions,
+  "tarball": { type: "string" },
+  "tarball-0.4.0": { type: "string" },
+  "tarball-0.5.0": { type: "string" }
+} as const
 
 export const platforms = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOwnOptions(args, options, help)

@@ -70,7 +70,7 @@ export interface Status {
   readonly replica?: ReplicaStatus | undefined
   /** Present for as long as the cluster can be rolled back. */
   readonly upgrade?: {
-    /** The version to which the cluster can return. */
+    /** The oldest version to which the cluster can return. */
     readonly rollbackTo: string
     /** When the upgrade finishes by itself, in milliseconds since 1970; null until all members are upgraded. */
     readonly finishesAt: number | null

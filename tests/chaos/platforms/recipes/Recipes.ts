@@ -6,7 +6,7 @@ import { patienceMs } from "../../replicas/Fleet.ts"
 import { serviceName } from "../../replicas/Hosts.ts"
 import type { Trial } from "../../replicas/Trial.ts"
 import type { Platform, Scenario } from "../Platform.ts"
-import { findDistkv, type Release } from "./Releases.ts"
+import { findDistkv, type OldRelease, type Release } from "./Releases.ts"
 import { Rollout, startMs } from "./Rollout.ts"
 
 interface RecipeScenario {
@@ -76,9 +76,9 @@ const throws: RecipeScenario = {
   }
 }
 
-const upgrade: RecipeScenario = {
-  description: "0.4.0 is upgraded and rolled back, in turn and all at once, and is then upgraded for good",
-  releases: ["0.4.0", "current"],
+const upgradeFrom = (old: OldRelease): RecipeScenario => ({
+  description: `${old} is upgraded and rolled back, in turn and all at once, and is then upgraded for good`,
+  releases: [old, "current"],
   run: async (rollout, trial, platform) => {
     const deploy = async (release: Release, how: "update" | "recreate"): Promise<void> => {
       rollout.use(release)
@@ -88,14 +88,15 @@ const upgrade: RecipeScenario = {
     const expectRollback = (isPossible: boolean): Promise<true> =>
       until(`the status says that a rollback is ${isPossible ? "" : "not "}possible`, patienceMs, async () => {
         const { upgrade } = JSON.parse(await platform.ask(rollout.replicas[0]!, "GET", "/status"))
-        return (isPossible ? upgrade?.finishesAt > Date.now() : upgrade === undefined) || undefined
+        const isOpen = upgrade?.rollbackTo === old && upgrade.finishesAt > Date.now()
+        return (isPossible ? isOpen : upgrade === undefined) || undefined
       }, 200)
     await rollout.scale(3)
     await rollout.audit()
     for (const how of ["update", "recreate"] as const) {
       await deploy("current", how)
       await expectRollback(true)
-      await deploy("0.4.0", how)
+      await deploy(old, how)
     }
     await deploy("current", "update")
     const flags = ["--endpoint", urlFor(rollout.replicas[0]!), "--token-file", trial.fleet.tokenFile]
@@ -104,9 +105,11 @@ const upgrade: RecipeScenario = {
     await deploy("current", "recreate")
     await expectRollback(false)
   }
-}
+})
 
-export const recipeScenarios: ReadonlyArray<[string, Scenario]> = Object.entries({ sizes, next, throws, upgrade })
+const all = { sizes, next, throws, "upgrade": upgradeFrom("0.4.0"), "rollback": upgradeFrom("0.5.0") }
+
+export const recipeScenarios: ReadonlyArray<[string, Scenario]> = Object.entries(all)
   .flatMap(([name, { description, releases, run }]) =>
     (["volumes", "bucket"] as const).map((recipe): [string, Scenario] => [`${recipe}-${name}`, {
       description,

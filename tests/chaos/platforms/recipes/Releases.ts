@@ -3,8 +3,11 @@ import { checkOut, type Command, readOutput } from "@distkv/harness"
 import { join, resolve } from "node:path"
 import { installTarball, packCheckout, withVersionsOf } from "../../client/Projects.ts"
 
+/** The releases to which a cluster can be rolled back. */
+export type OldRelease = "0.4.0" | "0.5.0"
+
 /** `current` and `next` have the version under test, the latter with Next.js. */
-export type Release = "current" | "next" | "0.4.0"
+export type Release = "current" | "next" | OldRelease
 
 const findProject = (directory: string, release: Release): string => join(directory, `shop-${release}`)
 
@@ -24,13 +27,13 @@ export const findDistkv = (directory: string): Command => [
 export const installReleases = async (
   directory: string,
   releases: ReadonlySet<Release>,
-  given: { readonly "tarball"?: string; readonly "old-tarball"?: string }
+  given: { readonly [Name in "tarball" | `tarball-${OldRelease}`]?: string }
 ): Promise<void> => {
   let current = given.tarball
   for (const release of releases) {
     const project = findProject(directory, release)
-    const tarball = release === "0.4.0"
-      ? given["old-tarball"] ?? packCheckout(join(directory, "packed-old"), checkOut(release).root)
+    const tarball = release === "0.4.0" || release === "0.5.0"
+      ? given[`tarball-${release}`] ?? packCheckout(join(directory, `packed-${release}`), checkOut(release).root)
       : current ??= packCheckout(join(directory, "packed"))
     installTarball(project, resolve(tarball), [
       // This leaves out Effect, which neither the Promise API nor the command line needs.

@@ -1,5 +1,5 @@
 /** I140: which level a cluster has, and when it rises. */
-import { DistKv, ownFeatures, type Txn, type UpgradeStatus } from "@distkv/core"
+import { DistKv, ownFeatures, type Status, type Txn } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
 import { atLevel, finishUpgrade, ReplicaWorld, setLevel } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
@@ -16,7 +16,7 @@ const readLevels = (cluster: SimCluster): ReadonlyArray<number> => {
   return cluster.ids.map((id) => cluster.call(id, readLevel))
 }
 
-const readUpgrade = (cluster: SimCluster, id = "n1"): UpgradeStatus | undefined =>
+const readUpgrade = (cluster: SimCluster, id = "n1"): Status["upgrade"] =>
   cluster.call(id, DistKv.use((kv) => kv.status)).upgrade
 
 const startAt = (level: number, nodes = 3): SimCluster => {

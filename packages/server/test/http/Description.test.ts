@@ -54,6 +54,7 @@ describe("the interface's own description", () => {
           "POST /v1/cluster/members/{id}/promote",
           "POST /v1/cluster/members/{id}/demote",
           "POST /v1/cluster/transfer",
+          "POST /v1/cluster/upgrade/finish",
           "POST /v1/cluster/compact",
           "GET /livez",
           "GET /readyz",

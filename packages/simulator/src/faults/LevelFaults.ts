@@ -11,7 +11,15 @@ export class LevelFaults<App> extends FaultMaker<App> {
   /** A request to finish may take effect at any later time, so no member is rolled back after the first. */
   private hasAsked = false
 
-  readonly step = (): boolean => {
+  /** Takes several steps, because an upgrade needs many, and a run has few faults of one class. */
+  readonly act = (): boolean => {
+    for (let i = 0; i < 3; i++) {
+      this.adversary.later(this.random.between(0, 6) * this.electionTimeoutMs, () => void this.step())
+    }
+    return this.step()
+  }
+
+  private step(): boolean {
     const { adversary, cluster, random } = this
     const members = cluster.ids.filter((id) => cluster.isMember(id))
     if (members.length === 0) return false
@@ -29,7 +37,11 @@ export class LevelFaults<App> extends FaultMaker<App> {
     if (readProgramLevel(cluster, node.id) < ownLevel) return false
     this.hasAsked = true
     adversary.note(`${node.id} is asked to finish the upgrade`)
-    return node.fork(Effect.ignore(finishUpgrade)) !== null
+    const { coverage } = cluster.view
+    return node.fork(Effect.match(finishUpgrade, {
+      onSuccess: () => coverage.happened("upgrade finished"),
+      onFailure: ({ _tag }) => void (_tag === "InvalidRequest" && coverage.happened("upgrade not finished"))
+    })) !== null
   }
 
   private change(level: number, ids: ReadonlyArray<string>): boolean {

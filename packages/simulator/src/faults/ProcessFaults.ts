@@ -168,7 +168,7 @@ export const processFaults = <App>(adversary: Adversary<App>): Acts => {
     clockJump,
     burst,
     transfer,
-    upgrade: () => [upgrade(), levels.step()].includes(true),
+    upgrade: () => [upgrade(), levels.act()].includes(true),
     crashRare,
     strobe
   }

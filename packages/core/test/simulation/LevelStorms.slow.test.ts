@@ -1,0 +1,24 @@
+/** I140: random runs in which members of level 1 are upgraded and rolled back. `DISTKV_SEEDS` is the number of seeds. */
+import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
+import { assert, it } from "@effect/vitest"
+import { ownFeatures } from "../../src/domain/Features.ts"
+
+const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 3))
+
+it("the level rises only when no member of level 1 is left", () => {
+  const happened = new Set<string>()
+  for (let seed = 2; seed < 2 + seeds; seed++) {
+    const plan = drawPlan(seed, { nodes: 3, faultMs: 8000 })
+    const { happenings, timeline, violation } = simulatePlan({
+      ...plan,
+      features: seed % 2 === 0 ? ownFeatures : plan.features,
+      hasCalm: false,
+      clientsPerNode: 1,
+      classes: new Set(["upgrade", "crash", "transfer", seed % 3 === 0 ? "remove" : "join"] as const),
+      workload: { ...plan.workload, thinkMs: 1000 }
+    })
+    assert.isNull(violation, `seed ${seed}: ${JSON.stringify(violation)}\n${timeline}`)
+    for (const name of Object.keys(happenings)) happened.add(name)
+  }
+  assert.includeMembers([...happened], ["upgrade finished", "upgrade not finished"])
+}, 900_000)

@@ -7,6 +7,7 @@
 import { ownFeatures, type SettingsInput } from "@distkv/core"
 import { baseline, feature } from "@distkv/core/internal/simulator"
 import type { Workload } from "./clients/SimClient.ts"
+import { atLevel } from "./world/Levels.ts"
 import { calmNetwork, type NetworkFaults } from "./world/NetworkFaults.ts"
 import { makePrng, type Prng } from "./world/Prng.ts"
 
@@ -198,6 +199,12 @@ export const drawPlan = (seed: number, overrides: PlanOverrides = {}): SimPlan =
     historyFloorMs: random.fork("floor").pick([0, 2000, 60_000])
   }
 }
+
+/** The options of a `SimCluster` for the version that the nodes run at first. Before an upgrade, it has level 1. */
+export const firstVersionOf = ({ classes, features }: SimPlan): { readonly features: number } => ({
+  features,
+  ...(classes.has("upgrade") && atLevel(1))
+})
 
 /** The features of version 0.2.0. */
 const secondRelease = 2 * feature.entryTtls - 1

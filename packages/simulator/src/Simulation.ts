@@ -25,10 +25,9 @@ import { textOf } from "./invariants/AppliedHistory.ts"
 import { historyChecks } from "./invariants/historyChecks.ts"
 import { leftovers } from "./invariants/Quiescence.ts"
 import { SideLoads } from "./SideLoads.ts"
-import { clockRates, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
+import { clockRates, firstVersionOf, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
 import { SimulationFailed } from "./SimulationFailed.ts"
 import { mixStores } from "./world/FirstReleaseStores.ts"
-import { atLevel } from "./world/Levels.ts"
 import { calmNetwork } from "./world/NetworkFaults.ts"
 import { makePrng } from "./world/Prng.ts"
 import { SimCluster } from "./world/SimCluster.ts"
@@ -101,8 +100,7 @@ class Simulation {
       nodes: plan.nodes,
       begin: plan.begin,
       settings: plan.settings,
-      features: plan.features,
-      ...(plan.classes.has("upgrade") && atLevel(1)),
+      ...firstVersionOf(plan),
       fuzz: plan.fuzz,
       slowness: plan.slowness,
       turnWork: plan.turnWork,

@@ -95,13 +95,11 @@ export const make = Effect.fnUntraced(function*(
     ...timing,
     admission,
     version,
-    level: yield* ProgramLevel,
     hardState,
     log,
     machine,
     memberships,
-    turnWork: yield* TurnWork,
-    historyFloor: yield* HistoryFloor,
+    ...(yield* readVariedParts),
     transport,
     submit: committer.submit,
     commitBusySince: committer.busySince,
@@ -134,6 +132,9 @@ export const make = Effect.fnUntraced(function*(
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })
+
+/** The parts of a node that only simulations vary. */
+const readVariedParts = Effect.all({ level: ProgramLevel, turnWork: TurnWork, historyFloor: HistoryFloor })
 
 const describeIdentity = ({ clusterId, incarnation, nodeId, refused }: RaftNode["identity"]) => ({
   id: nodeId,

@@ -1,4 +1,4 @@
-/** I140: random runs in which members of level 1 are upgraded and rolled back. `DISTKV_SEEDS` is the number of seeds. */
+/** I140: random runs that upgrade members of level 1 and roll them back. `DISTKV_SEEDS` is the number of seeds. */
 import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { ownFeatures } from "../../src/domain/Features.ts"
@@ -8,12 +8,13 @@ const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"]
 it("the level rises only when no member of level 1 is left", () => {
   const happened = new Set<string>()
   for (let seed = 2; seed < 2 + seeds; seed++) {
-    const plan = drawPlan(seed, { nodes: 3, faultMs: 8000 })
+    const plan = drawPlan(seed, { nodes: 3, faultMs: 6000 })
     const { happenings, timeline, violation } = simulatePlan({
       ...plan,
       features: seed % 2 === 0 ? ownFeatures : plan.features,
       hasCalm: false,
       clientsPerNode: 1,
+      pace: { ...plan.pace, quietMs: 0, stormEventMs: plan.electionTimeoutMs },
       classes: new Set(["upgrade", "crash", "transfer", seed % 3 === 0 ? "remove" : "join"] as const),
       workload: { ...plan.workload, thinkMs: 1000 }
     })

@@ -26,13 +26,13 @@ export class LevelFaults<App> extends FaultMaker<App> {
     if (readProgramLevel(cluster) < ownLevel) {
       // From now on, nodes that join are new.
       setLevel(cluster, ownLevel)
-      return this.change(1, members.filter(() => random.chance(0.4)))
+      return this.change(1, random.shuffle(members).slice(0, random.int(1, members.length)))
     }
     const older = cluster.ids.filter((id) => readProgramLevel(cluster, id) < ownLevel)
     if (!this.hasAsked && random.chance(0.2)) return this.change(1, [random.pick(members)])
     // A removed member still gets entries for a while, and would rightly stop at that of the finish.
     const mayAsk = older.length === 0 || !adversary.plan.classes.has("remove")
-    if (older.length > 0 && (!mayAsk || random.chance(0.5))) return this.change(ownLevel, [random.pick(older)])
+    if (older.length > 0 && (!mayAsk || random.chance(0.35))) return this.change(ownLevel, [random.pick(older)])
     const node = adversary.anyNode()
     if (readProgramLevel(cluster, node.id) < ownLevel) return false
     this.hasAsked = true

@@ -160,6 +160,9 @@ describe("in a cluster of level 2, a node of level 1", () => {
     cluster.call(leader, DistKv.use((kv) => kv.members.demote(older)))
     cluster.converge()
     makeOlder(cluster, older)
+    // The entry that would stop it is late.
+    cluster.network.filter = ({ message, to }) =>
+      to === older && message._tag === "AppendRequest" && message.entries.length > 0 ? "hold" : "deliver"
     cluster.exit(leader, DistKv.use((kv) => kv.members.promote(older)))
     const members = cluster.call(leader, DistKv.use((kv) => kv.members.list))
     assert.strictEqual(members.find(({ id }) => id === older)?.standing, "learner")

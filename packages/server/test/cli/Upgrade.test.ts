@@ -4,7 +4,7 @@ import { findNodeCalls } from "@distkv/core/internal"
 import { ProgramLevel } from "@distkv/core/internal/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { HttpServer } from "../../src/http/HttpServer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { onNode } from "../http/Harness.ts"
 import { runInProcess } from "./InProcess.ts"
 

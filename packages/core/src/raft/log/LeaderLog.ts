@@ -18,6 +18,7 @@ import { commitIndex } from "../rules/Commitment.ts"
 import type { ClusterSpace } from "../space/ClusterSpace.ts"
 import { FullDiskAllowance } from "../space/FullDiskAllowance.ts"
 import { EmptyClaims } from "../writes/EmptyClaims.ts"
+import { IntakeBudget } from "../writes/IntakeBudget.ts"
 import { LargeCopies } from "../writes/LargeCopies.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
@@ -34,6 +35,7 @@ const causes = {
 export class LeaderLog {
   uncommittedBytes = 0
   readonly history: HistoryCutter
+  readonly intake: IntakeBudget
   readonly notes: NoteWriter
   private readonly node: NodeState
   private readonly traces: WriteTraces
@@ -52,7 +54,8 @@ export class LeaderLog {
     this.node = node
     this.traces = traces
     this.copies = new LargeCopies(node)
-    this.emptyClaims = new EmptyClaims(node)
+    this.intake = new IntakeBudget(node)
+    this.emptyClaims = new EmptyClaims(node, this.intake)
     this.history = new HistoryCutter(node, this, space)
     this.firstIndex = this.add({ _tag: "NoOp" })
     this.notes = new NoteWriter(node, this.firstIndex, (command) => {
@@ -113,7 +116,8 @@ export class LeaderLog {
 
   private fitsFullDisk(write: PendingWrite): boolean {
     const { log, machine } = this.node
-    return (this.allowance ??= new FullDiskAllowance()).admit(machine, write, log.last + 1, freesSpace(write.record))
+    const allowance = this.allowance ??= new FullDiskAllowance()
+    return this.intake.spend(() => allowance.admit(machine, write, log.last + 1, freesSpace(write.record)))
   }
 
   /** Otherwise the write waits for the next record in the bucket, or is refused. */

@@ -63,6 +63,8 @@ export class PendingReads {
   private failed: Array<readonly [PendingRead, ReadError]> = []
   /** Bytes that callers have read in this turn. */
   private weight = 0
+  /** Bytes that they have read since `release` last asked for a pause. */
+  private unpaused = 0
   count = 0
   /** True if a local read waits for a revision. A request to the leader brings the entries that it has deferred. */
   lacksRevision = false
@@ -216,7 +218,8 @@ export class PendingReads {
 
   /**
    * Tells callers that their reads are settled. A caller that may be served reads the state at once, if `mayLook`.
-   * Reads beyond `lookedMost` wait for another turn; returns true if there are any.
+   * Reads beyond `lookedMost` wait for another turn. Returns true if there are any, or if sockets and timers are due:
+   * a caller in this process that reads again as soon as it is answered starts turn after turn without a pause.
    */
   release(mayLook: boolean): boolean {
     this.tellFailed()
@@ -232,9 +235,14 @@ export class PendingReads {
       tell(read, null)
     }
     // If a read has found damaged data, the node has stopped and settled all others.
-    if (this.ready === ready) this.reorder(next)
+    if (this.ready === ready) {
+      this.reorder(next)
+      this.unpaused += this.weight
+    }
     this.tellFailed()
-    return this.ready.length > 0
+    if (this.ready.length === 0 && this.unpaused < lookedMost) return false
+    this.unpaused = 0
+    return true
   }
 
   /** Prepares `ready` for the next turn, after its first `served` reads were told. */

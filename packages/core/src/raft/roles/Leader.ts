@@ -136,6 +136,7 @@ export class Leader implements Leadership, RoleBehaviour {
     const hasSteppedDown = node.turn.next !== null
     // Requests that an earlier leader sent back are now this leader's own.
     if (!hasSteppedDown) this.takeWaiting()
+    log.intake.renew()
     log.observe()
     if (hasSteppedDown) {
       // The term may already belong to another leader, so nothing may be sent, counted or promised in it.
@@ -292,10 +293,10 @@ export class Leader implements Leadership, RoleBehaviour {
     if (request !== null && administer(node.id, request, { changes, leases, reporting, transfer })) this.takeParked()
   }
 
-  /** True if new writes must wait: for a successor, a follower or space, or because this node is leaving. */
+  /** True if new writes must wait: for a successor, a follower, space or a turn, or because this node is leaving. */
   private get holdsWrites(): boolean {
     return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null ||
-      this.space.holdsWrites || this.leases.holdsCalls
+      this.space.holdsWrites || this.leases.holdsCalls || this.log.intake.isSpent
   }
 
   /** This node has lost its vote by a committed change. */

@@ -15,20 +15,28 @@ import { isOnlyClaiming, peekClaim } from "../../store/commands/GuardedTxn.ts"
 import { JobSearch } from "../../store/commands/jobs/JobSearch.ts"
 import { TxnView } from "../../store/commands/TxnView.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import type { IntakeBudget } from "./IntakeBudget.ts"
 import type { PendingWrite } from "./PendingWrite.ts"
 
 interface Accepted extends Pick<JobClaim, "limit" | "queue"> {
   readonly index: LogIndex
-  readonly session: number
-  readonly sequence: number
+  readonly name: string
 }
+
+const nameOf = (record: Uint8Array): string => `${sessionOf(record)}:${sequenceOf(record)}`
 
 export class EmptyClaims {
   private readonly node: NodeState
+  private readonly budget: IntakeBudget
   private readonly unapplied: Array<Accepted> = []
+  /** For each queue with unapplied claims: the sum of their limits, and the last index. There can be thousands. */
+  private readonly byQueue = new Map<string, { readonly taken: number; readonly index: LogIndex }>()
+  /** The last index of the unapplied claims with each session and sequence. */
+  private readonly byName = new Map<string, LogIndex>()
 
-  constructor(node: NodeState) {
+  constructor(node: NodeState, budget: IntakeBudget) {
     this.node = node
+    this.budget = budget
   }
 
   note({ index, record }: LogEntry): void {
@@ -36,7 +44,10 @@ export class EmptyClaims {
     if (claim === null) return
     this.forgetApplied()
     const { limit, queue } = claim
-    this.unapplied.push({ index, limit, queue, session: sessionOf(record), sequence: sequenceOf(record) })
+    const name = nameOf(record)
+    this.unapplied.push({ index, limit, queue, name })
+    this.byQueue.set(queue, { taken: (this.byQueue.get(queue)?.taken ?? 0) + limit, index })
+    this.byName.set(name, index)
   }
 
   /** Returns the index in the answer, or null if the write needs an entry. Those of earlier leaders must be applied. */
@@ -46,15 +57,22 @@ export class EmptyClaims {
     if (this.mayBeRepeated(write.record)) return null
     const { commit, machine, writes } = this.node
     const claim = peekClaim(write.record)!
-    const earlier = this.unapplied.filter(({ queue }) => queue === claim.queue)
-    if (claim.limit > 0 && this.mayFindJob(claim, earlier.reduce((sum, { limit }) => sum + limit, 0))) return null
-    const index = Math.max(commit, earlier.at(-1)?.index ?? 0) as LogIndex
+    const earlier = this.byQueue.get(claim.queue)
+    if (claim.limit > 0 && this.budget.spend(() => this.mayFindJob(claim, earlier?.taken ?? 0))) return null
+    const index = Math.max(commit, earlier?.index ?? 0) as LogIndex
     writes.answer(write, index, { _tag: "Done", revision: machine.revision }, machine.applied)
     return index
   }
 
   private forgetApplied(): void {
-    while ((this.unapplied[0]?.index ?? Infinity) <= this.node.machine.applied) this.unapplied.shift()
+    const { byName, byQueue, node, unapplied } = this
+    while ((unapplied[0]?.index ?? Infinity) <= node.machine.applied) {
+      const { index, limit, name, queue } = unapplied.shift()!
+      const all = byQueue.get(queue)!
+      if (all.index === index) byQueue.delete(queue)
+      else byQueue.set(queue, { ...all, taken: all.taken - limit })
+      if (byName.get(name) === index) byName.delete(name)
+    }
   }
 
   private mayBeRepeated(record: Uint8Array): boolean {
@@ -62,7 +80,7 @@ export class EmptyClaims {
     if (session === 0) return false
     const window = this.node.machine.sessions.find(session)?.window
     return window === undefined || sequence < window.floor || window.find(sequence) >= 0 ||
-      this.unapplied.some((one) => one.session === session && one.sequence === sequence)
+      this.byName.has(nameOf(record))
   }
 
   /** Also true if the search would take more than half a turn. */

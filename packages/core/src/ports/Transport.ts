@@ -65,6 +65,11 @@ export interface Meetings {
   readonly answer: (handler: (publicKey: PublicKey, request: string, reply: (text: string) => void) => void) => void
   /** A member was met at this address. The next attempt to connect to it goes there. */
   readonly locate: (id: NodeId, address: Address) => void
+  /**
+   * True if the last attempt to connect to a member was refused, so that no process listens at its address. Silence
+   * does not show that: a process whose event loop is blocked loses its links too, and then returns.
+   */
+  readonly isDown?: (id: NodeId) => boolean
 }
 
 /** The transport once it listens. */

@@ -2,6 +2,7 @@
  * The first part of a replica's close, during which it still serves. It tells the leader, so that it is not promoted,
  * and is replaced without delay. A voter waits until a learner has its vote, if one stands by. An ephemeral voter waits
  * until it has no vote, or the only one. The leader keeps a voter waiting whose vote it has to take (`Departures.ts`).
+ * That voter also waits by itself, if the leader stalls or there is none (`NeededVote.ts`).
  *
  * Invariant: a member that closes counts neither as a successor nor as a voter that stays.
  */
@@ -15,6 +16,7 @@ import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
+import { mustGiveUpVote } from "./NeededVote.ts"
 
 /** The longest waits, in election timeouts. */
 const waits = {
@@ -31,6 +33,9 @@ const waits = {
   /** For the close that a signal has announced. */
   close: 60
 }
+
+/** A voter whose vote must go waits at least so long, in milliseconds. A short election timeout shortens no stall. */
+const stallMs = 16_000
 
 /** The times since the close began, and since the last change of the membership, in election timeouts. */
 interface Elapsed {
@@ -53,6 +58,15 @@ const isTold = (node: NodeState, { reply, told }: ReplicaState): boolean => {
   const { parts, term } = node
   if (hasOldLeader(node)) return told?.term === term && parts.clock() - told.at >= 2 * parts.heartbeat
   return reply !== null && (reply.released || (reply.term === term && mayVote(node, node.id)))
+}
+
+/** The wait for voters that may only have stalled. It ends if the cluster has long been without a leader. */
+const awaitsShrinking = (node: NodeState, replica: ReplicaState, { inAll }: Elapsed): boolean => {
+  const { election: { leaderContactAt, ledUntil }, leadership, parts: { clock, electionTimeout } } = node
+  const least = stallMs / electionTimeout
+  const leaderless = leadership === null ? (clock() - Math.max(leaderContactAt, ledUntil)) / electionTimeout : 0
+  return inAll < Math.max(waits.handOver, least) && leaderless < Math.max(waits.change, least) &&
+    !hasOldLeader(node) && mustGiveUpVote(node, replica)
 }
 
 /** The wait of a replica that keeps its disk. It gives its vote to a successor, or up for the quorum's sake. */
@@ -111,7 +125,7 @@ const waitForOthers = Effect.fnUntraced(function*(
     }
     const mustWait = replica.ephemeral
       ? awaitsRelease(state, replica, elapsed, hasBucket)
-      : awaitsSuccessor(state, replica, elapsed)
+      : awaitsShrinking(state, replica, elapsed) || awaitsSuccessor(state, replica, elapsed)
     if (!mustWait || node.refusal() !== null || state.ownMembership.refused !== null) return elapsed
     if (owesWarning && isLast(state) && state.leadership?.departures.hasNewcomer === false) {
       owesWarning = false
@@ -120,12 +134,18 @@ const waitForOthers = Effect.fnUntraced(function*(
         `this is the last voter, and its data ends with it: it waits up to ${seconds} s for a new replica to take over`
       )
     }
+    const asleepSince = clock()
     yield* node.clock.sleep(Duration.millis(heartbeat / 2))
+    // After a stall of this process, the changes of the meantime are still unread.
+    if (clock() - asleepSince > electionTimeout) changed = { ...changed, at: clock() }
   }
 })
 
 const dataEnds = "the data ends here: this was the last voter of an ephemeral cluster, and no new replica has taken " +
   "over. Set backup to keep the data in a bucket, or start new replicas before the old ones stop"
+
+const voteIsNeeded = "closing as a voter: no leader has taken its vote in time. The other replicas have no quorum " +
+  "until this one returns"
 
 const voteIsLost = "closing as a voter, although this replica does not come back: no leader has taken its vote in " +
   "time. The cluster needs most of its other voters to replace it"
@@ -145,8 +165,10 @@ export const leave = Effect.fnUntraced(function*(
   const { sinceChange } = yield* waitForOthers(node, replica, hasBucket)
   if (!mayVote(state, state.id) || node.refusal() !== null || state.ownMembership.refused !== null) return
   if (!replica.ephemeral) {
-    if (sinceChange >= waits.change) yield* Effect.logWarning("closing as a voter: no learner has taken over in time")
-    return
+    if (sinceChange < waits.change) return
+    return yield* Effect.logWarning(
+      mustGiveUpVote(state, replica) ? voteIsNeeded : "closing as a voter: no learner has taken over in time"
+    )
   }
   replica.isLast = isLast(state)
   if (!replica.isLast) yield* Effect.logError(voteIsLost)

@@ -49,6 +49,7 @@ class Deployments {
       fuzz: random.chance(0.3),
       replay: `npm run sim -- --deployments --replay ${seed}`
     })
+    this.replicas.network.silenceMs = T
     this.platform = new Platform(this.replicas)
     this.add(this.replicas.expect + random.int(0, 2), this.kind === "mixed" ? 1 : 0)
     this.replicas.awaitWhole()

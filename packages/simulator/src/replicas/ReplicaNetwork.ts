@@ -48,8 +48,12 @@ export class ReplicaNetwork extends SimNetwork {
   meetingCount = 0
   /** True if replicas listen on all interfaces, and have to find their addresses. */
   isWildcard = false
+  /** False if a replica's address goes silent when its process ends, as that of a pod does. */
+  answersForDead = true
   /** The longest time that the processors add to a meeting. They add at least half of it. */
   handshakeMs = 0
+  /** A process that is paused for this long loses its links, as over SSH. They return within that time after it. */
+  silenceMs = Number.POSITIVE_INFINITY
   dropsMeeting: MeetingFilter | null = null
   /** The request or reply as it arrives. It lets a replica pass for another version. */
   changeMeeting: (from: string, to: string, text: string) => string = (_from, _to, text) => text
@@ -102,7 +106,7 @@ export class ReplicaNetwork extends SimNetwork {
   override isConnected(a: string, b: string): boolean {
     if (this.isCalling) return this.reaches(a, b)
     const [one, other] = [this.stations.get(a), this.stations.get(b)]
-    if (one === undefined || other === undefined) return false
+    if (one === undefined || other === undefined || this.isSilent(one) || this.isSilent(other)) return false
     const finds = (from: Station, to: Station) =>
       needsLink(from.membership, from.id, to.id) &&
       (from.located.get(to.id) ?? findMember(from.membership, to.id)?.address) === to.address
@@ -129,6 +133,14 @@ export class ReplicaNetwork extends SimNetwork {
     }
   }
 
+  private isSilent({ host: { lastPause } }: Station): boolean {
+    if (lastPause === null) return false
+    const { now } = this.world
+    const lastedMs = (lastPause.until ?? now) - lastPause.since
+    // The longer a member was away, the longer the others wait before they dial it again.
+    return lastedMs >= this.silenceMs && now < (lastPause.until ?? now) + Math.min(this.silenceMs, lastedMs / 4)
+  }
+
   private withMeetings(port: OpenTransport, station: Station): OpenTransport {
     this.stations.set(station.id, station)
     return {
@@ -143,7 +155,8 @@ export class ReplicaNetwork extends SimNetwork {
         resolve: () => Effect.suspend(() => this.resolve(station.id, station.host)),
         meet: (address, request, timeoutMs) => this.meet(station, address, request, timeoutMs),
         answer: (handler) => void (station.handler = handler),
-        locate: (id, address) => void station.located.set(id, address)
+        locate: (id, address) => void station.located.set(id, address),
+        isDown: (id) => this.answersForDead && (this.stations.get(id)?.host.isDead ?? true)
       }
     }
   }

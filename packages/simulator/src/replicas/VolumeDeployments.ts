@@ -27,6 +27,7 @@ export class VolumeDeployments {
       fuzz: random.chance(0.3),
       replay: `npm run sim -- --deployments --replay ${seed}`
     })
+    replicas.network.silenceMs = T
     replicas.add(expect)
     replicas.awaitWhole()
   }
@@ -117,10 +118,23 @@ export class VolumeDeployments {
     replicas.until("ready replicas (I146)", () => nodes.every(({ id }) => replicas.isReady(id)), 40 * T)
   }
 
+  /** Blocks the event loop of any replica, beginning within that time. Returns the time until it is in contact again. */
+  private stall(withinMs: number): number {
+    const { counts, random, replicas: { world }, running } = this
+    const [node, afterMs, forMs] = [random.pick(running), random.between(0, withinMs), random.between(T / 2, 6 * T)]
+    counts.set("stall", (counts.get("stall") ?? 0) + 1)
+    world.after(afterMs, () => node.pause())
+    world.after(afterMs + forMs, () => node.resume())
+    return afterMs + forMs + 2 * T
+  }
+
   private stop(nodes: ReadonlyArray<SimNode>, spreadMs: number): void {
     const { random, replicas } = this
     for (const node of nodes) replicas.world.after(random.between(0, spreadMs), () => node.close())
-    replicas.until("the end of the close (I146)", () => nodes.every(({ isRunning }) => !isRunning), spreadMs + 10 * T)
+    const stallMs = this.running.length > nodes.length && random.chance(0.5) ? this.stall(spreadMs + 2 * T) : 0
+    const end = replicas.now + stallMs
+    const isOver = () => replicas.now > end && nodes.every(({ isRunning }) => !isRunning)
+    replicas.until("the end of the close (I146)", isOver, Math.max(spreadMs, stallMs) + 10 * T)
     for (const { id } of this.running) {
       if (Exit.isSuccess(replicas.exit(id, (kv) => kv.set("probe", "", { timeout: 5 * T })))) continue
       replicas.world.violate("I146", `${id} does not serve after ${nodes.map((node) => node.id).join()} closed`)

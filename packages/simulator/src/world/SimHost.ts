@@ -36,6 +36,8 @@ export class SimHost {
   /** A crash in the middle of a task does not end that task. Clients must ignore what they get in the rest of it. */
   isDead = false
   isPaused = false
+  /** The world's times of the latest pause. `until` is null while it lasts. */
+  lastPause: { readonly since: number; until: number | null } | null = null
   /** The crash point at which this host will lose power. */
   readonly trap = new CrashTrap()
   /** True while the current task is still busy. */
@@ -161,6 +163,7 @@ export class SimHost {
     if (this.isPaused) return
     this.isPaused = true
     this.pausedSince = this.world.now
+    this.lastPause = { since: this.world.now, until: null }
   }
 
   /** Ends the pause. Runs the interrupted tasks, then the expired timers, then the queued arrivals in order. */
@@ -169,6 +172,7 @@ export class SimHost {
     this.isPaused = false
     if (this.pausedSince !== null) this.pausedMs += this.world.now - this.pausedSince
     this.pausedSince = null
+    if (this.lastPause !== null) this.lastPause.until = this.world.now
     this.release()
   }
 

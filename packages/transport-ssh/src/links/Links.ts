@@ -212,8 +212,12 @@ export class Links {
     }
   }
 
-  /** Logs a failed attempt to reach a member. */
+  readonly isDown = (id: NodeId): boolean => this.peers.get(id)?.isDown === true
+
+  /** Notes and logs a failed attempt to reach a member. */
   unreached(id: NodeId, reason: string): void {
+    const peer = this.peers.get(id)
+    if (peer?.link === null) peer.isDown = reason.includes("ECONNREFUSED")
     this.refusals.report(id, `${id} cannot be reached: ${reason}`)
   }
 
@@ -315,6 +319,7 @@ export class Links {
       return connection.close("the pair has another connection")
     }
     peer.link = connection
+    peer.isDown = false
     peer.features = connection.peer.features ?? 0
     peer.dialer?.connected()
     this.refusals.clear(connection.key.publicKey)

@@ -9,6 +9,8 @@ export class Peer {
   dialer: MemberDialer | null = null
   /** As announced on the last connection. */
   features: number | null = null
+  /** True if the last attempt to connect was refused, and there has been no link since. */
+  isDown = false
   sentBytes = 0
   receivedBytes = 0
   droppedMessages = 0

@@ -55,6 +55,8 @@ export class SshMeetings implements Meetings {
 
   readonly locate = (id: NodeId, address: Address): void => this.links.addresses.locate(id, address)
 
+  readonly isDown = (id: NodeId): boolean => this.links.isDown(id)
+
   /** Answers the request on a channel that a peer with this key has opened. */
   serve(channel: Duplex, publicKey: PublicKey): void {
     readLine(channel, (line) => {

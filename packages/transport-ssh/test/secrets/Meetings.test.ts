@@ -109,6 +109,19 @@ describe("a meeting", () => {
       }
     }))
 
+  // fails-with: takes-silent-for-down
+  it.live("tells a member whose address refuses connections from one that does not answer", () =>
+    Effect.gen(function*() {
+      const { station: one } = yield* makeReplica("n1", { secret, electionTimeout: 300 })
+      const gone = yield* Effect.scoped(Effect.map(makeReplica("n2", { secret }), ({ station }) => memberOf(station)))
+      const isDown = () => one.open.meetings?.isDown?.(gone.id)
+      one.open.setMembership(membershipOf(memberOf(one), gone))
+      yield* until("it is down", () => isDown() === true)
+      const address = (yield* makeServer(() => undefined)) as Address
+      one.open.setMembership(membershipOf(memberOf(one), { ...gone, address }))
+      yield* until("it is only silent", () => isDown() === false)
+    }))
+
   // fails-with: ignores-where-members-were-met
   it.live("tells where a member is now", () =>
     Effect.gen(function*() {

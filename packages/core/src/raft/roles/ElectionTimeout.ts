@@ -15,6 +15,8 @@ export class ElectionTimeout {
   readonly startedAt: number
   /** Negative infinity before the first contact. */
   leaderContactAt = Number.NEGATIVE_INFINITY
+  /** When this node last ceased to lead. Negative infinity if it never has. */
+  ledUntil = Number.NEGATIVE_INFINITY
   deadline: number
   private readonly parts: ElectionTimeoutParts
   private readonly turn: Turn

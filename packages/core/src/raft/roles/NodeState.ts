@@ -259,6 +259,7 @@ export class NodeState {
 
   setLeader(leader: NodeId | null): void {
     if (leader === this.leader) return
+    if (this.leader === this.id) this.election.ledUntil = this.now
     if (leader !== null) {
       this.counters.leaderChanges++
       this.writes.forwarded.beginAnew()

@@ -1,0 +1,39 @@
+/**
+ * Tells a closing voter whether the others need it to give up its vote, by its own knowledge (`rules/Shrinking.ts`).
+ *
+ * Its leader's word is not enough. A process whose event loop is blocked for an election timeout loses its links and
+ * its leadership, and afterwards takes the others for gone. If this voter left then, that one would have no quorum.
+ *
+ * Invariant (I146): a silent voter counts as one that stays, unless it has said that it closes, or its address refuses
+ * connections.
+ */
+import type { NodeId } from "../domain/Identity.ts"
+import { voterIds } from "../domain/Membership.ts"
+import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
+import { listClosed } from "../raft/membership/TombstoneNotes.ts"
+import { listConnected } from "../raft/membership/Upkeep.ts"
+import type { NodeState } from "../raft/roles/NodeState.ts"
+import { isQuorum } from "../raft/rules/Quorum.ts"
+import { mustShrink, type VoterState } from "../raft/rules/Shrinking.ts"
+
+/** True if the voters that stay may have a quorum only once a leader has taken this node's vote, and one would. */
+export const mustGiveUpVote = (node: NodeState, { mayShrink, reply }: ReplicaState): boolean => {
+  const { id, leader, leadership, membership, parts: { transport }, term } = node
+  const [connected, noted] = [listConnected(node), listClosed(membership)]
+  const hasReply = reply?.term === term && leader !== null && connected.has(leader)
+  // A leader that takes votes notes a close before it replies.
+  if (!node.isVoter || (!noted.includes(id) && (hasReply || !mayShrink))) return false
+  const closing = [id, ...noted, ...leadership?.departures.closing ?? reply?.closing ?? []]
+  const findState = (voter: NodeId): VoterState => {
+    if (closing.includes(voter)) return connected.has(voter) ? "closing" : "closed"
+    return !connected.has(voter) && transport.meetings?.isDown?.(voter) === true ? "lost" : "staying"
+  }
+  const states = voterIds(membership).map(findState)
+  if ((hasReply || leadership !== null) && isQuorum(membership, (voter) => connected.has(voter))) {
+    return mustShrink(states)
+  }
+  // This node may be the one that has stalled, and any voter that it does not reach may have closed meanwhile.
+  const mayRun = (voter: NodeId): boolean => connected.has(voter) || findState(voter) === "staying"
+  return states.includes("staying") && isQuorum(membership, mayRun) &&
+    !isQuorum(membership, (voter) => connected.has(voter) && !closing.includes(voter))
+}

@@ -1,0 +1,92 @@
+/** A replica's event loop is blocked while a voter closes whose vote must go (I146). */
+import { type ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
+import { assert, it } from "@effect/vitest"
+import { followerOf, wholeCluster } from "./worlds.ts"
+
+const start = (count: number, options: ReplicaWorldOptions = {}): ReplicaWorld => {
+  const replicas = wholeCluster(count, { ...(count === 2 ? { expect: 2 } : { omitsExpect: true }), ...options })
+  replicas.network.silenceMs = T
+  replicas.run(T)
+  return replicas
+}
+
+const chooseByRole = (replicas: ReplicaWorld, role: string): readonly [string, string] => {
+  const [leader, follower] = [replicas.leader!.id, followerOf(replicas)]
+  return role === "leader" ? [leader, follower] : [follower, leader]
+}
+
+const stall = (replicas: ReplicaWorld, id: string, afterMs: number, forMs: number): void => {
+  replicas.world.after(afterMs, () => replicas.node(id).pause())
+  replicas.world.after(afterMs + forMs, () => replicas.node(id).resume())
+}
+
+const assertServes = (replicas: ReplicaWorld, id: string, when: string): void => {
+  replicas.run(5 * T)
+  assert.strictEqual(replicas.exit(id, (kv) => kv.set("k", "v"))._tag, "Success", `I146, ${when}`)
+}
+
+const measureClose = (replicas: ReplicaWorld, id: string): number => {
+  const began = replicas.now
+  replicas.close(id)
+  return replicas.now - began
+}
+
+// fails-with: closes-during-a-stall
+it.each([
+  ["leader", "the other"],
+  ["leader", "it"],
+  ["follower", "the other"],
+  ["follower", "it"]
+])("the %s of two closes, and leaves a quorum whenever %s stalls", (role, who) => {
+  for (const [i, atMs] of [-1500, -500, 1, 150, 205, 400, 900, 1300].entries()) {
+    const replicas = start(2)
+    const [closes, stays] = chooseByRole(replicas, role)
+    stall(replicas, who === "it" ? closes : stays, 2 * T + atMs, [3, 1.5, 8][i % 3]! * T)
+    replicas.run(2 * T)
+    replicas.close(closes)
+    replicas.run(8 * T)
+    assertServes(replicas, stays, `after a stall at ${atMs} ms`)
+  }
+})
+
+it("a stall of many short election timeouts leaves a quorum too", () => {
+  const replicas = start(2, { settings: { electionTimeout: T / 5, heartbeat: T / 25 } })
+  replicas.network.silenceMs = T / 5
+  const [closes, stays] = chooseByRole(replicas, "leader")
+  stall(replicas, stays, 1, 6 * T)
+  replicas.close(closes)
+  assertServes(replicas, stays, "after the stall")
+})
+
+// fails-with: stalled-voter-trusts-its-view
+it.each([true, false])("a voter that stalls as it closes learns of another close (refusals: %s)", (answersForDead) => {
+  const replicas = start(3)
+  replicas.network.answersForDead = answersForDead
+  const [stays, stalls] = chooseByRole(replicas, "leader")
+  replicas.node(stalls).pause()
+  replicas.run(1.5 * T)
+  replicas.close(replicas.voters.find((id) => id !== stays && id !== stalls)!)
+  replicas.run(3 * T)
+  replicas.node(stalls).resume()
+  replicas.close(stalls)
+  assertServes(replicas, stays, "after both closes")
+})
+
+// fails-with: waits-for-a-dead-voter
+it.each(["leader", "follower"])("the %s of two does not wait for a voter whose address refuses it", (role) => {
+  const replicas = start(2)
+  const [closes, other] = chooseByRole(replicas, role)
+  replicas.node(other).crash()
+  assert.isBelow(measureClose(replicas, closes), 2 * T)
+})
+
+it("the wait for a silent voter ends, and does not begin long after the last leader", () => {
+  for (const [silentMs, least, most] of [[0, 14 * T, 17 * T], [20 * T, 0, T]] as const) {
+    const replicas = start(2)
+    const [closes, other] = chooseByRole(replicas, "leader")
+    replicas.node(other).pause()
+    replicas.run(silentMs)
+    assert.closeTo(measureClose(replicas, closes), (least + most) / 2, (most - least) / 2)
+    assert.strictEqual(replicas.logged.some((line) => line.includes("no quorum until this one returns")), least > 0)
+  }
+})

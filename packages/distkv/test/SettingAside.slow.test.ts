@@ -71,3 +71,53 @@ it("a replica in a thread, whose disk was rolled back, joins anew, also after a 
   assert.strictEqual((await (await start(name)).get("a"))?.text(), "1")
   assert.strictEqual(readKeptId(name), id)
 }, 120_000)
+
+const readAll = async (entries: AsyncIterable<{ readonly key: string }>): Promise<void> => {
+  for await (const { key } of entries) assert.strictEqual(key, "a")
+}
+
+// fails-with: calls-fail-during-replacement
+it.each([
+  ["a clone", false],
+  ["a clone", true],
+  ["a rolled-back replica", false],
+  ["a rolled-back replica", true]
+])("calls wait while %s starts anew (thread: %s)", async (kind, thread) => {
+  const { id, original, port, start } = await startCluster()
+  if (kind !== "a clone") await original.close()
+  const kv = await start("copy", kind === "a clone" ? 0 : port, { thread, awaitReady: false })
+  if (kind !== "a clone") {
+    // Until it is refused, it sends writes to the leader, and never learns their outcome.
+    await vi.waitFor(async () => {
+      const { nodeId, refused } = await kv.status()
+      assert.isTrue(refused !== null || nodeId !== id)
+    }, patience)
+  }
+  const options = { timeout: "60s" } as const
+  const calls: Array<Promise<unknown>> = []
+  const failures: Array<string> = []
+  const note = (call: Promise<unknown>) => calls.push(call.catch((error) => failures.push(String(error))))
+  const revisions: Array<number> = []
+  let rounds = 0
+  // A round of calls begins in every stage, until the new node is ready.
+  await vi.waitFor(async () => {
+    const round = rounds++
+    const value = new TextEncoder().encode(`${round}`)
+    note(kv.set("last", value, options).then(({ revision }) => revisions[round] = revision))
+    value.fill(0)
+    note(kv.increment("sum", options))
+    note(kv.get("a", options).then((entry) => assert.strictEqual(entry?.text(), "1")))
+    note(kv.get("a", { ...options, consistency: "stale" }))
+    note(kv.modify("modified", (entry) => [0, { value: `${entry?.text() ?? ""}x` }], options))
+    note(readAll(kv.entries({ ...options, prefix: "a" })))
+    const status = kv.status()
+    note(status)
+    const { nodeId, ready } = await status
+    assert.isTrue(nodeId !== id && ready.leader && ready.applied)
+  }, patience)
+  await Promise.all(calls)
+  assert.deepStrictEqual([...new Set(failures)], [])
+  assert.deepStrictEqual(revisions, revisions.toSorted((a, b) => a - b))
+  const found = await kv.getMany(["last", "sum", "modified"])
+  assert.deepStrictEqual(found.entries.map((one) => one?.text()), [`${rounds - 1}`, `${rounds}`, "x".repeat(rounds)])
+}, 120_000)

@@ -16,7 +16,8 @@ import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
 import { type Callbacks, callInFibers, type Cancel, inFiber, type Run } from "./Callbacks.ts"
 import { pollCompactRevision, pollStatus, serverCalls } from "./Fallback.ts"
-import { findCurrent, findNodeCalls, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
+import { findCurrent, findNodeCalls, followed, type NodeCalls, type ServerCalls } from "./NodeCalls.ts"
+import { withDirectWaits } from "./WaitingCalls.ts"
 
 type Service = DistKv["Service"]
 
@@ -65,10 +66,8 @@ export const backendFor = (given: Service, run: Run): Backend => {
 export const followCalls = (kv: Service, run: Run): Pick<Backend, "get" | "set"> => {
   let backend = backendFor(kv, run)
   const current = (): Backend => backend.kv === findCurrent(kv) ? backend : backend = backendFor(kv, run)
-  return {
-    get: (key, options, done) => current().get(key, options, done),
-    set: (key, value, options, done) => current().set(key, value, options, done)
-  }
+  const replacement = followed.get(kv)?.replacement
+  return replacement === undefined ? backend : withDirectWaits(current, replacement, run)
 }
 
 const assemble = (

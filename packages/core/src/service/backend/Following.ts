@@ -4,6 +4,8 @@ import type { DistKv } from "../../DistKv.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import { withCapturedArguments } from "../../requests/CapturedCalls.ts"
 import { followed } from "./NodeCalls.ts"
+import type { Replacement } from "./Replacement.ts"
+import { withWaits } from "./WaitingCalls.ts"
 
 type Service = DistKv["Service"]
 
@@ -37,8 +39,8 @@ const forward = <A extends object>(current: () => A): A => {
  * The service of the node that `current` gives. A backend that is made from it stays with the node of that time. Its
  * recipes are its own, so that campaigns and live values outlast a node.
  */
-export const follow = (current: () => Service, stopped: Service["stopped"]): Service => {
-  const service = withCapturedArguments(withRecipes({ ...forward(current), stopped }))
-  followed.set(service, current)
+export const follow = (current: () => Service, stopped: Service["stopped"], replacement: Replacement): Service => {
+  const service = withCapturedArguments(withRecipes(withWaits({ ...forward(current), stopped }, replacement)))
+  followed.set(service, { current, replacement })
   return service
 }

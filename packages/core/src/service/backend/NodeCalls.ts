@@ -6,6 +6,7 @@ import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
 import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
+import type { Replacement } from "./Replacement.ts"
 
 /** The calls of a backend that return an Effect, a stream or a feed. */
 export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "watch"> {
@@ -35,10 +36,14 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
 const registered = new WeakMap<DistKv["Service"], NodeCalls>()
 
 /** The services that `follow` has made. */
-export const followed = new WeakMap<DistKv["Service"], () => DistKv["Service"]>()
+export const followed = new WeakMap<
+  DistKv["Service"],
+  { readonly current: () => DistKv["Service"]; readonly replacement: Replacement }
+>()
 
 /** The service itself, or the one that it follows now. */
-export const findCurrent = (service: DistKv["Service"]): DistKv["Service"] => followed.get(service)?.() ?? service
+export const findCurrent = (service: DistKv["Service"]): DistKv["Service"] =>
+  followed.get(service)?.current() ?? service
 
 export const findNodeCalls = (service: DistKv["Service"]): NodeCalls | undefined => registered.get(findCurrent(service))
 

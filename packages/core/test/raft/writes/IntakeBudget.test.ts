@@ -54,24 +54,30 @@ it("empty claims that arrive together share the work of turns, stay out of the l
     assert.isBelow(machine.work - before, turnWork)
     messages = [{ _tag: "GoOn" }]
   } while (turn.hasMore && ends.length < 300)
-  assert.deepStrictEqual(ends.map((end) => end._tag === "Applied" && end.outcome._tag), Arr.replicate("Done", 300))
+  assert.deepStrictEqual(
+    ends.map((end) => end._tag === "Applied" && end.outcome._tag),
+    Arr.replicate("Done" as const, 300)
+  )
   harness.deliver(...messages).persist()
   assert.strictEqual(written[0]?._tag, "Applied")
   assert.strictEqual(log.last, last + 1)
 })
 
 // fails-with: reads-in-a-row-never-pause
-it.live.each([0, 1])("a caller that repeats an empty claim of %i jobs lets the event loop run", (limit) =>
-  Effect.gen(function*() {
-    const kv = yield* DistKv
-    for (const txn of fillings) yield* kv.txn(txn)
-    const { id } = yield* kv.leases.grant({ ttl: "1h" })
-    let [inARow, most] = [0, 0]
-    for (let i = 0; i < 300; i++) {
-      if (inARow++ === 0) setImmediate(() => inARow = 0)
-      most = Math.max(most, inARow)
-      assert.isTrue(Result.isSuccess(yield* Effect.result(kv.txn(claimOf(limit, id)))))
-    }
-    // The reads of one turn are enough for about 20 of these searches.
-    assert.isAtMost(most, 30)
-  }).pipe(Effect.provide(DistKvLayer.memory)))
+it.live.each([0, 1])(
+  "a caller that repeats an empty claim of %i jobs lets the event loop run",
+  (limit) =>
+    Effect.gen(function*() {
+      const kv = yield* DistKv
+      for (const txn of fillings) yield* kv.txn(txn)
+      const { id } = yield* kv.leases.grant({ ttl: "1h" })
+      let [inARow, most] = [0, 0]
+      for (let i = 0; i < 300; i++) {
+        if (inARow++ === 0) setImmediate(() => inARow = 0)
+        most = Math.max(most, inARow)
+        assert.isTrue(Result.isSuccess(yield* Effect.result(kv.txn(claimOf(limit, id)))))
+      }
+      // The reads of one turn are enough for about 20 of these searches.
+      assert.isAtMost(most, 30)
+    }).pipe(Effect.provide(DistKvLayer.memory))
+)

@@ -118,7 +118,7 @@ export class VolumeDeployments {
     replicas.until("ready replicas (I146)", () => nodes.every(({ id }) => replicas.isReady(id)), 40 * T)
   }
 
-  /** Blocks the event loop of any replica, beginning within that time. Returns the time until it is in contact again. */
+  /** Blocks the event loop of any replica, beginning within that time. Returns the time until it has links again. */
   private stall(withinMs: number): number {
     const { counts, random, replicas: { world }, running } = this
     const [node, afterMs, forMs] = [random.pick(running), random.between(0, withinMs), random.between(T / 2, 6 * T)]

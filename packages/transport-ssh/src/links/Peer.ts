@@ -11,6 +11,8 @@ export class Peer {
   features: number | null = null
   /** The same for its level. */
   level: number | null = null
+  /** True if the last attempt to connect was refused, and there has been no link since. */
+  isDown = false
   sentBytes = 0
   receivedBytes = 0
   droppedMessages = 0

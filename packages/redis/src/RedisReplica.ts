@@ -18,6 +18,8 @@ export interface ReplicaOptions extends JournalSizes {
   readonly run: CallRunner
   readonly stop: StopOptions
   readonly outageTimeoutMs: number
+  /** The wall clock in whole milliseconds. It is not Effect's, because `advanceTime` must not move Redis' time. */
+  readonly wallMs: () => number
   /** The level of the features that the cluster has committed. */
   readonly readLevel: () => number
 }
@@ -46,8 +48,7 @@ export const startReplica = Effect.fnUntraced(function*(
   const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), host)
   const peers = new DrainingPeers(options.channels, options.stop, now)
   const replayer = new Replayer(kv, options.run)
-  const wallMs = (): number => Math.floor(clock.currentTimeMillisUnsafe())
-  const redisClock = new RedisClock({ channels: options.channels, wallMs, now, isLoading: () => replayer.isLoading })
+  const redisClock = new RedisClock({ ...options, now, isLoading: () => replayer.isLoading })
   const storesReplies = (): boolean => options.readLevel() >= 2
   const parts = { ...options, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room: new DiskRoom(kv, now) }
   const succession = new Succession(parts, forwarder)

@@ -51,7 +51,7 @@ export interface Outage {
 /** The owner is told of read output in steps of this size. */
 const readStepBytes = 16 * 1024
 
-/** A client whose input ends after so long a wait has given up. Others, such as `nc`, end it at once, and still read. */
+/** A client whose input ends after so long a wait has given up. Others, such as `nc`, end it at once, and read on. */
 const patienceMs = 100
 /** The pause before a login that found no quorum is checked again. */
 const loginRetryMs = 100

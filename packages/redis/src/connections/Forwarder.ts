@@ -153,10 +153,11 @@ export class Forwarder {
   }
 
   #sendPacket(): void {
+    if (this.#channel === null) return
     const { confirmed, count } = this.#outputs
     if (count > confirmed) this.#outbox.push({ _tag: "Confirm", outputs: count })
     this.#outputs = { count, confirmed: count, bytes: 0 }
-    this.#channel?.send(encodePacket(this.#outbox.splice(0)))
+    this.#channel.send(encodePacket(this.#outbox.splice(0)))
   }
 
   #receive(channel: Channel, packet: Uint8Array): void {

@@ -1,6 +1,6 @@
 /**
- * A connection as the owners know it. It numbers its requests from 1, keeps each until it is answered, and sends them to
- * one owner after another (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`).
+ * A connection as the owners know it. It numbers its requests from 1, keeps each until it is answered, and sends them
+ * to one owner after another (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`).
  *
  * Invariant (I161): a request that may have written is sent again only if its reply would be in the journal.
  */

@@ -57,7 +57,7 @@ export interface Engine {
 
   /** Roughly the size of what `takeEffects` would return. It is 0 only if there is nothing. */
   readonly pendingBytes: number
-  /** The changes of keys, loaded scripts and runs since the last call, if any. They begin with their format's version. */
+  /** The changes of keys, scripts and runs since the last call, if any. They begin with their format's version. */
   takeEffects(): Uint8Array | undefined
   /**
    * Applies one whole result of `takeEffects` or `Image.next`, while no client is connected. Throws `InvalidEffects` if

@@ -10,8 +10,8 @@ import { databaseCount, mismatch } from "./Effect.ts"
 export type Settings = readonly [database: number, protocol: number, name: Bytes, watching: number]
 
 /**
- * `storeReplies` adds the replies to the requests after `from` and up to `to`, and drops those up to `confirmed`. Unless
- * they follow the stored ones, these are dropped too. So with `from` equal to `to`, it leaves only that number.
+ * `storeReplies` adds the replies to the requests after `from` and up to `to`, and drops those up to `confirmed`.
+ * Unless they follow the stored ones, these are dropped too. So with `from` equal to `to`, it leaves only that number.
  */
 export type RunChange =
   | readonly [kind: "addRun", run: Bytes, outageTimeoutMs: number]

@@ -1,12 +1,12 @@
 /**
- * Redis' time on one replica: its wall clock plus an offset. Deadlines are stored in that time, so all owners must agree
- * on it, even if one clock is wrong.
+ * Redis' time on one replica: its wall clock plus an offset. Deadlines are stored in that time, so all owners must
+ * agree on it, even if one clock is wrong.
  *
- *     this replica …                  its time is
- *     owns the keys                   the median of the voters' clocks; with an even number, its own time breaks the tie
- *     forwards to an owner            the owner's time
- *     has just started                the time of any voter that has one
- *     hears no other voter            its clock plus the last offset
+ *     this replica …          its time is
+ *     owns the keys           the median of the voters' clocks; with an even number, its own time breaks the tie
+ *     forwards to an owner    the owner's time
+ *     has just started        the time of any voter that has one
+ *     hears no other voter    its clock plus the last offset
  *
  * Invariant (I192): while at most one of three clocks is wrong, no change of owner moves Redis' time noticeably.
  */

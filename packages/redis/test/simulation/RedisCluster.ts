@@ -167,7 +167,8 @@ export class RedisCluster {
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
       const [host, channels] = [this.sim.node(id).host!, new Channels()]
-      const run = this.#makeRunner(id, yield* Clock.Clock)
+      const clock = yield* Clock.Clock
+      const run = this.#makeRunner(id, clock)
       // A defect is logged together with what was thrown.
       const findDefects = Logger.make(({ logLevel, message }) => {
         const [text, thrown] = [message].flat() as [string, Error?]
@@ -181,15 +182,8 @@ export class RedisCluster {
         ...options.stop
       }
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()
-      const replica = yield* startReplica({
-        channels,
-        run,
-        stop,
-        outageTimeoutMs,
-        readLevel,
-        pieceBytes,
-        leastLogBytes
-      }).pipe(
+      const parts = { channels, run, readLevel, wallMs: () => Math.floor(clock.currentTimeMillisUnsafe()) }
+      const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
         Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )

@@ -51,12 +51,12 @@ export const withRedis = <Services>(
     }
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
     const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
-    const replica = yield* startReplica({ channels, run, stop, outageTimeoutMs, readLevel, pieceBytes, leastLogBytes })
-      .pipe(
-        Effect.provideService(DistKv, kv),
-        Effect.withTracerEnabled(false),
-        Effect.orDie
-      )
+    const parts = { channels, run, readLevel, wallMs: () => Date.now() }
+    const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
+      Effect.provideService(DistKv, kv),
+      Effect.withTracerEnabled(false),
+      Effect.orDie
+    )
     readStatus = () => ({ url, maxMemory, ...replica.readStatus() })
     yield* serve((socket) => serveSocket(replica, socket, logInAt(gate, socket, redisPassword)))
     yield* Effect.logInfo(`serving Redis' protocol at ${url}`)

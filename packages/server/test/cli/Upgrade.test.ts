@@ -5,6 +5,7 @@ import { ProgramLevel } from "@distkv/core/internal/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { HttpServer } from "../../src/HttpServer.ts"
+import { onGuarded } from "../access/Guarded.ts"
 import { onNode } from "../http/Harness.ts"
 import { runInProcess } from "./InProcess.ts"
 
@@ -37,3 +38,17 @@ it.live("an upgraded node names its way back, until the command finishes the upg
     })
   ).pipe(Effect.provideService(ProgramLevel, () => level))
 })
+
+it.live.each([[2, 0], [1, 1]])(
+  "at level %i, the command ends with %i for a token that may only write",
+  ([first, status]) => {
+    let level = first!
+    return onGuarded(function*({ create, kv, url }) {
+      const env = { DISTKV_TOKEN: yield* create("deploy", "write") }
+      level = 2
+      const result = yield* runInProcess(["upgrade", "--finish", "--endpoint", url], { env })
+      assert.strictEqual(Math.sign(result.status), status, result.stderr)
+      assert.strictEqual(findNodeCalls(kv)?.readLevel(), first)
+    }).pipe(Effect.provideService(ProgramLevel, () => level))
+  }
+)

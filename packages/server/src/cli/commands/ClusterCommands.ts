@@ -151,13 +151,23 @@ export const upgradeCommand = Command.make("upgrade", {
     const store = yield* connect(flags.endpoints)
     const use = "distkv upgrade --finish"
     const options = { timeout: flags.timeout }
-    // A node of 0.5.0 lacks the route. It knows only level 1, and the claim that finishes that.
-    yield* Effect.catchTag(finishUpgrade(store, options), "NotFound", () =>
-      store.txn(makeUpgradeRequest("upgrade/", use), options).pipe(
-        Effect.mapError((error) =>
-          error._tag === "InvalidRequest" ? explainUnsupported(use, error) : error
+    const finishFirstLevel = Effect.mapError(
+      Effect.suspend(() => store.txn(makeUpgradeRequest("upgrade/", use), options)),
+      (error) => error._tag === "InvalidRequest" ? explainUnsupported(use, error) : error
+    )
+    yield* Effect.catchTags(finishUpgrade(store, options), {
+      // A node of 0.5.0 lacks the route. It knows only level 1, and the claim that finishes that.
+      NotFound: () =>
+        Effect.andThen(
+          finishFirstLevel,
+          noteLine("this node runs 0.5.0, so only the upgrade to that version could be finished")
         ),
-        Effect.andThen(noteLine("this node runs 0.5.0, so only the upgrade to that version could be finished"))
-      ))
+      // The command of 0.5.0 needs only the role `write`, so that role still succeeds if nothing else is left to do.
+      Forbidden: (refusal) =>
+        Effect.flatMap(
+          Effect.andThen(finishFirstLevel, fetchCluster(flags)),
+          ({ upgrade }) => upgrade == null ? Effect.void : Effect.fail(refusal)
+        )
+    })
     yield* (yield* Json) ? printJson({ upgrade: null }) : printLine("the upgrade is finished")
   })).pipe(Command.withDescription("Show whether an upgrade can still be rolled back, or finish it"))

@@ -111,7 +111,7 @@ const listIncludedEntries = () =>
     includedInCore.flatMap(({ folder, manifest: { exports = {} } }) =>
       Object.entries(exports).map(([path, source]) => [
         `./${privateName}/included/${folder}${path.slice(1)}`,
-        toTarget(String(source), `dist/included/${folder}`)
+        toTarget(/** @type {string} */ (source), `dist/included/${folder}`)
       ])
     )
   )

@@ -23,10 +23,10 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
 
   it.for(["n1", "n2", "n3"])("on %s, hand-overs change nothing, and the log names that node", (wrong) => {
     const { cluster, owner, sim } = begin(withWrong(wrong))
-    const check = setLock(cluster, owner)
+    const assertLockHolds = setLock(cluster, owner)
     for (const id of [...sim.ids, ...sim.ids]) {
       moveTo(cluster, id)
-      check(id)
+      assertLockHolds(id)
     }
     const [[seconds]] = cluster.ask(wrong, "TIME") as [[string]]
     assert.closeTo(Number(seconds) * 1000, sim.world.root.clock.currentTimeMillisUnsafe(), 1100)
@@ -37,7 +37,7 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
   it("that node keeps the time as the owner of two, also just after its restart, and then alone", () => {
     const { cluster, sim } = begin(withWrong("n1"))
     moveTo(cluster, "n2")
-    const check = setLock(cluster, "n2")
+    const assertLockHolds = setLock(cluster, "n2")
     sim.run(1000)
     sim.crash("n1")
     sim.crash("n3")
@@ -45,18 +45,18 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
     sim.until("a leader", () => sim.leader() !== null)
     cluster.store("n1", (kv) => kv.transferLeadership("n1"))
     assert.strictEqual(cluster.awaitOwner(), "n1")
-    check("n1")
+    assertLockHolds("n1")
     for (const id of ["n3", "n2"]) cluster.store("n1", (kv) => kv.members.remove(id))
     sim.crash("n2")
     sim.run(15_000)
-    check("n1")
+    assertLockHolds("n1")
     sim.node("n1").host!.jumpWallClock(-errorMs)
-    check("n1")
+    assertLockHolds("n1")
   })
 
   it("after a restart of all, two voters wait for the third clock", () => {
     const { cluster, owner, sim } = begin(withWrong("n1"))
-    const check = setLock(cluster, owner)
+    const assertLockHolds = setLock(cluster, owner)
     for (const id of sim.ids) sim.crash(id)
     for (const id of ["n1", "n2"]) sim.restart(id)
     sim.until("a leader", () => sim.leader() !== null)
@@ -65,7 +65,7 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
     sim.restart("n3")
     sim.run(3000)
     assert.deepStrictEqual([...client.replies, ...cluster.ask("n2", "GET other")], ["ann", "+OK", "1"])
-    check("n1")
+    assertLockHolds("n1")
   })
 
   it.for(["n1", "n2"])("without the third clock, %s ends no key early", (id) => {
@@ -80,14 +80,14 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
 
   it("a jump of the owner's clock is seen by no command, and by no blocked client", () => {
     const { cluster, other, owner, sim } = begin()
-    const check = setLock(cluster, owner)
+    const assertLockHolds = setLock(cluster, owner)
     const waiter = cluster.connect(other).send("BLPOP nothing 20")
     sim.run(1000)
     sim.node(owner).host!.jumpWallClock(errorMs)
-    check(owner)
+    assertLockHolds(owner)
     sim.run(8000)
     moveTo(cluster, other)
-    check(other)
+    assertLockHolds(other)
     assert.isEmpty(waiter.replies)
     sim.run(11_000)
     assert.deepStrictEqual(waiter.replies, [null])
@@ -107,7 +107,7 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
 
 it("reports that a pause has delayed do not move the time", () => {
   const { cluster, owner, sim } = begin({ settings: { electionTimeout: 10_000 } })
-  const check = setLock(cluster, owner)
+  const assertLockHolds = setLock(cluster, owner)
   cluster.lanes.delayMs = 20
   for (let i = 0; i < 60; i++) {
     sim.pause(owner)
@@ -117,7 +117,7 @@ it("reports that a pause has delayed do not move the time", () => {
   }
   cluster.lanes.delayMs = 1
   sim.run(200)
-  check(owner)
+  assertLockHolds(owner)
 })
 
 it("a learner's clients wait while the voters load", () => {

@@ -274,7 +274,7 @@ it("a request is not sent to owners that fail again and again", () => {
 it("confirmed replies and ended runs go with later writes", () => {
   const { client, cluster, other, owner, sim, third } = begin({ outageTimeoutMs: 2000 })
   const count = (): Array<number> =>
-    [...readRuns(cluster, owner).all.values()].map(({ clients }) => clients.size).sort()
+    [...readRuns(cluster, owner).all.values()].map(({ clients }) => clients.size).sort((a, b) => a - b)
   for (let i = 0; i < 20; i++) cluster.ask(cluster.connect(other), `SET a ${i}`)
   for (let i = 0; i < 20; i++) cluster.ask(client, `GETSET b ${"v".repeat(100)}`)
   assert.deepStrictEqual(count(), [0, 0, 1])

@@ -101,7 +101,7 @@ const play = (cluster: RedisCluster, workload: Workload, random: Prng, names: Re
 }
 
 /** Checks the owner's memory, and then what the journal alone holds. */
-const finish = (cluster: RedisCluster, workload: Workload): void => {
+const assertOutcome = (cluster: RedisCluster, workload: Workload): void => {
   const { sim } = cluster
   const { written } = workload.counts
   sim.until("writes after the faults (I166)", () => workload.counts.written > written + 20, 30_000)
@@ -122,7 +122,7 @@ it.for(listSeeds(isFull ? 60 : 2))(
     const [cluster, workload, random] = begin(seed)
     workload.mustStayOpen = true
     play(cluster, workload, random, Object.keys(faults))
-    finish(cluster, workload)
+    assertOutcome(cluster, workload)
     assert.isNotEmpty(workload.disturbances)
   }
 )
@@ -135,7 +135,7 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: one wrong clock changes nothing (I1
   workload.watchTime(cluster.awaitOwner())
   const names = ["transfer", "transfer", "close", "killAfterCommit", "isolate", "pause", "resetLanes"]
   play(cluster, workload, random, names)
-  finish(cluster, workload)
+  assertOutcome(cluster, workload)
 })
 
 it.for(listSeeds(isFull ? 40 : 1))("seed %i: an upgrade finishes among faults (I161)", { timeout: 600_000 }, (seed) => {
@@ -148,7 +148,7 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: an upgrade finishes among faults (I
     () => sim.ids.forEach((id) => cluster.find(id) && sim.node(id).fork(finishes))
   )
   play(cluster, workload, random, ["killAfterCommit", "killTwice", "loseReplies", "loseReplies", "transfer"])
-  finish(cluster, workload)
+  assertOutcome(cluster, workload)
 })
 
 it.for(listSeeds(isFull ? 40 : 2))(
@@ -167,7 +167,7 @@ it.for(listSeeds(isFull ? 40 : 2))(
         sim.restart(owner)
       }
     }
-    finish(cluster, workload)
+    assertOutcome(cluster, workload)
     assert.deepStrictEqual(workload.disturbances, [])
   }
 )
@@ -187,6 +187,6 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: refused batches have no effect (I17
   }
   sim.run(500)
   idle(cluster, workload, random)
-  finish(cluster, workload)
+  assertOutcome(cluster, workload)
   assert.isAbove(workload.counts.refused, 0)
 })

@@ -42,7 +42,8 @@ const listOtherVoters = ({ members, nodeId }: Status): Status["members"] =>
 export class RedisClock {
   readonly #parts: ClockParts
   readonly #voters: VoterReports
-  readonly #warned = new Set<string>()
+  /** The side on which each clock was when the log last warned of it. */
+  readonly #warned = new Map<string, string>()
   #offset = 0
   /** False until this replica has owned the keys, or has taken the time of another. */
   #isSet = false
@@ -91,9 +92,9 @@ export class RedisClock {
     return [...this.#voters.reports].flatMap(([peer, report]) => {
       const difference = this.#estimate(report, report.wallMs, wallMs) - wallMs
       if (Math.abs(difference) < warningMs / 2) this.#warned.delete(peer)
-      if (Math.abs(difference) <= warningMs || this.#warned.has(peer)) return []
-      this.#warned.add(peer)
       const side = difference > 0 ? "ahead of" : "behind"
+      if (Math.abs(difference) <= warningMs || this.#warned.get(peer) === side) return []
+      this.#warned.set(peer, side)
       return `the clock of ${peer} is ${
         (Math.abs(difference) / 1000).toFixed(1)
       } s ${side} that of this node. Redis' ` +

@@ -120,6 +120,16 @@ it("reports that a pause has delayed do not move the time", () => {
   assertLockHolds(owner)
 })
 
+it("the log warns again of a clock that goes from ahead to behind", () => {
+  const { cluster, other, sim } = begin()
+  for (const jumpMs of [hourMs, -2 * hourMs]) {
+    sim.node(other).host!.jumpWallClock(jumpMs)
+    sim.run(11_000)
+  }
+  const sides = cluster.logged.flatMap((line) => line.match(`clock of ${other} .* (ahead|behind)`)?.[1] ?? [])
+  assert.deepStrictEqual(sides, ["ahead", "ahead", "behind", "behind"])
+})
+
 it("a learner's clients wait while the voters load", () => {
   const cluster = new RedisCluster({ outageTimeoutMs: 3000 })
   const { sim } = cluster

@@ -16,7 +16,7 @@ const source = 'await import("distkv/register")\nawait import("./bullmq.mjs")\n'
 const all = [0, 1, 2]
 
 /** Three replicas, each with a client in this process. */
-class Service {
+export class Service {
   readonly replicas: Array<Replica> = []
   readonly urls: Array<string> = []
   readonly clients: Array<Redis> = []
@@ -72,8 +72,17 @@ class Service {
     await Promise.all(started)
   }
 
+  /** Drops all traffic between this replica and the others, until the network is healed. */
+  cutOff(victim: number): void {
+    for (const other of all.filter((i) => i !== victim)) {
+      this.network.silence(victim, other)
+      this.network.silence(other, victim)
+    }
+  }
+
   findOwner(): Promise<number> {
     return until("one owner", stallMs, async () => {
+      for (const replica of this.replicas) replica.checkAlive()
       const pages = await Promise.all(
         this.replicas.map(async ({ storeUrl }) => (await fetch(`${storeUrl}/metrics`)).text())
       )
@@ -82,15 +91,14 @@ class Service {
     }, 200)
   }
 
-  /** Adds jobs through these clients. A failed call is repeated with new ids, so that it cannot hide a loss. */
+  /** Adds jobs through these clients. No call may fail, and each job has one attempt. */
   async add(count: number, clients: ReadonlyArray<Redis> = this.clients, delay: number = 0): Promise<void> {
     let left = count
     await Promise.all(clients.flatMap((connection) => {
       const queue = new Queue("mails", { connection, skipVersionCheck: true }).on("error", () => {})
-      const addOne = () =>
-        queue.add("mail", {}, { jobId: crypto.randomUUID(), delay, attempts: 100, removeOnComplete: true })
+      const addOne = () => queue.add("mail", {}, { jobId: crypto.randomUUID(), delay, removeOnComplete: true })
       return Array.from({ length: 8 }, async () => {
-        while (left-- > 0) this.added.push((await until("a job is added", stallMs, addOne)).id!)
+        while (left-- > 0) this.added.push((await addOne()).id!)
       })
     }))
   }
@@ -99,6 +107,8 @@ class Service {
     for (let missing = Infinity; missing > 0;) {
       missing = await until(`progress with ${missing} unfinished or lost jobs`, stallMs, async () => {
         for (const replica of this.replicas) replica.checkAlive()
+        const failed = await this.clients[0]!.zcard("bull:mails:failed")
+        if (failed > 0) throw new Violation(`${failed} jobs are stored as failed`)
         const done = new Set(await this.clients[0]!.smembers("done"))
         const { length } = this.added.filter((id) => !done.has(id))
         return length < missing ? length : undefined
@@ -111,38 +121,47 @@ class Service {
 
 const jobsPerKill = 2500
 
-/** Two of three faults are kills, and three of four hit the owner. */
+/** Two of three faults are kills, and three of four hit the owner. Only a killed replica may lose a connection. */
 export const bullmqInStorm = async (project: string, jobs: number = 50_000): Promise<ReadonlyArray<Figure>> => {
-  const service = await Service.start(project)
+  const service = await Service.start(project, { COUNTS: "true" })
   const rounds = Math.ceil(1.5 * jobs / jobsPerKill)
   const values: Array<number> = []
   let isOver = false
-  const counting = service.clients.map(async (client) => {
-    for (; !isOver; await sleep(5)) values.push(await until("INCR", stallMs, () => client.incr("counter")))
-  })
+  let closes = 0
+  const count = async (client: Redis, i: number): Promise<void> => {
+    const replica = service.replicas[i]!
+    let pid = replica.child!.pid!
+    client.on("ready", () => pid = replica.child?.pid ?? pid)
+    client.on("close", () => closes += Number(!replica.killed.has(pid)))
+    for (; !isOver; await sleep(5)) values.push(await client.incr("counter"))
+  }
   const disturb = async (round: number): Promise<void> => {
     const victim = (await service.findOwner() + Number(round % 4 === 0)) % all.length
     await sleep(300)
     if (round % 3 !== 0) return await service.replicas[victim]!.kill().then(() => service.launch(victim))
-    for (const other of all.filter((i) => i !== victim)) {
-      service.network.silence(victim, other)
-      service.network.silence(other, victim)
-    }
+    service.cutOff(victim)
     await sleep(round % 2 === 0 ? 3000 : 8000)
     service.network.heal()
   }
-  for (let round = 1; round <= rounds; round++) {
-    await Promise.all([service.add(Math.round(jobs * round / rounds) - service.added.length), disturb(round)])
-    console.log(`round ${round} of ${rounds}: ${service.added.length} jobs added`)
+  const play = async (): Promise<void> => {
+    for (let round = 1; round <= rounds; round++) {
+      await Promise.all([service.add(Math.round(jobs * round / rounds) - service.added.length), disturb(round)])
+      console.log(`round ${round} of ${rounds}: ${service.added.length} jobs added`)
+    }
+    isOver = true
   }
-  isOver = true
-  await Promise.all(counting)
+  await Promise.all([play(), ...service.clients.map(count)])
+  const kills = service.replicas.reduce((sum, { killed }) => sum + killed.size, 0)
+  // The client of a killed replica repeats its one unanswered INCR.
+  const surplus = Number(await service.clients[0]!.get("counter")) - values.length
   return [
     await service.auditJobs(),
-    info("kills", service.replicas.reduce((sum, { killed }) => sum + killed.size, 0), ""),
+    info("kills", kills, ""),
     info("partitions", Math.floor(rounds / 3), ""),
     atLeast("values from INCR", values.length, rounds, ""),
-    atMost("values that came twice", values.length - new Set(values).size, 0, "")
+    atMost("values that came twice", values.length - new Set(values).size, 0, ""),
+    atMost("increments without a reply", surplus, kills, ""),
+    atMost("connections that living replicas have closed", closes, 0, "")
   ]
 }
 

@@ -3,6 +3,8 @@ import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
+import { handOverWithWrongClock } from "./RedisClocks.ts"
+import { crashOwners } from "./RedisCrashes.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
@@ -191,6 +193,15 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "BullMQ loses none of 50,000 jobs in 20 kills and 10 partitions",
     usesRedis: true,
     play: bullmqInStorm
+  }],
+  ["redis-crashes", {
+    description: "clients that never retry notice nothing of 50 kills and 20 outages (a kill for each 20 jobs)",
+    usesRedis: true,
+    play: crashOwners
+  }],
+  ["redis-clocks", {
+    description: "a clock that is an hour ahead or behind changes no TTL in ten hand-overs",
+    play: handOverWithWrongClock
   }],
   ["redis-updates", {
     description: "node-redis and ioredis notice nothing of ten rolling updates",

@@ -1,4 +1,5 @@
-// Preloaded in every thread. It shifts the wall clock by the milliseconds in the file beside the data directory.
+// Shifts the wall clock by the milliseconds in the file beside the data directory. NODE_OPTIONS preloads it, also in the
+// thread of Redis' commands.
 const { existsSync, readFileSync } = require("node:fs")
 
 const file = `${process.env.DATA_DIR}.clock`

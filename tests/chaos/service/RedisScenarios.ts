@@ -16,7 +16,7 @@ const source = 'await import("distkv/register")\nawait import("./bullmq.mjs")\n'
 const all = [0, 1, 2]
 
 /** Three replicas, each with a client in this process. */
-class Service {
+export class Service {
   readonly replicas: Array<Replica> = []
   readonly urls: Array<string> = []
   readonly clients: Array<Redis> = []

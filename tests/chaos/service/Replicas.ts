@@ -101,9 +101,9 @@ export class Replica {
   }
 }
 
-export const installService = (project: string, tarball: string): void => {
+export const installService = (project: string, tarball: string, libraries: ReadonlyArray<string> = []): void => {
   installTarball(project, tarball, [
-    ...withVersionsOf("tests/toolchains/projects/redis", "bullmq", "ioredis", "redis"),
+    ...withVersionsOf("tests/toolchains/projects/redis", "bullmq", "ioredis", "redis", ...libraries),
     ...withVersionsOf("examples", "express", "express-rate-limit", "express-session", "zod")
   ])
   cpSync(join(import.meta.dirname, "programs"), project, { recursive: true })

@@ -3,6 +3,7 @@ import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
+import { moreLibraries, waitOutOutages } from "./RedisLibraries.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
@@ -11,6 +12,8 @@ export interface Scenario {
   readonly description: string
   /** It runs BullMQ instead of the README's program, and takes `--jobs`. */
   readonly usesRedis?: boolean
+  /** Further packages of `tests/toolchains/projects/redis` that its program imports. */
+  readonly libraries?: ReadonlyArray<string>
   readonly play: (project: string, jobs?: number) => Promise<ReadonlyArray<Figure>>
 }
 
@@ -196,6 +199,11 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "node-redis and ioredis notice nothing of ten rolling updates",
     usesRedis: true,
     play: updateWithClients
+  }],
+  ["redis-libraries", {
+    description: "six libraries wait out cuts of 12 s, and starts before the quorum exists",
+    libraries: moreLibraries,
+    play: waitOutOutages
   }],
   ["redis-bucket", {
     description: "Redis' keys come back from a bucket after scaling to zero",

@@ -95,7 +95,7 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   }
   try {
     const project = join(directory, "project")
-    installService(project, tarball)
+    installService(project, tarball, scenario?.libraries)
     figures = await (scenario?.play ?? playMailer)(project, values.jobs === undefined ? undefined : jobs)
   } catch (error) {
     problems.push(describeError(error))

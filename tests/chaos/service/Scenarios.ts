@@ -7,6 +7,7 @@ import { handOverWithWrongClock } from "./RedisClocks.ts"
 import { crashOwners } from "./RedisCrashes.ts"
 import { moreLibraries, waitOutOutages } from "./RedisLibraries.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
+import { upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
 
@@ -16,7 +17,7 @@ export interface Scenario {
   readonly usesRedis?: boolean
   /** Further packages of `tests/toolchains/projects/redis` that its program imports. */
   readonly libraries?: ReadonlyArray<string>
-  readonly play: (project: string, jobs?: number) => Promise<ReadonlyArray<Figure>>
+  readonly play: (project: string, jobs?: number, oldTarball?: string) => Promise<ReadonlyArray<Figure>>
 }
 
 /** The default of `shutdownTimeout`, and the time that Kubernetes gives a process after SIGTERM. */
@@ -215,6 +216,10 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "six libraries wait out cuts of 12 s, and starts before the quorum exists",
     libraries: moreLibraries,
     play: waitOutOutages
+  }],
+  ["redis-upgrade", {
+    description: "Redis' clients work through an upgrade from 0.5.0, a rollback, and the finish",
+    play: (project, _, oldTarball) => upgradeAndRollBack(project, oldTarball)
   }],
   ["redis-bucket", {
     description: "Redis' keys come back from a bucket after scaling to zero",

@@ -26,6 +26,7 @@ const help =
   --minutes N            spread the jobs over this time (at least ${leastMinutes}), and check that memory, descriptors and
                          disk space level off. A fault comes every 20 s, but not in the last third. It needs Linux
   --tarball FILE         install this file, instead of packing the checkout
+  --tarball-0.5.0 FILE   the same for that release, from which redis-upgrade starts
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
   --only NAME            instead, play one of these scenarios with the README's program or with BullMQ:
 
@@ -37,6 +38,7 @@ const options = {
   minutes: { type: "string" },
   only: { type: "string" },
   tarball: { type: "string" },
+  "tarball-0.5.0": { type: "string" },
   dir: { type: "string", default: tmpdir() }
 } as const
 
@@ -96,7 +98,8 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   try {
     const project = join(directory, "project")
     installService(project, tarball, scenario?.libraries)
-    figures = await (scenario?.play ?? playMailer)(project, values.jobs === undefined ? undefined : jobs)
+    const givenJobs = values.jobs === undefined ? undefined : jobs
+    figures = await (scenario?.play ?? playMailer)(project, givenJobs, values["tarball-0.5.0"])
   } catch (error) {
     problems.push(describeError(error))
   }

@@ -1,0 +1,87 @@
+/** A publisher and a subscriber on each replica. A subscriber that stays connected gets each message once, in order. */
+import { until, Violation } from "@distkv/harness"
+import { Redis } from "ioredis"
+import { setTimeout as sleep } from "node:timers/promises"
+import { StrictClient } from "./RedisClient.ts"
+import { stallMs } from "./Replicas.ts"
+
+interface Pair {
+  readonly publisher: StrictClient
+  readonly subscriber: Redis
+  /** The number of each publisher's latest message. */
+  readonly heard: Map<string, number>
+}
+
+export class Messages {
+  received = 0
+  readonly #pairs: Array<Pair> = []
+  readonly #problems: Array<string> = []
+  readonly #urls: ReadonlyArray<string>
+  #starts = 0
+  #isCrashExpected = false
+
+  constructor(urls: ReadonlyArray<string>) {
+    this.#urls = urls
+  }
+
+  /** Call it after each start of a replica. */
+  async connect(replica: number): Promise<void> {
+    const [url, name] = [this.#urls[replica]!, `n${replica}:${this.#starts++}`]
+    const publisher = new StrictClient(`${name}:publisher`, url, this.#fail)
+    const subscriber = new Redis(url, { retryStrategy: () => null, enableReadyCheck: false, connectTimeout: stallMs })
+    const heard = new Map<string, number>()
+    this.#pairs[replica] = { publisher, subscriber, heard }
+    subscriber.on("error", () => {}).on("close", () => {
+      if (!publisher.mayEnd && !this.#isCrashExpected) this.#fail(`${name} has closed its subscriber`)
+    }).on("message", (_, message) => {
+      const [from, n] = JSON.parse(message) as [string, number]
+      const last = heard.get(from) ?? n - 1
+      if (n !== last + 1) this.#fail(`${name} has got message ${n} of ${from} after ${last}`)
+      heard.set(from, n)
+      this.received++
+    })
+    await subscriber.subscribe("news")
+    const publish = async (): Promise<void> => {
+      for (let n = 1; !publisher.mayEnd; n++) {
+        await publisher.send(["publish", "news", JSON.stringify([publisher.name, n])])
+        await sleep(10)
+      }
+    }
+    void publish().catch((error: unknown) => publisher.mayEnd || publisher.noteFailure(error))
+  }
+
+  disconnect(replica: number): void {
+    const { publisher, subscriber } = this.#pairs[replica]!
+    publisher.close()
+    subscriber.disconnect()
+  }
+
+  /** The others must close their subscribers, since nothing else tells them of a gap. Their publishers stay. */
+  async throughCrash(owner: number, crash: () => Promise<void>): Promise<void> {
+    this.#isCrashExpected = true
+    this.disconnect(owner)
+    await crash()
+    await this.#await("the subscribers are closed", ({ subscriber }) => subscriber.status === "end")
+    const others = [...this.#urls.keys()].filter((i) => i !== owner)
+    const aims = new Map(others.map((i) => this.#pairs[i]!).map((pair) => [pair, pair.publisher.answered + 2]))
+    await this.#await("the publishers get replies", (pair) => pair.publisher.answered >= (aims.get(pair) ?? 0))
+    this.#isCrashExpected = false
+    for (const i of others) this.disconnect(i)
+    await Promise.all(others.map((i) => this.connect(i)))
+  }
+
+  /** Waits until each subscriber has got a new message of each publisher. */
+  async awaitProgress(): Promise<void> {
+    const aims = this.#pairs.map(({ publisher }) => [publisher.name, publisher.answered + 2] as const)
+    await this.#await("messages arrive", ({ heard }) => aims.every(([from, n]) => (heard.get(from) ?? 0) >= n))
+  }
+
+  readonly #fail = (problem: string): void => void this.#problems.push(problem)
+
+  async #await(condition: string, isMet: (pair: Pair) => boolean): Promise<void> {
+    await until(condition, stallMs, () => {
+      if (this.#problems.length > 0) throw new Violation(this.#problems.slice(0, 10).join("\n"))
+      return this.#pairs.every(isMet) || undefined
+    })
+  }
+}

@@ -12,7 +12,7 @@ import { Messages } from "./RedisMessages.ts"
 import { Service } from "./RedisScenarios.ts"
 import { installService, stallMs } from "./Replicas.ts"
 
-export const oldRelease = "0.5.0"
+const oldRelease = "0.5.0"
 
 type Version = typeof oldRelease | "current"
 
@@ -41,13 +41,24 @@ class Upgrade {
     this.#sources = { [oldRelease]: source, current: edit(source, "distkv/register", pathToFileURL(register).href) }
   }
 
-  async begin(): Promise<void> {
+  play(): Promise<ReadonlyArray<Figure>> {
+    return Promise.race([this.#load.failure, this.#playSteps()])
+  }
+
+  async #playSteps(): Promise<ReadonlyArray<Figure>> {
     await Promise.all(this.#versions.map((_, i) => this.#messages.connect(i)))
     await this.#awaitProgress()
+    await this.#moveAllTo("current")
+    await this.#awaitWayBack(oldRelease)
+    await this.#moveAllTo(oldRelease)
+    await this.#moveAllTo("current")
+    await this.#finish()
+    for (let i = 0; i < kills; i++) await this.#killOwner()
+    return await this.#audit()
   }
 
   /** Between two restarts, the restarted replica becomes the owner, and then the one that restarts next. */
-  async moveAllTo(version: Version): Promise<void> {
+  async #moveAllTo(version: Version): Promise<void> {
     const first = await this.#service.findOwner() + 1
     const order = this.#versions.map((_, i) => (first + i) % this.#versions.length)
     for (const [step, i] of order.entries()) {
@@ -59,7 +70,7 @@ class Upgrade {
   }
 
   /** A null `release` means that no rollback is possible. */
-  async awaitWayBack(release: string | null): Promise<void> {
+  async #awaitWayBack(release: string | null): Promise<void> {
     for (const i of this.#versions.keys()) {
       await until(`n${i} names ${release} as its way back`, stallMs, async () => {
         const { upgrade } = JSON.parse(await this.#run(i, "upgrade", "--json"))
@@ -68,12 +79,12 @@ class Upgrade {
     }
   }
 
-  async finish(): Promise<void> {
+  async #finish(): Promise<void> {
     await this.#underJobs(async () => console.log((await this.#run(0, "upgrade", "--finish")).trim()))
-    await this.awaitWayBack(null)
+    await this.#awaitWayBack(null)
   }
 
-  async killOwner(): Promise<void> {
+  async #killOwner(): Promise<void> {
     const owner = await this.#service.findOwner()
     await this.#underJobs(async () => {
       await this.#messages.throughCrash(owner, async () => {
@@ -85,7 +96,7 @@ class Upgrade {
     console.log(`n${owner} was killed as the owner`)
   }
 
-  async audit(): Promise<ReadonlyArray<Figure>> {
+  async #audit(): Promise<ReadonlyArray<Figure>> {
     const { inFlight, mixedHandOvers, ofOwners, restarts } = this.#counts
     const service = this.#service
     const jobs = await service.auditJobs()
@@ -160,13 +171,5 @@ class Upgrade {
 export const upgradeAndRollBack = async (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
   const old = `${project}-${oldRelease}`
   installService(old, resolve(tarball ?? packCheckout(`${old}-packed`, checkOut(oldRelease).root)))
-  const upgrade = new Upgrade(await Service.start(old, { COUNTS: "true" }), project)
-  await upgrade.begin()
-  await upgrade.moveAllTo("current")
-  await upgrade.awaitWayBack(oldRelease)
-  await upgrade.moveAllTo(oldRelease)
-  await upgrade.moveAllTo("current")
-  await upgrade.finish()
-  for (let i = 0; i < kills; i++) await upgrade.killOwner()
-  return await upgrade.audit()
+  return await new Upgrade(await Service.start(old, { COUNTS: "true" }), project).play()
 }

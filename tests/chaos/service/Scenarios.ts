@@ -5,7 +5,9 @@ import { atLeast, atMost, type Figure } from "../run/Report.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
 import { handOverWithWrongClock } from "./RedisClocks.ts"
 import { crashOwners } from "./RedisCrashes.ts"
+import { moreLibraries, waitOutOutages } from "./RedisLibraries.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
+import { upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
 
@@ -13,7 +15,9 @@ export interface Scenario {
   readonly description: string
   /** It runs BullMQ instead of the README's program, and takes `--jobs`. */
   readonly usesRedis?: boolean
-  readonly play: (project: string, jobs?: number) => Promise<ReadonlyArray<Figure>>
+  /** Further packages of `tests/toolchains/projects/redis` that its program imports. */
+  readonly libraries?: ReadonlyArray<string>
+  readonly play: (project: string, jobs?: number, oldTarball?: string) => Promise<ReadonlyArray<Figure>>
 }
 
 /** The default of `shutdownTimeout`, and the time that Kubernetes gives a process after SIGTERM. */
@@ -207,6 +211,15 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "node-redis and ioredis notice nothing of ten rolling updates",
     usesRedis: true,
     play: updateWithClients
+  }],
+  ["redis-libraries", {
+    description: "six libraries wait out cuts of 12 s, and starts before the quorum exists",
+    libraries: moreLibraries,
+    play: waitOutOutages
+  }],
+  ["redis-upgrade", {
+    description: "Redis' clients work through an upgrade from 0.5.0, a rollback, and the finish",
+    play: (project, _, oldTarball) => upgradeAndRollBack(project, oldTarball)
   }],
   ["redis-bucket", {
     description: "Redis' keys come back from a bucket after scaling to zero",

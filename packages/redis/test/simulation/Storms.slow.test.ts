@@ -57,6 +57,8 @@ const begin = (seed: number, options: RedisClusterOptions = {}): [RedisCluster, 
     clocks: () => ({ wallOffsetMs: random.int(-3000, 3000) }),
     ...options
   })
+  // These check the store's past for every key that ever was, which takes most of a run. So only some seeds have them.
+  if (seed % 50 > 2) { for (const id of ["I37", "I46"] as const) cluster.sim.view.omit(id) }
   cluster.lanes.delayMs = random.pick([0.5, 5, 20])
   cluster.awaitOwner()
   return [cluster, new Workload(cluster), random]

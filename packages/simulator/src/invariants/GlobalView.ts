@@ -142,6 +142,13 @@ export class GlobalView {
     this.invariants.push(invariant)
   }
 
+  /** Stops checking an invariant, for long runs on another subject. */
+  omit(id: Invariant["id"]): void {
+    const index = this.invariants.findIndex((invariant) => invariant.id === id)
+    if (index < 0) throw new Error(`${id} is not checked`)
+    this.invariants.splice(index, 1)
+  }
+
   addNode(disk: SimDisk): NodeRecord {
     const record: NodeRecord = {
       id: disk.node,

@@ -74,7 +74,7 @@ export class Connection {
   #outageMs = 0
   /** Why the login that is being checked has to wait. */
   #loginProblem: string | null = null
-  readonly #bytes = { unparsed: 0, unread: 0, unreported: 0 }
+  readonly #bytes = { received: 0, unparsed: 0, unread: 0, unreported: 0 }
   /** When the waits for a login, for its check, for the next answer, and for the client to read have begun. */
   readonly #since = { login: 0, check: 0, answer: 0, read: 0 }
   #inputEndedAt: number | null = null
@@ -100,6 +100,7 @@ export class Connection {
 
   receive(chunk: Buffer): void {
     if (this.#phase === "ending" || this.#phase === "closed") return
+    this.#bytes.received += chunk.length
     this.#bytes.unparsed += chunk.length
     this.#parser.push(chunk)
     this.#readRequests()
@@ -193,8 +194,8 @@ export class Connection {
       if (next instanceof ProtocolError) this.#close(next.reply)
       else this.#dispatch(next)
     }
-    // A socket that is paused would not tell that the client has left during its login.
-    const hasMuchInput = this.#phase === "loggingIn" && this.#bytes.unparsed > limitsBeforeLogin.bytes
+    // A paused socket would not tell that the client has left during its login, so its first bytes are always read.
+    const hasMuchInput = this.#phase === "loggingIn" && this.#bytes.received > limitsBeforeLogin.bytes
     this.#socket.setPaused(hasMuchInput || this.#next !== undefined)
   }
 

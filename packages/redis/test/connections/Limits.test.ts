@@ -7,10 +7,11 @@ import { MiB } from "../../src/protocol/Limits.ts"
 
 const permit = { isAnonymous: false, isValid: () => true, admit: () => true }
 
-const begin = () => {
+const runSilently = (effect: Effect.Effect<void>): void =>
+  Effect.runSync(Effect.provideService(effect, References.MinimumLogLevel, "None"))
+
+const begin = (fork = runSilently) => {
   let now = 0
-  const fork = (effect: Effect.Effect<void>): void =>
-    Effect.runSync(Effect.provideService(effect, References.MinimumLogLevel, "None"))
   const forwarder = new Forwarder(new Channels(), 1, { fork, now: () => now, outageTimeoutMs: 30_000 })
   const connect = (isLoggedIn = true) => {
     const socket = { isClosed: false, isPaused: false, unread: [] as Array<() => void> }
@@ -63,6 +64,18 @@ it("before its login, a client gets its next error only when it has read the las
   assert.deepStrictEqual([client.unread.length, client.isPaused], [1, true])
   client.unread[0]!()
   assert.lengthOf(client.unread, 2)
+})
+
+it("a client that sends logins faster than they are checked is not read on", () => {
+  const checks: Array<Effect.Effect<void>> = []
+  const client = begin((check) => void checks.push(check)).connect(false)
+  assert.isFalse(client.isPaused)
+  client.send("AUTH wrong\r\n".repeat(10_000))
+  for (let i = 0; i < 5; i++) {
+    Effect.runSync(checks.shift()!)
+    client.unread.shift()?.()
+    assert.deepStrictEqual([checks.length, client.isPaused], [1, true])
+  }
 })
 
 it.for([[1024, 1], [32, MiB / 32]])("a pipeline waits behind %i unanswered requests of %i bytes", ([count, bytes]) => {

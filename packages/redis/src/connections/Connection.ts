@@ -136,7 +136,7 @@ export class Connection {
     if (!remote.loseOwner(isOrderly) || (remote.hasGap && remote.size === 0)) this.#close()
   }
 
-  /** The journal may lack the replies that earlier owners have stored. */
+  /** The journal may lack the replies of earlier owners. Only a closed connection says that an outcome is unknown. */
   loseReplies(): void {
     if (this.remote.mayHaveWritten) this.#close()
   }

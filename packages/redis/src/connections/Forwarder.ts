@@ -1,6 +1,8 @@
 /**
  * The clients of this replica, and its one channel to the owner. The requests of one turn of the event loop travel
  * together. `sendPackets` must run all the time, `forwardTo` for each owner in turn, and `checkLimits` regularly.
+ *
+ * Invariant (I161): a request that may have written is sent again only if its reply would be in the journal.
  */
 import { Effect, Latch } from "effect"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
@@ -14,7 +16,6 @@ import {
 } from "../forwarding/Messages.ts"
 import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
 import { maxBufferedBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
-import type { Service } from "./RemoteClient.ts"
 
 /** A longer time between two checks was a pause of this process, and is no outage. */
 const longestCheckMs = 1000
@@ -36,7 +37,7 @@ export class Forwarder {
   readonly #isEmpty = Latch.makeUnsafe(true)
   /** Set from the owner's `Welcome` until its end. */
   #channel: Channel | null = null
-  #service: Service = "none"
+  #takesRequests = false
   #outbox: Array<ToOwner> = []
   /** The `Output`s of this channel, those among them that the owner was told of, and the size of the others. */
   #outputs = { count: 0, confirmed: 0, bytes: 0 }
@@ -54,7 +55,7 @@ export class Forwarder {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
     this.#checkedAt = host.now()
-    this.#host = { ...host, post: (message) => this.post(message), readService: () => this.#service, remove }
+    this.#host = { ...host, post: (message) => this.post(message), takesRequests: () => this.#takesRequests, remove }
   }
 
   get owner(): string | null {
@@ -201,7 +202,7 @@ export class Forwarder {
       }
     }
     this.#channel = channel
-    this.#service = !storesReplies ? "plain" : isRegistered ? "storing" : "registering"
+    this.#takesRequests = isRegistered || !storesReplies
     this.#outputs = { count: 0, confirmed: 0, bytes: 0 }
     this.awaitsWelcome = false
     this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs: this.#host.outageTimeoutMs })
@@ -215,14 +216,14 @@ export class Forwarder {
       return channel.close()
     }
     this.#run!.isRegistered = outcome === "registered"
-    this.#service = outcome === "registered" ? "storing" : "plain"
+    this.#takesRequests = true
     for (const { remote } of this.#connections.values()) remote.send()
   }
 
   #loseOwner(isOrderly: boolean): void {
     if (this.#channel === null) return
     this.#channel = null
-    this.#service = "none"
+    this.#takesRequests = false
     this.#outbox = []
     for (const connection of this.#connections.values()) connection.loseOwner(isOrderly)
   }

@@ -1,8 +1,6 @@
 /**
  * A connection as the owners know it. It numbers its requests from 1, keeps each until it is answered, and sends them
  * to one owner after another (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`).
- *
- * Invariant (I161): a request that may have written is sent again only if its reply would be in the journal.
  */
 import { mayWrite, waitsToPop } from "../commands/Table.ts"
 import type { Output, ToOwner } from "../forwarding/Messages.ts"
@@ -11,17 +9,11 @@ import type { ClientState } from "../state/ClientState.ts"
 import { KnownState, measureRequest } from "./KnownState.ts"
 import { maxLosses } from "./Limits.ts"
 
-/**
- * - `none`: There is no owner.
- * - `registering`: Requests wait until the owner has registered this replica's run.
- * - `storing`, `plain`: The owner executes requests, and stores their replies or does not.
- */
-export type Service = "none" | "registering" | "storing" | "plain"
-
 export interface OwnerLink {
   /** Sends a message to the owner, or drops it if there is none. */
   readonly post: (message: ToOwner) => void
-  readonly readService: () => Service
+  /** False without an owner, and while it registers this replica's run. */
+  readonly takesRequests: () => boolean
 }
 
 export class RemoteClient {
@@ -35,11 +27,8 @@ export class RemoteClient {
   readonly #id: number
   readonly #link: OwnerLink
   readonly #unanswered: Array<Request> = []
-  /**
-   * The numbers of the last request that was answered, that this owner has got, that it has got while it stored no
-   * replies, and that an earlier owner may have executed.
-   */
-  readonly #last = { answered: 0, sent: 0, plain: 0, inDoubt: 0 }
+  /** The numbers of the last request that was answered, that this owner has got, and that earlier ones may have run. */
+  readonly #last = { answered: 0, sent: 0, inDoubt: 0 }
   #isOpen = false
   #end: { hasLeft: boolean; isSent: boolean } | null = null
   /** The owners that have failed with the oldest unanswered request. */
@@ -58,7 +47,7 @@ export class RemoteClient {
 
   /** True if an earlier owner may have executed an unanswered request that can write. */
   get mayHaveWritten(): boolean {
-    return this.#mayWriteUpTo(this.#last.inDoubt)
+    return this.#unanswered.slice(0, Math.max(0, this.#last.inDoubt - this.#last.answered)).some(mayWrite)
   }
 
   /** Changes the state before the first request. The owner learns of the client, so that `CLIENT LIST` shows it. */
@@ -84,15 +73,14 @@ export class RemoteClient {
 
   /** Sends what the owner has not got yet, if it is ready for that. */
   send(): void {
-    const [id, last, end, service] = [this.#id, this.#last, this.#end, this.#link.readService()]
-    if (!this.#isOpen || service === "none" || service === "registering") return
+    const [id, last, end] = [this.#id, this.#last, this.#end]
+    if (!this.#isOpen || !this.#link.takesRequests()) return
     for (; last.sent < last.answered + this.size; last.sent++) {
       const texts = this.#unanswered[last.sent - last.answered]!
       // It would take an element that was pushed long after its client had gone.
       if (end?.hasLeft === true && waitsToPop(texts)) break
       this.#link.post({ _tag: "Request", id, texts })
     }
-    if (service === "plain") last.plain = last.sent
     if (end?.isSent !== false) return
     end.isSent = true
     this.#link.post({ _tag: "End", id, hasLeft: end.hasLeft })
@@ -122,18 +110,15 @@ export class RemoteClient {
     if (this.hasBegun) this.state.replace(state)
   }
 
-  /**
-   * Returns whether the connection can go on. Without a `Goodbye` and without stored replies, a write may or may not
-   * have happened, and only a closed connection says that.
-   */
+  /** Returns whether the connection can go on. Without a `Goodbye`, the requests that were sent may have run. */
   loseOwner(isOrderly: boolean): boolean {
     const last = this.#last
     if (!isOrderly) {
-      if (this.#mayWriteUpTo(last.plain) || (last.sent > last.answered && ++this.#losses >= maxLosses)) return false
+      if (last.sent > last.answered && ++this.#losses >= maxLosses) return false
       last.inDoubt = Math.max(last.inDoubt, last.sent)
       this.hasGap ||= this.state.isSubscribed
     }
-    last.sent = last.plain = last.answered
+    last.sent = last.answered
     return this.state.isKnown
   }
 
@@ -144,10 +129,6 @@ export class RemoteClient {
     this.#end &&= { hasLeft, isSent: false }
     this.#open()
     this.send()
-  }
-
-  #mayWriteUpTo(number: number): boolean {
-    return this.#unanswered.slice(0, Math.max(0, number - this.#last.answered)).some(mayWrite)
   }
 
   #open(): void {

@@ -105,19 +105,16 @@ describe.for([hourMs, -hourMs])("with a clock that is off by %i ms", (errorMs) =
   })
 })
 
-it("reports that a pause has delayed do not move the time", () => {
-  const { cluster, owner, sim } = begin({ settings: { electionTimeout: 10_000 } })
+it("reports that are delayed do not move the time", () => {
+  const { cluster, owner, sim } = begin()
   const assertLockHolds = setLock(cluster, owner)
-  cluster.lanes.delayMs = 20
-  for (let i = 0; i < 60; i++) {
-    sim.pause(owner)
-    sim.run(280)
-    sim.resume(owner)
-    sim.run(5)
+  cluster.lanes.deaf.add(owner)
+  sim.run(15_000)
+  cluster.lanes.deaf.clear()
+  for (let i = 0; i < 20; i++) {
+    sim.run(50)
+    assertLockHolds(owner)
   }
-  cluster.lanes.delayMs = 1
-  sim.run(200)
-  assertLockHolds(owner)
 })
 
 it("the log warns again of a clock that goes from ahead to behind", () => {

@@ -90,6 +90,9 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
     sim.run(100)
     hold()
     cluster.ask(third, "RPUSH jobs one two")
+    // Its packet confirms the reply before the lost one.
+    cluster.connect(scene.other).send("SET a 1")
+    hold()
     fail(scene)
     assert.deepStrictEqual(awaitReplies(scene, client, 1), [["jobs", "one"]])
     assert.deepStrictEqual(cluster.ask(client, "LRANGE jobs 0 -1"), [["two"]])
@@ -253,6 +256,20 @@ it("the replicas that are connected when the upgrade finishes are protected from
   hold("INCR a")
   sim.crash(owner)
   assert.deepStrictEqual(awaitReplies(scene, client, 1), [1])
+})
+
+it("a pop that has blocked since before the finish is protected too", () => {
+  const scene = begin(atLevel(1))
+  const { client, cluster, hold, owner, sim, third } = scene
+  client.send("BLPOP jobs 0")
+  sim.run(100)
+  setLevel(sim, 2)
+  sim.call(owner, finishUpgrade)
+  sim.run(1000)
+  hold()
+  cluster.ask(third, "RPUSH jobs one")
+  sim.crash(owner)
+  assert.deepStrictEqual(awaitReplies(scene, client, 1), [["jobs", "one"]])
 })
 
 it("a request is not sent to owners that fail again and again", () => {

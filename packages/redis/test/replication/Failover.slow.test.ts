@@ -59,6 +59,15 @@ it("an owner forgets a batch that was not committed", () => {
   assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "GET a"), [null])
 })
 
+it("an owner does not answer a repeated request from a batch that was not committed", () => {
+  const { cluster, other, owner, sim } = begin()
+  cluster.ask(other, "INCR a")
+  cluster.failingPieces = 1
+  assert.deepStrictEqual(cluster.ask(other, "INCR a"), [2])
+  sim.crash(owner)
+  assert.deepStrictEqual(cluster.ask(other, "GET a"), ["2"])
+})
+
 it("the next owner waits for the subscribers of a slow replica (I164)", () => {
   const { cluster, other, owner, sim, third } = begin()
   const subscriber = cluster.connect(third)

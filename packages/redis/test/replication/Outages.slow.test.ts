@@ -137,18 +137,14 @@ it("nor does its pop that has waited behind a slow commit, or behind its login",
   assert.deepStrictEqual(cluster.ask(owner, "LLEN jobs"), [1])
 })
 
-it("a new owner that stalls serves its own clients afterwards", () => {
-  const { cluster, other, owner, sim } = begin({ settings: { electionTimeout: 10_000 } })
-  const client = cluster.connect(other)
+it("an owner that has closed the channel of its own replica, as after a stall, serves its clients again", () => {
+  const { cluster, owner } = begin()
+  const channels = cluster.channels.get(owner)!
+  const client = cluster.connect(owner)
   cluster.ask(client, "SET a 1")
-  cluster.store(owner, (kv) => kv.transferLeadership(other))
-  sim.until("the goodbye", () => cluster.find(other)!.readStatus().owner === null)
-  sim.until("its own welcome", () => cluster.find(other)!.readStatus().owner === other)
-  sim.pause(other)
-  sim.run(3000)
-  sim.resume(other)
-  sim.run(1000)
-  assert.deepStrictEqual(cluster.ask(client, "GET a"), ["1"])
+  // A second channel of one member replaces its first.
+  cluster.sim.node(owner).host!.arrive(() => channels.dial(owner, () => ({ receive: () => {}, closed: () => {} })))
+  assert.deepStrictEqual(cluster.ask(client, "INCR a"), [2])
 })
 
 it("timeouts and expiry go on after a refused batch", () => {

@@ -1,5 +1,5 @@
 /** Simulated nodes that serve Redis with the production code, and clients for them. */
-import { type ClusterId, DistKv, StorageFull } from "@distkv/core"
+import { type ClusterId, DistKv, NoLeader, StorageFull } from "@distkv/core"
 import { findNodeCalls } from "@distkv/core/internal"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
@@ -96,6 +96,8 @@ export class RedisCluster {
   lists = 0
   /** While this is set, pieces are refused as by a full store, without a warning. */
   refusesPieces = false
+  /** So many of the next pieces fail for lack of a leader. */
+  failingPieces = 0
   /** Is called when an owner has committed a piece, before it goes on. */
   afterPiece: ((id: string, key: string) => void) | null = null
   /** The id that Redis sees in the place of the cluster's own, as after a recovery. */
@@ -104,6 +106,8 @@ export class RedisCluster {
   applyMs = 0
   /** The warnings and errors of Redis on all nodes. */
   readonly logged: Array<string> = []
+  /** Those of each node, as of its last start. */
+  readonly channels = new Map<string, Channels>()
   readonly #replicas = new Map<string, { readonly replica: RedisReplica; readonly host: Host }>()
 
   constructor(options: RedisClusterOptions = {}) {
@@ -188,6 +192,7 @@ export class RedisCluster {
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )
       this.lanes.add({ id, host, takeLane: channels.takeLane })
+      this.channels.set(id, channels)
       this.#replicas.set(id, { replica, host })
       yield* Effect.addFinalizer(() => Effect.sync(() => this.#replicas.delete(id)))
     })
@@ -204,6 +209,10 @@ export class RedisCluster {
       const [piece] = request.then?.flatMap((op) => "set" in op && /\d$/.test(op.set.key) ? op.set.key : []) ?? []
       if (piece === undefined) return kv.txn(request, options)
       if (this.refusesPieces) return Effect.fail(new StorageFull({ message: "no room" }))
+      if (this.failingPieces > 0) {
+        this.failingPieces--
+        return Effect.fail(new NoLeader({ message: "no leader" }))
+      }
       // The hook runs outside of the node, which it may crash, and the node waits for it.
       const callHook = Effect.suspend(() => {
         if (this.afterPiece === null) return Effect.void

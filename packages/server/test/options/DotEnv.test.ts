@@ -1,0 +1,92 @@
+import { Effect, Result } from "effect"
+import { execFileSync } from "node:child_process"
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { describe, expect, it, onTestFinished } from "vitest"
+import { addLine, parseDotEnv, readDotEnv } from "../../src/options/DotEnv.ts"
+
+const parse = (text: string, environment = {}) => Result.getOrThrow(parseDotEnv(text, ".env", environment))
+const refusal = (text: string) => Result.getOrThrow(Result.flip(parseDotEnv(text, ".env", {}))).message
+
+describe("the text of .env", () => {
+  it.each([
+    ["DISTKV_A=one", "one"],
+    ["  export\tDISTKV_A = one two  \n", "one two"],
+    ["DISTKV_A: one", "one"],
+    ["DISTKV_A=one # it's a comment", "one"],
+    ["DISTKV_A=one# a comment", "one"],
+    ["DISTKV_A= #nothing", ""],
+    ["DISTKV_A='one # two' # 'three'", "one # two"],
+    ['DISTKV_A="one\\ntwo"', "one\ntwo"],
+    ["DISTKV_A='C:\\new\\'\nB='x'", "C:\\new\\"],
+    ["DISTKV_A=`it's`", "it's"],
+    ["DISTKV_A=a=b==", "a=b=="],
+    ["DISTKV_A=pa$SWORD", "pa$SWORD"],
+    ["DISTKV_A='$HOME'", "$HOME"],
+    ["DISTKV_A=${OLD}\nDISTKV_A=two", "two"],
+    ['B=1\r\nDISTKV_A="one"\r\nC=2\r\n', "one"],
+    ["# DISTKV_B=no\n#DISTKV_C\nMY_DISTKV_D=no\nDISTKV_A=one", "one"],
+    ['KEY="-----BEGIN\nDISTKV_B=no\n\\"x\\"\n-----END"\nDISTKV_A=one', "one"],
+    ['not a line\nB="open\nC=${D}\nDISTKV_A=one\nE="x"', "one"]
+  ])("reads %j", (text, value) => expect(parse(text).variables).toEqual({ DISTKV_A: value }))
+
+  it.each([
+    ["DISTKV_SECRET=${hunter2}", "DISTKV_SECRET contains ${…}"],
+    ["DISTKV_SECRET='a${hunter2}'", "DISTKV_SECRET contains ${…}"],
+    ["DISTKV_SECRET=$HOME/hunter2", "DISTKV_SECRET refers to a variable"],
+    ['DISTKV_SECRET="$(cat hunter2)"', "DISTKV_SECRET refers to a variable"],
+    ['DISTKV_SECRET="hunter2\nB=1', "DISTKV_SECRET has a quote"],
+    ["DISTKV_SECRET='hunter2' more", "DISTKV_SECRET has a quote"],
+    ["DISTKV_SECRET=hunter2#3", "DISTKV_SECRET has a #"],
+    ["DISTKV_SECRET=#hunter2", "DISTKV_SECRET has a #"],
+    ["DISTKV_SECRET hunter2", "a setting of distkv must"],
+    ["DISTKV_SECREThunter2", "a setting of distkv must"],
+    ["set DISTKV_SECRET=hunter2", "a setting of distkv must"]
+  ])("refuses %j with its line, and without its value", (line, flaw) => {
+    const message = refusal(`A="two\r\nlines"\r\n\r\n${line}`)
+    expect(message).toContain(`line 4 of .env: ${flaw}`)
+    expect(message).not.toContain("hunter2")
+  })
+
+  it("leaves out what the environment sets, even to nothing, and does not judge those lines", () => {
+    const environment = { DISTKV_A: "", DISTKV_B: "b", DISTKV_C: "c", REDIS_URL: "redis://a" }
+    const read = parse("DISTKV_A=1\nDISTKV_B=${B}\nDISTKV_C\nDISTKV_D=4\nREDIS_URL=redis://b", environment)
+    expect([read.variables, read.redisUrl]).toEqual([{ DISTKV_D: "4" }, undefined])
+  })
+
+  it("tells of REDIS_URL as it is written", () => {
+    expect(parse("REDIS_URL=redis://${HOST}")).toMatchObject({ variables: {}, redisUrl: "redis://${HOST}" })
+    expect(parse("REDIS_URL=").redisUrl).toBeUndefined()
+  })
+
+  it("adds the line to a message that names one of its variables", () => {
+    const read = parse("\nDISTKV_BACKUP=a\nDISTKV_BACKUP_KEEP=b")
+    expect(addLine(read, "DISTKV_BACKUP_KEEP is wrong")).toBe("line 3 of .env: DISTKV_BACKUP_KEEP is wrong")
+    expect(addLine(read, "DISTKV_EXPECT is wrong")).toBe("DISTKV_EXPECT is wrong")
+  })
+})
+
+describe("the file .env", () => {
+  const read = (make: (path: string) => unknown) => {
+    const folder = mkdtempSync(join(tmpdir(), "distkv-dotenv-"))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    make(join(folder, ".env"))
+    return Effect.runPromise(readDotEnv(folder, {}))
+  }
+
+  it.each(["utf8", "utf16le"] as const)("may be %s with a byte order mark", async (encoding) => {
+    const { variables } = await read((path) => writeFileSync(path, "\uFEFFDISTKV_A=ä\r\n", encoding))
+    expect(variables).toEqual({ DISTKV_A: "ä" })
+  })
+
+  it("may be missing, or a folder", async () => {
+    expect(await read(() => undefined)).toMatchObject({ variables: {}, warning: undefined })
+    expect(await read((path) => mkdirSync(path))).toMatchObject({ variables: {}, warning: undefined })
+  })
+
+  it.skipIf(process.platform === "win32")("gets a warning if it cannot be read", async () => {
+    expect((await read((path) => symlinkSync(path, path))).warning).toMatch(/cannot be read .*ELOOP/)
+    expect((await read((path) => execFileSync("mkfifo", [path]))).warning).toContain("it is a pipe")
+  })
+})

@@ -6,6 +6,7 @@ import { DrainingPeers, type StopOptions } from "./connections/DrainingPeers.ts"
 import { Forwarder } from "./connections/Forwarder.ts"
 import type { CallRunner } from "./execution/CallRunner.ts"
 import type { Channels } from "./forwarding/Channels.ts"
+import type { MemoryBudget } from "./protocol/MemoryBudget.ts"
 import { DiskRoom } from "./replication/DiskRoom.ts"
 import { ForeignKeys } from "./replication/ForeignKeys.ts"
 import type { JournalSizes } from "./replication/Parts.ts"
@@ -18,6 +19,7 @@ export interface ReplicaOptions extends JournalSizes {
   readonly run: CallRunner
   readonly stop: StopOptions
   readonly outageTimeoutMs: number
+  readonly budget: MemoryBudget
   /** The wall clock in whole milliseconds. It is not Effect's, because `advanceTime` must not move Redis' time. */
   readonly wallMs: () => number
   /** The level of the features that the cluster has committed. */
@@ -44,7 +46,7 @@ export const startReplica = Effect.fnUntraced(function*(
   const fork = (effect: Effect.Effect<void>): void => void forkNow(Effect.andThen(Effect.yieldNow, effect))
   const { nodeId } = yield* kv.status
   options.channels.addLoopback(nodeId)
-  const host = { fork, now, outageTimeoutMs: options.outageTimeoutMs }
+  const host = { fork, now, outageTimeoutMs: options.outageTimeoutMs, budget: options.budget }
   const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), host)
   const peers = new DrainingPeers(options.channels, options.stop, now)
   const replayer = new Replayer(kv, options.run)

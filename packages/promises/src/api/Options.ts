@@ -61,12 +61,14 @@ export interface RedisOptions {
   readonly host?: string | undefined
   /** The port, or 0 for any free one. Default: 6379. */
   readonly port?: number | undefined
-  /** The most memory for Redis' keys, in bytes. Default: 256 MiB. */
-  readonly maxMemory?: number | undefined
+  /** The memory for Redis' keys, in bytes or as "100MiB". Default: 256 MiB, less in a container below 1.2 GiB. */
+  readonly maxMemory?: number | string | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
   readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
   /** How long commands wait without a quorum. Their connection is then closed without a reply. Default: 30 seconds. */
   readonly outageTimeout?: Duration | undefined
+  /** The CPU time that a script may take without deleting anything, and a twelfth of its total. Default: 5 seconds. */
+  readonly scriptTimeout?: Duration | undefined
 }
 
 /** The options of a node's HTTP interface. Those for TLS and tokens also apply to `redis`; the others need `http`. */

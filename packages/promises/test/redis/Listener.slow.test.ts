@@ -52,7 +52,7 @@ it.for<[unknown, string]>([
   [{ port: Number.NaN }, "redis.port must be"],
   [{ port: 0, host: "" }, "redis.host must be"],
   [{ port: 0, host: "0.0.0.0" }, "without TLS"],
-  [{ port: 0, maxMemory: "1gb" }, "redis.maxMemory must be"],
+  [{ port: 0, maxMemory: "plenty" }, "redis.maxMemory must be"],
   [{ port: 0, policy: "lfu" }, "redis.policy must be"]
 ])("redis: %j is refused", async ([redis, text]) => {
   for (const place of [{ memory: true }, { dataDir: makeDirectory() }]) {

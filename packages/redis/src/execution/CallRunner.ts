@@ -1,5 +1,6 @@
 /** The port to a `Runner`. A thread provides it, and the simulator calls one directly. */
 import { Data, type Effect } from "effect"
+import type { MessagePort } from "node:worker_threads"
 import type { EngineHost, EngineOptions } from "../state/EngineOptions.ts"
 import type { Runner } from "./Runner.ts"
 
@@ -12,7 +13,13 @@ export type CallRunner = <Name extends keyof Runner>(
   ...args: Parameters<Runner[Name]>
 ) => Effect.Effect<ReturnType<Runner[Name]>, RunnerFailed>
 
-export type ThreadOptions = Pick<EngineOptions, "maxMemory" | "policy">
+export type ThreadOptions = Required<Pick<EngineOptions, "maxMemory" | "policy" | "budget" | "timeLimitMs">>
+
+export interface ThreadData {
+  readonly options: ThreadOptions
+  /** A channel of our own, because Node uses the worker's too, as under `--watch`. */
+  readonly port: MessagePort
+}
 
 export type ToThread = readonly [name: keyof Runner, args: ReadonlyArray<unknown>]
 

@@ -1,16 +1,17 @@
 /** The entry point of the thread of the commands. An exception ends it, and the node starts another one. */
-import { parentPort, workerData } from "node:worker_threads"
-import type { FromThread, ThreadOptions, ToThread } from "./CallRunner.ts"
+import { workerData } from "node:worker_threads"
+import type { FromThread, ThreadData, ToThread } from "./CallRunner.ts"
 import { Runner } from "./Runner.ts"
 
 /** Further lines of one call are dropped, so that a script that logs in a loop cannot flood the node's thread. */
 const maxLinesPerCall = 100
 let lines = 0
 
-const post = (message: FromThread): void => parentPort!.postMessage(message)
+const { options, port } = workerData as ThreadData
+const post = (message: FromThread): void => port.postMessage(message)
 
 const runner = new Runner({
-  ...workerData as ThreadOptions,
+  ...options,
   elapsedMs: () => performance.now(),
   monotonicMs: () => performance.now(),
   log: (...log) => {
@@ -18,7 +19,7 @@ const runner = new Runner({
   }
 })
 
-parentPort!.on("message", ([name, args]: ToThread) => {
+port.on("message", ([name, args]: ToThread) => {
   lines = 0
   post({ result: Reflect.apply(runner[name], runner, args) })
 })

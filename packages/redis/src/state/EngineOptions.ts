@@ -1,6 +1,7 @@
 /** What an engine is given, and what it reports. */
 import type { Settings, Subscribed } from "../keyspace/RunTable.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
+import type { MemoryBudget } from "../protocol/MemoryBudget.ts"
 
 export type EvictionPolicy = "noeviction" | "volatile-lru" | "allkeys-lru"
 
@@ -32,6 +33,8 @@ export interface EngineOptions {
   /** In bytes, as `INFO` counts them. */
   readonly maxMemory: number
   readonly policy: EvictionPolicy
+  /** Default: `largestBudget`. */
+  readonly budget?: MemoryBudget
   /** The time after which a script, or a search with a pattern, fails. Default: 5,000. */
   readonly timeLimitMs?: number
   /** The clock for that limit. Default: `performance.now`. */

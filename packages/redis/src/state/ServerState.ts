@@ -1,6 +1,7 @@
 import { Keyspace } from "../keyspace/Keyspace.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { defaultTimeLimitMs, minChangeLimitBytes } from "../protocol/Limits.ts"
+import { largestBudget, type MemoryBudget } from "../protocol/MemoryBudget.ts"
 import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
 import { TimeLimit } from "../protocol/TimeLimit.ts"
 import { BlockedClients } from "./BlockedClients.ts"
@@ -17,6 +18,7 @@ const maxLoggedNames = 100
 /** What the commands of all clients share. */
 export class ServerState {
   readonly options: EngineOptions
+  readonly budget: MemoryBudget
   readonly table: CommandTable
   readonly keyspace: Keyspace
   readonly timeLimit: TimeLimit
@@ -42,6 +44,7 @@ export class ServerState {
   constructor(options: EngineOptions, table: CommandTable) {
     const { monotonicMs = () => performance.now(), random = Math.random, timeLimitMs = defaultTimeLimitMs } = options
     this.options = options
+    this.budget = options.budget ?? largestBudget
     this.table = table
     this.pick = (size) => Math.floor(random() * size)
     this.keyspace = new Keyspace(Math.max(options.maxMemory, minChangeLimitBytes), () => this.timeLimit.check())

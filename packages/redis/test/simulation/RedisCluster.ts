@@ -10,6 +10,7 @@ import { type CallRunner, RunnerFailed } from "../../src/execution/CallRunner.ts
 import { Runner } from "../../src/execution/Runner.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
+import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
 import { encodeReply, type Reply } from "../../src/protocol/Reply.ts"
 import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
@@ -187,7 +188,8 @@ export class RedisCluster {
       }
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()
       const parts = { channels, run, readLevel, wallMs: () => Math.floor(clock.currentTimeMillisUnsafe()) }
-      const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
+      const sizes = { pieceBytes, leastLogBytes, budget: largestBudget }
+      const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs }).pipe(
         Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )

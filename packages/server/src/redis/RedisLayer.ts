@@ -1,7 +1,7 @@
 /** Adds Redis' protocol to a node. This module is loaded only with the option `redis`. */
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import { backendFor, findNodeCalls, MemberLanes, ReadRedisStatus, type RedisStatus } from "@distkv/core/internal"
-import { Channels, makeRunnerThread, serveSocket, startReplica } from "@distkv/redis/internal"
+import { budgetFor, Channels, makeRunnerThread, serveSocket, startReplica } from "@distkv/redis/internal"
 import { Context, Duration, Effect, Layer } from "effect"
 import { type GateOptions, openGate } from "../access/Gate.ts"
 import { selectExecArgv } from "../options/ExecArgv.ts"
@@ -9,6 +9,7 @@ import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
 import { listenForRedis } from "./RedisListener.ts"
 import { logInAt } from "./RedisLogin.ts"
+import { readContainerBytes } from "./RedisMemory.ts"
 import { planRedis } from "./RedisSettings.ts"
 
 const KiB = 1024
@@ -25,14 +26,16 @@ export const withRedis = <Services>(
   Layer.effectContext(Effect.gen(function*() {
     const plan = yield* planRedis(options)
     if (plan === null) return yield* Layer.build(node)
-    const { maxMemory, policy } = plan
+    const { maxMemory = 256 * KiB * KiB, policy } = plan
+    const budget = budgetFor(readContainerBytes())
     const { insecureHttp: insecure, rateLimit, settings, tls, trustLoopback } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)
     if (pieceBytes < leastValueBytes) {
       return yield* new InvalidRequest({ message: `redis needs a limits.valueBytes of at least ${leastValueBytes}` })
     }
     const { host, serve, url } = yield* listenForRedis(plan, tls)
-    const run = yield* makeRunnerThread({ maxMemory, policy }, selectExecArgv(process.execArgv))
+    const timeLimitMs = Duration.toMillis(plan.scriptTimeout)
+    const run = yield* makeRunnerThread({ maxMemory, policy, budget, timeLimitMs }, selectExecArgv(process.execArgv))
     yield* Effect.mapError(run("reset"), ({ message }) => new InvalidRequest({ message }))
 
     const channels = new Channels()
@@ -51,7 +54,7 @@ export const withRedis = <Services>(
     }
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
     const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
-    const parts = { channels, run, readLevel, wallMs: () => Date.now() }
+    const parts = { budget, channels, run, readLevel, wallMs: () => Date.now() }
     const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),
       Effect.withTracerEnabled(false),

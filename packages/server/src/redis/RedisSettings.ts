@@ -4,13 +4,16 @@ import { findUnknownName, isLoopback, Setting, SettingText } from "@distkv/core/
 import { Effect, Predicate, Redacted, Schema } from "effect"
 import type { Listen, ServerOptions } from "../options/ServerConfig.ts"
 
-const MiB = 1024 * 1024
 const policies = ["noeviction", "volatile-lru", "allkeys-lru"] as const
 
 export const redisSettings = {
-  maxMemory: Setting.bytes(256 * MiB, {
+  maxMemory: Setting.define({
+    value: Schema.UndefinedOr(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
+    default: undefined,
+    text: SettingText.restricted(SettingText.bytes, SettingText.bytes.expected, (value) => value >= 1),
+    convert: (input) => typeof input === "string" ? SettingText.bytes.parse(input) ?? input : input,
     name: "redisMaxMemory",
-    flag: "With --redis: the most memory for Redis' keys (default: 256MiB)"
+    flag: "With --redis: the most memory for Redis' keys (default: 256MiB, and less in a container below 1.2GiB)"
   }),
   policy: Setting.define({
     value: Schema.Literals(policies),
@@ -25,6 +28,13 @@ export const redisSettings = {
     default: "30 seconds",
     name: "redisOutageTimeout",
     flag: "With --redis: how long commands wait without a quorum, until their connection is closed"
+  }),
+  scriptTimeout: Setting.duration({
+    minimum: "100 millis",
+    maximum: "1 hour",
+    default: "5 seconds",
+    name: "redisScriptTimeout",
+    flag: "With --redis: the CPU time that a script may take without deleting anything"
   })
 }
 
@@ -53,7 +63,8 @@ export const planRedis = Effect.fnUntraced(function*(
         "--tls-key, or --insecure-http if a proxy terminates TLS (tls or insecureHttp in code)"
     )
   }
-  return { host, port, ...yield* Effect.fromResult(Setting.resolve(redisSettings, given, "redis.")) }
+  const inputs = given as Setting.Inputs<typeof redisSettings>
+  return { host, port, ...yield* Effect.fromResult(Setting.resolve(redisSettings, inputs, "redis.")) }
 }, Effect.mapError((message) => new InvalidRequest({ message })))
 
 /** The URL for the service's own clients. The status has it without the password, since anybody may be shown that. */

@@ -124,7 +124,9 @@ const checkFlags = Effect.fnUntraced(function*(
     return yield* misused("--replace-after and --forget-after are for replicas, which need a secret")
   }
   if (flags.redis === undefined && Object.values(flags.redisSettings).some((value) => value !== undefined)) {
-    return yield* misused("--redis-max-memory, --redis-policy and --redis-outage-timeout need --redis")
+    return yield* misused(
+      "--redis-max-memory, --redis-policy and the other flags that begin with --redis- need --redis"
+    )
   }
   yield* listenerOptions(flags.http, flags.listener)
   const findsItself = hasSecret && !flags.bootstrap

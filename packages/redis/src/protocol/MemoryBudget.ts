@@ -1,0 +1,48 @@
+/** How much of the process's memory Redis may use beside its keys. */
+import { maxLuaBytes, maxNameBytes, maxReplyBytes, MiB, type RequestLimits, requestLimits } from "./Limits.ts"
+
+/** What a busy node takes without any keys. */
+export const baseBytes: number = 200 * MiB
+
+/** All sizes are in bytes. */
+export interface MemoryBudget {
+  /** The input and output of all clients of a replica. */
+  readonly clientBytes: number
+  readonly request: RequestLimits
+  /** The reply to one command. */
+  readonly replyBytes: number
+  readonly luaBytes: number
+  /** The subscriptions and watched keys of all clients. */
+  readonly nameBytes: number
+  /** The unconfirmed replies that are stored for all connections. */
+  readonly storedReplyBytes: number
+}
+
+/** The limits in a large container, and without one. */
+export const largestBudget: MemoryBudget = {
+  clientBytes: 384 * MiB,
+  request: requestLimits,
+  replyBytes: maxReplyBytes,
+  luaBytes: maxLuaBytes,
+  nameBytes: maxNameBytes,
+  storedReplyBytes: 64 * MiB
+}
+
+/** The keys take up to half of what lies beyond the base, and the service needs some too. */
+const spareShare = 0.35
+const leastSpareBytes = 32 * MiB
+
+/** `containerBytes` is the memory limit of the process, or `Infinity`. */
+export const budgetFor = (containerBytes: number): MemoryBudget => {
+  const spare = Math.max((containerBytes - baseBytes) * spareShare, leastSpareBytes)
+  const part = (share: number, most: number): number => Math.min(Math.floor(spare * share / MiB) * MiB, most)
+  const { clientBytes, luaBytes, nameBytes, replyBytes, request, storedReplyBytes } = largestBudget
+  return {
+    clientBytes: part(1 / 2, clientBytes),
+    request: { ...request, argumentBytes: part(1 / 6, request.argumentBytes), bytes: part(1 / 4, request.bytes) },
+    replyBytes: part(1 / 4, replyBytes),
+    luaBytes: part(1 / 2, luaBytes),
+    nameBytes: part(1 / 4, nameBytes),
+    storedReplyBytes: part(1 / 8, storedReplyBytes)
+  }
+}

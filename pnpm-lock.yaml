@@ -435,6 +435,9 @@ importers:
       rate-limiter-flexible:
         specifier: 11.7.1
         version: 11.7.1
+      redis:
+        specifier: 6.3.1
+        version: 6.3.1(@opentelemetry/api@1.9.1)
       socket.io:
         specifier: 4.8.4
         version: 4.8.4

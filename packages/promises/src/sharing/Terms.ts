@@ -88,6 +88,8 @@ export const findContradiction = (given: Terms, running: Terms): string | undefi
     ? `without the option ${name}`
     : /secret/i.test(name)
     ? "with another secret"
-    : `with ${name}: ${JSON.stringify(value)}`
+    : name === "redis.password"
+    ? "with another redis.password"
+    : `with ${name}: ${JSON.stringify(value, (key, part: unknown) => key === "password" ? undefined : part)}`
   return `runs ${has}`
 }

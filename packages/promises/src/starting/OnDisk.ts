@@ -35,6 +35,7 @@ const nodeNames: Names<NodeOptions> = {
   ...httpNames,
   http: true,
   redis: true,
+  insecureRedis: true,
   dataDir: true,
   shared: true,
   peers: true,

@@ -1,6 +1,6 @@
 /** `open`. The parts of a node are loaded when it is called, so that a client does not load them. */
 import { loadRedisLayer } from "@distkv/server/internal"
-import { Clock, Effect, Layer } from "effect"
+import { Clock, Effect, Layer, Predicate, Redacted } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { MemoryDistKv } from "../api/MemoryDistKv.ts"
 import type { MemoryOptions, NodeOptions, OpenOptions, RedisOptions } from "../api/Options.ts"
@@ -13,10 +13,14 @@ const memoryNames: Names<MemoryOptions> = { ...startNames, memory: true, redis: 
 const buildInMemory = ({ redis = false }: MemoryOptions): Build =>
   Effect.gen(function*() {
     const { memory } = yield* Effect.promise(() => import("./parts/Memory.ts"))
-    const node = redis === false ? memory : (yield* Effect.promise(loadRedisLayer)).withRedis(memory, { redis })
+    // A store in memory has no tokens, so its URL needs a password only beside the user's.
+    const hasPassword = Predicate.isObject(redis) && (redis.password ?? redis.passwordFile) !== undefined
+    const own = hasPassword ? crypto.randomUUID() : undefined
+    const local = { redisPassword: own === undefined ? undefined : Redacted.make(own) }
+    const node = redis === false ? memory : (yield* Effect.promise(loadRedisLayer)).withRedis(memory, { redis }, local)
     const started = yield* toStarted(yield* Layer.build(node), null)
-    // A store in memory has no tokens, so its URL needs no password.
-    return { ...started, redisUrl: (yield* started.kv.status).redis?.url }
+    const url = (yield* started.kv.status).redis?.url
+    return { ...started, redisUrl: own === undefined ? url : url?.replace("//", `//default:${own}@`) }
   })
 
 const openInMemory = async (options: MemoryOptions): Promise<DistKv> => {

@@ -6,24 +6,11 @@ import { inspect } from "node:util"
 import { assert, expect, it } from "vitest"
 import { connect, type DistKv, open, type OpenOptions } from "../../src/index.ts"
 import { closeAtEnd, makeDirectory, openForTest, quick, rejection } from "../Stores.ts"
-import { connectClient, connectSocket, exchange, withoutPassword } from "./Sockets.ts"
+import { administer, connectClient, connectSocket, exchange, withoutPassword } from "./Sockets.ts"
 
 const redis = { port: 0 }
 const MiB = 1024 * 1024
 const noAuth = "-NOAUTH Authentication required."
-
-const administer = ({ url }: DistKv, dataDir: string) => {
-  const authorization = `Bearer ${readFileSync(`${dataDir}/operator.token`, "utf8").trim()}`
-  const headers = { "content-type": "application/json", authorization }
-  return {
-    create: async (rights: object): Promise<string> => {
-      const response = await fetch(`${url}/v1/tokens`, { method: "POST", headers, body: JSON.stringify(rights) })
-      return (await response.json() as { readonly token: string }).token
-    },
-    revoke: async (name: string) =>
-      assert.isTrue((await fetch(`${url}/v1/tokens/${name}`, { method: "DELETE", headers })).ok)
-  }
-}
 
 it("a store in memory serves Redis, apart from its own keys, and closes a connection that speaks something else", async () => {
   const kv = await openForTest({ memory: true, logLevel: "none", redis })

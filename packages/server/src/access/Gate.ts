@@ -71,6 +71,7 @@ export class Gate {
   readonly #operatorHash: string | undefined
   /** Opens when the first token with an end date is used. */
   readonly #hasExpiring = Latch.makeUnsafe(false)
+  readonly #hasLockedOut = Latch.makeUnsafe(false)
   #local: Caller | undefined
 
   constructor(backend: Backend, host: string, options: GateOptions) {
@@ -92,6 +93,9 @@ export class Gate {
     const sweepLater = Effect.delay(Effect.sync(() => this.#sweep()), sweepMs)
     yield* Effect.forkScoped(Effect.andThen(this.#hasExpiring.await, Effect.forever(sweepLater)))
   })
+
+  /** Waits until a first token has ended the access of callers without one. Only one fiber may wait. */
+  readonly awaitLockOut = Effect.asVoid(Effect.andThen(this.#hasLockedOut.await, this.#hasLockedOut.close))
 
   /** Finds the caller by the secret of its token; without one, by its connection. */
   identify(connection: object, secret: string | undefined): Identified {
@@ -205,9 +209,10 @@ export class Gate {
       caller.end(`the certificate now has the rights of the token ${caller.rights.name}: connect again`)
       this.#certificates.delete(id)
     }
-    if (this.#isOpen) return
-    this.#local?.end(noToken.message)
+    if (this.#isOpen || this.#local === undefined) return
+    this.#local.end(noToken.message)
     this.#local = undefined
+    this.#hasLockedOut.openUnsafe()
   }
 }
 

@@ -22,6 +22,7 @@ import { channelOverStream } from "./StreamChannel.ts"
 import { beginVisit, type Visit } from "./Visit.ts"
 
 export { readSecrets } from "@distkv/transport-ssh/internal"
+export { readUserPassword } from "../redis/UserPassword.ts"
 export { trackDiskThreads } from "./trackDiskThreads.ts"
 
 const cannotUse = (directory: string) => (cause: unknown): StorageFailed =>

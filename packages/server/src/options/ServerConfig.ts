@@ -2,7 +2,7 @@
 import type { DurationInput, SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SecretOptions, SshTransportOptions, Trust } from "@distkv/transport-ssh"
-import type { Duration } from "effect"
+import type { Duration, Redacted } from "effect"
 import type { AccessOptions } from "../access/Gate.ts"
 import type { BucketOptions } from "../bucket/BucketOptions.ts"
 import type { HttpLimits } from "./HttpSettings.ts"
@@ -26,10 +26,14 @@ export interface TlsFiles {
 
 /** The listener and the memory for Redis' protocol. All replicas should have the same `maxMemory` and `policy`. */
 export interface RedisOptions {
-  /** The interface. Any other than loopback needs `tls` or `insecureHttp`, and a token. Default: 127.0.0.1. */
+  /** The interface. Any other than loopback needs `tls` or `insecureRedis`, and a password. Default: 127.0.0.1. */
   readonly host?: string | undefined
   /** The port, or 0 for any free one. Default: 6379. */
   readonly port?: number | undefined
+  /** Like Redis' `requirepass`: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
+  readonly password?: string | Redacted.Redacted | undefined
+  /** The path of a file with that password. It is read at the start. */
+  readonly passwordFile?: string | undefined
   /** The memory for Redis' keys, in bytes or as "100MiB". Default: 256 MiB, less in a container below 1.2 GiB. */
   readonly maxMemory?: number | string | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
@@ -110,6 +114,8 @@ export interface ServerOptions
   readonly etcdProgressInterval?: DurationInput | undefined
   /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
   readonly redis?: boolean | RedisOptions | undefined
+  /** Serve Redis' protocol without TLS, also to other machines. Its clients still need a password. Default: false. */
+  readonly insecureRedis?: boolean | undefined
   /** Time-outs, sizes and numbers of HTTP connections. */
   readonly httpLimits?: HttpLimits | undefined
   /** Create a new cluster with this node as its only member. Ignored once the node is a member. */

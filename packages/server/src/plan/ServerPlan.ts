@@ -3,7 +3,7 @@ import { checkSettings, InvalidRequest, type SettingsInput } from "@distkv/core"
 import { isWildcard } from "@distkv/core/internal"
 import type { SshTransportOptions } from "@distkv/transport-ssh"
 import { chooseListener, readSecrets } from "@distkv/transport-ssh/internal"
-import { Effect, type Redacted } from "effect"
+import { Effect, Redacted } from "effect"
 import { resolve } from "node:path"
 import { chooseOperatorToken } from "../access/OperatorFiles.ts"
 import { etcdValueBytes } from "../options/HttpSettings.ts"
@@ -137,9 +137,15 @@ export const planNode = Effect.fnUntraced(function*(
     return yield* new InvalidRequest({ message })
   }
   const redis = yield* planRedis(options)
-  if (redis?.port !== 0 || !mayBeOutdated({ options, transport })) return { options, transport, secrets }
+  if (redis === null) return { options, transport, secrets }
+  const password = redis.password && Redacted.value(redis.password)
+  if (secrets.some((one) => Redacted.value(one) === password)) {
+    const message = "redis.password is the cluster's secret, which must not cross the network: choose another password"
+    return yield* new InvalidRequest({ message })
+  }
   // The node that follows an outdated one must have the same URL.
-  const [port] = (yield* drawPorts(redis.host, 1)) ?? [0]
+  const mustDraw = redis.port === 0 && mayBeOutdated({ options, transport })
+  const [port] = mustDraw ? (yield* drawPorts(redis.host, 1)) ?? [0] : [redis.port]
   return { options: { ...options, redis: { ...redis, port } }, transport, secrets }
 })
 

@@ -3,6 +3,7 @@ import { type DistKv, InvalidRequest } from "@distkv/core"
 import { findUnknownName, isLoopback, Setting, SettingText } from "@distkv/core/internal"
 import { Effect, Predicate, Redacted, Schema } from "effect"
 import type { Listen, ServerOptions } from "../options/ServerConfig.ts"
+import { passwordSettings, readUserPassword } from "./UserPassword.ts"
 
 const policies = ["noeviction", "volatile-lru", "allkeys-lru"] as const
 
@@ -38,15 +39,24 @@ export const redisSettings = {
   })
 }
 
-export interface RedisPlan extends Listen, Setting.Values<typeof redisSettings> {}
+export interface RedisPlan extends Listen, Setting.Values<typeof redisSettings> {
+  /** From the option or from its file. */
+  readonly password: Redacted.Redacted | undefined
+}
 
-const names: ReadonlySet<string> = new Set(["host", "port", ...Object.keys(redisSettings)])
+const names: ReadonlySet<string> = new Set(["host", "port", ...Object.keys({ ...redisSettings, ...passwordSettings })])
 
 /** Returns null if the node does not serve Redis. */
 export const planRedis = Effect.fnUntraced(function*(
-  { insecureHttp, redis = false, tls }: Pick<ServerOptions, "redis" | "tls" | "insecureHttp">
+  options: Pick<ServerOptions, "redis" | "tls" | "insecureHttp" | "insecureRedis">
 ): Effect.fn.Return<RedisPlan | null, string> {
-  if (redis === false) return null
+  const { insecureHttp, insecureRedis = false, redis = false, tls } = options
+  if (typeof insecureRedis !== "boolean") return yield* Effect.fail("insecureRedis must be true or false")
+  if (redis === false) {
+    return insecureRedis
+      ? yield* Effect.fail("--insecure-redis needs --redis (insecureRedis and redis in code)")
+      : null
+  }
   const given = redis === true ? {} : redis
   const isObject: boolean = Predicate.isObject(given)
   if (!isObject) return yield* Effect.fail("redis must be true, or such as { port: 6379 }")
@@ -57,14 +67,15 @@ export const planRedis = Effect.fnUntraced(function*(
   if (!Number.isInteger(port) || port < 0 || port > 65_535) {
     return yield* Effect.fail("redis.port must be a whole number from 0 to 65535")
   }
-  if (!isLoopback(host) && tls === undefined && insecureHttp !== true) {
+  if (!isLoopback(host) && tls === undefined && insecureHttp !== true && !insecureRedis) {
     return yield* Effect.fail(
       `cannot serve Redis on ${host} without TLS, because it is not a loopback address: add --tls-cert and ` +
-        "--tls-key, or --insecure-http if a proxy terminates TLS (tls or insecureHttp in code)"
+        "--tls-key, or --insecure-redis on a network that you trust (tls or insecureRedis in code)"
     )
   }
   const inputs = given as Setting.Inputs<typeof redisSettings>
-  return { host, port, ...yield* Effect.fromResult(Setting.resolve(redisSettings, inputs, "redis.")) }
+  const password = yield* Effect.mapError(readUserPassword(given), ({ message }) => message)
+  return { host, port, password, ...yield* Effect.fromResult(Setting.resolve(redisSettings, inputs, "redis.")) }
 }, Effect.mapError((message) => new InvalidRequest({ message })))
 
 /** The URL for the service's own clients. The status has it without the password, since anybody may be shown that. */

@@ -15,6 +15,7 @@ import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
 import { Effect } from "effect"
 import { redisSettings } from "./RedisSettings.ts"
+import { passwordSettings } from "./UserPassword.ts"
 
 const { address, directory, duration, file, hostPort, listOf, oneOf, text, toggle, wholeFrom } = SettingText
 
@@ -34,6 +35,7 @@ const ownOptions = {
   http: { text: hostPort },
   redis: { text: hostPort },
   insecureHttp: { text: toggle },
+  insecureRedis: { text: toggle },
   advertiseHttp: { text },
   trustLoopback: { text: toggle },
   rateLimit: { text: wholeFrom(1) },
@@ -62,7 +64,7 @@ export const readVariableOptions: Effect.Effect<object, InvalidRequest> = Effect
     ...own,
     ...(own.secretFile === undefined && { secret }),
     ...(hasTls && { tls }),
-    redis: { ...redis, ...yield* readSettings(redisSettings) },
+    redis: { ...redis, ...yield* readSettings({ ...redisSettings, ...passwordSettings }) },
     settings: { ...yield* readSettings(node), limits: yield* readSettings(limitSettings, "limits") },
     transport: yield* readSettings(sshSettings),
     storage: yield* readSettings(lmdbSettings)

@@ -10,9 +10,10 @@ import {
 } from "@distkv/core/internal"
 import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { sshSettings } from "@distkv/transport-ssh/internal"
-import { Effect, type Redacted } from "effect"
+import { Effect, type Redacted, String } from "effect"
 import { Command, Flag } from "effect/cli"
 import { redisSettings } from "../../redis/RedisSettings.ts"
+import { passwordSettings } from "../../redis/UserPassword.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { choice, count, dataDir, Json, orUndefined, repeated, settingFlags, toggle, valued } from "../Flags.ts"
 import { listenerFlags, listenerOptions } from "../node/ListenerFlags.ts"
@@ -44,6 +45,9 @@ const listenHttp: SettingText.Notation<HostPort> = {
   parse: (text) => SettingText.hostPort.parse(text.trim().replace(/^http:\/\//i, "").replace(/\/$/, ""))
 }
 
+const passwordFlag = ({ flag, name, text }: typeof passwordSettings.password) =>
+  orUndefined(valued(String.kebabCase(name), text, flag))
+
 const startFlags = {
   dataDir,
   replica: replicaFlags,
@@ -62,10 +66,18 @@ const startFlags = {
   redis: orUndefined(
     valued("redis", SettingText.hostPort, "Also serve Redis' protocol at this address, such as 127.0.0.1:6379")
   ),
-  redisSettings: settingFlags(redisSettings),
+  redisSettings: {
+    password: passwordFlag(passwordSettings.password),
+    passwordFile: passwordFlag(passwordSettings.passwordFile),
+    ...settingFlags(redisSettings)
+  },
   bootstrap: toggle(
     "bootstrap",
     "Create a new cluster with this node as its only member; requires a new data directory"
+  ),
+  bootstrapIfNew: toggle(
+    "bootstrap-if-new",
+    "Like --bootstrap, but ignored once the directory belongs to a node, so that a single node can restart with it"
   ),
   join: orUndefined(
     repeated(
@@ -139,8 +151,9 @@ const checkFlags = Effect.fnUntraced(function*(
   if (flaw !== undefined) return yield* misused(flaw)
 })
 
-export const startCommand = Command.make("start", startFlags, (flags) =>
+export const startCommand = Command.make("start", startFlags, (given) =>
   Effect.gen(function*() {
+    const flags = { ...given, bootstrap: given.bootstrap || given.bootstrapIfNew }
     const secrets = yield* findSecrets(flags.replica)
     yield* checkFlags(flags, secrets !== undefined)
     const { start } = yield* Effect.promise(() => import("../node/start.ts"))

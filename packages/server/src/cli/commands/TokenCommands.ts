@@ -46,6 +46,11 @@ export const tokenTable = (tokens: ReadonlyArray<TokenJson>): string =>
     ...tokens.map((token) => [token.name, token.role, token.createdAt, endText(token), keysText(token)])
   ]).join("\n")
 
+const redisNotice =
+  "This is the first token. Unless the nodes have redis.password or trustLoopback, Redis' clients that " +
+  "send no password are now locked out.\nSet redis.password (DISTKV_REDIS_PASSWORD) on the nodes and give it to those " +
+  "clients, or revoke this token."
+
 const create = Command.make("create", {
   ...common,
   role: choice(
@@ -63,7 +68,12 @@ const create = Command.make("create", {
   name
 }, ({ endpoints, timeout, ...wanted }) =>
   Effect.gen(function*() {
-    const created = yield* (yield* connect(endpoints)).tokens.create(wanted, { timeout })
+    const client = yield* connect(endpoints)
+    // Afterwards, this command may lack a token itself.
+    const isFirst = (yield* client.tokens.list({ timeout })).length === 0
+    const concernsRedis = isFirst && (yield* client.cluster({ timeout })).redis !== undefined
+    const created = yield* client.tokens.create(wanted, { timeout })
+    if (concernsRedis) yield* noteLine(redisNotice)
     const token = Redacted.value(created.token)
     if (yield* Json) return yield* printJson({ ...created, token })
     yield* printLine(token)

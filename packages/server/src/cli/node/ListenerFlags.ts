@@ -25,6 +25,10 @@ export const listenerFlags = {
     "Give this role to each certificate of --tls-client-ca whose common name is not that of a token"
   )),
   insecureHttp: toggle("insecure-http", "Serve other machines without TLS, because a proxy terminates it"),
+  insecureRedis: toggle(
+    "insecure-redis",
+    "With --redis: serve Redis' protocol without TLS, also to other machines; clients need a password"
+  ),
   advertiseHttp: orUndefined(valued(
     "advertise-http",
     // The scheme of HOST:PORT depends on the other flags.
@@ -41,7 +45,7 @@ export const listenerFlags = {
 
 type ListenerOptions = Pick<
   ServerOptions,
-  "tls" | "insecureHttp" | "advertiseHttp" | "httpLimits" | "etcd" | "etcdProgressInterval"
+  "tls" | "insecureHttp" | "insecureRedis" | "advertiseHttp" | "httpLimits" | "etcd" | "etcdProgressInterval"
 >
 
 /** The server's options from these flags. */

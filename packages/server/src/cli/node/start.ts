@@ -59,7 +59,7 @@ const check = Effect.fnUntraced(function*(
   settings: SettingsInput
 ): Effect.fn.Return<void, CommandFailed> {
   yield* Effect.mapError(checkSettings(settings), (error) => misused(error.message))
-  if (flags.bootstrap && fs.existsSync(path.join(flags.dataDir, "identity.json"))) {
+  if (flags.bootstrap && !flags.bootstrapIfNew && fs.existsSync(path.join(flags.dataDir, "identity.json"))) {
     return yield* failed(
       `${flags.dataDir} already belongs to a node: start it without --bootstrap, which would create a second cluster`
     )

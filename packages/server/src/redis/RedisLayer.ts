@@ -8,7 +8,7 @@ import { selectExecArgv } from "../options/ExecArgv.ts"
 import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
 import { listenForRedis } from "./RedisListener.ts"
-import { logInAt } from "./RedisLogin.ts"
+import { openLogins } from "./RedisLogin.ts"
 import { readContainerBytes } from "./RedisMemory.ts"
 import { planRedis } from "./RedisSettings.ts"
 
@@ -28,12 +28,12 @@ export const withRedis = <Services>(
     if (plan === null) return yield* Layer.build(node)
     const { maxMemory = 256 * KiB * KiB, policy } = plan
     const budget = budgetFor(readContainerBytes())
-    const { insecureHttp: insecure, rateLimit, settings, tls, trustLoopback } = options
+    const { insecureHttp, insecureRedis = false, rateLimit, settings, tls, trustLoopback } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)
     if (pieceBytes < leastValueBytes) {
       return yield* new InvalidRequest({ message: `redis needs a limits.valueBytes of at least ${leastValueBytes}` })
     }
-    const { host, serve, url } = yield* listenForRedis(plan, tls)
+    const { host, serve, url } = yield* listenForRedis(plan, insecureRedis ? undefined : tls)
     const timeLimitMs = Duration.toMillis(plan.scriptTimeout)
     const run = yield* makeRunnerThread({ maxMemory, policy, budget, timeLimitMs }, selectExecArgv(process.execArgv))
     yield* Effect.mapError(run("reset"), ({ message }) => new InvalidRequest({ message }))
@@ -46,7 +46,9 @@ export const withRedis = <Services>(
     )
     const kv = Context.get(services, DistKv)
     const backend = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
+    const insecure = insecureRedis || insecureHttp
     const gate = yield* openGate(backend, host, { insecure, operatorToken, rateLimit, trustLoopback })
+    const logInFor = yield* openLogins(gate, redisPassword, plan.password)
     const stop = {
       expectsClose: () => findNodeCalls(kv)?.expectsClose?.() === true,
       timeoutMs: shutdownMs,
@@ -61,7 +63,7 @@ export const withRedis = <Services>(
       Effect.orDie
     )
     readStatus = () => ({ url, maxMemory, ...replica.readStatus() })
-    yield* serve((socket) => serveSocket(replica, socket, logInAt(gate, socket, redisPassword)))
+    yield* serve((socket) => serveSocket(replica, socket, logInFor(socket)))
     yield* Effect.logInfo(`serving Redis' protocol at ${url}`)
     return services
   }))

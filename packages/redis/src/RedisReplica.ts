@@ -26,7 +26,9 @@ export interface ReplicaOptions extends JournalSizes {
   readonly readLevel: () => number
 }
 
-export interface RedisReplica extends Pick<Forwarder, "accept"> {
+export interface RedisReplica extends Pick<Forwarder, "accept" | "countWorkers"> {
+  /** The first part of the close, during which clients are still served. See `DrainingPeers`. */
+  readonly awaitOthers: Effect.Effect<void>
   readonly readStatus: () => Omit<RedisStatus, "url" | "maxMemory">
 }
 
@@ -69,14 +71,17 @@ export const startReplica = Effect.fnUntraced(function*(
   for (const loop of [forwarder.sendPackets, succession.followLog, succession.findOwners, Effect.forever(check)]) {
     yield* Effect.forkScoped(loop)
   }
+  const awaitOthers = yield* Effect.cached(Effect.catchTag(peers.awaitOthers(kv.status), "Shutdown", () => Effect.void))
   yield* Effect.addFinalizer(Effect.fnUntraced(function*() {
+    yield* awaitOthers
     yield* forwarder.drain(drainMs)
-    yield* Effect.catchTag(peers.awaitOthers(kv.status), "Shutdown", () => Effect.void)
     yield* Effect.timeoutOption(Effect.interruptible(succession.close), resignMs)
   }))
 
   return {
     accept: (socket) => forwarder.accept(socket),
+    countWorkers: () => forwarder.countWorkers(),
+    awaitOthers,
     readStatus: () => ({
       owner: forwarder.owner,
       problem: succession.problem?.reason ?? foreignKeys.problem,

@@ -126,12 +126,9 @@ class Replica {
           Effect.sleep(Duration.millis(lasts.settled * state.parts.electionTimeout))
         )))
       yield* Effect.forkScoped(Effect.raceFirst(rounds, Effect.exit(node.stopped)))
-      yield* Effect.addFinalizer(() =>
-        Effect.andThen(
-          leave(node, replica, state.parts.permit !== undefined),
-          () => log(readReplicaStatus(state, replica))
-        )
-      )
+      const leaving = Effect.suspend(() => leave(node, replica, state.parts.permit !== undefined))
+      const beginClose = replica.beginClose = yield* Effect.cached(Effect.annotateLogs(leaving, "node", state.id))
+      yield* Effect.addFinalizer(() => Effect.andThen(beginClose, () => log(readReplicaStatus(state, replica))))
     }
   )
 

@@ -73,6 +73,7 @@ const makeNodeCalls = (
   durations: calls.counters.durations,
   nextChange: () => nextChange(node.state),
   expectClose: expectClose(node),
+  beginClose: Effect.suspend(() => node.state.replica?.beginClose ?? Effect.void),
   expectsClose: () => node.state.replica?.isLeaving === true
 })
 

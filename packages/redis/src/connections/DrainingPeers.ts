@@ -2,8 +2,8 @@
  * Keeps the quorum for clients that finish their work after a stop signal. When all replicas stop at once, the first
  * two that are done would otherwise leave the third one's workers without a Redis.
  *
- * Each replica tells the others how it uses Redis. `announce` must run regularly, and `awaitOthers` once it has closed
- * its own clients. It is then idle, so no two replicas wait for each other.
+ * Each replica tells the others how it uses Redis. `announce` must run regularly, and `awaitOthers` when it begins to
+ * close. It then counts as idle, so no two replicas wait for each other.
  */
 import type { Shutdown, Status } from "@distkv/core"
 import { Effect } from "effect"
@@ -32,6 +32,7 @@ export class DrainingPeers {
   readonly #options: StopOptions
   readonly #now: () => number
   #signalledAt: number | null = null
+  #isClosing = false
 
   constructor(channels: Channels, options: StopOptions, now: () => number) {
     this.#channels = channels
@@ -41,13 +42,15 @@ export class DrainingPeers {
 
   announce(clients: number): void {
     this.#signalledAt = this.#options.expectsClose() ? this.#signalledAt ?? this.#now() : null
-    this.#channels.announce(clients === 0 ? Use.idle : this.#signalledAt === null ? Use.serving : Use.draining)
+    const isIdle = clients === 0 || this.#isClosing
+    this.#channels.announce(isIdle ? Use.idle : this.#signalledAt === null ? Use.serving : Use.draining)
   }
 
   /** Waits while this replica votes and another one drains. A close without a signal does not wait. */
   readonly awaitOthers = Effect.fnUntraced(
     { self: this },
     function*(this: DrainingPeers, status: Effect.Effect<Status, Shutdown>): Effect.fn.Return<void, Shutdown> {
+      this.#isClosing = true
       this.announce(0)
       const since = this.#signalledAt
       if (since === null) return

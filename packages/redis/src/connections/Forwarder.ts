@@ -66,6 +66,10 @@ export class Forwarder {
     return this.#connections.size
   }
 
+  countWorkers(): number {
+    return [...this.#connections.values()].filter(({ remote }) => remote.isWorker).length
+  }
+
   /** Returns null if there are too many connections. */
   accept(socket: ClientSocket): Connection | null {
     if (this.size >= maxConnections) return null

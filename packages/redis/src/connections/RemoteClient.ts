@@ -16,6 +16,9 @@ export interface OwnerLink {
   readonly takesRequests: () => boolean
 }
 
+/** A prefix, and the queue's name in base64. Under other prefixes, too many ordinary names look like that. */
+const workerName = /^(?:\{?bull\}?:[A-Za-z\d+/]+=*|.+:[A-Za-z\d+/]+=+|.+:[A-Za-z\d+/]+=*:w:.+)$/
+
 export class RemoteClient {
   /** The size of the unanswered requests. */
   bytes = 0
@@ -43,6 +46,11 @@ export class RemoteClient {
   /** The number of unanswered requests. */
   get size(): number {
     return this.#unanswered.length
+  }
+
+  /** True if the client waits for a job, or has the name of a worker of Bull or BullMQ, such as `bull:bWFpbHM=`. */
+  get isWorker(): boolean {
+    return this.#unanswered.some(waitsToPop) || workerName.test(this.state.read().name ?? "")
   }
 
   /** True if an earlier owner may have executed an unanswered request that can write. */

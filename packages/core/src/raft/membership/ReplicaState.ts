@@ -1,4 +1,5 @@
 /** What the roles share with the fibers of a replica (`replicas/`), which find its cluster and close it. */
+import type { Effect } from "effect"
 import type { ReplicaStatus } from "../../DistKvStatus.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { Term } from "../../domain/Position.ts"
@@ -36,6 +37,8 @@ export interface ReplicaState extends ReplicaSettings {
   hasSurveyed: boolean
   /** See `SetsAside` in `replicas/Outdated.ts`. */
   setsAside?: boolean
+  /** See `NodeCalls.beginClose`. Set once the replica has started. */
+  beginClose?: Effect.Effect<void>
   /** The latest findings about the other replicas. */
   report: Pick<ReplicaStatus, "waiting" | "missing" | "otherClusters">
 }

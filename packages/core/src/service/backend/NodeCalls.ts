@@ -30,6 +30,8 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly withShare?: () => DistKv["Service"]
   /** Hands over the node's vote ahead of a close, and ends when it stands for one again or has closed. */
   readonly expectClose?: Effect.Effect<void>
+  /** Runs the first part of the close early: a replica hands over its vote, and still serves. The close must follow. */
+  readonly beginClose?: Effect.Effect<void>
   /** True for a replica during `expectClose`, and during its close. */
   readonly expectsClose?: () => boolean
 }

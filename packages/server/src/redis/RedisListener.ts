@@ -15,7 +15,10 @@ export interface RedisListener {
   readonly host: string
   /** The URL for clients on this machine. */
   readonly url: string
-  /** Passes on the connections, including those that have waited, until the scope closes. */
+  /**
+   * Passes on the connections, including those that have waited, until the scope closes. Later ones wait again until the
+   * node has closed, since clients report each refusal as an error.
+   */
   readonly serve: (take: (socket: Socket) => void) => Effect.Effect<unknown, never, Scope.Scope>
 }
 
@@ -38,7 +41,6 @@ export const listenForRedis = Effect.fnUntraced(function*(
     socket.on("error", () => socket.destroy()).once("close", () => sockets.delete(socket))
     begin?.(socket)
   })
-  const stopListening = Effect.sync(() => void server.close())
   const bind = Effect.tryPromise({
     // Workers of `node:cluster` would share a port that is not exclusive.
     try: async () => once(server.listen({ host: await findListenAddress(host), port, exclusive: true }), "listening"),
@@ -48,7 +50,11 @@ export const listenForRedis = Effect.fnUntraced(function*(
           "choose another address with --redis (redis in code)"
       })
   })
-  yield* Effect.acquireRelease(bind, () => Effect.map(stopListening, () => sockets.forEach((one) => one.destroy())))
+  const close = Effect.sync(() => {
+    server.close()
+    sockets.forEach((socket) => socket.destroy())
+  })
+  yield* Effect.acquireRelease(bind, () => close)
   trackHandle(server).on("error", (error) => void fork(Effect.logError("accepting Redis' clients failed", error)))
   const bound = server.address() as AddressInfo
   const name = isWildcard(host) ? "localhost" : certificate === null ? bound.address : host
@@ -60,6 +66,6 @@ export const listenForRedis = Effect.fnUntraced(function*(
   return {
     host: bound.address,
     url: `${certificate === null ? "redis" : "rediss"}://${formatHostPort({ host: name, port: bound.port })}`,
-    serve: (take) => Effect.acquireRelease(Effect.sync(() => start(take)), () => stopListening)
+    serve: (take) => Effect.acquireRelease(Effect.sync(() => start(take)), () => Effect.sync(() => begin = undefined))
   }
 })

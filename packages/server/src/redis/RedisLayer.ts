@@ -7,6 +7,7 @@ import { type GateOptions, openGate } from "../access/Gate.ts"
 import { selectExecArgv } from "../options/ExecArgv.ts"
 import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
+import { serveWhileLeaving } from "./RedisClosing.ts"
 import { listenForRedis } from "./RedisListener.ts"
 import { openLogins } from "./RedisLogin.ts"
 import { readContainerBytes } from "./RedisMemory.ts"
@@ -64,6 +65,7 @@ export const withRedis = <Services>(
     )
     readStatus = () => ({ url, maxMemory, ...replica.readStatus() })
     yield* serve((socket) => serveSocket(replica, socket, logInFor(socket)))
+    yield* Effect.addFinalizer(() => serveWhileLeaving(kv, replica, redisPassword !== undefined))
     yield* Effect.logInfo(`serving Redis' protocol at ${url}`)
     return services
   }))

@@ -96,6 +96,11 @@ export class Runner {
     return unwrap(await this.runAbortably("read", options, make, awaitExit))
   }
 
+  /** True if `close` has nothing to wait for or to release. */
+  get isIdle(): boolean {
+    return this.takesTasks && this.tasks.size + this.delays.size + this.calls === 0
+  }
+
   /** A task that `signal` and `close` stop. Its owner must stop it otherwise. */
   begin(signal: AbortSignal | undefined): Task {
     const task = new Task(this.fork, signal)

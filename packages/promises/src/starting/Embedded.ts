@@ -10,7 +10,7 @@ export const toStarted = Effect.fnUntraced(function*(
   isInThread = false
 ): Effect.fn.Return<Started> {
   const kv = Context.get(context, ServiceKey)
-  if (isInThread) return { kv, direct: null, url }
+  if (isInThread) return { kv, direct: null, url, isInThread }
   const { followCalls } = yield* Effect.promise(() => import("./parts/Backend.ts"))
   const { get, set } = followCalls(kv, Effect.runForkWith(yield* Effect.context()))
   return { kv, direct: { get, set, sharesBytes: true }, url }

@@ -4,6 +4,7 @@
  *     from       event                                          to
  *     working    a signal                                       draining: no claims; jobs get `shutdownTimeout`
  *     draining   the jobs are over, and nobody else listens     closed, and `ProcessSignals` ends the process
+ *     draining   another signal, and nobody listens any more    the same, without waiting for the jobs
  *     draining   nothing else keeps the process alive           closed
  *     draining   the process still runs after a minute          working
  *
@@ -14,7 +15,7 @@ import { Clock, Effect, type Fiber, Schedule } from "effect"
 import { awaitIdleProcess, keepAlive, storeClock } from "../running/KeepAlive.ts"
 import { awaitExit, type Fork } from "../running/Task.ts"
 import type { WorkerGroup } from "../running/WorkerGroup.ts"
-import { findListener, outlast } from "./ProcessSignals.ts"
+import { type Ending, findListener, outlast } from "./ProcessSignals.ts"
 
 const defaultShutdownMs = 20_000
 /** The last holder of an ephemeral cluster waits no longer than `close` does, since it has yet to save the data. */
@@ -30,6 +31,8 @@ export interface Store {
   /** Runs an Effect with the store's log, in real time. */
   readonly fork: Fork
   readonly isLastHolder: Effect.Effect<boolean>
+  /** True if an exit closes all that `close` would: the node is in a thread, and nothing is held or running. */
+  readonly closesAtExit: () => boolean
   readonly close: () => Promise<unknown>
 }
 
@@ -60,7 +63,7 @@ class Shutdown {
   add(store: Store, isOnDisk: boolean): () => void {
     const listen = (): void => {
       this.#listening.add(store)
-      this.#stopListening ??= findListener().addStore(() => keepAlive(this.#end()))
+      this.#stopListening ??= findListener().addStore((ending) => keepAlive(this.#end(ending)))
     }
     this.#stores.add(store)
     this.#stopFollowing ??= findListener().addNode(() => this.#receiveSignal())
@@ -121,10 +124,10 @@ class Shutdown {
     return Effect.timeoutOption(Effect.delay(poll, lastHolderMs), defaultShutdownMs)
   }
 
-  async #end(): Promise<void> {
+  async #end({ isExit, isRepeated }: Ending = { isExit: false, isRepeated: false }): Promise<void> {
     this.#isEnding = true
-    await Promise.all(findDrains())
-    await closeAll(this.#listening)
+    if (!isRepeated) await Promise.all(findDrains())
+    await closeAll([...this.#listening].filter((store) => !isExit || !store.closesAtExit()))
   }
 
   async #closeIdle(): Promise<void> {

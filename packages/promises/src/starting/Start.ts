@@ -42,6 +42,7 @@ export interface Started {
   readonly redisUrl?: string | undefined
   /** Absent if the store can have no other handle. */
   readonly storeName?: StoreName
+  readonly isInThread?: boolean
   /** True if the node has the option `ephemeral`. */
   readonly isEphemeral?: boolean
 }
@@ -205,6 +206,7 @@ export const start = async (
     timeoutMs,
     fork: Effect.runForkWith(logs),
     isLastHolder: Effect.suspend(() => checkLastHolder(opened.started)),
+    closesAtExit: () => opened.started?.isInThread === true && runner.isIdle,
     close: () => opened.twin?.close() ?? service.stop(closedMeanwhile)
   }
   // A store that ignores signals keeps the process alive, also when another store has got one.

@@ -100,6 +100,17 @@ describe("without a listener of the application", () => {
     assert.strictEqual(user.child.signalCode, "SIGTERM")
   })
 
+  it.for(["disk", "thread"] as const)("a signal after one that was handled gives the jobs back (%s)", async (kind) => {
+    const { inspect, user } = await startKind(kind, { shutdownTimeout: "1h" })
+    await startJob(user, forEver, true)
+    await user.run(async () => {
+      await new Promise((resolve) => process.once("SIGTERM", resolve).kill(process.pid, "SIGTERM"))
+      await new Promise((resolve) => setTimeout(resolve, 700))
+    })
+    assert.strictEqual(await terminate(user), "SIGTERM")
+    await expectSent(await inspect(), 0)
+  })
+
   // fails-with: drains-each-copy-by-itself
   it("a job may use a store of another copy of the package", async () => {
     const [dataDir, user] = [makeDirectory(), startUser()]

@@ -26,6 +26,8 @@ const pollMs = 5
 
 /** The signal listener of `distkv/promises` sets this on `process`. */
 const exitsAtOnce = Symbol.for("distkv exits at once")
+/** It emits this event before it ends the process by a signal that stands for `process.exit`. */
+const endsBySignal = Symbol.for("distkv ends by a signal")
 
 /** All nodes close at the same time, since they may be members of one cluster. */
 export const closeAllSync = (nodes: ReadonlyArray<ExitingNode>, waitMs: number): void => {
@@ -48,11 +50,16 @@ const onExit = (): void => {
   for (const node of running) node.park()
 }
 
+const closeRunning = (): void => closeAllSync([...running], exitWaitMs)
+
 /** Lasts until the scope closes. */
 export const closeAtExit = (node: ExitingNode): Effect.Effect<unknown, never, Scope.Scope> =>
   Effect.acquireRelease(
-    Effect.sync(() => running.add(node).size === 1 && process.on("exit", onExit)),
-    () => Effect.sync(() => running.delete(node) && running.size === 0 && process.off("exit", onExit))
+    Effect.sync(() => running.add(node).size === 1 && process.on("exit", onExit).on(endsBySignal, closeRunning)),
+    () =>
+      Effect.sync(() =>
+        running.delete(node) && running.size === 0 && process.off("exit", onExit).off(endsBySignal, closeRunning)
+      )
   )
 
 /** Writes to standard error, since the service's loggers may need the event loop. */

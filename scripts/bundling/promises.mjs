@@ -18,7 +18,7 @@ import { nameNativeFolders } from "./tracing.mjs"
 
 const sources = join(root, "packages", "promises", "src")
 const threadMain = join(root, "packages", "server", "src", "thread", "NodeThreadMain.ts")
-const registering = join(sources, "starting", "Register.ts")
+const registering = join(sources, "registering", "Register.ts")
 
 const sourceMapComment = /^\/\/# sourceMappingURL=.*\s*$(?![^])/m
 
@@ -136,7 +136,10 @@ export const bundlePromises = async (directory) => {
   const exports = chunks.filter(({ isEntry, name }) => isEntry && parts.has(name))
     .map(({ exports, fileName }) => `export { ${exports.join(", ")} } from "./${fileName}"\n`)
   writeFileSync(join(directory, "index.mjs"), exports.join(""))
-  writeFileSync(join(directory, "register.mjs"), 'import { register } from "./registering.js"\n\nawait register()\n')
+  writeFileSync(
+    join(directory, "register.mjs"),
+    'import { register } from "./registering.js"\n\nawait register(import.meta.url)\n'
+  )
   writeFileSync(join(directory, "register.d.mts"), "export {}\n")
   const manifest = { type: "commonjs", sideEffects: ["./register.mjs"] }
   writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest)}\n`)

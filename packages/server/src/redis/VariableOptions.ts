@@ -27,6 +27,7 @@ const ownOptions = {
   dataDir: { text: directory },
   shared: { text: toggle },
   bootstrap: { text: toggle },
+  bootstrapIfNew: { text: toggle },
   join: { text: listOf(address) },
   secret: { text },
   secretFile: { text: file },
@@ -51,8 +52,11 @@ const tlsOptions = {
   clientRole: { text: oneOf("read", "write", "admin"), name: "tlsClientRole" }
 }
 
+/** The message about a wrong address quotes it, and it may be a URL with a password. */
+const hideLogin = (message: string): string => message.replace(/ is ".*@/s, ' is "***@')
+
 export const readVariableOptions: Effect.Effect<object, InvalidRequest> = Effect.gen(function*() {
-  const { redis, secret, ...own } = yield* readSettings(ownOptions)
+  const { bootstrapIfNew, redis, secret, ...own } = yield* readSettings(ownOptions)
   const { http: _, ...node } = nodeSettings
   const tls = yield* readSettings(tlsOptions)
   const hasTls = Object.keys(tls).length > 0
@@ -62,6 +66,7 @@ export const readVariableOptions: Effect.Effect<object, InvalidRequest> = Effect
   return {
     dataDir: defaultDataDir,
     ...own,
+    ...(bootstrapIfNew === true && { bootstrap: true }),
     ...(own.secretFile === undefined && { secret }),
     ...(hasTls && { tls }),
     redis: { ...redis, ...yield* readSettings({ ...redisSettings, ...passwordSettings }) },
@@ -69,4 +74,4 @@ export const readVariableOptions: Effect.Effect<object, InvalidRequest> = Effect
     transport: yield* readSettings(sshSettings),
     storage: yield* readSettings(lmdbSettings)
   }
-}).pipe(Effect.catchTag("ConfigError", ({ cause: { message } }) => new InvalidRequest({ message })))
+}).pipe(Effect.catchTag("ConfigError", ({ cause: { message } }) => new InvalidRequest({ message: hideLogin(message) })))

@@ -23,6 +23,10 @@ const bytesPerValue = 64
 export const truncateToInt64 = (value: number): Int64 =>
   Math.abs(value) < 2 ** 53 ? Math.trunc(value) : Math.abs(value) < 2 ** 63 ? BigInt(value) : minInt64
 
+/** The same without a sign, where a number from 2^64 on becomes 0. */
+export const truncateToUint64 = (value: number): bigint =>
+  value >= 2 ** 64 ? 0n : BigInt.asUintN(64, BigInt(value >= 2 ** 63 ? value : truncateToInt64(value)))
+
 export const pushArray = (lua: LuaStack, items: ReadonlyArray<Reply>, protocol: Protocol): void => {
   lua.pushTable(items.length)
   for (let i = 0; i < items.length; i++) {

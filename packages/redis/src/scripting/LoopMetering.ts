@@ -88,8 +88,15 @@ const meterFunction = (body: Uint8Array, check: Uint8Array): Uint8Array => {
   return sized(Buffer.concat([...parts, body.subarray(copied)]))
 }
 
-/** `refill` is the index of an imported function `() => i32`. The module must have globals, and import none. */
-export const meterLoops = (binary: Uint8Array, refill: number): Uint8Array => {
+/**
+ * `refill` is the index of an imported function `() => i32`. The module must have globals, and import none. `patch`
+ * may change the code of the functions first.
+ */
+export const meterLoops = (
+  binary: Uint8Array,
+  refill: number,
+  patch: (bodies: ReadonlyArray<Uint8Array>) => ReadonlyArray<Uint8Array>
+): Uint8Array => {
   const module = new Reader(binary)
   const parts = [module.read(8)]
   let counter = 0
@@ -104,7 +111,7 @@ export const meterLoops = (binary: Uint8Array, refill: number): Uint8Array => {
     } else if (id === sections.code) {
       const bodies = Array.from({ length: section.readInteger() }, () => section.read(section.readInteger()))
       const check = countDown(counter, refill)
-      content = prefixed(bodies.length, ...bodies.map((body) => meterFunction(body, check)))
+      content = prefixed(bodies.length, ...patch(bodies).map((body) => meterFunction(body, check)))
     }
     parts.push(prefixed(id, sized(content)))
   }

@@ -19,6 +19,7 @@ export const globalsIndex = -10_002
 
 export interface LuaApi {
   luaL_argerror(L: Pointer, index: number, message: Pointer): never
+  luaL_checkinteger(L: Pointer, index: number): number
   luaL_checklstring(L: Pointer, index: number, length: Pointer): Pointer
   luaL_checknumber(L: Pointer, index: number): number
   luaL_loadbuffer(L: Pointer, source: Pointer, length: number, name: Pointer): number

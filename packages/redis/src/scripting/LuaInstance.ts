@@ -3,6 +3,7 @@ import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import { meterLoops } from "./LoopMetering.ts"
 import type { LuaApi, Pointer } from "./LuaApi.ts"
 import { readLuaBinary } from "./LuaBinary.ts"
+import { patchFunctions } from "./LuaPatches.ts"
 
 type CFunction = (...args: Array<number>) => number
 
@@ -39,7 +40,7 @@ const longJump = new Error("Lua raised an error")
 const compile = (): { lua: object; adapter: object; imports: Array<string> } => {
   const binary = readLuaBinary()
   const imports = WebAssembly.Module.imports(new WebAssembly.Module(binary)).map(({ name }) => name)
-  const lua = new WebAssembly.Module(meterLoops(binary, imports.indexOf(refillImport)))
+  const lua = new WebAssembly.Module(meterLoops(binary, imports.indexOf(refillImport), patchFunctions))
   return { lua, adapter: new WebAssembly.Module(Buffer.from(adapterBinary, "hex")), imports }
 }
 

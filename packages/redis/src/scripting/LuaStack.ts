@@ -81,6 +81,12 @@ export class LuaStack {
     return readBytes(memory, start, start + length)
   }
 
+  /** Reads a parameter that is an `int` in Redis, which keeps the low 32 bits of a number. */
+  intAt(index: number, ifAbsent?: number): number {
+    if (ifAbsent !== undefined && this.typeAt(index) <= LuaType.nil) return ifAbsent
+    return this.api.luaL_checkinteger(this.L, index)
+  }
+
   integerAt(index: number, ifAbsent: number): number {
     return this.typeAt(index) <= LuaType.nil ? ifAbsent : Math.trunc(this.numberAt(index))
   }

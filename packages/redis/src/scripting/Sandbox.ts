@@ -1,5 +1,6 @@
 /** Chooses what scripts can reach, and makes it read-only, because all scripts share one Lua state. */
-import { formatWide, parseWide } from "./libraries/WideIntegers.ts"
+import { createRandomFunctions } from "./libraries/Random.ts"
+import { clampPositions, formatWide, parseWide } from "./libraries/WideIntegers.ts"
 import { globalsIndex, LuaType, type Pointer } from "./LuaApi.ts"
 import type { Library, LuaFunction, LuaStack } from "./LuaStack.ts"
 
@@ -8,8 +9,8 @@ export type Wrapper = (lua: LuaStack, original: () => number) => number
 
 /** Scripts see each shared table through an empty one, whose metatable reads the real one and refuses writes. */
 const setup = `
-local globals, protect, refuse, seed = ...
-math.randomseed(seed)
+local globals, protect, refuse, random = ...
+math.random, math.randomseed = random.random, random.randomseed
 for name in ([[_VERSION assert collectgarbage coroutine error gcinfo getmetatable ipairs loadstring math next pairs
   pcall rawequal rawget rawset select setmetatable string table tonumber tostring type unpack xpcall]]):gmatch("%S+") do
   globals[name] = _G[name]
@@ -101,8 +102,10 @@ export const openSandbox = (lua: LuaStack, libraries: Library, seed: number): vo
   wrap(lua, "_G", "setmetatable", unlessProtected)
   wrap(lua, "_G", "tonumber", parseWide)
   wrap(lua, "string", "format", formatWide)
+  for (const name of ["byte", "sub"]) wrap(lua, "string", name, clampPositions(2, 3))
+  for (const name of ["find", "match"]) wrap(lua, "string", name, clampPositions(3, 3))
   wrap(lua, "table", "insert", unlessProtected)
   lua.compile(setup, "=sandbox")
-  for (const value of [libraries, protect, refuseWrite, seed]) lua.push(value)
+  for (const value of [libraries, protect, refuseWrite, createRandomFunctions(seed)]) lua.push(value)
   api.lua_call(lua.L, 4, 2)
 }

@@ -6,7 +6,7 @@ import { createRandom, simplify, TestEngine } from "../engine/TestEngine.ts"
 import { Comparison } from "./Comparison.ts"
 import { playRandomRun } from "./RandomRun.ts"
 import { hasRedisServer, type RedisServer, startRedisServer } from "./RedisServer.ts"
-import { scripts } from "./Scripts.ts"
+import { scripts, wideScripts } from "./Scripts.ts"
 
 describe.runIf(hasRedisServer)("beside redis-server", { timeout: 180_000 }, () => {
   let server: RedisServer
@@ -28,6 +28,14 @@ describe.runIf(hasRedisServer)("beside redis-server", { timeout: 180_000 }, () =
     await theirs.call(["HELLO", protocol])
     for (const script of scripts) {
       const request = ["EVAL", script, "1", "key", "a\0\xff", ""]
+      expect.soft([script, ours.call(request)]).toEqual([script, simplify(await theirs.call(request))])
+    }
+  })
+
+  it("Lua's libraries treat numbers beyond 32 bits alike", async () => {
+    const [ours, theirs] = [new TestEngine(), await server.connect()]
+    for (const script of wideScripts) {
+      const request = ["EVAL", script, "0"]
       expect.soft([script, ours.call(request)]).toEqual([script, simplify(await theirs.call(request))])
     }
   })

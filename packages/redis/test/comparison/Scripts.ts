@@ -35,6 +35,16 @@ return tonumber()
 return string.format("%d %5d %-5d| %05d %+d %% %s %.15d %.2f", 2^40, -3, -3, -3, 2^31, "a", 1.7e12, 2^40)
 return string.format("%x %#X %o %u %i %q %g %c", 2^40, 2^35 - 1, 2^33, 2^32, "5000000000", "a\n", 1e20, 65)
 return string.format("%d", "a")
+math.randomseed(7) return {tostring(math.random()), math.random(10), math.random(-5, 5), math.random(2.9)}
+math.randomseed(1767225600000) local sum = 0 for i = 1, 1e5 do sum = sum + math.random(1e9) end return sum
+local function e(...) return select(2, pcall(math.random, ...)) end return {e(0), e(2, 1), e(1, 2, 3), e("a")}
+return math.randomseed()
+return ("abc"):sub("a")
+local t = {} for i = 1, 20 do t[("a"):rep(99) .. i .. ("b"):rep(99)] = i end return cjson.encode(t)
+local function count(n) return select("#", unpack({}, 1, n)) end return {count(7997), pcall(count, 7998)}
+return {pcall(unpack, {}, 0, 2^31 - 1)}
+return {pcall(unpack, {}, -2^31, 2^31 - 1)}
+local function depth(n) return n > 0 and 1 + depth(n - 1) or 0 end return depth(16000)
 return {("a:b:c"):match("(.*):(.*)"), ("abc"):gsub("%w", "%0%0"), ("f(a(b))"):find("%b()")}
 local t = {"b", "a", "B"} table.sort(t) table.insert(t, 1, "c") return table.concat(t, ",")
 return {bit.band(7e15 + 5, 0xfff), bit.bor(1, 2, 4), bit.bxor(-1, 5), bit.bnot(0), bit.tobit(2^32 + 2.5)}
@@ -76,3 +86,51 @@ cjson.encode_max_depth(1) cjson.decode_max_depth(1) return {{pcall(cjson.encode,
 #!lua flags=other<newline>
 #!js<newline>
 #!lua`.trim().split("\n").map((line) => line.replace("<newline>", "\n"))
+
+const wideNumbers = [
+  ..."2^31 2^32 2^32+2 2^32-2 1e10 1767225600000 2^53 2^62 2^63 2^64 1/0 2^32+2.5".split(" "),
+  ..."-2^31-1 -2^32 -2^32+2 -2^32-2 -1e10 -2^63 -1/0 0/0 '4294967298'".split(" ")
+]
+
+const wideCalls = String.raw`
+s:sub(n)
+s:sub(2, n)
+s:byte(n)
+s:byte(2, n)
+s:find("", n)
+s:find("c", n, true)
+s:match(".*", n)
+s:gsub(".", "x", n)
+n % 2^32 > 9 or #s:rep(n)
+string.char(n)
+("%d %i %c"):format(n, n, n)
+("%x %u %o"):format(n, n, n)
+math.randomseed(n), math.random(1e6)
+math.random(n)
+math.random(1, n)
+math.random(2^32 + 1, n)
+math.ldexp(1, n)
+select(n, 1, 2, 3)
+unpack(t, n, 3)
+unpack(t, 1, n)
+table.concat(t, "", n, 3)
+table.concat(t, "", 1, n)
+table.remove(t, n)
+n % 2^32 > 9 or table.insert(t, n, 0), t[2]
+ipairs(t)(t, n)
+tonumber("11", n)
+error("a", n)
+bit.tobit(n)
+cjson.decode_max_depth(n)
+(pcall(cmsgpack.unpack_one, s, n))
+(pcall(struct.unpack, "b", s, n))
+struct.pack("ilL", n, n, n)
+n ~= n or redis.call("echo", n)`.trim().split("\n")
+
+/** Each call of a library with each number `n` that does not fit into 32 bits. The results become strings. */
+export const wideScripts: ReadonlyArray<string> = wideCalls.flatMap((call) =>
+  wideNumbers.map((n) =>
+    `local n, s, t = ${n}, "abcde", {1, 2, 3} math.randomseed(1) local all = {pcall(function() return ${call} end)} ` +
+    "for i = 1, table.maxn(all) do all[i] = tostring(all[i]) end return all"
+  )
+)

@@ -30,7 +30,7 @@ const flag: Parse = (lua, index) => {
 }
 
 const integer = (min: number, max: number = 2 ** 31 - 1): Parse => (lua, index) => {
-  const value = Math.trunc(lua.numberAt(index))
+  const value = lua.intAt(index)
   return value >= min && value <= max ? value : lua.failArgument(index, `expected integer between ${min} and ${max}`)
 }
 

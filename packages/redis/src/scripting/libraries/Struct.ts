@@ -1,5 +1,5 @@
 /** The library `struct`, with the sizes and the byte order of x86-64. */
-import { truncateToInt64 } from "../Conversions.ts"
+import { truncateToUint64 } from "../Conversions.ts"
 import { LuaType } from "../LuaApi.ts"
 import { type Library, type LuaFunction, type LuaStack, returning } from "../LuaStack.ts"
 import { Output } from "./Output.ts"
@@ -53,7 +53,7 @@ const paddingAt = (offset: number, { alignment }: Field): number => (alignment -
 
 const packNumber = (output: Output, { letter, littleEndian, size }: Field, value: number): void => {
   if (letter === "f" || letter === "d") output.addFloat(value, size)
-  else output.addInteger(BigInt.asUintN(64, BigInt(Number.isInteger(value) ? value : truncateToInt64(value))), size)
+  else output.addInteger(truncateToUint64(value), size)
   if (littleEndian) output.reverseLast(size)
 }
 

@@ -1,12 +1,14 @@
-/** C's `long` has 32 bits in WebAssembly. These wrappers give two of Lua's functions the 64 that they have in Redis. */
+/** C's `long` has 32 bits in WebAssembly. These wrappers give Lua's functions the 64 that they have in Redis. */
 import { MiB } from "../../protocol/Limits.ts"
-import { truncateToInt64 } from "../Conversions.ts"
+import { truncateToInt64, truncateToUint64 } from "../Conversions.ts"
 import { LuaType } from "../LuaApi.ts"
 import type { Wrapper } from "../Sandbox.ts"
 
 const directive = /%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.)/gs
 const radixes: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }
 const radixPrefixes: Readonly<Record<string, string>> = { o: "0", x: "0x", X: "0X" }
+
+const farthestPosition = 2 ** 31 - 1
 
 const formatInteger = (
   value: number,
@@ -16,8 +18,8 @@ const formatInteger = (
   letter: string
 ): string => {
   const signed = letter === "d" || letter === "i"
-  const whole = BigInt(!signed && value >= 2 ** 63 && value < 2 ** 64 ? value : truncateToInt64(value))
-  const magnitude = signed && whole < 0n ? -whole : BigInt.asUintN(64, whole)
+  const whole = signed ? BigInt(truncateToInt64(value)) : truncateToUint64(value)
+  const magnitude = whole < 0n ? -whole : whole
   const sign = whole < 0n ? "-" : flags.includes("+") ? "+" : flags.includes(" ") ? " " : ""
   const prefix = signed ? sign : flags.includes("#") ? radixPrefixes[letter] ?? "" : ""
   const digits = Number(precision ?? (flags.includes("0") && !flags.includes("-") ? width - prefix.length : 0))
@@ -42,9 +44,19 @@ export const formatWide: Wrapper = (lua, original) => {
   return original()
 }
 
+/** Wraps a function of `string` whose arguments from `first` to `last` are positions. No string has 2^31 bytes. */
+export const clampPositions = (first: number, last: number): Wrapper => (lua, original) => {
+  for (let index = first; index <= last; index++) {
+    const position = lua.api.lua_tonumber(lua.L, index)
+    if (Math.abs(position) <= farthestPosition) continue
+    lua.replace(index, truncateToInt64(position) > 0 ? farthestPosition : -farthestPosition)
+  }
+  return original()
+}
+
 /** Wraps `tonumber`, which is narrow only if it is given a base. */
 export const parseWide: Wrapper = (lua, original) => {
-  const base = lua.integerAt(2, 10)
+  const base = lua.intAt(2, 10)
   original()
   if (base === 10 || lua.typeAt(-1) !== LuaType.number) return 1
   const value = parseInt(lua.stringAt(1), base)

@@ -58,7 +58,10 @@ it.each([
   const owner = new TestEngine({ monotonicMs: countingClock(), timeLimitMs: 20 })
   owner.call("SUBSCRIBE c", 2)
   const reply = owner.evaluate(`redis.call('set', 'a', 1) redis.call('publish', 'c', 1) ${endless}`)
-  assert.equal(reply, "-ERR The command ran longer than 20 ms. Its changes were discarded.")
+  assert.equal(
+    reply,
+    "-ERR The command ran longer than 20 ms of CPU time (redis.scriptTimeout). Its changes were discarded."
+  )
   assert.isUndefined(owner.engine.takeEffects())
   assert.isEmpty(owner.take(2))
   assert.equal(owner.evaluate("return redis.call('exists', 'a')"), 0)

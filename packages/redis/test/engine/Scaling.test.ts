@@ -58,11 +58,11 @@ it("a difference with many small sets, and an intersection with a limit, look at
 })
 
 it.for(["SMISMEMBER", "SADD", "SREM"])("%s with a long key and many members has the time limit", (command) => {
-  const owner = new TestEngine({ monotonicMs: countingClock(), timeLimitMs: 50 })
+  const owner = new TestEngine({ monotonicMs: countingClock(), timeLimitMs: 20 })
   const key = "k".repeat(100_000)
-  for (const name of names(100)) owner.call(["SADD", key, name])
-  assert.include(owner.call([command, key, ...names(100)]), "ran longer")
-  assert.equal(owner.call(["SCARD", key]), 100)
+  for (const name of names(400)) owner.call(["SADD", key, name])
+  assert.include(owner.call([command, key, ...names(400)]), "ran longer")
+  assert.equal(owner.call(["SCARD", key]), 400)
 })
 
 it("BITPOS finds bits in any part of a long string", () => {

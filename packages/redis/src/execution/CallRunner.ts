@@ -23,4 +23,7 @@ export interface ThreadData {
 
 export type ToThread = readonly [name: keyof Runner, args: ReadonlyArray<unknown>]
 
-export type FromThread = { readonly result: unknown } | { readonly log: Parameters<EngineHost["log"]> }
+export type FromThread =
+  | { readonly result: unknown }
+  | { readonly log: Parameters<EngineHost["log"]> }
+  | { readonly isWorking: true }

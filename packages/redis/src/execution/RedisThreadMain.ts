@@ -1,6 +1,7 @@
 /** The entry point of the thread of the commands. An exception ends it, and the node starts another one. */
 import { workerData } from "node:worker_threads"
 import type { FromThread, ThreadData, ToThread } from "./CallRunner.ts"
+import { makeThreadClock, withSignsOfLife } from "./CpuClock.ts"
 import { Runner } from "./Runner.ts"
 
 /** Further lines of one call are dropped, so that a script that logs in a loop cannot flood the node's thread. */
@@ -14,6 +15,7 @@ const runner = new Runner({
   ...options,
   elapsedMs: () => performance.now(),
   monotonicMs: () => performance.now(),
+  cpuMs: withSignsOfLife(makeThreadClock(), () => post({ isWorking: true })),
   log: (...log) => {
     if (++lines <= maxLinesPerCall) post({ log })
   }

@@ -28,7 +28,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
 ): Effect.fn.Return<CallRunner, never, Scope.Scope> {
   const fork = Effect.runForkWith(yield* Effect.context())
   const waiting: Array<(result: Effect.Effect<never, RunnerFailed>) => void> = []
-  const watchdog = new Watchdog()
+  const watchdog = new Watchdog(options.timeLimitMs)
   let thread: Thread | null = null
   let failure = new RunnerFailed({ message: "the thread of Redis' commands has not started" })
 
@@ -56,7 +56,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
       if (thread !== own) return
       if ("log" in message) return void fork(loggers[message.log[0]](message.log[1]))
       watchdog.restart()
-      waiting.shift()!(Effect.succeed(message.result as never))
+      if ("result" in message) waiting.shift()!(Effect.succeed(message.result as never))
     })
     // The worker alone decides whether the process stays alive.
     port.unref()

@@ -1,5 +1,6 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { LimitExceeded } from "../protocol/Limits.ts"
+import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import { Database } from "./Database.ts"
 import { Dictionary, type Undo } from "./Dictionary.ts"
 import {
@@ -47,13 +48,12 @@ export class Keyspace {
   changes: Array<Change> = []
   private changedBytes = 0
   private readonly maxChangedBytes: number
-  private readonly checkTime: () => void
+  private readonly timeLimit: TimeLimit
   private image: ImageWriter | undefined
   private imageNumber = 0
 
-  /** `checkTime` throws if the running command has taken too long. */
-  constructor(maxChangedBytes: number, checkTime: () => void) {
-    this.checkTime = checkTime
+  constructor(maxChangedBytes: number, timeLimit: TimeLimit) {
+    this.timeLimit = timeLimit
     this.maxChangedBytes = maxChangedBytes
   }
 
@@ -65,7 +65,7 @@ export class Keyspace {
 
   /** A command may look its key up for each of a million arguments, which takes long if the key is long. */
   limitLookUps(key: Bytes | undefined): void {
-    if (key !== undefined && key.length > longKeyBytes) this.checkTime()
+    if (key !== undefined && key.length > longKeyBytes) this.timeLimit.check()
   }
 
   change(db: Database, effect: Effect): void {
@@ -74,7 +74,7 @@ export class Keyspace {
     this.changes.push({ db, effect, undo: this.apply(db, effect) })
     const growth = effect[0] === "swap" ? 0 : db.table.bytes - before
     // Deleting is bounded by what is there, and must always be possible.
-    if (deletingKinds.has(effect[0])) return
+    if (deletingKinds.has(effect[0])) return this.timeLimit.noteDeletion()
     this.changedBytes += Math.max(growth, sizeOfEffect(effect))
     if (this.changedBytes > this.maxChangedBytes) throw new LimitExceeded("The command changes too much data")
   }

@@ -39,6 +39,8 @@ export interface EngineOptions {
   readonly timeLimitMs?: number
   /** The clock for that limit. Default: `performance.now`. */
   readonly monotonicMs?: () => number
+  /** The CPU time of the thread, which is what that limit counts. Default: `monotonicMs`. */
+  readonly cpuMs?: () => number
   /** Chooses for `SPOP`, eviction and the like. Default: `Math.random`. */
   readonly random?: () => number
 }

@@ -47,8 +47,8 @@ export class ServerState {
     this.budget = options.budget ?? largestBudget
     this.table = table
     this.pick = (size) => Math.floor(random() * size)
-    this.keyspace = new Keyspace(Math.max(options.maxMemory, minChangeLimitBytes), () => this.timeLimit.check())
-    this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs)
+    this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs, options.cpuMs)
+    this.keyspace = new Keyspace(Math.max(options.maxMemory, minChangeLimitBytes), this.timeLimit)
     this.subscriptions = new Subscriptions(this.timeLimit)
     this.scripts = new ScriptRunner(this)
   }

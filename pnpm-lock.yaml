@@ -13,6 +13,9 @@ importers:
 
   .:
     dependencies:
+      '@effect/platform-node':
+        specifier: ^4.1.0
+        version: 4.2.1(effect@4.2.1)(redis@6.3.1(@opentelemetry/api@1.9.1))
       croner:
         specifier: 11.2.0
         version: 11.2.0
@@ -26,9 +29,6 @@ importers:
         specifier: 8.23.4
         version: 8.23.4
     devDependencies:
-      '@effect/platform-node':
-        specifier: 4.2.1
-        version: 4.2.1(effect@4.2.1)(redis@6.3.1(@opentelemetry/api@1.9.1))
       '@types/node':
         specifier: 24.10.1
         version: 24.10.1

@@ -1,6 +1,6 @@
 /**
- * Packs what is published into `packed`: `distkv`, which holds everything; `@distkv/promises`, which is its entry point
- * `distkv/promises` alone; and the packages that `distkv` is made of.
+ * Packs what is published into `packed`: `distkv`, which holds everything; `@distkv/promises`, which is all of that
+ * without the API for Effect; and the packages that `distkv` is made of.
  */
 import { execFileSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
@@ -41,6 +41,9 @@ const pack = (name, path, manifest) => {
 const packPromises = () => {
   const copy = join(copies, "promises")
   cpSync(join(root, "dist", "promises"), join(copy, "dist"), { recursive: true })
+  for (const part of ["bin", "bundle", "distkv.bundle.mjs"]) {
+    cpSync(join(root, "dist", "server", part), join(copy, "program", part), { recursive: true })
+  }
   cpSync(join(root, "packages", "promises", "README.md"), join(copy, "README.md"))
   cpSync(join(root, "LICENSE"), join(copy, "LICENSE"))
   packCopy(copy, describePromises())

@@ -177,8 +177,10 @@ export const describePromises = () => {
     types: entry.default.types,
     exports: { ".": entry, "./adapters": adapters, "./register": register, "./package.json": "./package.json" },
     typesVersions: { "*": { adapters: [adapters.default.types] } },
+    bin: { distkv: "program/bin/distkv.mjs" },
     engines,
-    dependencies: { lmdb: dependencies["lmdb"] },
+    // Only the program needs ssh2.
+    dependencies: { lmdb: dependencies["lmdb"], ssh2: dependencies["ssh2"] },
     optionalDependencies
   }
 }

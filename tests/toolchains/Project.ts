@@ -1,11 +1,12 @@
 /** A small project of a user, outside the checkout, in which the packed package is installed. */
 import { type Command, drawPort, isAlive, readOutput, spawnChild, until, Violation } from "@distkv/harness"
 import { once } from "node:events"
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { appendFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { delimiter, dirname, join } from "node:path"
 
 const templates = join(import.meta.dirname, "projects")
 const commandLimitMs = 900_000
+const restartLimitMs = 120_000
 /** The grace period that the manual asks for. */
 const stopLimitMs = 40_000
 
@@ -112,6 +113,32 @@ export class Project {
     const [status, signal] = await once(child, "exit")
     expectText(`the end of ${command.join(" ")}`, String(signal ?? status), "SIGTERM")
     expectText(command.join(" "), await this.run(command, { EXERCISE: "restart" }, cwd), exercised)
+  }
+
+  /** Runs a watcher, and changes its file after each of these outputs but the last. Then it stops the watcher. */
+  async expectRestarts(
+    command: Command,
+    file: string,
+    outputs: ReadonlyArray<string>,
+    variables: NodeJS.ProcessEnv
+  ): Promise<void> {
+    const env = { ...this.#variables, ...variables }
+    const child = spawnChild(command, { cwd: this.directory, env, stdio: "pipe" })
+    const closed = once(child, "close")
+    let output = ""
+    for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", (text) => output += text)
+    try {
+      for (const [index, expected] of outputs.entries()) {
+        if (index > 0) appendFileSync(this.path(file), "// changed\n")
+        await until(`${command.join(" ")} prints ${expected}`, restartLimitMs, () => {
+          if (!isAlive(child) || /Error|distkv (warn|error)/.test(output)) throw new Violation(output)
+          return output.includes(expected) || undefined
+        }, 200)
+      }
+    } finally {
+      child.kill("SIGTERM")
+      await closed
+    }
   }
 
   /** Starts a server, which gets its port as `PORT`, and waits until it accepts requests. */

@@ -218,8 +218,8 @@ describe("an installed distkv", () => {
   })
 
   it("runs it with the oldest effect that it takes", async () => {
-    const { peerDependencies } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
-    const oldest = (name: string) => `${name}@${peerDependencies[name].replace("^", "")}`
+    const { dependencies, peerDependencies } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
+    const oldest = (name: string) => `${name}@${(peerDependencies[name] ?? dependencies[name]).replace("^", "")}`
     const platform = oldest("@effect/platform-node")
     // Else npm would take the latest of the third, which wants a later `effect`.
     const shared = platform.replace("platform-node", "platform-node-shared")

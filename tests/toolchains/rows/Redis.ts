@@ -1,17 +1,52 @@
 /** Clients of Redis' protocol. */
-import { drawPort, needTool } from "@distkv/harness"
+import { type Command, drawPort, needTool } from "@distkv/harness"
 import { expectText } from "../Project.ts"
-import type { Rows } from "./Row.ts"
+import type { Row, Rows } from "./Row.ts"
+
+const drawVariables = async () => {
+  const address = `127.0.0.1:${await drawPort()}`
+  return { DISTKV_REDIS: address, REDIS_URL: `redis://${address}` }
+}
+
+const register = ["--import", "distkv/register"] as const
+
+/** Each way to start a node must keep its keys through a restart. The two with `open` share a directory. */
+const watch = (watcher: Command, tools: ReadonlyArray<string>): Row => ({
+  description: `${watcher.join(" ")} restarts a service with Redis' protocol, under open and under register`,
+  template: "watch",
+  tools,
+  check: async (project) => {
+    const expect = (flags: ReadonlyArray<string>, first: number, variables: NodeJS.ProcessEnv): Promise<void> => {
+      const outputs = [first, first + 1].map((count) => `start ${count}\n`)
+      return project.expectRestarts([...watcher, ...flags, "service.mjs"], "service.mjs", outputs, variables)
+    }
+    await expect([], 1, {})
+    await expect([], 3, { THREAD: "true" })
+    await expect(register, 1, await drawVariables())
+    await expect([], 3, { ...await drawVariables(), NODE_OPTIONS: register.join(" ") })
+  }
+})
 
 export const redis: Rows = {
+  "node-watch": watch(["node", "--watch"], []),
+  "tsx-watch": watch(["tsx", "watch"], ["tsx@4.23.18"]),
+  "redis-4": {
+    description: "an install beside redis 4, whose client works under distkv/register",
+    template: "watch",
+    isQuick: true,
+    check: async (project) => {
+      await project.run(["npm", "ls", "--all"])
+      await project.expect(["node", "-p", "require('redis/package.json').version"], /^4\./)
+      const output = await project.run(["node", ...register, "service.mjs", "once"], await drawVariables())
+      expectText("service.mjs", output, "start 1")
+    }
+  },
   "redis-clients": {
     description: "Bull, BullMQ, NestJS, node-redis, Socket.IO, redis-cli, Python and others, under distkv/register",
     template: "redis",
     check: async (project) => {
       needTool("redis-cli", "apt-get install redis-tools python3-redis")
-      const address = `127.0.0.1:${await drawPort()}`
-      const variables = { DISTKV_REDIS: address, REDIS_URL: `redis://${address}` }
-      const output = await project.run([process.execPath, "--import", "distkv/register", "clients.js"], variables)
+      const output = await project.run([process.execPath, ...register, "clients.js"], await drawVariables())
       expectText("clients.js", output, "all clients work")
     }
   }

@@ -88,13 +88,16 @@ export const runtimes: Rows = {
     }
   },
   "effect-3": {
-    description: "@distkv/promises beside Effect 3",
+    description: "@distkv/promises beside Effect 3, with register and the command",
     template: "effect3",
     isAlone: true,
     isQuick: true,
     check: async (project) => {
       await project.run(["npm", "ls"])
       await project.expectExercise(["node", "main.js"])
+      const registered = ["node", "--import", "@distkv/promises/register", "status.js"] as const
+      expectText("status.js", await project.run(registered, { DISTKV_REDIS: "127.0.0.1:0" }), /redis:\/\/127/)
+      await project.run(["distkv", "verify", "--data-dir", "raft"])
     }
   }
 }

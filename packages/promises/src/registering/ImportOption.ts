@@ -1,6 +1,8 @@
 /** Node looks for `--import distkv/register` from the working directory of each child, which may be any. */
 import { pathToFileURL } from "node:url"
 
+const entryNames = ["distkv/register", "@distkv/promises/register"]
+
 /** An option and its value in `NODE_OPTIONS`. */
 const inVariable = /(?<=^|\s)--import(?:=|\s+)("?)([^\s"]+)\1(?=\s|$)/g
 
@@ -8,7 +10,7 @@ const inVariable = /(?<=^|\s)--import(?:=|\s+)("?)([^\s"]+)\1(?=\s|$)/g
 export const anchorImport = (url: string): void => {
   const here = pathToFileURL(`${process.cwd()}/`)
   const isOwn = (name: string): boolean =>
-    name === "distkv/register" || (/^\.\.?\//.test(name) && new URL(name, here).href === url)
+    entryNames.includes(name) || (/^\.\.?\//.test(name) && new URL(name, here).href === url)
   const { env, execArgv } = process
   for (const [index, option] of execArgv.entries()) {
     if (execArgv[index - 1] === "--import" && isOwn(option)) execArgv[index] = url

@@ -95,7 +95,8 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
   const rows = listOwn("NodeOptions").map(([path, comment]) => {
     const setting = defined.get(path)
     const name = setting?.name ?? Text.kebabCase(path.replaceAll(".", "-"))
-    const flag = flags.find((one) => [one.name, `${one.name}-file`, `${one.name}-bytes`].includes(name))
+    const flag = flags.find((one) => one.name === name) ??
+      flags.find((one) => [`${one.name}-file`, `${one.name}-bytes`].includes(name))
     const help = flag && splitHelp(flag)
     if (flag !== undefined) unmatched.delete(flag)
     const [meaning, initial] = splitDefault(comment || setting?.comment || help?.meaning || "")

@@ -9,12 +9,13 @@ import type { Channels } from "./forwarding/Channels.ts"
 import type { MemoryBudget } from "./protocol/MemoryBudget.ts"
 import { DiskRoom } from "./replication/DiskRoom.ts"
 import { ForeignKeys } from "./replication/ForeignKeys.ts"
+import { MaxMemory, type MemoryOptions } from "./replication/MaxMemory.ts"
 import type { JournalSizes } from "./replication/Parts.ts"
 import { RedisClock } from "./replication/RedisClock.ts"
 import { Replayer } from "./replication/Replayer.ts"
 import { Succession } from "./replication/Succession.ts"
 
-export interface ReplicaOptions extends JournalSizes {
+export interface ReplicaOptions extends JournalSizes, MemoryOptions {
   readonly channels: Channels
   readonly run: CallRunner
   readonly stop: StopOptions
@@ -22,12 +23,10 @@ export interface ReplicaOptions extends JournalSizes {
   readonly budget: MemoryBudget
   /** The wall clock in whole milliseconds. It is not Effect's, because `advanceTime` must not move Redis' time. */
   readonly wallMs: () => number
-  /** The level of the features that the cluster has committed. */
-  readonly readLevel: () => number
 }
 
 export interface RedisReplica extends Pick<Forwarder, "accept"> {
-  readonly readStatus: () => Omit<RedisStatus, "url" | "maxMemory">
+  readonly readStatus: () => Omit<RedisStatus, "url">
 }
 
 const checkMs = 250
@@ -49,10 +48,13 @@ export const startReplica = Effect.fnUntraced(function*(
   const host = { fork, now, outageTimeoutMs: options.outageTimeoutMs, budget: options.budget }
   const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), host)
   const peers = new DrainingPeers(options.channels, options.stop, now)
-  const replayer = new Replayer(kv, options.run)
-  const redisClock = new RedisClock({ ...options, now, isLoading: () => replayer.isLoading })
+  const maxMemory = new MaxMemory(options)
+  const replayer = new Replayer(kv, options.run, maxMemory)
+  const describeReplica = () => ({ isLoading: replayer.isLoading, defaultMaxMemory: maxMemory.ownDefault })
+  const redisClock = new RedisClock({ ...options, now, describeReplica })
   const storesReplies = (): boolean => options.readLevel() >= 2
-  const parts = { ...options, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room: new DiskRoom(kv, now) }
+  const room = new DiskRoom(kv, now)
+  const parts = { ...options, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room, maxMemory }
   const succession = new Succession(parts, forwarder)
   const foreignKeys = new ForeignKeys(kv, now)
 
@@ -60,7 +62,8 @@ export const startReplica = Effect.fnUntraced(function*(
     succession.check(status)
     peers.announce(forwarder.size)
     const lacksOwner = forwarder.owner === null && succession.problem !== null
-    for (const warning of redisClock.check(status, forwarder.owner, lacksOwner)) fork(Effect.logWarning(warning))
+    const warnings = [...redisClock.check(status, forwarder.owner, lacksOwner), ...maxMemory.takeWarnings()]
+    for (const warning of warnings) fork(Effect.logWarning(warning))
     const isLoading = replayer.isLoading || redisClock.isVoterLoading
     const isOwnerComing = status.ready.leader && (forwarder.awaitsWelcome || isLoading)
     forwarder.checkLimits(isOwnerComing ? null : succession.problem)
@@ -84,7 +87,8 @@ export const startReplica = Effect.fnUntraced(function*(
       commands: forwarder.answered,
       unknownCommands: [...replayer.stats?.unknownCommands ?? []],
       keys: replayer.stats?.keys ?? null,
-      usedMemory: replayer.stats?.usedMemory ?? null
+      usedMemory: replayer.stats && maxMemory.countUsed(replayer.stats),
+      maxMemory: maxMemory.limit.maxMemory
     })
   }
 })

@@ -7,7 +7,7 @@ import type { ServerState } from "../state/ServerState.ts"
 const inMiB = (bytes: number): string => `${(bytes / MiB).toFixed(2)}M`
 
 const listSections = (server: ServerState): Record<string, Record<string, string | number>> => {
-  const { keyspace, options, subscriptions } = server
+  const { keyspace, memory, options, subscriptions } = server
   const stats = server.stats()
   const uptime = server.secondsSince(0)
   return {
@@ -21,11 +21,11 @@ const listSections = (server: ServerState): Record<string, Record<string, string
     },
     Clients: { connected_clients: stats.clients, blocked_clients: stats.blockedClients },
     Memory: {
-      used_memory: stats.usedMemory,
-      used_memory_human: inMiB(stats.usedMemory),
+      used_memory: memory.used,
+      used_memory_human: inMiB(memory.used),
       number_of_cached_scripts: keyspace.scripts.size,
-      maxmemory: options.maxMemory,
-      maxmemory_human: inMiB(options.maxMemory),
+      maxmemory: memory.limit.maxMemory,
+      maxmemory_human: inMiB(memory.limit.maxMemory),
       maxmemory_policy: options.policy
     },
     Persistence: { loading: 0 },

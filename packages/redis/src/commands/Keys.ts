@@ -1,7 +1,7 @@
 import type { Database } from "../keyspace/Database.ts"
 import { describeEntry } from "../keyspace/ImageWriter.ts"
-import type { Entry } from "../keyspace/KeyTable.ts"
-import { type TypeName, typeOf } from "../keyspace/Values.ts"
+import { Usage } from "../keyspace/Memory.ts"
+import type { Entry, TypeName } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
 import { fail, ok, type Reply, status } from "../protocol/Reply.ts"
@@ -66,6 +66,12 @@ const inspect = (describe: (entry: Entry, client: Client) => Reply): Handler => 
   return entry === undefined ? null : describe(entry, client)
 }
 
+const measureKey = (entry: Entry, { server }: Client): number => {
+  const usage = new Usage()
+  usage.count(entry, 1)
+  return usage[server.memory.limit.counted]
+}
+
 export const keyCommands: Definitions = {
   COPY: grows(-3, copy),
   DBSIZE: reads(1, ({ db }) => db.table.entries.size),
@@ -77,7 +83,7 @@ export const keyCommands: Definitions = {
     const matching = db.table.entries.names.filter((key) => matchesGlob(pattern, key, server.timeLimit))
     return matching.filter((key) => db.has(key))
   }),
-  "MEMORY USAGE": reads(-3, inspect((entry) => entry.bytes)),
+  "MEMORY USAGE": reads(-3, inspect(measureKey)),
   MOVE: writes(3, (client, [key, index]) => {
     const target = toDatabase(client, index)
     if (target === client.db) fail(sameObjects)
@@ -85,7 +91,7 @@ export const keyCommands: Definitions = {
     client.db.change(["rename", key, target.index, key])
     return 1
   }),
-  "OBJECT ENCODING": reads(3, inspect((entry) => encodings[typeOf(entry.value)])),
+  "OBJECT ENCODING": reads(3, inspect((entry) => encodings[entry.type])),
   "OBJECT IDLETIME": reads(3, inspect((entry, { server }) => server.secondsSince(entry.usedAt))),
   "OBJECT REFCOUNT": reads(3, inspect(() => 1)),
   RANDOMKEY: reads(1, ({ db, server }) => {
@@ -111,7 +117,7 @@ export const keyCommands: Definitions = {
   TOUCH: reads(-2, ({ db }, keys) => keys.filter((key) => db.find(key) !== undefined).length),
   TYPE: reads(2, ({ db }, [key]) => {
     const entry = db.peek(key)
-    return status(entry === undefined ? "none" : typeOf(entry.value))
+    return status(entry === undefined ? "none" : entry.type)
   }),
   UNLINK: writes(-2, deleteKeys)
 }

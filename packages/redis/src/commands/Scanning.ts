@@ -1,6 +1,6 @@
 /** `SCAN`, `HSCAN`, `SSCAN` and `ZSCAN`. `Dictionary` explains the cursors. */
 import type { Dictionary } from "../keyspace/Dictionary.ts"
-import { MemberSet, smallSize, typeOf, type ValueTypes } from "../keyspace/Values.ts"
+import { MemberSet, smallSize, type ValueTypes } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
 import { parseInt64 } from "../protocol/Numbers.ts"
@@ -46,7 +46,7 @@ const readPage = ({ db, server }: Client, source: Dictionary<unknown>, cursor: n
 export const scanKeys: Handler = (client, args) => {
   const { db } = client
   const { cursor, names, type } = readPage(client, db.table.entries, toCursor(args[0]), new Options(args, 1))
-  return [cursor, names.filter((key) => db.has(key) && (type === undefined || typeOf(db.peek(key)!.value) === type))]
+  return [cursor, names.filter((key) => db.has(key) && (type === undefined || db.peek(key)!.type === type))]
 }
 
 export const scanValue = <Type extends "hash" | "set" | "zset">(

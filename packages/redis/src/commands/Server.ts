@@ -8,13 +8,13 @@ import { Options } from "./arguments/Options.ts"
 import { describeCommand, listFamilies } from "./CommandInfo.ts"
 import { info } from "./Info.ts"
 
-const listSettings = ({ options, timeLimit }: ServerState): Record<string, string> => ({
+const listSettings = ({ memory, options, timeLimit }: ServerState): Record<string, string> => ({
   "appendfsync": "always",
   "appendonly": "yes",
   "cluster-enabled": "no",
   "databases": String(databaseCount),
   "lua-time-limit": String(timeLimit.ms),
-  "maxmemory": String(options.maxMemory),
+  "maxmemory": String(memory.limit.maxMemory),
   "maxmemory-policy": options.policy,
   "notify-keyspace-events": "",
   "proto-max-bulk-len": String(maxStringBytes),

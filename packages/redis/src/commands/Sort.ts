@@ -81,7 +81,8 @@ const order = (client: Client, items: Array<Bytes>, { alphabetic, by, descending
 }
 
 const readInOrder = (client: Client, key: Bytes, plan: Plan): Array<Bytes> => {
-  const value = client.db.find(key)?.value
+  const entry = client.db.find(key)
+  const value = entry && client.db.read(entry)
   if (value === undefined) return []
   if (value instanceof List) return order(client, value.slice(), plan)
   if (value instanceof SortedSet) return order(client, value.order.slice().map(({ member }) => member), plan)

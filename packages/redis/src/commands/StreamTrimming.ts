@@ -1,6 +1,6 @@
 /** The options `MAXLEN`, `MINID` and `LIMIT` of `XADD` and `XTRIM`. */
 import type { Database } from "../keyspace/Database.ts"
-import type { Stream } from "../keyspace/Values.ts"
+import type { Stream } from "../keyspace/Stream.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { fail } from "../protocol/Reply.ts"
 import type { Options } from "./arguments/Options.ts"
@@ -30,7 +30,7 @@ export class Trimming {
       this.isApproximate = options.acceptAny(["~", "="], 1) === "~"
       const bound = option === "MAXLEN" ? toAmount(options.next(), option) : toId(options.next())
       this.countExcess = (stream) =>
-        typeof bound === "number" ? Math.max(stream.size - bound, 0) : stream.countBefore(({ id }) => id < bound)
+        typeof bound === "number" ? Math.max(stream.size - bound, 0) : stream.countBelow(bound)
     }
     return option !== undefined
   }

@@ -1,6 +1,7 @@
 import type { Database } from "../keyspace/Database.ts"
 import { sizeOfEntry } from "../keyspace/Memory.ts"
-import type { Stream, StreamEntry, StreamId } from "../keyspace/Values.ts"
+import type { Stream } from "../keyspace/Stream.ts"
+import type { StreamEntry, StreamId } from "../keyspace/StreamBlock.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { checkReplySize, fail, map, nullArray, ok, record, type Reply } from "../protocol/Reply.ts"
 import type { Client } from "../state/Client.ts"
@@ -12,8 +13,6 @@ import { entriesPerBlock, Trimming } from "./StreamTrimming.ts"
 
 const describe = (entry: StreamEntry | undefined): Reply =>
   entry === undefined ? null : [formatId(entry.id), entry.fields]
-
-const countBelow = (stream: Stream, bound: StreamId): number => stream.countBefore(({ id }) => id < bound)
 
 const requireStream = (db: Database, key: Bytes): Stream => db.get(key, "stream") ?? fail("no such key")
 
@@ -45,7 +44,7 @@ const deleteEntries: Handler = ({ db }, [key, ...ids]) => {
   if (stream === undefined) return 0
   const before = stream.size
   for (const id of ids.map((text) => toId(text))) {
-    const index = countBelow(stream, id)
+    const index = stream.countBelow(id)
     if (stream.at(index)?.id !== id) continue
     db.change(["removeEntries", key, index, 1])
     const { added, lastId, maxDeletedId } = stream.history
@@ -63,7 +62,7 @@ const readRange = ({ reversed }: { reversed: boolean }): Handler => ({ db }, arg
   const stream = db.get(args[0], "stream")
   if (stream === undefined) return []
   if (count <= 0) return nullArray
-  const [start, end] = [countBelow(stream, first), countBelow(stream, last + 1n)]
+  const [start, end] = [stream.countBelow(first), stream.countBelow(last + 1n)]
   if (reversed) return stream.slice(Math.max(start, end - count), end).reverse().map(describe)
   return stream.slice(start, Math.min(end, start + count)).map(describe)
 }
@@ -100,7 +99,7 @@ const read: Handler = (client, args) => {
     let bytes = 0
     const found = some.flatMap(({ after, key }) => {
       const stream = db.getIf(key, "stream")
-      const start = stream === undefined ? 0 : countBelow(stream, after + 1n)
+      const start = stream === undefined ? 0 : stream.countBelow(after + 1n)
       const entries = stream?.slice(start, start + (count || Infinity)) ?? []
       for (const entry of entries) checkReplySize(bytes += sizeOfEntry(entry))
       return entries.length === 0 ? [] : [[key, entries.map(describe)]]

@@ -1,6 +1,5 @@
 import type { Database } from "../keyspace/Database.ts"
 import { noDeadline } from "../keyspace/Effect.ts"
-import { typeOf } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { maxStringBytes } from "../protocol/Limits.ts"
 import { addLongDoubles, type LongDouble, parseLongDouble } from "../protocol/LongDouble.ts"
@@ -22,7 +21,7 @@ const lengthOf = (db: Database, key: Bytes): number => db.get(key, "string")?.le
 /** Replaces a value of any type, and its deadline. */
 export const overwrite = (db: Database, key: Bytes, value: Bytes, deadline: number = noDeadline): void => {
   const entry = db.find(key)
-  const isString = entry !== undefined && typeOf(entry.value) === "string"
+  const isString = entry?.type === "string"
   if (entry !== undefined && !isString) db.change(["delete", key])
   db.change(["setString", key, value])
   if (deadline !== (isString ? entry.deadline : noDeadline)) db.change(["setDeadline", key, deadline])

@@ -8,8 +8,9 @@
  */
 import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Request } from "../protocol/Bytes.ts"
+import type { Room } from "../state/Capacity.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
-import type { EngineStats } from "../state/EngineOptions.ts"
+import type { EngineStats, KeyLimit } from "../state/EngineOptions.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
 export interface Image {
@@ -45,6 +46,8 @@ export interface Engine {
   /** When `tick` next has work. That may be in the past, or `Infinity`. */
   nextTickAt(): number
   diskLimit: DiskLimit | null
+  /** Without a limit, the earlier one stays. */
+  limitKeys(limit: KeyLimit | undefined, room: Room): void
 
   stateOf(client: number): ClientState
   /** A short form of its state, for one who has seen all earlier ones and all requests. */
@@ -67,5 +70,7 @@ export interface Engine {
   /** Begins an image, when no effects are pending and no other image is open. */
   startImage(): Image
 
+  /** `usedMemory` of `stats`. */
+  readonly keyBytes: number
   stats(): EngineStats
 }

@@ -1,15 +1,14 @@
 import { commands, findCommand, nameOfUnknown } from "../commands/Table.ts"
-import { writtenKey } from "../keyspace/Effect.ts"
-import { sizeOfEffect } from "../keyspace/Memory.ts"
 import { deleteExpired, nextExpiry } from "../keyspace/Reclaiming.ts"
 import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { LimitExceeded } from "../protocol/Limits.ts"
 import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
+import type { Room } from "../state/Capacity.ts"
 import type { Client } from "../state/Client.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
-import type { EngineHost, EngineOptions, EngineStats } from "../state/EngineOptions.ts"
+import type { EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
 import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
@@ -52,8 +51,18 @@ class Executor implements Engine {
     return this.server.keyspace.pending.length
   }
 
+  get keyBytes(): number {
+    return this.server.keyspace.measure("bytes")
+  }
+
   get runs(): RunTable {
     return this.server.keyspace.runs
+  }
+
+  limitKeys(limit: KeyLimit | undefined, room: Room): void {
+    const { memory } = this.server
+    memory.limit = limit ?? memory.limit
+    memory.room = room
   }
 
   changeRuns(change: RunChange): void {
@@ -188,7 +197,7 @@ class Executor implements Engine {
       output = encodeReply(this.report(client, error), protocol)
     }
     // A request that was queued has at most evicted keys.
-    this.hasWritten = client.transaction === undefined && keyspace.changes.length > keyspace.expiredKeys - expiredKeys
+    this.hasWritten = client.transaction === undefined && keyspace.changes.count > keyspace.expiredKeys - expiredKeys
     this.keepChanges()
     const deliveries = subscriptions.takeDeliveries()
     if (deliveries.length === 0) return output
@@ -206,11 +215,10 @@ class Executor implements Engine {
    */
   private fitChanges({ lastCommand }: Client, expired: number): void {
     const { keyspace } = this.server
-    const { changes, pending } = keyspace
-    if (changes.reduce((sum, { effect }) => sum + sizeOfEffect(effect), pending.length) <= this.diskLimit!.bytes) return
-    const cached = lastCommand.startsWith("eval") ? changes.filter(({ effect }) => effect[0].endsWith("Script")) : []
+    const { count, effectBytes, pendingBefore, scriptCount } = keyspace.changes
+    if (count === 0 || pendingBefore + effectBytes <= this.diskLimit!.bytes) return
     keyspace.expiredKeys -= expired
-    if (changes.length > expired + cached.length) throw new DiskFull()
+    if (count > expired + (lastCommand.startsWith("eval") ? scriptCount : 0)) throw new DiskFull()
     keyspace.discardChanges()
   }
 
@@ -225,10 +233,9 @@ class Executor implements Engine {
   }
 
   private keepChanges(): void {
-    for (const { db, effect } of this.server.keyspace.keepChanges()) {
-      const key = writtenKey(effect)
-      if (key !== undefined) this.noteWrite(effect[0] === "rename" ? effect[2] : db.index, key)
-      else if (effect[0] === "swap") { for (const database of [db.index, effect[1]]) this.noteSwap(database) }
+    for (const [database, key] of this.server.keyspace.keepChanges().writes) {
+      if (key === undefined) this.noteSwap(database)
+      else this.noteWrite(database, key)
     }
   }
 

@@ -5,7 +5,10 @@ import type { EngineHost, EngineOptions } from "../state/EngineOptions.ts"
 import type { Runner } from "./Runner.ts"
 
 /** The runner has died with its key space. Every further call fails too, until a `reset`. */
-export class RunnerFailed extends Data.TaggedError("RunnerFailed")<{ readonly message: string }> {}
+export class RunnerFailed extends Data.TaggedError("RunnerFailed")<{
+  readonly message: string
+  readonly isOutOfMemory?: boolean
+}> {}
 
 /** Calls run in the order in which they are made, even if they are interrupted. */
 export type CallRunner = <Name extends keyof Runner>(
@@ -17,6 +20,7 @@ export type ThreadOptions = Required<Pick<EngineOptions, "maxMemory" | "policy" 
 
 export interface ThreadData {
   readonly options: ThreadOptions
+  readonly containerBytes: number
   /** A channel of our own, because Node uses the worker's too, as under `--watch`. */
   readonly port: MessagePort
 }

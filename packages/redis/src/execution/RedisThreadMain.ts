@@ -1,18 +1,23 @@
 /** The entry point of the thread of the commands. An exception ends it, and the node starts another one. */
 import { workerData } from "node:worker_threads"
+import { fitToHeap } from "../protocol/MemoryBudget.ts"
 import type { FromThread, ThreadData, ToThread } from "./CallRunner.ts"
 import { makeThreadClock, withSignsOfLife } from "./CpuClock.ts"
 import { Runner } from "./Runner.ts"
+import { ThreadMemory } from "./ThreadMemory.ts"
 
 /** Further lines of one call are dropped, so that a script that logs in a loop cannot flood the node's thread. */
 const maxLinesPerCall = 100
 let lines = 0
 
-const { options, port } = workerData as ThreadData
+const { containerBytes, options, port } = workerData as ThreadData
 const post = (message: FromThread): void => port.postMessage(message)
 
+const gauge = new ThreadMemory(containerBytes, (message) => post({ log: ["debug", message] }))
 const runner = new Runner({
   ...options,
+  gauge,
+  budget: fitToHeap(options.budget, gauge.capacity.heapBytes),
   elapsedMs: () => performance.now(),
   monotonicMs: () => performance.now(),
   cpuMs: withSignsOfLife(makeThreadClock(), () => post({ isWorking: true })),
@@ -24,4 +29,5 @@ const runner = new Runner({
 port.on("message", ([name, args]: ToThread) => {
   lines = 0
   post({ result: Reflect.apply(runner[name], runner, args) })
+  gauge.collectIfDue()
 })

@@ -8,8 +8,16 @@ import { createEngine } from "../engine/Executor.ts"
 import { decodePacket, encodePacket, type ToOwner } from "../forwarding/Messages.ts"
 import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
-import type { EngineHost, EngineOptions, EngineStats } from "../state/EngineOptions.ts"
+import { ampleRoom, type Capacity, type Room } from "../state/Capacity.ts"
+import type { EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
 import { Clients } from "./Clients.ts"
+
+/** The real memory of the process. */
+export interface MemoryGauge {
+  readonly capacity: Capacity
+  /** `keyBytes` is the memory of the keys at this moment. */
+  findRoom(keyBytes: number): Room
+}
 
 export interface RunnerOptions extends Omit<EngineOptions, "host"> {
   /** The monotonic clock by which Redis' time goes on during a batch. */
@@ -17,6 +25,8 @@ export interface RunnerOptions extends Omit<EngineOptions, "host"> {
   /** The clock by which work is limited. */
   readonly monotonicMs: () => number
   readonly log: EngineHost["log"]
+  /** Default: memory never runs short. */
+  readonly gauge?: MemoryGauge
 }
 
 /** A packet from a replica, or null when its channel has closed. */
@@ -29,7 +39,16 @@ export interface Conditions {
   readonly time: number
   /** True from level 2 of the cluster's features on. */
   readonly storesReplies: boolean
+  readonly keyLimit?: KeyLimit
 }
+
+export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {}
+
+/** After the last two, the runner needs a `reset`. */
+export type Applied =
+  | { readonly _tag: "Applied"; readonly stats: RunnerStats }
+  | { readonly _tag: "Damaged"; readonly flaw: string }
+  | { readonly _tag: "OutOfMemory"; readonly keyBytes: number; readonly reason: string }
 
 export interface Batch {
   readonly effects: Uint8Array | undefined
@@ -40,7 +59,7 @@ export interface Batch {
   /** The time until there is work without further input; 0 if there is some now. */
   readonly idleMs: number
   readonly isAskedToResign: boolean
-  readonly stats: EngineStats
+  readonly stats: RunnerStats
 }
 
 /** A batch ends after the request that exceeds one of these, so that no reply is held back for long. */
@@ -70,20 +89,30 @@ export class Runner {
     }
     this.#engine = createEngine({ ...this.#options, host })
     this.#image = undefined
+    // The gauge learns that the earlier keys are garbage.
+    this.#findRoom()
   }
 
-  /** Applies records of the journal. Returns the flaw if one is damaged, and then needs a `reset`. */
-  apply(records: ReadonlyArray<Uint8Array>): EngineStats | string {
+  readCapacity(): Capacity {
+    return this.#options.gauge?.capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
+  }
+
+  /** Applies records of the journal. */
+  apply(records: ReadonlyArray<Uint8Array>): Applied {
     try {
-      for (const record of records) this.#engine.apply(record)
-      return this.#engine.stats()
+      for (const record of records) {
+        this.#engine.apply(record)
+        const { holdsKeys, reason } = this.#findRoom()
+        if (!holdsKeys) return { _tag: "OutOfMemory", keyBytes: this.#engine.keyBytes, reason }
+      }
+      return { _tag: "Applied", stats: this.#readStats() }
     } catch (error) {
-      if (error instanceof InvalidEffects) return error.message
+      if (error instanceof InvalidEffects) return { _tag: "Damaged", flaw: error.message }
       throw error
     }
   }
 
-  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, storesReplies, time: now }: Conditions): Batch {
+  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, keyLimit, storesReplies, time: now }: Conditions): Batch {
     const { elapsedMs, monotonicMs } = this.#options
     const [engine, clients, began] = [this.#engine, this.#clients, elapsedMs()]
     const readTime = (): number => now + Math.floor(elapsedMs() - began)
@@ -96,6 +125,7 @@ export class Runner {
       }
     }
     engine.diskLimit = diskLimit
+    engine.limitKeys(keyLimit, this.#findRoom())
     if (storesReplies) clients.runs.register()
     if (engine.nextTickAt() <= now) engine.tick(now)
     const end = monotonicMs() + batchMs
@@ -106,7 +136,7 @@ export class Runner {
     const packets = Array.from(clients.takeOutput(), ([channel, output]) => [channel, encodePacket(output)] as const)
     clients.runs.removeUnneeded(now)
     const idleMs = clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime())
-    return { effects: engine.takeEffects(), hasRead, packets, idleMs, isAskedToResign, stats: engine.stats() }
+    return { effects: engine.takeEffects(), hasRead, packets, idleMs, isAskedToResign, stats: this.#readStats() }
   }
 
   /** Ends the work as the owner, and returns the clients' states. */
@@ -129,5 +159,13 @@ export class Runner {
   cancelImage(): void {
     this.#image?.cancel()
     this.#image = undefined
+  }
+
+  #findRoom(): Room {
+    return this.#options.gauge?.findRoom(this.#engine.keyBytes) ?? ampleRoom
+  }
+
+  #readStats(): RunnerStats {
+    return { ...this.#engine.stats(), bytesPerMs: this.#findRoom().bytesPerMs }
   }
 }

@@ -1,6 +1,6 @@
 /** Runs commands on a thread of their own, so that no script delays Raft or the service. */
 import { describeThrown, trackHandle } from "@distkv/core/internal"
-import { Effect, type Scope } from "effect"
+import { Effect, Predicate, type Scope } from "effect"
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads"
 import { MiB } from "../protocol/Limits.ts"
 import {
@@ -11,6 +11,8 @@ import {
   type ThreadOptions,
   type ToThread
 } from "./CallRunner.ts"
+import { readContainerBytes } from "./Container.ts"
+import { youngBytes } from "./ThreadMemory.ts"
 import { findProgram } from "./ThreadProgram.ts"
 import { Watchdog } from "./Watchdog.ts"
 
@@ -36,7 +38,9 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
     const ended = Promise.resolve(thread?.worker.terminate())
     thread?.port.close()
     thread = null
-    failure = new RunnerFailed({ message: `the thread of Redis' commands has failed: ${describeThrown(cause)}` })
+    const message = `the thread of Redis' commands has failed: ${describeThrown(cause)}`
+    const isOutOfMemory = Predicate.hasProperty(cause, "code") && cause.code === "ERR_WORKER_OUT_OF_MEMORY"
+    failure = new RunnerFailed({ message, isOutOfMemory })
     for (const resume of waiting.splice(0)) resume(Effect.fail(failure))
     return ended
   }
@@ -46,10 +50,14 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
     const worker = new Worker(program, {
       name: "distkv redis",
       eval: typeof program === "string",
-      execArgv,
-      workerData: { options, port: port2 } satisfies ThreadData,
+      // The warning is that of `vm.measureMemory`.
+      execArgv: [...execArgv, "--disable-warning=ExperimentalWarning"],
+      workerData: { options, containerBytes: readContainerBytes(), port: port2 } satisfies ThreadData,
       transferList: [port2],
-      resourceLimits: { maxOldGenerationSizeMb: 2048 + 4 * options.maxMemory / MiB, maxYoungGenerationSizeMb: 48 }
+      resourceLimits: {
+        maxOldGenerationSizeMb: 2048 + 4 * options.maxMemory / MiB,
+        maxYoungGenerationSizeMb: youngBytes / MiB
+      }
     })
     const own = { worker: trackHandle(worker, "exit"), port }
     port.on("message", (message: FromThread) => {

@@ -3,7 +3,7 @@ const maxChunkSize = 512
 type Place = readonly [chunk: number, offset: number]
 
 /** The number of leading items that satisfy a test, which all later items fail. */
-const bisect = <Item>(items: ReadonlyArray<Item>, isBefore: (item: Item) => boolean): number => {
+export const bisect = <Item>(items: ReadonlyArray<Item>, isBefore: (item: Item) => boolean): number => {
   let low = 0
   for (let high = items.length; low < high;) {
     const middle = (low + high) >>> 1
@@ -14,8 +14,8 @@ const bisect = <Item>(items: ReadonlyArray<Item>, isBefore: (item: Item) => bool
 }
 
 /**
- * An array in which inserting and removing is cheap at any place, because it is kept in chunks. It holds lists and
- * streams, and the order of scores and of deadlines. Finding an index walks over the chunks from an end, or from
+ * An array in which inserting and removing is cheap at any place, because it is kept in chunks. It holds lists, and
+ * the order of scores and of deadlines. Finding an index walks over the chunks from an end, or from
  * the last index if that is nearer.
  */
 export class ChunkedList<Item> {
@@ -30,6 +30,12 @@ export class ChunkedList<Item> {
     if (index < 0 || index >= this.size) return undefined
     const [chunk, offset] = this.locate(index)
     return this.chunks[chunk]![offset]
+  }
+
+  /** A random item of a random chunk, without a walk over the chunks. The list must not be empty. */
+  pickAny(pick: (size: number) => number): Item {
+    const items = this.chunks[this.chunks.length === 1 ? 0 : pick(this.chunks.length)]!
+    return items[pick(items.length)]!
   }
 
   /** The items from `start` up to, but without, `end`. */

@@ -2,8 +2,8 @@ import type { Bytes } from "../protocol/Bytes.ts"
 import { ReplyError } from "../protocol/Reply.ts"
 import { type Effect, noDeadline } from "./Effect.ts"
 import type { Keyspace } from "./Keyspace.ts"
-import { type Entry, KeyTable } from "./KeyTable.ts"
-import { type TypeName, typeOf, type ValueTypes } from "./Values.ts"
+import { KeyTable } from "./KeyTable.ts"
+import type { Entry, TypeName, Value, ValueTypes } from "./Values.ts"
 
 export const wrongType = (): never => {
   throw new ReplyError("WRONGTYPE Operation against a key holding the wrong kind of value")
@@ -49,14 +49,18 @@ export class Database {
 
   /** The value of a key. Throws `WRONGTYPE` if it has another type. */
   get<Type extends TypeName>(key: Bytes, type: Type): ValueTypes[Type] | undefined {
-    const value = this.find(key)?.value
-    return value === undefined || typeOf(value) === type ? value as ValueTypes[Type] | undefined : wrongType()
+    const entry = this.find(key)
+    return entry === undefined ? undefined : entry.type === type ? this.read(entry) as ValueTypes[Type] : wrongType()
   }
 
   /** The value of a key, if it has this type. */
   getIf<Type extends TypeName>(key: Bytes, type: Type): ValueTypes[Type] | undefined {
-    const value = this.find(key)?.value
-    return value !== undefined && typeOf(value) === type ? value as ValueTypes[Type] : undefined
+    const entry = this.find(key)
+    return entry?.type === type ? this.read(entry) as ValueTypes[Type] : undefined
+  }
+
+  read(entry: Entry): Value {
+    return this.keyspace.open.read(entry)
   }
 
   sizeOf(key: Bytes, type: Exclude<TypeName, "string">): number {

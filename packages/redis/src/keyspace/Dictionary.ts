@@ -1,9 +1,6 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { NameIndex } from "./NameIndex.ts"
 
-/** Takes a change back. It may only be called when all later changes have been taken back. */
-export type Undo = () => void
-
 /** Up to this size, searching the names is fast enough to save the memory of an index. */
 const unindexedSize = 16
 
@@ -33,32 +30,34 @@ export class Dictionary<Value> {
     return position < 0 ? undefined : this.values[position]
   }
 
-  set(name: Bytes, value: Value): Undo {
+  set(name: Bytes, value: Value): void {
     const position = this.find(name)
-    if (position >= 0) {
-      const before = this.values[position]!
-      this.values[position] = value
-      return () => this.place(position, name, before)
-    }
-    this.place(this.size, name, value)
-    if (this.size > unindexedSize) this.positions ??= new NameIndex(this.names)
-    return () => this.delete(name)
+    if (position >= 0) this.values[position] = value
+    else this.add(name, value)
   }
 
-  /** The name must be there. */
-  delete(name: Bytes): Undo {
+  /** The name must be new. It gets the last position, so deleting it takes this back. */
+  add(name: Bytes, value: Value): void {
+    this.restore(this.size, name, value)
+  }
+
+  /** The name must be there. Returns its position. */
+  delete(name: Bytes): number {
     const position = this.find(name)
-    const value = this.values[position]!
     const last = this.size - 1
-    // The gap is closed by moving all later items, or only the last.
-    const step = this.size <= this.orderedSize ? 1 : last - position
+    const step = this.findStep(position, last)
     this.positions?.delete(name)
     for (let i = position; i < last; i += step) this.move(i + step, i)
     this.names.length = this.values.length = last
-    return () => {
-      for (let i = last; i > position; i -= step) this.move(i - step, i)
-      this.place(position, name, value)
-    }
+    return position
+  }
+
+  /** Takes a deletion back, once all later changes have been taken back. */
+  restore(position: number, name: Bytes, value: Value): void {
+    const step = this.findStep(position, this.size)
+    for (let i = this.size; i > position; i -= step) this.move(i - step, i)
+    this.place(position, name, value)
+    if (this.size > unindexedSize) this.positions ??= new NameIndex(this.names)
   }
 
   /** Some names, and the cursor for the next ones. A scan begins and ends with the cursor 0. */
@@ -70,6 +69,11 @@ export class Dictionary<Value> {
 
   private find(name: Bytes): number {
     return this.positions === undefined ? this.names.indexOf(name) : this.positions.get(name)
+  }
+
+  /** A gap is closed by moving all later items, or only the last. */
+  private findStep(position: number, last: number): number {
+    return last < this.orderedSize ? 1 : last - position
   }
 
   private move(from: number, to: number): void {

@@ -1,5 +1,5 @@
 import type { Bytes } from "../protocol/Bytes.ts"
-import type { StreamId } from "./Values.ts"
+import type { StreamId } from "./StreamBlock.ts"
 
 /**
  * A change inside one value. It creates a missing key, and deletes one that it leaves empty, unless that is a string or

@@ -2,8 +2,9 @@
  * The stored format of effects: a sequence of records, each a code and its fields. It begins with a `version` record,
  * which also selects database 0, so two such sequences can be joined. Never change a code or its fields.
  */
-import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
 import { type Effect, InvalidEffects } from "./Effect.ts"
+import { FieldReader, FieldWriter } from "./Fields.ts"
 import type { RunChange } from "./RunTable.ts"
 
 export { InvalidEffects }
@@ -15,7 +16,7 @@ const [versionCode, selectCode] = [0, 1]
 /** Added to a code if the key is left out, because it is that of the record before. */
 const sameKey = 0x80
 
-/** A count is an unsigned LEB128. Bytes and lists follow their length. Doubles and ids are big-endian. */
+/** `Fields.ts` has their encodings. A list is a count, and so many bytes. */
 type Field = "key" | "bytes" | "list" | "count" | "double" | "id"
 
 const layouts: Record<Recorded[0], readonly [code: number, ...fields: Array<Field>]> = {
@@ -49,13 +50,14 @@ const layouts: Record<Recorded[0], readonly [code: number, ...fields: Array<Fiel
 
 const layoutsByCode = new Map(Object.entries(layouts).map(([kind, [code, ...fields]]) => [code, { kind, fields }]))
 
-const usualCapacity = 64 * 1024
-
 export class EffectWriter {
-  length = 0
-  private buffer: Buffer = Buffer.allocUnsafe(usualCapacity)
+  private readonly fields = new FieldWriter()
   private database = 0
   private key: unknown
+
+  get length(): number {
+    return this.fields.length
+  }
 
   write(database: number, effect: Recorded): void {
     if (this.length === 0) this.writeHead(versionCode, formatVersion)
@@ -64,80 +66,60 @@ export class EffectWriter {
     const layout = layouts[effect[0]]
     const omitsKey = layout[1] === "key" && effect[1] === this.key
     if (layout[1] === "key") this.key = effect[1]
-    this.writeByte(layout[0] + (omitsKey ? sameKey : 0))
+    this.fields.writeByte(layout[0] + (omitsKey ? sameKey : 0))
     for (let i = omitsKey ? 2 : 1; i < layout.length; i++) this.writeField(layout[i] as Field, effect[i])
+  }
+
+  /** Forgets what was written since the writer had this length. The next record names its database and key again. */
+  cutTo(length: number): void {
+    this.fields.cutTo(length)
+    this.database = length === 0 ? 0 : -1
+    this.key = undefined
   }
 
   /** Returns what was written, in memory of its own, and starts anew. */
   take(): Uint8Array | undefined {
-    if (this.length === 0) return undefined
-    const written = new Uint8Array(this.buffer.subarray(0, this.length))
-    if (this.buffer.length > 16 * usualCapacity) this.buffer = Buffer.allocUnsafe(usualCapacity)
-    this.length = this.database = 0
-    this.key = undefined
+    const written = this.length === 0 ? undefined : this.fields.takeArray()
+    this.cutTo(0)
     return written
   }
 
   private writeHead(code: number, value: number): void {
-    this.writeByte(code)
-    this.writeCount(value)
+    this.fields.writeByte(code)
+    this.fields.writeCount(value)
   }
 
   private writeField(field: Field, value: unknown): void {
-    this.reserve(16)
-    if (typeof value === "string") {
-      this.writeCount(value.length)
-      this.reserve(value.length)
-      writeBytes(this.buffer, this.length, value)
-      this.length += value.length
-    } else if (typeof value === "bigint") {
-      this.length = this.buffer.writeBigUInt64BE(value >> 64n, this.length)
-      this.length = this.buffer.writeBigUInt64BE(BigInt.asUintN(64, value), this.length)
-    } else if (Array.isArray(value)) {
-      this.writeCount(value.length)
-      for (const item of value) this.writeField("bytes", item)
-    } else if (field === "double") this.length = this.buffer.writeDoubleBE(value as number, this.length)
-    else this.writeCount(value as number)
-  }
-
-  private writeCount(count: number): void {
-    for (; count >= 0x80; count >>>= 7) this.writeByte(count & 0x7f | 0x80)
-    this.writeByte(count)
-  }
-
-  private writeByte(byte: number): void {
-    this.reserve(1)
-    this.buffer[this.length++] = byte
-  }
-
-  private reserve(bytes: number): void {
-    if (this.length + bytes <= this.buffer.length) return
-    const larger = Buffer.allocUnsafe(2 * this.buffer.length + bytes)
-    this.buffer.copy(larger, 0, 0, this.length)
-    this.buffer = larger
+    const { fields } = this
+    if (typeof value === "string") fields.writeBytes(value)
+    else if (typeof value === "bigint") fields.writeId(value)
+    else if (Array.isArray(value)) {
+      fields.writeCount(value.length)
+      for (const item of value as Array<Bytes>) fields.writeBytes(item)
+    } else if (field === "double") fields.writeDouble(value as number)
+    else fields.writeCount(value as number)
   }
 }
 
 export class EffectReader {
   /** The database of the effect that was read last. */
   database = 0
-  private readonly buffer: Buffer
-  private offset = 0
+  private readonly fields: FieldReader
   private key: Bytes | undefined
 
   constructor(bytes: Uint8Array) {
-    this.buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    if (bytes.length > 0 && bytes[0] !== versionCode) this.fail()
+    this.fields = new FieldReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
+    if (bytes.length > 0 && bytes[0] !== versionCode) this.fields.fail()
   }
 
   next(): Recorded | undefined {
-    while (this.offset < this.buffer.length) {
-      const code = this.buffer[this.offset++]!
+    while (this.fields.remaining > 0) {
+      const code = this.fields.readByte()
       if (code === versionCode) this.readVersion()
-      else if (code === selectCode) this.database = this.readCount()
+      else if (code === selectCode) this.database = this.fields.readCount()
       else {
-        const { fields, kind } = layoutsByCode.get(code & ~sameKey) ?? this.fail()
-        if (fields[0] === "key" && code < sameKey) this.key = this.readString()
+        const { fields, kind } = layoutsByCode.get(code & ~sameKey) ?? this.fields.fail()
+        if (fields[0] === "key" && code < sameKey) this.key = this.fields.readBytes()
         const effect: Array<unknown> = [kind]
         for (const field of fields) effect.push(this.readField(field))
         return effect as unknown as Recorded
@@ -147,7 +129,7 @@ export class EffectReader {
   }
 
   private readVersion(): void {
-    const version = this.readCount()
+    const version = this.fields.readCount()
     if (version !== formatVersion) {
       throw new InvalidEffects(`The effects have format ${version}, and only ${formatVersion} is known: upgrade distkv`)
     }
@@ -155,49 +137,24 @@ export class EffectReader {
   }
 
   private readField(field: Field): unknown {
+    const { fields } = this
     switch (field) {
       case "key":
-        return this.key ?? this.fail()
+        return this.key ?? fields.fail()
       case "bytes":
-        return this.readString()
+        return fields.readBytes()
       case "count":
-        return this.readCount()
+        return fields.readCount()
       case "id":
-        return this.buffer.readBigUInt64BE(this.skip(8)) << 64n | this.buffer.readBigUInt64BE(this.skip(8))
-      case "double": {
-        const value = this.buffer.readDoubleBE(this.skip(8))
-        return Number.isNaN(value) ? this.fail() : value
-      }
+        return fields.readId()
+      case "double":
+        return fields.readDouble()
       case "list": {
-        const length = this.readCount()
-        const list = length > this.buffer.length ? this.fail() : new Array<Bytes>(length)
-        for (let i = 0; i < length; i++) list[i] = this.readString()
+        const length = fields.readCount()
+        const list = length > fields.remaining ? fields.fail() : new Array<Bytes>(length)
+        for (let i = 0; i < length; i++) list[i] = fields.readBytes()
         return list
       }
     }
-  }
-
-  private readString(): Bytes {
-    return readBytes(this.buffer, this.skip(this.readCount()), this.offset)
-  }
-
-  private readCount(): number {
-    for (let count = 0, shift = 0; shift < 32; shift += 7) {
-      const byte = this.buffer[this.skip(1)]!
-      count |= (byte & 0x7f) << shift
-      if (byte < 0x80) return count >>> 0
-    }
-    return this.fail()
-  }
-
-  /** Returns the offset of the skipped bytes. */
-  private skip(bytes: number): number {
-    if (this.offset + bytes > this.buffer.length) this.fail()
-    this.offset += bytes
-    return this.offset - bytes
-  }
-
-  private fail(): never {
-    throw new InvalidEffects(`The effects are damaged at byte ${this.offset}`)
   }
 }

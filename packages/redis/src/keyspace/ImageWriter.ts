@@ -1,7 +1,9 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { type Effect, noDeadline } from "./Effect.ts"
 import { EffectWriter, type Recorded } from "./EffectCodec.ts"
-import type { Entry } from "./KeyTable.ts"
+import { isSmall, pack, unpack } from "./Packing.ts"
+import { unpackEntries } from "./StreamBlock.ts"
+import { type Entry, isCollection } from "./Values.ts"
 
 function* generate<Item>(
   items: ReadonlyArray<Item>,
@@ -12,8 +14,14 @@ function* generate<Item>(
   yield* last
 }
 
+function* describeStream(key: Bytes, blocks: ReadonlyArray<Bytes>, last: ReadonlyArray<Effect>): Generator<Effect> {
+  for (const block of blocks) for (const { fields, id } of unpackEntries(block)) yield ["appendEntry", key, id, fields]
+  yield* last
+}
+
 /** The effects that build an entry, as it is now, under `key`. Only references are copied at once, which is fast. */
-export const describeEntry = ({ deadline, value }: Entry, key: Bytes): Iterable<Effect> => {
+export const describeEntry = ({ deadline, type, value: held }: Entry, key: Bytes): Iterable<Effect> => {
+  const value = typeof held === "string" && type !== "string" ? unpack(type, held) : held
   const last: Array<Effect> = deadline === noDeadline ? [] : [["setDeadline", key, deadline]]
   if (typeof value === "string" || value.type === "string") return [["setString", key, value.slice()], ...last]
   switch (value.type) {
@@ -30,20 +38,28 @@ export const describeEntry = ({ deadline, value }: Entry, key: Bytes): Iterable<
     case "stream": {
       const { added, lastId, maxDeletedId } = value.history
       last.unshift(["setHistory", key, lastId, maxDeletedId, added])
-      return generate(value.slice(), ({ fields, id }) => ["appendEntry", key, id, fields], last)
+      return describeStream(key, value.copyBlocks(), last)
     }
   }
+}
+
+/** What an entry is now, in as little memory as possible, since all keys may change during one image. */
+const copyEntry = (entry: Entry): Entry | Iterable<Effect> => {
+  const { value } = entry
+  if (typeof value === "string") return { ...entry }
+  const isPackable = isCollection(value) && isSmall(value.size, value.contentBytes)
+  return isPackable ? { ...entry, value: pack(value) } : describeEntry(entry, entry.key)
 }
 
 /** Writes the key space of one moment as effects, in slices. An entry that changes before its turn is copied first. */
 export class ImageWriter {
   private readonly number: number
-  private readonly preserved = new Map<Entry, Iterable<Effect>>()
+  private readonly preserved = new Map<Entry, Entry | Iterable<Effect>>()
   private readonly writer = new EffectWriter()
   private steps: Iterator<void> | undefined
 
-  /** It keeps the arrays. All their entries have an `image` below `number`, and later ones must not. */
-  constructor(number: number, databases: ReadonlyArray<ReadonlyArray<Entry>>, others: ReadonlyArray<Recorded>) {
+  /** It empties the arrays. All their entries have an `image` below `number`, and later ones must not. */
+  constructor(number: number, databases: ReadonlyArray<Array<Entry | undefined>>, others: ReadonlyArray<Recorded>) {
     this.number = number
     this.steps = this.writeAll(databases, others)
   }
@@ -54,7 +70,9 @@ export class ImageWriter {
 
   /** Must be called before an entry or its value changes. */
   preserve(entry: Entry): void {
-    if (this.isOpen && entry.image < this.number) this.preserved.set(entry, this.describe(entry))
+    if (!this.isOpen || entry.image >= this.number) return
+    entry.image = this.number
+    this.preserved.set(entry, copyEntry(entry))
   }
 
   next(bytes: number): Uint8Array | undefined {
@@ -67,19 +85,22 @@ export class ImageWriter {
     this.preserved.clear()
   }
 
-  private describe(entry: Entry): Iterable<Effect> {
-    entry.image = this.number
-    return describeEntry(entry, entry.key)
-  }
-
-  private *writeAll(databases: ReadonlyArray<ReadonlyArray<Entry>>, others: ReadonlyArray<Recorded>): Generator<void> {
+  private *writeAll(
+    databases: ReadonlyArray<Array<Entry | undefined>>,
+    others: ReadonlyArray<Recorded>
+  ): Generator<void> {
     for (const other of others) yield this.writer.write(0, other)
     for (const [database, entries] of databases.entries()) {
-      for (const entry of entries) {
-        for (const effect of this.preserved.get(entry) ?? this.describe(entry)) {
+      for (let i = 0; i < entries.length; i++) {
+        const entry = entries[i]!
+        const copy = this.preserved.get(entry) ?? entry
+        // A key that has been deleted or replaced must not stay in memory until the image ends.
+        entries[i] = undefined
+        this.preserved.delete(entry)
+        entry.image = this.number
+        for (const effect of "key" in copy ? describeEntry(copy, copy.key) : copy) {
           yield this.writer.write(database, effect)
         }
-        this.preserved.delete(entry)
       }
     }
   }

@@ -1,8 +1,9 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { LimitExceeded } from "../protocol/Limits.ts"
 import type { TimeLimit } from "../protocol/TimeLimit.ts"
+import { Changes } from "./Changes.ts"
 import { Database } from "./Database.ts"
-import { Dictionary, type Undo } from "./Dictionary.ts"
+import { Dictionary } from "./Dictionary.ts"
 import {
   databaseCount,
   deletingKinds,
@@ -14,25 +15,28 @@ import {
 } from "./Effect.ts"
 import { EffectReader, EffectWriter } from "./EffectCodec.ts"
 import { ImageWriter } from "./ImageWriter.ts"
-import { type Entry, KeyTable } from "./KeyTable.ts"
-import { sizeOfEffect, sizeOfKey, sizeOfScript } from "./Memory.ts"
+import { KeyTable } from "./KeyTable.ts"
+import { sizeOfScript, type Usage } from "./Memory.ts"
+import { OpenValues } from "./OpenValues.ts"
+import { createCollection } from "./Packing.ts"
 import { isRunChange, type RunChange, RunTable } from "./RunTable.ts"
-import { changeValue, createValue, isEmptyCollection } from "./ValueChanges.ts"
-import { typeOf } from "./Values.ts"
+import { Stream } from "./Stream.ts"
+import { type Step, step, UndoLog } from "./UndoLog.ts"
+import { changeValue, typeCreatedBy } from "./ValueChanges.ts"
+import { type Entry, isCollection } from "./Values.ts"
 
 const longKeyBytes = 1024
+const noChanges = new Changes(0)
 
-export interface Change {
-  readonly db: Database
-  readonly effect: Effect
-  readonly undo: Undo
-}
+const addEntry = (table: KeyTable, entry: Entry, position: number): void => table.add(entry, position)
+const deleteEntry = (table: KeyTable, entry: Entry): unknown => table.delete(entry)
+const setDeadline = (table: KeyTable, entry: Entry, deadline: number): void => table.setDeadline(entry, deadline)
 
 /**
  * All that is replicated: the databases, the loaded scripts, and the replicas' runs.
  *
- * On the owner, a command calls `change`, and sees the result at once. Afterwards, `keepChanges` adds its effects
- * to `pending`, or `discardChanges` takes them back. A follower gives those bytes to `replay`.
+ * On the owner, a command calls `change`, and sees the result at once. Its effects go into `pending`. Afterwards,
+ * `keepChanges` leaves them there, or `discardChanges` takes them back. A follower gives those bytes to `replay`.
  */
 export class Keyspace {
   readonly databases: ReadonlyArray<Database> = Array.from({ length: databaseCount }, (_, i) => new Database(this, i))
@@ -40,13 +44,14 @@ export class Keyspace {
   readonly scripts: Dictionary<Bytes> = new Dictionary()
   readonly runs: RunTable = new RunTable()
   readonly pending: EffectWriter = new EffectWriter()
+  readonly open: OpenValues = new OpenValues()
   scriptBytes = 0
   /** The wall time. It stands still during a command, transaction or script. */
   now = 0
   expiredKeys = 0
   /** The changes of the running command. */
-  changes: Array<Change> = []
-  private changedBytes = 0
+  changes: Changes = noChanges
+  private readonly undoLog = new UndoLog()
   private readonly maxChangedBytes: number
   private readonly timeLimit: TimeLimit
   private image: ImageWriter | undefined
@@ -57,9 +62,10 @@ export class Keyspace {
     this.maxChangedBytes = maxChangedBytes
   }
 
-  get usedMemory(): number {
+  /** One of the sums of `Usage`, for all keys and scripts. */
+  measure(sum: Exclude<keyof Usage, "count">): number {
     let bytes = this.scriptBytes
-    for (const db of this.databases) bytes += db.table.bytes
+    for (const db of this.databases) bytes += db.table.usage[sum]
     return bytes
   }
 
@@ -70,18 +76,23 @@ export class Keyspace {
 
   change(db: Database, effect: Effect): void {
     this.limitLookUps(writtenKey(effect))
-    const before = db.table.bytes
-    this.changes.push({ db, effect, undo: this.apply(db, effect) })
-    const growth = effect[0] === "swap" ? 0 : db.table.bytes - before
-    // Deleting is bounded by what is there, and must always be possible.
-    if (deletingKinds.has(effect[0])) return this.timeLimit.noteDeletion()
-    this.changedBytes += Math.max(growth, sizeOfEffect(effect))
-    if (this.changedBytes > this.maxChangedBytes) throw new LimitExceeded("The command changes too much data")
+    const before = db.table.usage.bytes
+    this.apply(db, effect, this.undoLog)
+    if (this.changes.count === 0) this.changes = new Changes(this.pending.length)
+    const { changes } = this
+    changes.add(db.index, effect, db.table.usage.bytes - before)
+    if (changes.addedBytes > this.maxChangedBytes) {
+      throw new LimitExceeded(`The command changes too much data (over ${this.maxChangedBytes} bytes)`)
+    }
+    if (deletingKinds.has(effect[0])) this.timeLimit.noteDeletion()
+    this.pending.write(db.index, effect)
   }
 
-  keepChanges(): ReadonlyArray<Change> {
-    for (const { db, effect } of this.changes) this.pending.write(db.index, effect)
-    return this.takeChanges()
+  keepChanges(): Changes {
+    const { changes } = this
+    this.changes = noChanges
+    this.undoLog.clear()
+    return changes
   }
 
   /** It happens between two requests, and cannot be taken back. */
@@ -91,7 +102,12 @@ export class Keyspace {
   }
 
   discardChanges(): void {
-    for (const { undo } of this.takeChanges().reverse()) undo()
+    for (let last; (last = this.undoLog.pop()) !== undefined;) {
+      Reflect.apply(last[0], undefined, last.slice(1))
+      this.open.packIfMany()
+    }
+    const { count, pendingBefore } = this.keepChanges()
+    if (count > 0) this.pending.cutTo(pendingBefore)
   }
 
   replay(effects: Uint8Array): void {
@@ -99,6 +115,7 @@ export class Keyspace {
     for (let effect = reader.next(); effect !== undefined; effect = reader.next()) {
       if (isRunChange(effect)) this.runs.apply(effect)
       else this.apply(this.databases[reader.database] ?? mismatch(), effect)
+      this.open.packIfMany()
     }
   }
 
@@ -111,36 +128,32 @@ export class Keyspace {
     return this.image
   }
 
-  private takeChanges(): Array<Change> {
-    const { changes } = this
-    this.changes = []
-    this.changedBytes = 0
-    return changes
-  }
-
-  private apply(db: Database, effect: Effect): Undo {
+  private apply(db: Database, effect: Effect, log?: UndoLog): void {
     const { table } = db
     switch (effect[0]) {
       case "delete":
-        return table.delete(table.entries.get(effect[1]) ?? mismatch())
-      case "setDeadline":
-        return table.setDeadline(this.findToChange(table, effect[1]) ?? mismatch(), effect[2])
+        return this.delete(table, table.entries.get(effect[1]) ?? mismatch(), log)
+      case "setDeadline": {
+        const entry = this.findToChange(table, effect[1]) ?? mismatch()
+        log?.add(step(setDeadline, table, entry, entry.deadline))
+        return table.setDeadline(entry, effect[2])
+      }
       case "rename":
-        return this.rename(table, effect[1], this.databases[effect[2]]?.table ?? mismatch(), effect[3])
+        return this.rename(table, effect[1], this.databases[effect[2]]?.table ?? mismatch(), effect[3], log)
       case "flush":
         db.table = new KeyTable()
-        return () => db.table = table
+        return log?.add(step(() => db.table = table))
       case "swap": {
         const other = this.databases[effect[1]] ?? mismatch()
         db.table = other.table
         other.table = table
-        return () => this.apply(db, effect)
+        return log?.add(step(() => this.apply(db, effect)))
       }
       case "addScript":
       case "deleteScript":
-        return this.setScript(effect[1], effect[2])
+        return this.setScript(effect[1], effect[2], log)
       default:
-        return this.applyToValue(table, effect)
+        return this.applyToValue(table, effect, log)
     }
   }
 
@@ -150,46 +163,82 @@ export class Keyspace {
     return entry
   }
 
-  private applyToValue(table: KeyTable, effect: ValueEffect): Undo {
+  private add(table: KeyTable, entry: Entry, log: UndoLog | undefined): void {
+    table.add(entry)
+    this.open.noteChange(entry)
+    log?.add(step(deleteEntry, table, entry))
+  }
+
+  private delete(table: KeyTable, entry: Entry, log: UndoLog | undefined): void {
+    const position = table.delete(entry)
+    log?.add(step(addEntry, table, entry, position))
+  }
+
+  private applyToValue(table: KeyTable, effect: ValueEffect, log: UndoLog | undefined): void {
     const entry = this.findToChange(table, effect[1])
-    if (entry === undefined) return table.add(this.createEntry(effect))
-    const [bytes, undo] = changeValue(entry, effect)
-    table.grow(entry, bytes)
-    const undoDelete = bytes < 0 && isEmptyCollection(entry.value) ? table.delete(entry) : undefined
-    return () => {
-      undoDelete?.()
-      table.grow(entry, -bytes)
-      undo()
+    if (entry === undefined) return this.add(table, this.createEntry(effect), log)
+    const undo = this.changeValue(table, entry, changeValue, effect)
+    log?.add([this.changeValue, table, entry, ...undo] as Step)
+    if (isCollection(entry.value) && entry.value.size === 0) this.delete(table, entry, log)
+  }
+
+  /** Runs a change of `ValueChanges.ts`, or the step that takes one back. */
+  private readonly changeValue = <Args extends Array<unknown>>(
+    { usage }: KeyTable,
+    entry: Entry,
+    run: (entry: Entry, ...args: Args) => Step,
+    ...args: Args
+  ): Step => {
+    this.open.read(entry)
+    usage.count(entry, -1)
+    try {
+      return run(entry, ...args)
+    } finally {
+      usage.count(entry, 1)
+      this.open.noteChange(entry)
     }
   }
 
   private createEntry(effect: ValueEffect): Entry {
-    const key = effect[1]
-    const value = createValue(effect[0])
-    const entry: Entry = { key, value, deadline: noDeadline, bytes: 0, usedAt: this.now, image: this.imageNumber }
-    entry.bytes = sizeOfKey(key, typeOf(value)) + changeValue(entry, effect)[0]
+    const type = typeCreatedBy(effect[0])
+    const value = type === "string" ? "" : type === "stream" ? new Stream(this.open) : createCollection(type)
+    const entry: Entry = {
+      key: effect[1],
+      type,
+      value,
+      deadline: noDeadline,
+      usedAt: this.now,
+      image: this.imageNumber
+    }
+    changeValue(entry, effect)
     return entry
   }
 
-  private rename(from: KeyTable, key: Bytes, to: KeyTable, toKey: Bytes): Undo {
+  private rename(from: KeyTable, key: Bytes, to: KeyTable, toKey: Bytes, log: UndoLog | undefined): void {
     const entry = this.findToChange(from, key) ?? mismatch()
     if (to.entries.has(toKey)) mismatch()
-    const undoDelete = from.delete(entry)
-    const undoAdd = to.add({ ...entry, key: toKey, bytes: entry.bytes - key.length + toKey.length })
-    return () => {
-      undoAdd()
-      undoDelete()
-    }
+    const { deadline, image, type, usedAt, value } = entry
+    const renamed: Entry = { key: toKey, type, value, deadline, usedAt, image }
+    this.delete(from, entry, log)
+    // Later changes, and the steps that take them back, may give the new entry another object.
+    log?.add(step(() => {
+      entry.value = renamed.value
+      this.open.noteChange(entry)
+    }))
+    this.add(to, renamed, log)
   }
 
-  private setScript(sha: Bytes, source: Bytes | undefined): Undo {
+  private setScript(sha: Bytes, source: Bytes | undefined, log: UndoLog | undefined): void {
     const { scriptBytes, scripts } = this
-    if (source !== undefined && scripts.has(sha)) mismatch()
-    this.scriptBytes += source === undefined ? -sizeOfScript(scripts.get(sha) ?? mismatch()) : sizeOfScript(source)
-    const undo = source === undefined ? scripts.delete(sha) : scripts.set(sha, source)
-    return () => {
-      undo()
+    const before = scripts.get(sha)
+    if ((source === undefined) === (before === undefined)) mismatch()
+    this.scriptBytes += source === undefined ? -sizeOfScript(before!) : sizeOfScript(source)
+    const position = source === undefined ? scripts.delete(sha) : scripts.size
+    if (source !== undefined) scripts.add(sha, source)
+    log?.add(step(() => {
+      if (before === undefined) scripts.delete(sha)
+      else scripts.restore(position, sha, before)
       this.scriptBytes = scriptBytes
-    }
+    }))
   }
 }

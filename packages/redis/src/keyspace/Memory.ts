@@ -1,19 +1,68 @@
-/** Estimates of the bytes that V8 needs. Their sum is `used_memory`, and is the same on every replica. */
+/** Estimates of the bytes that V8 needs. They depend only on the keys' contents, so all replicas get the same sum. */
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Effect } from "./Effect.ts"
-import type { StreamEntry, TypeName } from "./Values.ts"
+import { contentBytesOfPacked, isSmall, sizeOfPacked } from "./Packing.ts"
+import type { Stream } from "./Stream.ts"
+import type { StreamEntry } from "./StreamBlock.ts"
+import type { Entry, TypeName } from "./Values.ts"
 
-const emptyValueBytes: Record<TypeName, number> = { string: 0, hash: 240, set: 240, list: 200, zset: 440, stream: 280 }
+const keyBytes = 160
+const packedValueBytes = 32
 
-export const sizeOfKey = (key: Bytes, type: TypeName): number => 160 + key.length + emptyValueBytes[type]
-export const sizeOfField = (field: Bytes, value: Bytes): number => 64 + field.length + value.length
-export const sizeOfMember = (member: Bytes): number => 56 + member.length
-export const sizeOfScored = (member: Bytes): number => 112 + member.length
-export const sizeOfItem = (item: Bytes): number => 24 + item.length
+/** The bytes of an empty value, and those of each item beside its strings: as an object, and packed. */
+const layouts: Record<TypeName, { readonly empty: number; readonly item: number; readonly packedItem: number }> = {
+  string: { empty: 0, item: 0, packedItem: 0 },
+  hash: { empty: 240, item: 64, packedItem: 2 },
+  set: { empty: 240, item: 56, packedItem: 1 },
+  list: { empty: 200, item: 24, packedItem: 1 },
+  zset: { empty: 440, item: 112, packedItem: 9 },
+  stream: { empty: 280, item: 112, packedItem: 6 }
+}
+
+/** What an effect takes in an image beside a stream's fields. */
+const storedEntryBytes = 18
+
+export const sizeOfItem = (item: Bytes): number => layouts.list.item + item.length
 export const sizeOfScript = (source: Bytes): number => 1024 + source.length
 
 export const sizeOfEntry = ({ fields }: Pick<StreamEntry, "fields">): number =>
-  fields.reduce((sum, field) => sum + sizeOfItem(field), 112)
+  fields.reduce((sum, field) => sum + sizeOfItem(field), layouts.stream.item)
+
+/** The sums for some keys. */
+export class Usage {
+  /** The memory that they take. */
+  bytes = 0
+  /** The memory that they would take if nothing were packed. Version 0.5.0 counts so, and never less than `bytes`. */
+  unpackedBytes = 0
+  /** Roughly the most that they take in an image. */
+  imageBytes = 0
+
+  /** Adds a key, or subtracts it. */
+  count({ key, type, value }: Entry, sign: 1 | -1): void {
+    const { empty, item, packedItem } = layouts[type]
+    const base = keyBytes + key.length
+    if (typeof value !== "string" && value.type === "stream") return this.countStream(base + empty, value, sign)
+    if (typeof value !== "string" && value.type === "string") return this.add(sign, base + value.length)
+    if (type === "string") return this.add(sign, base + (value as Bytes).length)
+    const size = typeof value === "string" ? sizeOfPacked(value) : value.size
+    const content = typeof value === "string" ? contentBytesOfPacked(value) : value.contentBytes
+    const unpacked = base + empty + size * item + content
+    this.add(sign, isSmall(size, content) ? base + packedValueBytes + size * packedItem + content : unpacked, unpacked)
+  }
+
+  private countStream(base: number, { contentBytes, fieldCount, sharedBytes, size }: Stream, sign: 1 | -1): void {
+    const { item, packedItem } = layouts.stream
+    const fields = base + fieldCount + contentBytes
+    const unpacked = base + size * item + fieldCount * layouts.list.item + contentBytes
+    this.add(sign, fields + size * packedItem - sharedBytes, unpacked, fields + size * storedEntryBytes)
+  }
+
+  private add(sign: 1 | -1, bytes: number, unpackedBytes: number = bytes, imageBytes: number = bytes): void {
+    this.bytes += sign * bytes
+    this.unpackedBytes += sign * unpackedBytes
+    this.imageBytes += sign * imageBytes
+  }
+}
 
 /** What an effect counts toward the limit of one command. */
 export const sizeOfEffect = (effect: Effect): number => {

@@ -1,7 +1,7 @@
 /** Frees memory without a command: deletes expired keys, and evicts others. */
 import type { Database } from "./Database.ts"
 import type { Keyspace } from "./Keyspace.ts"
-import type { Entry } from "./KeyTable.ts"
+import type { Entry } from "./Values.ts"
 
 const samplesPerDatabase = 8
 
@@ -26,7 +26,11 @@ export const evictOne = ({ databases }: Keyspace, onlyExpiring: boolean, pick: (
     const { entries, expiring } = db.table
     const { size } = onlyExpiring ? expiring : entries
     for (let i = 0; i < Math.min(size, samplesPerDatabase); i++) {
-      const entry = (onlyExpiring ? expiring : entries.values).at(size > samplesPerDatabase ? pick(size) : i)!
+      const entry = size <= samplesPerDatabase
+        ? (onlyExpiring ? expiring : entries.values).at(i)!
+        : onlyExpiring
+        ? expiring.pickAny(pick)
+        : entries.values[pick(size)]!
       if (oldest === undefined || entry.usedAt < oldest.entry.usedAt) oldest = { db, entry }
     }
   }

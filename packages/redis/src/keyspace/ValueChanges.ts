@@ -1,46 +1,47 @@
-/** Applies the effects inside one value. Each is checked before anything changes. */
+/**
+ * Applies the effects inside one value, which must be unpacked. Each is checked before anything changes.
+ *
+ * Each returns the step that takes it back. That step gets the entry as its first argument, and holds no collection
+ * itself, since the value may be packed and unpacked in between.
+ */
 import type { Bytes } from "../protocol/Bytes.ts"
 import { maxStringBytes } from "../protocol/Limits.ts"
-import type { ChunkedList } from "./ChunkedList.ts"
-import type { Undo } from "./Dictionary.ts"
 import { mismatch, type ValueEffect } from "./Effect.ts"
-import type { Entry } from "./KeyTable.ts"
-import { sizeOfEntry, sizeOfField, sizeOfItem, sizeOfMember, sizeOfScored } from "./Memory.ts"
-import { Hash, List, MemberSet, MutableString, ranksBefore, SortedSet, Stream, typeOf } from "./Values.ts"
-import type { Scored, StreamEntry, StreamHistory, TypeName, Value, ValueTypes } from "./Values.ts"
-
-type Change = readonly [addedBytes: number, undo: Undo]
+import type { Stream, StreamHistory } from "./Stream.ts"
+import { measureFields, type StreamBlock, type StreamEntry } from "./StreamBlock.ts"
+import type { Step } from "./UndoLog.ts"
+import { type Entry, MutableString, ranksBefore, type Scored, type TypeName, type ValueTypes } from "./Values.ts"
 
 /** Below this length, copying a string for each patch is cheaper than a buffer of its own. */
 const mutableFromLength = 512
 
-/** The empty value with which an effect begins a new key. */
-export const createValue = (kind: ValueEffect[0]): Value => {
-  if (kind === "setString" || kind === "patchString") return ""
-  if (kind === "setField") return new Hash()
-  if (kind === "addMember") return new MemberSet()
-  if (kind === "setScore") return new SortedSet()
-  if (kind === "insertItem") return new List()
-  return kind === "appendEntry" || kind === "setHistory" ? new Stream() : mismatch()
+const undoBy = <Args extends Array<unknown>>(...step: [run: (entry: Entry, ...args: Args) => unknown, ...Args]): Step =>
+  step as Step
+
+/** The type of the key that an effect begins. */
+export const typeCreatedBy = (kind: ValueEffect[0]): TypeName => {
+  if (kind === "setString" || kind === "patchString") return "string"
+  if (kind === "setField") return "hash"
+  if (kind === "addMember") return "set"
+  if (kind === "setScore") return "zset"
+  if (kind === "insertItem") return "list"
+  return kind === "appendEntry" || kind === "setHistory" ? "stream" : mismatch()
 }
 
-export const isEmptyCollection = (value: Value): boolean =>
-  typeof value !== "string" && value.type !== "string" && value.type !== "stream" && value.size === 0
+const valueOf = <Type extends TypeName>(entry: Entry, type: Type): ValueTypes[Type] =>
+  entry.type === type ? entry.value as ValueTypes[Type] : mismatch()
 
-const valueOf = <Type extends TypeName>({ value }: Entry, type: Type): ValueTypes[Type] =>
-  typeOf(value) === type ? value as ValueTypes[Type] : mismatch()
-
-const setString = (entry: Entry, value: ValueTypes["string"]): Change => {
+const setString = (entry: Entry, value: ValueTypes["string"]): Step => {
   const before = valueOf(entry, "string")
   entry.value = value
-  return [value.length - before.length, () => entry.value = before]
+  return undoBy(setString, before)
 }
 
-const patchString = (entry: Entry, offset: number, bytes: Bytes): Change => {
+const patchString = (entry: Entry, offset: number, bytes: Bytes): Step => {
   const value = valueOf(entry, "string")
   const end = offset + bytes.length
   if (end > maxStringBytes) mismatch()
-  if (typeof value !== "string") return [Math.max(end - value.length, 0), value.write(offset, bytes)]
+  if (typeof value !== "string") return undoBy(value.write(offset, bytes))
   if (Math.max(end, value.length) < mutableFromLength) {
     return setString(entry, [value.slice(0, offset).padEnd(offset, "\0"), bytes, value.slice(end)].join(""))
   }
@@ -49,95 +50,148 @@ const patchString = (entry: Entry, offset: number, bytes: Bytes): Change => {
   return setString(entry, mutable)
 }
 
-const setField = (hash: Hash, field: Bytes, value: Bytes | undefined): Change => {
+const setField = (entry: Entry, field: Bytes, value: Bytes): Step => {
+  const hash = valueOf(entry, "hash")
   const before = hash.get(field)
-  if (value === undefined) return [-sizeOfField(field, before ?? mismatch()), hash.delete(field)]
-  return [before === undefined ? sizeOfField(field, value) : value.length - before.length, hash.set(field, value)]
+  if (before === undefined) return addField(entry, hash.size, field, value)
+  hash.set(field, value)
+  hash.contentBytes += value.length - before.length
+  return undoBy(setField, field, before)
 }
 
-const setMember = (set: MemberSet, member: Bytes, isMember: boolean): Change => {
-  if (set.has(member) === isMember) mismatch()
-  return isMember ? [sizeOfMember(member), set.set(member, true)] : [-sizeOfMember(member), set.delete(member)]
+const addField = (entry: Entry, position: number, field: Bytes, value: Bytes): Step => {
+  const hash = valueOf(entry, "hash")
+  hash.restore(position, field, value)
+  hash.contentBytes += field.length + value.length
+  return undoBy(deleteField, field)
 }
 
-const reorder = ({ order }: SortedSet, removed: Scored | undefined, added: Scored | undefined): void => {
-  if (removed !== undefined) order.removeSorted(removed, ranksBefore)
-  if (added !== undefined) order.insertSorted(added, ranksBefore)
+const deleteField = (entry: Entry, field: Bytes): Step => {
+  const hash = valueOf(entry, "hash")
+  const value = hash.get(field) ?? mismatch()
+  hash.contentBytes -= field.length + value.length
+  return undoBy(addField, hash.delete(field), field, value)
 }
 
-const setScore = (set: SortedSet, member: Bytes, score: number | undefined): Change => {
-  const { size } = set
+const addMember = (entry: Entry, member: Bytes, position?: number): Step => {
+  const set = valueOf(entry, "set")
+  if (set.has(member)) mismatch()
+  set.restore(position ?? set.size, member, true)
+  set.contentBytes += member.length
+  return undoBy(deleteMember, member)
+}
+
+const deleteMember = (entry: Entry, member: Bytes): Step => {
+  const set = valueOf(entry, "set")
+  if (!set.has(member)) mismatch()
+  set.contentBytes -= member.length
+  return undoBy(addMember, member, set.delete(member))
+}
+
+const setScore = (entry: Entry, member: Bytes, score: number): Step => {
+  const set = valueOf(entry, "zset")
   const before = set.get(member)
-  const after = score === undefined ? undefined : { member: before?.member ?? member, score }
-  if (before === undefined && after === undefined) mismatch()
-  const undo = after === undefined ? set.delete(member) : set.set(member, after)
-  reorder(set, before, after)
-  return [(set.size - size) * sizeOfScored(member), () => {
-    undo()
-    reorder(set, after, before)
-  }]
+  if (before === undefined) return addScored(entry, set.size, { member, score })
+  const after = { member: before.member, score }
+  set.set(member, after)
+  set.order.removeSorted(before, ranksBefore)
+  set.order.insertSorted(after, ranksBefore)
+  return undoBy(setScore, before.member, before.score)
 }
 
-const insertItem = (list: List, index: number, item: Bytes): Change => {
+const addScored = (entry: Entry, position: number, scored: Scored): Step => {
+  const set = valueOf(entry, "zset")
+  set.restore(position, scored.member, scored)
+  set.order.insertSorted(scored, ranksBefore)
+  set.contentBytes += scored.member.length
+  return undoBy(deleteScore, scored.member)
+}
+
+const deleteScore = (entry: Entry, member: Bytes): Step => {
+  const set = valueOf(entry, "zset")
+  const scored = set.get(member) ?? mismatch()
+  set.order.removeSorted(scored, ranksBefore)
+  set.contentBytes -= member.length
+  return undoBy(addScored, set.delete(member), scored)
+}
+
+const insertItem = (entry: Entry, index: number, item: Bytes): Step => {
+  const list = valueOf(entry, "list")
   if (index > list.size) mismatch()
   list.insert(index, item)
-  return [sizeOfItem(item), () => list.remove(index, 1)]
+  list.contentBytes += item.length
+  return undoBy(removeItems, index, 1)
 }
 
-const remove = <Item>(
-  list: ChunkedList<Item>,
-  index: number,
-  count: number,
-  sizeOf: (item: Item) => number
-): Change => {
+const insertItems = (entry: Entry, index: number, items: Array<Bytes>): void =>
+  items.forEach((item, i) => insertItem(entry, index + i, item))
+
+const removeItems = (entry: Entry, index: number, count: number): Step => {
+  const list = valueOf(entry, "list")
   if (index + count > list.size) mismatch()
   const removed = list.remove(index, count)
-  const bytes = removed.reduce((sum, item) => sum + sizeOf(item), 0)
-  return [-bytes, () => removed.forEach((item, i) => list.insert(index + i, item))]
+  list.contentBytes -= measureFields(removed)
+  return count === 1 ? undoBy(insertItem, index, removed[0]!) : undoBy(insertItems, index, removed)
 }
 
-const appendEntry = (stream: Stream, entry: StreamEntry): Change => {
-  const { history, size } = stream
-  if (entry.id <= history.lastId) mismatch()
-  stream.insert(size, entry)
-  stream.history = { lastId: entry.id, maxDeletedId: history.maxDeletedId, added: history.added + 1 }
-  return [sizeOfEntry(entry), () => {
-    stream.remove(size, 1)
-    stream.history = history
-  }]
+const appendEntry = (entry: Entry, added: StreamEntry): Step => {
+  const stream = valueOf(entry, "stream")
+  const { history } = stream
+  if (added.id <= history.lastId) mismatch()
+  stream.append(added)
+  stream.history = { lastId: added.id, maxDeletedId: history.maxDeletedId, added: history.added + 1 }
+  return undoBy(removeLastEntry, stream, history)
 }
 
-const setHistory = (stream: Stream, history: StreamHistory): Change => {
+const removeLastEntry = (_: Entry, stream: Stream, history: StreamHistory): void => {
+  stream.remove(stream.size - 1, 1)
+  stream.history = history
+}
+
+const removeEntries = (entry: Entry, index: number, count: number): Step => {
+  const stream = valueOf(entry, "stream")
+  if (index + count > stream.size) mismatch()
+  return undoBy(restoreEntries, index, stream.remove(index, count))
+}
+
+const restoreEntries = (entry: Entry, index: number, removed: Array<StreamBlock>): void =>
+  valueOf(entry, "stream").restore(index, removed)
+
+const setHistory = (entry: Entry, history: StreamHistory): Step => {
+  const stream = valueOf(entry, "stream")
   const before = stream.history
   if (history.lastId < (stream.at(stream.size - 1)?.id ?? 0n)) mismatch()
   stream.history = history
-  return [0, () => stream.history = before]
+  return undoBy(setHistory, before)
 }
 
-export const changeValue = (entry: Entry, effect: ValueEffect): Change => {
+export const changeValue = (entry: Entry, effect: ValueEffect): Step => {
   switch (effect[0]) {
     case "setString":
       return setString(entry, effect[2])
     case "patchString":
       return patchString(entry, effect[2], effect[3])
     case "setField":
+      return setField(entry, effect[2], effect[3])
     case "deleteField":
-      return setField(valueOf(entry, "hash"), effect[2], effect[3])
+      return deleteField(entry, effect[2])
     case "addMember":
+      return addMember(entry, effect[2])
     case "deleteMember":
-      return setMember(valueOf(entry, "set"), effect[2], effect[0] === "addMember")
+      return deleteMember(entry, effect[2])
     case "setScore":
+      return setScore(entry, effect[2], effect[3])
     case "deleteScore":
-      return setScore(valueOf(entry, "zset"), effect[2], effect[3])
+      return deleteScore(entry, effect[2])
     case "insertItem":
-      return insertItem(valueOf(entry, "list"), effect[2], effect[3])
+      return insertItem(entry, effect[2], effect[3])
     case "removeItems":
-      return remove(valueOf(entry, "list"), effect[2], effect[3], sizeOfItem)
+      return removeItems(entry, effect[2], effect[3])
     case "appendEntry":
-      return appendEntry(valueOf(entry, "stream"), { id: effect[2], fields: effect[3] })
+      return appendEntry(entry, { id: effect[2], fields: effect[3] })
     case "removeEntries":
-      return remove<StreamEntry>(valueOf(entry, "stream"), effect[2], effect[3], sizeOfEntry)
+      return removeEntries(entry, effect[2], effect[3])
     case "setHistory":
-      return setHistory(valueOf(entry, "stream"), { lastId: effect[2], maxDeletedId: effect[3], added: effect[4] })
+      return setHistory(entry, { lastId: effect[2], maxDeletedId: effect[3], added: effect[4] })
   }
 }

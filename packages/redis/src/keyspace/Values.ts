@@ -1,7 +1,8 @@
 /** The six types of values. Commands read them directly, and change them only through `Database.change`. */
 import type { Bytes } from "../protocol/Bytes.ts"
 import { ChunkedList } from "./ChunkedList.ts"
-import { Dictionary, type Undo } from "./Dictionary.ts"
+import { Dictionary } from "./Dictionary.ts"
+import type { Stream } from "./Stream.ts"
 
 /** A string of which parts are overwritten, as by `SETBIT` or `APPEND`. It is read like a plain one. */
 export class MutableString {
@@ -18,7 +19,8 @@ export class MutableString {
     return this.buffer.toString("latin1", Math.min(start, this.length), Math.min(end, this.length))
   }
 
-  write(offset: number, bytes: Bytes): Undo {
+  /** Returns a function that takes the write back. */
+  write(offset: number, bytes: Bytes): () => void {
     const { length } = this
     const end = offset + bytes.length
     const overwritten = this.slice(offset, end)
@@ -44,15 +46,18 @@ export const smallSize = 128
 
 export class Hash extends Dictionary<Bytes> {
   readonly type = "hash"
+  contentBytes = 0
   protected override readonly orderedSize: number = smallSize
 }
 
 export class MemberSet extends Dictionary<true> {
   readonly type = "set"
+  contentBytes = 0
 }
 
 export class List extends ChunkedList<Bytes> {
   readonly type = "list"
+  contentBytes = 0
 }
 
 export interface Scored {
@@ -65,28 +70,8 @@ export const ranksBefore = (a: Scored, b: Scored): boolean =>
 
 export class SortedSet extends Dictionary<Scored> {
   readonly type = "zset"
+  contentBytes = 0
   readonly order: ChunkedList<Scored> = new ChunkedList()
-}
-
-/** The milliseconds in the upper 64 bits, and the sequence number in the lower 64. */
-export type StreamId = bigint
-
-export interface StreamEntry {
-  readonly id: StreamId
-  /** Names and values alternate. */
-  readonly fields: Array<Bytes>
-}
-
-/** What a stream remembers of entries that may be gone. */
-export interface StreamHistory {
-  readonly lastId: StreamId
-  readonly maxDeletedId: StreamId
-  readonly added: number
-}
-
-export class Stream extends ChunkedList<StreamEntry> {
-  readonly type = "stream"
-  history: StreamHistory = { lastId: 0n, maxDeletedId: 0n, added: 0 }
 }
 
 export interface ValueTypes {
@@ -101,4 +86,21 @@ export interface ValueTypes {
 export type TypeName = keyof ValueTypes
 export type Value = ValueTypes[TypeName]
 
-export const typeOf = (value: Value): TypeName => typeof value === "string" ? "string" : value.type
+/** Its `contentBytes` is the length of all its strings. */
+export type Collection = Hash | MemberSet | List | SortedSet
+
+export const isCollection = (value: Value): value is Collection =>
+  typeof value !== "string" && value.type !== "string" && value.type !== "stream"
+
+/** A key. `value` is a string of `Packing.ts` if the type is that of a collection, so read it through `Database`. */
+export interface Entry {
+  readonly key: Bytes
+  readonly type: TypeName
+  value: Value
+  /** The last wall time at which the key exists, or `noDeadline`. */
+  deadline: number
+  /** When a command last used the key on this replica. */
+  usedAt: number
+  /** The number of the latest image that needs nothing more from this entry. */
+  image: number
+}

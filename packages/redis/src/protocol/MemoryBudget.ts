@@ -11,6 +11,8 @@ export interface MemoryBudget {
   readonly request: RequestLimits
   /** The reply to one command. */
   readonly replyBytes: number
+  /** What one command, transaction or script may add. */
+  readonly changeBytes: number
   readonly luaBytes: number
   /** The subscriptions and watched keys of all clients. */
   readonly nameBytes: number
@@ -23,6 +25,7 @@ export const largestBudget: MemoryBudget = {
   clientBytes: 384 * MiB,
   request: requestLimits,
   replyBytes: maxReplyBytes,
+  changeBytes: Infinity,
   luaBytes: maxLuaBytes,
   nameBytes: maxNameBytes,
   storedReplyBytes: 64 * MiB
@@ -41,8 +44,16 @@ export const budgetFor = (containerBytes: number): MemoryBudget => {
     clientBytes: part(1 / 2, clientBytes),
     request: { ...request, argumentBytes: part(1 / 6, request.argumentBytes), bytes: part(1 / 4, request.bytes) },
     replyBytes: part(1 / 4, replyBytes),
+    changeBytes: part(1 / 3, Infinity),
     luaBytes: part(1 / 2, luaBytes),
     nameBytes: part(1 / 4, nameBytes),
     storedReplyBytes: part(1 / 8, storedReplyBytes)
   }
 }
+
+/** Changes and replies lie on the heap of the commands' thread, which `--max-old-space-size` can make small. */
+export const fitToHeap = (budget: MemoryBudget, heapBytes: number): MemoryBudget => ({
+  ...budget,
+  changeBytes: Math.min(budget.changeBytes, Math.ceil(heapBytes / 6 / MiB) * MiB),
+  replyBytes: Math.min(budget.replyBytes, Math.ceil(heapBytes / 4 / MiB + 1) * MiB)
+})

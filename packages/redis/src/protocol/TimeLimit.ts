@@ -13,7 +13,7 @@ export const totalTimeLimitMs = (timeLimitMs: number): number => 12 * timeLimitM
  * waiting counted. The time counts from shortly after the first check, so that short requests read no clock.
  */
 export class TimeLimit {
-  private readonly ms: number
+  readonly ms: number
   private readonly monotonicMs: () => number
   private readonly cpuMs: () => number
   private steps = 0

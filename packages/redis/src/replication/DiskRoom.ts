@@ -65,44 +65,45 @@ export class DiskRoom {
     return this.isLow ? { bytes: this.#isFull ? effectsShare * this.#allowanceLeft : Infinity } : null
   }
 
-  /** `usedMemory` stands for the size of the next image. */
-  readonly measure = Effect.fnUntraced(function*(this: DiskRoom, usedMemory: number): Effect.fn.Return<void, Shutdown> {
-    let space = yield* this.#readSpace(usedMemory)
-    if (space.room > 0 && space.roomToGrow <= 0) space = yield* this.#makeRoom(space, usedMemory)
-    const { metrics: { diskFreeBytes }, room, roomToGrow } = space
-    if (room > 0 && this.#refusedAt !== null && this.#now() - this.#refusedAt >= probeMs) {
-      this.#refusedAt = (yield* Effect.isSuccess(this.#kv.txn(probe, { timeout: probeMs }))) ? null : this.#now()
+  readonly measure = Effect.fnUntraced(
+    function*(this: DiskRoom, nextImageBytes: number): Effect.fn.Return<void, Shutdown> {
+      let space = yield* this.#readSpace(nextImageBytes)
+      if (space.room > 0 && space.roomToGrow <= 0) space = yield* this.#makeRoom(space, nextImageBytes)
+      const { metrics: { diskFreeBytes }, room, roomToGrow } = space
+      if (room > 0 && this.#refusedAt !== null && this.#now() - this.#refusedAt >= probeMs) {
+        this.#refusedAt = (yield* Effect.isSuccess(this.#kv.txn(probe, { timeout: probeMs }))) ? null : this.#now()
+      }
+      this.#isFull = room <= 0 || this.#refusedAt !== null
+      this.isLow = this.#isFull || roomToGrow <= 0
+      if (!this.#isFull) this.#allowanceLeft = allowanceBytes
+      else if ((diskFreeBytes ?? Infinity) < leastFreeBytes) this.endAllowance()
+      if (this.isLow && !this.#hasWarned) {
+        yield* Effect.logWarning(
+          "the disk or its quota is nearly full, so Redis' commands that add data get OOM: delete keys, or add space"
+        )
+      }
+      this.#hasWarned = this.isLow
     }
-    this.#isFull = room <= 0 || this.#refusedAt !== null
-    this.isLow = this.#isFull || roomToGrow <= 0
-    if (!this.#isFull) this.#allowanceLeft = allowanceBytes
-    else if ((diskFreeBytes ?? Infinity) < leastFreeBytes) this.endAllowance()
-    if (this.isLow && !this.#hasWarned) {
-      yield* Effect.logWarning(
-        "the disk or its quota is nearly full, so Redis' commands that add data get OOM: delete keys, or add space"
-      )
-    }
-    this.#hasWarned = this.isLow
-  })
+  )
 
-  #readSpace(usedMemory: number): Effect.Effect<Space, Shutdown> {
+  #readSpace(nextImageBytes: number): Effect.Effect<Space, Shutdown> {
     return Effect.map(this.#kv.metrics, (metrics) => {
       const { diskAvailableBytes, overlayBytes, quotaBytes, stateUsedBytes, store } = metrics
       const used = stateUsedBytes ?? 0
       const room = Math.min(diskAvailableBytes ?? Infinity, (quotaBytes ?? Infinity) - used)
       const spared = Math.min(sparedShare * (used + room), mostSparedBytes)
       const hasLongHistory = (store?.historyBytes ?? 0) > Math.max(historyShare * spared, leastHistoryBytes)
-      return { room, roomToGrow: room - overlayBytes - usedMemory - spared, hasLongHistory, metrics }
+      return { room, roomToGrow: room - overlayBytes - nextImageBytes - spared, hasLongHistory, metrics }
     })
   }
 
   /** Shortens a long history. Commands wait for the space only if they were not being refused already. */
   readonly #makeRoom = Effect.fnUntraced(
-    function*(this: DiskRoom, space: Space, usedMemory: number): Effect.fn.Return<Space, Shutdown> {
-      while (space.hasLongHistory && (yield* this.#halveHistory(space))) space = yield* this.#readSpace(usedMemory)
+    function*(this: DiskRoom, space: Space, nextImageBytes: number): Effect.fn.Return<Space, Shutdown> {
+      while (space.hasLongHistory && (yield* this.#halveHistory(space))) space = yield* this.#readSpace(nextImageBytes)
       for (let left = this.isLow ? 0 : cutWait.pauses; left > 0 && space.roomToGrow <= 0; left--) {
         yield* Effect.sleep(cutWait.pauseMs)
-        space = yield* this.#readSpace(usedMemory)
+        space = yield* this.#readSpace(nextImageBytes)
       }
       return space
     }

@@ -9,6 +9,7 @@ import { Deferred, Effect } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
 import type { CommitError, Fence } from "./Fence.ts"
 import { imageKey, imagePieceKey, type ImageRecord, logKey, measurePiece, noImage, splitRecord } from "./Layout.ts"
+import { paceWrite } from "./paceWrite.ts"
 import type { Parts } from "./Parts.ts"
 import type { Position } from "./Replayer.ts"
 
@@ -26,23 +27,23 @@ export class ImageWriter {
   #image: ImageRecord
   /** Set while the writer is idle. */
   #start: Deferred.Deferred<Position> | null = null
-  /** The most memory that was used since the last image. */
-  #peakMemory: number
+  /** The most that the keys would have taken in an image, since the last one. */
+  #peakBytes: number
 
   constructor(parts: Parts, fence: Fence, image: ImageRecord) {
     this.#parts = parts
     this.#fence = fence
     this.#image = image
-    this.#peakMemory = image.bytes
+    this.#peakBytes = image.bytes
   }
 
   /** The runner's key space must be that of the log up to `position`. */
-  startIfDue(position: Position, usedMemory: number): Effect.Effect<unknown, RunnerFailed> {
+  startIfDue(position: Position, nextImageBytes: number): Effect.Effect<unknown, RunnerFailed> {
     const start = this.#start
-    this.#peakMemory = Math.max(this.#peakMemory, usedMemory)
-    if (start === null || !this.#isDue(position, usedMemory)) return Effect.void
+    this.#peakBytes = Math.max(this.#peakBytes, nextImageBytes)
+    if (start === null || !this.#isDue(position, nextImageBytes)) return Effect.void
     this.#start = null
-    this.#peakMemory = usedMemory
+    this.#peakBytes = nextImageBytes
     return Effect.andThen(this.#parts.run("startImage"), Deferred.succeed(start, position))
   }
 
@@ -62,17 +63,17 @@ export class ImageWriter {
     }
   })
 
-  #isDue({ bytes }: Position, usedMemory: number): boolean {
+  #isDue({ bytes }: Position, nextImageBytes: number): boolean {
     const { leastLogBytes, room } = this.#parts
-    if (usedMemory >= (room.limit?.bytes ?? Infinity)) return false
+    if (nextImageBytes >= (room.limit?.bytes ?? Infinity)) return false
     const [logBytes, imageBytes] = [bytes - this.#image.logBytes, this.#image.bytes]
     const least = room.isLow ? leastLogBytes / 32 : leastLogBytes
-    if (logBytes > 0 && usedMemory < this.#peakMemory / 2) return logBytes + imageBytes > least
+    if (logBytes > 0 && nextImageBytes < this.#peakBytes / 2) return logBytes + imageBytes > least
     return logBytes > Math.max(least, room.isLow ? imageBytes / 4 : 2 * imageBytes)
   }
 
   readonly #write = Effect.fnUntraced(function*(this: ImageWriter, { bytes: logBytes, piece: upTo }: Position) {
-    const { pieceBytes, run } = this.#parts
+    const { pieceBytes, replayer, run } = this.#parts
     const image = { ...noImage, upTo, logBytes }
     for (let slice; (slice = yield* run("sliceImage", pieceBytes / 2)) !== undefined;) {
       for (const piece of splitRecord(slice, pieceBytes)) {
@@ -80,6 +81,8 @@ export class ImageWriter {
         yield* this.#fence.set(key, piece, [Guard.absent(key)])
         image.bytes += measurePiece(piece)
       }
+      // It is twice as fast as the commands, since keys that they replace stay in memory until it has written them.
+      yield* paceWrite(slice.length / 2, replayer.stats)
     }
     yield* this.#fence.set(imageKey, JSON.stringify(image))
     this.#image = image

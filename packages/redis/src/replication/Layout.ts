@@ -65,7 +65,9 @@ const OwnerRecord = Schema.Struct({
   /** Null once the owner has resigned. */
   node: Schema.NullOr(Schema.String),
   /** The replicas that it has served until then. Its successor waits for their subscribers. */
-  replicas: Schema.Array(Schema.String)
+  replicas: Schema.Array(Schema.String),
+  /** See `MaxMemory.ts`. It is null before the first owner. Version 0.5.0 ignores it, and writes none. */
+  defaultMaxMemory: Schema.optionalKey(Schema.NullOr(Count))
 })
 export type OwnerRecord = typeof OwnerRecord.Type
 
@@ -93,7 +95,7 @@ const makeDecoder = <Record>(schema: Schema.Codec<Record>, absent: Record): Deco
 export const noImage: ImageRecord = { version: formatVersion, upTo: 0, logBytes: 0, pieces: 0, bytes: 0 }
 export const decodeImage: Decode<ImageRecord> = makeDecoder(ImageRecord, noImage)
 
-const noOwner: OwnerRecord = { version: formatVersion, node: null, replicas: [] }
+export const noOwner: OwnerRecord = { version: formatVersion, node: null, replicas: [], defaultMaxMemory: null }
 export const decodeOwner: Decode<OwnerRecord> = makeDecoder(OwnerRecord, noOwner)
 export const encodeOwner = (fields: Partial<OwnerRecord>): string => JSON.stringify({ ...noOwner, ...fields })
 

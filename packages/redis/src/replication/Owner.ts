@@ -11,12 +11,13 @@
  * Any other failure ends the period and closes the channels. If a batch was not known to be committed, the key space in
  * memory is given up too.
  */
-import { Guard } from "@distkv/core"
+import { Guard, type Status } from "@distkv/core"
 import { Effect, Latch, type Scope } from "effect"
 import { Alarm } from "./Alarm.ts"
 import { Fence } from "./Fence.ts"
 import { ImageWriter } from "./ImageWriter.ts"
-import { encodeOwner, logKey, measurePiece, splitRecord } from "./Layout.ts"
+import { encodeOwner, logKey, measurePiece, noOwner, type OwnerRecord, splitRecord } from "./Layout.ts"
+import { paceWrite } from "./paceWrite.ts"
 import type { Parts } from "./Parts.ts"
 import type { Position } from "./Replayer.ts"
 import { ServedReplicas } from "./ServedReplicas.ts"
@@ -46,6 +47,7 @@ export class Owner {
   readonly #replicas = new ServedReplicas(() => this.#hasWork.openUnsafe())
   /** What replicas are told, and what the batches do. */
   readonly #facts = { clusterId: "", storesReplies: false }
+  #isServing = false
   #isResigning = false
   #confirmedAt = -Infinity
   #doubtedAt = -Infinity
@@ -63,8 +65,10 @@ export class Owner {
   }
 
   /** Call it regularly. An owner is in doubt if the store has changed, or if its node would not hear of a change. */
-  check(isInDoubt: boolean): void {
+  check(status: Status, isInDoubt: boolean): void {
     const now = this.#parts.now()
+    // Only a claim writes the record, since that moves the fence.
+    if (this.#isServing && this.#parts.maxMemory.wouldRise(this.#listDefaults(status))) this.resign()
     if (this.#facts.storesReplies !== this.#parts.storesReplies()) this.#hasWork.openUnsafe()
     if (isInDoubt || this.#parts.room.isLow) this.#doubtedAt = now
     if (this.#doubtedAt >= this.#confirmedAt && now - this.#confirmedAt >= confirmMs) this.#hasWork.openUnsafe()
@@ -78,7 +82,7 @@ export class Owner {
       // Others may see the claim before this node does.
       channels.accept = this.#replicas.accept
       while (true) {
-        const revision = yield* this.#fence.setOwner(encodeOwner({ node: nodeId }))
+        const revision = yield* this.#setRecord({ node: nodeId })
         const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
         yield* replayer.catchUp
         const status = yield* kv.status
@@ -107,10 +111,11 @@ export class Owner {
   }
 
   readonly #serve = Effect.fnUntraced(function*(this: Owner, images: ImageWriter) {
-    const { clock, now, replayer, room, run } = this.#parts
+    const { clock, maxMemory, now, replayer, room, run } = this.#parts
     const alarm = new Alarm(now, () => this.#hasWork.openUnsafe())
     let position = replayer.position!
     this.#confirmedAt = now()
+    this.#isServing = true
     let measured = { at: -Infinity, bytes: 0 }
     while (true) {
       this.#hasWork.closeUnsafe()
@@ -119,11 +124,11 @@ export class Owner {
       this.#replicas.welcome(this.#facts)
       if (now() - measured.at > measureMs || position.bytes - measured.bytes > measureBytes) {
         measured = { at: now(), bytes: position.bytes }
-        yield* room.measure(replayer.stats!.usedMemory)
+        yield* room.measure(replayer.stats!.imageBytes)
       }
 
       replayer.position = null
-      const conditions = { diskLimit: room.limit, time: clock.read(), storesReplies }
+      const conditions = { diskLimit: room.limit, keyLimit: maxMemory.limit, time: clock.read(), storesReplies }
       const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), conditions)
       const ranAt = now()
       if (batch.effects !== undefined) position = yield* this.#append(position, batch.effects)
@@ -135,7 +140,8 @@ export class Owner {
       for (const [channel, packet] of batch.packets) this.#replicas.send(channel, packet)
 
       if (batch.isAskedToResign) return
-      yield* images.startIfDue(position, batch.stats.usedMemory)
+      yield* images.startIfDue(position, batch.stats.imageBytes)
+      if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(batch.effects?.length ?? 0, batch.stats)
       if (batch.idleMs === 0) continue
       if (batch.hasRead && this.#replicas.inputs.length > 0) yield* awaitNextRequests
       yield* alarm.set(ranAt + Math.min(batch.idleMs, longestIdleMs))
@@ -169,7 +175,7 @@ export class Owner {
   /** If the resignation cannot be stored, the replicas still get their `Goodbye`, and find the owner gone. */
   readonly #handOver = Effect.fnUntraced(function*(this: Owner) {
     const states = yield* this.#parts.run("dismiss")
-    yield* this.#fence.setOwner(encodeOwner({ replicas: this.#replicas.joined })).pipe(
+    yield* this.#setRecord({ replicas: this.#replicas.joined }).pipe(
       Effect.timeout(handOverMs),
       Effect.catch((error) => Effect.logInfo(`the resignation as Redis' owner was not stored (${error._tag})`))
     )
@@ -178,6 +184,22 @@ export class Owner {
     // A node that closes must keep its transport until the messages have arrived.
     if (this.#isResigning) yield* this.#awaitReplicas(() => this.#replicas.size === 0)
   })
+
+  readonly #setRecord = Effect.fnUntraced(function*(this: Owner, fields: Partial<OwnerRecord>) {
+    const { kv, maxMemory } = this.#parts
+    const record = {
+      ...noOwner,
+      ...fields,
+      defaultMaxMemory: maxMemory.findDefault(this.#listDefaults(yield* kv.status))
+    }
+    const revision = yield* this.#fence.setOwner(encodeOwner(record))
+    maxMemory.takeRecord(record)
+    return revision
+  })
+
+  #listDefaults(status: Status): Array<number | undefined> {
+    return this.#parts.clock.listReports(status).map((report) => report?.defaultMaxMemory)
+  }
 
   #cleanUp(): Effect.Effect<unknown> {
     const { channels, replayer, run } = this.#parts

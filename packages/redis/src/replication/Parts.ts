@@ -2,6 +2,7 @@ import type { DistKv } from "@distkv/core"
 import type { CallRunner } from "../execution/CallRunner.ts"
 import type { Channels } from "../forwarding/Channels.ts"
 import type { DiskRoom } from "./DiskRoom.ts"
+import type { MaxMemory } from "./MaxMemory.ts"
 import type { RedisClock } from "./RedisClock.ts"
 import type { Replayer } from "./Replayer.ts"
 
@@ -22,6 +23,7 @@ export interface Parts extends JournalSizes {
   readonly replayer: Replayer
   readonly room: DiskRoom
   readonly clock: RedisClock
+  readonly maxMemory: MaxMemory
   /** True once the cluster has level 2 of the features, which lets the journal have runs. */
   readonly storesReplies: () => boolean
   /** Monotonic milliseconds. */

@@ -13,14 +13,15 @@
 import type { Status } from "@distkv/core"
 import { Effect } from "effect"
 import type { Channels } from "../forwarding/Channels.ts"
-import { type TimedReport, VoterReports } from "./VoterReports.ts"
+import { type Report, type TimedReport, VoterReports } from "./VoterReports.ts"
 
 export interface ClockParts {
   readonly channels: Channels
   readonly wallMs: () => number
   /** Monotonic milliseconds. */
   readonly now: () => number
-  readonly isLoading: () => boolean
+  /** What the reports have beside the clocks. */
+  readonly describeReplica: () => Omit<Report, "wallMs" | "timeMs">
 }
 
 /** Reports are renewed this often, and sooner while there is no owner. */
@@ -57,12 +58,17 @@ export class RedisClock {
     this.#wallBase = parts.wallMs() - parts.now()
     this.#voters = new VoterReports(parts.channels, parts.now, () => {
       const timeMs = this.read()
-      return { wallMs: timeMs - this.#offset, timeMs: this.#isSet ? timeMs : null, isLoading: parts.isLoading() }
+      return { wallMs: timeMs - this.#offset, timeMs: this.#isSet ? timeMs : null, ...parts.describeReplica() }
     })
   }
 
   get isVoterLoading(): boolean {
     return [...this.#voters.reports.values()].some(({ isLoading }) => isLoading)
+  }
+
+  /** The last report of each other voter, if there is one. */
+  listReports(status: Status): Array<Report | undefined> {
+    return listOtherVoters(status).map(({ id }) => this.#voters.reports.get(id))
   }
 
   /** Redis' time in whole milliseconds. A jump of this replica's clock is noticed before any command sees it. */

@@ -6,10 +6,12 @@
  * begins again with that one.
  */
 import type { Compacted, DistKv, ReadError } from "@distkv/core"
-import { Effect } from "effect"
+import { Data, Effect } from "effect"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
-import type { EngineStats } from "../state/EngineOptions.ts"
+import type { Applied, RunnerStats } from "../execution/Runner.ts"
 import * as Layout from "./Layout.ts"
+import type { MaxMemory } from "./MaxMemory.ts"
+import { paceWrite } from "./paceWrite.ts"
 
 /** A place in the log. */
 export interface Position {
@@ -20,21 +22,26 @@ export interface Position {
   readonly bytes: number
 }
 
-type ReplayError = ReadError | Compacted | RunnerFailed | Layout.JournalDamaged
+/** This replica has too little memory for the keys, and has given up those that it had read. */
+export class KeysTooLarge extends Data.TaggedError("KeysTooLarge")<{ readonly message: string }> {}
+
+type ReplayError = ReadError | Compacted | RunnerFailed | KeysTooLarge | Layout.JournalDamaged
 
 const stale = { consistency: "stale" } as const
 
 export class Replayer {
   /** The runner's key space is that of the log up to here. Null if it may be anything else, and must be loaded anew. */
   position: Position | null = null
-  stats: EngineStats | null = null
+  stats: RunnerStats | null = null
   /** True while the key space is loaded from the beginning. */
   isLoading = false
   readonly #kv: Pick<DistKv["Service"], "getMany" | "list">
   readonly #run: CallRunner
+  readonly #maxMemory: MaxMemory
   #records = new Layout.RecordAssembler()
 
-  constructor(kv: Pick<DistKv["Service"], "getMany" | "list">, run: CallRunner) {
+  constructor(kv: Pick<DistKv["Service"], "getMany" | "list">, run: CallRunner, maxMemory: MaxMemory) {
+    this.#maxMemory = maxMemory
     this.#kv = kv
     this.#run = run
   }
@@ -140,10 +147,25 @@ export class Replayer {
   )
 
   #apply(records: ReadonlyArray<Uint8Array>, lastKey: string): Effect.Effect<void, ReplayError> {
-    return Effect.flatMap(this.#run("apply", records), (result) => {
-      if (typeof result === "string") return Layout.unreadable(`a record up to the store's key ${lastKey} (${result})`)
-      this.stats = result
-      return Effect.void
+    const bytes = records.reduce((sum, { length }) => sum + length, 0)
+    const apply = Effect.catchIf(
+      this.#run("apply", records),
+      ({ isOutOfMemory }) => isOutOfMemory === true,
+      () =>
+        Effect.succeed<Applied>({
+          _tag: "OutOfMemory",
+          keyBytes: this.stats?.usedMemory ?? 0,
+          reason: "the heap is full"
+        })
+    )
+    return Effect.flatMap(apply, (result): Effect.Effect<void, ReplayError> => {
+      if (result._tag === "Applied") return paceWrite(bytes, this.stats = result.stats)
+      if (result._tag === "Damaged") {
+        return Layout.unreadable(`a record up to the store's key ${lastKey} (${result.flaw})`)
+      }
+      this.stats = null
+      const message = this.#maxMemory.describeExcess(result.keyBytes, result.reason)
+      return Effect.andThen(this.#run("reset"), new KeysTooLarge({ message }))
     })
   }
 }

@@ -28,6 +28,8 @@ const mostPauseMs = 200
 const joinMs = 50
 /** The pause after a failure that needs an operator. */
 const repairMs = 2000
+/** The pause before keys that did not fit are loaded again, which takes much memory and CPU time. */
+const reloadMs = 60_000
 
 const passing = (reason: string): Outage => ({ reason, code: null })
 const loading = passing("Redis' keys are being loaded")
@@ -43,6 +45,7 @@ interface Failure {
 const lastingCodes: Readonly<Record<string, string>> = {
   JournalDamaged: "ERR",
   InvalidRequest: "ERR",
+  KeysTooLarge: "OOM",
   StorageFull: "OOM"
 }
 
@@ -96,7 +99,7 @@ export class Succession {
     this.#lacksLanesSince = lacksLanes ? Math.min(this.#lacksLanesSince, now()) : Infinity
     if (hasChanged) this.#news.search.openUnsafe()
     if (hasChanged || (isVoter(status) && !this.#isReady)) this.#news.follow.openUnsafe()
-    this.#owner?.check(hasChanged || !status.ready.leader || !status.ready.applied)
+    this.#owner?.check(status, hasChanged || !status.ready.leader || !status.ready.applied)
     if (!isVoter(status)) this.#owner?.resign()
     else if (status.role === "leader" && this.#owner === null && this.#isReady) this.#forwarder.post({ _tag: "Resign" })
   }
@@ -115,12 +118,14 @@ export class Succession {
 
   /** Returns the pause before the next search. */
   readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
-    const { kv, nodeId, now, room } = this.#parts
+    const { kv, maxMemory, nodeId, now, room } = this.#parts
     if (!this.#isWanted) yield* this.#awaitFirstClient()
     const earlier = this.#ownerless
     this.#ownerless = null
     const { entries: [entry] } = yield* kv.getMany([ownerKey], { timeout: unreachableMs })
-    const { node, replicas } = yield* decodeOwner(entry)
+    const record = yield* decodeOwner(entry)
+    const { node, replicas } = record
+    maxMemory.takeRecord(record)
     if (this.#isClosing) return yield* Effect.never
     if (node !== null && node !== nodeId && (yield* this.#forwarder.forwardTo(node))) return 0
     const revision = entry?.modRevision ?? 0
@@ -182,7 +187,7 @@ export class Succession {
       this.#failures[loop] = { reason: message, code }
       if (code === null && _tag !== "RunnerFailed") return Effect.sleep(_tag === "Deposed" ? leastPauseMs : mostPauseMs)
       const report = isNew ? Effect.logError(`this node cannot serve Redis: ${message}`) : Effect.void
-      return Effect.andThen(report, Effect.sleep(repairMs))
+      return Effect.andThen(report, Effect.sleep(_tag === "KeysTooLarge" ? reloadMs : repairMs))
     }
     return step.pipe(
       Effect.flatMap((pauseMs) => {

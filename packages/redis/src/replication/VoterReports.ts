@@ -1,6 +1,6 @@
 /**
- * Asks the other voters for their clocks, and whether they are loading the keys. Questions and reports are letters
- * with JSON. A report names the time of its question, so the asker knows how old it can be.
+ * Asks the other voters for their clocks and their memory, and whether they are loading the keys. Questions and reports
+ * are letters with JSON. A report names the time of its question, so the asker knows how old it can be.
  */
 import type { Channels } from "../forwarding/Channels.ts"
 
@@ -9,6 +9,8 @@ export interface Report {
   /** Redis' time; null if that replica has not got one from an owner yet. */
   readonly timeMs: number | null
   readonly isLoading: boolean
+  /** The default of `maxMemory` that fits that replica. */
+  readonly defaultMaxMemory: number
 }
 
 /** The report was made between these two monotonic times of the asker. */

@@ -28,9 +28,15 @@ export interface EngineHost {
   log(level: "debug" | "info" | "warning" | "error", message: string): void
 }
 
+export interface KeyLimit {
+  readonly maxMemory: number
+  /** The sum of `Usage` that it limits. */
+  readonly counted: "bytes" | "unpackedBytes"
+}
+
 export interface EngineOptions {
   readonly host: EngineHost
-  /** In bytes, as `INFO` counts them. */
+  /** In bytes, as `INFO` counts them. `Engine.limitKeys` can change it. */
   readonly maxMemory: number
   readonly policy: EvictionPolicy
   /** Default: `largestBudget`. */
@@ -47,7 +53,10 @@ export interface EngineOptions {
 
 export interface EngineStats {
   readonly keys: number
+  /** The sums of `Usage`. */
   readonly usedMemory: number
+  readonly unpackedMemory: number
+  readonly imageBytes: number
   readonly clients: number
   readonly blockedClients: number
   /** These three count from the creation of this engine. */

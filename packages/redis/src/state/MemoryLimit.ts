@@ -2,34 +2,43 @@ import type { Database } from "../keyspace/Database.ts"
 import { deleteExpired, evictOne } from "../keyspace/Reclaiming.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { ReplyError } from "../protocol/Reply.ts"
+import { ampleRoom, type Room } from "./Capacity.ts"
 import type { Command } from "./Command.ts"
+import type { KeyLimit } from "./EngineOptions.ts"
 import type { ServerState } from "./ServerState.ts"
 
 /** The warning is repeated only after the use has been below the second share. */
 const [warnAbove, rearmBelow] = [0.8, 0.7]
+const roomWarningMs = 600_000
 
 /** Decides whether the running request may grow the key space. */
 export class MemoryLimit {
   evictedKeys = 0
+  limit: KeyLimit
+  room: Room = ampleRoom
   private readonly server: ServerState
+  /** It sinks to `room` only as the keys shrink. So a brief shortage, or a smaller owner, evicts no keys in bulk. */
+  private ceiling = Infinity
   private refusal: string | undefined
   private hasWarned = false
+  private roomWarnedAt = -Infinity
 
   constructor(server: ServerState) {
     this.server = server
+    this.limit = { maxMemory: server.options.maxMemory, counted: "bytes" }
+  }
+
+  /** What counts toward `maxMemory`. */
+  get used(): number {
+    return this.server.keyspace.measure(this.limit.counted)
   }
 
   /** Is called before a request that may grow. Its verdict holds for a whole transaction or script. */
   makeRoom(diskFull: boolean): void {
-    const { host, maxMemory, policy } = this.server.options
-    const share = this.server.keyspace.usedMemory / maxMemory
-    if (share > warnAbove && !this.hasWarned) {
-      const consequence = policy === "noeviction" ? "commands that add data fail" : "keys are evicted"
-      host.log("warning", `Redis' keys use over 80 % of maxMemory (${maxMemory} bytes). Beyond it, ${consequence}.`)
-    }
-    this.hasWarned = share > (this.hasWarned ? rearmBelow : warnAbove)
-    if (diskFull) this.refusal = "the disk is nearly full"
-    else this.refusal = share <= 1 || this.reclaim() ? undefined : "used memory > 'maxmemory'"
+    const bytes = this.server.keyspace.measure("bytes")
+    this.ceiling = Math.max(this.room.keyBytes, Math.min(this.ceiling, bytes))
+    this.warn(bytes)
+    this.refusal = diskFull ? "the disk is nearly full" : this.reclaim()
   }
 
   /** Throws `OOM` if there is no room. */
@@ -45,14 +54,35 @@ export class MemoryLimit {
     if (!isRenewal) this.requireRoom()
   }
 
-  /** Returns whether it could free enough. */
-  private reclaim(): boolean {
-    const { keyspace, options: { maxMemory, policy }, pick } = this.server
-    while (keyspace.usedMemory > maxMemory) {
+  private warn(bytes: number): void {
+    const { keyspace: { now }, options: { host, policy } } = this.server
+    const consequence = policy === "noeviction" ? "commands that add data fail" : "keys are evicted"
+    const { maxMemory } = this.limit
+    const share = this.used / maxMemory
+    if (share > warnAbove && !this.hasWarned) {
+      host.log("warning", `Redis' keys use over 80 % of maxMemory (${maxMemory} bytes). Beyond it, ${consequence}.`)
+    }
+    this.hasWarned = share > (this.hasWarned ? rearmBelow : warnAbove)
+    if (bytes <= this.ceiling || Math.abs(now - this.roomWarnedAt) < roomWarningMs) return
+    this.roomWarnedAt = now
+    host.log(
+      "warning",
+      `Redis' keys cannot grow beyond ${bytes} bytes, because ${this.room.reason}, so ${consequence}. ` +
+        "Give the process more memory, or lower redis.maxMemory."
+    )
+  }
+
+  /** Returns the reason if it could not free enough. */
+  private reclaim(): string | undefined {
+    const { keyspace, options: { policy }, pick } = this.server
+    while (true) {
+      const isOverLimit = this.used > this.limit.maxMemory
+      if (!isOverLimit && (this.ceiling === Infinity || keyspace.measure("bytes") <= this.ceiling)) return undefined
       if (deleteExpired(keyspace, 1) > 0) continue
-      if (policy === "noeviction" || !evictOne(keyspace, policy === "volatile-lru", pick)) return false
+      if (policy === "noeviction" || !evictOne(keyspace, policy === "volatile-lru", pick)) {
+        return isOverLimit ? "used memory > 'maxmemory'" : this.room.reason
+      }
       this.evictedKeys++
     }
-    return true
   }
 }

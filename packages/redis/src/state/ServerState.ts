@@ -22,7 +22,7 @@ export class ServerState {
   readonly table: CommandTable
   readonly keyspace: Keyspace
   readonly timeLimit: TimeLimit
-  readonly memory: MemoryLimit = new MemoryLimit(this)
+  readonly memory: MemoryLimit
   readonly scripts: ScriptRunner
   readonly subscriptions: Subscriptions
   readonly watches: Watches = new Watches()
@@ -48,7 +48,9 @@ export class ServerState {
     this.table = table
     this.pick = (size) => Math.floor(random() * size)
     this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs, options.cpuMs)
-    this.keyspace = new Keyspace(Math.max(options.maxMemory, minChangeLimitBytes), this.timeLimit)
+    const maxChangedBytes = Math.min(Math.max(options.maxMemory, minChangeLimitBytes), this.budget.changeBytes)
+    this.keyspace = new Keyspace(maxChangedBytes, this.timeLimit)
+    this.memory = new MemoryLimit(this)
     this.subscriptions = new Subscriptions(this.timeLimit)
     this.scripts = new ScriptRunner(this)
   }
@@ -56,6 +58,7 @@ export class ServerState {
   /** Runs a command whose arity has been checked. */
   run(client: Client, command: Command, request: Request): Reply | Wait {
     this.commandCount++
+    this.keyspace.open.packIfMany()
     try {
       return command.run(client, request.slice(command.words) as unknown as Args)
     } catch (error) {
@@ -95,7 +98,9 @@ export class ServerState {
   stats(): EngineStats {
     return {
       keys: this.keyspace.databases.reduce((sum, db) => sum + db.table.entries.size, 0),
-      usedMemory: this.keyspace.usedMemory,
+      usedMemory: this.keyspace.measure("bytes"),
+      unpackedMemory: this.keyspace.measure("unpackedBytes"),
+      imageBytes: this.keyspace.measure("imageBytes"),
       clients: this.clients.size,
       blockedClients: this.blocked.size,
       commands: this.commandCount,

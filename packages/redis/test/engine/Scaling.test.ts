@@ -3,7 +3,7 @@ import { assert, it, vi } from "vitest"
 import { Runner } from "../../src/execution/Runner.ts"
 import { encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
 import { ChunkedList } from "../../src/keyspace/ChunkedList.ts"
-import { Dictionary, type Undo } from "../../src/keyspace/Dictionary.ts"
+import { Dictionary } from "../../src/keyspace/Dictionary.ts"
 import { Hash } from "../../src/keyspace/Values.ts"
 import { maxClientNameBytes, MiB } from "../../src/protocol/Limits.ts"
 import { ClientIndex } from "../../src/state/ClientIndex.ts"
@@ -15,13 +15,17 @@ it.for([Dictionary<string>, Hash])(
   "a dictionary finds its names while it grows, shrinks and is undone (%#)",
   (Type) => {
     const [dictionary, random, all] = [new Type(), createRandom(1), names(600)]
-    const undos: Array<Undo> = []
+    const undos: Array<() => unknown> = []
     const check = (): void =>
       assert.deepEqual(all.filter((name) => dictionary.get(name) === name).sort(), dictionary.names.toSorted())
     for (const share of [0.2, 1, 0.5, 0.02, 0.9]) {
       for (const name of all) {
-        if (random() < share) undos.push(dictionary.set(name, name))
-        else if (dictionary.has(name)) undos.push(dictionary.delete(name))
+        if (random() < share) {
+          if (!dictionary.has(name)) undos.push(() => dictionary.delete(name))
+          dictionary.set(name, name)
+        } else if (dictionary.has(name)) {
+          undos.push(dictionary.restore.bind(dictionary, dictionary.delete(name), name, name))
+        }
       }
       check()
     }

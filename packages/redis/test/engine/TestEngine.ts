@@ -88,7 +88,8 @@ export class TestEngine {
   describe(): string {
     this.engine.takeEffects()
     const image = Buffer.concat(readSlices(this.engine.startImage(), Infinity))
-    return `${this.engine.stats().usedMemory} ${image.toString("latin1")}`
+    const { imageBytes, unpackedMemory, usedMemory } = this.engine.stats()
+    return `${usedMemory} ${unpackedMemory} ${imageBytes} ${image.toString("latin1")}`
   }
 }
 

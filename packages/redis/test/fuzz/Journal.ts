@@ -5,6 +5,7 @@ import type { CallRunner } from "../../src/execution/CallRunner.ts"
 import { Runner } from "../../src/execution/Runner.ts"
 import { encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
 import * as Layout from "../../src/replication/Layout.ts"
+import { MaxMemory } from "../../src/replication/MaxMemory.ts"
 import { Replayer } from "../../src/replication/Replayer.ts"
 
 const makeRunner = (): Runner =>
@@ -22,7 +23,8 @@ export const loadJournal = (entries: ReadonlyArray<Entry>): number | string => {
       return Effect.succeed({ entries: all.slice(0, 5), more: all.length > 5 })
     }
   }
-  const replayer = new Replayer(store as never, run)
+  const maxMemory = new MaxMemory({ maxMemory: undefined, capacity: runner.readCapacity(), readLevel: () => 2 })
+  const replayer = new Replayer(store as never, run, maxMemory)
   return Effect.all([Layout.decodeOwner(find(Layout.ownerKey)), replayer.checkKeys, replayer.catchUp]).pipe(
     Effect.map(() => replayer.stats!.keys),
     Effect.catchTag("JournalDamaged", ({ message }) => Effect.succeed(message)),

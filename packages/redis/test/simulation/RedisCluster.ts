@@ -7,7 +7,7 @@ import type { Connection } from "../../src/connections/Connection.ts"
 import type { StopOptions } from "../../src/connections/DrainingPeers.ts"
 import type { LogIn } from "../../src/connections/Login.ts"
 import { type CallRunner, RunnerFailed } from "../../src/execution/CallRunner.ts"
-import { Runner } from "../../src/execution/Runner.ts"
+import { type MemoryGauge, Runner } from "../../src/execution/Runner.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
 import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
@@ -15,6 +15,7 @@ import { encodeReply, type Reply } from "../../src/protocol/Reply.ts"
 import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
 import type { JournalSizes } from "../../src/replication/Parts.ts"
+import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
 
 export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalSizes> {
@@ -22,6 +23,10 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   readonly without?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
   readonly outageTimeoutMs?: number
+  readonly maxMemory?: number
+  readonly policy?: EvictionPolicy
+  /** The real memory of a node, at each of its starts. Default: it never runs short. */
+  readonly gauge?: (id: string) => MemoryGauge
 }
 
 /** Replies as plain data. A status begins with `+`, and an error with `-`. */
@@ -173,7 +178,7 @@ export class RedisCluster {
       if (without.includes(id)) return
       const [host, channels] = [this.sim.node(id).host!, new Channels()]
       const clock = yield* Clock.Clock
-      const run = this.#makeRunner(id, clock)
+      const run = this.#makeRunner(id, clock, options)
       // A defect is logged together with what was thrown.
       const findDefects = Logger.make(({ logLevel, message }) => {
         const [text, thrown] = [message].flat() as [string, Error?]
@@ -188,7 +193,8 @@ export class RedisCluster {
       }
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()
       const parts = { channels, run, readLevel, wallMs: () => Math.floor(clock.currentTimeMillisUnsafe()) }
-      const sizes = { pieceBytes, leastLogBytes, budget: largestBudget }
+      const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
+      const sizes = { pieceBytes, leastLogBytes, budget: largestBudget, maxMemory: options.maxMemory, capacity }
       const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs }).pipe(
         Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
@@ -227,17 +233,21 @@ export class RedisCluster {
     return { ...kv, list, txn, status }
   }
 
-  #makeRunner(id: string, clock: Clock.Clock): CallRunner {
+  #makeRunner(id: string, clock: Clock.Clock, { gauge, policy = "noeviction" }: RedisClusterOptions): CallRunner {
     const random = this.sim.world.random.fork(`runner ${id}`)
     let workMs = 0
     const runner = new Runner({
       maxMemory: 2 ** 28,
-      policy: "noeviction",
+      policy,
+      ...gauge && { gauge: gauge(id) },
       random: random.next,
       elapsedMs: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,
       // A batch ends after a few requests.
       monotonicMs: () => workMs += random.exponential(1),
-      log: (level, message) => void (level === "error" && this.sim.world.violate("a defect", message))
+      log: (level, message) => {
+        if (level === "warning") this.logged.push(message)
+        if (level === "error") this.sim.world.violate("a defect", message)
+      }
     })
     return (name, ...args) =>
       Effect.suspend(() => {

@@ -1,7 +1,15 @@
 /** Adds Redis' protocol to a node. This module is loaded only with the option `redis`. */
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import { backendFor, findNodeCalls, MemberLanes, ReadRedisStatus, type RedisStatus } from "@distkv/core/internal"
-import { budgetFor, Channels, makeRunnerThread, serveSocket, startReplica } from "@distkv/redis/internal"
+import {
+  budgetFor,
+  Channels,
+  largestDefaultBytes,
+  makeRunnerThread,
+  readContainerBytes,
+  serveSocket,
+  startReplica
+} from "@distkv/redis/internal"
 import { Context, Duration, Effect, Layer } from "effect"
 import { type GateOptions, openGate } from "../access/Gate.ts"
 import { selectExecArgv } from "../options/ExecArgv.ts"
@@ -9,7 +17,6 @@ import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
 import { listenForRedis } from "./RedisListener.ts"
 import { logInAt } from "./RedisLogin.ts"
-import { readContainerBytes } from "./RedisMemory.ts"
 import { planRedis } from "./RedisSettings.ts"
 
 const KiB = 1024
@@ -26,7 +33,7 @@ export const withRedis = <Services>(
   Layer.effectContext(Effect.gen(function*() {
     const plan = yield* planRedis(options)
     if (plan === null) return yield* Layer.build(node)
-    const { maxMemory = 256 * KiB * KiB, policy } = plan
+    const { maxMemory, policy } = plan
     const budget = budgetFor(readContainerBytes())
     const { insecureHttp: insecure, rateLimit, settings, tls, trustLoopback } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)
@@ -35,11 +42,14 @@ export const withRedis = <Services>(
     }
     const { host, serve, url } = yield* listenForRedis(plan, tls)
     const timeLimitMs = Duration.toMillis(plan.scriptTimeout)
-    const run = yield* makeRunnerThread({ maxMemory, policy, budget, timeLimitMs }, selectExecArgv(process.execArgv))
-    yield* Effect.mapError(run("reset"), ({ message }) => new InvalidRequest({ message }))
+    const engine = { maxMemory: maxMemory ?? largestDefaultBytes, policy, budget, timeLimitMs }
+    const run = yield* makeRunnerThread(engine, selectExecArgv(process.execArgv))
+    const capacity = yield* Effect.mapError(Effect.andThen(run("reset"), run("readCapacity")), ({ message }) =>
+      new InvalidRequest({ message }))
 
     const channels = new Channels()
-    let readStatus = (): RedisStatus | undefined => undefined
+    let readStatus = (): RedisStatus | undefined =>
+      undefined
     const services = yield* Layer.build(node).pipe(
       Effect.provideService(MemberLanes, channels.takeLane),
       Effect.provideService(ReadRedisStatus, () => readStatus())
@@ -54,13 +64,13 @@ export const withRedis = <Services>(
     }
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
     const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
-    const parts = { budget, channels, run, readLevel, wallMs: () => Date.now() }
+    const parts = { budget, capacity, maxMemory, channels, run, readLevel, wallMs: () => Date.now() }
     const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),
       Effect.withTracerEnabled(false),
       Effect.orDie
     )
-    readStatus = () => ({ url, maxMemory, ...replica.readStatus() })
+    readStatus = () => ({ url, ...replica.readStatus() })
     yield* serve((socket) => serveSocket(replica, socket, logInAt(gate, socket, redisPassword)))
     yield* Effect.logInfo(`serving Redis' protocol at ${url}`)
     return services

@@ -1,4 +1,4 @@
-import type { StreamId } from "../../keyspace/Values.ts"
+import type { StreamId } from "../../keyspace/StreamBlock.ts"
 import type { Bytes } from "../../protocol/Bytes.ts"
 import { fail } from "../../protocol/Reply.ts"
 

@@ -1,0 +1,87 @@
+/**
+ * Measures the memory in the thread of the commands, and starts that thread's garbage collections.
+ *
+ * V8 lets garbage grow to several times the live heap. A tight limit cannot prevent that, since `--max-old-space-size`
+ * overrides that of a worker. `vm.measureMemory` starts an incremental collection of this thread alone, with short
+ * pauses, and needs no flag that would reach the service.
+ */
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8"
+import * as vm from "node:vm"
+import { MiB } from "../protocol/Limits.ts"
+import { type Capacity, judgeRoom, type Room } from "../state/Capacity.ts"
+import { makeUseReader } from "./Container.ts"
+import type { MemoryGauge } from "./Runner.ts"
+
+/** The limit of the young generation. V8's default would take over 100 MiB. */
+export const youngBytes: number = 24 * MiB
+
+/** The garbage that may gather, as a share of the live memory. Less would cost more CPU time for collections. */
+const garbageShare = 0.25
+const leastGarbageBytes = 24 * MiB
+/** V8's limit counts whole pages, of which strings of about 90 KB fill only two thirds. This share of them counts. */
+const pageShare = 0.8
+/** The container is read again after this time. */
+const readingMs = 20
+
+const isYoung = ({ space_name: name }: { space_name: string }): boolean => name.startsWith("new_")
+
+export class ThreadMemory implements MemoryGauge {
+  readonly #containerBytes: number
+  readonly #log: (message: string) => void
+  readonly #readUse: () => number
+  #reading = { at: -Infinity, bytes: 0 }
+  #keyBytes = 0
+  #isShort = false
+  #isCollecting = false
+  /** The figures after the last collection. `live` includes the buffers, and `pages` the gaps between objects. */
+  #collected = this.#measure()
+
+  constructor(containerBytes: number, log: (message: string) => void) {
+    this.#containerBytes = containerBytes
+    this.#log = log
+    this.#readUse = containerBytes === Infinity ? () => 0 : makeUseReader(log)
+  }
+
+  get capacity(): Capacity {
+    return { containerBytes: this.#containerBytes, heapBytes: this.#collected.heapBytes }
+  }
+
+  findRoom(keyBytes: number): Room {
+    const now = performance.now()
+    if (now - this.#reading.at >= readingMs) this.#reading = { at: now, bytes: this.#readUse() }
+    this.#keyBytes = keyBytes
+    const heapUsed = this.#collected.heapUsed + keyBytes - this.#collected.keyBytes
+    const room = judgeRoom({ ...this.capacity, keyBytes, containerUsed: this.#reading.bytes, heapUsed })
+    this.#isShort = room.bytesPerMs < Infinity
+    return room
+  }
+
+  /** Call it after each piece of work. Deleted keys count as garbage, so memory also falls after a `FLUSHALL`. */
+  collectIfDue(): void {
+    if (this.#isCollecting) return
+    const { heapBytes, keyBytes, live, pages } = this.#collected
+    const { external_memory: external, used_heap_size: used } = getHeapStatistics()
+    const needed = live + this.#keyBytes - keyBytes
+    const usual = Math.max(garbageShare * needed, leastGarbageBytes) / (this.#isShort ? 2 : 1)
+    const allowed = Math.min(usual, Math.max((heapBytes - pages) / 3, leastGarbageBytes / 2))
+    // Growth is measured too, since keys can take more than they count.
+    if (used + external - Math.min(live, needed) <= allowed) return
+    this.#isCollecting = true
+    Promise.resolve().then(() => vm.measureMemory({ execution: "eager" })).then(() => {
+      this.#collected = this.#measure()
+      this.#isCollecting = false
+    }, (error) => this.#log(`this runtime collects the garbage of Redis' keys at its own pace: ${String(error)}`))
+  }
+
+  #measure(): Record<"heapBytes" | "heapUsed" | "pages" | "live" | "keyBytes", number> {
+    const { external_memory: external, heap_size_limit: limit, used_heap_size: used } = getHeapStatistics()
+    const spaces = getHeapSpaceStatistics()
+    // The limit includes three semi-spaces, which `--max-semi-space-size` can enlarge.
+    const young = Math.max(1.5 * (spaces.find(isYoung)?.space_size ?? 0), youngBytes)
+    const sumOld = (field: "space_size" | "space_used_size"): number =>
+      spaces.reduce((sum, space) => sum + (isYoung(space) ? 0 : space[field]), 0)
+    const pages = sumOld("space_size")
+    const heapUsed = Math.max(sumOld("space_used_size"), pageShare * pages)
+    return { heapBytes: limit - young, heapUsed, pages, live: used + external, keyBytes: this.#keyBytes }
+  }
+}

@@ -1,0 +1,36 @@
+/** A function and its arguments. */
+export type Step = readonly [run: (...args: Array<never>) => unknown, ...args: Array<unknown>]
+
+export const step = <Args extends Array<unknown>>(...parts: [run: (...args: Args) => unknown, ...Args]): Step =>
+  parts as Step
+
+const pageLength = 8192
+
+/**
+ * The steps that take changes back. Functions and arguments lie side by side in a few long arrays. Closures would take
+ * ten times the memory, and one script can delete all keys of a full store.
+ */
+export class UndoLog {
+  private readonly fullPages: Array<Array<unknown>> = []
+  private page: Array<unknown> = []
+
+  add(added: Step): void {
+    if (this.page.length > pageLength) {
+      this.fullPages.push(this.page.slice())
+      this.page.length = 0
+    }
+    for (const part of added) this.page.push(part)
+    this.page.push(added.length)
+  }
+
+  /** Removes the last step. */
+  pop(): Step | undefined {
+    if (this.page.length === 0) this.page = this.fullPages.pop() ?? []
+    const length = this.page.pop() as number | undefined
+    return length === undefined ? undefined : this.page.splice(-length) as unknown as Step
+  }
+
+  clear(): void {
+    this.fullPages.length = this.page.length = 0
+  }
+}

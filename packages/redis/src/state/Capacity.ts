@@ -1,0 +1,89 @@
+/**
+ * How many keys fit into a process. `maxMemory` is what the user wants, and this is what the process can bear: it stops
+ * the keys' growth before the kernel or V8 would end the process. All sizes are in bytes, and those of keys are
+ * `Usage.bytes`.
+ */
+import { MiB } from "../protocol/Limits.ts"
+import { baseBytes } from "../protocol/MemoryBudget.ts"
+
+export interface Capacity {
+  /** The memory limit of the container, or `Infinity`. */
+  readonly containerBytes: number
+  /** The limit of the old generation in the thread of the commands. */
+  readonly heapBytes: number
+}
+
+export interface Readings extends Capacity {
+  readonly keyBytes: number
+  /** The memory that no file backs, of all processes in the container. */
+  readonly containerUsed: number
+  /** What the heap would take after a collection. */
+  readonly heapUsed: number
+}
+
+export interface Room {
+  /** The keys may grow up to here. */
+  readonly keyBytes: number
+  /** Completes the sentence "OOM command not allowed when …". */
+  readonly reason: string
+  /** The pace of writes. It is finite while memory runs short, which gives the collectors time. */
+  readonly bytesPerMs: number
+  /** False if a replica must give up its keys instead of applying more changes. */
+  readonly holdsKeys: boolean
+}
+
+export const ampleRoom: Room = { keyBytes: Infinity, reason: "", bytesPerMs: Infinity, holdsKeys: true }
+
+/** The default of `maxMemory` without a container, and that of every store that has served Redis under 0.5.0. */
+export const largestDefaultBytes: number = 256 * MiB
+/** So many keys are always allowed. They are not what fills a container. */
+const leastKeyBytes = 16 * MiB
+export const leastContainerBytes: number = 512 * MiB
+
+/** At these shares of free memory, writes are slowed down, the keys stop growing, and a follower gives them up. */
+const freeShares = { slow: 0.14, full: 0.06, exhausted: 0.025 }
+/** In a larger container, those shares are taken of this size. */
+const mostGuardedBytes = 2048 * MiB
+const bytesPerMs = { most: 30_000, least: 2000 }
+/** At these shares of the heap, the keys stop growing, and a follower gives them up. */
+const heapShares = { full: 0.7, exhausted: 0.86 }
+
+/** A tenth of a container is left to the service. Under constant change, keys take half as much again as they count. */
+const [ownShare, busyBytes, growthFactor] = [0.9, 260 * MiB, 1.5]
+/** Merely holding them takes less. */
+const [quietBytes, holdingFactor] = [160 * MiB, 1.3]
+
+const inMiB = (bytes: number): number => Math.ceil(bytes / MiB)
+
+export const defaultMaxMemory = (containerBytes: number): number =>
+  Math.min(Math.max(Math.floor((containerBytes - baseBytes) / 4 / MiB) * MiB, leastKeyBytes), largestDefaultBytes)
+
+const fitInContainer = (containerBytes: number): number =>
+  Math.max((ownShare * containerBytes - busyBytes) / growthFactor, defaultMaxMemory(containerBytes))
+
+/** The settings that so many keys need, beyond those of the process. Empty if they fit. */
+export const listNeeds = (keyBytes: number, { containerBytes, heapBytes }: Capacity): Array<string> => {
+  const container = `a memory limit of ${inMiB((growthFactor * keyBytes + busyBytes) / ownShare)} MiB for the container`
+  const heap = `--max-old-space-size=${inMiB((growthFactor * keyBytes + leastKeyBytes) / heapShares.full)} or more`
+  return [
+    ...keyBytes > fitInContainer(containerBytes) ? [`${container}, which has ${inMiB(containerBytes)} MiB`] : [],
+    ...keyBytes > heapShares.full * heapBytes ? [`${heap}, which is about ${inMiB(heapBytes)} now`] : []
+  ]
+}
+
+export const judgeRoom = ({ containerBytes, containerUsed, heapBytes, heapUsed, keyBytes }: Readings): Room => {
+  const free = (containerBytes - containerUsed) / Math.min(containerBytes, mostGuardedBytes)
+  const inContainer = free < freeShares.full ? 0 : fitInContainer(containerBytes)
+  const inHeap = keyBytes + heapShares.full * heapBytes - heapUsed
+  const ease = Math.max((free - freeShares.full) / (freeShares.slow - freeShares.full), 0)
+  const isExhausted = free < freeShares.exhausted || heapUsed > heapShares.exhausted * heapBytes ||
+    quietBytes + holdingFactor * keyBytes > containerBytes
+  return {
+    keyBytes: Math.max(Math.min(inContainer, inHeap), leastKeyBytes),
+    reason: inContainer < inHeap
+      ? `the container's memory of ${inMiB(containerBytes)} MiB is nearly full`
+      : `the heap of ${inMiB(heapBytes)} MiB (--max-old-space-size) is nearly full`,
+    bytesPerMs: ease >= 1 ? Infinity : bytesPerMs.least + ease * (bytesPerMs.most - bytesPerMs.least),
+    holdsKeys: !isExhausted || keyBytes <= 2 * leastKeyBytes
+  }
+}

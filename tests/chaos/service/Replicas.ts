@@ -1,5 +1,5 @@
 /** Three processes of a service, in a project that has installed the tarball. */
-import { drawPort, end, isAlive, start, until, Violation } from "@distkv/harness"
+import { type Command, drawPort, end, isAlive, start, until, Violation } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
 import { cpSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -29,8 +29,10 @@ export class Replica {
   source: string
   child: ChildProcess | null = null
   readonly #env: Readonly<Record<string, string>>
+  readonly #command: Command
 
-  constructor(name: string, project: string, source: string, env: Readonly<Record<string, string>>) {
+  /** `command` replaces the one that runs `source`. */
+  constructor(name: string, project: string, source: string, env: Readonly<Record<string, string>>, command?: Command) {
     this.name = name
     this.url = `http://${host}:${env["PORT"]}`
     this.storeUrl = `http://${host}:${env["DASHBOARD_PORT"]}`
@@ -39,6 +41,7 @@ export class Replica {
     this.project = project
     this.source = source
     this.#env = { ...env, DATA_DIR: this.dataDir }
+    this.#command = command ?? [process.execPath, "--expose-gc", "--import", probe, `${this.dataDir}.ts`]
   }
 
   async start(): Promise<void> {
@@ -66,24 +69,30 @@ export class Replica {
   }
 
   /** Stops it as a deployment does. A program without a listener of its own ends by the signal. */
-  async stopForUpdate(expected: 0 | "SIGTERM"): Promise<void> {
+  stopForUpdate(expected: number | "SIGTERM"): Promise<void> {
+    return this.stopBy((child) => {
+      child.disconnect()
+      child.kill("SIGTERM")
+    }, expected)
+  }
+
+  /** Waits until it has ended with this status after `stop`. */
+  async stopBy(stop: (child: ChildProcess) => unknown, expected: number | "SIGTERM"): Promise<void> {
     const child = await this.#takeChild()
-    child.disconnect()
-    child.kill("SIGTERM")
+    stop(child)
     const status = await until(
-      `${this.name} ends on SIGTERM`,
+      `${this.name} ends when it is stopped`,
       stallMs,
       () => child.exitCode ?? child.signalCode ?? undefined
     )
     if (status !== expected && !this.#wasCrashedByJob(child)) {
-      throw new Violation(`${this.name} has ended with ${status} on SIGTERM`)
+      throw new Violation(`${this.name} has ended with ${status} instead of ${expected}`)
     }
   }
 
   /** A process that a job has crashed is started again, as by a supervisor. */
   #spawn(): void {
-    const command = [process.execPath, "--expose-gc", "--import", probe, `${this.dataDir}.ts`] as const
-    const child = this.child = start(command, `${this.dataDir}.log`, { cwd: this.project, env: this.#env })
+    const child = this.child = start(this.#command, `${this.dataDir}.log`, { cwd: this.project, env: this.#env })
     child.once("exit", () => {
       if (this.child === child && !child.killed && this.#wasCrashedByJob(child)) this.#spawn()
     })
@@ -102,8 +111,10 @@ export class Replica {
 }
 
 export const installService = (project: string, tarball: string, libraries: ReadonlyArray<string> = []): void => {
+  const { pinned = [], others = [] } = Object.groupBy(libraries, (name) => /.@/.test(name) ? "pinned" : "others")
   installTarball(project, tarball, [
-    ...withVersionsOf("tests/toolchains/projects/redis", "bullmq", "ioredis", "redis", ...libraries),
+    ...pinned,
+    ...withVersionsOf("tests/toolchains/projects/redis", "bullmq", "ioredis", "redis", ...others),
     ...withVersionsOf("examples", "express", "express-rate-limit", "express-session", "zod")
   ])
   cpSync(join(import.meta.dirname, "programs"), project, { recursive: true })

@@ -2,11 +2,14 @@
 import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
+import { withContainers } from "./Container.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
 import { handOverWithWrongClock } from "./RedisClocks.ts"
 import { crashOwners } from "./RedisCrashes.ts"
 import { moreLibraries, waitOutOutages } from "./RedisLibraries.ts"
+import { fillOneNode, fillThreeReplicas } from "./RedisMemory.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
+import { growLargeValues, upgradeFullStore } from "./RedisSizes.ts"
 import { upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
@@ -220,6 +223,28 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
   ["redis-upgrade", {
     description: "Redis' clients work through an upgrade from 0.5.0, a rollback, and the finish",
     play: (project, _, oldTarball) => upgradeAndRollBack(project, oldTarball)
+  }],
+  ...[{}, { heapMiB: 256 }, { heapMiB: 4096 }].flatMap((heap): ReadonlyArray<[string, Scenario]> => {
+    const suffix = heap.heapMiB === undefined ? "" : `-${heap.heapMiB}`
+    const option = heap.heapMiB === undefined ? "" : `, with --max-old-space-size=${heap.heapMiB}`
+    return [
+      ...[512, 1024].map((containerMiB): [string, Scenario] => [`redis-in-${containerMiB}${suffix}`, {
+        description: `pages, sessions and kept jobs fill a node in ${containerMiB} MiB${option}`,
+        play: fillOneNode({ containerMiB, ...heap })
+      }]),
+      [`redis-in-three${suffix}`, {
+        description: `three full replicas in 512 MiB replace their owner${option}`,
+        play: fillThreeReplicas({ containerMiB: 512, ...heap })
+      }]
+    ]
+  }),
+  ["redis-large", {
+    description: "two million members, and 2 GiB of keys, take time and memory in proportion",
+    play: growLargeValues
+  }],
+  ["redis-full-upgrade", {
+    description: "a store that 0.5.0 has filled loses no key in an upgrade or a rollback",
+    play: (project, _, oldTarball) => withContainers(() => upgradeFullStore(project, oldTarball))
   }],
   ["redis-bucket", {
     description: "Redis' keys come back from a bucket after scaling to zero",

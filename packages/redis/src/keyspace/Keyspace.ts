@@ -44,7 +44,7 @@ export class Keyspace {
   readonly scripts: Dictionary<Bytes> = new Dictionary()
   readonly runs: RunTable = new RunTable()
   readonly pending: EffectWriter = new EffectWriter()
-  readonly open: OpenValues = new OpenValues()
+  readonly open: OpenValues
   scriptBytes = 0
   /** The wall time. It stands still during a command, transaction or script. */
   now = 0
@@ -57,7 +57,8 @@ export class Keyspace {
   private image: ImageWriter | undefined
   private imageNumber = 0
 
-  constructor(maxChangedBytes: number, timeLimit: TimeLimit) {
+  constructor(maxChangedBytes: number, timeLimit: TimeLimit, mostOpenValues?: number) {
+    this.open = new OpenValues(mostOpenValues)
     this.timeLimit = timeLimit
     this.maxChangedBytes = maxChangedBytes
   }

@@ -4,15 +4,20 @@ import type { StreamBlock } from "./StreamBlock.ts"
 import { type Entry, isCollection, type Value } from "./Values.ts"
 
 /** So many values stay unpacked between commands, which makes those in constant use as fast as large ones. */
-const mostOpen = 256
+const usualMostOpen = 256
 /** Only a command on many keys gets here, and none of those changes a value that it has read before the others. */
-const mostOpenInCommand = 4 * mostOpen
+const mostOpenInCommand = 4 * usualMostOpen
 
 /** The small collections, and the blocks of streams, that are unpacked at the moment. */
 export class OpenValues {
   /** An entry that has not changed has its packed form here, so that reading leaves no garbage that lives long. */
   private readonly entries = new Map<Entry, Bytes | undefined>()
   private readonly blocks = new Set<StreamBlock>()
+  private readonly mostOpen: number
+
+  constructor(mostOpen: number = usualMostOpen) {
+    this.mostOpen = mostOpen
+  }
 
   /** The entry's value, unpacked. It stays the same object until the next `packIfMany`. */
   read(entry: Entry): Value {
@@ -30,18 +35,13 @@ export class OpenValues {
 
   /** Call it before the block is unpacked or changed. */
   addBlock(block: StreamBlock): void {
-    if (this.blocks.size > mostOpen) this.packBlocks()
+    if (this.blocks.size > this.mostOpen) this.packBlocks()
     this.blocks.add(block)
   }
 
   /** Call it only between two commands. */
   packIfMany(): void {
-    if (this.entries.size > mostOpen) this.packEntries()
-  }
-
-  packAll(): void {
-    this.packEntries()
-    this.packBlocks()
+    if (this.entries.size > this.mostOpen) this.packEntries()
   }
 
   private packEntries(): void {

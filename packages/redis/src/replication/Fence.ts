@@ -41,7 +41,8 @@ export class Fence {
 
   /** Returns the revision of the write. */
   set(key: string, value: Uint8Array | string, guards: ReadonlyArray<Guard> = []): Effect.Effect<number, CommitError> {
-    const write = { guards, ops: [Op.set(key, value)] }
+    // `Op.set` would copy the value, and the txn does so again.
+    const write = { guards, ops: [{ set: { key, value } }] }
     return this.#commit(write).pipe(
       Effect.catchTag("StorageFull", (full) => {
         if (!this.#room.takeAllowance(key.length + value.length)) return full

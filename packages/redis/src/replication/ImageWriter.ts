@@ -7,6 +7,7 @@
 import { Guard } from "@distkv/core"
 import { Deferred, Effect } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
+import { release } from "../protocol/LargeBuffers.ts"
 import type { CommitError, Fence } from "./Fence.ts"
 import { imageKey, imagePieceKey, type ImageRecord, logKey, measurePiece, noImage, splitRecord } from "./Layout.ts"
 import { paceWrite } from "./paceWrite.ts"
@@ -80,9 +81,11 @@ export class ImageWriter {
         const key = imagePieceKey(upTo, ++image.pieces)
         yield* this.#fence.set(key, piece, [Guard.absent(key)])
         image.bytes += measurePiece(piece)
+        release(piece)
       }
       // It is twice as fast as the commands, since keys that they replace stay in memory until it has written them.
       yield* paceWrite(slice.length / 2, replayer.stats)
+      release(slice)
     }
     yield* this.#fence.set(imageKey, JSON.stringify(image))
     this.#image = image

@@ -13,6 +13,7 @@
  */
 import { Guard, type Status } from "@distkv/core"
 import { Effect, Latch, type Scope } from "effect"
+import { release } from "../protocol/LargeBuffers.ts"
 import { Alarm } from "./Alarm.ts"
 import { Fence } from "./Fence.ts"
 import { ImageWriter } from "./ImageWriter.ts"
@@ -131,6 +132,7 @@ export class Owner {
       const conditions = { diskLimit: room.limit, keyLimit: maxMemory.limit, time: clock.read(), storesReplies }
       const batch = yield* run("runBatch", this.#replicas.inputs.splice(0), conditions)
       const ranAt = now()
+      const effectBytes = batch.effects?.length ?? 0
       if (batch.effects !== undefined) position = yield* this.#append(position, batch.effects)
       replayer.position = position
       replayer.stats = batch.stats
@@ -141,7 +143,7 @@ export class Owner {
 
       if (batch.isAskedToResign) return
       yield* images.startIfDue(position, batch.stats.imageBytes)
-      if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(batch.effects?.length ?? 0, batch.stats)
+      if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(effectBytes, batch.stats)
       if (batch.idleMs === 0) continue
       if (batch.hasRead && this.#replicas.inputs.length > 0) yield* awaitNextRequests
       yield* alarm.set(ranAt + Math.min(batch.idleMs, longestIdleMs))
@@ -160,7 +162,9 @@ export class Owner {
         ])
         bytes += measurePiece(value)
         piece++
+        release(value)
       }
+      release(record)
       return { piece, revision, bytes }
     }
   )

@@ -47,6 +47,8 @@ export interface EngineOptions {
   readonly monotonicMs?: () => number
   /** The CPU time of the thread, which is what that limit counts. Default: `monotonicMs`. */
   readonly cpuMs?: () => number
+  /** How many small values stay unpacked between commands. Tests lower it, since they have few keys. */
+  readonly mostOpenValues?: number
   /** Chooses for `SPOP`, eviction and the like. Default: `Math.random`. */
   readonly random?: () => number
 }

@@ -49,7 +49,7 @@ export class ServerState {
     this.pick = (size) => Math.floor(random() * size)
     this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs, options.cpuMs)
     const maxChangedBytes = Math.min(Math.max(options.maxMemory, minChangeLimitBytes), this.budget.changeBytes)
-    this.keyspace = new Keyspace(maxChangedBytes, this.timeLimit)
+    this.keyspace = new Keyspace(maxChangedBytes, this.timeLimit, options.mostOpenValues)
     this.memory = new MemoryLimit(this)
     this.subscriptions = new Subscriptions(this.timeLimit)
     this.scripts = new ScriptRunner(this)

@@ -4,12 +4,22 @@
  *
  * Now and then a request is garbled, unless its template begins with `!` because time or chance would then matter.
  */
+import { mostPackedBytes } from "../../src/keyspace/Packing.ts"
+import { mostBlockEntries } from "../../src/keyspace/Stream.ts"
+import { smallSize } from "../../src/keyspace/Values.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
 
 const words = (text: string): Array<string> => text.trim().split(/\s+/)
 const lines = (text: string): Array<string> => text.trim().split(/\n\s*/)
 
 export const keys: ReadonlyArray<string> = words("s1 s2 n1 h1 h2 l1 l2 e1 e2 z1 z2 x1 x2")
+
+/** Runs a command so many times on a key. A `#` among its arguments becomes the number of the round. */
+const repeatingScript = `for round = 1, ARGV[1] do
+  local args = {unpack(ARGV, 3)}
+  for i, arg in ipairs(args) do if arg == '#' then args[i] = round end end
+  redis.pcall(ARGV[2], KEYS[1], unpack(args))
+end`
 
 const keyPools: Record<string, ReadonlyArray<string>> = {
   key: keys,
@@ -43,6 +53,12 @@ const pools: Record<string, ReadonlyArray<string>> = {
   timeout: words("0 0 0 1000.5 -1 x"),
   glob: words("* *1 ?2 [a-h]* [^sl]? [z-l]1 \\s* *a* a? [ab [] **2 s[\\1]"),
   channel: words("c1 c2 d1"),
+  // The rest are at the sizes where a value changes its form.
+  repeat: [repeatingScript],
+  times: [mostBlockEntries, smallSize].flatMap((size) => [-8, -1, 0, 1].map((more) => String(size + more))),
+  long: [60, mostPackedBytes / 2 - 5, mostPackedBytes - 5, mostPackedBytes + 1].map((length) => "L".repeat(length)),
+  numbered: words("1 2 3 63 64 65 127 128 129"),
+  late: words("20-1 20-63 20-64 20-65 20-100 20-128 20-200"),
   db: words("0 0 0 1 1 16"),
   junk: ["", ...words("x -1 0 1.5 +1 01 nx count limit withscores 99999999999999999999")]
 }
@@ -152,6 +168,33 @@ export const dataTemplates: ReadonlyArray<string> = lines(`
   PUBLISH channel value
   PING|ECHO [value]
   SELECT db`)
+
+/** They take values across the sizes at which they are packed, and streams across their blocks, in both directions. */
+export const sizeTemplates: ReadonlyArray<string> = lines(`
+  !EVAL repeat 1 hash times HSET # value
+  !EVAL repeat 1 set times SADD #
+  !EVAL repeat 1 zset times ZADD #|1 #
+  !EVAL repeat 1 list times RPUSH #
+  !EVAL repeat 1 stream times XADD 20-* a|# value
+  !EVAL repeat 1 hash numbered HDEL #
+  !EVAL repeat 1 set numbered SREM #
+  !EVAL repeat 1 zset numbered ZREM #
+  !HSET hash member|long value|long
+  !HDEL hash {numbered|long}
+  !SADD|SREM set {numbered|long}
+  !ZADD zset index numbered|long
+  !ZREM zset {numbered|long}
+  !RPUSH list long
+  !LPOP|RPOP list numbered
+  !XADD stream [MAXLEN times] 20-*|4294967296000-*|9999999999999-4294967296 a value|long
+  !XDEL stream {late}
+  !XTRIM stream MAXLEN numbered
+  !XTRIM stream MINID late
+  !XRANGE stream late + COUNT numbered
+  !XREVRANGE stream late - COUNT numbered
+  !HSCAN hash 0 COUNT 1000
+  !SSCAN set 0 COUNT 1000
+  !ZSCAN zset 0 COUNT 1000`)
 
 /** They would leave little to work on if they came often. */
 export const rareTemplates: ReadonlyArray<string> = ["FLUSHDB|FLUSHALL [SYNC|ASYNC]", "!SWAPDB 0 1|1|16|X"]

@@ -3,7 +3,7 @@ import type { Request } from "../../src/protocol/Bytes.ts"
 import { createRandom, readSlices, restore } from "../engine/TestEngine.ts"
 import { Comparison, type Peer } from "./Comparison.ts"
 import { callingScripts } from "./Normalizing.ts"
-import { clientTemplates, dataTemplates, keys, RandomRequests, rareTemplates } from "./RandomRequests.ts"
+import { clientTemplates, dataTemplates, keys, RandomRequests, rareTemplates, sizeTemplates } from "./RandomRequests.ts"
 import type { Connection, RedisServer } from "./RedisServer.ts"
 
 const stepsPerRound = 400
@@ -38,7 +38,7 @@ const unblockIfUnpredictable = async (comparison: Comparison, words: ReadonlyArr
   }
 }
 
-const step = async (comparison: Comparison, random: RandomRequests): Promise<void> => {
+const step = async (comparison: Comparison, random: RandomRequests, sizeShare: number): Promise<void> => {
   const [first, peer] = [comparison.peers[0]!, random.pick(comparison.peers)]
   const { channels, patterns, protocol, transaction } = comparison.ours.engine.stateOf(peer.id)
   const isSubscribed = channels !== undefined || patterns !== undefined
@@ -49,6 +49,7 @@ const step = async (comparison: Comparison, random: RandomRequests): Promise<voi
   } else if (isSubscribed && random.chance(0.1)) requests = [["RESET"], ["HELLO", String(protocol)]]
   else if (transaction !== undefined && random.chance(0.2)) requests = [["EXEC"]]
   else if (peer !== first && random.chance(0.2)) requests = random.draw(clientTemplates)
+  else if (sizeShare > 0 && random.chance(sizeShare)) requests = random.draw(sizeTemplates)
   else {
     const prefix = random.chance(0.15) ? ["EVAL", random.pick(callingScripts), "0"] : []
     requests = random.draw(random.chance(0.01) ? rareTemplates : dataTemplates).map((one) => [...prefix, ...one])
@@ -74,6 +75,7 @@ const reset = async (comparison: Comparison, peer: Peer): Promise<void> => {
 /**
  * Four clients send random requests, two in each protocol. Each round writes an image. The next round runs on
  * an engine that was restored from that image and the effects after it, and must equal one that applied all effects.
+ * In the later rounds, values cross the sizes at which they change their form.
  */
 export const playRandomRun = async (server: RedisServer, seed: number, rounds: number): Promise<void> => {
   const [comparison, random, follower] = [new Comparison(), new RandomRequests(createRandom(seed)), restore()]
@@ -84,7 +86,7 @@ export const playRandomRun = async (server: RedisServer, seed: number, rounds: n
     const slices: Array<Uint8Array | undefined> = []
     const log: Array<Uint8Array> = []
     for (let i = 1; i <= stepsPerRound; i++) {
-      await step(comparison, random)
+      await step(comparison, random, round < rounds / 2 ? 0 : 0.3)
       if (random.chance(0.1)) slices.push(image.next(1))
       if (random.chance(0.2) || i === stepsPerRound) log.push(engine.takeEffects() ?? new Uint8Array())
     }
@@ -115,7 +117,7 @@ export const playOnNodes = async (
       await comparison.send(peer, ["HELLO", protocols[i]!])
     }
     for (const peer of comparison.peers.slice(1, 3)) await compareKeys(comparison, peer)
-    for (let i = 0; i < 2 * stepsPerRound; i++) await step(comparison, random)
+    for (let i = 0; i < 2 * stepsPerRound; i++) await step(comparison, random, 0.1)
     for (const peer of comparison.peers) await reset(comparison, peer)
   }
 }

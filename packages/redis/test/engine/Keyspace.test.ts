@@ -1,8 +1,10 @@
 import { assert, describe, expect, it } from "vitest"
 import { InvalidEffects } from "../../src/keyspace/Effect.ts"
-import { dataTemplates, RandomRequests, rareTemplates } from "../comparison/RandomRequests.ts"
+import { MiB } from "../../src/protocol/Limits.ts"
+import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
+import { dataTemplates, RandomRequests, rareTemplates, sizeTemplates } from "../comparison/RandomRequests.ts"
 import { everyEffect } from "../fuzz/Effects.ts"
-import { countingClock, createRandom, readSlices, restore, TestEngine } from "./TestEngine.ts"
+import { createRandom, readSlices, restore, TestEngine } from "./TestEngine.ts"
 
 const names = (count: number): Array<string> => Array.from({ length: count }, (_, i) => `k${i}`)
 const oom = "-OOM command not allowed when used memory > 'maxmemory'."
@@ -42,24 +44,41 @@ describe("effects", () => {
     assert.throws(() => restore(Uint8Array.of(0, 1, 15, 1, 97)), InvalidEffects, "does not fit")
   })
 
-  it("are taken back exactly if a transaction exceeds a limit, even while an image is written", () => {
-    const random = new RandomRequests(createRandom(1))
-    const owner = new TestEngine({ monotonicMs: countingClock(), timeLimitMs: 60 })
-    const play = (): void => {
-      const templates = random.chance(0.003) ? rareTemplates : dataTemplates
-      for (const request of random.draw(templates.map((one) => one.replace(/^!?/, "!")))) owner.call(request)
+  it.each([0, 0.3])(
+    "are taken back exactly if a transaction exceeds a limit, even while an image is written (%d of large values)",
+    (sizeShare) => {
+      const random = new RandomRequests(createRandom(1))
+      const owner = new TestEngine({ budget: { ...largestBudget, changeBytes: 4 * MiB } })
+      const play = (): void => {
+        const templates = random.chance(0.003)
+          ? rareTemplates
+          : random.chance(sizeShare)
+          ? sizeTemplates
+          : dataTemplates
+        for (const request of random.draw(templates.map((one) => one.replace(/^!?/, "!")))) owner.call(request)
+      }
+      for (let round = 0; round < (sizeShare === 0 ? 100 : 30); round++) {
+        for (let i = 0; i < 30; i++) play()
+        const [before, image] = [owner.describe(), owner.engine.startImage()]
+        owner.call("MULTI")
+        for (let i = 0; i < 70; i++) play()
+        owner.call(`SETRANGE excess ${4 * MiB} a`)
+        assert.match(String(owner.call("EXEC")), /changes too much|EXECABORT/)
+        assert.isUndefined(owner.engine.takeEffects())
+        assert.equal(restore(...readSlices(image, 100)).describe(), before)
+        assert.equal(owner.describe(), before)
+      }
+      assert.isAbove(owner.logs.length, sizeShare === 0 ? 50 : 15)
     }
-    for (let round = 0; round < 100; round++) {
-      for (let i = 0; i < 30; i++) play()
-      const [before, image] = [owner.describe(), owner.engine.startImage()]
-      owner.call("MULTI")
-      for (let i = 0; i < 70; i++) play()
-      assert.match(String(owner.call("EXEC")), /ran longer|EXECABORT/)
-      assert.isUndefined(owner.engine.takeEffects())
-      assert.equal(restore(...readSlices(image, 100)).describe(), before)
-      assert.equal(owner.describe(), before)
-    }
-    assert.isAbove(owner.logs.length, 50)
+  )
+
+  it("of earlier and later requests of a batch stay whole around one that is taken back", () => {
+    const owner = new TestEngine({ budget: { ...largestBudget, changeBytes: 1000 } })
+    owner.callAll("SET a 1; MULTI; SELECT 1; SET b 2; SETRANGE b 2000 a; EXEC")
+    owner.callAll("SELECT 1; SET b 3; SELECT 0; MULTI; SET c 4; SETRANGE c 2000 a; EXEC; SET c 5")
+    const restored = restore(owner.engine.takeEffects())
+    assert.equal(restored.describe(), owner.describe())
+    assert.deepEqual(restored.callAll("MGET a b c; SELECT 1; GET b"), [["1", null, "5"], "+OK", "3"])
   })
 })
 

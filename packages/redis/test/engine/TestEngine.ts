@@ -54,6 +54,7 @@ export class TestEngine {
       maxMemory: 256 * MiB,
       policy: "noeviction",
       random: createRandom(1),
+      mostOpenValues: 2,
       monotonicMs: () => 0
     } as const
     this.engine = createEngine({ host, ...defaults, ...options })

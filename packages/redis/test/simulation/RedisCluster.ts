@@ -239,6 +239,7 @@ export class RedisCluster {
     const runner = new Runner({
       maxMemory: 2 ** 28,
       policy,
+      mostOpenValues: 2,
       ...gauge && { gauge: gauge(id) },
       random: random.next,
       elapsedMs: () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6,

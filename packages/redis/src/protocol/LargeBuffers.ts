@@ -1,0 +1,18 @@
+/** A large buffer has one user at a time, who passes it on or frees it. The collector would let dozens of them gather. */
+
+/** For smaller ones, a copy and the collector are cheaper. */
+export const largeBytes: number = 48 * 1024
+
+const isLargeAndWhole = ({ buffer, length }: Uint8Array): boolean =>
+  length >= largeBytes && length === buffer.byteLength
+
+/** Frees the memory of a large buffer, which is empty afterwards. */
+export const release = (bytes: Uint8Array): void => {
+  if (isLargeAndWhole(bytes)) (bytes.buffer as ArrayBuffer).transfer(0)
+}
+
+/** The transfer list that moves the large packets to another thread. They are empty afterwards. */
+export const listTransfers = (
+  packets: ReadonlyArray<readonly [channel: number, packet: Uint8Array | null]>
+): Array<ArrayBuffer> =>
+  packets.flatMap(([, packet]) => packet !== null && isLargeAndWhole(packet) ? packet.buffer as ArrayBuffer : [])

@@ -1,0 +1,71 @@
+import { assert, it } from "vitest"
+import { MiB } from "../../src/protocol/Limits.ts"
+import { ampleRoom, defaultMaxMemory, judgeRoom, listNeeds, type Readings } from "../../src/state/Capacity.ts"
+import { TestEngine } from "./TestEngine.ts"
+
+const usual = { containerBytes: 512, containerUsed: 300, heapBytes: 2048, heapUsed: 60, keyBytes: 50 }
+
+/** Takes the readings in MiB. */
+const judge = (given: Partial<Readings>) =>
+  judgeRoom(
+    Object.fromEntries(Object.entries({ ...usual, ...given }).map(([name, size]) => [name, size * MiB])) as never
+  )
+
+it.for([[128, 16], [320, 30], [512, 78], [1024, 206], [2048, 256], [Infinity, 256]] as const)(
+  "a container of %d MiB has a default of %d MiB, which fits",
+  ([container, expected]) => {
+    assert.equal(defaultMaxMemory(container * MiB), expected * MiB)
+    assert.isEmpty(listNeeds(expected * MiB, { containerBytes: container * MiB, heapBytes: 2048 * MiB }))
+  }
+)
+
+it("the settings that a warning names are enough", () => {
+  const [container, heap] = listNeeds(300 * MiB, { containerBytes: 512 * MiB, heapBytes: 256 * MiB })
+    .map((need) => Number(/\d+/.exec(need)![0]) * MiB)
+  assert.isEmpty(listNeeds(300 * MiB, { containerBytes: container!, heapBytes: heap! }))
+})
+
+it("as a container fills, writes slow down, then the keys stop growing, and a follower gives them up last", () => {
+  const stages = [400, 460, 490, 505].map((containerUsed) => {
+    const { bytesPerMs, holdsKeys, keyBytes } = judge({ containerUsed })
+    return [bytesPerMs < Infinity, keyBytes < 50 * MiB, !holdsKeys].filter(Boolean).length
+  })
+  assert.deepEqual(stages, [0, 1, 2, 3])
+  assert.include(judge({ containerUsed: 490 }).reason, "512 MiB")
+})
+
+it("keys stop growing before they fill the heap, and a follower holds more than an owner takes", () => {
+  const room = judge({ containerBytes: Infinity, heapBytes: 128, heapUsed: 95, keyBytes: 80 })
+  assert.isBelow(room.keyBytes, 80 * MiB)
+  assert.include(room, { holdsKeys: true, bytesPerMs: Infinity })
+  assert.include(room.reason, "--max-old-space-size")
+  assert.isFalse(judge({ heapBytes: 128, heapUsed: 115, keyBytes: 100 }).holdsKeys)
+})
+
+it("a service that fills its container can still have a few keys", () => {
+  assert.include(judge({ containerUsed: 510, keyBytes: 1 }), { keyBytes: 16 * MiB, holdsKeys: true })
+})
+
+const shortRoom = { ...ampleRoom, keyBytes: 1000, reason: "memory is short" }
+const fill = (owner: TestEngine): void => {
+  for (let i = 0; i < 100; i++) owner.call(`SET k${i} v`)
+}
+
+it("a shortage refuses growth with its cause, and only for as long as it lasts", () => {
+  const owner = new TestEngine()
+  fill(owner)
+  owner.engine.limitKeys(undefined, shortRoom)
+  const oom = "-OOM command not allowed when memory is short."
+  assert.deepEqual(owner.callAll("SET a 1; SET b 1; SET c 1; DEL k1"), ["+OK", oom, oom, 1])
+  assert.lengthOf(owner.logs.filter((line) => line.includes("because memory is short")), 1)
+  owner.engine.limitKeys(undefined, ampleRoom)
+  assert.deepEqual(owner.callAll("SET b 1; SET c 1"), ["+OK", "+OK"])
+})
+
+it("a shortage evicts as much as comes in, and not all that is beyond the room", () => {
+  const owner = new TestEngine({ policy: "allkeys-lru" })
+  fill(owner)
+  owner.engine.limitKeys(undefined, shortRoom)
+  for (let i = 10; i < 20; i++) assert.equal(owner.call(`SET n${i} v`), "+OK")
+  assert.closeTo(owner.engine.stats().keys, 100, 2)
+})

@@ -1,0 +1,110 @@
+/** A replica of `programs/memory.mjs` in a memory cgroup of its own. It needs Linux, and the right to make one. */
+import { drawPort, endAll, pidOf, readMemory, until } from "@distkv/harness"
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { Replica, stallMs } from "./Replicas.ts"
+
+export const MiB: number = 2 ** 20
+
+export interface Limits {
+  /** Without it, the replica has no cgroup. */
+  readonly containerMiB?: number
+  /** For `--max-old-space-size`. */
+  readonly heapMiB?: number
+}
+
+/** What the program's route answers. */
+export interface Description {
+  readonly isOwner: boolean
+  readonly isWritingImage: boolean
+  readonly keys: number | null
+  readonly usedMemory: number | null
+  readonly maxMemory: number
+  readonly problem: string | null
+}
+
+const groups: Array<string> = []
+
+const makeGroup = (name: string, bytes: number): string => {
+  const own = readFileSync("/proc/self/cgroup", "utf8")
+  const legacy = /^\d+:memory:(.*)$/m.exec(own)?.[1]
+  const parent = legacy === undefined ? `/sys/fs/cgroup${/^0::(.*)$/m.exec(own)![1]}` : `/sys/fs/cgroup/memory${legacy}`
+  const group = join(parent, `distkv-${process.pid}-${name}`)
+  mkdirSync(group)
+  groups.push(group)
+  writeFileSync(join(group, legacy === undefined ? "memory.max" : "memory.limit_in_bytes"), String(bytes))
+  return group
+}
+
+/** Runs a scenario, and removes its cgroups. */
+export const withContainers = async <Result>(play: () => Promise<Result>): Promise<Result> => {
+  try {
+    return await play()
+  } finally {
+    await endAll()
+    for (const group of groups.splice(0)) rmdirSync(group)
+  }
+}
+
+export class Container {
+  readonly replica: Replica
+  /** The most memory that no file backs, without that of the service, since the last `takePeakMiB`. */
+  #peakBytes = 0
+  readonly #heldBytes: number
+
+  private constructor(replica: Replica, heldBytes: number) {
+    this.replica = replica
+    this.#heldBytes = heldBytes
+    setInterval(() => this.#peakBytes = Math.max(this.#peakBytes, this.readBytes() || 0), 50).unref()
+  }
+
+  /** The service holds a tenth of the container. */
+  static async create(project: string, name: string, limits: Limits, env: Record<string, string>): Promise<Container> {
+    const { containerMiB = 0, heapMiB } = limits
+    const heldBytes = Math.round(containerMiB * MiB / 10)
+    const node = [process.execPath, ...heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`], "memory.mjs"]
+    const procs = containerMiB === 0 ? "/dev/null" : join(makeGroup(name, containerMiB * MiB), "cgroup.procs")
+    const draw = async (): Promise<string> => String(await drawPort())
+    const ports = { PORT: await draw(), REDIS_PORT: await draw(), DASHBOARD_PORT: await draw() }
+    const variables = { ...env, ...ports, HELD_BYTES: String(heldBytes) }
+    const command = ["sh", "-c", 'echo $$ > "$0" && exec "$@"', procs, ...node] as const
+    return new Container(new Replica(name, project, "", variables, command), heldBytes)
+  }
+
+  get port(): number {
+    return Number(new URL(this.replica.redisUrl).port)
+  }
+
+  async describe(): Promise<Description> {
+    this.replica.checkAlive()
+    return await (await fetch(this.replica.url)).json() as Description
+  }
+
+  async awaitKeys(keys: number): Promise<void> {
+    const hasKeys = async () => (await this.describe()).keys === keys || undefined
+    await until(`${this.replica.name} has loaded ${keys} keys`, 5 * stallMs, hasKeys, 200)
+  }
+
+  readBytes(): number {
+    const { child } = this.replica
+    return child === null ? 0 : readMemory(pidOf(child)).anonymous - this.#heldBytes
+  }
+
+  readCpuSeconds(): number {
+    const fields = readFileSync(`/proc/${pidOf(this.replica.child!)}/stat`, "utf8").split(") ")[1]!.split(" ")
+    return (Number(fields[11]) + Number(fields[12])) / 100
+  }
+
+  readDiskMiB(): number {
+    const { dataDir } = this.replica
+    const blocksOf = (file: string): number => statSync(join(dataDir, file), { throwIfNoEntry: false })?.blocks ?? 0
+    const files = readdirSync(dataDir, { recursive: true, encoding: "utf8" })
+    return files.reduce((sum, file) => sum + blocksOf(file), 0) * 512 / MiB
+  }
+
+  takePeakMiB(): number {
+    const peak = this.#peakBytes / MiB
+    this.#peakBytes = 0
+    return peak
+  }
+}

@@ -1,0 +1,34 @@
+// A service with default options that holds some memory of its own. Its route says what its node is doing.
+import { open } from "distkv/promises"
+import { createServer } from "node:http"
+
+const { DASHBOARD_PORT, DATA_DIR, HAS_HTTP, HELD_BYTES, MAX_MEMORY, PEERS, POLICY, PORT, RAFT, REDIS_PORT, SECRET } =
+  process.env
+const held = Buffer.alloc(Number(HELD_BYTES), 1)
+const cluster = PEERS ? { raft: { port: Number(RAFT) }, peers: PEERS.split(","), secret: SECRET } : {}
+const redis = { port: Number(REDIS_PORT), policy: POLICY, maxMemory: MAX_MEMORY }
+const kv = await open({
+  dataDir: DATA_DIR,
+  redis,
+  ...cluster,
+  ...(HAS_HTTP && { http: { port: Number(DASHBOARD_PORT) } })
+})
+
+const describe = async () => {
+  const { nodeId, redis: status } = await kv.status()
+  const range = { prefix: "redis/image", limit: 1, consistency: "stale" }
+  const [record] = (await kv.list(range)).entries
+  const [newest] = (await kv.list({ ...range, keysOnly: true, reverse: true })).entries
+  const finished = record?.key === "redis/image" ? JSON.parse(record.text()).upTo : 0
+  const isWritingImage = Number(newest?.key.split("/")[2]) > finished
+  return { ...status, isOwner: status.owner === nodeId, isWritingImage, heldBytes: held.length }
+}
+
+const server = createServer((_, response) => {
+  describe().then(
+    (body) => response.end(JSON.stringify(body)),
+    (error) => response.writeHead(503).end(String(error))
+  )
+}).listen(Number(PORT), "127.0.0.1")
+
+process.once("SIGTERM", () => kv.close().then(() => server.close().closeAllConnections()))

@@ -28,9 +28,15 @@ export interface EngineHost {
   log(level: "debug" | "info" | "warning" | "error", message: string): void
 }
 
+export interface KeyLimit {
+  readonly maxMemory: number
+  /** The sum of `Usage` that it limits. */
+  readonly counted: "bytes" | "unpackedBytes"
+}
+
 export interface EngineOptions {
   readonly host: EngineHost
-  /** In bytes, as `INFO` counts them. */
+  /** In bytes, as `INFO` counts them. `Engine.limitKeys` can change it. */
   readonly maxMemory: number
   readonly policy: EvictionPolicy
   /** Default: `largestBudget`. */
@@ -41,13 +47,18 @@ export interface EngineOptions {
   readonly monotonicMs?: () => number
   /** The CPU time of the thread, which is what that limit counts. Default: `monotonicMs`. */
   readonly cpuMs?: () => number
+  /** How many small values stay unpacked between commands. Tests lower it, since they have few keys. */
+  readonly mostOpenValues?: number
   /** Chooses for `SPOP`, eviction and the like. Default: `Math.random`. */
   readonly random?: () => number
 }
 
 export interface EngineStats {
   readonly keys: number
+  /** The sums of `Usage`. */
   readonly usedMemory: number
+  readonly unpackedMemory: number
+  readonly imageBytes: number
   readonly clients: number
   readonly blockedClients: number
   /** These three count from the creation of this engine. */

@@ -54,6 +54,7 @@ export class TestEngine {
       maxMemory: 256 * MiB,
       policy: "noeviction",
       random: createRandom(1),
+      mostOpenValues: 2,
       monotonicMs: () => 0
     } as const
     this.engine = createEngine({ host, ...defaults, ...options })
@@ -88,7 +89,8 @@ export class TestEngine {
   describe(): string {
     this.engine.takeEffects()
     const image = Buffer.concat(readSlices(this.engine.startImage(), Infinity))
-    return `${this.engine.stats().usedMemory} ${image.toString("latin1")}`
+    const { imageBytes, unpackedMemory, usedMemory } = this.engine.stats()
+    return `${usedMemory} ${unpackedMemory} ${imageBytes} ${image.toString("latin1")}`
   }
 }
 

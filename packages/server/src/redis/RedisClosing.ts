@@ -5,8 +5,10 @@ import type { RedisReplica } from "@distkv/redis/internal"
 import { Effect } from "effect"
 
 const describeCut = (workers: number): string =>
-  `Redis closes under ${workers === 1 ? "a worker" : `${workers} workers`} of a queue such as BullMQ. Jobs that are ` +
-  "running cannot be finished, and will run again. Close the workers before the process ends: " +
+  `Redis closes under ${
+    workers === 1 ? "a worker" : `${workers} workers`
+  } of a queue such as BullMQ. If a worker ends ` +
+  "with this process, any job that it still runs is cut off, and will run again. To let those finish, add " +
   'process.once("SIGTERM", () => worker.close()), or app.enableShutdownHooks() in NestJS'
 
 /**

@@ -65,7 +65,7 @@ it("a store that was made without the file keeps its data and settings, until it
   expect(await project.run(count)).toMatchObject({ ...moved, stdout: "2\n" })
 }, 600_000)
 
-it.for([
+it.for<[string, string]>([
   ["DISTKV_PEERS=${PEERS}", "DISTKV_PEERS contains"],
   ["DISTKV_EXPECT=many", 'DISTKV_EXPECT is "many"'],
   ["DISTKV_RAFT=redis://:sesame@kv", 'DISTKV_RAFT is "***@kv"']

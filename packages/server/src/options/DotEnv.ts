@@ -1,6 +1,6 @@
 /**
  * Reads the settings of distkv from a service's `.env`. The service loads that file itself, but only after its node has
- * started. Node's `parseEnv` does not fit: it tells no line numbers, and silently drops or joins the lines around a flaw.
+ * started. Node's `parseEnv` does not fit: it tells no line numbers, and drops or joins the lines around a flaw.
  */
 import { InvalidRequest } from "@distkv/core"
 import { describeThrown } from "@distkv/core/internal"
@@ -124,7 +124,7 @@ const readText = async (path: string): Promise<string> => {
 }
 
 /**
- * Reads `.env` in a folder, and changes nothing. As with dotenv, a variable of the environment wins even if it is empty.
+ * Reads `.env` in a folder, and changes nothing. As with dotenv, the environment wins even with an empty value.
  * Fails for a line of distkv that cannot be used. The lines of other variables are the service's business.
  */
 export const readDotEnv = (

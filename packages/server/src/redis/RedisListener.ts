@@ -16,8 +16,8 @@ export interface RedisListener {
   /** The URL for clients on this machine. */
   readonly url: string
   /**
-   * Passes on the connections, including those that have waited, until the scope closes. Later ones wait again until the
-   * node has closed, since clients report each refusal as an error.
+   * Passes on the connections, including those that have waited, until the scope closes. Later ones wait again until
+   * the node has closed, since clients report each refusal as an error.
    */
   readonly serve: (take: (socket: Socket) => void) => Effect.Effect<unknown, never, Scope.Scope>
 }

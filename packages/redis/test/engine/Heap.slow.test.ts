@@ -39,9 +39,9 @@ const measureRedis = async (load: (i: number) => ReadonlyArray<Request>): Promis
       Number(/used_memory:(\d+)/.exec(String(await connection.call(["INFO", "memory"])))![1])
     const before = await readUsed()
     for (let first = 0; first < count; first += 500) {
-      await Promise.all(
-        Array.from({ length: 500 }, (_, i) => load(first + i)).flat().map((one) => connection.call(one))
-      )
+      const requests = Array.from({ length: 500 }, (_, i) => load(first + i)).flat()
+      for (const request of requests) connection.send(request)
+      for (const _ of requests) await connection.read()
     }
     return await readUsed() - before
   } finally {

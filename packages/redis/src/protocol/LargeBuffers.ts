@@ -1,4 +1,4 @@
-/** A large buffer has one user at a time, who passes it on or frees it. The collector would let dozens of them gather. */
+/** A large buffer has one user at a time, who passes it on or frees it. The collector would let dozens gather. */
 
 /** For smaller ones, a copy and the collector are cheaper. */
 export const largeBytes: number = 48 * 1024

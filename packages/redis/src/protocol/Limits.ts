@@ -38,5 +38,9 @@ export const requestLimits: RequestLimits = { arguments: 1024 * 1024, argumentBy
 /** Enough for `AUTH` and `HELLO`. */
 export const limitsBeforeLogin: RequestLimits = { arguments: 10, argumentBytes: 16 * 1024, bytes: 64 * 1024 }
 
+/** Names a limit in an error or a log line. */
+export const formatSize = (bytes: number): string =>
+  bytes >= MiB ? `${Number((bytes / MiB).toFixed(2))} MiB` : `${bytes} bytes`
+
 /** Ends a whole command, transaction or script, and discards its effects. A script cannot catch it. */
 export class LimitExceeded extends Error {}

@@ -1,5 +1,5 @@
 import type { Bytes } from "./Bytes.ts"
-import { LimitExceeded, maxLineBytes, maxReplyBytes } from "./Limits.ts"
+import { formatSize, LimitExceeded, maxLineBytes, maxReplyBytes } from "./Limits.ts"
 import { formatDouble } from "./Numbers.ts"
 
 export type Protocol = 2 | 3
@@ -44,16 +44,16 @@ export const toOneLine = (text: Bytes): Bytes => text.slice(0, maxLineBytes).rep
 
 const encodeLine = (type: string, text: Bytes): Bytes => `${type}${toOneLine(text)}\r\n`
 
-export const checkReplySize = (bytes: number): void => {
-  if (bytes > maxReplyBytes) throw new LimitExceeded("The reply is too large")
+export const checkReplySize = (bytes: number, maxBytes: number = maxReplyBytes): void => {
+  if (bytes > maxBytes) throw new LimitExceeded(`The reply is too large: the limit is ${formatSize(maxBytes)}`)
 }
 
-const encodeItems = (head: Bytes, items: ReadonlyArray<Reply>, protocol: Protocol): Bytes => {
+const encodeItems = (head: Bytes, items: ReadonlyArray<Reply>, protocol: Protocol, maxBytes: number): Bytes => {
   const parts = [head]
   let bytes = 0
   for (const item of items) {
-    const part = encodeReply(item, protocol)
-    checkReplySize(bytes += part.length)
+    const part = encodeReply(item, protocol, maxBytes)
+    checkReplySize(bytes += part.length, maxBytes)
     parts.push(part)
   }
   return parts.join("")
@@ -62,27 +62,30 @@ const encodeItems = (head: Bytes, items: ReadonlyArray<Reply>, protocol: Protoco
 /** An array whose items are encoded as soon as they are made, so that too many of them cannot fill the memory. */
 export const encodedArray = <Item>(
   items: ReadonlyArray<Item>,
-  client: { readonly protocol: Protocol },
+  client: { readonly protocol: Protocol; readonly maxReplyBytes: number },
   toReply: (item: Item) => Reply
 ): Reply => {
   let text = `*${items.length}\r\n`
   for (const item of items) {
-    const part = encodeReply(toReply(item), client.protocol)
-    checkReplySize(text.length + part.length)
+    const part = encodeReply(toReply(item), client.protocol, client.maxReplyBytes)
+    checkReplySize(text.length + part.length, client.maxReplyBytes)
     text += part
   }
   return { kind: "encoded", text }
 }
 
-/** An array of strings is also the encoding of a request. */
-export const encodeReply = (reply: Reply, protocol: Protocol): Bytes => {
+/**
+ * An array of strings is also the encoding of a request. `maxBytes` limits only collections, so that a value which was
+ * stored under a larger limit can still be read.
+ */
+export const encodeReply = (reply: Reply, protocol: Protocol, maxBytes: number = maxReplyBytes): Bytes => {
   const resp3 = protocol === 3
   if (reply === ok) return "+OK\r\n"
   if (typeof reply === "string") return encodeBulk(reply)
   if (typeof reply === "boolean") return resp3 ? `#${reply ? "t" : "f"}\r\n` : `:${Number(reply)}\r\n`
   if (typeof reply !== "object") return `:${reply}\r\n`
   if (reply === null) return resp3 ? "_\r\n" : "$-1\r\n"
-  if (Array.isArray(reply)) return encodeItems(`*${reply.length}\r\n`, reply, protocol)
+  if (Array.isArray(reply)) return encodeItems(`*${reply.length}\r\n`, reply, protocol, maxBytes)
   switch (reply.kind) {
     case "status":
       return encodeLine("+", reply.text)
@@ -97,14 +100,19 @@ export const encodeReply = (reply: Reply, protocol: Protocol): Bytes => {
     case "verbatim":
       return resp3 ? `=${reply.text.length + 4}\r\ntxt:${reply.text}\r\n` : encodeBulk(reply.text)
     case "map":
-      return encodeItems(resp3 ? `%${reply.items.length / 2}\r\n` : `*${reply.items.length}\r\n`, reply.items, protocol)
+      return encodeItems(
+        resp3 ? `%${reply.items.length / 2}\r\n` : `*${reply.items.length}\r\n`,
+        reply.items,
+        protocol,
+        maxBytes
+      )
     case "set":
-      return encodeItems(`${resp3 ? "~" : "*"}${reply.items.length}\r\n`, reply.items, protocol)
+      return encodeItems(`${resp3 ? "~" : "*"}${reply.items.length}\r\n`, reply.items, protocol, maxBytes)
     case "push":
-      return encodeItems(`${resp3 ? ">" : "*"}${reply.items.length}\r\n`, reply.items, protocol)
+      return encodeItems(`${resp3 ? ">" : "*"}${reply.items.length}\r\n`, reply.items, protocol, maxBytes)
     case "encoded":
       return reply.text
     case "several":
-      return encodeItems("", reply.items, protocol)
+      return encodeItems("", reply.items, protocol, maxBytes)
   }
 }

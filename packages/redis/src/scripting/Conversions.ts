@@ -90,7 +90,7 @@ export class ResultReader {
 
   read(index: number): Reply {
     const { lua } = this
-    checkReplySize(this.bytes += bytesPerValue)
+    checkReplySize(this.bytes += bytesPerValue, lua.limits.replyBytes)
     switch (lua.typeAt(index)) {
       case LuaType.string:
         return this.readString(index)

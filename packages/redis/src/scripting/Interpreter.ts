@@ -1,7 +1,5 @@
 import type { Bytes } from "../protocol/Bytes.ts"
-import { MiB } from "../protocol/Limits.ts"
 import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
-import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import { pushArray, readStringField, ResultReader } from "./Conversions.ts"
 import { bit } from "./libraries/Bit.ts"
 import { cjson } from "./libraries/Json.ts"
@@ -9,7 +7,9 @@ import { resetJsonSettings } from "./libraries/JsonSettings.ts"
 import { cmsgpack } from "./libraries/MessagePack.ts"
 import { createRedisLibrary, type ScriptHost } from "./libraries/Redis.ts"
 import { struct } from "./libraries/Struct.ts"
-import { LuaType, registryIndex } from "./LuaApi.ts"
+import { GcOption, LuaType, registryIndex } from "./LuaApi.ts"
+import { LuaInstance } from "./LuaInstance.ts"
+import type { LuaLimits } from "./LuaLimits.ts"
 import { LuaStack } from "./LuaStack.ts"
 import { openSandbox } from "./Sandbox.ts"
 
@@ -23,22 +23,35 @@ export interface Invocation {
 /** Between scripts, the stack holds this handler, and above it the globals. */
 const errorHandlerIndex = 1
 
-/** Runs scripts, and compiles each only once. After any exception but a `ReplyError`, it must not be used again. */
+/** Runs scripts, and compiles each only once. After any exception but a `ReplyError`, it needs a `restart`. */
 export class Interpreter {
-  private readonly lua: LuaStack
+  private lua: LuaStack
+  private readonly drawSeed: () => number
   private readonly host: ScriptHost
   /** The places of the compiled scripts in Lua's registry. */
   private readonly compiled = new Map<Bytes, number>()
 
-  constructor(host: ScriptHost, timeLimit: TimeLimit, seed: number) {
+  constructor(host: ScriptHost, limits: LuaLimits, drawSeed: () => number) {
     this.host = host
-    this.lua = new LuaStack(timeLimit)
-    openSandbox(this.lua, { bit, cjson, cmsgpack, struct, redis: createRedisLibrary(host) }, seed)
+    this.drawSeed = drawSeed
+    this.lua = this.open(new LuaInstance(limits))
   }
 
-  /** WebAssembly never gives memory back, so an interpreter that has grown this much should be replaced. */
   get isOversized(): boolean {
-    return this.lua.instance.memory.length > 64 * MiB
+    return this.lua.instance.memory.length > this.lua.limits.keptBytes
+  }
+
+  get hasMuchGarbage(): boolean {
+    const { api, L, limits } = this.lua
+    return 1024 * api.lua_gc(L, GcOption.countKiB, 0) > limits.keptBytes / 2
+  }
+
+  /** Begins anew in the same memory. */
+  restart(): void {
+    const { instance } = this.lua
+    instance.reset()
+    this.compiled.clear()
+    this.lua = this.open(instance)
   }
 
   compile(sha: Bytes, source: Bytes): number {
@@ -65,6 +78,12 @@ export class Interpreter {
     const reply = failed ? this.readError(sha) : new ResultReader(lua, this.host.caller.protocol).read(-1)
     lua.pop()
     return reply
+  }
+
+  private open(instance: LuaInstance): LuaStack {
+    const lua = new LuaStack(instance)
+    openSandbox(lua, { bit, cjson, cmsgpack, struct, redis: createRedisLibrary(this.host) }, this.drawSeed())
+    return lua
   }
 
   private setGlobal(name: string, items: ReadonlyArray<Bytes>): void {

@@ -14,6 +14,8 @@ export const LuaType = {
   function: 6
 } as const
 
+export const GcOption = { countKiB: 3, setPause: 6, setStepMultiplier: 7 } as const
+
 export const registryIndex = -10_000
 export const globalsIndex = -10_002
 
@@ -32,6 +34,7 @@ export interface LuaApi {
   lua_concat(L: Pointer, count: number): void
   lua_createtable(L: Pointer, items: number, fields: number): void
   lua_error(L: Pointer): never
+  lua_gc(L: Pointer, option: number, value: number): number
   lua_gettop(L: Pointer): number
   lua_next(L: Pointer, table: number): number
   lua_objlen(L: Pointer, index: number): number

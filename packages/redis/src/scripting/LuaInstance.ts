@@ -1,8 +1,8 @@
-import { LimitExceeded, maxLuaBytes, MiB } from "../protocol/Limits.ts"
-import type { TimeLimit } from "../protocol/TimeLimit.ts"
+import { formatSize, LimitExceeded } from "../protocol/Limits.ts"
 import { meterLoops } from "./LoopMetering.ts"
 import type { LuaApi, Pointer } from "./LuaApi.ts"
 import { readLuaBinary } from "./LuaBinary.ts"
+import type { LuaLimits } from "./LuaLimits.ts"
 import { patchFunctions } from "./LuaPatches.ts"
 
 type CFunction = (...args: Array<number>) => number
@@ -10,8 +10,14 @@ type CFunction = (...args: Array<number>) => number
 /** What Emscripten adds to Lua's functions. */
 interface Exports extends LuaApi {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): void }
-  readonly __indirect_function_table: { get(index: Pointer): CFunction; grow(count: number, value: unknown): Pointer }
+  readonly __indirect_function_table: {
+    readonly length: number
+    get(index: Pointer): CFunction
+    set(index: Pointer, value: unknown): void
+    grow(count: number): void
+  }
   __wasm_call_ctors(): void
+  emscripten_stack_get_end(): Pointer
   emscripten_stack_init(): void
   setThrew(threw: number, value: number): void
   stackRestore(pointer: Pointer): void
@@ -52,17 +58,24 @@ export const isCrash = (error: unknown): boolean =>
 
 /**
  * Lua's C code with a memory of its own. It can call nothing but `provideImports` and what `addFunction` adds, so even
- * a defect in Lua reaches no file or socket. After an exception has passed through it, it must not be used again.
+ * a defect in Lua reaches no file or socket. After an exception has passed through it, it needs a `reset`.
  */
 export class LuaInstance {
   readonly api: Exports
   /** It is replaced when the memory grows, which any call may cause. */
   memory: Buffer
+  readonly limits: LuaLimits
+  /** Is called from within Lua's allocator. */
+  onGrowth: () => void = () => {}
   private readonly adapter: object
+  /** The variables of the C code at its start. They lie below the stack, and include those of the allocator. */
+  private readonly initial: { readonly variables: Buffer; readonly stack: Pointer; readonly functions: number }
+  private nextFunction: Pointer
 
-  constructor(timeLimit: TimeLimit) {
+  constructor(limits: LuaLimits) {
+    this.limits = limits
     compiled ??= compile()
-    const provided = this.provideImports(timeLimit)
+    const provided = this.provideImports(limits)
     const deny = (name: string) => (): never => {
       throw new Error(`Lua called ${name}`)
     }
@@ -71,29 +84,47 @@ export class LuaInstance {
     this.api = new WebAssembly.Instance(compiled.lua, { env, wasi_snapshot_preview1: env }).exports as Exports
     this.memory = Buffer.from(this.api.memory.buffer)
     this.api.emscripten_stack_init()
+    const variables = Buffer.from(this.memory.subarray(0, this.api.emscripten_stack_get_end()))
+    this.nextFunction = this.api.__indirect_function_table.length
+    this.initial = { variables, stack: this.api.stackSave(), functions: this.nextFunction }
+    this.reset()
+  }
+
+  /** Makes it like a new one, but for the size of its memory. */
+  reset(): void {
+    this.memory.set(this.initial.variables)
+    this.api.stackRestore(this.initial.stack)
+    this.nextFunction = this.initial.functions
     this.api.__wasm_call_ctors()
   }
 
   addFunction(f: (L: Pointer) => number): Pointer {
     const { exports } = new WebAssembly.Instance(this.adapter, { e: { f } })
-    return this.api.__indirect_function_table.grow(1, (exports as { f: unknown }).f)
+    const table = this.api.__indirect_function_table
+    if (this.nextFunction === table.length) table.grow(1)
+    table.set(this.nextFunction, (exports as { f: unknown }).f)
+    return this.nextFunction++
   }
 
   functionAt(pointer: Pointer): CFunction {
     return this.api.__indirect_function_table.get(pointer)
   }
 
-  private provideImports(timeLimit: TimeLimit): Record<string, (...args: Array<number>) => unknown> {
+  private provideImports(limits: LuaLimits): Record<string, (...args: Array<number>) => unknown> {
     return {
       [refillImport]: () => {
-        timeLimit.check()
+        limits.time.check()
         return roundsPerCheck
       },
       emscripten_memcpy_js: (to, from, length) => {
-        timeLimit.step(length)
+        limits.time.step(length)
         this.memory.copyWithin(to, from, from + length)
       },
-      emscripten_resize_heap: (bytes) => this.growTo(bytes >>> 0),
+      emscripten_resize_heap: (bytes) => {
+        this.growTo(bytes >>> 0, limits.memoryBytes)
+        this.onGrowth()
+        return true
+      },
       environ_get: () => 0,
       environ_sizes_get: (count, bytes) => {
         for (const pointer of [count, bytes]) this.memory.writeUInt32LE(0, pointer)
@@ -115,11 +146,10 @@ export class LuaInstance {
     }
   }
 
-  private growTo(bytes: number): boolean {
-    if (bytes > maxLuaBytes) throw new LimitExceeded(`The script needs more than ${maxLuaBytes / MiB} MiB of memory`)
-    const wanted = Math.min(Math.max(bytes, 1.5 * this.memory.length), maxLuaBytes)
+  private growTo(bytes: number, maxBytes: number): void {
+    if (bytes > maxBytes) throw new LimitExceeded(`The script needs more than ${formatSize(maxBytes)} of memory`)
+    const wanted = Math.min(Math.max(bytes, 1.5 * this.memory.length), maxBytes)
     this.api.memory.grow(Math.ceil((wanted - this.memory.length) / pageBytes))
     this.memory = Buffer.from(this.api.memory.buffer)
-    return true
   }
 }

@@ -1,8 +1,8 @@
 import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
-import { LimitExceeded, maxStringBytes, MiB } from "../protocol/Limits.ts"
-import type { TimeLimit } from "../protocol/TimeLimit.ts"
-import { type LuaApi, LuaType, type Pointer } from "./LuaApi.ts"
-import { LuaInstance } from "./LuaInstance.ts"
+import { formatSize, LimitExceeded } from "../protocol/Limits.ts"
+import { GcOption, type LuaApi, LuaType, type Pointer } from "./LuaApi.ts"
+import type { LuaInstance } from "./LuaInstance.ts"
+import type { LuaLimits } from "./LuaLimits.ts"
 
 /** It finds its arguments on the stack from index 1, pushes its results, and returns their number. */
 export type LuaFunction = (lua: LuaStack) => number
@@ -22,27 +22,27 @@ export const returning = (compute: (lua: LuaStack) => LuaValue): LuaFunction => 
   return 1
 }
 
-export const checkStringSize = (bytes: number): void => {
-  if (bytes > maxStringBytes) {
-    throw new LimitExceeded(`The script has a string of more than ${maxStringBytes / MiB} MiB`)
-  }
+export const checkStringSize = (bytes: number, { stringBytes }: LuaLimits): void => {
+  if (bytes > stringBytes) throw new LimitExceeded(`The script has a string of more than ${formatSize(stringBytes)}`)
 }
 
 /** Moves values to and from a Lua state. Negative indexes count from the top of its stack. No metamethod is called. */
 export class LuaStack {
   readonly instance: LuaInstance
   readonly api: LuaApi
-  readonly timeLimit: TimeLimit
+  readonly limits: LuaLimits
   /** The running coroutine. */
   L: Pointer
   private readonly scratch: Pointer
 
-  constructor(timeLimit: TimeLimit) {
-    this.timeLimit = timeLimit
-    this.instance = new LuaInstance(timeLimit)
+  constructor(instance: LuaInstance) {
+    this.limits = instance.limits
+    this.instance = instance
     this.api = this.instance.api
     this.scratch = this.api.malloc(scratchBytes)
     this.L = this.api.luaL_newstate()
+    instance.onGrowth = () => this.tuneCollector()
+    this.tuneCollector()
   }
 
   /** The index of the top value. At the start of a function, that is the number of its arguments. */
@@ -76,8 +76,8 @@ export class LuaStack {
     const start = this.api.luaL_checklstring(this.L, index, this.scratch)
     const { memory } = this.instance
     const length = memory.readUInt32LE(this.scratch)
-    checkStringSize(length)
-    this.timeLimit.step(length)
+    checkStringSize(length, this.limits)
+    this.limits.time.step(length)
     return readBytes(memory, start, start + length)
   }
 
@@ -191,6 +191,13 @@ export class LuaStack {
 
   failArgument(index: number, message: string): never {
     return this.api.luaL_argerror(this.L, index, this.toCString(message))
+  }
+
+  /** Lua lets its garbage grow as large as its data, and would then reach the limit with half of that in use. */
+  private tuneCollector(): void {
+    if (this.instance.memory.length <= this.limits.memoryBytes / 3) return
+    this.api.lua_gc(this.L, GcOption.setPause, 120)
+    this.api.lua_gc(this.L, GcOption.setStepMultiplier, 400)
   }
 
   /** The text must be short, and is valid until the next string is moved. */

@@ -64,6 +64,10 @@ export class Client implements Writer {
     return { channels: [...channels.namesOf(this)], patterns: [...patterns.namesOf(this)] }
   }
 
+  get maxReplyBytes(): number {
+    return this.server.budget.replyBytes
+  }
+
   get now(): number {
     return this.server.keyspace.now
   }

@@ -1,5 +1,5 @@
 import type { Bytes } from "../protocol/Bytes.ts"
-import { maxClientNameBytes, maxNameBytes, MiB, nameOverheadBytes } from "../protocol/Limits.ts"
+import { formatSize, maxClientNameBytes, nameOverheadBytes } from "../protocol/Limits.ts"
 import { ReplyError } from "../protocol/Reply.ts"
 import type { Client } from "./Client.ts"
 
@@ -22,7 +22,7 @@ const countBytes = (client: Client, bytes: number): void => {
 }
 
 const tooMany = (whose: string, limit: number): ReplyError =>
-  new ReplyError(`OOM the subscriptions and watched keys of ${whose} would exceed ${limit / MiB} MiB: end some first`)
+  new ReplyError(`OOM the subscriptions and watched keys of ${whose} would exceed ${formatSize(limit)}: end some first`)
 
 /** Which clients are interested in which keys or channels, in the order in which they came. */
 export class ClientIndex {
@@ -50,8 +50,10 @@ export class ClientIndex {
   findRefusal(client: Client, names: ReadonlyArray<Bytes>): ReplyError | undefined {
     const known = this.namesOf(client)
     const bytes = names.reduce((sum, name) => known.has(name) ? sum : sum + measure(name), 0)
-    if (client.nameBytes + bytes > maxClientNameBytes) return tooMany("this connection", maxClientNameBytes)
-    return client.server.nameBytes + bytes > maxNameBytes ? tooMany("all connections", maxNameBytes) : undefined
+    const forAll = client.server.budget.nameBytes
+    const forOne = Math.min(forAll / 4, maxClientNameBytes)
+    if (client.nameBytes + bytes > forOne) return tooMany("this connection", forOne)
+    return client.server.nameBytes + bytes > forAll ? tooMany("all connections", forAll) : undefined
   }
 
   add(client: Client, name: Bytes): void {

@@ -1,9 +1,11 @@
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { LimitExceeded, maxLineBytes, maxLoadedScriptBytes } from "../protocol/Limits.ts"
-import { fail, type Reply, ReplyError } from "../protocol/Reply.ts"
+import { fail, type Reply } from "../protocol/Reply.ts"
 import { Interpreter, type Invocation } from "../scripting/Interpreter.ts"
+import { InterpreterKeeper } from "../scripting/InterpreterKeeper.ts"
 import { type LogLevel, type ScriptHost, sha1 } from "../scripting/libraries/Redis.ts"
 import { isCrash } from "../scripting/LuaInstance.ts"
+import { findLuaLimits } from "../scripting/LuaLimits.ts"
 import { Client, scriptClientId } from "./Client.ts"
 import { type Command, fitsArity } from "./Command.ts"
 import type { ServerState } from "./ServerState.ts"
@@ -29,7 +31,7 @@ export class ScriptRunner implements ScriptHost {
   /** A script has its own database and protocol. */
   readonly caller: Client
   private readonly server: ServerState
-  private interpreter: Interpreter | undefined
+  private readonly keeper = new InterpreterKeeper(() => this.startInterpreter())
   private isReadOnly = false
   /** Once a script has written, it gets no `OOM`, which would leave its work half done. */
   private ignoresMemory = false
@@ -102,14 +104,16 @@ export class ScriptRunner implements ScriptHost {
     while (keyspace.scriptBytes > bytes) this.caller.db.change(["deleteScript", names[pick(names.length)]!])
   }
 
+  private startInterpreter(): Interpreter {
+    const { budget, options, pick, timeLimit } = this.server
+    return new Interpreter(this, findLuaLimits(timeLimit, budget, options.maxMemory), () => pick(2 ** 31))
+  }
+
   private withInterpreter<Result>(use: (interpreter: Interpreter) => Result): Result {
     try {
-      return use(this.interpreter ??= new Interpreter(this, this.server.timeLimit, this.server.pick(2 ** 31)))
+      return this.keeper.use(this.server.keyspace.now, use)
     } catch (error) {
-      if (!(error instanceof ReplyError)) this.interpreter = undefined
       throw isCrash(error) ? new LimitExceeded("The script exceeded the stack of Lua") : error
-    } finally {
-      if (this.interpreter?.isOversized === true) this.interpreter = undefined
     }
   }
 }

@@ -1,6 +1,6 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
-import { LimitExceeded, maxReplyBytes } from "../protocol/Limits.ts"
+import { formatSize, LimitExceeded } from "../protocol/Limits.ts"
 import { encodeReply, type Protocol, push } from "../protocol/Reply.ts"
 import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import type { Client } from "./Client.ts"
@@ -19,10 +19,12 @@ export class Subscriptions {
   readonly channels: ClientIndex = new ClientIndex()
   readonly patterns: ClientIndex = new ClientIndex()
   private readonly timeLimit: TimeLimit
+  private readonly maxHeldBytes: number
   private held: Array<Delivery> = []
   private heldBytes = 0
 
-  constructor(timeLimit: TimeLimit) {
+  constructor(timeLimit: TimeLimit, maxHeldBytes: number) {
+    this.maxHeldBytes = maxHeldBytes
     this.timeLimit = timeLimit
   }
 
@@ -64,7 +66,9 @@ export class Subscriptions {
   private hold(clients: ReadonlySet<Client>, items: ReadonlyArray<Bytes>): void {
     if (clients.size === 0) return
     this.heldBytes += items.reduce((bytes, item) => bytes + item.length, clients.size * bytesPerDelivery)
-    if (this.heldBytes > maxReplyBytes) throw new LimitExceeded("The command publishes too much")
+    if (this.heldBytes > this.maxHeldBytes) {
+      throw new LimitExceeded(`The command publishes too much: the limit is ${formatSize(this.maxHeldBytes)}`)
+    }
     const encoded: Partial<Record<Protocol, Bytes>> = {}
     for (const client of clients) {
       this.held.push({ client, bytes: encoded[client.protocol] ??= encodeReply(push(items), client.protocol) })

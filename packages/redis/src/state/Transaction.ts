@@ -1,6 +1,6 @@
 import { sizeOfItem } from "../keyspace/Memory.ts"
 import type { Request } from "../protocol/Bytes.ts"
-import { requestLimits } from "../protocol/Limits.ts"
+import { formatSize, requestLimits } from "../protocol/Limits.ts"
 import { fail } from "../protocol/Reply.ts"
 import type { Command } from "./Command.ts"
 
@@ -11,9 +11,11 @@ export class Transaction {
   refused = false
   private bytes = 0
 
-  add(command: Command, request: Request): void {
+  add(command: Command, request: Request, maxBytes: number = requestLimits.bytes): void {
     for (const word of request) this.bytes += sizeOfItem(word)
-    if (this.bytes > requestLimits.bytes) fail("The transaction is too large: split it into several")
+    if (this.bytes > maxBytes) {
+      fail(`The transaction is too large: split it into several of ${formatSize(maxBytes)} at most`)
+    }
     this.queued.push({ command, request })
   }
 }

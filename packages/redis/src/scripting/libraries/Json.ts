@@ -141,10 +141,10 @@ class Decoder {
   private readString(expected: string): Bytes {
     const plain = this.take(plainText)!
     if (this.accept('"')) return plain
-    const output = new Output()
+    const output = new Output(this.lua.limits)
     output.add(plain)
     while (!this.accept('"')) {
-      this.lua.timeLimit.step()
+      this.lua.limits.time.step()
       if (this.offset === this.text.length) this.fail(expected, "unexpected end of string")
       const code = this.take(escape) ??
         this.fail(expected, `invalid ${this.text[this.offset + 1] === "u" ? "unicode " : ""}escape code`)
@@ -183,7 +183,7 @@ export const cjson: Library = {
   },
   encode: returning((lua) => {
     if (lua.top !== 1) lua.failArgument(1, "expected 1 argument")
-    const output = new Output()
+    const output = new Output(lua.limits)
     encode(lua, output, 0)
     return output.toBytes()
   }),

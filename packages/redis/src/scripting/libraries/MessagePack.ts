@@ -151,7 +151,7 @@ const unpackSome = (lua: LuaStack, limit: number, offset: number): number => {
 export const cmsgpack: Library = {
   pack: returning((lua) => {
     if (lua.top === 0) lua.failArgument(0, "MessagePack pack needs input.")
-    const output = new Output()
+    const output = new Output(lua.limits)
     for (let i = 1; i <= lua.top; i++) pack(lua, i, output, 0)
     return output.toBytes()
   }),

@@ -1,10 +1,17 @@
 import { type Bytes, writeBytes } from "../../protocol/Bytes.ts"
+import { release } from "../../protocol/LargeBuffers.ts"
+import type { LuaLimits } from "../LuaLimits.ts"
 import { checkStringSize } from "../LuaStack.ts"
 
 /** Builds the result of an encoder, within the limit for strings. Numbers are big-endian. */
 export class Output {
   length = 0
   private buffer: Buffer = Buffer.allocUnsafe(256)
+  private readonly limits: LuaLimits
+
+  constructor(limits: LuaLimits) {
+    this.limits = limits
+  }
 
   add(bytes: Bytes): void {
     const start = this.extend(bytes.length)
@@ -27,14 +34,21 @@ export class Output {
     this.buffer.subarray(this.length - size, this.length).reverse()
   }
 
+  /** Ends its use. */
   toBytes(): Bytes {
-    return this.buffer.toString("latin1", 0, this.length)
+    const bytes = this.buffer.toString("latin1", 0, this.length)
+    release(this.buffer)
+    return bytes
   }
 
   /** Returns where the new bytes begin. */
   private extend(size: number): number {
-    checkStringSize(this.length += size)
-    if (this.length > this.buffer.length) this.buffer = Buffer.concat([this.buffer], 2 * this.length)
+    checkStringSize(this.length += size, this.limits)
+    if (this.length > this.buffer.length) {
+      const old = this.buffer
+      this.buffer = Buffer.concat([old], Math.min(2 * this.length, this.limits.stringBytes))
+      release(old)
+    }
     return this.length - size
   }
 }

@@ -1,7 +1,7 @@
 /** The library `redis`. */
 import { hash } from "node:crypto"
 import type { Bytes, Request } from "../../protocol/Bytes.ts"
-import { requestLimits } from "../../protocol/Limits.ts"
+import { formatSize, maxLineBytes } from "../../protocol/Limits.ts"
 import { formatDouble } from "../../protocol/Numbers.ts"
 import { fail, type Protocol, type Reply, ReplyError } from "../../protocol/Reply.ts"
 import { redisVersion } from "../../protocol/Version.ts"
@@ -39,7 +39,9 @@ const readRequest = (lua: LuaStack): Request => {
     if (type === LuaType.string) request[i] = lua.stringAt(i + 1)
     else if (type === LuaType.number) request[i] = formatDouble(lua.numberAt(i + 1))
     else fail("Lua redis lib command arguments must be strings or integers")
-    if ((bytes += request[i]!.length) > requestLimits.bytes) fail("The arguments of the command are too large")
+    if ((bytes += request[i]!.length) > lua.limits.requestBytes) {
+      fail(`The arguments of the command are too large: the limit is ${formatSize(lua.limits.requestBytes)}`)
+    }
   }
   return request
 }
@@ -79,7 +81,7 @@ export const createRedisLibrary = (host: ScriptHost): Library => ({
     if (lua.top < 2) raise(lua, "redis.log() requires two arguments or more.")
     const level = logLevels[lua.numberAt(1)] ?? raise(lua, "Invalid debug level.")
     let message = textAt(lua, 2)
-    for (let i = 3; i <= lua.top && message.length < requestLimits.bytes; i++) message += ` ${textAt(lua, i)}`
+    for (let i = 3; i <= lua.top && message.length < maxLineBytes; i++) message += ` ${textAt(lua, i)}`
     host.log(level, message)
     return 0
   },

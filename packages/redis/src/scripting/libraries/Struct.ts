@@ -33,7 +33,7 @@ const sizes: Readonly<Record<string, number>> = {
 function* readFields(lua: LuaStack): Generator<Field> {
   let [littleEndian, maxAlignment] = [true, 1]
   for (const [option] of lua.stringAt(1).matchAll(/[iIc!]\d+|[^ ]/g)) {
-    lua.timeLimit.step()
+    lua.limits.time.step()
     const letter = option[0]!
     const given = option.length > 1 ? Number(option.slice(1)) : undefined
     if (given !== undefined && given >= 2 ** 31) lua.fail("integral size overflow")
@@ -65,7 +65,7 @@ const unpackNumber = (bytes: Buffer, { letter, littleEndian, size }: Field): num
 }
 
 const pack = returning((lua) => {
-  const output = new Output()
+  const output = new Output(lua.limits)
   let index = 1
   for (const field of readFields(lua)) {
     output.addInteger(0, paddingAt(output.length, field))

@@ -66,7 +66,7 @@ const list: Handler = ({ server }, args) => {
   let text = ""
   for (const client of clients) {
     server.timeLimit.check()
-    checkReplySize((text += describe(client)).length)
+    checkReplySize((text += describe(client)).length, client.maxReplyBytes)
   }
   return verbatim(text)
 }

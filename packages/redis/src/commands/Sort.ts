@@ -57,7 +57,7 @@ const lookUpAll = ({ db, server }: Client, items: Array<Bytes>, patterns: Array<
     patterns.map((pattern) => {
       const found = lookUp(db, pattern, item)
       server.timeLimit.step(pattern.length + item.length)
-      checkReplySize(bytes += sizeOfItem(found ?? ""))
+      checkReplySize(bytes += sizeOfItem(found ?? ""), server.budget.replyBytes)
       return found
     })
   )

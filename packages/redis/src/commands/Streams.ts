@@ -101,7 +101,7 @@ const read: Handler = (client, args) => {
       const stream = db.getIf(key, "stream")
       const start = stream === undefined ? 0 : stream.countBelow(after + 1n)
       const entries = stream?.slice(start, start + (count || Infinity)) ?? []
-      for (const entry of entries) checkReplySize(bytes += sizeOfEntry(entry))
+      for (const entry of entries) checkReplySize(bytes += sizeOfEntry(entry), client.maxReplyBytes)
       return entries.length === 0 ? [] : [[key, entries.map(describe)]]
     })
     return found.length === 0 ? undefined : protocol === 3 ? map(found.flat()) : found

@@ -135,9 +135,9 @@ export const stringCommands: Definitions = {
     return sum
   }),
   LCS: reads(-3, longestCommonSubsequence),
-  MGET: reads(-2, ({ db }, keys) => {
+  MGET: reads(-2, ({ db, maxReplyBytes }, keys) => {
     const values = keys.map((key) => db.getIf(key, "string"))
-    checkReplySize(values.reduce((bytes, value) => bytes + (value?.length ?? 0), 0))
+    checkReplySize(values.reduce((bytes, value) => bytes + (value?.length ?? 0), 0), maxReplyBytes)
     return values.map((value) => value?.slice() ?? null)
   }),
   MSET: grows(-3, ({ db }, args) => {

@@ -50,7 +50,7 @@ export const dispatch = (client: Client, request: Request, diskFull: boolean): R
     }
     admit(client, command, request, diskFull)
     if (transaction === undefined || command.flags.includes("notQueued")) return server.run(client, command, request)
-    transaction.add(command, request)
+    transaction.add(command, request, server.budget.request.bytes)
     return queued
   } catch (error) {
     if (error instanceof ReplyError) return refuse(client, command, error)

@@ -187,7 +187,9 @@ class Executor implements Engine {
     let output: Bytes | Wait | undefined
     try {
       const result = catchReplyError(run)
-      output = result === undefined || result instanceof Wait ? result : encodeReply(result, client.protocol)
+      output = result === undefined || result instanceof Wait
+        ? result
+        : encodeReply(result, client.protocol, client.maxReplyBytes)
       if (this.isDiskFull) this.fitChanges(client, keyspace.expiredKeys - expiredKeys)
     } catch (error) {
       keyspace.discardChanges()

@@ -51,7 +51,7 @@ export class ServerState {
     const maxChangedBytes = Math.min(Math.max(options.maxMemory, minChangeLimitBytes), this.budget.changeBytes)
     this.keyspace = new Keyspace(maxChangedBytes, this.timeLimit, options.mostOpenValues)
     this.memory = new MemoryLimit(this)
-    this.subscriptions = new Subscriptions(this.timeLimit)
+    this.subscriptions = new Subscriptions(this.timeLimit, this.budget.replyBytes)
     this.scripts = new ScriptRunner(this)
   }
 

@@ -1,5 +1,6 @@
 /**
- * One client of this replica: its socket, its login, its greeting and its limits. `RemoteClient` has its requests.
+ * One client of this replica: its socket, its login, its greeting and its limits. `RemoteClient` has its requests,
+ * and `ClientInput` and `ClientOutput` its buffers.
  *
  *     phase       meaning
  *     loggingIn   A login is being checked, and further requests wait.
@@ -10,12 +11,17 @@
 import { Effect } from "effect"
 import type { Settings } from "../commands/Greeting.ts"
 import { waitsToPop } from "../commands/Table.ts"
-import type { Output } from "../forwarding/Messages.ts"
+import type { Output, Text } from "../forwarding/Messages.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
-import { limitsBeforeLogin, requestLimits } from "../protocol/Limits.ts"
-import { ProtocolError, RequestParser } from "../protocol/RequestParser.ts"
+import { limitsBeforeLogin } from "../protocol/Limits.ts"
+import type { MemoryBudget } from "../protocol/MemoryBudget.ts"
+import { ProtocolError } from "../protocol/RequestParser.ts"
 import type { ClientState } from "../state/ClientState.ts"
 import { answerGreeting } from "./answerGreeting.ts"
+import type { ClientBuffers } from "./ClientBuffers.ts"
+import { ClientInput, type Demand } from "./ClientInput.ts"
+import { arrangeOutput, ClientOutput, type OutputTarget, type Piece, toPiece } from "./ClientOutput.ts"
+import type { Closures } from "./Closures.ts"
 import * as Limits from "./Limits.ts"
 import { isNamed, type LogIn, type Permit, splitLogin } from "./Login.ts"
 import { type OwnerLink, RemoteClient } from "./RemoteClient.ts"
@@ -24,8 +30,7 @@ import { type OwnerLink, RemoteClient } from "./RemoteClient.ts"
 export interface ClientSocket {
   readonly addresses: Pick<ClientState, "address" | "localAddress">
   readonly logIn: LogIn
-  /** Calls `written` later, when the system has taken the bytes. */
-  readonly write: (bytes: Bytes, written: () => void) => void
+  readonly write: OutputTarget["write"]
   readonly setPaused: (isPaused: boolean) => void
   /** Closes after the output. */
   readonly end: () => void
@@ -36,9 +41,14 @@ export interface ConnectionHost extends OwnerLink {
   /** Monotonic milliseconds. */
   readonly now: () => number
   readonly fork: (effect: Effect.Effect<void>) => void
+  /** Closes clients if the buffers of all are far too large. */
+  readonly limitBuffers: () => void
   readonly remove: (connection: Connection) => void
   /** The option `outageTimeout`. */
   readonly outageTimeoutMs: number
+  readonly budget: MemoryBudget
+  readonly buffers: ClientBuffers
+  readonly closures: Closures
 }
 
 /** Why requests find no owner. */
@@ -47,9 +57,6 @@ export interface Outage {
   /** The code of an error for the clients, such as `OOM`. Null if the cause may pass by itself. */
   readonly code: string | null
 }
-
-/** The owner is told of read output in steps of this size. */
-const readStepBytes = 16 * 1024
 
 /** A client whose input ends after so long a wait has given up. Others, such as `nc`, end it at once, and read on. */
 const patienceMs = 100
@@ -65,18 +72,16 @@ export class Connection {
   #phase: "loggingIn" | "open" | "ending" | "closed" = "loggingIn"
   readonly #socket: ClientSocket
   readonly #host: ConnectionHost
-  readonly #parser = new RequestParser(limitsBeforeLogin)
-  /** What was parsed, but has to wait. */
-  #next: Request | ProtocolError | undefined
   /** What the greeting has chosen. */
   readonly #settings: Settings
   /** How long the oldest request has waited during outages. */
   #outageMs = 0
   /** Why the login that is being checked has to wait. */
   #loginProblem: string | null = null
-  readonly #bytes = { received: 0, unparsed: 0, unread: 0, unreported: 0 }
-  /** When the waits for a login, for its check, for the next answer, and for the client to read have begun. */
-  readonly #since = { login: 0, check: 0, answer: 0, read: 0 }
+  readonly #input: ClientInput
+  readonly #output: ClientOutput
+  /** When the waits for a login, for its check, and for the next answer have begun. */
+  readonly #since = { login: 0, check: 0, answer: 0 }
   #inputEndedAt: number | null = null
 
   constructor(id: number, socket: ClientSocket, host: ConnectionHost) {
@@ -85,10 +90,27 @@ export class Connection {
     this.#settings = { id, protocol: 2, name: "", database: 0 }
     this.#socket = socket
     this.#host = host
+    this.#input = new ClientInput(host.buffers, this.remote, socket.setPaused)
+    const onRead = (bytes: number): void => {
+      if (bytes > 0) this.remote.reportRead(bytes)
+      if (this.#input.next !== undefined) this.#readRequests()
+    }
+    this.#output = new ClientOutput(host.buffers, { write: socket.write, now: host.now, onRead })
   }
 
   get bufferedBytes(): number {
-    return this.#bytes.unparsed + this.remote.bytes + this.remote.state.bytes + this.#bytes.unread
+    return this.#input.unsentBytes + this.#input.unansweredBytes + this.#output.bytes
+  }
+
+  /** Whether it has read nothing of its output for this time, or has stopped in the middle of its input. */
+  isIdleWithBuffers(ms: number): boolean {
+    const { buffers, now } = this.#host
+    const { readAt, unreadBytes } = this.#output
+    if (unreadBytes > 0) return now() - readAt >= ms
+    // It may be waiting for its turn, which is in vain only if input takes most of the memory.
+    const { isPaused, receivedAt, unsentBytes } = this.#input
+    if (isPaused && buffers.unsentBytes < buffers.readAheadBytes) return false
+    return unsentBytes >= Limits.littleInputBytes && now() - receivedAt >= ms
   }
 
   /** Leaves the client with the rights that its connection has without a secret. This is also the first call. */
@@ -100,10 +122,9 @@ export class Connection {
 
   receive(chunk: Buffer): void {
     if (this.#phase === "ending" || this.#phase === "closed") return
-    this.#bytes.received += chunk.length
-    this.#bytes.unparsed += chunk.length
-    this.#parser.push(chunk)
+    this.#input.push(chunk, this.#host.now())
     this.#readRequests()
+    this.#host.limitBuffers()
   }
 
   /** The requests that have arrived are still answered. */
@@ -114,17 +135,25 @@ export class Connection {
 
   destroy(): void {
     this.#leaveOwner()
+    this.#output.drop()
     this.#host.remove(this)
     this.#socket.destroy()
   }
 
-  takeOutput(output: Output): void {
+  /** Destroys it because of a limit, which the log names. */
+  expel(reason: string): void {
+    this.#host.closures.report(this.#socket.addresses.address, reason)
+    this.destroy()
+  }
+
+  /** `messages` are those of the same packet. */
+  takeOutput(output: Output<Text>, messages: ReadonlyArray<Piece> = []): void {
     if (this.#phase === "closed") return
-    if (output.close === "now") return this.destroy()
+    if (output.close === "now") return this.expel(Limits.describeUnread(this.#host.budget.clientBytes))
     this.remote.takeOutput(output)
     this.#since.answer = this.#host.now()
     this.#outageMs = 0
-    this.#write(output.texts[0])
+    for (const piece of arrangeOutput(output, messages)) this.#output.write(piece)
     if (output.close !== undefined) this.#close()
     else if (this.remote.hasGap) this.#end()
     else this.#readRequests()
@@ -149,12 +178,17 @@ export class Connection {
 
   /** Enforces the time limits of the client itself. */
   checkTimes(now: number): void {
-    const since = this.#since
-    const mustRead = this.#phase === "closed" || this.#bytes.unread >= Limits.maxUnreadBytes
-    if (mustRead && now - since.read > Limits.stallTimeoutMs) return this.destroy()
-    const isLate = this.#phase !== "loggingIn" && now - since.login > Limits.loginTimeoutMs
+    const { buffers } = this.#host
+    const { readAt, unreadBytes } = this.#output
+    const hasRequests = this.remote.size > 0 || this.#input.next !== undefined
+    const mustRead = this.#phase === "closed" ||
+      unreadBytes >= (hasRequests ? 1 : Limits.unreadLimitOf(buffers.maxBytes))
+    if (mustRead && now - Math.max(readAt, this.#input.receivedAt) > Limits.stallTimeoutMs) {
+      return this.expel(Limits.describeStall(buffers.readAheadBytes))
+    }
+    const isLate = this.#phase !== "loggingIn" && now - this.#since.login > Limits.loginTimeoutMs
     if (this.permit === null ? isLate : !this.permit.isValid()) return this.destroy()
-    if (this.#next !== undefined) this.#readRequests()
+    if (this.#input.next !== undefined) this.#readRequests()
   }
 
   /**
@@ -182,32 +216,41 @@ export class Connection {
   #readRequests(): void {
     if (this.permit?.isValid() === false) return this.destroy()
     while (this.#phase === "open") {
-      this.#parser.limits = this.permit === null ? limitsBeforeLogin : requestLimits
-      const next = this.#next ?? this.#parser.next()
-      if (next === undefined) {
-        if (this.#inputEndedAt !== null) this.#end()
-        break
-      }
-      this.#next = this.#mustWait(next) ? next : undefined
-      if (this.#next !== undefined) break
-      this.#bytes.unparsed = 0
-      if (next instanceof ProtocolError) this.#close(next.reply)
+      const next = this.#input.peek(this.permit === null ? limitsBeforeLogin : this.#host.budget.request)
+      if (next === undefined && this.#inputEndedAt !== null) this.#end()
+      if (next === undefined || this.#mustWait(next)) break
+      this.#input.advance()
+      if (next instanceof ProtocolError) this.#refuse(next)
       else this.#dispatch(next)
     }
+    if (this.#phase !== "closed") this.#input.regulate(this.#demand)
+  }
+
+  get #demand(): Demand {
+    const { next, receivedBytes } = this.#input
     // A paused socket would not tell that the client has left during its login, so its first bytes are always read.
-    const hasMuchInput = this.#phase === "loggingIn" && this.#bytes.received > limitsBeforeLogin.bytes
-    this.#socket.setPaused(hasMuchInput || this.#next !== undefined)
+    if (this.#phase === "loggingIn" && receivedBytes > limitsBeforeLogin.bytes) return "none"
+    if (next === undefined) return "next"
+    // Many clients read nothing until they have sent their whole pipeline, so each side would wait for the other.
+    const { readAt, unreadBytes } = this.#output
+    const isStuck = unreadBytes > 0 && this.#host.now() - Math.max(readAt, this.#since.answer) > patienceMs
+    return isStuck && this.permit !== null ? "ahead" : "none"
+  }
+
+  #refuse({ excess, reply }: ProtocolError): void {
+    if (excess !== undefined && this.permit !== null) this.#host.closures.report(this.#socket.addresses.address, excess)
+    this.#close(reply)
   }
 
   /** What this replica may answer itself waits for all earlier answers, to keep their order. */
   #mustWait(next: Request | ProtocolError): boolean {
     const { bytes, size } = this.remote
     if (this.permit === null || next instanceof ProtocolError || splitLogin(next) !== undefined) {
-      return size > 0 || this.#bytes.unread > 0
+      return size > 0 || this.#output.unreadBytes > 0
     }
     // The owner limits the output of its replies, but it does not see those to a greeting.
-    if (!this.remote.hasBegun && this.#bytes.unread >= readStepBytes) return true
-    return size >= Limits.pipelineRequests || bytes >= Limits.pipelineBytes || !this.permit.admit()
+    if (!this.remote.hasBegun && this.#output.unreadBytes >= Limits.readStepBytes) return true
+    return size >= Limits.pipelineRequests || bytes >= this.#input.windowBytes || !this.permit.admit()
   }
 
   #dispatch(request: Request): void {
@@ -263,27 +306,13 @@ export class Connection {
   }
 
   #write(text: Bytes): void {
-    const { length } = text
-    const bytes = this.#bytes
-    if (length === 0) return
-    if (bytes.unread === 0) this.#since.read = this.#host.now()
-    bytes.unread += length
-    this.#socket.write(text, () => {
-      bytes.unread -= length
-      bytes.unreported += length
-      if (bytes.unread > 0) this.#since.read = this.#host.now()
-      if (bytes.unreported >= readStepBytes) {
-        this.remote.reportRead(bytes.unreported)
-        bytes.unreported = 0
-      }
-      if (this.#next !== undefined) this.#readRequests()
-    })
+    this.#output.write(toPiece(text))
   }
 
   #end(): void {
     if (this.remote.size === 0) return this.#close()
     this.#phase = "ending"
-    this.#next = undefined
+    this.#input.next = undefined
     this.remote.end(this.#inputEndedAt !== null && this.#host.now() - this.#since.answer > patienceMs)
   }
 
@@ -291,13 +320,13 @@ export class Connection {
     if (this.#phase === "closed") return
     this.#write(lastOutput)
     this.#leaveOwner()
-    this.#since.read = this.#host.now()
+    this.#output.readAt = this.#host.now()
     this.#socket.end()
   }
 
   #leaveOwner(): void {
     this.remote.close()
     this.#phase = "closed"
-    this.#next = undefined
+    this.#input.close()
   }
 }

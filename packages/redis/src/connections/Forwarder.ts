@@ -7,21 +7,24 @@
 import { Effect, Latch } from "effect"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
 import {
-  decodePacket,
+  decodeAnswers,
   encodePacket,
   type Registration,
+  type Text,
   type ToOwner,
   type ToReplica,
   type Welcome
 } from "../forwarding/Messages.ts"
+import { ClientBuffers } from "./ClientBuffers.ts"
+import { measureOutput, type Piece, shareMessage } from "./ClientOutput.ts"
+import { Closures } from "./Closures.ts"
 import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
-import { maxBufferedBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+import { Crowding } from "./Crowding.ts"
+import { confirmBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
 
 /** A longer time between two checks was a pause of this process, and is no outage. */
 const longestCheckMs = 1000
 const warningMs = 10_000
-/** Replies are confirmed with the next packet. So many bytes of them are worth a packet of their own. */
-const confirmBytes = 256 * 1024
 
 export class Forwarder {
   /** True while a member has taken the channel, and is getting ready to own. */
@@ -33,6 +36,7 @@ export class Forwarder {
   readonly #channels: Channels
   readonly #host: ConnectionHost
   readonly #connections = new Map<number, Connection>()
+  readonly #crowding: Crowding
   readonly #hasMessages = Latch.makeUnsafe(false)
   readonly #isEmpty = Latch.makeUnsafe(true)
   /** Set from the owner's `Welcome` until its end. */
@@ -48,14 +52,27 @@ export class Forwarder {
   #warnedAt = -Infinity
 
   /** The ids of clients count from `firstId`, which is random so that those of different replicas do not meet. */
-  constructor(channels: Channels, firstId: number, host: Pick<ConnectionHost, "fork" | "now" | "outageTimeoutMs">) {
+  constructor(
+    channels: Channels,
+    firstId: number,
+    host: Pick<ConnectionHost, "budget" | "fork" | "now" | "outageTimeoutMs">
+  ) {
     this.#channels = channels
     this.#nextId = firstId
     const remove = ({ id }: Connection): void => {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
     this.#checkedAt = host.now()
-    this.#host = { ...host, post: (message) => this.post(message), takesRequests: () => this.#takesRequests, remove }
+    this.#host = {
+      ...host,
+      buffers: new ClientBuffers(host.budget.clientBytes, host.now),
+      closures: new Closures(host.fork, host.now),
+      post: (message) => this.post(message),
+      takesRequests: () => this.#takesRequests,
+      limitBuffers: () => this.#crowding.limit(),
+      remove
+    }
+    this.#crowding = new Crowding(this.#connections, this.#host.buffers, host.now)
   }
 
   get owner(): string | null {
@@ -127,14 +144,9 @@ export class Forwarder {
     for (const oldest of all.filter(({ permit }) => permit === null).slice(0, -maxConnectionsBeforeLogin)) {
       oldest.destroy()
     }
-    let excess = all.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, -maxBufferedBytes)
-    if (excess <= 0) return
-    this.#host.fork(Effect.logWarning("Redis' clients have too much input and output waiting: closing the largest"))
-    for (const largest of all.sort((a, b) => b.bufferedBytes - a.bufferedBytes)) {
-      excess -= largest.bufferedBytes
-      largest.destroy()
-      if (excess <= 0) return
-    }
+    this.#crowding.check()
+    this.#host.buffers.check()
+    this.#host.closures.check()
   }
 
   /** Answers the requests that have arrived, within this time, and closes all connections. */
@@ -163,20 +175,31 @@ export class Forwarder {
 
   #receive(channel: Channel, packet: Uint8Array): void {
     try {
-      for (const message of decodePacket(packet) as ReadonlyArray<ToReplica>) this.#take(channel, message)
+      let published: ReadonlyArray<Piece> = []
+      for (const message of decodeAnswers(packet)) {
+        if (message._tag !== "Published") this.#take(channel, message, published)
+        else published = message.texts.map(shareMessage)
+      }
+      this.#crowding.limit()
     } catch (error) {
       this.#host.fork(Effect.logError(`the answers of Redis' owner ${channel.peer} cannot be delivered`, error))
       channel.close()
     }
   }
 
-  #take(channel: Channel, message: ToReplica): void {
+  #take(
+    channel: Channel,
+    message: Exclude<ToReplica<Text>, { _tag: "Published" }>,
+    published: ReadonlyArray<Piece>
+  ): void {
     switch (message._tag) {
       case "Output":
         this.answered += message.answered
         this.#outputs.count++
-        if ((this.#outputs.bytes += message.texts[0].length) >= confirmBytes) this.#hasMessages.openUnsafe()
-        return this.#connections.get(message.id)?.takeOutput(message)
+        this.#outputs.bytes += measureOutput(message, published)
+        // The owner may be waiting for this, and it also counts what it has dropped for a client that it closes.
+        if (this.#outputs.bytes >= confirmBytes || message.close !== undefined) this.#hasMessages.openUnsafe()
+        return this.#connections.get(message.id)?.takeOutput(message, published)
       case "Welcome":
         return this.#join(channel, message)
       case "Registration":
@@ -205,7 +228,8 @@ export class Forwarder {
     this.#takesRequests = isRegistered || !storesReplies
     this.#outputs = { count: 0, confirmed: 0, bytes: 0 }
     this.awaitsWelcome = false
-    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs: this.#host.outageTimeoutMs })
+    const { budget: { clientBytes }, outageTimeoutMs } = this.#host
+    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, takesPublished: true, clientBytes })
     for (const connection of this.#connections.values()) connection.joinOwner(isSeamless)
   }
 

@@ -3,7 +3,8 @@ import { findCommand } from "../commands/Table.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import type { ClientState, PartialState, StateChange } from "../state/ClientState.ts"
 
-export const measureRequest = (request: Request): number => request.reduce((sum, { length }) => sum + length + 8, 0)
+/** Its memory, with that of the strings and the array. */
+export const measureRequest = (request: Request): number => request.reduce((sum, { length }) => sum + length + 24, 48)
 
 const measureAll = (requests: ReadonlyArray<Request>): number =>
   requests.reduce((sum, request) => sum + measureRequest(request), 0)

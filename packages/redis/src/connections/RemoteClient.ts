@@ -3,7 +3,7 @@
  * to one owner after another (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`).
  */
 import { mayWrite, waitsToPop } from "../commands/Table.ts"
-import type { Output, ToOwner } from "../forwarding/Messages.ts"
+import type { Output, Text, ToOwner } from "../forwarding/Messages.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import type { ClientState } from "../state/ClientState.ts"
 import { KnownState, measureRequest } from "./KnownState.ts"
@@ -95,7 +95,7 @@ export class RemoteClient {
     this.#isOpen = false
   }
 
-  takeOutput(output: Output): void {
+  takeOutput(output: Output<Text>): void {
     const requests = this.#unanswered.splice(0, output.answered)
     for (const request of requests) this.bytes -= measureRequest(request)
     this.state.update(output, requests)

@@ -1,12 +1,23 @@
 /** The owner's clients: their waiting requests, whose turn it is, and their output since the last batch. */
 import { waitsToPop } from "../commands/Table.ts"
-import { maxBufferedBytes, maxUnreadBytes } from "../connections/Limits.ts"
+import { sharedMessageBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
-import { isSubscribed, type Open, type Output, type ToOwner, type ToReplica } from "../forwarding/Messages.ts"
+import {
+  type Hello,
+  isSubscribed,
+  type Open,
+  type Output,
+  type PublishedRange,
+  type ToOwner,
+  type ToReplica
+} from "../forwarding/Messages.ts"
 import type { StoredClient } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
+import { largestBudget } from "../protocol/MemoryBudget.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
-import type { EngineHost, Writer } from "../state/EngineOptions.ts"
+import type { EngineHost, EngineOptions, Writer } from "../state/EngineOptions.ts"
+import { Backlog, type OutputKind, type Unread, weigh } from "./Backlog.ts"
+import { PublishedMessages } from "./PublishedMessages.ts"
 import { ServedRuns } from "./ServedRuns.ts"
 import type { UnconfirmedReplies } from "./UnconfirmedReplies.ts"
 
@@ -14,7 +25,9 @@ import type { UnconfirmedReplies } from "./UnconfirmedReplies.ts"
 interface Replica {
   readonly channel: number
   readonly clients: Set<Client>
-  unreadBytes: number
+  readonly backlog: Backlog
+  /** Undefined if the replica needs a copy of a message for each receiver. */
+  readonly published: PublishedMessages | undefined
 }
 
 interface Client {
@@ -32,11 +45,17 @@ interface Client {
   awaitsReply: boolean
   hasEnded: boolean
   hasLeft: boolean
-  unreadBytes: number
+  readonly unread: Unread
+  /** A replica that got a message of its last request while it was congested. */
+  congested: Backlog | undefined
   text: Bytes
+  published: Array<PublishedRange> | undefined
   answered: number
   close: Output["close"]
 }
+
+/** What a delivery of a shared message adds to the size of a batch. */
+const referenceBytes = 64
 
 const resumeState = (state: ClientState, { settings, subscribed }: StoredClient): ClientState => {
   const [database, protocol, name, watching] = settings
@@ -50,10 +69,14 @@ export class Clients implements Omit<EngineHost, "log"> {
   outputBytes = 0
   readonly runs: ServedRuns
   readonly #engine: () => Engine
+  readonly #clientBytes: number
   readonly #byId = new Map<number, Client>()
   readonly #replicas = new Map<number, Replica>()
   /** The clients that can run a request, in the order of their turns. */
-  readonly #ready = new Set<Client>()
+  #ready = new Set<Client>()
+  /** Those that could, but wait for a `Backlog`. Only a packet can end that wait, so each batch looks again. */
+  readonly #heldBack = new Set<Client>()
+  #running: Client | undefined
   readonly #withOutput = new Set<Client>()
   /** The engine must not be called from its own callbacks, so these are disconnected before its next request. */
   readonly #closed: Array<Client> = []
@@ -62,9 +85,10 @@ export class Clients implements Omit<EngineHost, "log"> {
   /** The clients whose state the last batch may have changed. */
   #changed: ReadonlyMap<Client, unknown> = new Map()
 
-  constructor(engine: () => Engine) {
+  constructor(engine: () => Engine, { budget = largestBudget }: Pick<EngineOptions, "budget">) {
     this.#engine = engine
-    this.runs = new ServedRuns(engine)
+    this.#clientBytes = budget.clientBytes
+    this.runs = new ServedRuns(engine, budget.storedReplyBytes)
   }
 
   get hasReady(): boolean {
@@ -72,8 +96,14 @@ export class Clients implements Omit<EngineHost, "log"> {
   }
 
   take(channel: number, message: Exclude<ToOwner, { _tag: "Resign" }>, now: number): void {
-    if (message._tag === "Hello") return this.runs.greet(channel, message)
-    if (message._tag === "Confirm") return this.runs.confirm(channel, message.outputs)
+    if (message._tag === "Hello") {
+      this.#addReplica(channel, message)
+      return this.runs.greet(channel, message)
+    }
+    if (message._tag === "Confirm") {
+      this.#replicas.get(channel)?.backlog.confirm(message.outputs)
+      return this.runs.confirm(channel, message.outputs)
+    }
     if (message._tag === "Leave") return this.runs.leave(channel)
     if (message._tag === "Open") return this.runs.isRefused(channel) ? undefined : this.#open(channel, message, now)
     if (message._tag === "Close") this.runs.close(channel, message.id)
@@ -83,17 +113,25 @@ export class Clients implements Omit<EngineHost, "log"> {
     if (message._tag === "Request" && client.stored > 0) client.stored--
     else if (message._tag === "Request") client.requests.push(message.texts)
     else if (message._tag === "End") Object.assign(client, { hasEnded: true, hasLeft: message.hasLeft === true })
-    else this.#countUnread(client, -Math.min(message.bytes, client.unreadBytes))
+    else client.replica.backlog.remove(client.unread, message.bytes)
     this.#schedule(client)
   }
 
   /** Executes one request of each ready client in turn, while `goesOn` returns true after it. */
   execute(now: () => number, goesOn: (request: Request) => boolean): void {
     this.#removeClosed()
+    if (this.#heldBack.size > 0) this.#ready = new Set([...this.#heldBack, ...this.#ready])
+    this.#heldBack.clear()
     // A set's iterator also visits what is added meanwhile.
     for (const client of this.#ready) {
       this.#ready.delete(client)
+      if (client.replica.backlog.holdsBack(client.unread) || client.congested?.isCongested === true) {
+        this.#heldBack.add(client)
+        continue
+      }
       const request = client.requests.shift()!
+      this.#running = client
+      client.congested = undefined
       client.awaitsReply = true
       const isRepeated = (client.replies?.answered ?? 0) < client.inDoubt
       if (!this.#engine().execute(client.id, request, now(), isRepeated)) this.#schedule(client)
@@ -113,9 +151,13 @@ export class Clients implements Omit<EngineHost, "log"> {
 
   push(id: number, bytes: Bytes): void {
     const client = this.#byId.get(id)!
+    const { backlog, published } = client.replica
     if (client.hasGap) return
-    if (client.unreadBytes >= maxUnreadBytes) this.#close(client, "now")
-    else this.#write(client, bytes)
+    if (client.close === "now" || client.unread.bytes >= backlog.maxUnreadBytes) return this.#close(client, "now")
+    if (published === undefined) return this.#write(client, bytes, "message")
+    const isNew = published.add(bytes, client.text.length, client.published ??= [])
+    this.#countOutput(client, bytes.length, isNew || bytes.length < sharedMessageBytes ? "message" : "sharedMessage")
+    if (backlog.isCongested && this.#running !== undefined) this.#running.congested = backlog
   }
 
   close(id: number): void {
@@ -125,15 +167,21 @@ export class Clients implements Omit<EngineHost, "log"> {
   /** Ends a batch: stores the replies of its writes, and returns the messages for each channel. */
   takeOutput(): ReadonlyMap<number, ReadonlyArray<ToReplica>> {
     const changes = this.#changed = this.#takeStateChanges()
+    this.#running = undefined
     const outputs = new Map(this.runs.takeRegistrations().map(([channel, one]) => [channel, [one] as Array<ToReplica>]))
     for (const client of this.#withOutput) {
-      const { answered, close, id, replica: { channel }, replies, text } = client
+      const { answered, close, id, published, replica, replies, text } = client
+      const { channel } = replica
       const change = changes.get(client)
       const hasGap = client.hasGap || undefined
       if (!outputs.has(channel)) outputs.set(channel, [])
-      outputs.get(channel)!.push({ _tag: "Output", id, texts: [text], answered, close, hasGap, ...change })
+      const messages = outputs.get(channel)!
+      if (replica.published?.hasAny === true) messages.push(replica.published.take())
+      messages.push({ _tag: "Output", id, texts: [text], published, answered, close, hasGap, ...change })
+      replica.backlog.noteOutput()
       if (replies !== undefined) this.runs.noteOutput(channel, replies, change !== undefined)
       client.text = ""
+      client.published = undefined
       client.answered = 0
     }
     this.#withOutput.clear()
@@ -142,7 +190,9 @@ export class Clients implements Omit<EngineHost, "log"> {
   }
 
   dropChannel(channel: number): void {
-    for (const client of this.#replicas.get(channel)?.clients ?? []) this.#remove(client)
+    const replica = this.#replicas.get(channel)
+    for (const client of replica?.clients ?? []) this.#remove(client)
+    replica?.backlog.confirm(Infinity)
     this.#replicas.delete(channel)
     this.runs.dropChannel(channel)
   }
@@ -161,14 +211,23 @@ export class Clients implements Omit<EngineHost, "log"> {
     }))
   }
 
+  #addReplica(channel: number, hello?: Hello): Replica {
+    const backlog = new Backlog(this.#clientBytes, hello?.clientBytes)
+    const published = hello?.takesPublished === true ? new PublishedMessages() : undefined
+    const replica = { channel, clients: new Set<Client>(), backlog, published }
+    this.#replicas.set(channel, replica)
+    return replica
+  }
+
   #open(channel: number, { answered = 0, hasGap = false, id, inDoubt = 0, state: known }: Open, now: number): void {
     const { replies, stored } = this.runs.open(channel, id, answered)
     const state = stored === undefined ? known : resumeState(known, stored)
-    const replica = this.#replicas.get(channel) ?? { channel, clients: new Set(), unreadBytes: 0 }
-    const idle = { awaitsReply: false, hasEnded: false, hasLeft: false, unreadBytes: 0, text: "", answered: 0 }
+    const replica = this.#replicas.get(channel) ?? this.#addReplica(channel)
+    const idle = { awaitsReply: false, hasEnded: false, hasLeft: false, congested: undefined, close: undefined }
+    const unread = { bytes: 0, sharedBytes: 0, isSubscriber: false }
+    const output = { unread, text: "", published: undefined, answered: 0 }
     hasGap ||= stored !== undefined && isSubscribed(state)
-    const client: Client = { id, replica, requests: [], replies, stored: 0, inDoubt, hasGap, close: undefined, ...idle }
-    this.#replicas.set(channel, replica)
+    const client: Client = { id, replica, requests: [], replies, stored: 0, inDoubt, hasGap, ...idle, ...output }
     this.#byId.set(id, client)
     replica.clients.add(client)
     this.#engine().connect(id, state, now)
@@ -198,31 +257,31 @@ export class Clients implements Omit<EngineHost, "log"> {
     if (client.awaitsReply || client.requests.length === 0) {
       if (client.hasEnded) this.#close(client, "afterOutput")
     } else if (client.hasLeft && waitsToPop(client.requests[0]!)) this.#close(client, "afterOutput")
-    else if (client.unreadBytes < maxUnreadBytes) this.#ready.add(client)
+    else if (client.unread.bytes < client.replica.backlog.maxUnreadBytes) this.#ready.add(client)
   }
 
-  #write(client: Client, bytes: Bytes): void {
+  #write(client: Client, bytes: Bytes, kind: OutputKind = "reply"): void {
     if (client.close === "now") return
-    const { replica } = client
     client.text += bytes
-    this.outputBytes += bytes.length
-    this.#withOutput.add(client)
-    this.#countUnread(client, bytes.length)
-    while (replica.unreadBytes > maxBufferedBytes) {
-      this.#close([...replica.clients].reduce((a, b) => b.unreadBytes > a.unreadBytes ? b : a), "now")
-    }
+    this.#countOutput(client, bytes.length, kind)
   }
 
-  #countUnread(client: Client, bytes: number): void {
-    client.unreadBytes += bytes
-    client.replica.unreadBytes += bytes
+  #countOutput(client: Client, bytes: number, kind: OutputKind): void {
+    const { backlog, clients } = client.replica
+    this.outputBytes += kind === "sharedMessage" ? referenceBytes : bytes
+    this.#withOutput.add(client)
+    backlog.add(client.unread, bytes, kind)
+    while (backlog.isOverfull) {
+      const subscribers = [...clients].filter(({ unread }) => unread.isSubscriber)
+      this.#close(subscribers.reduce((a, b) => weigh(b.unread) > weigh(a.unread) ? b : a), "now")
+    }
   }
 
   #close(client: Client, when: NonNullable<Output["close"]>): void {
     if (client.close === "now") return
     client.close = when
-    if (when === "now") client.text = ""
-    this.#countUnread(client, -client.unreadBytes)
+    if (when === "now") Object.assign(client, { text: "", published: undefined })
+    client.replica.backlog.remove(client.unread, Infinity)
     this.#withOutput.add(client)
     this.#closed.push(client)
   }
@@ -233,9 +292,10 @@ export class Clients implements Omit<EngineHost, "log"> {
 
   #remove(client: Client): void {
     if (!client.replica.clients.delete(client)) return
-    this.#countUnread(client, -client.unreadBytes)
+    client.replica.backlog.remove(client.unread, Infinity)
     this.#byId.delete(client.id)
     this.#ready.delete(client)
+    this.#heldBack.delete(client)
     this.#engine().disconnect(client.id)
   }
 }

@@ -10,7 +10,7 @@
  *
  * Invariant (I161): a record with a client's write also has the number of that request.
  */
-import { maxAllStoredReplyBytes, maxStoredReplyBytes } from "../connections/Limits.ts"
+import { maxStoredReplyBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
 import type { Hello, Registration } from "../forwarding/Messages.ts"
 import { measureReplies, measureSubscribed, type StoredClient } from "../keyspace/RunTable.ts"
@@ -37,13 +37,16 @@ const changeBytes = 128
 
 export class ServedRuns {
   readonly #engine: () => Engine
+  readonly #maxStoredBytes: number
   readonly #byChannel = new Map<number, ServedRun>()
   readonly #registrations = new Map<number, Registration>()
   /** Since when this owner has missed each run. One that has left is missed since ever. */
   readonly #absentSince = new Map<Bytes, number>()
   #searchedAt = -Infinity
 
-  constructor(engine: () => Engine) {
+  /** `maxStoredBytes` is for the replies of all connections together. */
+  constructor(engine: () => Engine, maxStoredBytes: number) {
+    this.#maxStoredBytes = maxStoredBytes
     this.#engine = engine
   }
 
@@ -177,7 +180,7 @@ export class ServedRuns {
     const kept = this.#findStored(run, client)?.replies.filter(({ to }) => to > confirmed) ?? []
     const bytes = measureReplies(replies) + measureSubscribed(subscribed) + replies.length * settings[2].length
     const fits = measureReplies(kept) + bytes <= maxStoredReplyBytes &&
-      engine.runs.bytes + bytes <= maxAllStoredReplyBytes &&
+      engine.runs.bytes + bytes <= this.#maxStoredBytes &&
       bytes + (replies.length - 1) * changeBytes <= this.#roomBytes
     if (!fits) {
       const { to } = replies.at(-1)!

@@ -9,10 +9,11 @@
  */
 import type { LaneReceiver, TakeLane } from "@distkv/core/internal"
 import { joinBytes } from "../protocol/joinBytes.ts"
+import { release } from "../protocol/LargeBuffers.ts"
 
 export interface Channel {
   readonly peer: string
-  /** Does nothing once the channel is closed. */
+  /** Uses the packet up. Does nothing once the channel is closed. */
   readonly send: (packet: Uint8Array) => void
   readonly close: () => void
 }
@@ -28,6 +29,8 @@ class Lane implements LaneReceiver {
   readonly peer: string
   /** The last notice of the peer. */
   notice = 0
+  /** Both ends of its channels are in this object, so packets are passed on as they are. */
+  isLoopback = false
   #ownNotice = 0
   readonly #send: (frame: Uint8Array) => void
   readonly #channels: Channels
@@ -76,10 +79,12 @@ class Lane implements LaneReceiver {
 
   #add(number: number, use: UseChannel): void {
     const send = (packet: Uint8Array): void => {
+      if (this.isLoopback && this.#open.has(number)) return this.#open.get(-number)?.receiver.receive(packet)
       for (let at = 0; at < packet.length && this.#open.has(number); at += partBytes) {
         const end = at + partBytes
         this.#write(end < packet.length ? Kind.part : Kind.lastPart, number, packet.subarray(at, end))
       }
+      release(packet)
     }
     const close = (): void => {
       if (!this.#open.has(number)) return
@@ -126,6 +131,7 @@ export class Channels {
   /** Lets this node dial itself, so that the owner's own clients take the same path as all others. */
   addLoopback(nodeId: string): void {
     const { receive }: LaneReceiver = this.takeLane(nodeId, (frame) => receive(frame))
+    this.#findLane(nodeId)!.isLoopback = true
   }
 
   /** Tells a number to the connected members that do not know it yet. A new lane begins with 0. */

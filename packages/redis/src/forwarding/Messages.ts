@@ -7,7 +7,12 @@
  * JSON, with the length of each text in its place.
  */
 import { type Bytes, readBytes, type Request, writeBytes } from "../protocol/Bytes.ts"
+import { joinBytes } from "../protocol/joinBytes.ts"
+import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
+
+/** A replica takes large texts as buffers, which its sockets send without another copy. Each has memory of its own. */
+export type Text = Bytes | Buffer
 
 /** The first message of a replica. All its connections are opened in the same packet. */
 export interface Hello {
@@ -16,6 +21,10 @@ export interface Hello {
   /** True if an owner has told it so. The run must then be in the journal. */
   readonly isRegistered: boolean
   readonly outageTimeoutMs: number
+  /** It understands `Published`. Otherwise each receiver's `Output` has the message in its text. */
+  readonly takesPublished?: boolean | undefined
+  /** Its memory for the input and output of clients. Above that, it closes those who do not read. */
+  readonly clientBytes?: number | undefined
 }
 
 /** The requests of a connection have numbers from 1, and follow this message without them. */
@@ -51,11 +60,21 @@ export type ToOwner =
   /** The sender leads the cluster, and is ready to take over. */
   | { readonly _tag: "Resign" }
 
+/** The encoded messages for subscribers, to which the `Output`s of the same packet refer. */
+export interface Published<T extends Text = Bytes> {
+  readonly _tag: "Published"
+  readonly texts: ReadonlyArray<T>
+}
+
+/** So many messages of `Published`, from the index `first` on, belong `at` this offset of an `Output`'s text. */
+export type PublishedRange = [at: number, first: number, count: number]
+
 /** It has the client's state if that has changed. */
-export interface Output extends StateChange {
+export interface Output<T extends Text = Bytes> extends StateChange {
   readonly _tag: "Output"
   readonly id: number
-  readonly texts: readonly [Bytes]
+  readonly texts: readonly [T]
+  readonly published?: ReadonlyArray<PublishedRange> | undefined
   /** The number of requests that the text answers. */
   readonly answered: number
   /** The replies are stored ones, and show a subscriber, which may have missed messages since. */
@@ -83,10 +102,11 @@ export interface Registration {
   readonly outcome: "registered" | "postponed" | "unknown"
 }
 
-export type ToReplica =
+export type ToReplica<T extends Text = Bytes> =
   | Welcome
   | Registration
-  | Output
+  | Published<T>
+  | Output<T>
   /** The owner has resigned. No unanswered request has had an effect. */
   | { readonly _tag: "Goodbye"; readonly states: ReadonlyArray<readonly [id: number, state: ClientState]> }
 
@@ -110,13 +130,34 @@ export const encodePacket = (messages: ReadonlyArray<ToOwner> | ReadonlyArray<To
   return packet
 }
 
-/** Throws if the packet is malformed. Only members send packets, so the fields of a message are trusted. */
-export const decodePacket = (bytes: Uint8Array): ReadonlyArray<unknown> => {
+const decode = (bytes: Uint8Array, readText: (packet: Buffer, start: number, end: number) => Text): Array<unknown> => {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  let offset = 4
-  const take = (length: unknown): Bytes => readBytes(packet, offset, offset += length as number)
-  const messages = JSON.parse(take(packet.readUInt32BE())) as Array<{ texts?: Array<unknown> }>
+  let offset = 4 + packet.readUInt32BE()
+  const take = (length: unknown): Text => readText(packet, offset, offset += length as number)
+  const messages = JSON.parse(readBytes(packet, 4, offset)) as Array<{ texts?: Array<unknown> }>
   for (const message of messages) if (message.texts !== undefined) message.texts = message.texts.map(take)
   if (offset !== packet.length) throw new RangeError(`a packet has ${packet.length} bytes instead of ${offset}`)
   return messages
+}
+
+/**
+ * Uses the packet up, and throws if it is malformed. Only members send packets, so the fields of a message are trusted.
+ */
+export const decodePacket = (bytes: Uint8Array): ReadonlyArray<unknown> => {
+  const messages = decode(bytes, readBytes)
+  release(bytes)
+  return messages
+}
+
+/** The same for a replica. A text that is most of its packet stays in it. Any other one would keep it all in memory. */
+export const decodeAnswers = (bytes: Uint8Array): ReadonlyArray<ToReplica<Text>> => {
+  let isKept = false
+  const messages = decode(bytes, (packet, start, end) => {
+    if (end - start < largeBytes) return readBytes(packet, start, end)
+    if (end - start < 0.75 * packet.length) return joinBytes([packet.subarray(start, end)])
+    isKept = true
+    return packet.subarray(start, end)
+  })
+  if (!isKept) release(bytes)
+  return messages as ReadonlyArray<ToReplica<Text>>
 }

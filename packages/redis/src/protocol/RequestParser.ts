@@ -1,17 +1,23 @@
 import { type Bytes, readBytes, type Request } from "./Bytes.ts"
 import { splitInline } from "./Inline.ts"
-import { maxLineBytes, type RequestLimits, requestLimits } from "./Limits.ts"
+import { largeBytes, release } from "./LargeBuffers.ts"
+import { formatSize, maxLineBytes, type RequestLimits, requestLimits } from "./Limits.ts"
 
 /** The input is not Redis' protocol. Send `reply`, which may be empty, after all earlier replies, and close. */
 export class ProtocolError {
   readonly reply: Bytes
+  /** Describes the limit, if the request is only too large. */
+  readonly excess: string | undefined
 
-  constructor(problem?: string) {
+  constructor(problem?: string, excess?: string) {
+    this.excess = excess
     this.reply = problem === undefined ? "" : `-ERR Protocol error: ${problem.replace(/[\r\n]/g, " ")}\r\n`
   }
 }
 
 const [asterisk, dollar, minus, zero, carriageReturn, lineFeed] = [42, 36, 45, 48, 13, 10]
+/** What a chunk and an argument take in memory beside their bytes. */
+const [chunkOverheadBytes, argumentOverheadBytes] = [256, 24]
 const noBytes: Buffer = Buffer.alloc(0)
 
 /** A web page can make a browser send a request to a local port, with commands in its body. */
@@ -36,7 +42,13 @@ export class RequestParser {
     this.limits = limits
   }
 
-  /** The parser keeps the chunk, which must not change afterwards. */
+  /** The memory of the input that has not been returned yet. */
+  get bytes(): number {
+    const overhead = this.chunks.length * chunkOverheadBytes + this.request.length * argumentOverheadBytes
+    return this.buffer.length - this.offset + this.chunkBytes + this.requestBytes + overhead
+  }
+
+  /** The parser keeps the chunk, which must not change afterwards, and frees a large one when it has read it. */
   push(chunk: Buffer): void {
     this.chunks.push(chunk)
     this.chunkBytes += chunk.length
@@ -59,17 +71,45 @@ export class RequestParser {
     return this.failure
   }
 
+  /** Forgets the input. */
+  clear(): void {
+    this.buffer = noBytes
+    this.chunks = []
+    this.request = []
+    this.offset =
+      this.chunkBytes =
+      this.requestBytes =
+      this.missingArguments =
+        0
+  }
+
   /** Returns whether the buffer now has the needed bytes. */
   private fill(): boolean {
     const unread = this.buffer.length - this.offset
     if (unread >= this.neededBytes) return true
-    if (unread === 0) [this.buffer, this.offset] = [noBytes, 0]
+    if (unread === 0) this.replaceBuffer(noBytes)
     if (unread + this.chunkBytes < this.neededBytes) return false
-    if (unread > 0) this.chunks.unshift(this.buffer.subarray(this.offset))
-    this.buffer = this.chunks.length === 1 ? this.chunks[0]! : Buffer.concat(this.chunks)
-    this.chunks = []
-    this.offset = this.chunkBytes = 0
+    const parts = this.takeChunks(Math.max(this.neededBytes - unread, largeBytes))
+    if (unread === 0 && parts.length === 1) this.replaceBuffer(parts[0]!)
+    else {
+      this.replaceBuffer(Buffer.concat([this.buffer.subarray(this.offset), ...parts]))
+      for (const part of parts) release(part)
+    }
     return true
+  }
+
+  /** Takes chunks until they have these bytes. Joining a long pipeline at once would double its memory. */
+  private takeChunks(bytes: number): Array<Buffer> {
+    let [count, taken] = [0, 0]
+    while (count < this.chunks.length && taken < bytes) taken += this.chunks[count++]!.length
+    this.chunkBytes -= taken
+    return this.chunks.splice(0, count)
+  }
+
+  private replaceBuffer(next: Buffer): void {
+    release(this.buffer)
+    this.buffer = next
+    this.offset = 0
   }
 
   private readCount(): void {
@@ -87,8 +127,9 @@ export class RequestParser {
     const start = this.findLineEnd("too big bulk count string")
     if (start === undefined) return
     const length = this.parseLength(start)
-    if (!(length >= 0 && length <= this.limits.argumentBytes)) return this.fail("invalid bulk length")
-    if (this.requestBytes + length > this.limits.bytes) return this.fail("too big request")
+    if (!(length >= 0)) return this.fail("invalid bulk length")
+    if (length > this.limits.argumentBytes) return this.refuse("invalid bulk length", "argumentBytes")
+    if (this.requestBytes + length > this.limits.bytes) return this.refuse("too big request", "bytes")
     const end = start + length + 2
     if (end > this.buffer.length) {
       this.neededBytes = end - this.offset
@@ -98,6 +139,8 @@ export class RequestParser {
     this.requestBytes += length
     this.missingArguments--
     this.offset = end
+    // The request may have to wait, and its buffer must not wait with it.
+    if (length >= largeBytes) this.replaceBuffer(Buffer.from(this.buffer.subarray(end)))
   }
 
   private readInline(): void {
@@ -139,6 +182,13 @@ export class RequestParser {
       length = length * 10 + digit
     }
     return negative ? -length : length
+  }
+
+  /** The reply is that of Redis, and also names a limit that is lower than usual. */
+  private refuse(problem: string, limit: "argumentBytes" | "bytes"): void {
+    const bytes = this.limits[limit]
+    const excess = `${limit === "bytes" ? "a request" : "an argument"} may have at most ${formatSize(bytes)}`
+    this.failure = new ProtocolError(bytes < requestLimits[limit] ? `${problem}: ${excess}` : problem, excess)
   }
 
   private fail(problem?: string): void {

@@ -1,5 +1,5 @@
 /** Copies the parts into memory of their own. Posting a view to another thread would copy all that lies behind it. */
-export const joinBytes = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
+export const joinBytes = (parts: ReadonlyArray<Uint8Array>): Buffer => {
   const whole = Buffer.allocUnsafeSlow(parts.reduce((sum, { length }) => sum + length, 0))
   let offset = 0
   for (const part of parts) {

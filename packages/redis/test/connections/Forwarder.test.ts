@@ -4,10 +4,12 @@ import { assert, it } from "vitest"
 import { Forwarder } from "../../src/connections/Forwarder.ts"
 import { type Channel, Channels } from "../../src/forwarding/Channels.ts"
 import { decodePacket, encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
+import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
 
 it("large replies are confirmed at once, and never on a later channel", async () => {
   const channels = new Channels()
-  const forwarder = new Forwarder(channels, 1, { fork: Effect.runSync, now: () => 0, outageTimeoutMs: 30_000 })
+  const host = { budget: largestBudget, fork: Effect.runSync, now: () => 0, outageTimeoutMs: 30_000 }
+  const forwarder = new Forwarder(channels, 1, host)
   const got: Array<string> = []
   let channel!: Channel
   channels.addLoopback("n1")

@@ -4,6 +4,7 @@ import { assert, it } from "vitest"
 import { Forwarder } from "../../src/connections/Forwarder.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
+import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
 
 const permit = { isAnonymous: false, isValid: () => true, admit: () => true }
 
@@ -12,7 +13,12 @@ const runSilently = (effect: Effect.Effect<void>): void =>
 
 const begin = (fork = runSilently) => {
   let now = 0
-  const forwarder = new Forwarder(new Channels(), 1, { fork, now: () => now, outageTimeoutMs: 30_000 })
+  const forwarder = new Forwarder(new Channels(), 1, {
+    budget: largestBudget,
+    fork,
+    now: () => now,
+    outageTimeoutMs: 30_000
+  })
   const connect = (isLoggedIn = true) => {
     const socket = { isClosed: false, isPaused: false, unread: [] as Array<() => void> }
     const connection = forwarder.accept({
@@ -114,6 +120,8 @@ it("beyond 384 MiB of unfinished input and unread output, only the clients with 
   wait(1)
   assert.isEmpty(listClosed(clients))
   for (let i = 0; i < 3; i++) connect().answer(30 * MiB)
+  wait(1998)
+  assert.isEmpty(listClosed(clients))
   wait(1)
   assert.deepStrictEqual(listClosed(clients), [1, 4])
 })

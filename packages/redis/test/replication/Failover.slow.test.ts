@@ -3,6 +3,7 @@ import { atLevel } from "@distkv/simulator/internal"
 import { assert, it } from "vitest"
 import { maxUnreadBytes } from "../../src/connections/Limits.ts"
 import { encodeOwner, ownerKey } from "../../src/replication/Layout.ts"
+import { smallBudget } from "../connections/SmallReplica.ts"
 import { beginCluster as begin } from "../simulation/RedisCluster.ts"
 
 it("databases, transactions, blocked reads and scripts outlast an owner that closes, and only a WATCH aborts", () => {
@@ -158,4 +159,18 @@ it.for(["is cut off", "was replaced"])("an idle owner that %s soon closes its su
   else cluster.store(other, (kv) => kv.set(ownerKey, encodeOwner({})))
   sim.run(fate === "is cut off" ? 8000 : 1000)
   assert.isTrue(subscriber.isClosed)
+})
+
+it("subscribers that share messages get each once and in order, also through a hand-over (I164)", () => {
+  const { cluster, other, owner, sim, third } = begin({ budget: smallBudget })
+  const subscribers = [other, other, third, third].map((id) => cluster.connect(id))
+  for (const client of subscribers) cluster.ask(client, "SUBSCRIBE news")
+  const messages = Array.from({ length: 90 }, (_, i) => String(i).padEnd([5, 2000, 150_000][i % 3]!, "v"))
+  const publisher = cluster.connect(other).send(...messages.map((message) => `PUBLISH news ${message}`))
+  sim.until("the first messages", () => publisher.replies.length > 10)
+  sim.close(owner)
+  sim.until("all messages", () => subscribers.every(({ isClosed, replies }) => isClosed || replies.length >= 90))
+  for (const { replies } of subscribers) {
+    assert.deepStrictEqual(replies, messages.map((one) => ["message", "news", one]))
+  }
 })

@@ -175,3 +175,19 @@ it.for(["redis/", "redis/config", "redis/images", "redis/image/x", "redis/log/x"
     assert.isNull(cluster.find(owner)!.readStatus().problem)
   }
 )
+
+it("a script of a minute is no outage, and its owner stays", () => {
+  const { cluster, other, owner, sim } = begin({ outageTimeoutMs: 5000 })
+  const [subscriber, worker, waiting] = [cluster.connect(other), cluster.connect(other), cluster.connect(owner)]
+  cluster.ask(subscriber, "SUBSCRIBE news")
+  const loads = cluster.calls.reset
+  cluster.nextBatchMs = 65_000
+  worker.send("EVAL return(redis.call('incr','a')) 0")
+  sim.run(1000)
+  waiting.send("INCR a")
+  sim.run(60_000)
+  assert.isEmpty(worker.replies)
+  sim.run(5000)
+  assert.deepStrictEqual([worker.replies, waiting.replies, subscriber.isClosed], [[1], [2], false])
+  assert.deepStrictEqual([cluster.awaitOwner(), cluster.calls.reset, cluster.logged], [owner, loads, []])
+})

@@ -10,7 +10,7 @@ import { type CallRunner, RunnerFailed } from "../../src/execution/CallRunner.ts
 import { type MemoryGauge, Runner } from "../../src/execution/Runner.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
-import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
+import { largestBudget, type MemoryBudget } from "../../src/protocol/MemoryBudget.ts"
 import { encodeReply, type Reply } from "../../src/protocol/Reply.ts"
 import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
@@ -23,6 +23,7 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   readonly without?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
   readonly outageTimeoutMs?: number
+  readonly budget?: MemoryBudget
   readonly maxMemory?: number
   readonly policy?: EvictionPolicy
   /** The real memory of a node, at each of its starts. Default: it never runs short. */
@@ -57,8 +58,8 @@ export class SimClient {
       this.#isClosed = true
       this.tell()
     }
-    const write = (bytes: string, written: () => void): void => {
-      const buffer = Buffer.from(bytes, "latin1")
+    const write = (bytes: string | Buffer, written: () => void): void => {
+      const buffer = typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes
       for (let parsed, at = 0; (parsed = parseReply(buffer, at)) !== undefined; at = parsed.end) {
         this.replies.push(toPlain(parsed.reply))
       }
@@ -110,6 +111,8 @@ export class RedisCluster {
   clusterId: string | null = null
   /** How long the runners take to apply records of the journal. */
   applyMs = 0
+  /** How long the next batch takes. */
+  nextBatchMs = 0
   /** The warnings and errors of Redis on all nodes. */
   readonly logged: Array<string> = []
   /** Those of each node, as of its last start. */
@@ -173,6 +176,7 @@ export class RedisCluster {
   #serve(options: RedisClusterOptions): Effect.Effect<void, unknown, DistKv | Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
       const { leastLogBytes = 4000, outageTimeoutMs = 30_000, pieceBytes = 200, without = [] } = options
+      const { budget = largestBudget } = options
       const kv = yield* DistKv
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
@@ -194,7 +198,7 @@ export class RedisCluster {
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()
       const parts = { channels, run, readLevel, wallMs: () => Math.floor(clock.currentTimeMillisUnsafe()) }
       const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
-      const sizes = { pieceBytes, leastLogBytes, budget: largestBudget, maxMemory: options.maxMemory, capacity }
+      const sizes = { pieceBytes, leastLogBytes, budget, maxMemory: options.maxMemory, capacity }
       const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs }).pipe(
         Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
@@ -233,10 +237,12 @@ export class RedisCluster {
     return { ...kv, list, txn, status }
   }
 
-  #makeRunner(id: string, clock: Clock.Clock, { gauge, policy = "noeviction" }: RedisClusterOptions): CallRunner {
+  #makeRunner(id: string, clock: Clock.Clock, options: RedisClusterOptions): CallRunner {
+    const { budget = largestBudget, gauge, policy = "noeviction" } = options
     const random = this.sim.world.random.fork(`runner ${id}`)
     let workMs = 0
     const runner = new Runner({
+      budget,
       maxMemory: 2 ** 28,
       policy,
       mostOpenValues: 2,
@@ -256,7 +262,9 @@ export class RedisCluster {
         if (this.deadRunners.has(id)) return new RunnerFailed({ message: "the thread has died" })
         this.calls[name] = (this.calls[name] ?? 0) + 1
         const delayMs = random.exponential(0.5) + (name === "apply" ? this.applyMs : 0)
-        return Effect.as(Effect.sleep(delayMs), Reflect.apply(runner[name], runner, args) as never)
+        const batchMs = name === "runBatch" ? this.nextBatchMs : 0
+        this.nextBatchMs -= batchMs
+        return Effect.as(Effect.sleep(delayMs + batchMs), Reflect.apply(runner[name], runner, args) as never)
       })
   }
 }

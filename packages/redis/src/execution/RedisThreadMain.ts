@@ -1,9 +1,10 @@
 /** The entry point of the thread of the commands. An exception ends it, and the node starts another one. */
 import { workerData } from "node:worker_threads"
+import { listTransfers } from "../protocol/LargeBuffers.ts"
 import { fitToHeap } from "../protocol/MemoryBudget.ts"
 import type { FromThread, ThreadData, ToThread } from "./CallRunner.ts"
 import { makeThreadClock, withSignsOfLife } from "./CpuClock.ts"
-import { Runner } from "./Runner.ts"
+import { type Batch, Runner } from "./Runner.ts"
 import { ThreadMemory } from "./ThreadMemory.ts"
 
 /** Further lines of one call are dropped, so that a script that logs in a loop cannot flood the node's thread. */
@@ -11,7 +12,7 @@ const maxLinesPerCall = 100
 let lines = 0
 
 const { containerBytes, options, port } = workerData as ThreadData
-const post = (message: FromThread): void => port.postMessage(message)
+const post = (message: FromThread, transfers?: Array<ArrayBuffer>): void => port.postMessage(message, transfers)
 
 const gauge = new ThreadMemory(containerBytes, (message) => post({ log: ["debug", message] }))
 const runner = new Runner({
@@ -28,6 +29,7 @@ const runner = new Runner({
 
 port.on("message", ([name, args]: ToThread) => {
   lines = 0
-  post({ result: Reflect.apply(runner[name], runner, args) })
+  const result: unknown = Reflect.apply(runner[name], runner, args)
+  post({ result }, name === "runBatch" ? listTransfers((result as Batch).packets) : undefined)
   gauge.collectIfDue()
 })

@@ -80,7 +80,7 @@ export class Runner {
 
   /** Begins again with an empty key space. */
   reset(): void {
-    const clients = this.#clients = new Clients(() => this.#engine)
+    const clients = this.#clients = new Clients(() => this.#engine, this.#options)
     const host: EngineHost = {
       reply: (id, bytes, writer) => clients.reply(id, bytes, writer),
       push: (id, bytes) => clients.push(id, bytes),

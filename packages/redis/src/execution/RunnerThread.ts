@@ -2,6 +2,7 @@
 import { describeThrown, trackHandle } from "@distkv/core/internal"
 import { Effect, Predicate, type Scope } from "effect"
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads"
+import { listTransfers } from "../protocol/LargeBuffers.ts"
 import { MiB } from "../protocol/Limits.ts"
 import {
   type CallRunner,
@@ -12,6 +13,7 @@ import {
   type ToThread
 } from "./CallRunner.ts"
 import { readContainerBytes } from "./Container.ts"
+import type { Input } from "./Runner.ts"
 import { youngBytes } from "./ThreadMemory.ts"
 import { findProgram } from "./ThreadProgram.ts"
 import { Watchdog } from "./Watchdog.ts"
@@ -81,7 +83,8 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
       if (waiting.push(resume) === 1) watchdog.restart()
       try {
         thread ??= start()
-        thread.port.postMessage([name, args] satisfies ToThread)
+        const transfers = name === "runBatch" ? listTransfers(args[0] as ReadonlyArray<Input>) : undefined
+        thread.port.postMessage([name, args] satisfies ToThread, transfers)
       } catch (error) {
         void stop(error)
       }

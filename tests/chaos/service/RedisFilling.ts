@@ -3,7 +3,6 @@ import { Violation } from "@distkv/harness"
 import { Queue, Worker } from "bullmq"
 import { Redis } from "ioredis"
 import { randomBytes } from "node:crypto"
-import { once } from "node:events"
 import { connect } from "node:net"
 import type { Command } from "./RedisClient.ts"
 
@@ -64,6 +63,13 @@ export const sendAll = async (
 
 const isOom = (error: unknown): boolean => error instanceof Error && error.message.includes("OOM command")
 
+/** In a full store, the check for stalled jobs gets `OOM`, as it does from Redis. */
+const awaitFailure = (worker: Worker): Promise<never> =>
+  new Promise((_, reject) => worker.on("error", (error) => isOom(error) || reject(error)))
+
+const awaitEvent = (worker: Worker, name: "drained" | "completed"): Promise<unknown> =>
+  new Promise((resolve) => worker.once(name, () => resolve(name)))
+
 /** A queue of BullMQ that keeps its completed jobs, as is the default. */
 export class KeptJobs {
   readonly #connection: { readonly host: string; readonly port: number }
@@ -79,14 +85,14 @@ export class KeptJobs {
   /** Adds and completes jobs until `OOM`. Some are still waiting then. Returns the number of completed ones. */
   async fill(): Promise<number> {
     const worker = new Worker("mails", async () => {}, { connection: this.#connection, concurrency: 100 })
-    const failed = new Promise<never>((_, reject) => worker.on("error", (error) => isOom(error) || reject(error)))
+    const failed = awaitFailure(worker)
     const jobs = Array.from(
       { length: 500 },
       (_, user) => ({ name: "welcome", data: { user, text: text.slice(0, 300) } })
     )
     try {
       while (await Promise.race([failed, this.#tryTo(() => this.#queue.addBulk(jobs))])) {
-        if (await this.#queue.getWaitingCount() > 3000) await Promise.race([failed, once(worker, "drained")])
+        if (await this.#queue.getWaitingCount() > 3000) await Promise.race([failed, awaitEvent(worker, "drained")])
       }
     } finally {
       await worker.close()
@@ -114,7 +120,7 @@ export class KeptJobs {
       removeOnComplete: { count: 1000 }
     })
     try {
-      await once(worker, "completed")
+      await Promise.race([awaitFailure(worker), awaitEvent(worker, "completed")])
     } finally {
       await worker.close()
     }

@@ -27,9 +27,15 @@ const runner = new Runner({
   }
 })
 
+const listBuffers = (name: ToThread[0], result: unknown): Array<Uint8Array | undefined> => {
+  if (name !== "runBatch") return name === "sliceImage" ? [result as Uint8Array | undefined] : []
+  const { effects, packets } = result as Batch
+  return [effects, ...packets.map(([, packet]) => packet)]
+}
+
 port.on("message", ([name, args]: ToThread) => {
   lines = 0
   const result: unknown = Reflect.apply(runner[name], runner, args)
-  post({ result }, name === "runBatch" ? listTransfers((result as Batch).packets) : undefined)
+  post({ result }, listTransfers(listBuffers(name, result)))
   gauge.collectIfDue()
 })

@@ -25,6 +25,11 @@ interface Thread {
 
 const loggers = { debug: Effect.logDebug, info: Effect.logInfo, warning: Effect.logWarning, error: Effect.logError }
 
+const listBuffers = ([name, [first]]: ToThread): ReadonlyArray<Uint8Array | null> => {
+  if (name === "runBatch") return (first as ReadonlyArray<Input>).map(([, packet]) => packet)
+  return name === "apply" ? first as ReadonlyArray<Uint8Array> : []
+}
+
 /** The first call must be `reset`, which starts the thread. `execArgv` are its options of Node. */
 export const makeRunnerThread = Effect.fnUntraced(function*(
   options: ThreadOptions,
@@ -83,8 +88,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
       if (waiting.push(resume) === 1) watchdog.restart()
       try {
         thread ??= start()
-        const transfers = name === "runBatch" ? listTransfers(args[0] as ReadonlyArray<Input>) : undefined
-        thread.port.postMessage([name, args] satisfies ToThread, transfers)
+        thread.port.postMessage([name, args] satisfies ToThread, listTransfers(listBuffers([name, args])))
       } catch (error) {
         void stop(error)
       }

@@ -11,8 +11,6 @@ export const release = (bytes: Uint8Array): void => {
   if (isLargeAndWhole(bytes)) (bytes.buffer as ArrayBuffer).transfer(0)
 }
 
-/** The transfer list that moves the large packets to another thread. They are empty afterwards. */
-export const listTransfers = (
-  packets: ReadonlyArray<readonly [channel: number, packet: Uint8Array | null]>
-): Array<ArrayBuffer> =>
-  packets.flatMap(([, packet]) => packet !== null && isLargeAndWhole(packet) ? packet.buffer as ArrayBuffer : [])
+/** The transfer list that moves the large buffers to another thread. They are empty afterwards. */
+export const listTransfers = (buffers: ReadonlyArray<Uint8Array | null | undefined>): Array<ArrayBuffer> =>
+  buffers.flatMap((bytes) => bytes != null && isLargeAndWhole(bytes) ? bytes.buffer as ArrayBuffer : [])

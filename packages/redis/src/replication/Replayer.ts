@@ -9,7 +9,6 @@ import type { Compacted, DistKv, ReadError } from "@distkv/core"
 import { Data, Effect } from "effect"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
 import type { Applied, RunnerStats } from "../execution/Runner.ts"
-import { release } from "../protocol/LargeBuffers.ts"
 import * as Layout from "./Layout.ts"
 import type { MaxMemory } from "./MaxMemory.ts"
 import { paceWrite } from "./paceWrite.ts"
@@ -160,7 +159,6 @@ export class Replayer {
         })
     )
     return Effect.flatMap(apply, (result): Effect.Effect<void, ReplayError> => {
-      records.forEach(release)
       if (result._tag === "Applied") return paceWrite(bytes, this.stats = result.stats)
       if (result._tag === "Damaged") {
         return Layout.unreadable(`a record up to the store's key ${lastKey} (${result.flaw})`)

@@ -67,7 +67,7 @@ it("a replica's requests wait while much of its output is on its way, unless it 
 it("a large reply reaches the owner's own socket in the memory of its packet", () => {
   const value = "v".repeat(MiB)
   const sent = encodePacket([{ _tag: "Output", id: 1, answered: 1, texts: [value] }])
-  const packet = structuredClone(sent, { transfer: listTransfers([[1, sent], [2, null], [3, encodePacket([])]]) })
+  const packet = structuredClone(sent, { transfer: listTransfers([sent, null, encodePacket([])]) })
   const channels = new Channels()
   const got: Array<unknown> = []
   channels.addLoopback("n1")

@@ -2,6 +2,7 @@
 import { describeThrown, trackHandle } from "@distkv/core/internal"
 import { Effect, Predicate, type Scope } from "effect"
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads"
+import { listTransfers } from "../protocol/LargeBuffers.ts"
 import { MiB } from "../protocol/Limits.ts"
 import {
   type CallRunner,
@@ -12,6 +13,7 @@ import {
   type ToThread
 } from "./CallRunner.ts"
 import { readContainerBytes } from "./Container.ts"
+import type { Input } from "./Runner.ts"
 import { youngBytes } from "./ThreadMemory.ts"
 import { findProgram } from "./ThreadProgram.ts"
 import { Watchdog } from "./Watchdog.ts"
@@ -22,6 +24,11 @@ interface Thread {
 }
 
 const loggers = { debug: Effect.logDebug, info: Effect.logInfo, warning: Effect.logWarning, error: Effect.logError }
+
+const listBuffers = ([name, [first]]: ToThread): ReadonlyArray<Uint8Array | null> => {
+  if (name === "runBatch") return (first as ReadonlyArray<Input>).map(([, packet]) => packet)
+  return name === "apply" ? first as ReadonlyArray<Uint8Array> : []
+}
 
 /** The first call must be `reset`, which starts the thread. `execArgv` are its options of Node. */
 export const makeRunnerThread = Effect.fnUntraced(function*(
@@ -81,7 +88,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
       if (waiting.push(resume) === 1) watchdog.restart()
       try {
         thread ??= start()
-        thread.port.postMessage([name, args] satisfies ToThread)
+        thread.port.postMessage([name, args] satisfies ToThread, listTransfers(listBuffers([name, args])))
       } catch (error) {
         void stop(error)
       }

@@ -25,6 +25,8 @@ const free = new Set([
   "ssh-known-hosts",
   "token-file",
   "secret-file",
+  "redis-password",
+  "redis-password-file",
   "operator-token-file"
 ])
 

@@ -1,6 +1,6 @@
 /** What one client has sent and has not been answered, and whether its socket is read. */
-import type { Request } from "../protocol/Bytes.ts"
 import { limitsBeforeLogin, type RequestLimits } from "../protocol/Limits.ts"
+import type { RawRequest } from "../protocol/RawRequest.ts"
 import { ProtocolError, RequestParser } from "../protocol/RequestParser.ts"
 import type { ClientBuffers, InputShare } from "./ClientBuffers.ts"
 import { measureRequest } from "./KnownState.ts"
@@ -18,7 +18,7 @@ export class ClientInput implements InputShare {
   isQuiet = false
   isPaused = false
   /** What was parsed, but has to wait. */
-  next: Request | ProtocolError | undefined
+  next: RawRequest | ProtocolError | undefined
   readonly #parser = new RequestParser(limitsBeforeLogin)
   readonly #buffers: ClientBuffers
   readonly #remote: RemoteClient
@@ -45,7 +45,7 @@ export class ClientInput implements InputShare {
   }
 
   /** Returns `next`, which it parses if there is none. */
-  peek(limits: RequestLimits): Request | ProtocolError | undefined {
+  peek(limits: RequestLimits): RawRequest | ProtocolError | undefined {
     this.#parser.limits = limits
     return this.next ??= this.#parser.next()
   }

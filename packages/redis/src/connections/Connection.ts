@@ -10,11 +10,12 @@
  */
 import { Effect } from "effect"
 import type { Settings } from "../commands/Greeting.ts"
-import { waitsToPop } from "../commands/Table.ts"
+import { findCommand, waitsToPop } from "../commands/Table.ts"
 import type { Output, Text } from "../forwarding/Messages.ts"
-import type { Bytes, Request } from "../protocol/Bytes.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
 import { limitsBeforeLogin } from "../protocol/Limits.ts"
 import type { MemoryBudget } from "../protocol/MemoryBudget.ts"
+import { isPlain, outline, type RawRequest, toRequest } from "../protocol/RawRequest.ts"
 import { ProtocolError } from "../protocol/RequestParser.ts"
 import type { ClientState } from "../state/ClientState.ts"
 import { answerGreeting } from "./answerGreeting.ts"
@@ -243,9 +244,9 @@ export class Connection {
   }
 
   /** What this replica may answer itself waits for all earlier answers, to keep their order. */
-  #mustWait(next: Request | ProtocolError): boolean {
+  #mustWait(next: RawRequest | ProtocolError): boolean {
     const { bytes, size } = this.remote
-    if (this.permit === null || next instanceof ProtocolError || splitLogin(next) !== undefined) {
+    if (this.permit === null || next instanceof ProtocolError || splitLogin(outline(next)) !== undefined) {
       return size > 0 || this.#output.unreadBytes > 0
     }
     // The owner limits the output of its replies, but it does not see those to a greeting.
@@ -253,7 +254,11 @@ export class Connection {
     return size >= Limits.pipelineRequests || bytes >= this.#input.windowBytes || !this.permit.admit()
   }
 
-  #dispatch(request: Request): void {
+  #dispatch(raw: RawRequest): void {
+    // Logins and greetings are read here, so they need all their arguments as strings.
+    const hasLargeData = !isPlain(raw) && (findCommand(outline(raw))?.access ?? "none") !== "none"
+    if (hasLargeData && this.permit !== null) return this.#forward(raw)
+    const request = toRequest(raw)
     const login = splitLogin(request)
     if (login !== undefined) {
       return this.#logIn(login.secret, (refusal) => {
@@ -292,15 +297,17 @@ export class Connection {
     this.#host.fork(check)
   }
 
-  #forward(request: Request): void {
+  #forward(request: RawRequest): void {
     const { remote } = this
-    const reply = remote.hasBegun ? undefined : answerGreeting(this.#settings, request)
+    const reply = remote.hasBegun ? undefined : answerGreeting(this.#settings, outline(request))
     if (reply !== undefined) {
       const { id: _, ...settings } = this.#settings
       remote.greet(settings)
       return this.#write(reply)
     }
-    if (this.#host.now() - (this.#inputEndedAt ?? Infinity) > patienceMs && waitsToPop(request)) return this.#end()
+    if (this.#host.now() - (this.#inputEndedAt ?? Infinity) > patienceMs && waitsToPop(outline(request))) {
+      return this.#end()
+    }
     if (remote.size === 0) this.#since.answer = this.#host.now()
     remote.add(request)
   }

@@ -42,7 +42,7 @@ export class Forwarder {
   /** Set from the owner's `Welcome` until its end. */
   #channel: Channel | null = null
   #takesRequests = false
-  #outbox: Array<ToOwner> = []
+  #outbox: Array<ToOwner<Text>> = []
   /** The `Output`s of this channel, those among them that the owner was told of, and the size of the others. */
   #outputs = { count: 0, confirmed: 0, bytes: 0 }
   /** This replica's run. It begins anew in another cluster, and if the journal has lost it. */
@@ -94,7 +94,7 @@ export class Forwarder {
     return connection
   }
 
-  post(message: ToOwner): void {
+  post(message: ToOwner<Text>): void {
     if (this.#channel !== null && this.#outbox.push(message) === 1) this.#hasMessages.openUnsafe()
   }
 

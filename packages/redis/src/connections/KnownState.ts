@@ -1,10 +1,12 @@
 /** A client's state as of its last answer, with which another owner can go on. */
 import { findCommand } from "../commands/Table.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
+import { type RawRequest, toRequest } from "../protocol/RawRequest.ts"
 import type { ClientState, PartialState, StateChange } from "../state/ClientState.ts"
 
 /** Its memory, with that of the strings and the array. */
-export const measureRequest = (request: Request): number => request.reduce((sum, { length }) => sum + length + 24, 48)
+export const measureRequest = (request: RawRequest): number =>
+  request.reduce<number>((sum, { length }) => sum + length + 24, 48)
 
 const measureAll = (requests: ReadonlyArray<Request>): number =>
   requests.reduce((sum, request) => sum + measureRequest(request), 0)
@@ -42,17 +44,17 @@ export class KnownState {
   }
 
   /** `answered` are the requests whose replies have come with the change. */
-  update({ partial, state }: StateChange, answered: ReadonlyArray<Request>): void {
+  update({ partial, state }: StateChange, answered: ReadonlyArray<RawRequest>): void {
     if (partial !== undefined) this.#updateParts(partial, answered)
     else if (state === null) this.isKnown = false
     else if (state !== undefined) this.replace(state)
   }
 
-  #updateParts({ rest, subscriptions, transaction }: PartialState, answered: ReadonlyArray<Request>): void {
+  #updateParts({ rest, subscriptions, transaction }: PartialState, answered: ReadonlyArray<RawRequest>): void {
     this.#rest = rest
     for (const [kind, name, isAdded] of subscriptions) this.#subscribed[kind][isAdded ? "add" : "delete"](name)
     const requests = this.#transaction?.requests ?? []
-    const added = transaction === undefined ? [] : answered.filter(isQueued)
+    const added = transaction === undefined ? [] : answered.map(toRequest).filter(isQueued)
     for (const request of added) requests.push(request)
     this.bytes += measureAll(added) - measureAll(requests.splice(0, requests.length - (transaction?.queued ?? 0)))
     this.#transaction = transaction && { requests, refused: transaction.refused }

@@ -4,14 +4,14 @@
  */
 import { mayWrite, waitsToPop } from "../commands/Table.ts"
 import type { Output, Text, ToOwner } from "../forwarding/Messages.ts"
-import type { Request } from "../protocol/Bytes.ts"
+import { outline, type RawRequest, releaseRequest } from "../protocol/RawRequest.ts"
 import type { ClientState } from "../state/ClientState.ts"
 import { KnownState, measureRequest } from "./KnownState.ts"
 import { maxLosses } from "./Limits.ts"
 
 export interface OwnerLink {
   /** Sends a message to the owner, or drops it if there is none. */
-  readonly post: (message: ToOwner) => void
+  readonly post: (message: ToOwner<Text>) => void
   /** False without an owner, and while it registers this replica's run. */
   readonly takesRequests: () => boolean
 }
@@ -26,7 +26,7 @@ export class RemoteClient {
   readonly state: KnownState = new KnownState()
   readonly #id: number
   readonly #link: OwnerLink
-  readonly #unanswered: Array<Request> = []
+  readonly #unanswered: Array<RawRequest> = []
   /** The numbers of the last request that was answered, that this owner has got, and that earlier ones may have run. */
   readonly #last = { answered: 0, sent: 0, inDoubt: 0 }
   #isOpen = false
@@ -47,7 +47,7 @@ export class RemoteClient {
 
   /** True if an earlier owner may have executed an unanswered request that can write. */
   get mayHaveWritten(): boolean {
-    return this.#unanswered.slice(0, Math.max(0, this.#last.inDoubt - this.#last.answered)).some(mayWrite)
+    return this.#unanswered.slice(0, Math.max(0, this.#last.inDoubt - this.#last.answered)).map(outline).some(mayWrite)
   }
 
   /** Changes the state before the first request. The owner learns of the client, so that `CLIENT LIST` shows it. */
@@ -57,7 +57,7 @@ export class RemoteClient {
     this.#open()
   }
 
-  add(request: Request): void {
+  add(request: RawRequest): void {
     if (!this.#isOpen) this.#open()
     this.hasBegun = true
     this.#unanswered.push(request)
@@ -78,7 +78,7 @@ export class RemoteClient {
     for (; last.sent < last.answered + this.size; last.sent++) {
       const texts = this.#unanswered[last.sent - last.answered]!
       // It would take an element that was pushed long after its client had gone.
-      if (end?.hasLeft === true && waitsToPop(texts)) break
+      if (end?.hasLeft === true && waitsToPop(outline(texts))) break
       this.#link.post({ _tag: "Request", id, texts })
     }
     if (end?.isSent !== false) return
@@ -99,6 +99,8 @@ export class RemoteClient {
     const requests = this.#unanswered.splice(0, output.answered)
     for (const request of requests) this.bytes -= measureRequest(request)
     this.state.update(output, requests)
+    // A request in doubt may be answered from the journal while it is still waiting for its packet.
+    if (this.#last.answered >= this.#last.inDoubt) requests.forEach(releaseRequest)
     this.#last.answered += output.answered
     this.#last.sent = Math.max(this.#last.sent, this.#last.answered)
     this.hasGap ||= output.hasGap === true

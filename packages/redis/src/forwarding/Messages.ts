@@ -6,12 +6,12 @@
  * A packet has the size of its header (u32), the header, and the bytes of all `texts`. The header is the messages as
  * JSON, with the length of each text in its place.
  */
-import { type Bytes, readBytes, type Request, writeBytes } from "../protocol/Bytes.ts"
+import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
 import { joinBytes } from "../protocol/joinBytes.ts"
 import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 
-/** A replica takes large texts as buffers, which its sockets send without another copy. Each has memory of its own. */
+/** A replica keeps large texts as buffers, each with memory of its own. Its sockets send them without a copy. */
 export type Text = Bytes | Buffer
 
 /** The first message of a replica. All its connections are opened in the same packet. */
@@ -40,14 +40,14 @@ export interface Open {
   readonly hasGap?: boolean | undefined
 }
 
-export type ToOwner =
+export type ToOwner<T extends Text = Bytes> =
   | Hello
   /** The replica has got so many `Output`s on this channel. */
   | { readonly _tag: "Confirm"; readonly outputs: number }
   /** The replica's run ends. */
   | { readonly _tag: "Leave" }
   | Open
-  | { readonly _tag: "Request"; readonly id: number; readonly texts: Request }
+  | { readonly _tag: "Request"; readonly id: number; readonly texts: ReadonlyArray<T> }
   /** The client has read this much more of its output. */
   | { readonly _tag: "Read"; readonly id: number; readonly bytes: number }
   /**
@@ -112,10 +112,10 @@ export type ToReplica<T extends Text = Bytes> =
 
 export const isSubscribed = ({ channels, patterns }: ClientState): boolean => (channels ?? patterns) !== undefined
 
-export const encodePacket = (messages: ReadonlyArray<ToOwner> | ReadonlyArray<ToReplica>): Uint8Array => {
-  const texts: Array<Bytes> = []
+export const encodePacket = (messages: ReadonlyArray<ToOwner<Text>> | ReadonlyArray<ToReplica>): Uint8Array => {
+  const texts: Array<Text> = []
   let textBytes = 0
-  const measure = (text: Bytes): number => {
+  const measure = (text: Text): number => {
     texts.push(text)
     textBytes += text.length
     return text.length
@@ -124,7 +124,8 @@ export const encodePacket = (messages: ReadonlyArray<ToOwner> | ReadonlyArray<To
   const packet = Buffer.allocUnsafeSlow(4 + header.length + textBytes)
   let offset = packet.writeUInt32BE(header.length) + packet.write(header, 4, "latin1")
   for (const text of texts) {
-    writeBytes(packet, offset, text)
+    if (typeof text === "string") writeBytes(packet, offset, text)
+    else packet.set(text, offset)
     offset += text.length
   }
   return packet

@@ -1,7 +1,9 @@
-import { type Bytes, readBytes, type Request } from "./Bytes.ts"
+import { type Bytes, readBytes } from "./Bytes.ts"
 import { splitInline } from "./Inline.ts"
+import { joinBytes } from "./joinBytes.ts"
 import { largeBytes, release } from "./LargeBuffers.ts"
 import { formatSize, maxLineBytes, type RequestLimits, requestLimits } from "./Limits.ts"
+import type { RawRequest } from "./RawRequest.ts"
 
 /** The input is not Redis' protocol. Send `reply`, which may be empty, after all earlier replies, and close. */
 export class ProtocolError {
@@ -33,7 +35,7 @@ export class RequestParser {
   private chunks: Array<Buffer> = []
   private chunkBytes = 0
   private neededBytes = 1
-  private request: Array<Bytes> = []
+  private request: Array<Bytes | Buffer> = []
   private requestBytes = 0
   private missingArguments = 0
   private failure: ProtocolError | undefined
@@ -55,7 +57,7 @@ export class RequestParser {
   }
 
   /** The next request, or undefined if it is not complete. After an error, it returns that error for good. */
-  next(): Request | ProtocolError | undefined {
+  next(): RawRequest | ProtocolError | undefined {
     while (this.failure === undefined && this.fill()) {
       this.neededBytes = 1
       if (this.missingArguments > 0) this.readArgument()
@@ -135,12 +137,14 @@ export class RequestParser {
       this.neededBytes = end - this.offset
       return
     }
-    this.request.push(readBytes(this.buffer, start, start + length))
+    const { buffer } = this
+    const isLarge = length >= largeBytes
+    this.request.push(isLarge ? joinBytes([buffer.subarray(start, end - 2)]) : readBytes(buffer, start, end - 2))
     this.requestBytes += length
     this.missingArguments--
     this.offset = end
     // The request may have to wait, and its buffer must not wait with it.
-    if (length >= largeBytes) this.replaceBuffer(Buffer.from(this.buffer.subarray(end)))
+    if (isLarge) this.replaceBuffer(Buffer.from(buffer.subarray(end)))
   }
 
   private readInline(): void {

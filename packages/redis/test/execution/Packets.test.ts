@@ -1,11 +1,13 @@
 /** What the owner sends to replicas. The test plays them. */
 import { assert, it } from "vitest"
+import { RemoteClient } from "../../src/connections/RemoteClient.ts"
 import { type Input, Runner } from "../../src/execution/Runner.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
 import { decodeAnswers, decodePacket, encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
 import { listTransfers } from "../../src/protocol/LargeBuffers.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
+import type { RawRequest } from "../../src/protocol/RawRequest.ts"
 import { RequestParser } from "../../src/protocol/RequestParser.ts"
 import { smallBudget } from "../connections/SmallReplica.ts"
 
@@ -83,11 +85,19 @@ it("a large reply reaches the owner's own socket in the memory of its packet", (
   assert.isTrue((got[0] as Buffer).buffer === packet.buffer && String(got[0]) === value)
 })
 
+it("a replica frees a large argument when its request is answered", () => {
+  const client = new RemoteClient(1, {}, { post: () => {}, takesRequests: () => true })
+  const values = [Buffer.alloc(MiB), Buffer.alloc(MiB)]
+  for (const value of values) client.add(["SET", "a", value])
+  client.takeOutput({ _tag: "Output", id: 1, answered: 1, texts: ["+OK\r\n"] })
+  assert.deepStrictEqual(values.map(({ length }) => length), [0, MiB])
+})
+
 it("the chunks and the packet of a large request are freed when they have been read", () => {
   const parser = new RequestParser()
   const chunks = [`*1\r\n$${2 * MiB}\r\n${"a".repeat(MiB)}`, `${"b".repeat(MiB)}\r\nPI`].map((one) => Buffer.from(one))
   for (const chunk of [...chunks, Buffer.from("NG\r\n")]) parser.push(chunk)
-  const texts = parser.next() as Request
+  const texts = parser.next() as RawRequest
   const packet = encodePacket([{ _tag: "Request", id: 1, texts }])
   assert.deepStrictEqual(decodePacket(packet), [{ _tag: "Request", id: 1, texts: ["a".repeat(MiB) + "b".repeat(MiB)] }])
   assert.deepStrictEqual([...chunks, packet].map(({ length }) => length), [0, 0, 0])

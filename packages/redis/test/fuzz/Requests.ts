@@ -2,6 +2,7 @@
 import { deepStrictEqual, strictEqual } from "node:assert"
 import type { Request } from "../../src/protocol/Bytes.ts"
 import { MiB, type RequestLimits, requestLimits } from "../../src/protocol/Limits.ts"
+import { toRequest } from "../../src/protocol/RawRequest.ts"
 import { encodeReply } from "../../src/protocol/Reply.ts"
 import { ProtocolError, RequestParser } from "../../src/protocol/RequestParser.ts"
 import { clientTemplates, dataTemplates, RandomRequests } from "../comparison/RandomRequests.ts"
@@ -12,10 +13,10 @@ export const parseInChunks = (input: Buffer, chunkBytes: number, limits: Request
   const parser = new RequestParser(limits)
   const requests: Array<Request> = []
   for (let offset = 0; offset < input.length; offset += chunkBytes) {
-    parser.push(input.subarray(offset, offset + chunkBytes))
+    parser.push(Buffer.from(input.subarray(offset, offset + chunkBytes)))
     for (let next = parser.next(); next !== undefined; next = parser.next()) {
       if (next instanceof ProtocolError) return [...requests, next.reply]
-      requests.push(next)
+      requests.push(toRequest(next))
     }
   }
   return requests

@@ -174,3 +174,13 @@ it("subscribers that share messages get each once and in order, also through a h
     assert.deepStrictEqual(replies, messages.map((one) => ["message", "news", one]))
   }
 })
+
+it("large arguments outlast their owner, in an open transaction and in a request whose reply is stored (I161)", () => {
+  const { cluster, other, sim } = begin({ pieceBytes: 2 ** 19 })
+  const [queuing, writer] = [cluster.connect(other), cluster.connect(other)]
+  const value = "v".repeat(100_000)
+  cluster.ask(queuing, `CLIENT SETNAME ${value}`, "MULTI", `APPEND a ${value}`)
+  cluster.afterNextPiece((owner) => sim.crash(owner))
+  assert.deepStrictEqual(cluster.ask(writer, `APPEND b ${value}`), [100_000])
+  assert.deepStrictEqual(cluster.ask(queuing, "EXEC", "STRLEN b", "CLIENT GETNAME"), [[100_000], 100_000, value])
+})

@@ -118,7 +118,8 @@ export class RequestParser {
     const end = this.findLineEnd("too big mbulk count string")
     if (end === undefined) return
     const count = this.parseLength(end)
-    if (!(count <= this.limits.arguments)) return this.fail("invalid multibulk length")
+    if (Number.isNaN(count)) return this.fail("invalid multibulk length")
+    if (count > this.limits.arguments) return this.refuse("invalid multibulk length", "arguments")
     this.missingArguments = Math.max(count, 0)
     this.offset = end
   }
@@ -189,10 +190,11 @@ export class RequestParser {
   }
 
   /** The reply is that of Redis, and also names a limit that is lower than usual. */
-  private refuse(problem: string, limit: "argumentBytes" | "bytes"): void {
-    const bytes = this.limits[limit]
-    const excess = `${limit === "bytes" ? "a request" : "an argument"} may have at most ${formatSize(bytes)}`
-    this.failure = new ProtocolError(bytes < requestLimits[limit] ? `${problem}: ${excess}` : problem, excess)
+  private refuse(problem: string, limit: keyof RequestLimits): void {
+    const most = this.limits[limit]
+    const amount = limit === "arguments" ? `${most} arguments` : formatSize(most)
+    const excess = `${limit === "argumentBytes" ? "an argument" : "a request"} may have at most ${amount}`
+    this.failure = new ProtocolError(most < requestLimits[limit] ? `${problem}: ${excess}` : problem, excess)
   }
 
   private fail(problem?: string): void {

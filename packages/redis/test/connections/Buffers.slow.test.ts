@@ -115,6 +115,7 @@ it("a request beyond the budget is told the limit, and so is the log", async () 
   const replies = await replica.ask(["SET", "a", text(4 * MiB)])
   assert.deepStrictEqual(replies, [`-ERR Protocol error: invalid bulk length: ${problem}`])
   assert.include(replica.logged.join(), problem)
+  assert.match(String(await replica.ask(repeat(1025, () => "DEL"))), /a request may have at most 1024 arguments$/)
 })
 
 it("subscribers share the buffer of a message, which counts once and outlasts the first of them", async () => {

@@ -33,9 +33,24 @@ const listBuffers = (name: ToThread[0], result: unknown): Array<Uint8Array | und
   return [effects, ...packets.map(([, packet]) => packet)]
 }
 
-port.on("message", ([name, args]: ToThread) => {
-  lines = 0
-  const result: unknown = Reflect.apply(runner[name], runner, args)
-  post({ result }, listTransfers(listBuffers(name, result)))
-  gauge.collectIfDue()
+/** The calls that have arrived, and the collection for which they wait. */
+const calls: Array<ToThread> = []
+let collection: Promise<void> | undefined
+
+const runCalls = (): void => {
+  while (collection === undefined && calls.length > 0) {
+    const [name, args] = calls.shift()!
+    lines = 0
+    const result: unknown = Reflect.apply(runner[name], runner, args)
+    post({ result }, listTransfers(listBuffers(name, result)))
+    collection = gauge.collectIfDue()?.then(() => {
+      collection = undefined
+      setImmediate(runCalls)
+    })
+  }
+}
+
+port.on("message", (call: ToThread) => {
+  calls.push(call)
+  runCalls()
 })

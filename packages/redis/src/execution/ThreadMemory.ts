@@ -32,7 +32,7 @@ export class ThreadMemory implements MemoryGauge {
   #reading = { at: -Infinity, bytes: 0 }
   #keyBytes = 0
   #isShort = false
-  #isCollecting = false
+  #collection: Promise<void> | undefined
   /** The figures after the last collection. `live` includes the buffers, and `pages` the gaps between objects. */
   #collected = this.#measure()
 
@@ -56,21 +56,24 @@ export class ThreadMemory implements MemoryGauge {
     return room
   }
 
-  /** Call it after each piece of work. Deleted keys count as garbage, so memory also falls after a `FLUSHALL`. */
-  collectIfDue(): void {
-    if (this.#isCollecting) return
+  /**
+   * Call it after each piece of work. Deleted keys count as garbage, so memory also falls after a `FLUSHALL`. Large
+   * requests and replies make garbage faster than it is collected. If it returns a promise, further work must wait.
+   */
+  collectIfDue(): Promise<void> | undefined {
+    if (this.#collection !== undefined && this.#containerBytes === Infinity) return undefined
     const { heapBytes, keyBytes, live, pages } = this.#collected
     const { external_memory: external, used_heap_size: used } = getHeapStatistics()
     const needed = live + this.#keyBytes - keyBytes
     const usual = Math.max(garbageShare * needed, leastGarbageBytes) / (this.#isShort ? 2 : 1)
     const allowed = Math.min(usual, Math.max((heapBytes - pages) / 3, leastGarbageBytes / 2))
     // Growth is measured too, since keys can take more than they count.
-    if (used + external - Math.min(live, needed) <= allowed) return
-    this.#isCollecting = true
-    Promise.resolve().then(() => vm.measureMemory({ execution: "eager" })).then(() => {
+    if (used + external - Math.min(live, needed) <= allowed) return undefined
+    this.#collection ??= Promise.resolve().then(() => vm.measureMemory({ execution: "eager" })).then(() => {
       this.#collected = this.#measure()
-      this.#isCollecting = false
+      this.#collection = undefined
     }, (error) => this.#log(`this runtime collects the garbage of Redis' keys at its own pace: ${String(error)}`))
+    return this.#containerBytes < Infinity && used + external - live > 1.5 * usual ? this.#collection : undefined
   }
 
   #measure(): Record<"heapBytes" | "heapUsed" | "pages" | "live" | "keyBytes", number> {

@@ -75,9 +75,15 @@ export class Container {
     return Number(new URL(this.replica.redisUrl).port)
   }
 
+  async start(): Promise<void> {
+    await this.replica.start()
+    await until(`${this.replica.name} opens its store`, 5 * stallMs, () => this.describe(), 200)
+  }
+
   async describe(): Promise<Description> {
     this.replica.checkAlive()
-    return await (await fetch(this.replica.url)).json() as Description
+    const response = await fetch(this.replica.url, { signal: AbortSignal.timeout(stallMs) })
+    return await response.json() as Description
   }
 
   async awaitKeys(keys: number): Promise<void> {

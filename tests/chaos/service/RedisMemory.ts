@@ -1,6 +1,8 @@
 /** Redis' keys in containers, with default options. */
 import { drawPort, until, Violation } from "@distkv/harness"
-import { rmSync } from "node:fs"
+import { mkdirSync, rmSync } from "node:fs"
+import { join } from "node:path"
+import { pathToFileURL } from "node:url"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { Container, type Limits, MiB, withContainers } from "./Container.ts"
 import { type CacheLoad, connectOnce, KeptJobs, pages, readInfo, sendAll, sessions } from "./RedisFilling.ts"
@@ -15,7 +17,7 @@ const countKeys = async ({ port }: Container): Promise<number> => {
 const restart = async (container: Container, name: string): Promise<ReadonlyArray<Figure>> => {
   const [keys, peak] = [await countKeys(container), container.takePeakMiB()]
   await container.replica.kill()
-  await container.replica.start()
+  await container.start()
   const figures = [
     info(`${name}: most memory`, peak, "MiB"),
     atMost(
@@ -42,7 +44,7 @@ const churn = async (
   load: CacheLoad
 ): Promise<ReadonlyArray<Figure>> => {
   const container = await Container.create(project, name, limits, { POLICY: load.policy })
-  await container.replica.start()
+  await container.start()
   const { maxMemory } = await container.describe()
   await sendAll(container.port, load, [0, Math.ceil(10 * maxMemory / load.bytes)])
   const { usedMemory } = await container.describe()
@@ -69,7 +71,7 @@ const churn = async (
 
 const keepJobs = async (project: string, limits: Limits): Promise<ReadonlyArray<Figure>> => {
   const container = await Container.create(project, "jobs", limits, {})
-  await container.replica.start()
+  await container.start()
   const withQueue = async <Result>(use: (jobs: KeptJobs) => Promise<Result>): Promise<Result> => {
     const jobs = new KeptJobs(container.port)
     return await use(jobs).finally(() => jobs.close())
@@ -96,13 +98,13 @@ export const fillOneNode = (limits: Limits) => (project: string): Promise<Readon
     ...await keepJobs(project, limits)
   ])
 
-const startThree = async (project: string, limits: Limits): Promise<Array<Container>> => {
+const startThree = async (project: string, limits: Limits, more: Record<string, string>): Promise<Array<Container>> => {
   const ports = [await drawPort(), await drawPort(), await drawPort()]
   const shared = { PEERS: ports.map((port) => `127.0.0.1:${port}`).join(), SECRET: crypto.randomUUID() }
   return await Promise.all(ports.map(async (port) => {
-    const env = { ...shared, RAFT: String(port), POLICY: "allkeys-lru" }
+    const env = { ...shared, ...more, RAFT: String(port), POLICY: "allkeys-lru" }
     const container = await Container.create(project, `n${port}`, limits, env)
-    await container.replica.start()
+    await container.start()
     return container
   }))
 }
@@ -114,39 +116,42 @@ const findOwner = (all: ReadonlyArray<Container>): Promise<Container> =>
   })
 
 /** The cache is full of pages and sessions. Its client is on a replica that survives. */
-export const fillThreeReplicas = (limits: Limits) => (project: string): Promise<ReadonlyArray<Figure>> =>
-  withContainers(async () => {
-    const all = await startThree(project, limits)
-    await countKeys(all[0]!)
-    const owner = await findOwner(all)
-    const entrance = all.find((one) => one !== owner)!
-    const { maxMemory } = await owner.describe()
-    const mixed = { perRound: 500, command: (n: number) => (n % 100 === 0 ? pages : sessions).command(n) }
-    const count = Math.ceil(maxMemory / (pages.bytes / 100 + sessions.bytes))
-    await sendAll(entrance.port, mixed, [0, 2 * count])
-    let isOver = false
-    const disturb = async (): Promise<void> => {
-      const isWriting = async () => (await owner.describe()).isWritingImage || undefined
-      await until("the owner writes an image", 5 * stallMs, isWriting)
-      if (await findOwner(all) !== owner) throw new Violation("the owner has changed without a fault")
-      await remove(owner)
-      console.log("the owner was killed during an image")
-      await findOwner(all.filter((one) => one !== owner))
-      await owner.replica.start()
-      const hasKeys = async () => ((await owner.describe()).usedMemory ?? 0) > maxMemory / 2 || undefined
-      await until("the empty replica has caught up under load", 5 * stallMs, hasKeys, 200)
-    }
-    await Promise.all([
-      sendAll(entrance.port, mixed, [2 * count, Infinity], () => isOver),
-      disturb().finally(() => isOver = true)
-    ])
-    const redis = connectOnce(entrance.port)
-    const [keys, used] = [await redis.dbsize(), await readInfo(redis, "used_memory")]
-    redis.disconnect()
-    for (const one of all) await one.awaitKeys(keys)
-    return [
-      atLeast(`memory of the ${keys} keys on each replica`, used / MiB, maxMemory / MiB / 2, "MiB"),
-      info("most memory of the killed owner and its replacement", owner.takePeakMiB(), "MiB"),
-      ...all.filter((one) => one !== owner).map((one) => info("most memory of a survivor", one.takePeakMiB(), "MiB"))
-    ]
-  })
+export const fillThreeReplicas =
+  (limits: Limits, hasBucket: boolean = false) => (project: string): Promise<ReadonlyArray<Figure>> =>
+    withContainers(async () => {
+      const bucket = join(project, "bucket")
+      mkdirSync(bucket)
+      const all = await startThree(project, limits, hasBucket ? { BACKUP: pathToFileURL(bucket).href } : {})
+      await countKeys(all[0]!)
+      const owner = await findOwner(all)
+      const entrance = all.find((one) => one !== owner)!
+      const { maxMemory } = await owner.describe()
+      const mixed = { perRound: 500, command: (n: number) => (n % 100 === 0 ? pages : sessions).command(n) }
+      const count = Math.ceil(maxMemory / (pages.bytes / 100 + sessions.bytes))
+      await sendAll(entrance.port, mixed, [0, 2 * count])
+      let isOver = false
+      const disturb = async (): Promise<void> => {
+        const isWriting = async () => (await owner.describe()).isWritingImage || undefined
+        await until("the owner writes an image", 5 * stallMs, isWriting)
+        if (await findOwner(all) !== owner) throw new Violation("the owner has changed without a fault")
+        await remove(owner)
+        console.log("the owner was killed during an image")
+        await findOwner(all.filter((one) => one !== owner))
+        await owner.start()
+        const hasKeys = async () => ((await owner.describe()).usedMemory ?? 0) > maxMemory / 2 || undefined
+        await until("the empty replica has caught up under load", 5 * stallMs, hasKeys, 200)
+      }
+      await Promise.all([
+        sendAll(entrance.port, mixed, [2 * count, Infinity], () => isOver),
+        disturb().finally(() => isOver = true)
+      ])
+      const redis = connectOnce(entrance.port)
+      const [keys, used] = [await redis.dbsize(), await readInfo(redis, "used_memory")]
+      redis.disconnect()
+      for (const one of all) await one.awaitKeys(keys)
+      return [
+        atLeast(`memory of the ${keys} keys on each replica`, used / MiB, maxMemory / MiB / 2, "MiB"),
+        info("most memory of the killed owner and its replacement", owner.takePeakMiB(), "MiB"),
+        ...all.filter((one) => one !== owner).map((one) => info("most memory of a survivor", one.takePeakMiB(), "MiB"))
+      ]
+    })

@@ -29,7 +29,7 @@ const measureSecondHalf = async (project: string, name: string): Promise<Readonl
   const [load, count] = largeValues[name]!
   const container = await Container.create(project, "large", {}, { MAX_MEMORY: "3GiB" })
   const { replica } = container
-  await replica.start()
+  await container.start()
   const seconds: Array<number> = []
   for (const first of [0, count / 2]) {
     const before = container.readCpuSeconds()
@@ -39,7 +39,7 @@ const measureSecondHalf = async (project: string, name: string): Promise<Readonl
   const { keys, usedMemory } = await container.describe()
   const peak = container.takePeakMiB()
   await replica.kill()
-  await replica.start()
+  await container.start()
   await sendAll(container.port, { perRound: 1, command: () => ["DBSIZE"] }, [0, 1])
   const loaded = await container.describe()
   const figures = [
@@ -88,7 +88,7 @@ export const upgradeFullStore = async (project: string, tarball?: string): Promi
     const before = await read(from)
     await from.replica.stopForUpdate(0)
     renameSync(from.replica.dataDir, to.replica.dataDir)
-    await to.replica.start()
+    await to.start()
     const after = await read(to)
     await write(to, 1)
     return [
@@ -98,7 +98,7 @@ export const upgradeFullStore = async (project: string, tarball?: string): Promi
       atMost(`${name}: keys evicted for the next one`, (await read(to)).evicted, 3, "")
     ]
   }
-  await old.replica.start()
+  await old.start()
   while ((await read(old)).evicted === 0) await write(old, 20_000)
   const figures = [...await change("upgrade", old, current)]
   await write(current, 50_000)

@@ -238,6 +238,10 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
       }]
     ]
   }),
+  ["redis-in-three-bucket", {
+    description: "the same with a thread, and with a folder as their bucket",
+    play: fillThreeReplicas({ containerMiB: 512 }, true)
+  }],
   ["redis-large", {
     description: "two million members, and 2 GiB of keys, take time and memory in proportion",
     play: growLargeValues

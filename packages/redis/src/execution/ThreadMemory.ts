@@ -18,6 +18,8 @@ export const youngBytes: number = 24 * MiB
 /** The garbage that may gather, as a share of the live memory. Less would cost more CPU time for collections. */
 const garbageShare = 0.25
 const leastGarbageBytes = 24 * MiB
+/** In a container that is fuller than this, half as much may gather. */
+const shortShare = 0.75
 /** V8's limit counts whole pages, of which strings of about 90 KB fill only two thirds. This share of them counts. */
 const pageShare = 0.8
 /** The container is read again after this time. */
@@ -52,7 +54,7 @@ export class ThreadMemory implements MemoryGauge {
     this.#keyBytes = keyBytes
     const heapUsed = this.#collected.heapUsed + keyBytes - this.#collected.keyBytes
     const room = judgeRoom({ ...this.capacity, keyBytes, containerUsed: this.#reading.bytes, heapUsed })
-    this.#isShort = room.bytesPerMs < Infinity
+    this.#isShort = this.#reading.bytes > shortShare * this.#containerBytes
     return room
   }
 
@@ -65,7 +67,8 @@ export class ThreadMemory implements MemoryGauge {
     const { heapBytes, keyBytes, live, pages } = this.#collected
     const { external_memory: external, used_heap_size: used } = getHeapStatistics()
     const needed = live + this.#keyBytes - keyBytes
-    const usual = Math.max(garbageShare * needed, leastGarbageBytes) / (this.#isShort ? 2 : 1)
+    const roomy = Math.max(garbageShare * needed, leastGarbageBytes)
+    const usual = this.#isShort ? roomy / 2 : roomy
     const allowed = Math.min(usual, Math.max((heapBytes - pages) / 3, leastGarbageBytes / 2))
     // Growth is measured too, since keys can take more than they count.
     if (used + external - Math.min(live, needed) <= allowed) return undefined

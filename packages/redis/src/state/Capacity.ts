@@ -41,7 +41,7 @@ const leastKeyBytes = 16 * MiB
 export const leastContainerBytes: number = 512 * MiB
 
 /** At these shares of free memory, writes are slowed down, the keys stop growing, and a follower gives them up. */
-const freeShares = { slow: 0.14, full: 0.06, exhausted: 0.025 }
+const freeShares = { slow: 0.17, full: 0.08, exhausted: 0.035 }
 /** In a larger container, those shares are taken of this size. */
 const mostGuardedBytes = 2048 * MiB
 const bytesPerMs = { most: 30_000, least: 2000 }

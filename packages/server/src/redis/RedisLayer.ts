@@ -15,6 +15,7 @@ import { type GateOptions, openGate } from "../access/Gate.ts"
 import { selectExecArgv } from "../options/ExecArgv.ts"
 import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
+import { returnFreeMemory } from "./FreeMemory.ts"
 import { listenForRedis } from "./RedisListener.ts"
 import { logInAt } from "./RedisLogin.ts"
 import { planRedis } from "./RedisSettings.ts"
@@ -44,12 +45,12 @@ export const withRedis = <Services>(
     const timeLimitMs = Duration.toMillis(plan.scriptTimeout)
     const engine = { maxMemory: maxMemory ?? largestDefaultBytes, policy, budget, timeLimitMs }
     const run = yield* makeRunnerThread(engine, selectExecArgv(process.execArgv))
-    const capacity = yield* Effect.mapError(Effect.andThen(run("reset"), run("readCapacity")), ({ message }) =>
-      new InvalidRequest({ message }))
+    const startThread = Effect.andThen(run("reset"), run("readCapacity"))
+    const capacity = yield* Effect.mapError(startThread, ({ message }) => new InvalidRequest({ message }))
+    yield* Effect.forkScoped(returnFreeMemory(capacity.containerBytes))
 
     const channels = new Channels()
-    let readStatus = (): RedisStatus | undefined =>
-      undefined
+    let readStatus = (): RedisStatus | undefined => undefined
     const services = yield* Layer.build(node).pipe(
       Effect.provideService(MemberLanes, channels.takeLane),
       Effect.provideService(ReadRedisStatus, () => readStatus())

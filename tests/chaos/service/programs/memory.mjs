@@ -2,19 +2,34 @@
 import { open } from "distkv/promises"
 import { createServer } from "node:http"
 
-const { DASHBOARD_PORT, DATA_DIR, HAS_HTTP, HELD_BYTES, MAX_MEMORY, PEERS, POLICY, PORT, RAFT, REDIS_PORT, SECRET } =
-  process.env
+const {
+  BACKUP,
+  DASHBOARD_PORT,
+  DATA_DIR,
+  HAS_HTTP,
+  HELD_BYTES,
+  MAX_MEMORY,
+  PEERS,
+  POLICY,
+  PORT,
+  RAFT,
+  REDIS_PORT,
+  SECRET
+} = process.env
 const held = Buffer.alloc(Number(HELD_BYTES), 1)
+const backup = BACKUP ? { backup: BACKUP, thread: true } : {}
 const cluster = PEERS ? { raft: { port: Number(RAFT) }, peers: PEERS.split(","), secret: SECRET } : {}
 const redis = { port: Number(REDIS_PORT), policy: POLICY, maxMemory: MAX_MEMORY }
-const kv = await open({
+const opening = open({
   dataDir: DATA_DIR,
   redis,
   ...cluster,
+  ...backup,
   ...(HAS_HTTP && { http: { port: Number(DASHBOARD_PORT) } })
 })
 
 const describe = async () => {
+  const kv = await opening
   const { nodeId, redis: status } = await kv.status()
   const range = { prefix: "redis/image", limit: 1, consistency: "stale" }
   const [record] = (await kv.list(range)).entries
@@ -24,11 +39,14 @@ const describe = async () => {
   return { ...status, isOwner: status.owner === nodeId, isWritingImage, heldBytes: held.length }
 }
 
-const server = createServer((_, response) => {
+const server = createServer((request, response) => {
+  // An empty replica opens only when it has caught up, which may take longer than a start may.
+  if (request.url === "/health") return void response.end()
   describe().then(
     (body) => response.end(JSON.stringify(body)),
     (error) => response.writeHead(503).end(String(error))
   )
 }).listen(Number(PORT), "127.0.0.1")
 
+const kv = await opening
 process.once("SIGTERM", () => kv.close().then(() => server.close().closeAllConnections()))

@@ -1,0 +1,52 @@
+/**
+ * Gives freed buffers back to the system. The C library of most Linux systems keeps the gaps between buffers in use, and
+ * after a stream of large writes those take about 100 MiB of a container. Node has no call for it, so this uses
+ * `malloc_trim` through the optional package `koffi`. That changes no setting of the process.
+ */
+import { loadInstalled } from "@distkv/files/internal"
+import { makeUseReader } from "@distkv/redis/internal"
+import { Effect } from "effect"
+import type Koffi from "koffi"
+
+const MiB = 1024 * 1024
+const checkMs = 250
+/** Memory is given back whenever its use has grown by so much: in a container that is two thirds full, and otherwise. */
+const growthBytes = { tight: 12 * MiB, usual: 64 * MiB }
+const tightShare = 2 / 3
+
+/** Trims whenever the use has grown. An idle node, or a service that merely holds much memory, causes no work. */
+export const trimOnGrowth = Effect.fnUntraced(function*(
+  containerBytes: number,
+  readUse: () => number,
+  trim: Effect.Effect<void>
+): Effect.fn.Return<never> {
+  for (let least = readUse();;) {
+    yield* Effect.sleep(containerBytes === Infinity ? 4 * checkMs : checkMs)
+    const used = readUse()
+    const isDue = used - least >= (used > tightShare * containerBytes ? growthBytes.tight : growthBytes.usual)
+    if (isDue) yield* trim
+    least = isDue ? readUse() : Math.min(least, used)
+  }
+})
+
+/** It runs in the pool of threads, since it can take several milliseconds. */
+const bindTrim = Effect.try(() => {
+  const trim = (loadInstalled("koffi") as typeof Koffi).load(null).func("malloc_trim", "int", ["size_t"])
+  return Effect.callback<void>((resume) =>
+    void trim.async(0, (error: unknown) => resume(error == null ? Effect.void : Effect.logDebug("malloc_trim", error)))
+  )
+})
+
+/** Other C libraries lack the function, and need it less. */
+export const returnFreeMemory = Effect.fnUntraced(function*(containerBytes: number): Effect.fn.Return<void> {
+  if (process.platform !== "linux") return
+  const fork = Effect.runForkWith(yield* Effect.context())
+  const readUse = makeUseReader((message) => void fork(Effect.logDebug(message)))
+  const bound = yield* Effect.cached(
+    Effect.catch(
+      bindTrim,
+      ({ cause }) => Effect.as(Effect.logDebug("freed memory is not given back to the system", cause), Effect.void)
+    )
+  )
+  yield* trimOnGrowth(containerBytes, readUse, Effect.flatten(bound))
+})

@@ -18,6 +18,8 @@ export const youngBytes: number = 24 * MiB
 /** The garbage that may gather, as a share of the live memory. Less would cost more CPU time for collections. */
 const garbageShare = 0.25
 const leastGarbageBytes = 24 * MiB
+/** In a container that is fuller than this, half as much may gather. */
+const shortShare = 0.75
 /** V8's limit counts whole pages, of which strings of about 90 KB fill only two thirds. This share of them counts. */
 const pageShare = 0.8
 /** The container is read again after this time. */
@@ -32,7 +34,7 @@ export class ThreadMemory implements MemoryGauge {
   #reading = { at: -Infinity, bytes: 0 }
   #keyBytes = 0
   #isShort = false
-  #isCollecting = false
+  #collection: Promise<void> | undefined
   /** The figures after the last collection. `live` includes the buffers, and `pages` the gaps between objects. */
   #collected = this.#measure()
 
@@ -52,25 +54,29 @@ export class ThreadMemory implements MemoryGauge {
     this.#keyBytes = keyBytes
     const heapUsed = this.#collected.heapUsed + keyBytes - this.#collected.keyBytes
     const room = judgeRoom({ ...this.capacity, keyBytes, containerUsed: this.#reading.bytes, heapUsed })
-    this.#isShort = room.bytesPerMs < Infinity
+    this.#isShort = this.#reading.bytes > shortShare * this.#containerBytes
     return room
   }
 
-  /** Call it after each piece of work. Deleted keys count as garbage, so memory also falls after a `FLUSHALL`. */
-  collectIfDue(): void {
-    if (this.#isCollecting) return
+  /**
+   * Call it after each piece of work. Deleted keys count as garbage, so memory also falls after a `FLUSHALL`. Large
+   * requests and replies make garbage faster than it is collected. If it returns a promise, further work must wait.
+   */
+  collectIfDue(): Promise<void> | undefined {
+    if (this.#collection !== undefined && this.#containerBytes === Infinity) return undefined
     const { heapBytes, keyBytes, live, pages } = this.#collected
     const { external_memory: external, used_heap_size: used } = getHeapStatistics()
     const needed = live + this.#keyBytes - keyBytes
-    const usual = Math.max(garbageShare * needed, leastGarbageBytes) / (this.#isShort ? 2 : 1)
+    const roomy = Math.max(garbageShare * needed, leastGarbageBytes)
+    const usual = this.#isShort ? roomy / 2 : roomy
     const allowed = Math.min(usual, Math.max((heapBytes - pages) / 3, leastGarbageBytes / 2))
     // Growth is measured too, since keys can take more than they count.
-    if (used + external - Math.min(live, needed) <= allowed) return
-    this.#isCollecting = true
-    Promise.resolve().then(() => vm.measureMemory({ execution: "eager" })).then(() => {
+    if (used + external - Math.min(live, needed) <= allowed) return undefined
+    this.#collection ??= Promise.resolve().then(() => vm.measureMemory({ execution: "eager" })).then(() => {
       this.#collected = this.#measure()
-      this.#isCollecting = false
+      this.#collection = undefined
     }, (error) => this.#log(`this runtime collects the garbage of Redis' keys at its own pace: ${String(error)}`))
+    return this.#containerBytes < Infinity && used + external - live > 1.5 * usual ? this.#collection : undefined
   }
 
   #measure(): Record<"heapBytes" | "heapUsed" | "pages" | "live" | "keyBytes", number> {

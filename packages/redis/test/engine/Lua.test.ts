@@ -38,15 +38,15 @@ it.each<[string, unknown]>([
 
 it("a function with many parameters and ... stays within the stack", () => {
   const names = Array.from({ length: 150 }, (_, i) => `p${i}`).join(", ")
-  const source = `local function f(${names}, ...) return select("#", ...) end
-    local kept = {}
-    for i = 1, 300 do kept[i] = coroutine.create(f) kept[-i] = {i} end
-    for i = 1, 300 do coroutine.resume(kept[i]) end
-    collectgarbage()
-    local sum = 0
-    for i = 1, 300 do sum = sum + kept[-i][1] end
-    return sum`
-  assert.equal(new TestEngine().evaluate(source), 45_150)
+  // A new coroutine has a small stack. What lies beyond it is overwritten by the next allocations.
+  const source = `local function f(${names}, ...)
+      local strings = {}
+      for i = 1, 200 do strings[i] = ("x"):rep(i) end
+      return select("#", ...) == 0 and next({${names}}) == nil
+    end
+    for i = 1, 20 do assert(coroutine.wrap(f)()) end
+    return 1`
+  assert.equal(new TestEngine().evaluate(source), 1)
 })
 
 it("a patch that fits no place or several fails", () => {

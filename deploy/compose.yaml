@@ -14,8 +14,8 @@ x-replica: &replica
     # Every call needs a token, but is not encrypted. So the ports below are published on loopback only.
     DISTKV_HTTP: 0.0.0.0:11000
     DISTKV_INSECURE_HTTP: "true"
-    # These three belong to mem_limit. Raise them together.
-    NODE_OPTIONS: --max-old-space-size=256
+    # These three belong to mem_limit. Raise them together. The heap also has room for Redis' default of 206 MiB.
+    NODE_OPTIONS: --max-old-space-size=384
     DISTKV_HTTP_BODY_MEMORY: 32MiB
     DISTKV_HTTP_REPLY_MEMORY: 32MiB
   mem_limit: 1g

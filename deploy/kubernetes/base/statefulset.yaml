@@ -79,8 +79,9 @@ spec:
             - name: DISTKV_ADVERTISE_HTTP
               value: $(POD_NAME).distkv-peers.$(POD_NAMESPACE).svc:11000
             # These three belong to the memory limit. Raise them together.
+            # The heap also has room for Redis' default of 206 MiB.
             - name: NODE_OPTIONS
-              value: --max-old-space-size=256
+              value: --max-old-space-size=384
             - name: DISTKV_HTTP_BODY_MEMORY
               value: 32MiB
             - name: DISTKV_HTTP_REPLY_MEMORY

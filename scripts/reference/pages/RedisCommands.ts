@@ -12,6 +12,10 @@ type Limits =
   & Record<`${"maxClientName" | "maxName" | "nameOverhead"}Bytes`, number>
   & { readonly defaultTimeLimitMs: number; readonly requestLimits: Record<"arguments" | "bytes", number> }
 
+type Budget =
+  & Record<`${"reply" | "change" | "lua" | "name"}Bytes`, number>
+  & { readonly request: Record<"argumentBytes" | "bytes", number> }
+
 const differences: Readonly<Record<string, string>> = {
   "a full memory": "Moves between lists, and a `SET` of the value that a key has, still work, so workers can drain.",
   "time": "It stands still during a transaction or script, also for `TIME`, which has whole milliseconds.",
@@ -38,28 +42,56 @@ const lua: Readonly<Record<string, string>> = {
 
 const inMiB = (bytes: number): string => `${bytes / 2 ** 20} MiB`
 
-const listLimits = (limits: Limits): Array<Array<string>> => {
+/** `small` is the budget of the smallest container that the manual advises. */
+const listLimits = (limits: Limits, small: Budget): Array<Array<string>> => {
   const [closed, discarded] = ["The connection is closed.", "It fails, and its changes are discarded."]
+  const [same, seconds] = ["the same", limits.defaultTimeLimitMs / 1000]
+  const names = (one: number, all: number): string => `${inMiB(one)} for a connection, and ${inMiB(all)} for all`
+  const request = [inMiB(limits.requestLimits.bytes), inMiB(small.request.bytes)]
   return [
-    ["a key, value or argument", inMiB(limits.maxStringBytes), "The connection is closed, or the command fails."],
-    ["a request", inMiB(limits.requestLimits.bytes), closed],
-    ["the arguments of a request", limits.requestLimits.arguments.toLocaleString("en"), closed],
-    ["the queued commands of a transaction", inMiB(limits.requestLimits.bytes), "`EXEC` aborts."],
+    [
+      "a key, value or argument",
+      inMiB(limits.maxStringBytes),
+      inMiB(small.request.argumentBytes),
+      "The connection is closed, or the command fails."
+    ],
+    ["a request", ...request, closed],
+    ["the arguments of a request", limits.requestLimits.arguments.toLocaleString("en"), same, closed],
+    ["the queued commands of a transaction", ...request, "`EXEC` aborts."],
     [
       `subscriptions and watched keys, at ${limits.nameOverheadBytes} bytes plus the name`,
-      `${inMiB(limits.maxClientNameBytes)} for a connection, and ${inMiB(limits.maxNameBytes)} for all`,
+      names(limits.maxClientNameBytes, limits.maxNameBytes),
+      names(small.nameBytes / 4, small.nameBytes),
       "Further ones get `OOM`."
     ],
-    ["the reply to a request", inMiB(limits.maxReplyBytes), discarded],
-    ["what one request writes", `\`maxMemory\`, but at least ${inMiB(limits.minChangeLimitBytes)}`, discarded],
-    ["the time of a script, transaction or pattern", `${limits.defaultTimeLimitMs / 1000} s`, discarded],
-    ["the memory of a script", inMiB(limits.maxLuaBytes), discarded],
-    ["all loaded scripts", inMiB(limits.maxLoadedScriptBytes), "Some are forgotten, and get `NOSCRIPT`."]
+    ["the reply to a request", inMiB(limits.maxReplyBytes), inMiB(small.replyBytes), discarded],
+    [
+      "what one request writes",
+      `\`maxMemory\`, but at least ${inMiB(limits.minChangeLimitBytes)}`,
+      inMiB(small.changeBytes),
+      discarded
+    ],
+    [
+      "the CPU time of a script, transaction or pattern",
+      `\`redis.scriptTimeout\`, ${seconds} s, since it last deleted something, and twelve times that in all`,
+      same,
+      discarded
+    ],
+    [
+      "the memory of a script",
+      `${inMiB(limits.maxLuaBytes)}, or half of \`maxMemory\` up to 1 GiB if that is more`,
+      inMiB(small.luaBytes),
+      discarded
+    ],
+    ["the values of `unpack` or of one `redis.call`", "about 8,000, as in Redis", same, "It raises an error."],
+    ["all loaded scripts", inMiB(limits.maxLoadedScriptBytes), same, "Some are forgotten, and get `NOSCRIPT`."]
   ]
 }
 
 export const renderRedisCommands = async (): Promise<string> => {
   const { groups, leftOut } = await load<CommandTable>("redis/src/commands/Table.ts")
+  const limits = await load<Limits>("redis/src/protocol/Limits.ts")
+  const { budgetFor } = await load<{ budgetFor(bytes: number): Budget }>("redis/src/protocol/MemoryBudget.ts")
   const list = (names: ReadonlyArray<string>): string => names.map(code).join(", ")
   return page("Redis commands", [
     "These commands run with the options, replies and errors of Redis 7.0, in RESP 2 and 3, on 16 databases.",
@@ -72,9 +104,15 @@ export const renderRedisCommands = async (): Promise<string> => {
     table(["subject", "in distkv"], Object.entries(differences)),
     "## Lua",
     toOneLine(`Scripts run in Lua 5.1, and reach no file or socket. Loaded scripts are stored with the keys, so they
-      survive restarts. The globals and libraries are read-only, and \`pairs\` does not list their contents.`),
+      survive restarts. The globals and libraries are read-only, and \`pairs\` does not list their contents.
+      Integers behave as in Redis on x86-64: a position in a string has 64 bits, and other arguments keep their low 32.`),
     table(["library", "what is left out"], Object.entries(lua)),
     "## Limits",
-    table(["what", "limit", "beyond it"], listLimits(await load<Limits>("redis/src/protocol/Limits.ts")))
+    table(["what", "limit", "in a container of 512 MiB", "beyond it"], listLimits(limits, budgetFor(512 * 2 ** 20))),
+    toOneLine(`The limits grow with the container, and are all reached at about 3 GiB. With \`--max-old-space-size\`, a
+      request may write a sixth of that, and its reply may have a quarter. A single stored value can always be read.`),
+    toOneLine(`Other commands wait while a script runs, and \`redis.outageTimeout\` does not end that wait. Removing two
+      million jobs of BullMQ in one script takes most of the minute. Outside Linux, and before Node 22.19, the CPU time
+      of the whole process counts, but never more than the clock shows.`)
   ])
 }

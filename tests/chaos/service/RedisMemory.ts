@@ -115,6 +115,8 @@ const findOwner = (all: ReadonlyArray<Container>): Promise<Container> =>
     return all.find((_, i) => descriptions[i]!.isOwner)
   })
 
+const mixed = { perRound: 500, command: (n: number) => (n % 100 === 0 ? pages : sessions).command(n) }
+
 /** The cache is full of pages and sessions. Its client is on a replica that survives. */
 export const fillThreeReplicas =
   (limits: Limits, hasBucket: boolean = false) => (project: string): Promise<ReadonlyArray<Figure>> =>
@@ -123,28 +125,32 @@ export const fillThreeReplicas =
       mkdirSync(bucket)
       const all = await startThree(project, limits, hasBucket ? { BACKUP: pathToFileURL(bucket).href } : {})
       await countKeys(all[0]!)
-      const owner = await findOwner(all)
-      const entrance = all.find((one) => one !== owner)!
-      const { maxMemory } = await owner.describe()
-      const mixed = { perRound: 500, command: (n: number) => (n % 100 === 0 ? pages : sessions).command(n) }
+      const { maxMemory } = await all[0]!.describe()
       const count = Math.ceil(maxMemory / (pages.bytes / 100 + sessions.bytes))
-      await sendAll(entrance.port, mixed, [0, 2 * count])
-      let isOver = false
-      const disturb = async (): Promise<void> => {
-        const isWriting = async () => (await owner.describe()).isWritingImage || undefined
-        await until("the owner writes an image", 5 * stallMs, isWriting)
-        if (await findOwner(all) !== owner) throw new Violation("the owner has changed without a fault")
+      await sendAll(all[0]!.port, mixed, [0, 2 * count])
+      const replace = async (owner: Container): Promise<boolean> => {
+        const findOutcome = async () => {
+          const { isOwner, isWritingImage } = await owner.describe()
+          return isOwner ? isWritingImage || undefined : false
+        }
+        if (!(await until("the owner writes an image", 5 * stallMs, findOutcome))) return false
         await remove(owner)
         console.log("the owner was killed during an image")
         await findOwner(all.filter((one) => one !== owner))
         await owner.start()
         const hasKeys = async () => ((await owner.describe()).usedMemory ?? 0) > maxMemory / 2 || undefined
-        await until("the empty replica has caught up under load", 5 * stallMs, hasKeys, 200)
+        return await until("the empty replica has caught up under load", 5 * stallMs, hasKeys, 200)
       }
-      await Promise.all([
-        sendAll(entrance.port, mixed, [2 * count, Infinity], () => isOver),
-        disturb().finally(() => isOver = true)
-      ])
+      let [owner, entrance] = all as [Container, Container]
+      // A machine that is short of CPU time may change the owner by itself.
+      for (let isDone = false, attempt = 1; !isDone; attempt++) {
+        if (attempt > 10) throw new Violation("the owner keeps changing without a fault")
+        owner = await findOwner(all)
+        entrance = all.find((one) => one !== owner)!
+        let isOver = false
+        const load = sendAll(entrance.port, mixed, [attempt * 1e9, Infinity], () => isOver)
+        ;[isDone] = await Promise.all([replace(owner).finally(() => isOver = true), load])
+      }
       const redis = connectOnce(entrance.port)
       const [keys, used] = [await redis.dbsize(), await readInfo(redis, "used_memory")]
       redis.disconnect()

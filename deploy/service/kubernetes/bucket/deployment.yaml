@@ -51,6 +51,7 @@ spec:
               memory: 1Gi
             # No limit for the processor: a throttled leader misses heartbeats.
             limits:
+              # With Redis' protocol, the node takes up to 650 MiB of this, with 206 MiB of keys.
               memory: 1Gi
           ports:
             - name: http

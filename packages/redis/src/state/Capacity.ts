@@ -52,6 +52,8 @@ const heapShares = { full: 0.7, exhausted: 0.86 }
 const [ownShare, busyBytes, growthFactor] = [0.9, 260 * MiB, 1.5]
 /** Merely holding them takes less. */
 const [quietBytes, holdingFactor] = [160 * MiB, 1.3]
+/** The same for the heap alone, without its garbage. */
+const [emptyHeapBytes, heapFactor] = [8 * MiB, 1.25]
 
 const inMiB = (bytes: number): number => Math.ceil(bytes / MiB)
 
@@ -64,10 +66,11 @@ const fitInContainer = (containerBytes: number): number =>
 /** The settings that so many keys need, beyond those of the process. Empty if they fit. */
 export const listNeeds = (keyBytes: number, { containerBytes, heapBytes }: Capacity): Array<string> => {
   const container = `a memory limit of ${inMiB((growthFactor * keyBytes + busyBytes) / ownShare)} MiB for the container`
-  const heap = `--max-old-space-size=${inMiB((growthFactor * keyBytes + leastKeyBytes) / heapShares.full)} or more`
+  const heapNeed = (heapFactor * keyBytes + emptyHeapBytes) / heapShares.full
+  const heap = `--max-old-space-size=${inMiB(heapNeed)} or more`
   return [
     ...keyBytes > fitInContainer(containerBytes) ? [`${container}, which has ${inMiB(containerBytes)} MiB`] : [],
-    ...keyBytes > heapShares.full * heapBytes ? [`${heap}, which is about ${inMiB(heapBytes)} now`] : []
+    ...heapNeed > heapBytes ? [`${heap}, which is about ${inMiB(heapBytes)} now`] : []
   ]
 }
 

@@ -50,7 +50,7 @@ export class RemoteClient {
 
   /** True if the client waits for a job, or has the name of a worker of Bull or BullMQ, such as `bull:bWFpbHM=`. */
   get isWorker(): boolean {
-    return this.#unanswered.some(waitsToPop) || workerName.test(this.state.read().name ?? "")
+    return this.#unanswered.map(outline).some(waitsToPop) || workerName.test(this.state.read().name ?? "")
   }
 
   /** True if an earlier owner may have executed an unanswered request that can write. */

@@ -58,7 +58,7 @@ it("four clients log in before the first leader, with a quorum, and after its lo
   await check()
 })
 
-it("it is needed on loopback too, beside redisUrl and tokens, opens nothing else, and shows nowhere", async () => {
+it("the password is needed on loopback too, beside redisUrl and tokens, opens nothing else, and shows nowhere", async () => {
   const [dataDir, lines] = [makeDirectory(), [] as Array<LogEntry>]
   const log = (line: LogEntry) => void lines.push(line)
   const kv = await openForTest({ dataDir, redis, http: { port: 0 }, thread: true, logLevel: "debug", log })

@@ -84,7 +84,7 @@ it.for<[string, Array<string>, boolean]>([
   const [worker, other] = [connectClient(kv), connectClient(kv)]
   const closed = once(worker, "end")
   const sent = Promise.allSettled([worker.call(name!, ...args)])
-  await expect.poll(async () => `${await other.client("LIST")} ${await other.info("clients")}`, { timeout: 60_000 })
+  await expect.poll(async () => [await other.client("LIST"), await other.info("clients")].join(), { timeout: 60_000 })
     .toContain(name === "BRPOP" ? "blocked_clients:1" : args[1])
   await Promise.all([kv.close(), closed, sent])
   expect(lines).toEqual(isWorker ? [expect.stringMatching(/under a worker .*process\.once\("SIGTERM"/)] : [])

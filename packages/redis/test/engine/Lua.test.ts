@@ -7,7 +7,11 @@ const shared = new TestEngine()
 
 it("strings that differ in one place take as much work wherever that is", () => {
   let clockReads = 0
-  const owner = new TestEngine({ monotonicMs: () => 0 * clockReads++ })
+  const monotonicMs = (): number => {
+    clockReads++
+    return 0
+  }
+  const owner = new TestEngine({ monotonicMs })
   // The clock is read after each 100,000 rounds of Lua's loops.
   const countWork = (place: number): number => {
     const before = clockReads

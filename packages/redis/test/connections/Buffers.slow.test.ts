@@ -10,7 +10,7 @@ const text = (bytes: number): string => "v".repeat(bytes)
 const echoes = (count: number): Array<Request> => repeat(count, () => ["ECHO", text(10_000)])
 
 /** Waits for all replies, and checks that nobody was closed for them. */
-const serve = async (replica: SmallReplica, peers: ReadonlyArray<Peer>, replies: number): Promise<void> => {
+const assertServed = async (replica: SmallReplica, peers: ReadonlyArray<Peer>, replies: number): Promise<void> => {
   await replica.run(50_000, () => peers.every((peer) => peer.replies.length === replies))
   assert.deepStrictEqual(peers.map((peer) => peer.replies.length), peers.map(() => replies))
   assert.isEmpty(replica.logged)
@@ -22,13 +22,13 @@ it.for<[string, Array<Request>]>([
   ["a long greeting", [...repeat(4000, () => ["SELECT", "1"]), ...echoes(200)]]
 ])("a client that reads only after it has sent its pipeline is served, with %s", async ([, requests]) => {
   const replica = new SmallReplica()
-  await serve(replica, [replica.connect().send(requests, "afterSending")], requests.length)
+  await assertServed(replica, [replica.connect().send(requests, "afterSending")], requests.length)
   assert.isBelow(replica.peakBytes, clientBytes)
 })
 
 it("such clients take turns if they do not fit together", async () => {
   const replica = new SmallReplica()
-  await serve(replica, repeat(4, () => replica.connect().send(echoes(300), "afterSending")), 300)
+  await assertServed(replica, repeat(4, () => replica.connect().send(echoes(300), "afterSending")), 300)
   assert.isBelow(replica.peakBytes, 1.25 * clientBytes)
 })
 
@@ -47,7 +47,7 @@ it("a client that takes minutes to send its pipeline is not closed", async () =>
   const replica = new SmallReplica()
   const peer = replica.connect().send(echoes(500), "afterSending")
   for (peer.withholds = 4; peer.withholds > 0; peer.withholds--) await replica.run(40_000)
-  await serve(replica, [peer], 500)
+  await assertServed(replica, [peer], 500)
 })
 
 it.for<[string, number, Array<Request>]>([
@@ -58,7 +58,7 @@ it.for<[string, number, Array<Request>]>([
 ])("many %s wait for each other", async ([, count, requests]) => {
   const replica = new SmallReplica()
   await replica.ask(["SET", "large", text(MiB)])
-  await serve(replica, repeat(count, () => replica.connect().send(requests)), requests.length)
+  await assertServed(replica, repeat(count, () => replica.connect().send(requests)), requests.length)
   assert.isBelow(replica.peakBytes, clientBytes)
 })
 
@@ -68,7 +68,7 @@ it("clients that stop in the middle of a request lose their turn", async () => {
   await replica.run(1000)
   assert.deepStrictEqual(await replica.ask(["EXISTS", text(2 * MiB)]), [0])
   for (const peer of stalled) peer.withholds = 0
-  await serve(replica, stalled, 1)
+  await assertServed(replica, stalled, 1)
 })
 
 it("clients that are slow to read their replies make others wait, and lose nothing", async () => {
@@ -78,7 +78,7 @@ it("clients that are slow to read their replies make others wait, and lose nothi
   await replica.run(1500)
   assert.isBelow(replica.peakBytes, 1.25 * clientBytes)
   for (const peer of peers) peer.reads = "always"
-  await serve(replica, peers, 1)
+  await assertServed(replica, peers, 1)
 })
 
 it("clients that read nothing are closed before they hold up others for long", async () => {
@@ -97,7 +97,7 @@ it("the pipelines of a few such clients leave room for others", async () => {
   await replica.ask(["SET", "a", text(100_000)])
   for (let i = 0; i < 6; i++) replica.connect().send(repeat(100, () => ["GET", "a"]), "never")
   await replica.run(5000)
-  await serve(replica, [replica.connect().send(echoes(50))], 50)
+  await assertServed(replica, [replica.connect().send(echoes(50))], 50)
 })
 
 it("a flood of connections, which no pause can stop, is closed at twice the limit", async () => {
@@ -121,13 +121,13 @@ it("a request beyond the budget is told the limit, and so is the log", async () 
 it("subscribers share the buffer of a message, which counts once and outlasts the first of them", async () => {
   const replica = new SmallReplica()
   const peers = repeat(40, () => replica.connect().send([["SUBSCRIBE", "c"]]))
-  await serve(replica, peers, 1)
+  await assertServed(replica, peers, 1)
   for (const peer of peers) peer.reads = "never"
   await replica.ask(["PUBLISH", "c", text(MiB)], ["PUBLISH", "c", text(2000)])
   await replica.run(5000)
   assert.equal(new Set(peers.flatMap(({ unread }) => unread.map((one) => one.text))).size, 2)
   for (const peer of peers) peer.reads = "always"
-  await serve(replica, peers, 3)
+  await assertServed(replica, peers, 3)
   assert.deepStrictEqual(peers.at(-1)!.replies.slice(1), [MiB, 2000].map((bytes) => ["message", "c", text(bytes)]))
 })
 
@@ -147,7 +147,7 @@ it("messages of any size keep their places among the replies, in both protocols"
 it.for([1, 10])("%i subscribers that read nothing are closed with a line in the log", async (count) => {
   const replica = new SmallReplica()
   const peers = Array.from({ length: count }, (_, i) => replica.connect().send([["SUBSCRIBE", `c${i}`]]))
-  await serve(replica, peers, 1)
+  await assertServed(replica, peers, 1)
   for (const peer of peers) peer.reads = "never"
   await replica.ask(...repeat(30, () => peers.map((_, i) => ["PUBLISH", `c${i}`, text(100_000)])).flat())
   assert.isTrue(peers.every(({ isClosed }) => isClosed))
@@ -157,6 +157,6 @@ it.for([1, 10])("%i subscribers that read nothing are closed with a line in the 
 
 it("many idle clients, whose last replies were never reported as read, hold up nobody", async () => {
   const replica = new SmallReplica()
-  await serve(replica, repeat(700, () => replica.connect().send([["ECHO", text(15_000)]])), 1)
+  await assertServed(replica, repeat(700, () => replica.connect().send([["ECHO", text(15_000)]])), 1)
   assert.deepStrictEqual(await replica.ask(["PING"]), ["+PONG"])
 })

@@ -87,5 +87,6 @@ it.for<[string, Array<string>, boolean]>([
   await expect.poll(async () => [await other.client("LIST"), await other.info("clients")].join(), { timeout: 60_000 })
     .toContain(name === "BRPOP" ? "blocked_clients:1" : args[1])
   await Promise.all([kv.close(), closed, sent])
-  expect(lines).toEqual(isWorker ? [expect.stringMatching(/under a worker .*process\.once\("SIGTERM"/)] : [])
+  const warning = expect.stringMatching(/under a worker .*process\.once\("SIGTERM"/)
+  expect(lines).toEqual(isWorker ? [warning] : [])
 })

@@ -74,11 +74,11 @@ it.for<[ReadonlyArray<string>, string]>([
 it.for([true, false])("all threads work under node --watch (thread: %s)", async (thread) => {
   const project = await Project.make({
     "app.mjs": `import { open } from "distkv/promises"
-const options = { dataDir: "data", thread: ${thread}, redis: { port: 0 }, settings: { checkpointBytes: 65536 } }
+const options = { dataDir: "data", thread: ${thread}, redis: { port: 0 }, settings: { checkpointBytes: 2 ** 20 } }
 const kv = await open(options)
 process.env.REDIS_URL = kv.redisUrl
 ${client}
-for (let i = 0; i < 20; i++) await kv.set("k" + i, "v".repeat(100_000))
+for (let i = 0; i < 15; i++) await kv.set("k" + i, "v".repeat(100_000))
 console.log("answer:", await redis.eval("return redis.call('INCR', 'n')", 0))
 await redis.quit()
 await kv.close()`

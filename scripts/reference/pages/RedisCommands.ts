@@ -14,7 +14,7 @@ type Limits =
 
 type Budget =
   & Record<`${"reply" | "change" | "lua" | "name"}Bytes`, number>
-  & { readonly request: Record<"argumentBytes" | "bytes", number> }
+  & { readonly request: Record<"arguments" | "argumentBytes" | "bytes", number> }
 
 const differences: Readonly<Record<string, string>> = {
   "a full memory": "Moves between lists, and a `SET` of the value that a key has, still work, so workers can drain.",
@@ -56,7 +56,12 @@ const listLimits = (limits: Limits, small: Budget): Array<Array<string>> => {
       "The connection is closed, or the command fails."
     ],
     ["a request", ...request, closed],
-    ["the arguments of a request", limits.requestLimits.arguments.toLocaleString("en"), same, closed],
+    [
+      "the arguments of a request",
+      limits.requestLimits.arguments.toLocaleString("en"),
+      small.request.arguments.toLocaleString("en"),
+      closed
+    ],
     ["the queued commands of a transaction", ...request, "`EXEC` aborts."],
     [
       `subscriptions and watched keys, at ${limits.nameOverheadBytes} bytes plus the name`,

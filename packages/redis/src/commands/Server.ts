@@ -1,6 +1,5 @@
 import { databaseCount } from "../keyspace/Effect.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
-import { maxStringBytes } from "../protocol/Limits.ts"
 import { fail, map, ok } from "../protocol/Reply.ts"
 import { type Definitions, type Handler, keyless } from "../state/Command.ts"
 import type { ServerState } from "../state/ServerState.ts"
@@ -8,7 +7,7 @@ import { Options } from "./arguments/Options.ts"
 import { describeCommand, listFamilies } from "./CommandInfo.ts"
 import { info } from "./Info.ts"
 
-const listSettings = ({ memory, options, timeLimit }: ServerState): Record<string, string> => ({
+const listSettings = ({ budget, memory, options, timeLimit }: ServerState): Record<string, string> => ({
   "appendfsync": "always",
   "appendonly": "yes",
   "cluster-enabled": "no",
@@ -17,7 +16,7 @@ const listSettings = ({ memory, options, timeLimit }: ServerState): Record<strin
   "maxmemory": String(memory.limit.maxMemory),
   "maxmemory-policy": options.policy,
   "notify-keyspace-events": "",
-  "proto-max-bulk-len": String(maxStringBytes),
+  "proto-max-bulk-len": String(budget.request.argumentBytes),
   "save": "",
   "timeout": "0"
 })

@@ -1,7 +1,7 @@
 import type { Database } from "../keyspace/Database.ts"
 import { noDeadline } from "../keyspace/Effect.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
-import { maxStringBytes } from "../protocol/Limits.ts"
+import { formatSize, maxStringBytes } from "../protocol/Limits.ts"
 import { addLongDoubles, type LongDouble, parseLongDouble } from "../protocol/LongDouble.ts"
 import { type Int64, minInt64 } from "../protocol/Numbers.ts"
 import { checkReplySize, fail, ok } from "../protocol/Reply.ts"
@@ -29,7 +29,11 @@ export const overwrite = (db: Database, key: Bytes, value: Bytes, deadline: numb
 
 /** Returns the new length. */
 export const patch = (db: Database, key: Bytes, offset: number, bytes: Bytes): number => {
-  if (offset + bytes.length > maxStringBytes) fail("string exceeds maximum allowed size (proto-max-bulk-len)")
+  const [end, most] = [offset + bytes.length, db.maxStringBytes]
+  if (end > most && end > lengthOf(db, key)) {
+    const cause = most < maxStringBytes ? `, which is ${formatSize(most)} in this container` : ""
+    fail(`string exceeds maximum allowed size (proto-max-bulk-len)${cause}`)
+  }
   db.change(["patchString", key, offset, bytes])
   return lengthOf(db, key)
 }

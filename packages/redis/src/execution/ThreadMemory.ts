@@ -20,8 +20,10 @@ const garbageShare = 0.25
 const leastGarbageBytes = 24 * MiB
 /** In a container that is fuller than this, half as much may gather. */
 const shortShare = 0.75
-/** V8's limit counts whole pages, of which strings of about 90 KB fill only two thirds. This share of them counts. */
-const pageShare = 0.8
+/**
+ * V8's limit counts whole pages, of which strings of about 90 KB fill only two thirds. Further gaps can be used again.
+ */
+const mostPageFactor = 1.5
 /** The container is read again after this time. */
 const readingMs = 20
 
@@ -87,7 +89,7 @@ export class ThreadMemory implements MemoryGauge {
     const sumOld = (field: "space_size" | "space_used_size"): number =>
       spaces.reduce((sum, space) => sum + (isYoung(space) ? 0 : space[field]), 0)
     const pages = sumOld("space_size")
-    const heapUsed = Math.max(sumOld("space_used_size"), pageShare * pages)
+    const heapUsed = Math.min(pages, mostPageFactor * sumOld("space_used_size"))
     return { heapBytes: limit - young, heapUsed, pages, live: used + external, keyBytes: this.#keyBytes }
   }
 }

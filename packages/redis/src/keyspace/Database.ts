@@ -32,6 +32,10 @@ export class Database {
     return undefined
   }
 
+  get maxStringBytes(): number {
+    return this.keyspace.limits.stringBytes
+  }
+
   isExpired({ deadline }: Entry): boolean {
     return deadline !== noDeadline && deadline < this.keyspace.now
   }

@@ -32,6 +32,12 @@ const addEntry = (table: KeyTable, entry: Entry, position: number): void => tabl
 const deleteEntry = (table: KeyTable, entry: Entry): unknown => table.delete(entry)
 const setDeadline = (table: KeyTable, entry: Entry, deadline: number): void => table.setDeadline(entry, deadline)
 
+/** What one command may add, and the length to which it may grow a string. */
+export interface ChangeLimits {
+  readonly changeBytes: number
+  readonly stringBytes: number
+}
+
 /**
  * All that is replicated: the databases, the loaded scripts, and the replicas' runs.
  *
@@ -45,6 +51,7 @@ export class Keyspace {
   readonly runs: RunTable = new RunTable()
   readonly pending: EffectWriter = new EffectWriter()
   readonly open: OpenValues
+  readonly limits: ChangeLimits
   scriptBytes = 0
   /** The wall time. It stands still during a command, transaction or script. */
   now = 0
@@ -52,15 +59,14 @@ export class Keyspace {
   /** The changes of the running command. */
   changes: Changes = noChanges
   private readonly undoLog = new UndoLog()
-  private readonly maxChangedBytes: number
   private readonly timeLimit: TimeLimit
   private image: ImageWriter | undefined
   private imageNumber = 0
 
-  constructor(maxChangedBytes: number, timeLimit: TimeLimit, mostOpenValues?: number) {
+  constructor(limits: ChangeLimits, timeLimit: TimeLimit, mostOpenValues?: number) {
     this.open = new OpenValues(mostOpenValues)
     this.timeLimit = timeLimit
-    this.maxChangedBytes = maxChangedBytes
+    this.limits = limits
   }
 
   /** One of the sums of `Usage`, for all keys and scripts. */
@@ -82,8 +88,8 @@ export class Keyspace {
     if (this.changes.count === 0) this.changes = new Changes(this.pending.length)
     const { changes } = this
     changes.add(db.index, effect, db.table.usage.bytes - before)
-    if (changes.addedBytes > this.maxChangedBytes) {
-      throw new LimitExceeded(`The command changes too much data (over ${this.maxChangedBytes} bytes)`)
+    if (changes.addedBytes > this.limits.changeBytes) {
+      throw new LimitExceeded(`The command changes too much data (over ${this.limits.changeBytes} bytes)`)
     }
     if (deletingKinds.has(effect[0])) this.timeLimit.noteDeletion()
     this.pending.write(db.index, effect)

@@ -33,19 +33,30 @@ export const largestBudget: MemoryBudget = {
 
 /** The keys take up to half of what lies beyond the base, and the service needs some too. */
 const spareShare = 0.35
+/** A large container has more to spare: nine tenths of it, less this size for a node with the default limit. */
+const fullNodeBytes = 800 * MiB
 const leastSpareBytes = 32 * MiB
 
 /** `containerBytes` is the memory limit of the process, or `Infinity`. */
 export const budgetFor = (containerBytes: number): MemoryBudget => {
-  const spare = Math.max((containerBytes - baseBytes) * spareShare, leastSpareBytes)
+  const spare = Math.max(
+    (containerBytes - baseBytes) * spareShare,
+    0.9 * containerBytes - fullNodeBytes,
+    leastSpareBytes
+  )
   const part = (share: number, most: number): number => Math.min(Math.floor(spare * share / MiB) * MiB, most)
   const { clientBytes, luaBytes, nameBytes, replyBytes, request, storedReplyBytes } = largestBudget
   return {
-    clientBytes: part(1 / 2, clientBytes),
-    request: { ...request, argumentBytes: part(1 / 6, request.argumentBytes), bytes: part(1 / 4, request.bytes) },
-    replyBytes: part(1 / 4, replyBytes),
+    clientBytes: part(1 / 3, clientBytes),
+    request: {
+      // A short argument takes about 128 bytes on its way.
+      arguments: part(1 / 8, request.bytes) / 128,
+      argumentBytes: part(1 / 12, request.argumentBytes),
+      bytes: part(1 / 8, request.bytes)
+    },
+    replyBytes: part(1 / 8, replyBytes),
     changeBytes: part(1 / 3, Infinity),
-    luaBytes: part(1 / 2, luaBytes),
+    luaBytes: part(1 / 3, luaBytes),
     nameBytes: part(1 / 4, nameBytes),
     storedReplyBytes: part(1 / 8, storedReplyBytes)
   }

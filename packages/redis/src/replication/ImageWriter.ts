@@ -5,7 +5,7 @@
  * `writeImages` runs beside the owner, which calls `startIfDue` between two batches.
  */
 import { Guard } from "@distkv/core"
-import { Deferred, Effect } from "effect"
+import { Deferred, Effect, Latch } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
 import { release } from "../protocol/LargeBuffers.ts"
 import type { CommitError, Fence } from "./Fence.ts"
@@ -21,6 +21,13 @@ const retryMs = 10_000
 /** The pieces that one txn deletes. Those of images are all large. */
 const logStep = 500
 const imageStep = 16
+/**
+ * Keys that commands replace stay in memory until the image has them. If it grows twice as fast as the log, those are
+ * at most an eighth of all keys.
+ */
+const leadFactor = 2
+/** Reads wait too, so after a very large write the commands go on before the image has caught up. */
+const longestWaitMs = 250
 
 export class ImageWriter {
   readonly #parts: Parts
@@ -30,6 +37,9 @@ export class ImageWriter {
   #start: Deferred.Deferred<Position> | null = null
   /** The most that the keys would have taken in an image, since the last one. */
   #peakBytes: number
+  /** While an image is written, the log may grow up to this size. */
+  #mostLogBytes = Infinity
+  readonly #hasAdvanced = Latch.makeUnsafe(false)
 
   constructor(parts: Parts, fence: Fence, image: ImageRecord) {
     this.#parts = parts
@@ -46,6 +56,16 @@ export class ImageWriter {
     this.#start = null
     this.#peakBytes = nextImageBytes
     return Effect.andThen(this.#parts.run("startImage"), Deferred.succeed(start, position))
+  }
+
+  /** Waits while the log is too far ahead of the image that is being written. */
+  keepBehind(position: Position): Effect.Effect<void> {
+    if (position.bytes <= this.#mostLogBytes) return Effect.void
+    const wait: Effect.Effect<void> = Effect.suspend(() => {
+      this.#hasAdvanced.closeUnsafe()
+      return position.bytes <= this.#mostLogBytes ? Effect.void : Effect.andThen(this.#hasAdvanced.await, wait)
+    })
+    return Effect.asVoid(Effect.timeoutOption(wait, longestWaitMs))
   }
 
   /** It begins with what an earlier owner may have left behind. */
@@ -73,23 +93,33 @@ export class ImageWriter {
     return logBytes > Math.max(least, room.isLow ? imageBytes / 4 : 2 * imageBytes)
   }
 
-  readonly #write = Effect.fnUntraced(function*(this: ImageWriter, { bytes: logBytes, piece: upTo }: Position) {
-    const { pieceBytes, replayer, run } = this.#parts
-    const image = { ...noImage, upTo, logBytes }
-    for (let slice; (slice = yield* run("sliceImage", pieceBytes / 2)) !== undefined;) {
-      for (const piece of splitRecord(slice, pieceBytes)) {
-        const key = imagePieceKey(upTo, ++image.pieces)
-        yield* this.#fence.set(key, piece, [Guard.absent(key)])
-        image.bytes += measurePiece(piece)
-        release(piece)
+  readonly #write = Effect.fnUntraced(
+    function*(this: ImageWriter, { bytes: logBytes, piece: upTo }: Position) {
+      const { leastLogBytes, pieceBytes, replayer, run } = this.#parts
+      const image = { ...noImage, upTo, logBytes }
+      const advance = (): void => this.#allowLog(logBytes + leastLogBytes / 2 + image.bytes / leadFactor)
+      advance()
+      for (let slice; (slice = yield* run("sliceImage", pieceBytes / 2)) !== undefined;) {
+        for (const piece of splitRecord(slice, pieceBytes)) {
+          const key = imagePieceKey(upTo, ++image.pieces)
+          yield* this.#fence.set(key, piece, [Guard.absent(key)])
+          image.bytes += measurePiece(piece)
+          release(piece)
+          advance()
+        }
+        yield* paceWrite(slice.length / leadFactor, replayer.stats)
+        release(slice)
       }
-      // It is twice as fast as the commands, since keys that they replace stay in memory until it has written them.
-      yield* paceWrite(slice.length / 2, replayer.stats)
-      release(slice)
-    }
-    yield* this.#fence.set(imageKey, JSON.stringify(image))
-    this.#image = image
-  })
+      yield* this.#fence.set(imageKey, JSON.stringify(image))
+      this.#image = image
+    },
+    Effect.ensuring(Effect.sync(() => this.#allowLog(Infinity)))
+  )
+
+  #allowLog(bytes: number): void {
+    this.#mostLogBytes = bytes
+    this.#hasAdvanced.openUnsafe()
+  }
 
   /** Deletes unfinished and older images, and the log that the image replaces. */
   readonly #deleteUnused: Effect.Effect<void, CommitError> = Effect.gen({ self: this }, function*() {

@@ -143,6 +143,7 @@ export class Owner {
 
       if (batch.isAskedToResign) return
       yield* images.startIfDue(position, batch.stats.imageBytes)
+      if (effectBytes > 0) yield* images.keepBehind(position)
       if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(effectBytes, batch.stats)
       if (batch.idleMs === 0) continue
       if (batch.hasRead && this.#replicas.inputs.length > 0) yield* awaitNextRequests

@@ -46,14 +46,14 @@ const freeShares = { slow: 0.17, full: 0.08, exhausted: 0.035 }
 const mostGuardedBytes = 2048 * MiB
 const bytesPerMs = { most: 30_000, least: 2000 }
 /** At these shares of the heap, the keys stop growing, and a follower gives them up. */
-const heapShares = { full: 0.7, exhausted: 0.86 }
+const heapShares = { full: 0.75, exhausted: 0.92 }
 
 /** A tenth of a container is left to the service. Under constant change, keys take half as much again as they count. */
 const [ownShare, busyBytes, growthFactor] = [0.9, 260 * MiB, 1.5]
 /** Merely holding them takes less. */
 const [quietBytes, holdingFactor] = [160 * MiB, 1.3]
 /** The same for the heap alone, without its garbage. */
-const [emptyHeapBytes, heapFactor] = [8 * MiB, 1.25]
+const [emptyHeapBytes, heapFactor] = [8 * MiB, 1.35]
 
 const inMiB = (bytes: number): number => Math.ceil(bytes / MiB)
 

@@ -48,8 +48,9 @@ export class ServerState {
     this.table = table
     this.pick = (size) => Math.floor(random() * size)
     this.timeLimit = new TimeLimit(timeLimitMs, monotonicMs, options.cpuMs)
-    const maxChangedBytes = Math.min(Math.max(options.maxMemory, minChangeLimitBytes), this.budget.changeBytes)
-    this.keyspace = new Keyspace(maxChangedBytes, this.timeLimit, options.mostOpenValues)
+    const changeBytes = Math.min(Math.max(options.maxMemory, minChangeLimitBytes), this.budget.changeBytes)
+    const limits = { changeBytes, stringBytes: this.budget.request.argumentBytes }
+    this.keyspace = new Keyspace(limits, this.timeLimit, options.mostOpenValues)
     this.memory = new MemoryLimit(this)
     this.subscriptions = new Subscriptions(this.timeLimit, this.budget.replyBytes)
     this.scripts = new ScriptRunner(this)

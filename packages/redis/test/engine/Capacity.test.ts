@@ -1,5 +1,6 @@
 import { assert, it } from "vitest"
 import { MiB } from "../../src/protocol/Limits.ts"
+import { budgetFor } from "../../src/protocol/MemoryBudget.ts"
 import { ampleRoom, defaultMaxMemory, judgeRoom, listNeeds, type Readings } from "../../src/state/Capacity.ts"
 import { TestEngine } from "./TestEngine.ts"
 
@@ -26,7 +27,7 @@ it("the settings that a warning names are enough", () => {
 })
 
 it("as a container fills, writes slow down, then the keys stop growing, and a follower gives them up last", () => {
-  const stages = [400, 460, 490, 505].map((containerUsed) => {
+  const stages = [400, 450, 480, 505].map((containerUsed) => {
     const { bytesPerMs, holdsKeys, keyBytes } = judge({ containerUsed })
     return [bytesPerMs < Infinity, keyBytes < 50 * MiB, !holdsKeys].filter(Boolean).length
   })
@@ -35,11 +36,11 @@ it("as a container fills, writes slow down, then the keys stop growing, and a fo
 })
 
 it("keys stop growing before they fill the heap, and a follower holds more than an owner takes", () => {
-  const room = judge({ containerBytes: Infinity, heapBytes: 128, heapUsed: 95, keyBytes: 80 })
+  const room = judge({ containerBytes: Infinity, heapBytes: 128, heapUsed: 100, keyBytes: 80 })
   assert.isBelow(room.keyBytes, 80 * MiB)
   assert.include(room, { holdsKeys: true, bytesPerMs: Infinity })
   assert.include(room.reason, "--max-old-space-size")
-  assert.isFalse(judge({ heapBytes: 128, heapUsed: 115, keyBytes: 100 }).holdsKeys)
+  assert.isFalse(judge({ heapBytes: 128, heapUsed: 120, keyBytes: 100 }).holdsKeys)
 })
 
 it("a service that fills its container can still have a few keys", () => {
@@ -68,4 +69,10 @@ it("a shortage evicts as much as comes in, and not all that is beyond the room",
   owner.engine.limitKeys(undefined, shortRoom)
   for (let i = 10; i < 20; i++) assert.equal(owner.call(`SET n${i} v`), "+OK")
   assert.closeTo(owner.engine.stats().keys, 100, 2)
+})
+
+it("in a small container, a string grows no further than an argument may be long", () => {
+  const owner = new TestEngine({ budget: budgetFor(512 * MiB) })
+  assert.equal(owner.call(`SETRANGE a ${9 * MiB - 1} b`), 9 * MiB)
+  assert.match(String(owner.call("APPEND a c")), /exceeds maximum allowed size .* 9 MiB in this container/)
 })

@@ -121,3 +121,18 @@ it("while memory runs short, writes keep to its pace", () => {
   bytesPerMs = 1
   assert.isAbove(measureWrites(), 1500)
 })
+
+it("while an image is written, the log grows half as fast, so that few replaced keys wait for it", () => {
+  const { cluster, owner, sim } = beginCluster({ nodes: 1 })
+  const writes = Array.from({ length: 600 }, (_, i) => `SET k${i % 100} ${"v".repeat(700)}`)
+  const pieces: Array<string> = []
+  cluster.afterPiece = (_, key) => void pieces.push(key.startsWith("redis/log") ? "log" : key.split("/")[2] ?? "end")
+  cluster.ask(owner, ...writes)
+  sim.run(3000)
+  const images = Object.entries(Object.groupBy(pieces.keys(), (i) => pieces[i]!)).filter(([name]) => /\d/.test(name))
+  const [, largest] = images.reduce((a, b) => b[1]!.length > a[1]!.length ? b : a)
+  const logged = pieces.slice(largest![0], largest!.at(-1)).filter((name) => name === "log").length
+  assert.isAbove(largest!.length, 200)
+  assert.isAbove(logged, largest!.length / 4)
+  assert.isBelow(logged, largest!.length * 0.7)
+})

@@ -1,6 +1,6 @@
 /**
- * Gives freed buffers back to the system. The C library of most Linux systems keeps the gaps between buffers in use, and
- * after a stream of large writes those take about 100 MiB of a container. Node has no call for it, so this uses
+ * Gives freed buffers back to the system. The C library of most Linux systems keeps the gaps between buffers in use,
+ * and after a stream of large writes those take about 100 MiB of a container. Node has no call for it, so this uses
  * `malloc_trim` through the optional package `koffi`. That changes no setting of the process.
  */
 import { loadInstalled } from "@distkv/files/internal"
@@ -10,7 +10,7 @@ import type Koffi from "koffi"
 
 const MiB = 1024 * 1024
 const checkMs = 250
-/** Memory is given back whenever its use has grown by so much: in a container that is two thirds full, and otherwise. */
+/** Memory is given back when its use has grown by so much. A container is tight when it is two thirds full. */
 const growthBytes = { tight: 12 * MiB, usual: 64 * MiB }
 const tightShare = 2 / 3
 

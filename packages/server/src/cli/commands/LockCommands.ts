@@ -3,13 +3,15 @@ import { DistKv, type ServiceError } from "@distkv/core"
 import { SettingText } from "@distkv/core/internal"
 import { Context, Deferred, Effect, Layer, Logger, type Scope } from "effect"
 import { Argument, Command } from "effect/cli"
+import { isBelowNohup } from "../child/Inheritance.ts"
+import { exitWith, onSignals } from "../child/Relaying.ts"
+import { followsSeparator } from "../child/Separator.ts"
 import { clientOptions } from "../Connection.ts"
 import { ExitStatus, misused } from "../ExitStatus.ts"
 import { count, type EndpointFlags, endpoints, Json, orUndefined, timeoutWith, toggle, valued } from "../Flags.ts"
-import { type Ending, type GuardedCommand, type Held, onSignals, runGuarded, whenLost } from "../lock/GuardedCommand.ts"
-import { isBelowNohup } from "../lock/Inheritance.ts"
+import { type GuardedCommand, type Held, runGuarded, whenLost } from "../lock/GuardedCommand.ts"
 import { checkOutput, printJson, printLine } from "../Output.ts"
-import { endingSignals, exitBySignal, ignoreHangup } from "../Signals.ts"
+import { endingSignals, ignoreHangup } from "../Signals.ts"
 import { escapeControls } from "../streams/Escaping.ts"
 
 const common = {
@@ -35,12 +37,6 @@ const command = Argument.String("command").pipe(
   Argument.withDescription("The command and its arguments, after --. It gets the fencing token in DISTKV_LOCK_TOKEN"),
   Argument.variadic()
 )
-
-/** False if the parser took words after `--` for missing arguments, or surplus ones before it for the command. */
-const followsSeparator = (words: ReadonlyArray<string>): boolean => {
-  const separator = process.argv.indexOf("--")
-  return words.length === (separator < 0 ? 0 : process.argv.length - separator - 1)
-}
 
 const announce = Effect.fnUntraced(function*({ key, lease, token }: Held) {
   yield* (yield* Json)
@@ -75,9 +71,7 @@ const hold = Effect.fnUntraced(
   Effect.provide(
     Logger.layer([Logger.make(({ message }) => console.error(escapeControls(`distkv: ${String(message)}`)))])
   ),
-  Effect.flatMap((ending: Ending) =>
-    Effect.sync(() => typeof ending === "number" ? process.exit(ending) : exitBySignal(ending))
-  )
+  Effect.flatMap(exitWith)
 )
 
 export const lockCommand = Command.make("lock", {

@@ -3,11 +3,12 @@ import { type Lock, LockLost } from "@distkv/core"
 import { Deferred, Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { isatty } from "node:tty"
+import { findMissing, spawnFailure } from "../child/Executable.ts"
+import { environmentWithout, inheritedStdio, withHangupIgnored } from "../child/Inheritance.ts"
+import { type Ending, onSignals, signalProcess } from "../child/Relaying.ts"
 import { type CommandFailed, ExitStatus } from "../ExitStatus.ts"
-import { duplicateSignalMs, statusAfter, stopSignals } from "../Signals.ts"
-import { findMissing, spawnFailure } from "./Executable.ts"
-import { environmentWithout, inheritedStdio, withHangupIgnored } from "./Inheritance.ts"
-import { endSession, signalGroup, signalProcess, watchdog } from "./ProcessSession.ts"
+import { statusAfter, stopSignals } from "../Signals.ts"
+import { endSession, signalGroup, watchdog } from "./ProcessSession.ts"
 
 export type Held = Omit<Lock, "release">
 
@@ -19,9 +20,6 @@ export interface GuardedCommand {
   readonly ignoresHangup: boolean
 }
 
-/** An exit status, or the signal with which this process must end. */
-export type Ending = number | NodeJS.Signals
-
 /** A lock is lost with a third of its ttl left. The command gets half of that to stop, and at most this. */
 const maxGraceMs = 10_000
 
@@ -30,24 +28,6 @@ export const whenLost = (title: string, { lost }: Held): Effect.Effect<never, Lo
     lost,
     () => new LockLost({ message: `${title} was lost: its lease could not be renewed, or its entry was deleted` })
   )
-
-/** Handles signals while the scope is open. Wrappers such as npm deliver one Ctrl-C several times; it counts once. */
-export const onSignals = (
-  signals: ReadonlyArray<NodeJS.Signals>,
-  handle: (signal: NodeJS.Signals) => void
-): Effect.Effect<void, never, Scope.Scope> =>
-  Effect.forEach(signals, (signal) => {
-    let lastAt = -Infinity
-    const listener = () => {
-      if (signal === "SIGINT" && performance.now() - lastAt < duplicateSignalMs) return
-      lastAt = performance.now()
-      handle(signal)
-    }
-    return Effect.acquireRelease(
-      Effect.sync(() => process.on(signal, listener)),
-      () => Effect.sync(() => process.off(signal, listener))
-    )
-  }, { discard: true })
 
 /** Returns how the command ended. If the lock is lost, it ends the command and its children, and fails. */
 export const runGuarded = Effect.fnUntraced(function*(

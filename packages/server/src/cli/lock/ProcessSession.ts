@@ -5,17 +5,14 @@
 import { Effect, Result, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { signalProcess } from "../child/Relaying.ts"
 import { noteLine } from "../Output.ts"
 
 const pollMs = 20
 /** A process that belongs to another user, or is stuck in the kernel, can survive SIGKILL. */
 const killMs = 2000
 
-/** False if the process has ended, or may not be signalled. */
-export const signalProcess = (pid: number, signal: NodeJS.Signals | 0): boolean =>
-  Result.isSuccess(Result.try(() => process.kill(pid, signal)))
-
-/** The same for a process group. Windows has no groups. */
+/** Like `signalProcess`, for a process group. Windows has no groups. */
 export const signalGroup = (group: number, signal: NodeJS.Signals | 0): boolean =>
   signalProcess(process.platform === "win32" ? group : -group, signal)
 

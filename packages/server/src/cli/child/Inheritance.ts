@@ -1,4 +1,4 @@
-/** Gives the command of `lock` and `elect` what this process inherited, as far as Node allows. */
+/** Gives the command of `lock`, `elect` and `run` what this process inherited, as far as Node allows. */
 import { environmentName } from "@distkv/core/internal"
 import { Result } from "effect"
 import type { StdioOptions } from "node:child_process"

@@ -40,7 +40,7 @@ const logFormat = choice("log-format", ["text", "json"], "The format of log line
 )
 
 /** The address to listen on. An application that embeds a node can have a URL in `DISTKV_HTTP`. */
-const listenHttp: SettingText.Notation<HostPort> = {
+export const listenHttp: SettingText.Notation<HostPort> = {
   ...SettingText.hostPort,
   parse: (text) => SettingText.hostPort.parse(text.trim().replace(/^http:\/\//i, "").replace(/\/$/, ""))
 }
@@ -48,7 +48,7 @@ const listenHttp: SettingText.Notation<HostPort> = {
 const passwordFlag = ({ flag, name, text }: typeof passwordSettings.password) =>
   orUndefined(valued(String.kebabCase(name), text, flag))
 
-const startFlags = {
+export const startFlags = {
   dataDir,
   replica: replicaFlags,
   raft: orUndefined(valued(
@@ -118,7 +118,7 @@ const checkHttp = ({ host }: HostPort): Effect.Effect<void, CommandFailed> =>
     )
 
 /** Checks combinations of flags. */
-const checkFlags = Effect.fnUntraced(function*(
+export const checkFlags = Effect.fnUntraced(function*(
   flags: Command.Command.Config.Infer<typeof startFlags>,
   hasSecret: boolean
 ): Effect.fn.Return<void, CommandFailed> {

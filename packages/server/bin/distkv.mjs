@@ -79,8 +79,8 @@ const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? ""
 const heapOptions = chooseHeapOptions(givenOptions, process.constrainedMemory?.())
 
 const command = process.argv.slice(2).find((argument) => !argument.startsWith("-"))
-const runsNodes = ["start", "demo"].includes(command)
-const runsCommand = ["lock", "elect"].includes(command) && process.argv.includes("--")
+const runsNodes = ["start", "run", "demo"].includes(command)
+const runsCommand = ["lock", "elect", "run"].includes(command) && process.argv.includes("--")
 
 /** Commands that only call a cluster. All others work on files. */
 const callsOnly = ["get", "set", "delete", "list", "compact", "status", "member", "transfer", "bench"].includes(command)
@@ -92,9 +92,13 @@ if (flaw !== undefined) {
   process.exit(2)
 }
 
-/** True if this process needs the V8 options and can be replaced by one that has them. */
+/**
+ * True if this process needs the V8 options and can be replaced by one that has them. That closes all descriptors but
+ * the standard three, which the command of `run` may need.
+ */
 const canRestart = () =>
-  runsNodes && process.execve !== undefined && process.platform !== "win32" && process.channel === undefined
+  runsNodes && process.execve !== undefined && process.platform !== "win32" && process.channel === undefined &&
+  !(runsCommand && findInheritedStdio().length > 3)
 
 /** Runs the program on another Node, passes signals on, and ends as the program does. */
 const runOn = (node) => {

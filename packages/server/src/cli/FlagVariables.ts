@@ -4,6 +4,7 @@ import { Config, Context, Effect, Option } from "effect"
 import { CliError } from "effect/cli"
 import { noteLine } from "./Output.ts"
 import { redactValue } from "./Redaction.ts"
+import { locateVariable } from "./run/DotEnvVariables.ts"
 
 /**
  * The role of a flag's variable. All commands share one environment, so a variable that was set for one of them reaches
@@ -36,9 +37,8 @@ export const readVariable = Effect.fnUntraced(function*<A>(
   if (Option.isNone(found)) return yield* new CliError.MissingOption({ option: name })
   const value = parse(found.value)
   if (value === undefined) {
-    return yield* new CliError.ValidationError({
-      message: `Invalid value for ${variable}: ${JSON.stringify(redactValue(found.value))}. Expected: ${expected}`
-    })
+    const flaw = `Invalid value for ${variable}: ${JSON.stringify(redactValue(found.value))}. Expected: ${expected}`
+    return yield* new CliError.ValidationError({ message: yield* locateVariable(flaw) })
   }
   if (use === "reported" && value !== false) yield* (yield* VariableReporter)(variable, name)
   return value

@@ -19,6 +19,7 @@ import {
   verifyCommand
 } from "./commands/OfflineCommands.ts"
 import { redisCommand } from "./commands/RedisCommands.ts"
+import { runCommand } from "./commands/RunCommand.ts"
 import { compactCommand, deleteCommand, getCommand, listCommand, setCommand } from "./commands/StoreCommands.ts"
 import { tokenCommand } from "./commands/TokenCommands.ts"
 import { txnCommand } from "./commands/TxnCommand.ts"
@@ -30,6 +31,7 @@ import { failureJson, failureLine, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
 import { VariableReporter } from "./FlagVariables.ts"
 import { checkOutput, noteLine } from "./Output.ts"
+import { withDotEnv } from "./run/DotEnvVariables.ts"
 import { handleSignalsAsInit } from "./Signals.ts"
 import { StandardStreams } from "./streams/OutputStream.ts"
 import { makePresenter } from "./Usage.ts"
@@ -42,6 +44,7 @@ export const command = Command.make("distkv").pipe(
     secretCommand,
     initCommand,
     startCommand,
+    runCommand,
     statusCommand,
     getCommand,
     setCommand,
@@ -103,6 +106,7 @@ export const run = Effect.fnUntraced(function*(args: ReadonlyArray<string>): Eff
   const collect = (variable: string) => Effect.sync(() => void variables.push(variable))
   const exit = yield* Command.runWith(command, { version })(args).pipe(
     Effect.andThen(checkOutput),
+    withDotEnv(args),
     Effect.provide(services(json)),
     Effect.provideService(VariableReporter, json ? collect : yield* VariableReporter),
     Effect.exit

@@ -8,9 +8,10 @@ import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { type OutputStream, StandardStreams } from "../streams/OutputStream.ts"
 import { leadsTo } from "../streams/SameFile.ts"
 
-export interface Ready {
+export interface Ready<Http extends string | null = string> {
   readonly raft: string
-  readonly http: string
+  /** Null for `run` without `--http`. */
+  readonly http: Http
   /** The URL for Redis' clients, with `--redis`. */
   readonly redis?: string
   readonly nodeId: string
@@ -18,7 +19,7 @@ export interface Ready {
 }
 
 /** The addresses of this process's node. `http` is a URL. */
-export const describeReady = (status: Status, http: string): Ready => ({
+export const describeReady = <Http extends string | null>(status: Status, http: Http): Ready<Http> => ({
   raft: status.address,
   http,
   ...(status.redis && { redis: status.redis.url }),
@@ -56,7 +57,7 @@ export const clearReadyFile = Effect.fnUntraced(function*(
 /** Writes the file in one step, so that no reader sees a part of it. It is removed when the scope closes. */
 export const writeReadyFile = Effect.fnUntraced(function*(
   file: string,
-  ready: Ready
+  ready: Ready<string | null>
 ): Effect.fn.Return<void, CommandFailed, Scope.Scope> {
   const line = `${JSON.stringify(ready)}\n`
   const stream = yield* findStream(file)

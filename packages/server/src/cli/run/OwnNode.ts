@@ -1,0 +1,75 @@
+/** Runs the node in this process, as `open` does for a shared directory. */
+import { awaitReady, DistKv } from "@distkv/core"
+import { millisOf } from "@distkv/core/internal"
+import { Context, Effect, Layer, type Scope } from "effect"
+import { httpListenerKey, transportKey } from "../../assembly/ServiceKeys.ts"
+import { StartedWith } from "../../http/serving/StartedWith.ts"
+import { encodeTerms } from "../../local/Terms.ts"
+import { expectClose, openNode } from "../../starting/OpenedNode.ts"
+import type { RunFlags } from "../commands/RunCommand.ts"
+import { logStatusChanges } from "../node/logStatusChanges.ts"
+import { describeReady, writeReadyFile } from "../node/ReadyFile.ts"
+import * as TraceExport from "../node/TraceExport.ts"
+import { onHangup } from "../Signals.ts"
+import { type NodeTerms, toOptions } from "./NodeTerms.ts"
+
+export interface Failure {
+  readonly _tag: string
+  readonly message: string
+}
+
+export interface OwnNode {
+  readonly kv: DistKv["Service"]
+  readonly redisUrl: string
+  /** Waits until the node is ready, and logs what it waits for. */
+  readonly ready: Effect.Effect<void, Failure>
+  /** Fails once the node can never serve again. */
+  readonly failed: Effect.Effect<never, Failure>
+  /** Hands over the vote ahead of the close. */
+  readonly expectClose: Effect.Effect<void>
+}
+
+const refusalPollMs = 1000
+
+/** The node closes with the scope. `redisPort` is that of the node before a takeover. */
+export const startNode = Effect.fnUntraced(function*(
+  flags: RunFlags,
+  dataDir: string,
+  terms: NodeTerms,
+  redisPort: number | undefined
+): Effect.fn.Return<OwnNode, Failure, Scope.Scope> {
+  const surroundings = yield* Layer.build(
+    Layer.merge(TraceExport.layer(flags.traces), Layer.succeed(StartedWith, "flags"))
+  )
+  const { context, redisUrl, url } = yield* Effect.provideContext(
+    openNode(
+      toOptions(terms, dataDir, redisPort),
+      (terms.http ?? false) !== false,
+      encodeTerms(terms),
+      millisOf(flags.shutdownTimeout)
+    ),
+    surroundings
+  )
+  const kv = Context.get(context, DistKv)
+  if (flags.readyFile !== undefined) yield* writeReadyFile(flags.readyFile, describeReady(yield* kv.status, url))
+  for (
+    const part of [Context.getOrUndefined(context, transportKey), Context.getOrUndefined(context, httpListenerKey)]
+  ) {
+    if (part !== undefined) yield* onHangup<unknown, never>(part.reload)
+  }
+  // Once the node is closed, `stopped` has the reason.
+  yield* Effect.forkScoped(
+    Effect.catchTag(Effect.provideContext(logStatusChanges, context), "Shutdown", () => Effect.void)
+  )
+  const ready = Effect.provideContext(awaitReady(), context)
+  // `ready` fails for a node that its cluster refuses, unless a new node is about to take its place.
+  const checkRefusal = Effect.matchEffect(kv.status, {
+    onFailure: () => Effect.void,
+    onSuccess: ({ refused }) => refused === null ? Effect.void : ready
+  })
+  const failed = Effect.raceFirst(
+    Effect.andThen(kv.stopped, Effect.never),
+    Effect.forever(Effect.delay(checkRefusal, refusalPollMs))
+  )
+  return { kv, redisUrl: redisUrl!, ready, failed, expectClose: expectClose(context) }
+})

@@ -1,0 +1,118 @@
+/**
+ * Runs a command beside its Redis. The node outlives the command, so no crash, signal or blocked loop of the service
+ * reaches it.
+ *
+ *     state      event                                       next
+ *     starting   Redis answers                               running: the command starts
+ *     starting   a signal that ends processes                closing; the status is that of the signal
+ *     running    a signal                                    running: the command gets it
+ *     running    the command and its children have ended     closing; the status is the command's
+ *     running    the node fails                              closing, once the command is stopped; the status is 1
+ *     closing    two more stop signals                       the process ends at once
+ */
+import { Deferred, Effect, Exit, FiberSet, type Scope } from "effect"
+import { isBelowNohup } from "../child/Inheritance.ts"
+import { type Ending, exitWith, onSignals } from "../child/Relaying.ts"
+import type { RunFlags } from "../commands/RunCommand.ts"
+import { type CommandFailed, failed } from "../ExitStatus.ts"
+import * as Logging from "../node/Logging.ts"
+import { duplicateSignalMs, endingSignals, exitBySignal, ignoreHangup } from "../Signals.ts"
+import { ServiceDotEnv } from "./DotEnvVariables.ts"
+import { makeEnvironment } from "./Environment.ts"
+import { type Invocation, planInvocation } from "./Invocation.ts"
+import { readTerms } from "./NodeTerms.ts"
+import { isStopSignal, startCommand } from "./RunningCommand.ts"
+import { openStore, type Store } from "./Store.ts"
+
+type Handle = (signal: NodeJS.Signals) => void
+
+interface Signals {
+  readonly names: ReadonlyArray<NodeJS.Signals>
+  /** What the current state does with a signal. */
+  handle: Handle
+}
+
+const otherSignals: ReadonlyArray<NodeJS.Signals> = process.platform === "win32" ? ["SIGBREAK"] : ["SIGUSR1", "SIGUSR2"]
+
+/** Listens in all states, since a signal without a listener would end the node. Wrappers repeat stop signals. */
+const listen = Effect.fnUntraced(function*(ignoresHangup: boolean): Effect.fn.Return<Signals, never, Scope.Scope> {
+  const names = [...endingSignals, ...otherSignals].filter((signal) => !ignoresHangup || signal !== "SIGHUP")
+  const signals: Signals = { names, handle: () => undefined }
+  let terminatedAt = -Infinity
+  const receive: Handle = (signal) => {
+    if (signal === "SIGTERM") {
+      if (performance.now() - terminatedAt < duplicateSignalMs) return
+      terminatedAt = performance.now()
+    }
+    signals.handle(signal)
+  }
+  yield* ignoreHangup
+  yield* onSignals(names, receive)
+  // A supervisor that has started this process with a message channel has ended.
+  if (process.connected) process.once("disconnect", () => receive("SIGTERM"))
+  return signals
+})
+
+/** A close that is cut short can lose the last writes of a bucket, so one impatient Ctrl-C is not enough for that. */
+const whileClosing = (fork: (effect: Effect.Effect<void>) => unknown): Handle => {
+  let isWarned = false
+  return (signal) => {
+    if (!isStopSignal(signal)) return
+    if (isWarned) exitBySignal(signal)
+    isWarned = true
+    fork(Effect.logWarning("the node is closing. Another stop signal ends it at once, which counts as a crash"))
+  }
+}
+
+const supervise = Effect.fnUntraced(function*(
+  invocation: Invocation,
+  store: Store,
+  signals: Signals,
+  stopped: Deferred.Deferred<NodeJS.Signals>
+): Effect.fn.Return<Ending, CommandFailed, Scope.Scope> {
+  const env = yield* makeEnvironment(store.redisUrl, yield* ServiceDotEnv)
+  const command = yield* startCommand(invocation, env, signals.names)
+  yield* Effect.addFinalizer((exit) => Exit.isSuccess(exit) ? Effect.void : command.stop)
+  const fork = yield* FiberSet.makeRuntime<never, void, never>()
+  // The hand-over must go on during the close.
+  const forkDetached = Effect.runForkWith(yield* Effect.context())
+  signals.handle = (signal) => {
+    if (isStopSignal(signal)) forkDetached(store.expectClose)
+    fork(command.relay(signal))
+  }
+  // It may have come while the command was being started.
+  if (Deferred.isDoneUnsafe(stopped)) signals.handle(yield* Deferred.await(stopped))
+  const lost = Effect.catch(store.failed, ({ message }) =>
+    Effect.andThen(
+      Effect.logError("the node has failed, so the command is stopped"),
+      Effect.fail(failed(`the node has failed: ${message}`))
+    ))
+  return yield* Effect.raceFirst(command.ended, lost)
+}, Effect.scoped)
+
+const serve = Effect.fnUntraced(function*(
+  flags: RunFlags,
+  logged: Logging.LoggedNode
+): Effect.fn.Return<never, CommandFailed, Scope.Scope> {
+  const ignoresHangup = isBelowNohup()
+  const invocation = yield* planInvocation(flags.command, ignoresHangup)
+  const terms = yield* readTerms(flags)
+  const warning = (yield* ServiceDotEnv)?.warning
+  if (warning !== undefined) yield* Effect.logWarning(warning)
+  const signals = yield* listen(ignoresHangup)
+  const stopped = yield* Deferred.make<NodeJS.Signals>()
+  signals.handle = (signal) =>
+    void (signal.startsWith("SIGUSR") || Deferred.doneUnsafe(stopped, Effect.succeed(signal)))
+  const closing = whileClosing(Effect.runForkWith(yield* Effect.context()))
+  const lifetime = Effect.flatMap(
+    Effect.raceFirst(Deferred.await(stopped), openStore(flags, terms, logged)),
+    (store) => typeof store === "string" ? Effect.succeed(store) : supervise(invocation, store, signals, stopped)
+  )
+  return yield* exitWith(yield* Effect.scoped(Effect.ensuring(lifetime, Effect.sync(() => signals.handle = closing))))
+}, Effect.scoped)
+
+/** Ends the process as the command has ended. */
+export const run = (flags: RunFlags): Effect.Effect<never, CommandFailed> => {
+  const node: Logging.LoggedNode = { id: flags.settings.nodeId ?? undefined }
+  return Effect.provide(serve(flags, node), Logging.layer({ level: flags.logLevel, format: flags.logFormat, node }))
+}

@@ -1,5 +1,5 @@
 /** Unchanged BullMQ under `distkv/register`, through kills, partitions, updates, a bucket, and a move from Redis. */
-import { drawPort, end, needTool, readOutput, start, until, Violation } from "@distkv/harness"
+import { type Command, drawPort, end, needTool, readOutput, start, until, Violation } from "@distkv/harness"
 import { Queue } from "bullmq"
 import type { Redis } from "ioredis"
 import { mkdirSync, rmSync } from "node:fs"
@@ -28,11 +28,15 @@ export class Service {
     this.network = network
   }
 
-  /** After a stop signal, each replica uses Redis for `drainStepMs` longer than the previous one. */
+  /**
+   * After a stop signal, each replica uses Redis for `drainStepMs` longer than the previous one. `command` replaces the
+   * program under `distkv/register`.
+   */
   static async start(
     project: string,
     variables: Readonly<Record<string, string>> = {},
-    drainStepMs: number = 0
+    drainStepMs: number = 0,
+    command?: Command
   ): Promise<Service> {
     const service = new Service(await makeProxies(all.length))
     const peers = all.map((i) => service.network.raftFlags(i).at(-1)!)
@@ -58,7 +62,7 @@ export class Service {
           REDIS_URL: service.urls[i]!,
           PORT: String(await drawPort()),
           NODE_COMPILE_CACHE: join(project, "compiled")
-        })
+        }, command)
       )
     }
     await service.launch(...all)

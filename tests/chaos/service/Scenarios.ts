@@ -13,12 +13,13 @@ import { growLargeValues, upgradeFullStore } from "./RedisSizes.ts"
 import { upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
+import { followRecipe, killService, nest, nestLibraries, sidekiq } from "./RunScenarios.ts"
 
 export interface Scenario {
   readonly description: string
   /** It runs BullMQ instead of the README's program, and takes `--jobs`. */
   readonly usesRedis?: boolean
-  /** Further packages of `tests/toolchains/projects/redis` that its program imports. */
+  /** Further packages of `tests/toolchains/projects/redis` that its program imports, or others with a version. */
   readonly libraries?: ReadonlyArray<string>
   readonly play: (project: string, jobs?: number, oldTarball?: string) => Promise<ReadonlyArray<Figure>>
 }
@@ -259,5 +260,18 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "BullMQ's jobs complete after they were copied from Redis, and back",
     usesRedis: true,
     play: moveFromRedis
-  }]
+  }],
+  ...(["volumes", "bucket"] as const).flatMap((recipe): ReadonlyArray<[string, Scenario]> => [
+    [`run-nest-${recipe}`, {
+      description: "NestJS below distkv run and npm is updated and scaled, and repeats no job",
+      libraries: nestLibraries,
+      play: followRecipe(nest, recipe)
+    }],
+    [`run-sidekiq-${recipe}`, { description: "the same with Debian's Sidekiq", play: followRecipe(sidekiq, recipe) }],
+    [`run-kills-${recipe}`, {
+      description: "that NestJS is killed ten times, and the other replicas notice nothing",
+      libraries: nestLibraries,
+      play: killService(recipe)
+    }]
+  ])
 ])

@@ -96,9 +96,12 @@ export const makeContext = async (directory: string, packed: string | undefined)
   const target = join(context, "packed")
   if (packed === undefined) await readOutput([process.execPath, join(repository, "scripts/pack.mjs"), "--to", target])
   else cpSync(packed, target, { recursive: true })
-  cpSync(target, join(context, "service", "packed"), { recursive: true })
+  for (const folder of ["service", "run"]) {
+    cpSync(target, join(context, folder, "packed"), { recursive: true })
+    assert(!isInContext(join(context, folder), "data/identity.json"), ".dockerignore must leave out the data")
+  }
   assert(!isInContext(context, "secrets/secret"), ".dockerignore must leave out the secrets")
-  assert(!isInContext(join(context, "service"), "data/identity.json"), ".dockerignore must leave out the data")
+  assert(!isInContext(join(context, "run"), "secrets/secret"), ".dockerignore must leave out the secrets")
   return context
 }
 

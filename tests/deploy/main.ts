@@ -12,14 +12,15 @@ import { readKubernetes } from "./Kubernetes.ts"
 import { makeNetwork } from "./Network.ts"
 import { step } from "./Run.ts"
 import { enter } from "./Sandbox.ts"
-import { checkService } from "./Service.ts"
+import { checkRedisOnCompose, checkRunOnCompose, checkService } from "./Service.ts"
 import { readSystemd } from "./Systemd.ts"
 import { runTrial } from "./Trial.ts"
 
-const help =
-  `usage: npm run deploy:check -- [compose] [kubernetes] [kubernetes-tls] [service] [service-volumes] [systemd] [options]
+const help = `usage: npm run deploy:check -- [CHECK …] [options]
 
-Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all.
+Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all of
+
+  compose kubernetes kubernetes-tls service service-volumes run-compose run-bucket run-volumes redis-compose systemd
 
   --packed DIRECTORY   use the output of npm run pack, instead of packing again
   --keep               keep the logs and data, as after a failure
@@ -55,8 +56,12 @@ const platforms = new Map<string, Platform>([
   ["compose", { programs: ["docker-compose"], check: async (site) => runTrial(site, await readCompose(site)) }],
   ["kubernetes", kubernetes("base")],
   ["kubernetes-tls", kubernetes("tls")],
-  ["service", onKubernetes((site, kubectl) => checkService(site, kubectl, "bucket"), "minio")],
-  ["service-volumes", onKubernetes((site, kubectl) => checkService(site, kubectl, "volumes"), "minio")],
+  ["service", onKubernetes((site, kubectl) => checkService(site, kubectl, "service", "bucket"), "minio")],
+  ["service-volumes", onKubernetes((site, kubectl) => checkService(site, kubectl, "service", "volumes"), "minio")],
+  ["run-compose", { programs: ["docker-compose", "curl"], check: checkRunOnCompose }],
+  ["run-bucket", onKubernetes((site, kubectl) => checkService(site, kubectl, "run", "bucket"), "minio")],
+  ["run-volumes", onKubernetes((site, kubectl) => checkService(site, kubectl, "run", "volumes"), "minio")],
+  ["redis-compose", { programs: ["docker-compose", "curl"], check: checkRedisOnCompose }],
   ["systemd", { programs: ["systemd-analyze", "curl"], check: async (site) => runTrial(site, await readSystemd(site)) }]
 ])
 

@@ -1,0 +1,25 @@
+# npm run pack -- --to deploy/run/packed
+# docker build --tag shop:0.5.0 deploy/run
+FROM node:24-slim
+
+# Your service, as it was. One in another language also needs Node in its image, for distkv.
+COPY shop/package.json /app/
+COPY shop/server.mjs /app/
+RUN chmod 644 /app/* && npm install --prefix /app --ignore-scripts --cache /tmp/cache && rm -r /tmp/cache
+ENV NPM_CONFIG_UPDATE_NOTIFIER=false HOME=/app
+
+# distkv. The program is a bundle that contains Effect, so it needs no peer dependencies.
+COPY packed/distkv-[0-9]*.tgz /tmp/install/
+RUN npm install --global --ignore-scripts --legacy-peer-deps --cache /tmp/install/cache /tmp/install/distkv-*.tgz \
+  && rm -r /tmp/install \
+  && install --directory --owner 1000 --group 1000 --mode 700 /var/lib/distkv
+ENV DISTKV_DATA_DIR=/var/lib/distkv
+
+USER 1000:1000
+
+# The service, and SSH for its replicas. Redis' port stays on loopback.
+EXPOSE 3000 12000
+
+# distkv passes the stop signal on to the program below npm, so the container needs no init.
+ENTRYPOINT ["distkv", "run", "--"]
+CMD ["npm", "--prefix", "/app", "start"]

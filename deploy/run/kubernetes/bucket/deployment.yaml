@@ -1,0 +1,90 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shop
+spec:
+  replicas: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: shop
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: shop
+    spec:
+      automountServiceAccountToken: false
+      # For preStop, the time that the service needs to stop, and 20 s for its node.
+      terminationGracePeriodSeconds: 50
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      # The loss of one machine must not take most voters.
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: shop
+      containers:
+        - name: shop
+          image: shop
+          imagePullPolicy: IfNotPresent
+          # DISTKV_SECRET, DISTKV_BACKUP, and the AWS_ variables for the bucket.
+          envFrom:
+            - secretRef:
+                name: shop
+          env:
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: DISTKV_PEERS
+              value: shop-peers.$(POD_NAMESPACE).svc:12000
+            - name: DISTKV_CLUSTER
+              value: production
+            - name: DISTKV_EPHEMERAL
+              value: "true"
+            - name: DISTKV_TAKEOVER_AFTER
+              value: 30s
+          # For the service and its node together.
+          resources:
+            requests:
+              cpu: 250m
+              memory: 1Gi
+            # No limit for the processor: a throttled leader misses heartbeats.
+            limits:
+              memory: 1Gi
+          ports:
+            - name: http
+              containerPort: 3000
+            - name: raft
+              containerPort: 12000
+          # There is no liveness probe: a replica that waits for the others or for the bucket must not be restarted.
+          # The service starts only once its Redis answers, so its own check covers both.
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # The Service needs a moment to stop sending new connections here.
+            preStop:
+              exec:
+                command: [sleep, "3"]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: data
+              mountPath: /var/lib/distkv
+      volumes:
+        - name: data
+          emptyDir: {}

@@ -1,0 +1,11 @@
+# A service below distkv run, with volumes. It needs the Secret shop. See docs/guides/run.md.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../../service/kubernetes/services
+  - statefulset.yaml
+  - disruption-budget.yaml
+images:
+  # Add newName with the name under which you have pushed the image.
+  - name: shop
+    newTag: 0.5.0

@@ -6,7 +6,7 @@ import { open } from "distkv/promises"
 import assert from "node:assert/strict"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { mkdirSync, readdirSync } from "node:fs"
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs"
 import { connect } from "node:net"
 import { join } from "node:path"
 import { text } from "node:stream/consumers"
@@ -49,8 +49,10 @@ const start = (script, ...args) => {
   return { closed, kill, output: () => output, waitFor }
 }
 
+const program = "node_modules/distkv/dist/server/bin/distkv.mjs"
+
 const runCommand = async (...args) => {
-  const { closed, output } = start("node_modules/distkv/dist/server/bin/distkv.mjs", ...args)
+  const { closed, output } = start(program, ...args)
   assert.deepEqual(await closed, [0, null], output())
   return output()
 }
@@ -77,6 +79,23 @@ const askRedis = async ({ redisUrl }, command) => {
   const socket = connect(Number(port), "127.0.0.1")
   socket.write(`AUTH ${password}\r\n${command}\r\nQUIT\r\n`)
   return (await text(socket)).split("\r\n")[1]
+}
+
+/** On Windows, `npm` and all programs of packages are batch files, which are called without their ending. */
+const makeServiceCommand = () => {
+  const words = [process.execPath, join(project, "service.js")]
+  if (process.platform !== "win32") return words
+  writeFileSync(join(home, "serve.cmd"), `@${words.map((word) => `"${word}"`).join(" ")} %*\r\n`)
+  return ["serve"]
+}
+
+const hasEnded = (pid) => {
+  try {
+    return !process.kill(pid, 0)
+  } catch (error) {
+    assert.equal(error.code, "ESRCH")
+    return true
+  }
 }
 
 const steps = {
@@ -133,6 +152,22 @@ const steps = {
       await kv.awaitReady()
       assert.equal(await askRedis(kv, `EVAL "return redis.call('INCRBY', 'n', cjson.decode('21'))" 0`), expected)
     }
+  },
+  "distkv run": async () => {
+    writeFileSync(join(home, ".env"), "DISTKV_REDIS=127.0.0.1:0\r\nDISTKV_DATA_DIR=run\r\n")
+    const command = makeServiceCommand()
+    const args = ["two words", 'say "a&b"', "C:\\my files\\", ""]
+    const first = start(program, "run", "--", ...command, ...args)
+    await first.waitFor("the end of the command", (output) => output.includes("Redis serves until its children have"))
+    assert.ok(first.output().includes(JSON.stringify(args)), first.output())
+    const second = start(program, "run", "--", ...command, "stay")
+    const [, pid] = await second.waitFor("the command", (output) => /staying as (\d+)\./.exec(output))
+    assert.match(second.output(), /single node in run, run by/)
+    await second.kill()
+    await until("the end of a killed run's command", () => hasEnded(Number(pid)))
+    writeFileSync(join(home, "finish"), "")
+    assert.deepEqual(await first.closed, [7, null], first.output())
+    assert.match(first.output(), /counted :1/)
   }
 }
 

@@ -105,6 +105,7 @@ describe.runIf(isLinux)("the variables", { timeout }, () => {
     const { stderr, stdout } = await project.run(show)
     expect(stdout, stderr).toMatch(/^redis:\/\/default:dkv_redis_\w+@127\.0\.0\.1:\d+\|\|\|\n$/)
     expect(stderr).toContain("single node in from-file")
+    expect(project.has("from-file/uses.dotenv")).toBe(true)
     expect(stderr).not.toMatch(/dkv_redis|WARN/)
     const others = "export DISTKV_DATA_DIR=variable; distkv run -- true; distkv run --data-dir flag -- true"
     expect((await project.run(others)).stderr).toMatch(/single node in variable\n.*single node in flag\n/s)

@@ -7,6 +7,7 @@ import { resolve } from "node:path"
 import { forgetDeadOwner, nameHolder, prepareDirectory, takeTurn, visitNode } from "../../local/Attaching.ts"
 import { decodeTerms, findContradiction } from "../../local/Terms.ts"
 import type { Visit } from "../../local/Visit.ts"
+import { isUnmarkedStore, markDirectory } from "../../options/DotEnvMark.ts"
 import type { RunFlags } from "../commands/RunCommand.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import type { LoggedNode } from "../node/Logging.ts"
@@ -115,6 +116,8 @@ export const openStore = Effect.fnUntraced(function*(
         directory,
         Effect.gen(function*() {
           if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, directory)
+          // With the mark, `distkv/register` reads `.env` for this store too.
+          if (!isUnmarkedStore(directory)) yield* markDirectory(directory)
           own = yield* startNode(flags, directory, terms, redisPort)
           const { members, nodeId } = yield* own.kv.status
           logged.id = nodeId

@@ -38,9 +38,9 @@ const exitMeanings: Readonly<Record<string, string>> = {
   noLeader: "There was no leader before the deadline. You may retry.",
   outcomeUnknown: "It may have taken effect. Check before you retry.",
   notAuthorised: "The credentials were refused.",
-  lockLost: "`lock` or `elect` lost its lock. Otherwise they exit with the status of their command.",
-  commandNotExecutable: "The command of `lock` or `elect` cannot be run.",
-  commandNotFound: "The command of `lock` or `elect` was not found."
+  lockLost: "`lock` or `elect` lost its lock. Otherwise they exit, as `run` does, with the status of their command.",
+  commandNotExecutable: "The command of `lock`, `elect` or `run` cannot be run.",
+  commandNotFound: "The command of `lock`, `elect` or `run` was not found."
 }
 
 const lookUp = (texts: Readonly<Record<string, string>>, name: string): string => {

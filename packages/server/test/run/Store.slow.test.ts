@@ -18,6 +18,12 @@ describe.runIf(isLinux)("a command", { timeout }, () => {
     expect(second).toMatchObject({ status: 0, stdout: ":2\n" })
   })
 
+  it("gets all words after the first --, and no descriptor of the node", async () => {
+    const { stdout } = await new Project().run(`distkv run -- sh -c 'echo "$@"; ls -l /proc/$$/fd' sh --help -- -h --json`)
+    expect(stdout).toMatch(/^--help -- -h --json\n.* 2 -> /s)
+    expect(stdout).not.toContain("raft")
+  })
+
   it("gives run its status, also after a signal", async () => {
     const { stdout } = await new Project().run(
       "distkv run -- sh -c 'exit 42'; echo $?; distkv run -- sh -c 'kill -KILL $$'; echo $?"

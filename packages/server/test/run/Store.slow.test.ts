@@ -19,7 +19,9 @@ describe.runIf(isLinux)("a command", { timeout }, () => {
   })
 
   it("gets all words after the first --, and no descriptor of the node", async () => {
-    const { stdout } = await new Project().run(`distkv run -- sh -c 'echo "$@"; ls -l /proc/$$/fd' sh --help -- -h --json`)
+    const { stdout } = await new Project().run(
+      `distkv run -- sh -c 'echo "$@"; ls -l /proc/$$/fd' sh --help -- -h --json`
+    )
     expect(stdout).toMatch(/^--help -- -h --json\n.* 2 -> /s)
     expect(stdout).not.toContain("raft")
   })
@@ -39,7 +41,7 @@ describe.runIf(isLinux)("a command", { timeout }, () => {
       `B=file://$PWD/bucket; mkdir bucket && distkv run ${flag} --backup $B -- node redis.mjs SET greeting hello &&
        rm -r raft && ${again} -- node redis.mjs GET greeting`
     )
-    expect([status, stdout], stderr).toEqual([0, "+OK\nhello\n"])
+    expect({ status, stderr, stdout }).toMatchObject({ status: 0, stdout: "+OK\nhello\n" })
     expect(stderr).toMatch(/single node in \.\/raft, with the bucket file:/)
   })
 
@@ -109,7 +111,7 @@ describe.runIf(isLinux)("the variables", { timeout }, () => {
   it("come from flags, the environment and .env, in that order, and the file is not passed on", async () => {
     const project = new Project({ ".env": "OTHER=${A}\nDISTKV_DATA_DIR=from-file\nDISTKV_REDIS=what\n" })
     const { stderr, stdout } = await project.run(show)
-    expect(stdout, stderr).toMatch(/^redis:\/\/default:dkv_redis_\w+@127\.0\.0\.1:\d+\|\|\|\n$/)
+    expect(stdout).toMatch(/^redis:\/\/default:dkv_redis_\w+@127\.0\.0\.1:\d+\|\|\|\n$/)
     expect(stderr).toContain("single node in from-file")
     expect(project.has("from-file/uses.dotenv")).toBe(true)
     expect(stderr).not.toMatch(/dkv_redis|WARN/)

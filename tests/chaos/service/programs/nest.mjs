@@ -1,6 +1,5 @@
 // A NestJS service with BullMQ and terminus, which knows nothing of distkv. Like all of its kind, it finishes its jobs
 // at SIGTERM, and then sends itself that signal again. The decorators are called by hand, so that it needs no compiler.
-import "reflect-metadata"
 import { BullModule, getQueueToken, Processor, WorkerHost } from "@nestjs/bullmq"
 import { Controller, Dependencies, Get, Module, Param, Post } from "@nestjs/common"
 import { NestFactory } from "@nestjs/core"

@@ -146,6 +146,7 @@ export const arrows = {
     "@distkv/redis/internal",
     "@distkv/core",
     "@distkv/core/internal",
+    "@distkv/core/internal/contract",
     "@distkv/effect/internal",
     "@distkv/files",
     "@distkv/files/internal",

@@ -128,7 +128,7 @@ it("only the flags of nodes and connections, and the released ones, have variabl
     const names = descriptor.flags.filter((flag) => hasVariable(flag) && !shared.test(flag.name)).map(({ name }) =>
       name
     )
-    return path[0] === "start" || names.length === 0 ? [] : [`${path.join(" ")}: ${names.toSorted().join(" ")}`]
+    return path[0] === "start" || path[0] === "run" || names.length === 0 ? [] : [`${path.join(" ")}: ${names.toSorted().join(" ")}`]
   })
   assert.sameMembers(found, [
     "demo: dir http nodes raft",
@@ -153,4 +153,10 @@ it("only the flags of nodes and connections, and the released ones, have variabl
     "recover: force-new-cluster mark-file",
     "bench: clients consistency duration keys read-ratio value-size warm-up"
   ], "a new flag of a single command needs the VariableUse none")
+})
+
+it("run has the variables of start, and the one for stopping that register has too", () => {
+  const list = (name: string) =>
+    commands.find(({ path }) => path[0] === name)!.descriptor.flags.filter(hasVariable).map((flag) => flag.name)
+  assert.sameMembers(list("run"), [...list("start"), "shutdown-timeout"])
 })

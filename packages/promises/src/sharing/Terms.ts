@@ -1,4 +1,4 @@
-/** The options with which a shared node runs. `distkv run` has such terms too, so the server encodes and compares them. */
+/** The options with which a shared node runs. The server encodes and compares them, since `distkv run` has them too. */
 import { Predicate } from "effect"
 import type { BucketOptions, NodeOptions } from "../api/Options.ts"
 import type { StartOptions } from "../api/StartOptions.ts"

@@ -22,8 +22,8 @@ export const encodeTerms = (terms: Terms): string =>
     return plain === Infinity ? infinity : plain
   })
 
-export const decodeTerms = <Decoded extends Terms>(text: string): Decoded =>
-  JSON.parse(text, (_, value: unknown) => value === infinity ? Infinity : value) as Decoded
+export const decodeTerms = (text: string): Terms =>
+  JSON.parse(text, (_, value: unknown) => value === infinity ? Infinity : value) as Terms
 
 /** Makes the paths among the options absolute. Any other value is left for the node's checks to refuse. */
 export const anchorPaths = <Options extends object>(options: Options, base: string): Options =>

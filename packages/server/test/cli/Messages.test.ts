@@ -128,7 +128,9 @@ it("only the flags of nodes and connections, and the released ones, have variabl
     const names = descriptor.flags.filter((flag) => hasVariable(flag) && !shared.test(flag.name)).map(({ name }) =>
       name
     )
-    return path[0] === "start" || path[0] === "run" || names.length === 0 ? [] : [`${path.join(" ")}: ${names.toSorted().join(" ")}`]
+    return path[0] === "start" || path[0] === "run" || names.length === 0
+      ? []
+      : [`${path.join(" ")}: ${names.toSorted().join(" ")}`]
   })
   assert.sameMembers(found, [
     "demo: dir http nodes raft",

@@ -55,7 +55,7 @@ export const runCommand = Command.make("run", runFlags, (given) =>
     const secrets = yield* findSecrets(flags.replica)
     yield* checkFlags({ ...flags, http: flags.http ?? loopback, redis: flags.redis ?? loopback }, secrets !== undefined)
     const { run } = yield* Effect.promise(() => import("../run/run.ts"))
-    yield* run({ ...flags, secrets })
+    return yield* run({ ...flags, secrets })
   }).pipe(Effect.catchIf(
     ({ status }) => status === ExitStatus.usage,
     ({ message }) => Effect.flatMap(locateVariable(message), misused)

@@ -1,6 +1,6 @@
 /**
- * Finds a command and all its descendants. They stay in the process group of `run`, so that a terminal treats them as it
- * would without `run`. So neither a group nor a session tells who they are, and their parents are followed instead.
+ * Finds a command and all its descendants. They stay in the process group of `run`, so that a terminal treats them as
+ * usual. So neither a group nor a session tells who they are, and their parents are followed instead.
  */
 import { Effect, Result, Semaphore } from "effect"
 import { adoptOrphans, enterJob } from "./Orphans.ts"

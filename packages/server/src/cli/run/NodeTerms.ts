@@ -1,6 +1,6 @@
 /**
- * The options of the node of `run`. They have the form of those of `open`, and are plain data, so that any other user of
- * the directory can compare them with its own, and run the node with them after a takeover.
+ * The options of the node of `run`. They have the form of those of `open`, and are plain data, so that other users of
+ * the directory can compare them with their own, and run the node with them after a takeover.
  */
 import { Effect, Predicate, Redacted } from "effect"
 import { anchorPaths, decodeTerms, encodeTerms } from "../../local/Terms.ts"

@@ -90,7 +90,7 @@ const findNode = Effect.fnUntraced(function*(
 
 /** The options of the running node. Those that this process leaves out are accepted, as is Redis' address. */
 const acceptVisit = (given: NodeTerms, visit: Visit, directory: string): Effect.Effect<NodeTerms, CommandFailed> => {
-  const running = decodeTerms<NodeTerms>(visit.terms)
+  const running: NodeTerms = decodeTerms(visit.terms)
   const whose = `the node in ${directory}, which ${nameHolder(directory) ?? "another process"}`
   if (visit.redisUrl === undefined) return Effect.fail(failed(`${whose} runs, does not serve Redis' protocol`))
   const [theirs, ours] = [running.redis, given.redis].map((redis) => Predicate.isObject(redis) ? redis : {})

@@ -1,4 +1,4 @@
-/** Waits until a node answers Redis' `PING`. A node that is ready may still have to load the keys, or find their owner. */
+/** Waits until a node answers Redis' `PING`. A ready node may still have to load the keys, or find their owner. */
 import { Effect } from "effect"
 import * as net from "node:net"
 import * as tls from "node:tls"

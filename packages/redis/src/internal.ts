@@ -3,6 +3,7 @@ export { loginTimeoutMs, maxConnections, quorumTimeoutMs } from "./connections/L
 export type { LogIn } from "./connections/Login.ts"
 export { serveSocket } from "./connections/serveSocket.ts"
 export { copyKeys } from "./copy/copyKeys.ts"
+export { collectGarbage } from "./execution/collectGarbage.ts"
 export { makeUseReader, readContainerBytes } from "./execution/Container.ts"
 export { makeRunnerThread } from "./execution/RunnerThread.ts"
 export { Channels } from "./forwarding/Channels.ts"

@@ -76,11 +76,14 @@ const entry = () => {
 }
 
 const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)]
-const heapOptions = chooseHeapOptions(givenOptions, process.constrainedMemory?.())
 
 const command = process.argv.slice(2).find((argument) => !argument.startsWith("-"))
 const runsNodes = ["start", "run", "demo"].includes(command)
 const runsCommand = ["lock", "elect", "run"].includes(command) && process.argv.includes("--")
+const servesRedis = command === "run" || process.env["DISTKV_REDIS"] !== undefined ||
+  process.argv.some((argument) => /^--redis(=|$)/.test(argument))
+// Redis' keys take about half of a container.
+const heapOptions = chooseHeapOptions(givenOptions, (process.constrainedMemory?.() ?? 0) / (servesRedis ? 2 : 1))
 
 /** Commands that only call a cluster. All others work on files. */
 const callsOnly = ["get", "set", "delete", "list", "compact", "status", "member", "transfer", "bench"].includes(command)

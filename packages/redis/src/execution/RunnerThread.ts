@@ -57,8 +57,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
     const worker = new Worker(program, {
       name: "distkv redis",
       eval: typeof program === "string",
-      // The warning is that of `vm.measureMemory`.
-      execArgv: [...execArgv, "--disable-warning=ExperimentalWarning"],
+      execArgv,
       workerData: { options, containerBytes: readContainerBytes(), port: port2 } satisfies ThreadData,
       transferList: [port2],
       resourceLimits: {

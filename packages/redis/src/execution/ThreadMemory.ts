@@ -2,13 +2,12 @@
  * Measures the memory in the thread of the commands, and starts that thread's garbage collections.
  *
  * V8 lets garbage grow to several times the live heap. A tight limit cannot prevent that, since `--max-old-space-size`
- * overrides that of a worker. `vm.measureMemory` starts an incremental collection of this thread alone, with short
- * pauses, and needs no flag that would reach the service.
+ * overrides that of a worker.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8"
-import * as vm from "node:vm"
 import { MiB } from "../protocol/Limits.ts"
 import { type Capacity, judgeRoom, type Room } from "../state/Capacity.ts"
+import { collectGarbage } from "./collectGarbage.ts"
 import { makeUseReader } from "./Container.ts"
 import type { MemoryGauge } from "./Runner.ts"
 
@@ -74,7 +73,7 @@ export class ThreadMemory implements MemoryGauge {
     const allowed = Math.min(usual, Math.max((heapBytes - pages) / 3, leastGarbageBytes / 2))
     // Growth is measured too, since keys can take more than they count.
     if (used + external - Math.min(live, needed) <= allowed) return undefined
-    this.#collection ??= Promise.resolve().then(() => vm.measureMemory({ execution: "eager" })).then(() => {
+    this.#collection ??= collectGarbage().then(() => {
       this.#collected = this.#measure()
       this.#collection = undefined
     }, (error) => this.#log(`this runtime collects the garbage of Redis' keys at its own pace: ${String(error)}`))

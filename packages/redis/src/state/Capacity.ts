@@ -41,10 +41,11 @@ const leastKeyBytes = 16 * MiB
 export const leastContainerBytes: number = 512 * MiB
 
 /** At these shares of free memory, writes are slowed down, the keys stop growing, and a follower gives them up. */
-const freeShares = { slow: 0.17, full: 0.08, exhausted: 0.035 }
+const freeShares = { slow: 0.2, full: 0.08, exhausted: 0.035 }
 /** In a larger container, those shares are taken of this size. */
 const mostGuardedBytes = 2048 * MiB
-const bytesPerMs = { most: 30_000, least: 2000 }
+/** The pace at the first two of them. It sinks by equal factors, so that it also binds on a slow machine. */
+const bytesPerMs = { most: 24_000, least: 750 }
 /** At these shares of the heap, the keys stop growing, and a follower gives them up. */
 const heapShares = { full: 0.75, exhausted: 0.92 }
 
@@ -86,7 +87,7 @@ export const judgeRoom = ({ containerBytes, containerUsed, heapBytes, heapUsed, 
     reason: inContainer < inHeap
       ? `the container's memory of ${inMiB(containerBytes)} MiB is nearly full`
       : `the heap of ${inMiB(heapBytes)} MiB (--max-old-space-size) is nearly full`,
-    bytesPerMs: ease >= 1 ? Infinity : bytesPerMs.least + ease * (bytesPerMs.most - bytesPerMs.least),
+    bytesPerMs: ease >= 1 ? Infinity : bytesPerMs.least * (bytesPerMs.most / bytesPerMs.least) ** ease,
     holdsKeys: !isExhausted || keyBytes <= 2 * leastKeyBytes
   }
 }

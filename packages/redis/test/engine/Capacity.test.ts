@@ -27,7 +27,7 @@ it("the settings that a warning names are enough", () => {
 })
 
 it("as a container fills, writes slow down, then the keys stop growing, and a follower gives them up last", () => {
-  const stages = [400, 450, 480, 505].map((containerUsed) => {
+  const stages = [400, 440, 480, 505].map((containerUsed) => {
     const { bytesPerMs, holdsKeys, keyBytes } = judge({ containerUsed })
     return [bytesPerMs < Infinity, keyBytes < 50 * MiB, !holdsKeys].filter(Boolean).length
   })

@@ -4,15 +4,19 @@
  * `malloc_trim` through the optional package `koffi`. That changes no setting of the process.
  */
 import { loadInstalled } from "@distkv/files/internal"
-import { makeUseReader } from "@distkv/redis/internal"
+import { collectGarbage, makeUseReader } from "@distkv/redis/internal"
 import { Effect } from "effect"
 import type Koffi from "koffi"
+import { isOwnThread } from "../options/OwnThread.ts"
 
 const MiB = 1024 * 1024
-const checkMs = 250
+/** The use is read this often in a tight container, and otherwise. */
+const checkMs = { tight: 100, usual: 500 }
 /** Memory is given back when its use has grown by so much. A container is tight when it is two thirds full. */
 const growthBytes = { tight: 12 * MiB, usual: 64 * MiB }
 const tightShare = 2 / 3
+/** Beyond this, the node's own thread is collected first. V8 would let over 64 MiB of buffers gather there. */
+const collectingShare = 0.76
 
 /** Trims whenever the use has grown. An idle node, or a service that merely holds much memory, causes no work. */
 export const trimOnGrowth = Effect.fnUntraced(function*(
@@ -20,10 +24,11 @@ export const trimOnGrowth = Effect.fnUntraced(function*(
   readUse: () => number,
   trim: Effect.Effect<void>
 ): Effect.fn.Return<never> {
+  const judge = (used: number) => used > tightShare * containerBytes ? "tight" : "usual"
   for (let least = readUse();;) {
-    yield* Effect.sleep(containerBytes === Infinity ? 4 * checkMs : checkMs)
+    yield* Effect.sleep(checkMs[judge(least)])
     const used = readUse()
-    const isDue = used - least >= (used > tightShare * containerBytes ? growthBytes.tight : growthBytes.usual)
+    const isDue = used - least >= growthBytes[judge(used)]
     if (isDue) yield* trim
     least = isDue ? readUse() : Math.min(least, used)
   }
@@ -48,5 +53,8 @@ export const returnFreeMemory = Effect.fnUntraced(function*(containerBytes: numb
       ({ cause }) => Effect.as(Effect.logDebug("freed memory is not given back to the system", cause), Effect.void)
     )
   )
-  yield* trimOnGrowth(containerBytes, readUse, Effect.flatten(bound))
+  const collect = Effect.suspend(() =>
+    isOwnThread() && readUse() > collectingShare * containerBytes ? Effect.tryPromise(collectGarbage) : Effect.void
+  ).pipe(Effect.catch(({ cause }) => Effect.logDebug("the node's garbage is not collected early", cause)))
+  yield* trimOnGrowth(containerBytes, readUse, Effect.andThen(collect, Effect.flatten(bound)))
 })

@@ -9,6 +9,7 @@ import { nodeHere, serverHere } from "../assembly/InThisThread.ts"
 import type { NodeServices } from "../assembly/NodeAssembly.ts"
 import { httpListenerKey, httpServerKey, transportKey } from "../assembly/ServiceKeys.ts"
 import { serveTrusted } from "../frames/serveTrusted.ts"
+import { claimThread } from "../options/OwnThread.ts"
 import type { NodePlan, ServerPlan } from "../plan/ServerPlan.ts"
 import { askForKeys, keepKeysFresh, withGiveKeys } from "./BucketKeys.ts"
 import { markActive, markInactive, park, passGate, shutGate } from "./CommitGate.ts"
@@ -25,6 +26,8 @@ import { serveStats } from "./Stats.ts"
 const signalLastsMs = 60_000
 /** The longest time for returning jobs at the exit. The rest of the process's wait is for the vote and the seal. */
 const returnJobsMs = 4000
+
+claimThread()
 
 const data = workerData as WorkerData
 const given = unpack(data.plan) as NodePlan | ServerPlan

@@ -96,7 +96,7 @@ const listLimits = (limits: Limits, small: Budget): Array<Array<string>> => {
 export const renderRedisCommands = async (): Promise<string> => {
   const { groups, leftOut } = await load<CommandTable>("redis/src/commands/Table.ts")
   const limits = await load<Limits>("redis/src/protocol/Limits.ts")
-  const { budgetFor } = await load<{ budgetFor(bytes: number): Budget }>("redis/src/protocol/MemoryBudget.ts")
+  const { budgetFor } = await load<{ budgetFor: (bytes: number) => Budget }>("redis/src/protocol/MemoryBudget.ts")
   const list = (names: ReadonlyArray<string>): string => names.map(code).join(", ")
   return page("Redis commands", [
     "These commands run with the options, replies and errors of Redis 7.0, in RESP 2 and 3, on 16 databases.",

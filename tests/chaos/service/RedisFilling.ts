@@ -31,9 +31,10 @@ export const pages: CacheLoad = {
 
 export const sessions: CacheLoad = {
   policy: "volatile-lru",
-  bytes: 500,
-  perRound: 1000,
-  command: (n) => ["SET", `sess:${String(n).padEnd(32, "x")}`, text.slice(n % 9000, n % 9000 + 303), "EX", 3600]
+  bytes: 1000,
+  perRound: 500,
+  // Their sizes differ, from 100 to 1,500 bytes, so that a new one seldom fits into the gap of an evicted one.
+  command: (n) => ["SET", `sess:${String(n).padEnd(32, "x")}`, text.slice(0, 104 + n * 7919 % 1400), "EX", 3600]
 }
 
 const encode = (command: Command): string =>
@@ -88,7 +89,7 @@ export class KeptJobs {
     const failed = awaitFailure(worker)
     const jobs = Array.from(
       { length: 500 },
-      (_, user) => ({ name: "welcome", data: { user, text: text.slice(0, 300) } })
+      (_, user) => ({ name: "welcome", data: { user, text: text.slice(0, 4 * user) } })
     )
     try {
       while (await Promise.race([failed, this.#tryTo(() => this.#queue.addBulk(jobs))])) {

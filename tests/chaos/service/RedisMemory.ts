@@ -74,7 +74,11 @@ const keepJobs = async (project: string, limits: Limits): Promise<ReadonlyArray<
   await container.start()
   const withQueue = async <Result>(use: (jobs: KeptJobs) => Promise<Result>): Promise<Result> => {
     const jobs = new KeptJobs(container.port)
-    return await use(jobs).finally(() => jobs.close())
+    try {
+      return await use(jobs)
+    } finally {
+      await jobs.close()
+    }
   }
   const figures = [
     atLeast("jobs: completed before OOM", await withQueue((jobs) => jobs.fill()), 20_000, ""),

@@ -27,6 +27,11 @@ const maxThreads = 64
 const crowdedQueues = 32
 const crowdedMs = 10_000
 const maxBusyThreads = 4
+/**
+ * In a smaller container, a slow disk must not fill the memory with threads. So a third one starts only after this
+ * longer stall, which doubles for each further one.
+ */
+const sparing = { belowBytes: 1536 * 1024 * 1024, threads: 2, stallMs: 400, longestStallMs: 3200 }
 /** The pause after a thread could not start, as when the process has no descriptors left. */
 const retryMs = 5000
 /** The threads outlast their last holder for this long, since a node is often opened again at once. */
@@ -46,6 +51,7 @@ export class FileThreads {
   readonly #closes = new Map<Job, FileThread>()
   readonly #start: () => Promise<FileThread>
   readonly #unusedMs: number
+  readonly #isSparing: boolean
   #isStarting = false
   #isWatching = false
   #holders = 0
@@ -53,7 +59,12 @@ export class FileThreads {
   #queues = { count: 0, since: 0 }
 
   /** All threads but one end once they have been unused for `unusedMs`. */
-  constructor(start: () => Promise<FileThread> = () => FileThread.start(), unusedMs = 30_000) {
+  constructor(
+    start: () => Promise<FileThread> = () => FileThread.start(),
+    unusedMs = 30_000,
+    memoryLimit = process.constrainedMemory?.()
+  ) {
+    this.#isSparing = (memoryLimit || Infinity) < sparing.belowBytes
     this.#start = start
     this.#unusedMs = unusedMs
   }
@@ -145,18 +156,21 @@ export class FileThreads {
   #countQueue(): void {
     const now = performance.now()
     if (now - this.#queues.since > crowdedMs) this.#queues = { count: 0, since: now }
-    if (++this.#queues.count >= crowdedQueues && this.#countThreads() < maxBusyThreads) this.#grow()
+    const most = this.#isSparing ? sparing.threads : maxBusyThreads
+    if (++this.#queues.count >= crowdedQueues && this.#countThreads() < most) this.#grow()
   }
 
   #watchQueue(): void {
     if (this.#isWatching) return
     this.#isWatching = true
     const [first] = this.#queue
+    const further = this.#isSparing ? this.#countThreads() - sparing.threads : -1
+    const waitMs = further < 0 ? stallMs : Math.min(sparing.stallMs * 2 ** further, sparing.longestStallMs)
     setTimeout(() => {
       this.#isWatching = false
       if (this.#queue[0] === first && this.#countThreads() < maxThreads) this.#grow()
       this.#dispatch()
-    }, stallMs).unref()
+    }, waitMs).unref()
   }
 
   #grow(): void {

@@ -1,8 +1,7 @@
 /** A function and its arguments. */
 export type Step = readonly [run: (...args: Array<never>) => unknown, ...args: Array<unknown>]
 
-export const step = <Args extends Array<unknown>>(...parts: [run: (...args: Args) => unknown, ...Args]): Step =>
-  parts as Step
+export const step = <Args extends Array<unknown>>(...parts: [run: (...args: Args) => unknown, ...Args]): Step => parts
 
 const pageLength = 8192
 

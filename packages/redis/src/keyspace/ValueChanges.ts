@@ -16,7 +16,7 @@ import { type Entry, MutableString, ranksBefore, type Scored, type TypeName, typ
 const mutableFromLength = 512
 
 const undoBy = <Args extends Array<unknown>>(...step: [run: (entry: Entry, ...args: Args) => unknown, ...Args]): Step =>
-  step as Step
+  step
 
 /** The type of the key that an effect begins. */
 export const typeCreatedBy = (kind: ValueEffect[0]): TypeName => {

@@ -36,7 +36,7 @@ const measureRedis = async (load: (i: number) => ReadonlyArray<Request>): Promis
   try {
     const connection = await server.connect()
     const readUsed = async (): Promise<number> =>
-      Number(/used_memory:(\d+)/.exec(String(await connection.call(["INFO", "memory"])))![1])
+      Number(/used_memory:(\d+)/.exec(await connection.call(["INFO", "memory"]) as string)![1])
     const before = await readUsed()
     for (let first = 0; first < count; first += 500) {
       const requests = Array.from({ length: 500 }, (_, i) => load(first + i)).flat()

@@ -49,4 +49,4 @@ const server = createServer((request, response) => {
 }).listen(Number(PORT), "127.0.0.1")
 
 const kv = await opening
-process.once("SIGTERM", () => kv.close().then(() => server.close().closeAllConnections()))
+process.once("SIGTERM", () => void kv.close().then(() => server.close().closeAllConnections()))

@@ -8,9 +8,11 @@ import { Container, type Limits, MiB, withContainers } from "./Container.ts"
 import { type CacheLoad, connectOnce, KeptJobs, pages, readInfo, sendAll, sessions } from "./RedisFilling.ts"
 import { stallMs } from "./Replicas.ts"
 
+/** It leaves out BullMQ's mark of its last check for stalled jobs, which expires after 30 seconds. */
 const countKeys = async ({ port }: Container): Promise<number> => {
   const redis = connectOnce(port)
-  return await redis.dbsize().finally(() => redis.disconnect())
+  const count = "return redis.call('dbsize') - redis.call('exists', KEYS[1])"
+  return Number(await redis.eval(count, 1, "bull:mails:stalled-check").finally(() => redis.disconnect()))
 }
 
 /** Kills the full node, and expects all its keys back. */

@@ -136,3 +136,15 @@ it("while an image is written, the log grows half as fast, so that few replaced 
   assert.isAbove(logged, largest!.length / 4)
   assert.isBelow(logged, largest!.length * 0.7)
 })
+
+it("an owner in a large container does not raise the default while a smaller voter is away", () => {
+  const containers: Record<string, number> = { n1: 512, n2: 512, n3: 512 }
+  const { cluster, sim } = beginCluster({ gauge: (id) => gaugeOf(containers[id]!) })
+  for (const id of ["n2", "n3"]) {
+    containers[id] = 4096
+    restart(cluster, id)
+  }
+  sim.crash("n1")
+  sim.run(5000)
+  assert.deepEqual(cluster.ask("n2", "CONFIG GET maxmemory"), [["maxmemory", String(78 * MiB)]])
+})

@@ -11,8 +11,10 @@ import { stallMs } from "./Replicas.ts"
 /** It leaves out BullMQ's mark of its last check for stalled jobs, which expires after 30 seconds. */
 const countKeys = async ({ port }: Container): Promise<number> => {
   const redis = connectOnce(port)
-  const count = "return redis.call('dbsize') - redis.call('exists', KEYS[1])"
-  return Number(await redis.eval(count, 1, "bull:mails:stalled-check").finally(() => redis.disconnect()))
+  // A script would be stored, and so evict a key.
+  const [keys, marks] = await Promise.all([redis.dbsize(), redis.exists("bull:mails:stalled-check")])
+  redis.disconnect()
+  return keys - marks
 }
 
 /** Kills the full node, and expects all its keys back. */

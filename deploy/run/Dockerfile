@@ -1,5 +1,5 @@
 # npm run pack -- --to deploy/run/packed
-# docker build --tag shop:0.5.0 deploy/run
+# docker build --tag shop:0.6.0 deploy/run
 FROM node:24-slim
 
 # Your service, as it was. One in another language also needs Node in its image, for distkv.

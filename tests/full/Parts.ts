@@ -38,7 +38,7 @@ export const parts: ReadonlyArray<Part> = [
     name: `jobs-${name}`,
     script: ["chaos", "service", "--only", name]
   })),
-  { name: "soak", script: ["chaos", "service", "--minutes", "60"] },
+  { name: "soak", script: ["chaos", "service", "--minutes", "60", "--container", "512"] },
   { name: "judges", script: ["judges"] },
   { name: "runtimes", script: ["runtimes"] },
   { name: "toolchains", script: ["toolchains"] },

@@ -1,7 +1,8 @@
-/** A replica of `programs/memory.mjs` in a memory cgroup of its own. It needs Linux, and the right to make one. */
-import { drawPort, endAll, pidOf, readMemory, until } from "@distkv/harness"
-import { mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs"
+/** A replica of `programs/memory.mjs` in a memory cgroup of its own. */
+import { drawPort, pidOf, readMemory, until } from "@distkv/harness"
+import { readdirSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
+import { limitMemory } from "./Cgroups.ts"
 import { Replica, stallMs } from "./Replicas.ts"
 
 export const MiB: number = 2 ** 20
@@ -23,29 +24,6 @@ export interface Description {
   readonly problem: string | null
 }
 
-const groups: Array<string> = []
-
-const makeGroup = (name: string, bytes: number): string => {
-  const own = readFileSync("/proc/self/cgroup", "utf8")
-  const legacy = /^\d+:memory:(.*)$/m.exec(own)?.[1]
-  const parent = legacy === undefined ? `/sys/fs/cgroup${/^0::(.*)$/m.exec(own)![1]}` : `/sys/fs/cgroup/memory${legacy}`
-  const group = join(parent, `distkv-${process.pid}-${name}`)
-  mkdirSync(group)
-  groups.push(group)
-  writeFileSync(join(group, legacy === undefined ? "memory.max" : "memory.limit_in_bytes"), String(bytes))
-  return group
-}
-
-/** Runs a scenario, and removes its cgroups. */
-export const withContainers = async <Result>(play: () => Promise<Result>): Promise<Result> => {
-  try {
-    return await play()
-  } finally {
-    await endAll()
-    for (const group of groups.splice(0)) rmdirSync(group)
-  }
-}
-
 export class Container {
   readonly replica: Replica
   /** The most memory that no file backs, without that of the service, since the last `takePeakMiB`. */
@@ -60,14 +38,13 @@ export class Container {
 
   /** The service holds a tenth of the container. */
   static async create(project: string, name: string, limits: Limits, env: Record<string, string>): Promise<Container> {
-    const { containerMiB = 0, heapMiB } = limits
-    const heldBytes = Math.round(containerMiB * MiB / 10)
-    const node = [process.execPath, ...heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`], "memory.mjs"]
-    const procs = containerMiB === 0 ? "/dev/null" : join(makeGroup(name, containerMiB * MiB), "cgroup.procs")
+    const { containerMiB, heapMiB } = limits
+    const heldBytes = Math.round((containerMiB ?? 0) * MiB / 10)
+    const flags = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
     const draw = async (): Promise<string> => String(await drawPort())
     const ports = { PORT: await draw(), REDIS_PORT: await draw(), DASHBOARD_PORT: await draw() }
     const variables = { ...env, ...ports, HELD_BYTES: String(heldBytes) }
-    const command = ["sh", "-c", 'echo $$ > "$0" && exec "$@"', procs, ...node] as const
+    const command = limitMemory(name, containerMiB, [process.execPath, ...flags, "memory.mjs"])
     return new Container(new Replica(name, project, "", variables, command), heldBytes)
   }
 

@@ -4,6 +4,7 @@ import type { ChildProcess } from "node:child_process"
 import { cpSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { installTarball, withVersionsOf } from "../client/Projects.ts"
+import { limitMemory } from "./Cgroups.ts"
 import { isCrash, readRuns } from "./Runs.ts"
 
 /** Something must happen within this time. No bound depends on how much happens. */
@@ -15,6 +16,9 @@ export const password = "sesame"
 
 const host = "127.0.0.1"
 const probe = join(import.meta.dirname, "..", "cluster", "memory-probe.mjs")
+
+/** Runs the source that a replica writes beside its data directory. */
+const makeCommand = (dataDir: string): Command => [process.execPath, "--expose-gc", "--import", probe, `${dataDir}.ts`]
 
 export class Replica {
   readonly name: string
@@ -41,7 +45,7 @@ export class Replica {
     this.project = project
     this.source = source
     this.#env = { ...env, DATA_DIR: this.dataDir }
-    this.#command = command ?? [process.execPath, "--expose-gc", "--import", probe, `${this.dataDir}.ts`]
+    this.#command = command ?? makeCommand(this.dataDir)
   }
 
   async start(): Promise<void> {
@@ -121,7 +125,11 @@ export const installService = (project: string, tarball: string, libraries: Read
 }
 
 /** They get the variables of both programs, and the names that the README gives to its directories. */
-export const startReplicas = async (project: string, source: string): Promise<ReadonlyArray<Replica>> => {
+export const startReplicas = async (
+  project: string,
+  source: string,
+  containerMiB?: number
+): Promise<ReadonlyArray<Replica>> => {
   const draw = async (): Promise<string> => String(await drawPort())
   const ports = [await draw(), await draw(), await draw()]
   const shared = {
@@ -143,7 +151,9 @@ export const startReplicas = async (project: string, source: string): Promise<Re
       DASHBOARD_PORT: await draw(),
       REDIS_PORT: await draw()
     }
-    const replica = new Replica(`n${RAFT}`, project, source, env)
+    const name = `n${RAFT}`
+    const command = limitMemory(name, containerMiB, makeCommand(join(project, name)))
+    const replica = new Replica(name, project, source, env, command)
     await replica.start()
     return replica
   }))

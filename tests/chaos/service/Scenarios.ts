@@ -2,7 +2,7 @@
 import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
-import { withContainers } from "./Container.ts"
+import { withContainers } from "./Cgroups.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
 import { handOverWithWrongClock } from "./RedisClocks.ts"
 import { crashOwners } from "./RedisCrashes.ts"

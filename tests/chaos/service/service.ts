@@ -8,6 +8,7 @@ import { parsePositive, readOwnOptions, UsageError } from "../run/Options.ts"
 import { conclude, type Figure, isPassed } from "../run/Report.ts"
 import { makeDirectory, removeLeftovers } from "../run/Resources.ts"
 import { checkNames } from "../sandbox/Series.ts"
+import { withContainers } from "./Cgroups.ts"
 import { auditFootprints, type Footprint, formatFootprints, measureFootprint } from "./Footprint.ts"
 import { makeMailer } from "./Programs.ts"
 import { installService, type Replica, startReplicas } from "./Replicas.ts"
@@ -25,6 +26,7 @@ const help =
   --jobs N               default 100000, or 50 a second with --minutes
   --minutes N            spread the jobs over this time (at least ${leastMinutes}), and check that memory, descriptors and
                          disk space level off. A fault comes every 20 s, but not in the last third. It needs Linux
+  --container MIB        run each replica in a memory cgroup of this size. It needs the right to make one
   --tarball FILE         install this file, instead of packing the checkout
   --tarball-0.5.0 FILE   the same for that release, from which redis-upgrade starts
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
@@ -36,6 +38,7 @@ ${[...scenarios].map(([name, { description }]) => `  ${name.padEnd(22)} ${descri
 const options = {
   jobs: { type: "string" },
   minutes: { type: "string" },
+  container: { type: "string" },
   only: { type: "string" },
   tarball: { type: "string" },
   "tarball-0.5.0": { type: "string" },
@@ -77,6 +80,10 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   ) {
     throw new UsageError("a scenario has its own jobs: leave out --jobs and --minutes")
   }
+  if (scenario !== undefined && values.container !== undefined) {
+    throw new UsageError("a scenario has its own limits on memory: leave out --container")
+  }
+  const containerMiB = values.container === undefined ? undefined : parsePositive(values.container, "container")
   const minutes = values.minutes === undefined ? 0 : parsePositive(values.minutes, "minutes")
   if (minutes > 0 && minutes < leastMinutes) throw new UsageError(`--minutes must be at least ${leastMinutes}`)
   const jobs = parsePositive(values.jobs ?? String(minutes > 0 ? minutes * 60 * 50 : 100_000), "jobs")
@@ -88,7 +95,7 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
   const tarball = resolve(values.tarball ?? packCheckout(join(directory, "packed")))
   const began = performance.now()
   const playMailer = async (project: string): Promise<ReadonlyArray<Figure>> => {
-    const replicas = await startReplicas(project, makeMailer(minutes > 0))
+    const replicas = await startReplicas(project, makeMailer(minutes > 0), containerMiB)
     const { connect } = await import("distkv/promises")
     await using kv = await connect({ endpoints: replicas.map(({ storeUrl }) => storeUrl), logLevel: "error" })
     trial = new Trial(kv, replicas)
@@ -99,7 +106,9 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
     const project = join(directory, "project")
     installService(project, tarball, scenario?.libraries)
     const givenJobs = values.jobs === undefined ? undefined : jobs
-    figures = await (scenario?.play ?? playMailer)(project, givenJobs, values["tarball-0.5.0"])
+    figures = await (scenario?.play(project, givenJobs, values["tarball-0.5.0"]) ?? withContainers(() =>
+      playMailer(project)
+    ))
   } catch (error) {
     problems.push(describeError(error))
   }

@@ -10,7 +10,7 @@
 // were caught, and runs only the remaining seeds of the others.
 import { execFile } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
-import { cp, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
+import { cp, glob, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
 import { availableParallelism, constants, tmpdir } from "node:os"
 import { dirname, join, relative } from "node:path"
 import { performance } from "node:perf_hooks"
@@ -65,18 +65,14 @@ const findMisfit = (mutant) => {
 /** Holds a copy for each worker, and the compiled code. It is removed however the process ends. */
 const scratch = await mkdtemp(join(tmpdir(), "distkv-mutant-"))
 process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 10 }))
-// Node keeps compiled code by path and content. A worker's copies share a path, so only changed files are compiled.
+// Node keeps compiled code by path and content. So each worker compiles only the files that its mutant changes.
 process.env["NODE_COMPILE_CACHE"] = join(scratch, "compiled")
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
   process.once(signal, () => process.exit(128 + constants.signals[signal]))
 }
 
-/**
- * Makes a copy of the packages with the mutant's changes.
- * @param {Mutant} mutant
- * @param {string} directory
- */
-const copyWith = async (mutant, directory) => {
+/** Makes a worker's copy of the packages. It serves all its mutants, since copying takes as long as a test. */
+const copySources = async (/** @type {string} */ directory) => {
   // The links between packages are relative, so the copies use each other.
   const filter = (/** @type {string} */ path) => !/^(packages|tests)\/[\w-]+\/dist$/.test(relative(root, path))
   for (const name of ["packages", "tests/harness"]) {
@@ -86,7 +82,17 @@ const copyWith = async (mutant, directory) => {
     if (/^tsconfig.*\.json$/.test(name)) await cp(join(root, name), join(directory, name))
   }
   await symlink(join(root, "node_modules"), join(directory, "node_modules"))
-  for (const [path, source] of applyMutant(mutant)) await writeFile(join(directory, path), source)
+}
+
+/**
+ * Removes a mutant from a copy, with the report and all that its tests have built from it.
+ * @param {string} directory
+ * @param {Iterable<string>} changed
+ */
+const restore = async (directory, changed) => {
+  for (const path of changed) await cp(join(root, path), join(directory, path))
+  const built = await Array.fromAsync(glob(["report.json", "dist", "{packages,tests}/*/dist"], { cwd: directory }))
+  for (const path of built) await rm(join(directory, path), { recursive: true, force: true })
 }
 
 /**
@@ -184,8 +190,9 @@ const test = async (mutant, directory, file) => {
 const judge = async (mutant, directory) => {
   const known = findings.of(mutant)
   if (known !== null && (known.by !== null || known.seeds >= maxSeeds)) return { mutant, ...known }
+  const changed = applyMutant(mutant)
   try {
-    await copyWith(mutant, directory)
+    for (const [path, source] of changed) await writeFile(join(directory, path), source)
     const [file] = mutant.fails
     const verdict = file === undefined
       ? await simulate(mutant, directory, known?.seeds ?? 0)
@@ -194,7 +201,7 @@ const judge = async (mutant, directory) => {
     findings.add(mutant, verdict)
     return verdict
   } finally {
-    await rm(directory, { recursive: true, force: true })
+    await restore(directory, changed.keys())
   }
 }
 
@@ -231,9 +238,11 @@ const verdicts = []
 const broken = []
 const queue = chosen.filter(isTried).values()
 await Promise.all(Array.from({ length: workers }, async (_, worker) => {
+  const directory = join(scratch, String(worker))
+  await copySources(directory)
   for (const mutant of queue) {
     try {
-      const verdict = await judge(mutant, join(scratch, String(worker)))
+      const verdict = await judge(mutant, directory)
       verdicts.push(verdict)
       const mark = verdict.by === null ? "✗" : isNamed(verdict) ? "✓" : "~"
       console.log(

@@ -125,6 +125,7 @@ it.for(["BRPOP jobs 0", "BLMOVE jobs done LEFT LEFT 0"])("%s of a client that ha
 
 it("nor does its pop that has waited behind a slow commit, or behind its login", () => {
   const { cluster, other, owner, sim, third } = begin({ settings: { electionTimeout: 5000 } })
+  cluster.ask(owner, "LPUSH jobs zero")
   for (const id of [other, third]) sim.network.clog(owner, id, 1000)
   const producer = cluster.connect(owner).send("SET a 1")
   sim.run(10)
@@ -134,7 +135,7 @@ it("nor does its pop that has waited behind a slow commit, or behind its login",
   sim.run(300)
   for (const { connection } of consumers) connection.endInput()
   sim.run(5000)
-  assert.deepStrictEqual(cluster.ask(owner, "LLEN jobs"), [1])
+  assert.deepStrictEqual(cluster.ask(owner, "LLEN jobs"), [2])
 })
 
 it("an owner that has closed the channel of its own replica, as after a stall, serves its clients again", () => {

@@ -170,6 +170,8 @@ it("a reply outlasts two crashes in a row, and an image", () => {
 it("a crash between a commit and its replies is invisible, also at a replica's first write", () => {
   for (const pieces of [1, 2]) {
     const { cluster, other, sim } = beginCluster(whole)
+    // The first runs are registered meanwhile, so that the counted pieces are those of the new one.
+    sim.run(1000)
     sim.close(other)
     let seen = 0
     cluster.afterPiece = (id) => void (++seen === pieces && sim.crash(id))

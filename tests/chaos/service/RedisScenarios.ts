@@ -12,7 +12,8 @@ import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { connectRedis } from "./RedisClient.ts"
 import { Replica, stallMs } from "./Replicas.ts"
 
-const source = 'await import("distkv/register")\nawait import("./bullmq.mjs")\n'
+/** The program of a replica. */
+export const source: string = 'await import("distkv/register")\nawait import("./bullmq.mjs")\n'
 const all = [0, 1, 2]
 
 /** Three replicas, each with a client in this process. */
@@ -182,15 +183,23 @@ export const updateWithClients = async (project: string, jobs: number = 3000): P
   return [await service.auditJobs(), atLeast("updates of the owner", handOvers, updates, "")]
 }
 
-/** The first round writes enough for an image, which may be unfinished when the replicas stop. */
-export const scaleToZero = async (project: string, jobs: number = 600): Promise<ReadonlyArray<Figure>> => {
+/**
+ * After each round, the replicas start from the bucket with the next of `sources`. All rounds but the last write enough
+ * for an image, which may be unfinished when the replicas stop.
+ */
+export const scaleToZero = async (
+  project: string,
+  jobs: number = 600,
+  sources: ReadonlyArray<string> = [source, source]
+): Promise<ReadonlyArray<Figure>> => {
   mkdirSync(join(project, "bucket"))
   const bucket = pathToFileURL(join(project, "bucket")).href
   const variables = { DISTKV_EPHEMERAL: "true", DISTKV_BACKUP: bucket, DISTKV_SHUTDOWN_TIMEOUT: "30s" }
   const service = await Service.start(project, variables, 4000)
   const keys: Array<string> = []
   const valueOf = (key: string): string => key.padEnd(100_000, key)
-  for (const count of [85, 10]) {
+  for (const [round, next] of sources.entries()) {
+    const count = round < sources.length - 1 ? 85 * 2 ** round : 10
     await service.add(jobs / 2, service.clients, 5000)
     for (let i = 0; i < count; i++) {
       const key = `k${keys.length}`
@@ -198,7 +207,10 @@ export const scaleToZero = async (project: string, jobs: number = 600): Promise<
       keys.push(key)
     }
     await Promise.all(service.replicas.map((replica) => replica.stopForUpdate(0)))
-    for (const { dataDir } of service.replicas) rmSync(dataDir, { recursive: true })
+    for (const replica of service.replicas) {
+      rmSync(replica.dataDir, { recursive: true })
+      replica.source = next
+    }
     await service.launch(...all)
     const values = await until("the keys", stallMs, () => service.clients[1]!.mget(keys))
     const lost = keys.find((key, i) => values[i] !== valueOf(key))
@@ -207,7 +219,12 @@ export const scaleToZero = async (project: string, jobs: number = 600): Promise<
   return [
     await service.auditJobs(),
     info("keys that came back", keys.length, ""),
-    atLeast("last writes of draining replicas", await service.clients[0]!.scard("drained"), 2 * all.length, "")
+    atLeast(
+      "last writes of draining replicas",
+      await service.clients[0]!.scard("drained"),
+      sources.length * all.length,
+      ""
+    )
   ]
 }
 

@@ -9,7 +9,7 @@ import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { edit } from "./Programs.ts"
 import { Load } from "./RedisLoad.ts"
 import { Messages } from "./RedisMessages.ts"
-import { Service } from "./RedisScenarios.ts"
+import { scaleToZero, Service, source } from "./RedisScenarios.ts"
 import { installService, stallMs } from "./Replicas.ts"
 
 const oldRelease = "0.5.0"
@@ -17,6 +17,19 @@ const oldRelease = "0.5.0"
 type Version = typeof oldRelease | "current"
 
 const kills = 3
+
+/** The replicas run in the project of the old release, and import the new one from its own `project`. */
+const makeSources = (project: string): Readonly<Record<Version, string>> => {
+  const register = join(project, "register.mjs")
+  writeFileSync(register, 'import "distkv/register"\n')
+  return { [oldRelease]: source, current: edit(source, "distkv/register", pathToFileURL(register).href) }
+}
+
+const installOldRelease = (project: string, tarball: string | undefined): string => {
+  const old = `${project}-${oldRelease}`
+  installService(old, resolve(tarball ?? packCheckout(`${old}-packed`, checkOut(oldRelease).root)))
+  return old
+}
 
 class Upgrade {
   readonly #service: Service
@@ -28,17 +41,13 @@ class Upgrade {
   readonly #versions: Array<Version>
   readonly #counts = { restarts: 0, ofOwners: 0, mixedHandOvers: 0, inFlight: 0 }
 
-  /** The replicas run in the project of the old release, and import the new one from its own. */
   constructor(service: Service, project: string) {
     this.#service = service
     this.#project = project
     this.#load = new Load(service.urls)
     this.#messages = new Messages(service.urls)
     this.#versions = service.replicas.map(() => oldRelease)
-    const register = join(project, "register.mjs")
-    writeFileSync(register, 'import "distkv/register"\n')
-    const { source } = service.replicas[0]!
-    this.#sources = { [oldRelease]: source, current: edit(source, "distkv/register", pathToFileURL(register).href) }
+    this.#sources = makeSources(project)
   }
 
   play(): Promise<ReadonlyArray<Figure>> {
@@ -169,7 +178,12 @@ class Upgrade {
 
 /** Each replica also runs BullMQ, and counts with node-redis and ioredis. It ends if those notice anything. */
 export const upgradeAndRollBack = async (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
-  const old = `${project}-${oldRelease}`
-  installService(old, resolve(tarball ?? packCheckout(`${old}-packed`, checkOut(oldRelease).root)))
-  return await new Upgrade(await Service.start(old, { COUNTS: "true" }), project).play()
+  const service = await Service.start(installOldRelease(project, tarball), { COUNTS: "true" })
+  return await new Upgrade(service, project).play()
+}
+
+/** Each version starts from the bucket that the other has written, with its keys and delayed jobs. */
+export const rollBackFromBucket = (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
+  const { current, [oldRelease]: old } = makeSources(project)
+  return scaleToZero(installOldRelease(project, tarball), undefined, [current, old, current])
 }

@@ -11,7 +11,7 @@ import { moreLibraries, waitOutOutages } from "./RedisLibraries.ts"
 import { fillOneNode, fillThreeReplicas } from "./RedisMemory.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
 import { growLargeValues, upgradeFullStore } from "./RedisSizes.ts"
-import { upgradeAndRollBack } from "./RedisUpgrade.ts"
+import { rollBackFromBucket, upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
 import { followRecipe, killService, nest, nestLibraries, sidekiq } from "./RunScenarios.ts"
@@ -259,7 +259,11 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
   ["redis-bucket", {
     description: "Redis' keys come back from a bucket after scaling to zero",
     usesRedis: true,
-    play: scaleToZero
+    play: (project, jobs) => scaleToZero(project, jobs)
+  }],
+  ["redis-bucket-rollback", {
+    description: "the same through an upgrade from 0.5.0, a rollback, and a second upgrade",
+    play: (project, _, oldTarball) => rollBackFromBucket(project, oldTarball)
   }],
   ["redis-copy", {
     description: "BullMQ's jobs complete after they were copied from Redis, and back",

@@ -97,9 +97,14 @@ export class Project {
   }
 
   /** Fails unless the command ends by itself, with status 0. */
-  run(command: Command, variables: NodeJS.ProcessEnv = {}, cwd = this.directory): Promise<string> {
+  run(
+    command: Command,
+    variables: NodeJS.ProcessEnv = {},
+    cwd = this.directory,
+    limitMs: number = commandLimitMs
+  ): Promise<string> {
     const env = { ...this.#variables, ...variables }
-    return readOutput(command, { cwd, env, timeout: commandLimitMs, killSignal: "SIGKILL" })
+    return readOutput(command, { cwd, env, timeout: limitMs, killSignal: "SIGKILL" })
   }
 
   async expect(command: Command, expected: string | RegExp, cwd?: string): Promise<void> {

@@ -29,6 +29,9 @@ const onNode = (version: string): Row => ({
   }
 })
 
+/** This command runs all three tiers of a package's tests, each of which has a limit of its own. */
+const suiteLimitMs = 3_600_000
+
 const oldestNode = "22.13.0"
 const vitest = join(repository, "node_modules", "vitest", "vitest.mjs")
 
@@ -59,7 +62,8 @@ export const runtimes: Rows = {
     check: async (project) => {
       const bundle = project.path("node_modules", "distkv", "dist", "promises", "index.mjs")
       const command = [process.execPath, vitest, "run", "--project", "promises"] as const
-      expectText("vitest", await project.run(command, { PROMISES_BUNDLE: bundle }, repository), /Tests +\d+ passed/)
+      const output = await project.run(command, { PROMISES_BUNDLE: bundle }, repository, suiteLimitMs)
+      expectText("vitest", output, /Tests +\d+ passed/)
     }
   },
   "node-20": {

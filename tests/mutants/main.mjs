@@ -9,8 +9,8 @@
 // the source; `--fit` checks only that all fit. With a results file a later call continues: it skips the mutants that
 // were caught, and runs only the remaining seeds of the others.
 import { execFile } from "node:child_process"
-import { readFileSync, rmSync } from "node:fs"
-import { cp, glob, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
+import { globSync, readFileSync, rmSync } from "node:fs"
+import { cp, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises"
 import { availableParallelism, constants, tmpdir } from "node:os"
 import { dirname, join, relative } from "node:path"
 import { performance } from "node:perf_hooks"
@@ -91,7 +91,7 @@ const copySources = async (/** @type {string} */ directory) => {
  */
 const restore = async (directory, changed) => {
   for (const path of changed) await cp(join(root, path), join(directory, path))
-  const built = await Array.fromAsync(glob(["report.json", "dist", "{packages,tests}/*/dist"], { cwd: directory }))
+  const built = globSync(["report.json", "dist", "{packages,tests}/*/dist"], { cwd: directory })
   for (const path of built) await rm(join(directory, path), { recursive: true, force: true })
 }
 

@@ -106,9 +106,9 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
     const project = join(directory, "project")
     installService(project, tarball, scenario?.libraries)
     const givenJobs = values.jobs === undefined ? undefined : jobs
-    figures = await (scenario?.play(project, givenJobs, values["tarball-0.5.0"]) ?? withContainers(() =>
-      playMailer(project)
-    ))
+    figures = scenario === undefined
+      ? await withContainers(() => playMailer(project))
+      : await scenario.play(project, givenJobs, values["tarball-0.5.0"])
   } catch (error) {
     problems.push(describeError(error))
   }

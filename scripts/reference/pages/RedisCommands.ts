@@ -17,6 +17,8 @@ type Budget =
   & { readonly request: Record<"arguments" | "argumentBytes" | "bytes", number> }
 
 const differences: Readonly<Record<string, string>> = {
+  "latency": "A write takes milliseconds. A BullMQ worker claims up to `concurrency` jobs in turn before it renews a " +
+    "lock, so its `lockDuration` must outlast that many writes.",
   "a full memory": "Moves between lists, and a `SET` of the value that a key has, still work, so workers can drain.",
   "`XREADGROUP` in a full memory":
     "An eighth above `maxMemory`, only consumers without pending entries get new ones. The others get `OOM`.",

@@ -115,6 +115,15 @@ const listActivity = (): ReadonlyArray<readonly [string, string]> =>
     })
   )
 
+/** Reads Redis' sessions, of which a tenth are missing, until the charts of commands and hits are filled. */
+const readSessions = async (step: Service["step"]): Promise<void> => {
+  for (const end = performance.now() + 22_000; performance.now() < end;) {
+    const requests = Array.from({ length: 20 }, () => ["GET", `sess:secret-${Math.floor(Math.random() * 220)}`])
+    await step("callRedis", { name: "web", requests })
+    await sleep(50 + 20 * Math.sin(performance.now() / 2500))
+  }
+}
+
 const showJobs = async (browser: Browser, { step, url }: Service): Promise<void> => {
   await step("set", listActivity())
   await step("break")
@@ -128,7 +137,7 @@ const showJobs = async (browser: Browser, { step, url }: Service): Promise<void>
     ["queue", "queues?name=mails&state=failed", "refused the connection", 1200, 780, "dark"],
     ["queue-phone", "queues?name=mails&state=failed", "refused the connection", 390, 1000, "light"],
     ["job-phone", "queues?name=invoices&key=invoice-1041", "Result", 390, 1000, "light"],
-    ["redis", "redis", "removeOnComplete", 1200, 900, "light"]
+    ["redis", "redis", "removeOnComplete", 1200, 1110, "light"]
   ] as const
   for (const [name, link, text, width, height, colorScheme] of views) {
     if (name === "redis") await step("keepJobs")
@@ -136,7 +145,7 @@ const showJobs = async (browser: Browser, { step, url }: Service): Promise<void>
     await page.emulateMedia({ colorScheme })
     await page.goto(`${url}/admin/jobs#/${link}`)
     await page.getByText(text).first().waitFor()
-    await sleep(2000)
+    await (name === "redis" ? readSessions(step) : sleep(2000))
     await shoot(page, name)
   }
   await page.close()

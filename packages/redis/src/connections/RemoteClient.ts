@@ -115,9 +115,12 @@ export class RemoteClient {
     this.#losses = 0
   }
 
-  /** Takes the state from an owner's `Goodbye`. */
+  /**
+   * Takes the state from an owner's `Goodbye`. Only an answered request proves that the owner has got the whole
+   * greeting, so until then this replica's state is the newer one (I213).
+   */
   takeState(state: ClientState): void {
-    if (this.hasBegun) this.state.replace(state)
+    if (this.#last.answered > 0) this.state.replace(state)
   }
 
   /** Returns whether the connection can go on. Without a `Goodbye`, the requests that were sent may have run. */

@@ -239,15 +239,16 @@ export class Clients implements Omit<EngineHost, "log"> {
   }
 
   /**
-   * Disconnects all clients, and returns their states for each channel. If the last batch is retracted, the states that
-   * it has changed are left out, and the replicas use those that they know.
+   * Disconnects all clients, and returns their states for each channel. It leaves out those that a replica knows better:
+   * the states that a retracted batch has changed, and those of clients whose greeting may have gone on (I213).
    */
   dismiss(retractsBatch: boolean): Map<number, Array<readonly [id: number, state: ClientState]>> {
     this.runs.clear()
     this.#withOutput.clear()
     return new Map(Array.from(this.#replicas.values(), ({ channel, clients }) => {
       const valid = [...clients].filter((client) => !(retractsBatch && this.#changed.has(client)))
-      const states = valid.map(({ id }) => [id, this.#engine().stateOf(id)] as const)
+      const answered = valid.filter(({ replies }) => replies?.answered !== 0)
+      const states = answered.map(({ id }) => [id, this.#engine().stateOf(id)] as const)
       this.dropChannel(channel)
       return [channel, states]
     }))

@@ -36,42 +36,34 @@ import { handleSignalsAsInit } from "./Signals.ts"
 import { StandardStreams } from "./streams/OutputStream.ts"
 import { makePresenter } from "./Usage.ts"
 
-/** The root command with all its subcommands. */
+/** The root command with all its subcommands, in the groups and the order of its help. */
 export const command = Command.make("distkv").pipe(
   Command.withDescription("A strongly consistent key-value store, replicated over SSH"),
   Command.withSubcommands([
-    demoCommand,
-    secretCommand,
-    initCommand,
-    startCommand,
-    runCommand,
-    statusCommand,
-    getCommand,
-    setCommand,
-    deleteCommand,
-    listCommand,
-    incrementCommand,
-    txnCommand,
-    watchCommand,
-    compactCommand,
-    leaseCommand,
-    lockCommand,
-    locksCommand,
-    electCommand,
-    workflowsCommand,
-    queuesCommand,
-    redisCommand,
-    tokenCommand,
-    keysCommand,
-    memberCommand,
-    transferCommand,
-    upgradeCommand,
-    backupCommand,
-    restoreCommand,
-    verifyCommand,
-    defragCommand,
-    recoverCommand,
-    benchCommand
+    { group: "Run nodes", commands: [startCommand, runCommand, demoCommand] },
+    {
+      group: "Read and write keys",
+      commands: [getCommand, setCommand, deleteCommand, listCommand, incrementCommand, txnCommand, watchCommand]
+    },
+    { group: "Use leases, locks and elections", commands: [leaseCommand, lockCommand, locksCommand, electCommand] },
+    { group: "Manage jobs", commands: [workflowsCommand, queuesCommand] },
+    { group: "Control access", commands: [secretCommand, initCommand, tokenCommand, keysCommand] },
+    {
+      group: "Operate a cluster",
+      commands: [statusCommand, memberCommand, transferCommand, upgradeCommand, benchCommand]
+    },
+    {
+      group: "Back up, move and maintain data",
+      commands: [
+        backupCommand,
+        restoreCommand,
+        recoverCommand,
+        redisCommand,
+        verifyCommand,
+        compactCommand,
+        defragCommand
+      ]
+    }
   ]),
   Command.withGlobalFlags([Json])
 )

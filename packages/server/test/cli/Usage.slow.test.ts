@@ -42,6 +42,14 @@ describe("the command line", () => {
         }))
     }))
 
+  it.live("the help has each command in a group, and begins with start and run", () =>
+    Effect.gen(function*() {
+      const { stdout } = yield* runProgram(["--help"])
+      assert.deepStrictEqual(stdout.match(/(?<=^ {2})[a-z]+(?= {2})/gm)?.slice(0, 2), ["start", "run"])
+      assert.include(stdout, "\nRead and write keys:\n  get ")
+      assert.notInclude(stdout, "SUBCOMMANDS", "the heading of commands without a group")
+    }))
+
   it.live("completions are printed for every shell", () =>
     Effect.gen(function*() {
       for (const shell of ["bash", "zsh", "fish", "powershell"]) {

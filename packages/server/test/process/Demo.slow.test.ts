@@ -76,6 +76,22 @@ describe("the demo", () => {
     120_000
   )
 
+  it.live.each([[3, "go on serving"], [2, "start it again"]] as const)(
+    "says what its kill -9 shows: %j",
+    ([count, outcome]) =>
+      Effect.gen(function*() {
+        const [dir, anyPort] = [path.join(yield* temporaryDirectory, "demo"), "127.0.0.1:0"]
+        const flags = ["--dir", dir, "--nodes", String(count), "--http", anyPort, "--raft", anyPort]
+        const program = yield* spawnProgram(["demo", ...flags])
+        const findPid = Effect.sync(() => /^n1 .* pid (\d+)$[^]*Ctrl-C/m.exec(program.stdout())?.[1])
+        const pid = yield* eventually("the demo serves", Duration.seconds(60), findPid, program.stderr)
+        assert.match(program.stdout(), new RegExp(`crash n1, .* ${outcome}:\n\n  kill -9 ${pid}\n`))
+        yield* program.signal("SIGINT")
+        yield* ends(program)
+      }),
+    120_000
+  )
+
   it.live("tells of a node that dies, and how to start it again; the others go on", () =>
     Effect.gen(function*() {
       const dir = path.join(yield* temporaryDirectory, "demo")

@@ -110,10 +110,15 @@ const exampleCommands = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => 
     `curl -X PUT --data-binary 'hello, world' ${first.http}/v1/kv/greeting`,
     `curl ${last.http}/v1/kv/greeting`,
     `etcdctl --endpoints ${last.http} get greeting`,
-    `redis-cli -u ${last.redis} incr visits`,
-    `kill -9 ${first.pid}`
+    `redis-cli -u ${last.redis} incr visits`
   ]
 }
+
+/** Says what the suggested `kill -9` shows. Fewer than three nodes have no quorum without the first one. */
+const describeCrash = (nodes: ReadonlyArray<Ready>): string =>
+  nodes.length >= 3
+    ? `Then crash ${nodes[0]!.nodeId}, to see that the other nodes keep the data and go on serving:`
+    : `Then crash ${nodes[0]!.nodeId}, to see that the data is still there when you start it again:`
 
 const printReady = Effect.fnUntraced(function*(flags: DemoFlags, nodes: ReadonlyArray<Ready>) {
   if (flags.json) return yield* printJson({ dir: flags.dir, nodes })
@@ -126,6 +131,7 @@ const printReady = Effect.fnUntraced(function*(flags: DemoFlags, nodes: Readonly
   yield* printLine(`\nDashboard: ${styled("cyan", `${nodes.at(-1)!.http}/`)}`)
   yield* printLine("\nThe cluster is ready. In another terminal, try:\n")
   for (const line of exampleCommands(nodes)) yield* printLine(`  ${line}`)
+  yield* printLine(`\n${describeCrash(nodes)}\n\n  kill -9 ${nodes[0]!.pid}`)
   yield* printLine(`\nAny node accepts any request. Logs are in ${flags.dir}/*.log.`)
   yield* printLine(`Ctrl-C stops all nodes. Their data stays in ${flags.dir} for the next run.`)
 })

@@ -52,11 +52,15 @@ const isPublished = (path) =>
   !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/](promises|adapters)\./
     .test(path) && !/[\\/]dist[\\/]register\./.test(path)
 
+/** The names of `distkv` with core's own `DistKvLayer`, which needs nothing of Node: for browsers and `@distkv/core`. */
+const portableEntry = 'export * from "@distkv/core";\nexport * from "@distkv/jobs";\n'
+
 const assemble = () => {
   for (const { folder, path } of packages) {
     cpSync(join(path, "dist"), join(dist, folder), { recursive: true, filter: isPublished })
     if (existsSync(join(path, "bin"))) cpSync(join(path, "bin"), join(dist, folder, "bin"), { recursive: true })
   }
+  writeFileSync(join(dist, "portable.js"), portableEntry)
   makeImportsRelative(dist, (folder) => join(dist, folder))
 }
 
@@ -67,7 +71,10 @@ const includeInCore = () => {
   for (const { folder, path } of includedInCore) {
     cpSync(join(path, "dist"), join(included, folder), { recursive: true, filter: isPublished })
   }
-  for (const file of ["index.js", "index.d.ts", "testing.js", "testing.d.ts"]) {
+  for (const file of ["index.js", "index.d.ts"]) {
+    writeFileSync(join(included, file), portableEntry)
+  }
+  for (const file of ["testing.js", "testing.d.ts"]) {
     cpSync(join(root, "packages", "distkv", "dist", file), join(included, file))
   }
   makeImportsRelative(included, (folder) => folder === "core" ? core : join(included, folder))
@@ -76,7 +83,7 @@ const includeInCore = () => {
 /** The other entry points also run in browsers. */
 const guardNodeEntries = () => {
   writeFileSync(join(dist, "checkNode.js"), `${checkNode}\n`)
-  for (const name of ["lmdb", "server", "ssh"]) {
+  for (const name of ["backup", "lmdb", "server", "ssh"]) {
     const entry = join(dist, "distkv", `${name}.js`)
     writeFileSync(entry, `import "../checkNode.js";\n${readFileSync(entry, "utf8")}`)
   }

@@ -79,6 +79,7 @@ const serverOrder = [
   "thread",
   "starting",
   "ServerLayer",
+  "composed",
   "cli",
   "main",
   "client",
@@ -118,7 +119,7 @@ export const arrows = {
   "core/Setting": vocabulary,
   "core/DistKvSettings": [...vocabulary, "core/Setting"],
   "core/NamedSettings": vocabulary,
-  "core/DistKvConfig": [...contracts, "core/NamedSettings"],
+  "core/DistKvConfig": [...contracts, "core/node", "core/NamedSettings"],
   "core/store": values,
   "core/raft/rules": vocabulary,
   "core/raft": [...contracts, "core/store", "core/raft/rules"],
@@ -182,6 +183,8 @@ export const arrows = {
     "@distkv/transport-ssh",
     "@distkv/storage-lmdb",
     "@distkv/server",
+    "@distkv/server/backup",
+    "@distkv/server/internal/layer",
     "@distkv/server/client"
   ]
 }
@@ -227,7 +230,9 @@ export const entryPoints = [
   "@distkv/client/internal",
   "@distkv/client/store-copy",
   "@distkv/server",
+  "@distkv/server/backup",
   "@distkv/server/client",
+  "@distkv/server/internal/layer",
   "@distkv/server/internal"
 ]
 

@@ -18,7 +18,10 @@ const commands = await readCommands()
 const pages: Readonly<Record<string, string>> = {
   api: renderApi(api),
   cli: renderCli(commands),
-  configuration: await renderConfiguration(api, commands.get("distkv start")!.flags),
+  configuration: await renderConfiguration(
+    api,
+    ["distkv start", "distkv run"].flatMap((name) => commands.get(name)!.flags)
+  ),
   errors: await renderErrors(api),
   http: await renderHttp(),
   metrics: await renderMetrics(),

@@ -8,6 +8,7 @@
  */
 import { Config, ConfigProvider, Effect } from "effect"
 import {
+  backupSettings,
   clockSettings,
   limitSettings,
   nodeSettings,
@@ -18,11 +19,13 @@ import {
 } from "./DistKvSettings.ts"
 import * as SettingText from "./domain/SettingText.ts"
 import { environmentName, readSettings } from "./NamedSettings.ts"
+import { MakeBackup } from "./node/BackupHook.ts"
 
 /** Other ways to write `start`. */
 const startShorthands = {
   ...startSettings,
   bootstrap: { text: SettingText.toggle },
+  bootstrapIfNew: { text: SettingText.toggle },
   join: { text: SettingText.listOf(SettingText.address) }
 }
 
@@ -32,17 +35,31 @@ const refuse = (message: string): Effect.Effect<never, Config.ConfigError> =>
 const readStart = Effect.fnUntraced(function*(
   start: SettingsInput["start"]
 ): Effect.fn.Return<SettingsInput["start"], Config.ConfigError> {
-  const { bootstrap = false, expect, join, peers } = yield* readSettings(startShorthands)
+  const { bootstrap = false, bootstrapIfNew = false, expect, join, peers } = yield* readSettings(startShorthands)
   const [way, other] = [start, peers && { peers }, join && { join }, bootstrap ? "bootstrap" as const : undefined]
     .filter((one) => one !== undefined)
   const name = environmentName
   if (other !== undefined) {
     return yield* refuse(`set only one of ${name("peers")}, ${name("start")}, ${name("bootstrap")} and ${name("join")}`)
   }
-  if (expect === undefined) return way
+  if (expect === undefined) return way ?? (bootstrapIfNew ? "bootstrap" : undefined)
   return typeof way === "object"
     ? { ...way, expect }
     : yield* refuse(`${name("expect")} needs ${name("peers")} or ${name("join")}`)
+})
+
+const asksForBackup: Effect.Effect<boolean, Config.ConfigError> = Effect.map(
+  readSettings({ backup: { text: SettingText.text } }),
+  ({ backup }) => backup !== undefined
+)
+
+/** Core cannot reach a bucket by itself, and a node that served without its backup would lose data at a deployment. */
+export const requireConfiguredBackup: Effect.Effect<void, Config.ConfigError> = Effect.gen(function*() {
+  if (!(yield* asksForBackup) || (yield* MakeBackup) !== null) return
+  return yield* refuse(
+    `${environmentName("backup")} is set, but this DistKvLayer.config cannot reach a bucket: import it from distkv, ` +
+      "or provide BucketBackup.config from distkv/backup or @distkv/server/backup"
+  )
 })
 
 /** The settings of one node. Those that are not configured are missing, so that they have their defaults. */
@@ -50,5 +67,7 @@ export const settingsConfig: Effect.Effect<SettingsInput, Config.ConfigError> = 
   const settings = yield* readSettings({ ...nodeSettings, ...clockSettings, ...replicaSettings, ...platformSettings })
   const start = yield* readStart(settings.start)
   const limits = yield* readSettings(limitSettings, "limits")
-  return { ...settings, ...(start === undefined ? {} : { start }), limits }
+  const hasBackup = (yield* asksForBackup) || (yield* MakeBackup) !== null
+  const backupTimes = hasBackup ? yield* readSettings(backupSettings) : {}
+  return { ...settings, ...backupTimes, ...(start === undefined ? {} : { start }), limits }
 })

@@ -1,7 +1,7 @@
 /** The service as a Layer, on top of any transport and stores. */
 import { type Config, Duration, Effect, Layer, type Scope } from "effect"
 import { DistKv } from "./DistKv.ts"
-import { settingsConfig } from "./DistKvConfig.ts"
+import { requireConfiguredBackup, settingsConfig } from "./DistKvConfig.ts"
 import { type StartError } from "./DistKvError.ts"
 import {
   backupSettings,
@@ -49,6 +49,11 @@ const make = Effect.fnUntraced(function*(
     invalid
   )
   if (makeBackup === null && input.takeoverAfter !== undefined) return yield* invalid("takeoverAfter needs a backup")
+  if (makeBackup === null && (input.backupInterval ?? input.backupKeep) !== undefined) {
+    yield* Effect.logWarning(
+      "backupInterval and backupKeep have no effect without a backup: provide BucketBackup.layer"
+    )
+  }
   const backup = makeBackup === null ? null : yield* makeBackup(input)
   // With a bucket, a new node bootstraps only once it knows that there is nothing to restore.
   const isDeferred = backup !== null && settings.start === "bootstrap"
@@ -76,6 +81,7 @@ const fromSettings = (
 const config: Layer.Layer<DistKv, StartError | Config.ConfigError, Transport | LogStore | StateStore> = Layer.effect(
   DistKv,
   Effect.gen(function*() {
+    yield* requireConfiguredBackup
     return yield* make(yield* settingsConfig)
   })
 )

@@ -1,14 +1,19 @@
 /** One node as a server: the store over SSH and LMDB, and its HTTP interface. */
 import type { StartError } from "@distkv/core"
-import { Effect, Layer } from "effect"
+import { type Config, Effect, Layer } from "effect"
 import type { NodeServices } from "./assembly/NodeAssembly.ts"
 import type { Services } from "./assembly/ServerAssembly.ts"
+import { warnOfUnreadVariables } from "./options/CodeOptions.ts"
 import { takeOptions } from "./options/GivenOptions.ts"
 import type { NodeOptions, ServerOptions } from "./options/ServerConfig.ts"
 import { planNode, planServer } from "./plan/ServerPlan.ts"
+import { configuredServer } from "./starting/ConfiguredServer.ts"
 import { nodeLayer, serverLayer } from "./starting/ServerPlacement.ts"
 
 export { settingsOf } from "./plan/ServerPlan.ts"
+
+const takeFromCode = (given: ServerOptions): Effect.Effect<ServerOptions> =>
+  Effect.tap(takeOptions(given), (options) => warnOfUnreadVariables("this ServerLayer", options))
 
 /**
  * A node and its HTTP interface: `ServerLayer.layer({ dataDir: "./data", peers: ["kv:12000"], secret })`. When the
@@ -16,8 +21,11 @@ export { settingsOf } from "./plan/ServerPlan.ts"
  * closes its stores.
  */
 export const layer = (given: ServerOptions): Layer.Layer<Services, StartError> =>
-  Layer.unwrap(Effect.map(Effect.flatMap(takeOptions(given), planServer), serverLayer))
+  Layer.unwrap(Effect.map(Effect.flatMap(takeFromCode(given), planServer), serverLayer))
+
+/** The same Layer, with its settings from Effect's `Config`: it reads every variable of `distkv start`. */
+export const config: Layer.Layer<Services, StartError | Config.ConfigError> = configuredServer
 
 /** The same node without an HTTP interface: only its own service and other nodes reach it. */
 export const layerWithoutHttp = (given: NodeOptions): Layer.Layer<NodeServices, StartError> =>
-  Layer.unwrap(Effect.map(Effect.flatMap(takeOptions(given), planNode), nodeLayer))
+  Layer.unwrap(Effect.map(Effect.flatMap(takeFromCode(given), planNode), nodeLayer))

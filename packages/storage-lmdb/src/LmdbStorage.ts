@@ -7,7 +7,7 @@
  */
 import type { StartError, StorageFailed } from "@distkv/core"
 import { InvalidRequest, LogStore, StateStore } from "@distkv/core"
-import { sleepUntilTick } from "@distkv/core/internal"
+import { sleepUntilTick, StorageOptions } from "@distkv/core/internal"
 import { checkDirectory, removeLeftovers } from "@distkv/files"
 import { holdFileThreads, makeDataDirectory } from "@distkv/files/internal"
 import type { Config, Scope } from "effect"
@@ -18,6 +18,7 @@ import { checkConsistencyUnsafe } from "./ConsistencyCheck.ts"
 import { readIdentity } from "./directory/IdentityFile.ts"
 import { MarkFile } from "./directory/MarkFile.ts"
 import { takeDirectory } from "./directory/Replacement.ts"
+import { isPartlyAside, setAside } from "./directory/SettingAside.ts"
 import { noRoomForIndex } from "./expiry/IndexBuild.ts"
 import { Disk } from "./io/Disk.ts"
 import { FailStop, started, storageFailed } from "./io/Failure.ts"
@@ -50,14 +51,14 @@ export type { Defragmented } from "./space/Defragment.ts"
  * commits in progress.
  */
 export const layer = (settings: LmdbSettings): Layer.Layer<LogStore | StateStore, StartError> =>
-  Layer.effectContext(Effect.flatMap(resolveSettings(settings), openStores))
+  Layer.effectContext(openForNode(settings))
 
 /**
  * The same layer, with settings from Effect's `Config` under the names that `distkv start` uses: `DISTKV_DATA_DIR`
  * (default `./raft`), `DISTKV_MARK_FILE`, `DISTKV_DISK_RESERVE`, `DISTKV_DISK_QUOTA` and `DISTKV_COMMIT_TIMEOUT`.
  */
 export const config: Layer.Layer<LogStore | StateStore, StartError | Config.ConfigError> = Layer.effectContext(
-  Effect.flatMap(settingsConfig, (settings) => Effect.flatMap(resolveSettings(settings), openStores))
+  Effect.flatMap(settingsConfig, (settings) => openForNode(settings))
 )
 
 /**
@@ -83,6 +84,18 @@ export const defragment = (given: LmdbSettings): Effect.Effect<Defragmented, Sta
       async () => defragmentState({ ...settings, usedBytes, freeBytes: await disk.freeBytes(directory) })
     ))
   }))
+
+/** A tool that holds the lock, or needs an existing directory, gets the data as it is. */
+const openForNode = Effect.fnUntraced(
+  function*(given: LmdbSettings): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
+    const settings = yield* resolveSettings(given)
+    const { directory, existing, lock, markFile } = settings
+    if (lock === undefined && !existing && isPartlyAside(directory)) {
+      yield* setAside({ directory, markFile, others: [] })
+    }
+    return Context.add(yield* openStores(settings), StorageOptions, { ...given, directory })
+  }
+)
 
 const openStores = Effect.fnUntraced(
   function*(settings: Resolved): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {

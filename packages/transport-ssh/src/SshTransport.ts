@@ -12,8 +12,8 @@ import {
   StorageFailed,
   Transport
 } from "@distkv/core"
-import { findTickDelay, formatHostPort, maxTimerMs, MemberLanes } from "@distkv/core/internal"
-import { type Config, Context, Effect, Layer, Queue, type Scope } from "effect"
+import { findTickDelay, formatHostPort, maxTimerMs, MemberLanes, TransportOptions } from "@distkv/core/internal"
+import { type Config, Context, Effect, Layer, Queue, Redacted, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { hostname } from "node:os"
 import { Acceptor, type AcceptorEvents } from "./accepting/Acceptor.ts"
@@ -134,7 +134,8 @@ const make = Effect.fnUntraced(function*(
       }
     }
   })
-  return Context.make(Transport, transport).pipe(Context.add(SshTransport, ssh))
+  const given = { ...options, secret: options.secret && Redacted.make(options.secret) }
+  return Context.make(Transport, transport).pipe(Context.add(SshTransport, ssh), Context.add(TransportOptions, given))
 })
 
 const writers = {

@@ -1,16 +1,16 @@
 /** The page of settings. It joins the options of `open`, the tables of settings and the flags of `distkv start`. */
-import { environmentName, type Setting } from "@distkv/core/internal"
-import { Duration, String as Text } from "effect"
+import type { Setting } from "@distkv/core/internal"
+import { Duration } from "effect"
 import type { HelpDoc } from "effect/cli"
 import ts from "typescript"
 import { splitHelp } from "./Cli.ts"
 import { listAlternatives, load, parse, type PromiseApi, readComment } from "./Definitions.ts"
 import { code, page, table, toOneLine } from "./Markdown.ts"
 
-/** The tables behind nested options. Those that are exported have variables, whose names begin with `group`. */
-const tables: ReadonlyArray<readonly [option: string, file: string, table: string, group?: string]> = [
+/** The tables behind nested options. They have the comments and defaults. */
+const tables: ReadonlyArray<readonly [option: string, file: string, table: string]> = [
   ["settings", "core/src/DistKvSettings.ts", "nodeSettings"],
-  ["settings.limits", "core/src/DistKvSettings.ts", "limitSettings", "limits-"],
+  ["settings.limits", "core/src/DistKvSettings.ts", "limitSettings"],
   ["httpLimits", "server/src/options/HttpSettings.ts", "httpLimits"],
   ["transport", "transport-ssh/src/SshSettings.ts", "sshSettings"],
   ["transport", "transport-ssh/src/SshSettings.ts", "codeSettings"],
@@ -21,10 +21,17 @@ const tables: ReadonlyArray<readonly [option: string, file: string, table: strin
 /** These options do not have the default of their flag. */
 const ownDefaults: Readonly<Record<string, string>> = { dataDir: "required", secretFile: "" }
 
+/** A row of the table of settings. */
+interface Row {
+  readonly path: string
+  readonly alias?: string
+  readonly flagName: string
+  readonly variable: string
+  readonly ways: ReadonlyArray<string>
+}
+
 interface Defined {
   readonly comment: string
-  /** The name of its flag and variable, if it has any. */
-  readonly name: string | undefined
   readonly initial: string | undefined
 }
 
@@ -36,7 +43,7 @@ const formatDefault = ({ default: value, text }: Setting.Setting<unknown>): stri
 
 const readTables = async (): Promise<ReadonlyMap<string, Defined>> => {
   const defined = new Map<string, Defined>()
-  for (const [option, file, name, group = ""] of tables) {
+  for (const [option, file, name] of tables) {
     const literal = parse(file).statements.filter(ts.isVariableStatement)
       .flatMap(({ declarationList }) => declarationList.declarations)
       .find((declaration) => declaration.name.getText() === name)?.initializer
@@ -47,7 +54,6 @@ const readTables = async (): Promise<ReadonlyMap<string, Defined>> => {
       const setting = settings?.[key]
       defined.set(`${option}.${key}`, {
         comment: readComment(property),
-        name: setting && group + Text.kebabCase(setting.name ?? key),
         initial: setting && formatDefault(setting)
       })
     }
@@ -71,12 +77,20 @@ const splitDefault = (comment: string): readonly [meaning: string, initial: stri
 }
 
 const introduction = `\
-A node has the same settings whether you start it with \`open\`, with Effect's \`ServerLayer\`, or with \`distkv start\`.
-[Tuning](../operations/tuning.md) says which ones are worth changing. A dot stands for a nested object, so \`raft.port\` is
-\`{ raft: { port } }\`.
+A setting means the same wherever you give it. [Tuning](../operations/tuning.md) says which ones are worth changing. A
+dot stands for a nested object, so \`raft.port\` is \`{ raft: { port } }\`.
 
-\`open\` and \`connect\` do not read the \`DISTKV_\` environment variables. The \`distkv\` command does, and so do
-\`DistKvLayer.config\`, \`SshTransport.config\` and \`LmdbStorage.config\`. A flag wins over its variable, and an empty variable
+| way to start a node | where its settings come from |
+|---|---|
+| \`open\`, \`ServerLayer.layer\`, \`DistKvLayer(settings)\` | options in code |
+| \`distkv start\` | flags, then environment variables |
+| \`distkv run\` | flags, then environment variables, then [\`.env\`](processes.md#the-file-env) |
+| \`distkv/register\` | environment variables, then \`.env\` |
+| \`ServerLayer.config\` | Effect's \`Config\`, which by default has the environment variables |
+| \`DistKvLayer.config\` with \`SshTransport.config\` and \`LmdbStorage.config\` | the same, without the settings of HTTP and Redis |
+
+**A node warns of each \`DISTKV_*\` variable that has no effect on it**, and suggests the nearest name for a misspelt one.
+The variables of [connection flags](cli.md#connection-flags) and of Kubernetes' Services get no warning. An empty variable
 counts as unset. If a variable changes what a command writes or deletes, the command says so on standard error.
 
 Write durations as \`300ms\` or \`1s\`. In flags and variables, write sizes as \`268435456\` or \`256MiB\`; in code, they are
@@ -91,19 +105,19 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
       ["option", "meaning", "default"],
       Array.from(options, ([path, comment]) => [code(path), ...splitDefault(comment).map((cell) => cell ?? "")])
     )
-  const unmatched = new Set(flags)
+  const { settingTable } = await load<{ settingTable: ReadonlyArray<Row> }>("server/src/options/SettingTable.ts")
+  const findFlag = (row: Row | undefined) => flags.find(({ name }) => name === row?.flagName)
+  const unmatched = new Set(settingTable.filter(({ path }) => path !== "settings.start"))
   const rows = listOwn("NodeOptions").map(([path, comment]) => {
     const setting = defined.get(path)
-    const name = setting?.name ?? Text.kebabCase(path.replaceAll(".", "-"))
-    const flag = flags.find((one) => one.name === name) ??
-      flags.find((one) => [`${one.name}-file`, `${one.name}-bytes`].includes(name))
+    const row = settingTable.find((one) => [one.path.replace("process.", ""), one.alias].includes(path))
+    const flag = findFlag(row)
     const help = flag && splitHelp(flag)
-    if (flag !== undefined) unmatched.delete(flag)
+    if (row !== undefined) unmatched.delete(row)
     const [meaning, initial] = splitDefault(comment || setting?.comment || help?.meaning || "")
     if (meaning.trim() === "") throw new Error(`the option ${path} needs a comment`)
-    const variable = setting?.name !== undefined || path === "secret" ? environmentName(name) : help?.variable
     const shown = ownDefaults[path] ?? initial ?? setting?.initial ?? help?.initial ?? ""
-    return { path, cells: [code(path), meaning, shown, code(flag && `--${flag.name}`), code(variable)] }
+    return { path, cells: [code(path), meaning, shown, code(flag && `--${flag.name}`), code(row?.variable)] }
   })
   const groups = Map.groupBy(rows, ({ path }) => tables.findLast(([option]) => path.startsWith(`${option}.`))?.[0])
   return page("Configuration", [
@@ -119,12 +133,14 @@ export const renderConfiguration = async (api: PromiseApi, flags: ReadonlyArray<
     tabulate(listOwn("ConnectOptions")),
     "## Options of both",
     tabulate(shared),
-    "## Further settings of distkv start",
+    "## Further flags and variables",
     table(
-      ["flag", "meaning", "default", "variable"],
-      Array.from(unmatched, (flag) => {
-        const { initial = "", meaning, variable } = splitHelp(flag)
-        return [code(`--${flag.name}`), meaning, initial, code(variable)]
+      ["flag", "meaning", "default", "variable", "read by"],
+      Array.from(unmatched, (row) => {
+        const flag = findFlag(row)
+        if (flag === undefined) throw new Error(`${row.variable} needs a flag, or a type among the options of open`)
+        const { initial = "", meaning } = splitHelp(flag)
+        return [code(`--${flag.name}`), meaning, initial, code(row.variable), row.ways.map(code).join(", ")]
       })
     ),
     "Without `--peers`, the variable `DISTKV_START` says what a new node does. It is `await` (the default), " +

@@ -5,8 +5,7 @@ import type { Visit } from "@distkv/server/internal"
 import { Deferred, Effect, Latch, Schedule, type Scope } from "effect"
 import type { Service } from "../calls/Service.ts"
 import type { Build, Started } from "../starting/Start.ts"
-import { checkTerms, type Directory } from "./Directory.ts"
-import { findNode } from "./Finding.ts"
+import { checkTerms, type Directory, findNode } from "./Directory.ts"
 import { decodeTerms, type Terms } from "./Terms.ts"
 
 const firstPauseMs = 100
@@ -71,9 +70,8 @@ export class Attachment {
 
   /** If the system has chosen a port, the node tries to keep it, so that the handles' URLs stay true. */
   #run(): Build {
-    const { http } = this.terms
-    const isChosen = typeof http === "object" && http.port === 0 && this.#failures === 0
-    return this.#directory.run(this.terms, isChosen ? this.#first.http?.port : undefined, this.#first.redisUrl)
+    const httpPort = this.#failures === 0 ? this.#first.http?.port : undefined
+    return this.#directory.run(this.terms, httpPort, this.#first.redisUrl)
   }
 
   /** A newcomer may have started the node with other options. A handle that is open cannot be refused any more. */

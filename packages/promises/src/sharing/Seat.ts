@@ -7,8 +7,7 @@ import type { Failure } from "../running/Failures.ts"
 import type { Started } from "../starting/Start.ts"
 import { Attachment } from "./Attachment.ts"
 import { Campaigns } from "./Campaigns.ts"
-import { checkTerms, type Directory } from "./Directory.ts"
-import { findNode } from "./Finding.ts"
+import { checkTerms, type Directory, findNode } from "./Directory.ts"
 import type { Terms } from "./Terms.ts"
 
 interface User {

@@ -3,7 +3,7 @@ import { Predicate } from "effect"
 import type { BucketOptions, NodeOptions } from "../api/Options.ts"
 import type { StartOptions } from "../api/StartOptions.ts"
 
-export { anchorPaths, decodeTerms, encodeTerms, findContradiction } from "@distkv/server/internal"
+export { anchorPaths, decodeTerms, encodeTerms } from "@distkv/server/internal"
 
 export type Terms = Omit<NodeOptions, keyof StartOptions | "dataDir" | "shared" | "thread" | "secretFile">
 

@@ -1,79 +1,27 @@
 /** A node on disk. Its parts are loaded when it starts, so that a client does not load them. */
-import { loadOpenedNode } from "@distkv/server/internal"
+import { findUnknownName } from "@distkv/core/internal/contract"
+import { loadCodeOptions, loadOpenedNode } from "@distkv/server/internal"
 import { Effect } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
-import type { HttpOptions, Listen, NodeOptions } from "../api/Options.ts"
+import type { Listen, NodeOptions } from "../api/Options.ts"
 import { type Failure, invalid, toError } from "../running/Failures.ts"
 import { toStarted } from "./Embedded.ts"
 import { findListener } from "./ProcessSignals.ts"
-import {
-  type Build,
-  checkNames,
-  type Names,
-  omitStartOptions,
-  readShutdownTimeout,
-  startNames,
-  startOnDisk
-} from "./Start.ts"
+import { type Build, omitStartOptions, readShutdownTimeout, startNames, startOnDisk } from "./Start.ts"
 
-const httpNames: Names<Omit<HttpOptions, "http">> = {
-  tls: true,
-  insecureHttp: true,
-  advertiseHttp: true,
-  etcd: true,
-  etcdProgressInterval: true,
-  operatorTokenFile: true,
-  trustLoopback: true,
-  rateLimit: true,
-  httpLimits: true
-}
-
-const alsoForRedis: ReadonlySet<string> = new Set(["tls", "insecureHttp", "trustLoopback", "rateLimit"])
-
-const nodeNames: Names<NodeOptions> = {
-  ...startNames,
-  ...httpNames,
-  http: true,
-  redis: true,
-  insecureRedis: true,
-  dataDir: true,
-  shared: true,
-  peers: true,
-  expect: true,
-  secret: true,
-  secretFile: true,
-  join: true,
-  bootstrap: true,
-  raft: true,
-  advertise: true,
-  nodeId: true,
-  thread: true,
-  electionTimeout: true,
-  heartbeat: true,
-  clockDrift: true,
-  countDowntime: true,
-  replaceAfter: true,
-  forgetAfter: true,
-  ephemeral: true,
-  zone: true,
-  cluster: true,
-  backup: true,
-  backupInterval: true,
-  backupKeep: true,
-  takeoverAfter: true,
-  trust: true,
-  diskReserveBytes: true,
-  markFile: true,
-  settings: true,
-  transport: true,
-  storage: true
-}
+/** These options serve HTTP and Redis' protocol alike. */
+const forAnyListener: ReadonlySet<string> = new Set(["tls", "insecureHttp", "trustLoopback", "rateLimit"])
 
 const isListen = (value: unknown): value is Listen =>
   typeof value === "object" && value !== null && "port" in value && Number.isInteger(value.port)
 
 /** The first flaw that the server's own checks do not find. */
-const findFlaw = (options: NodeOptions): string | undefined => {
+const findFlaw = (
+  options: NodeOptions,
+  { httpOptionNames, optionNames }: Awaited<ReturnType<typeof loadCodeOptions>>
+): string | undefined => {
+  const unknown = findUnknownName(options, new Set([...optionNames, ...Object.keys(startNames), "shared"]))
+  if (unknown !== undefined) return `open has no option ${JSON.stringify(unknown)}`
   const { dataDir, http = false, raft, shared = false } = options
   if (typeof dataDir !== "string") return "open needs dataDir, the path of a directory, or memory: true"
   if (typeof shared !== "boolean") return "shared must be true or false"
@@ -83,39 +31,30 @@ const findFlaw = (options: NodeOptions): string | undefined => {
       ? undefined
       : "http must be true, or such as { port: 11000 }"
   }
-  const needsHttp = (name: string): boolean => name in httpNames && !(options.redis && alsoForRedis.has(name))
+  const needsHttp = (name: string): boolean => httpOptionNames.has(name) || (!options.redis && forAnyListener.has(name))
   const [name] = Object.entries(options).find(([name, value]) => needsHttp(name) && value !== undefined) ?? []
   return name === undefined ? undefined : `the option ${name} needs the option http`
 }
 
-const aloneWithSecret =
-  "open has a secret but no peers, so a new directory becomes a cluster of one. If several replicas start like this, " +
-  "each has its own data, and all grant the same locks. Set peers (is a variable unset?), " +
-  "or bootstrap: true if this node is meant to start alone"
-
-const hasSecret = (options: object): boolean =>
-  ["secret", "secretFile"].some((name) => Reflect.get(options, name) !== undefined)
+/** The loader of an old copy of this module may be closed by the time of a later call. */
+let codeOptions: ReturnType<typeof loadCodeOptions> | undefined
 
 /** `terms` are what a shared node tells those who attach to it. */
 const buildNode = (options: NodeOptions, terms: string | null): Build =>
   Effect.gen(function*() {
-    const flaw = findFlaw(options)
+    const table = yield* Effect.promise(() => codeOptions ??= loadCodeOptions())
+    const flaw = findFlaw(options, table)
     if (flaw !== undefined) return yield* invalid(flaw)
-    const { http = false, raft, shared: _, ...own } = omitStartOptions(options)
-    const isAlone = own.peers === undefined && own.join === undefined
-    const { host, port } = raft ?? { port: isAlone ? 0 : undefined }
-    // Unlike `raft`, the transport's options can set a port and leave the choice of the interface to the server.
-    const transport = { ...own.transport, ...host !== undefined && { host }, ...port !== undefined && { port } }
-    const foundsUnasked = isAlone && own.bootstrap === undefined
-    if (foundsUnasked && (hasSecret(own) || hasSecret(transport))) {
-      yield* Effect.logWarning(aloneWithSecret)
-    }
-    const node = { ...own, bootstrap: own.bootstrap ?? isAlone, transport }
-    const listen = typeof http === "boolean" ? undefined : { host: http.host ?? "127.0.0.1", port: http.port }
-    const { expectClose, openNode } = yield* Effect.promise(loadOpenedNode)
+    const { shared: _, ...own } = omitStartOptions(options)
+    const { describeUnaskedFounding, expectClose, foundsUnasked, openNode, toServerOptions } = yield* Effect.promise(
+      loadOpenedNode
+    )
+    yield* table.warnOfUnreadVariables("open", options)
+    const aloneWithSecret = describeUnaskedFounding("Set peers (is a variable unset?), or bootstrap: true")
+    if (foundsUnasked(own)) yield* Effect.logWarning(aloneWithSecret)
     const { context, isInThread, redisUrl, url } = yield* openNode(
-      { ...node, http: listen },
-      http !== false,
+      toServerOptions(own),
+      (own.http ?? false) !== false,
       terms,
       readShutdownTimeout(options)
     )
@@ -134,14 +73,14 @@ const suggestSharing = (failure: Failure): Failure =>
   }
 
 export const openOnDisk = async (options: NodeOptions): Promise<DistKv> => {
-  checkNames("open", options, nodeNames)
+  if (typeof options !== "object" || options === null) throw toError(invalid("open needs an object of options"))
   if (options.shared !== true) {
     return await startOnDisk(options, Effect.mapError(buildNode(options, null), suggestSharing))
   }
-  const flaw = findFlaw(options)
-  if (flaw !== undefined) throw toError(invalid(flaw))
   // The process may change its working directory while the code is loaded.
   const base = process.cwd()
+  const flaw = findFlaw(options, await (codeOptions ??= loadCodeOptions()))
+  if (flaw !== undefined) throw toError(invalid(flaw))
   const { openShared } = await import("../sharing/OpenShared.ts")
   return await openShared(options, base, buildNode)
 }

@@ -1,4 +1,5 @@
 /** Warns a replica whose directory will probably not outlast it, unless its settings say so. */
+import type { SettingsInput } from "@distkv/core"
 import { Effect } from "effect"
 import { readFileSync, realpathSync } from "node:fs"
 
@@ -18,14 +19,21 @@ export const findFleetingMount = (mountInfo: string, path: string): string | nul
   return mount?.type === "overlay" || mount?.type === "fuse.fuse-overlayfs" ? "a container's overlay" : null
 }
 
+/** Replicas that are all on loopback share one machine, as in a first try or a test. */
+const mustLast = ({ ephemeral, start }: SettingsInput): boolean =>
+  ephemeral !== true && typeof start === "object" && start !== null && "peers" in start &&
+  !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
+
 /** The directory must exist. Only Linux tells its mounts in this way, so other systems get no warning. */
-export const warnOfFleetingDisk = (directory: string): Effect.Effect<void> =>
-  Effect.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), realpathSync(directory))).pipe(
-    Effect.orElseSucceed(() => null),
-    Effect.flatMap((kind) =>
-      kind === null ? Effect.void : Effect.logWarning(
-        `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
-          "good. Use a persistent volume, or set ephemeral and backup"
+export const warnOfFleetingDisk = (directory: string, settings: SettingsInput): Effect.Effect<void> =>
+  !mustLast(settings) ?
+    Effect.void :
+    Effect.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), realpathSync(directory))).pipe(
+      Effect.orElseSucceed(() => null),
+      Effect.flatMap((kind) =>
+        kind === null ? Effect.void : Effect.logWarning(
+          `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
+            "good. Use a persistent volume, or set ephemeral and backup"
+        )
       )
     )
-  )

@@ -28,10 +28,6 @@ export const assembleNode = (
   const settings = settingsOf(options, listener?.url)
   // A cluster admits no new node under the id of a member.
   const setsAside = mayBeOutdated({ options, transport }) && settings.nodeId == null
-  const { ephemeral, start } = settings
-  // Replicas that are all on loopback share one machine, as in a first try or a test.
-  const mustLast = ephemeral !== true && typeof start === "object" && "peers" in start &&
-    !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
   const store = DistKvLayer(settings).pipe(
     Layer.provide(Layer.succeed(SetsAside, setsAside)),
     Layer.provideMerge(SshTransport.layer({ onTunnel: listener?.tunnel, ...transport })),
@@ -43,7 +39,7 @@ export const assembleNode = (
       ...options.storage
     })),
     Layer.provide(backupLayer(options, transport.cluster ?? null)),
-    Layer.tap(() => mustLast ? warnOfFleetingDisk(options.dataDir) : Effect.void)
+    Layer.tap(() => warnOfFleetingDisk(options.dataDir, settings))
   )
   const node = (options.redis ?? false) === false ? store : Layer.unwrap(
     Effect.map(redisLayer, ({ withRedis }) => withRedis<SshTransport>(store, options, { ...local, operatorToken }))

@@ -9,6 +9,7 @@ export interface BucketCredentials {
   readonly expiration?: Date | undefined
 }
 
+/** A bucket, and how it is reached. */
 export interface BucketOptions {
   /** `s3://bucket/prefix` or `file:///path`. */
   readonly url: string

@@ -5,7 +5,8 @@ import type { InvalidRequest } from "@distkv/core"
 import { Effect, Result } from "effect"
 import { createReadStream } from "node:fs"
 import { buffer } from "node:stream/consumers"
-import { findCredentials, readToken } from "./Credentials.ts"
+import { type Credentials, findBoundToken, findGivenToken, readDirectory, readToken } from "./Credentials.ts"
+import { findRunningNode } from "./DataDirectory.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
 import { defaultUrls, type EndpointFlags } from "./Flags.ts"
 import { findLocalSocket } from "./LocalSocket.ts"
@@ -49,17 +50,29 @@ const readCertificate = Effect.fnUntraced(function*(
   return { ...(cert === undefined ? { certFile } : { cert }), ...(key === undefined ? { keyFile } : { key }) }
 })
 
+/** Undefined if the caller acts as the operator. Only the flag `--data-dir` overrides the variables of a token. */
+const chooseToken = (
+  { certFile, dataDir, tokenFile }: EndpointFlags
+): Effect.Effect<Credentials | undefined, CommandFailed> => {
+  if (dataDir !== undefined) return tokenFile === undefined ? Effect.undefined : readToken(tokenFile)
+  return Effect.map(findGivenToken(tokenFile), (token) => token ?? (certFile === undefined ? undefined : {}))
+}
+
 /** The options of a client, from the flags that all client commands share. Call it once: its files may be pipes. */
 export const clientOptions = Effect.fnUntraced(function*(
   flags: EndpointFlags
 ): Effect.fn.Return<ClientOptions & InternalOptions, CommandFailed | InvalidRequest> {
-  const { dataDir, tokenFile, urls } = flags
+  const { urls } = flags
+  const token = yield* chooseToken(flags)
+  const dataDir = flags.dataDir ?? (urls === defaultUrls ? yield* findRunningNode(defaultUrls[0]!) : undefined)
   const local = dataDir !== undefined && urls === defaultUrls ? yield* findLocalSocket(dataDir) : null
   if (local !== null) {
     // The socket itself gives the operator's rights. An address keeps the client from looking up a name.
-    return { ...(tokenFile !== undefined && (yield* readToken(tokenFile))), endpoints: ["http://127.0.0.1"], local }
+    return { ...token, endpoints: ["http://127.0.0.1"], local }
   }
-  const { url, ...credentials } = yield* findCredentials(flags)
+  const { url, ...credentials } = dataDir === undefined
+    ? token ?? (yield* findBoundToken(urls))
+    : yield* readDirectory(dataDir, token)
   const followsNode = url !== undefined && dataDir !== undefined && urls === defaultUrls
   return {
     ...credentials,

@@ -7,8 +7,7 @@ import { join } from "node:path"
 import { operatorFiles } from "../access/OperatorFiles.ts"
 import { readTokenText } from "../access/TokenFile.ts"
 import { type CommandFailed, misused } from "./ExitStatus.ts"
-import type { EndpointFlags } from "./Flags.ts"
-import { reachesNode } from "./LocalNode.ts"
+import { type LocalNode, reachesNode } from "./LocalNode.ts"
 import { isToken, renewBoundToken, renewToken } from "./Renewal.ts"
 
 export interface Credentials extends Pick<InternalOptions, "renew" | "tokenEndpoints"> {
@@ -48,15 +47,24 @@ const readOperatorFile = (dataDir: string, file: keyof typeof operatorFiles): Ef
 const readOperatorToken = (dataDir: string): Found =>
   readToken(join(dataDir, operatorFiles.token), operatorRemedy(dataDir))
 
+const readLocalNode = (dataDir: string): Effect.Effect<LocalNode, CommandFailed> =>
+  Effect.all({
+    url: readOperatorFile(dataDir, "url"),
+    // Nodes before 0.3.0 do not write this file.
+    listen: Effect.orElseSucceed(readOperatorFile(dataDir, "listen"), () => undefined)
+  })
+
+/** True if the directory's node has served HTTP at this endpoint. */
+export const isNodeAt = (dataDir: string, endpoint: string): Effect.Effect<boolean> =>
+  Effect.match(readLocalNode(dataDir), { onFailure: () => false, onSuccess: (node) => reachesNode(endpoint, node) })
+
 /** No flag asked for this token, so only the node that issued it may receive it. */
 const readBoundToken = Effect.fnUntraced(function*(
   dataDir: string,
   urls: ReadonlyArray<string>
 ): Effect.fn.Return<Credentials, CommandFailed> {
-  const url = yield* readOperatorFile(dataDir, "url")
-  // Nodes before 0.3.0 do not write this file.
-  const listen = yield* Effect.orElseSucceed(readOperatorFile(dataDir, "listen"), () => undefined)
-  const tokenEndpoints = urls.filter((endpoint) => reachesNode(endpoint, { url, listen }))
+  const node = yield* readLocalNode(dataDir)
+  const tokenEndpoints = urls.filter((endpoint) => reachesNode(endpoint, node))
   if (tokenEndpoints.length === 0) return {}
   return { ...(yield* readOperatorToken(dataDir)), tokenEndpoints, renew: () => renewBoundToken(dataDir, urls) }
 })
@@ -67,19 +75,28 @@ const readVariable = (name: string): Effect.Effect<string | undefined, CommandFa
     Effect.mapError(() => misused(`${environmentName(name)} cannot be read`))
   )
 
-export const findCredentials = Effect.fnUntraced(function*(
-  { certFile, dataDir, tokenFile, urls }: EndpointFlags
-): Effect.fn.Return<Credentials, CommandFailed> {
-  if (dataDir !== undefined) {
-    const token = yield* tokenFile === undefined ? readOperatorToken(dataDir) : readToken(tokenFile)
-    return { ...token, url: yield* readOperatorFile(dataDir, "url") }
-  }
+/** The token of `--token-file` or of the variables; undefined if there is none. */
+export const findGivenToken = Effect.fnUntraced(function*(
+  tokenFile: string | undefined
+): Effect.fn.Return<Credentials | undefined, CommandFailed> {
   const file = tokenFile ?? (yield* readVariable("token-file"))
   if (file !== undefined) return yield* readToken(file)
   const text = yield* readVariable("token")
-  if (text !== undefined) return yield* parseToken(text.trim(), environmentName("token"))
-  if (certFile !== undefined) return {}
-  // This variable may be set for `start` alone, so it need not lead to a token.
+  return text === undefined ? undefined : yield* parseToken(text.trim(), environmentName("token"))
+})
+
+/** The URL of a directory's node, with this token or else the operator's. */
+export const readDirectory = Effect.fnUntraced(function*(
+  dataDir: string,
+  token: Credentials | undefined
+): Effect.fn.Return<Credentials, CommandFailed> {
+  return { ...token ?? (yield* readOperatorToken(dataDir)), url: yield* readOperatorFile(dataDir, "url") }
+})
+
+/** The operator's token from `DISTKV_DATA_DIR`. That variable may be set for `start` alone, so it need not lead to one. */
+export const findBoundToken = Effect.fnUntraced(function*(
+  urls: ReadonlyArray<string>
+): Effect.fn.Return<Credentials, CommandFailed> {
   const directory = yield* readVariable("data-dir")
   return directory === undefined ? {} : yield* Effect.orElseSucceed(readBoundToken(directory, urls), () => ({}))
 })

@@ -2,9 +2,9 @@
 import { environmentName, type SettingText } from "@distkv/core/internal"
 import { Config, Context, Effect, Option } from "effect"
 import { CliError } from "effect/cli"
+import { locateVariable } from "./DotEnvVariables.ts"
 import { noteLine } from "./Output.ts"
 import { redactValue } from "./Redaction.ts"
-import { locateVariable } from "./run/DotEnvVariables.ts"
 
 /**
  * The role of a flag's variable. All commands share one environment, so a variable that was set for one of them reaches

@@ -5,8 +5,8 @@
  * that embeds a node mean the same.
  */
 import { parseNodeUrl } from "@distkv/client/internal"
-import { defaultDataDir, environmentName, type Setting, SettingText } from "@distkv/core/internal"
-import { Duration, Option, String } from "effect"
+import { defaultDataDir, environmentName, SettingText } from "@distkv/core/internal"
+import { Duration, Option } from "effect"
 import { type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
 import { readVariable, type VariableUse } from "./FlagVariables.ts"
 
@@ -85,19 +85,6 @@ export const repeated = <A>(
 /** Makes a flag optional; undefined if it is not given. */
 export const orUndefined = <A>(flag: Flag.Flag<A>): Flag.Flag<A | undefined> =>
   Flag.map(Flag.optional(flag), Option.getOrUndefined)
-
-/** The flags of settings. */
-type SettingFlags<Settings extends Setting.Table> = {
-  readonly [Name in keyof Settings]: Flag.Flag<Setting.Inputs<Settings>[Name]>
-}
-
-/** The flags of those settings that have one. They are undefined if not given, so that the settings have defaults. */
-export const settingFlags = <Settings extends Setting.Table>(settings: Settings): SettingFlags<Settings> =>
-  Object.fromEntries(
-    Object.entries(settings).flatMap(([key, { flag, name = key, text }]) =>
-      flag === undefined ? [] : [[key, orUndefined(valued(String.kebabCase(name), text, flag))]]
-    )
-  ) as SettingFlags<Settings>
 
 /** The node's data directory. */
 export const dataDir: Flag.Flag<string> = valued(

@@ -26,12 +26,13 @@ import { txnCommand } from "./commands/TxnCommand.ts"
 import { watchCommand } from "./commands/WatchCommand.ts"
 import { queuesCommand, workflowsCommand } from "./commands/WorkflowCommands.ts"
 import { CompletionsFlag } from "./Completions.ts"
+import { withDotEnv } from "./DotEnvVariables.ts"
 import { ExitStatus, statusForExit } from "./ExitStatus.ts"
 import { failureJson, failureLine, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
 import { VariableReporter } from "./FlagVariables.ts"
+import { NoticeReporter } from "./Notices.ts"
 import { checkOutput, noteLine } from "./Output.ts"
-import { withDotEnv } from "./run/DotEnvVariables.ts"
 import { handleSignalsAsInit } from "./Signals.ts"
 import { StandardStreams } from "./streams/OutputStream.ts"
 import { makePresenter } from "./Usage.ts"
@@ -82,32 +83,38 @@ const isPrinted = (error: unknown): boolean => CliError.isCliError(error) && err
 /** With `--json`, standard error has at most one object: the failure, or a notice. Either lists the variables. */
 const reportAsJson = Effect.fnUntraced(function*(
   cause: Cause.Cause<unknown> | undefined,
-  variables: ReadonlyArray<string>
+  variables: ReadonlyArray<string>,
+  notices: ReadonlyArray<string>
 ): Effect.fn.Return<void> {
-  if (cause === undefined && variables.length === 0) return
+  if (cause === undefined && variables.length + notices.length === 0) return
+  const taken = variables.length === 0 ? [] : [`flags were taken from ${variables.join(", ")}`]
   const report = cause === undefined
-    ? { code: "Notice", message: `flags were taken from ${variables.join(", ")}` }
+    ? { code: "Notice", message: [...notices, ...taken].join("; ") }
     : yield* failureJson(cause)
-  yield* noteLine(JSON.stringify({ ...report, ...(variables.length > 0 && { variables }) }))
+  yield* noteLine(
+    JSON.stringify({ ...report, ...(variables.length > 0 && { variables }), ...(notices.length > 0 && { notices }) })
+  )
 })
 
 /** Runs the command line, reports a failure on standard error, and returns the exit status. */
 export const run = Effect.fnUntraced(function*(args: ReadonlyArray<string>): Effect.fn.Return<ExitStatus> {
   const json = yield* wantsJson(args)
   const variables: Array<string> = []
-  const collect = (variable: string) => Effect.sync(() => void variables.push(variable))
+  const notices: Array<string> = []
+  const collectIn = (list: Array<string>) => (text: string) => Effect.sync(() => void list.push(text))
   const exit = yield* Command.runWith(command, { version })(args).pipe(
     Effect.andThen(checkOutput),
     withDotEnv(args),
     Effect.provide(services(json)),
-    Effect.provideService(VariableReporter, json ? collect : yield* VariableReporter),
+    Effect.provideService(VariableReporter, json ? collectIn(variables) : yield* VariableReporter),
+    Effect.provideService(NoticeReporter, json ? collectIn(notices) : yield* NoticeReporter),
     Effect.exit
   )
   const cause = Exit.isFailure(exit) ? exit.cause : undefined
   if (cause !== undefined && (Cause.hasInterruptsOnly(cause) || isPrinted(Cause.squash(cause)))) {
     return statusForExit(exit)
   }
-  if (json) yield* reportAsJson(cause, variables)
+  if (json) yield* reportAsJson(cause, variables, notices)
   else if (cause !== undefined) yield* noteLine(failureLine(cause))
   return statusForExit(exit)
 })

@@ -21,10 +21,6 @@ import { removeSocketFolder } from "./SocketFolder.ts"
 import { channelOverStream } from "./StreamChannel.ts"
 import { beginVisit, type Visit } from "./Visit.ts"
 
-export { readSecrets } from "@distkv/transport-ssh/internal"
-export { readUserPassword } from "../redis/UserPassword.ts"
-export { trackDiskThreads } from "./trackDiskThreads.ts"
-
 const cannotUse = (directory: string) => (cause: unknown): StorageFailed =>
   new StorageFailed({ message: `the directory ${directory} cannot be used: ${describeThrown(cause)}`, cause })
 
@@ -99,4 +95,3 @@ export const openChannel = async (directory: string, name: string): Promise<Chan
   socket.write(Uint8Array.of(Purpose.frames))
   return channelOverStream(socket, name)
 }
-export { addStoreHandle } from "./StoreHandles.ts"

@@ -6,7 +6,7 @@ import { DistKv } from "@distkv/core"
 import { Effect, Redacted, Scope } from "effect"
 import type { Socket } from "node:net"
 import type { LocalOptions } from "../options/LocalOptions.ts"
-import { readRedisUrl } from "../redis/RedisSettings.ts"
+import { readRedisUrl } from "../redis/RedisPlan.ts"
 import { type Greeting, Purpose } from "./Protocol.ts"
 import { publish } from "./Publishing.ts"
 

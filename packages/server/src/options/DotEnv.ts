@@ -7,6 +7,8 @@ import { describeThrown } from "@distkv/core/internal"
 import { Effect, Predicate, Result } from "effect"
 import { readFile, stat } from "node:fs/promises"
 import { resolve } from "node:path"
+import { findPlaceholder } from "./Placeholders.ts"
+import { rowsByVariable } from "./SettingTable.ts"
 
 export interface DotEnv {
   /** Absolute. The file need not exist. */
@@ -28,6 +30,8 @@ interface Assignment {
   readonly value: string
   /** Why the value cannot be used as a setting. It never quotes the value, which may be a secret. */
   readonly flaw: string | undefined
+  /** True in single quotes. */
+  readonly isLiteral?: boolean
 }
 
 const quoted = (mark: string): string => String.raw`${mark}(?:\\${mark}|[^${mark}])*${mark}`
@@ -43,17 +47,34 @@ const attempt = /^\s*(?:\w+\s+)?(DISTKV_\w*)/
 
 const expansionAdvice = "which distkv does not expand: write the value itself, or set the variable in the environment"
 
-/** Loaders disagree about `$NAME`. Within a word it is taken literally, since passwords look like that. */
-const findReference = (value: string, isLiteral: boolean): string | undefined => {
+/**
+ * Loaders disagree about `$NAME`, so it is refused. Passwords look like that too, so inside a secret it counts only at
+ * the start of a word, or if such a variable exists.
+ */
+const findReference = (
+  name: string,
+  { isLiteral, value }: Assignment,
+  exists: (variable: string) => boolean
+): string | undefined => {
   if (value.includes("${")) return `contains \${…}, ${expansionAdvice}`
-  if (isLiteral || !/(?:^|[/:,@])\$(?:\(|[A-Z_][A-Z\d_]+\b)/.test(value)) return undefined
+  const row = rowsByVariable.get(name)
+  const mayBeSecret = row === undefined || row.isSecret === true
+  const placeholder = row && findPlaceholder(value, mayBeSecret)
+  if (placeholder !== undefined) {
+    return `looks like ${placeholder}, which distkv does not resolve: start distkv through the tool that does, as in ` +
+      "dotenvx run -- distkv run … or op run -- distkv run …, or set the variable in the environment"
+  }
+  const refers = mayBeSecret
+    ? /(?:^|[/:,@])\$(?:\(|[A-Z_][A-Z\d_]+\b)/.test(value) || (value.match(/(?<=\$)\w{2,}/g) ?? []).some(exists)
+    : /\$[(A-Za-z_]/.test(value)
+  if (isLiteral || !refers) return undefined
   return `refers to a variable or a command with $, ${expansionAdvice}. A $ in single quotes is taken as it is`
 }
 
 const readQuoted = (text: string): Omit<Assignment, "line"> => {
   const inner = text.slice(1, -1)
   const value = text.startsWith('"') ? inner.replaceAll("\\n", "\n").replaceAll("\\r", "\r") : inner
-  return { value, flaw: findReference(value, text.startsWith("'")) }
+  return { value, flaw: undefined, isLiteral: text.startsWith("'") }
 }
 
 const readBare = (text: string): Omit<Assignment, "line"> => {
@@ -62,7 +83,7 @@ const readBare = (text: string): Omit<Assignment, "line"> => {
   // Dotenv would cut `ab#cd` short, while shells and Compose keep it whole.
   const isAmbiguous = /^[^#]*(?<![\s#])#\S/.test(text)
   const ambiguity = "has a # that may be part of its value or begin a comment: put the value in quotes"
-  return { value, flaw: findReference(value, false) ?? (isAmbiguous ? ambiguity : undefined) }
+  return { value, flaw: isAmbiguous ? ambiguity : undefined }
 }
 
 /** The last assignment of a name counts. A malformed line that names a setting is under `malformed`. */
@@ -83,18 +104,25 @@ const readAssignments = (text: string): { found: Map<string, Assignment>; malfor
 export const parseDotEnv = (
   text: string,
   path: string,
-  environment: Environment
+  environment: Environment,
+  isWanted: (name: string) => boolean = () => true
 ): Result.Result<DotEnv, InvalidRequest> => {
   const refuse = (line: number, flaw: string) =>
     Result.fail(new InvalidRequest({ message: `line ${line} of ${path}: ${flaw}` }))
   const { found, malformed } = readAssignments(text)
   for (const [name, line] of malformed) {
     // Without its `=`, the name may run on into a secret.
-    if (environment[name] === undefined) return refuse(line, "a setting of distkv must have the form DISTKV_NAME=value")
+    if (environment[name] === undefined && isWanted(name)) {
+      return refuse(line, "a setting of distkv must have the form DISTKV_NAME=value")
+    }
   }
-  const own = [...found].filter(([name]) => name.startsWith("DISTKV_") && environment[name] === undefined)
-  for (const [name, { flaw, line }] of own) {
-    if (flaw !== undefined) return refuse(line, `${name} ${flaw}`)
+  const own = [...found].filter(([name]) =>
+    name.startsWith("DISTKV_") && environment[name] === undefined && isWanted(name)
+  )
+  const exists = (name: string): boolean => found.has(name) || Object.hasOwn(environment, name)
+  for (const [name, assignment] of own) {
+    const flaw = findReference(name, assignment, exists) ?? assignment.flaw
+    if (flaw !== undefined) return refuse(assignment.line, `${name} ${flaw}`)
   }
   const redisUrl = environment.REDIS_URL === undefined ? found.get("REDIS_URL")?.value : undefined
   return Result.succeed({
@@ -123,17 +151,23 @@ const readText = async (path: string): Promise<string> => {
   }
 }
 
+/** All variables of such a file, unchecked. Empty if there is no file. */
+export const readRawVariables = async (path: string): Promise<Readonly<Record<string, string>>> =>
+  Object.fromEntries([...readAssignments(await readText(path)).found].map(([name, { value }]) => [name, value]))
+
 /**
  * Reads `.env` in a folder, and changes nothing. As with dotenv, the environment wins even with an empty value.
  * Fails for a line of distkv that cannot be used. The lines of other variables are the service's business.
+ * `isWanted` narrows that to some of distkv's variables.
  */
 export const readDotEnv = (
   folder: string = process.cwd(),
-  environment: Environment = process.env
+  environment: Environment = process.env,
+  isWanted?: (name: string) => boolean
 ): Effect.Effect<DotEnv, InvalidRequest> => {
   const path = resolve(folder, ".env")
   return Effect.matchEffect(Effect.tryPromise({ try: () => readText(path), catch: describeThrown }), {
-    onSuccess: (text) => Effect.fromResult(parseDotEnv(text, path, environment)),
+    onSuccess: (text) => Effect.fromResult(parseDotEnv(text, path, environment, isWanted)),
     onFailure: (reason) => {
       const warning = `${path} cannot be read (${reason}), so any DISTKV_* variables in it are not used`
       return Effect.succeed({ path, variables: {}, lines: new Map(), redisUrl: undefined, warning })

@@ -9,7 +9,9 @@ import { chooseOperatorToken } from "../access/OperatorFiles.ts"
 import { etcdValueBytes } from "../options/HttpSettings.ts"
 import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { NodeOptions, ServerOptions } from "../options/ServerConfig.ts"
-import { planRedis } from "../redis/RedisSettings.ts"
+import { getPath, listPaths } from "../options/SettingRow.ts"
+import { settingTable } from "../options/SettingTable.ts"
+import { planRedis } from "../redis/RedisPlan.ts"
 import { drawPorts } from "./FreePorts.ts"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 
@@ -33,6 +35,15 @@ const startOf = ({ bootstrap, expect, join, peers }: ServerOptions): NonNullable
   return join !== undefined ? { join, ...voters } : bootstrap === true ? "bootstrap" : "await"
 }
 
+/** The settings of the node that are given at the top of the options. */
+const pickTopSettings = (options: ServerOptions): SettingsInput =>
+  Object.fromEntries(
+    settingTable.map(listPaths).flatMap(([nested, top]) => {
+      const value = top !== undefined && nested === `settings.${top}` ? getPath(options, top) : undefined
+      return value === undefined ? [] : [[top, value]]
+    })
+  )
+
 /** The settings of the node itself. Members tell each other its HTTP address, if it has one. */
 export const settingsOf = (options: ServerOptions, http?: string): SettingsInput => ({
   nodeId: options.nodeId,
@@ -42,14 +53,7 @@ export const settingsOf = (options: ServerOptions, http?: string): SettingsInput
   electionTimeout: options.electionTimeout,
   heartbeat: options.heartbeat,
   clockDrift: options.clockDrift,
-  ...(options.countDowntime !== undefined && { countDowntime: options.countDowntime }),
-  ...(options.replaceAfter !== undefined && { replaceAfter: options.replaceAfter }),
-  ...(options.forgetAfter !== undefined && { forgetAfter: options.forgetAfter }),
-  ...(options.ephemeral !== undefined && { ephemeral: options.ephemeral }),
-  ...(options.zone !== undefined && { zone: options.zone }),
-  ...(options.backupInterval !== undefined && { backupInterval: options.backupInterval }),
-  ...(options.backupKeep !== undefined && { backupKeep: options.backupKeep }),
-  ...(options.takeoverAfter !== undefined && { takeoverAfter: options.takeoverAfter }),
+  ...pickTopSettings(options),
   ...options.settings,
   ...(options.etcd === true && {
     limits: { ...options.settings?.limits, valueBytes: options.settings?.limits?.valueBytes ?? etcdValueBytes }

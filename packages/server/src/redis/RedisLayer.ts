@@ -21,7 +21,7 @@ import { returnFreeMemory } from "./FreeMemory.ts"
 import { serveWhileLeaving } from "./RedisClosing.ts"
 import { listenForRedis } from "./RedisListener.ts"
 import { openLogins } from "./RedisLogin.ts"
-import { planRedis } from "./RedisSettings.ts"
+import { planRedis } from "./RedisPlan.ts"
 
 const KiB = 1024
 const largestPieceBytes = 512 * KiB

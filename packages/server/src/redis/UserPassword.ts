@@ -1,6 +1,5 @@
 /** The option `redis.password`, which works like Redis' `requirepass`. No message here shows it. */
 import { InvalidRequest } from "@distkv/core"
-import { SettingText } from "@distkv/core/internal"
 import { Effect, Redacted } from "effect"
 import { existsSync } from "node:fs"
 import { dirname, resolve } from "node:path"
@@ -8,20 +7,6 @@ import { readTokenText } from "../access/TokenFile.ts"
 import type { RedisOptions } from "../options/ServerConfig.ts"
 
 const maxBytes = 1024
-
-/** The flags and variables. They are no `Setting`s, because the check of those quotes a wrong value. */
-export const passwordSettings = {
-  password: {
-    text: { ...SettingText.text, metavar: "password" },
-    name: "redisPassword",
-    flag: "With --redis: the password of Redis' clients. Prefer the variable or the file, since all users see arguments"
-  },
-  passwordFile: {
-    text: SettingText.file,
-    name: "redisPasswordFile",
-    flag: "With --redis: a file with that password"
-  }
-}
 
 const invalid = (message: string): InvalidRequest => new InvalidRequest({ message })
 

@@ -5,22 +5,15 @@
 import { DistKv, type StartError, StorageFailed } from "@distkv/core"
 import { follow, isOutdated, Replacement } from "@distkv/core/internal"
 import { isPartlyAside, setAside } from "@distkv/storage-lmdb/internal"
+import { keyFiles } from "@distkv/transport-ssh/internal"
 import { Clock, Context, Deferred, Effect, Exit, Layer, Scope } from "effect"
 import { expectCloseKey, httpListenerKey, httpServerKey, transportKey } from "../assembly/ServiceKeys.ts"
 import { addStoreHandle } from "../local/StoreHandles.ts"
 import type { NodePlan } from "../plan/ServerPlan.ts"
 
 /** The cluster knows the old node by its key too. */
-const keyFiles = ["id_ed25519", "id_ed25519.pub", "id_rsa", "id_rsa.pub"]
-
 export const setDataAside = ({ options: { dataDir, markFile, storage } }: NodePlan): Effect.Effect<void, StartError> =>
-  Effect.flatMap(
-    setAside({ directory: dataDir, markFile: storage?.markFile ?? markFile, others: keyFiles }),
-    (place) =>
-      Effect.logWarning(
-        `the old data is set aside in ${place}, and a new node starts. Delete that folder when it is ready`
-      )
-  )
+  Effect.asVoid(setAside({ directory: dataDir, markFile: storage?.markFile ?? markFile, others: keyFiles }))
 
 /** Continues after a crash. */
 export const finishSettingAside = (plan: NodePlan): Effect.Effect<void, StartError> =>

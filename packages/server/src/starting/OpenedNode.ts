@@ -8,9 +8,11 @@ import { trackDiskThreads } from "../local/trackDiskThreads.ts"
 import { takeOptions } from "../options/GivenOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
 import { type NodePlan, planNode, planServer } from "../plan/ServerPlan.ts"
-import { readRedisUrl } from "../redis/RedisSettings.ts"
+import { readRedisUrl } from "../redis/RedisPlan.ts"
 import { findThreadRefusal } from "../thread/Refusals.ts"
 import { nodeLayer, serverLayer } from "./ServerPlacement.ts"
+
+export { describeUnaskedFounding, foundsUnasked, toServerOptions } from "./SingleNode.ts"
 
 export interface OpenedNode {
   readonly context: Context.Context<DistKv>

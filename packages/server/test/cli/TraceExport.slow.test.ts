@@ -1,12 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Effect, Layer, Logger, Tracer } from "effect"
-import * as TraceExport from "../../src/cli/node/TraceExport.ts"
-import { type TraceFlags, traceSettings } from "../../src/cli/node/TraceSettings.ts"
+import * as TraceExport from "../../src/assembly/TraceExport.ts"
+import { type TraceOptions, traceSettings } from "../../src/assembly/TraceSettings.ts"
 import { startCollector } from "../process/Collector.ts"
 import { eventually, patience } from "../process/TestNode.ts"
 
 type Env = Record<string, string>
-const noFlags: TraceFlags = { endpoint: undefined, ratio: undefined }
+const noFlags: TraceOptions = { endpoint: undefined, ratio: undefined }
 const base = { OTEL_EXPORTER_OTLP_ENDPOINT: "http://127.0.0.1:4318/otlp/" }
 const inEnv = (env: Env) => ConfigProvider.layer(ConfigProvider.fromEnv({ env }))
 const settingsOf = (env: Env, flags = noFlags) => Effect.runSync(Effect.provide(traceSettings(flags), inEnv(env)))

@@ -36,6 +36,16 @@ describe("the text of .env", () => {
     ["DISTKV_SECRET='a${hunter2}'", "DISTKV_SECRET contains ${…}"],
     ["DISTKV_SECRET=$HOME/hunter2", "DISTKV_SECRET refers to a variable"],
     ['DISTKV_SECRET="$(cat hunter2)"', "DISTKV_SECRET refers to a variable"],
+    ["DISTKV_BACKUP=s3://hunter2/shop-$STAGE", "DISTKV_BACKUP refers to a variable"],
+    ['DISTKV_DATA_DIR="hunter2$n"', "DISTKV_DATA_DIR refers to a variable"],
+    ["DISTKV_PEERS=hunter2.$(hostname -d):1", "DISTKV_PEERS refers to a variable"],
+    ["DISTKV_SECRET=hunter2-$stage\nstage=one", "DISTKV_SECRET refers to a variable"],
+    ['DISTKV_SECRET="encrypted:hunter2+/="', "DISTKV_SECRET looks like an encrypted value"],
+    ["DISTKV_DATA_DIR=ENC[AES256_GCM,data:hunter2]", "DISTKV_DATA_DIR looks like an encrypted value"],
+    ["DISTKV_REDIS_PASSWORD='op://shop/hunter2'", "DISTKV_REDIS_PASSWORD looks like a reference"],
+    ["DISTKV_REDIS_PASSWORD=other-vault://hunter2", "DISTKV_REDIS_PASSWORD looks like a reference"],
+    ["DISTKV_SECRET=vault:shop/hunter2", "DISTKV_SECRET looks like a reference"],
+    ["DISTKV_BACKUP=s3://shop/{{ hunter2 }}", "DISTKV_BACKUP looks like a template"],
     ['DISTKV_SECRET="hunter2\nB=1', "DISTKV_SECRET has a quote"],
     ["DISTKV_SECRET='hunter2' more", "DISTKV_SECRET has a quote"],
     ["DISTKV_SECRET=hunter2#3", "DISTKV_SECRET has a #"],
@@ -48,6 +58,14 @@ describe("the text of .env", () => {
     expect(message).toContain(`line 4 of .env: ${flaw}`)
     expect(message).not.toContain("hunter2")
   })
+
+  it.each([
+    ["DISTKV_REDIS_PASSWORD", "pa$SWORD"],
+    ["DISTKV_SECRET", "a{{b}}$c$(d"],
+    ["DISTKV_PEERS", "vault:12000"],
+    ["DISTKV_PEERS", "encrypted:12000,ssm:12000"],
+    ["DISTKV_DATA_DIR", "//server/c$/data"]
+  ])("takes %s=%s as it is", (name, value) => expect(parse(`${name}=${value}`).variables).toEqual({ [name]: value }))
 
   it("leaves out what the environment sets, even to nothing, and does not judge those lines", () => {
     const environment = { DISTKV_A: "", DISTKV_B: "b", DISTKV_C: "c", REDIS_URL: "redis://a" }

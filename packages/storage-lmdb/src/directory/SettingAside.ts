@@ -26,24 +26,42 @@ export interface AsideOptions {
 /** True if a process has ended while it set the data aside. */
 export const isPartlyAside = (directory: string): boolean => existsSync(join(directory, unfinished))
 
+const moveFiles = async (directory: string, names: ReadonlyArray<string>): Promise<string> => {
+  const folder = join(directory, unfinished)
+  await checkMovable(directory, names)
+  await makeDirectory(folder, 0o700)
+  for (const name of names) {
+    if (await exists(join(directory, name))) await move(join(directory, name), join(folder, name))
+  }
+  return folder
+}
+
+const attempt = <A>(directory: string, run: () => Promise<A>): Effect.Effect<A, StorageFailed> =>
+  Effect.uninterruptible(started(`the data in ${directory} cannot be set aside`, run))
+
+/** For a node that has stopped, and whose stores are still open: moves only `others`. The next start moves the rest. */
+export const beginSettingAside = (
+  directory: string,
+  others: ReadonlyArray<string>
+): Effect.Effect<void, StorageFailed> => Effect.asVoid(attempt(directory, () => moveFiles(directory, others)))
+
 /** The node must be closed. Returns the folder that has the data now. */
 export const setAside = (
   { directory, markFile, others }: AsideOptions
 ): Effect.Effect<string, AlreadyOpened | StorageFailed> =>
   Effect.scoped(Effect.andThen(
     takeDirectory(directory),
-    Effect.uninterruptible(started(`the data in ${directory} cannot be set aside`, async () => {
-      const [folder, names] = [join(directory, unfinished), [...data, ...others]]
-      await checkMovable(directory, names)
-      await makeDirectory(folder, 0o700)
-      for (const name of names) {
-        if (await exists(join(directory, name))) await move(join(directory, name), join(folder, name))
-      }
+    attempt(directory, async () => {
+      const folder = await moveFiles(directory, [...data, ...others])
       if (markFile !== undefined && await exists(markFile)) {
         await move(markFile, await unusedName(`${markFile}.${kept}`))
       }
       const place = await unusedName(join(directory, kept))
       await move(folder, place)
       return place
-    }))
+    })
+  )).pipe(Effect.tap((place) =>
+    Effect.logWarning(
+      `the old data is set aside in ${place}, and a new node starts. Delete that folder when it is ready`
+    )
   ))

@@ -1,6 +1,7 @@
 /** The node's log. It goes to standard error, as standard output is for results. */
 import { escapeLogText } from "@distkv/core/internal"
 import { Cause, Context, Formatter, Layer, Logger, type LogLevel, References, Tracer } from "effect"
+import { logLevels, type ProcessOptions } from "../../options/ConfiguredOptions.ts"
 import { escapeControls } from "../streams/Escaping.ts"
 
 /** The node of this process. Unless a flag names it, its id is known only once its directory is open. */
@@ -49,3 +50,9 @@ export const layer = (
     Logger.layer([Logger.withConsoleError((options.format === "json" ? jsonLine : textLine)(options.node))]),
     Layer.succeed(References.MinimumLogLevel, options.level)
   )
+
+/** The log that a command's flags ask for. */
+export const layerFor = (
+  { logFormat = "text", logLevel = "info" }: ProcessOptions,
+  node: LoggedNode
+): Layer.Layer<never> => layer({ level: logLevels[logLevel], format: logFormat, node })

@@ -5,24 +5,28 @@ import { Keys, SshTransport } from "@distkv/transport-ssh"
 import { Context, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
+import { describeReady } from "../../assembly/ReadyAddresses.ts"
 import { assembleServer } from "../../assembly/ServerAssembly.ts"
+import * as TraceExport from "../../assembly/TraceExport.ts"
 import { HttpListener } from "../../http/listener/HttpListener.ts"
 import { StartedWith } from "../../http/serving/StartedWith.ts"
 import { HttpServer } from "../../HttpServer.ts"
-import { mayBeOutdated, planServer, type ServerPlan } from "../../plan/ServerPlan.ts"
+import { type ConfiguredOptions, dropIdleSettings, withServerDefaults } from "../../options/ConfiguredOptions.ts"
+import { describeUnreadDotEnv } from "../../options/UnreadFiles.ts"
+import { listVariables } from "../../options/Variables.ts"
+import { listVariableWarnings, logWarnings, unlessReadBy } from "../../options/VariableWarnings.ts"
+import { mayBeOutdated, planServer, type ServerPlan, settingsOf } from "../../plan/ServerPlan.ts"
 import { finishSettingAside, setDataAside } from "../../starting/Lives.ts"
 import { keyExchangeSteps } from "../commands/KeyCommands.ts"
-import type { StartFlags } from "../commands/NodeCommands.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
 import { ignoreHangup, onHangup, untilStopped } from "../Signals.ts"
-import { listenerOptions } from "./ListenerFlags.ts"
 import * as Logging from "./Logging.ts"
 import { logStatusChanges } from "./logStatusChanges.ts"
-import { clearReadyFile, describeReady, writeReadyFile } from "./ReadyFile.ts"
+import { clearReadyFile, writeReadyFile } from "./ReadyFile.ts"
 import { type ClusterKind, printReplacementSteps } from "./ReplacementSteps.ts"
-import * as TraceExport from "./TraceExport.ts"
-import { readVariableSettings } from "./VariableSettings.ts"
+
+type StartFlags = ConfiguredOptions & { readonly json: boolean }
 
 const poll = Duration.millis(20)
 
@@ -32,26 +36,8 @@ const joinPause = Duration.millis(500)
 /** This process has no write of its own in progress, so its failures leave no outcome unknown. */
 const asFailure = (error: { readonly message: string }): CommandFailed => failed(error.message)
 
-/** How a new node starts. `DISTKV_START` means what `--bootstrap` or `--join` would. */
-const chooseStart = (
-  { bootstrap, join, replica: { expect, peers }, secrets }: StartFlags,
-  configured: SettingsInput["start"]
-): Effect.Effect<NonNullable<SettingsInput["start"]>, CommandFailed> => {
-  const start = peers !== undefined
-    ? { peers }
-    : bootstrap
-    ? "bootstrap"
-    : join === undefined
-    ? configured ?? "await"
-    : { join }
-  if (expect === undefined) return Effect.succeed(start)
-  return typeof start === "object" && secrets !== undefined
-    ? Effect.succeed({ ...start, expect })
-    : Effect.fail(misused("--expect needs --peers, or --join and a secret"))
-}
-
-const inferKind = ({ replica, secrets }: StartFlags): ClusterKind =>
-  replica.peers !== undefined ? "replicas" : secrets === undefined ? "byHand" : "unknown"
+const inferKind = ({ peers, secret }: ConfiguredOptions): ClusterKind =>
+  peers !== undefined ? "replicas" : secret === undefined ? "byHand" : "unknown"
 
 /** Refuses settings that cannot work, and a second cluster, before any file is changed. */
 const check = Effect.fnUntraced(function*(
@@ -59,16 +45,16 @@ const check = Effect.fnUntraced(function*(
   settings: SettingsInput
 ): Effect.fn.Return<void, CommandFailed> {
   yield* Effect.mapError(checkSettings(settings), (error) => misused(error.message))
-  if (flags.bootstrap && !flags.bootstrapIfNew && fs.existsSync(path.join(flags.dataDir, "identity.json"))) {
+  if (flags.bootstrap && !flags.process.bootstrapIfNew && fs.existsSync(path.join(flags.dataDir, "identity.json"))) {
     return yield* failed(
       `${flags.dataDir} already belongs to a node: start it without --bootstrap, which would create a second cluster`
     )
   }
 })
 
-const makeKeys = Effect.fnUntraced(function*({ dataDir, secrets }: StartFlags): Effect.fn.Return<void, CommandFailed> {
+const makeKeys = Effect.fnUntraced(function*({ dataDir, secret }: StartFlags): Effect.fn.Return<void, CommandFailed> {
   const { created, key } = yield* Effect.mapError(Keys.init(dataDir), asFailure)
-  if (created && secrets === undefined) {
+  if (created && secret === undefined) {
     for (const line of keyExchangeSteps(dataDir, key.line)) yield* noteLine(line)
   }
 })
@@ -104,36 +90,23 @@ const enterCluster = Effect.fnUntraced(function*(flags: StartFlags, join: Readon
 })
 
 const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.LoggedNode) {
-  const { settings: { start: configuredStart, ...settings }, storage, transport } = yield* readVariableSettings
-  const start = yield* chooseStart(flags, configuredStart)
-  // Without a secret, `enterCluster` joins instead of the node, since this process ends if it is refused.
-  const join = typeof start === "object" && "join" in start && flags.secrets === undefined ? start.join : null
-  const options = {
-    dataDir: flags.dataDir,
-    trustLoopback: flags.trustLoopback,
-    rateLimit: flags.rateLimit,
-    raft: flags.raft,
-    http: flags.http,
-    ...(yield* listenerOptions(flags.http, flags.listener)),
-    redis: flags.redis && { ...flags.redis, ...flags.redisSettings },
-    secret: flags.secrets,
-    operatorTokenFile: flags.replica.operatorTokenFile,
-    backup: flags.backup,
-    settings: {
-      ...settings,
-      ...flags.settings,
-      ...flags.replica.times,
-      ...flags.replica.platform,
-      ...flags.backupTimes,
-      start: join === null ? start : { join: [] }
-    },
-    transport: { ...transport, ...flags.transport },
-    storage: { ...storage, ...flags.storage }
+  const { json: _, ...given } = flags
+  const { options: { process: { readyFile }, ...chosen }, warnings } = dropIdleSettings(withServerDefaults(given))
+  if (chosen.expect !== undefined && ((chosen.peers ?? chosen.join) === undefined || chosen.secret === undefined)) {
+    return yield* misused("--expect needs --peers, or --join and a secret")
   }
+  // Without a secret, `enterCluster` joins instead of the node, since this process ends if it is refused.
+  const join = chosen.secret === undefined ? chosen.join ?? null : null
+  const options = join === null ? chosen : { ...chosen, join: [] }
   // A SIGHUP before the keys are loaded needs no action, as they are about to be read.
   yield* ignoreHangup
-  if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, flags.dataDir)
-  yield* check(flags, options.settings)
+  yield* logWarnings([
+    ...listVariableWarnings(yield* listVariables, unlessReadBy("distkv start")),
+    ...warnings,
+    ...yield* describeUnreadDotEnv("distkv start", given)
+  ])
+  if (readyFile !== undefined) yield* clearReadyFile(readyFile, flags.dataDir)
+  yield* check(flags, settingsOf(options))
   const plan = yield* Effect.mapError(planServer(options), (error) => misused(error.message))
   yield* Effect.mapError(finishSettingAside(plan), asFailure)
   while (yield* runNode(flags, logged, plan, join)) yield* Effect.mapError(setDataAside(plan), asFailure)
@@ -149,13 +122,15 @@ const runNode = Effect.fnUntraced(function*(
   yield* makeKeys(flags)
   const withReplacementSteps = <A, E extends { readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
     effect.pipe(
-      Effect.tapError((error) => printReplacementSteps(error, flags.dataDir, flags.storage.markFile, inferKind(flags))),
+      Effect.tapError((error) =>
+        printReplacementSteps(error, flags.dataDir, flags.storage?.markFile, inferKind(flags))
+      ),
       Effect.mapError(asFailure)
     )
   const context = yield* withReplacementSteps(
     Layer.build(
       Layer.provide(assembleServer(plan), [
-        TraceExport.layer(flags.traces),
+        TraceExport.layerFor(flags.process),
         Layer.succeed(StartedWith, "flags"),
         Layer.succeed(KeepsVotes, true)
       ])
@@ -164,8 +139,8 @@ const runNode = Effect.fnUntraced(function*(
   const kv = Context.get(context, DistKv)
   logged.id = (yield* Effect.mapError(kv.status, asFailure)).nodeId
   const http = Context.get(context, HttpServer).url
-  if (flags.readyFile !== undefined) {
-    yield* writeReadyFile(flags.readyFile, describeReady(yield* Effect.mapError(kv.status, asFailure), http))
+  if (flags.process.readyFile !== undefined) {
+    yield* writeReadyFile(flags.process.readyFile, describeReady(yield* Effect.mapError(kv.status, asFailure), http))
   }
   yield* onHangup(Context.get(context, SshTransport).reload)
   yield* onHangup(Context.get(context, HttpListener).reload)
@@ -181,8 +156,7 @@ const runNode = Effect.fnUntraced(function*(
 }, Effect.scoped)
 
 /** Runs a node until it gets a stop signal, is permanently refused, or its storage fails. */
-export const start = (flags: StartFlags) => {
-  const node: Logging.LoggedNode = { id: flags.settings.nodeId ?? undefined }
-  const logging = Logging.layer({ level: flags.logLevel, format: flags.logFormat, node })
-  return Effect.provide(untilStopped(serve(flags, node)), logging)
+export const start = (options: ConfiguredOptions, json: boolean) => {
+  const node: Logging.LoggedNode = { id: options.settings?.nodeId ?? undefined }
+  return Effect.provide(untilStopped(serve({ ...options, json }, node)), Logging.layerFor(options.process, node))
 }

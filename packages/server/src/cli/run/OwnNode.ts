@@ -2,16 +2,18 @@
 import { awaitReady, DistKv } from "@distkv/core"
 import { millisOf } from "@distkv/core/internal"
 import { Context, Effect, Layer, type Scope } from "effect"
+import { describeReady } from "../../assembly/ReadyAddresses.ts"
 import { httpListenerKey, transportKey } from "../../assembly/ServiceKeys.ts"
+import * as TraceExport from "../../assembly/TraceExport.ts"
 import { StartedWith } from "../../http/serving/StartedWith.ts"
-import { encodeTerms } from "../../local/Terms.ts"
+import { keepPorts } from "../../local/Finding.ts"
+import { encodeTerms, type NodeTerms } from "../../local/Terms.ts"
+import type { ProcessOptions } from "../../options/ConfiguredOptions.ts"
 import { expectClose, openNode } from "../../starting/OpenedNode.ts"
-import type { RunFlags } from "../commands/RunCommand.ts"
+import { listPeers, toServerOptions } from "../../starting/SingleNode.ts"
 import { logStatusChanges } from "../node/logStatusChanges.ts"
-import { describeReady, writeReadyFile } from "../node/ReadyFile.ts"
-import * as TraceExport from "../node/TraceExport.ts"
+import { writeReadyFile } from "../node/ReadyFile.ts"
 import { onHangup } from "../Signals.ts"
-import { type NodeTerms, toOptions } from "./NodeTerms.ts"
 
 export interface Failure {
   readonly _tag: string
@@ -30,23 +32,28 @@ export interface OwnNode {
 }
 
 const refusalPollMs = 1000
+const defaultShutdownMs = 30_000
 
-/** The node closes with the scope. `redisPort` is that of the node before a takeover. */
+/** The node closes with the scope. `earlierUrl` is that of the node before a takeover. */
 export const startNode = Effect.fnUntraced(function*(
-  flags: RunFlags,
+  flags: ProcessOptions,
   dataDir: string,
   terms: NodeTerms,
-  redisPort: number | undefined
+  earlierUrl: string | undefined
 ): Effect.fn.Return<OwnNode, Failure, Scope.Scope> {
   const surroundings = yield* Layer.build(
-    Layer.merge(TraceExport.layer(flags.traces), Layer.succeed(StartedWith, "flags"))
+    Layer.merge(TraceExport.layerFor(flags), Layer.succeed(StartedWith, "flags"))
   )
   const { context, redisUrl, url } = yield* Effect.provideContext(
     openNode(
-      toOptions(terms, dataDir, redisPort),
+      // Nothing else runs on this thread.
+      toServerOptions(
+        { ...keepPorts(terms, undefined, earlierUrl), dataDir, thread: false },
+        listPeers(terms).length === 0
+      ),
       (terms.http ?? false) !== false,
       encodeTerms(terms),
-      millisOf(flags.shutdownTimeout)
+      millisOf(flags.shutdownTimeout ?? defaultShutdownMs)
     ),
     surroundings
   )

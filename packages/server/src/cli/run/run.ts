@@ -11,13 +11,16 @@
  *     closing    two more stop signals                       the process ends at once
  */
 import { Deferred, Effect, Exit, FiberSet, type Scope } from "effect"
+import { listUnreadFiles } from "../../options/UnreadFiles.ts"
+import { listVariables } from "../../options/Variables.ts"
+import { listVariableWarnings, logWarnings, unlessReadBy } from "../../options/VariableWarnings.ts"
 import { isBelowNohup } from "../child/Inheritance.ts"
 import { type Ending, exitWith, onSignals } from "../child/Relaying.ts"
-import type { RunFlags } from "../commands/RunCommand.ts"
+import { ServiceDotEnv } from "../DotEnvVariables.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import * as Logging from "../node/Logging.ts"
+import type { CommandOptions } from "../node/NodeFlags.ts"
 import { duplicateSignalMs, endingSignals, exitBySignal, ignoreHangup } from "../Signals.ts"
-import { ServiceDotEnv } from "./DotEnvVariables.ts"
 import { makeEnvironment } from "./Environment.ts"
 import { type Invocation, planInvocation } from "./Invocation.ts"
 import { readTerms } from "./NodeTerms.ts"
@@ -90,29 +93,38 @@ const supervise = Effect.fnUntraced(function*(
   return yield* Effect.raceFirst(command.ended, lost)
 }, Effect.scoped)
 
+const warnOfUnusedSettings = Effect.fnUntraced(function*(command: ReadonlyArray<string>): Effect.fn.Return<void> {
+  const { variables = {}, warning } = (yield* ServiceDotEnv) ?? {}
+  yield* logWarnings([
+    ...warning === undefined ? [] : [warning],
+    ...listVariableWarnings({ ...variables, ...yield* listVariables }, unlessReadBy("distkv run")),
+    ...yield* listUnreadFiles(process.cwd(), process.env, variables, command)
+  ])
+})
+
 const serve = Effect.fnUntraced(function*(
-  flags: RunFlags,
+  options: CommandOptions,
+  command: ReadonlyArray<string>,
   logged: Logging.LoggedNode
 ): Effect.fn.Return<never, CommandFailed, Scope.Scope> {
   const ignoresHangup = isBelowNohup()
-  const invocation = yield* planInvocation(flags.command, ignoresHangup)
-  const terms = yield* readTerms(flags)
-  const warning = (yield* ServiceDotEnv)?.warning
-  if (warning !== undefined) yield* Effect.logWarning(warning)
+  const invocation = yield* planInvocation(command, ignoresHangup)
+  const terms = yield* readTerms(options)
+  yield* warnOfUnusedSettings(command)
   const signals = yield* listen(ignoresHangup)
   const stopped = yield* Deferred.make<NodeJS.Signals>()
   signals.handle = (signal) =>
     void (signal.startsWith("SIGUSR") || Deferred.doneUnsafe(stopped, Effect.succeed(signal)))
   const closing = whileClosing(Effect.runForkWith(yield* Effect.context()))
   const lifetime = Effect.flatMap(
-    Effect.raceFirst(Deferred.await(stopped), openStore(flags, terms, logged)),
+    Effect.raceFirst(Deferred.await(stopped), openStore(options, terms, logged)),
     (store) => typeof store === "string" ? Effect.succeed(store) : supervise(invocation, store, signals, stopped)
   )
   return yield* exitWith(yield* Effect.scoped(Effect.ensuring(lifetime, Effect.sync(() => signals.handle = closing))))
 }, Effect.scoped)
 
 /** Ends the process as the command has ended. */
-export const run = (flags: RunFlags): Effect.Effect<never, CommandFailed> => {
-  const node: Logging.LoggedNode = { id: flags.settings.nodeId ?? undefined }
-  return Effect.provide(serve(flags, node), Logging.layer({ level: flags.logLevel, format: flags.logFormat, node }))
+export const run = (options: CommandOptions, command: ReadonlyArray<string>): Effect.Effect<never, CommandFailed> => {
+  const node: Logging.LoggedNode = { id: options.settings?.nodeId ?? undefined }
+  return Effect.provide(serve(options, command, node), Logging.layerFor(options.process, node))
 }

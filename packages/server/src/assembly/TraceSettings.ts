@@ -1,19 +1,9 @@
 /** The settings for tracing: the flags of `start`, and OpenTelemetry's variables. Flags take precedence. */
 import { SettingText } from "@distkv/core/internal"
 import { Config, Effect, Result } from "effect"
-import type { Command } from "effect/cli"
-import { orUndefined, valued } from "../Flags.ts"
+import { collectorUrl, ratio } from "../options/Notations.ts"
+import { defaultTraceRatio } from "../options/SettingTable.ts"
 
-const collectorUrl: SettingText.Notation<string> = {
-  metavar: "url",
-  expected: "an http or https URL without user and password, such as http://127.0.0.1:4318",
-  parse: (text) => {
-    const url = URL.parse(text)
-    return url !== null && /^https?:$/.test(url.protocol) && url.username + url.password === "" ? url.href : undefined
-  }
-}
-
-const ratio = SettingText.restricted(SettingText.number, "a number from 0 to 1", (value) => value >= 0 && value <= 1)
 const positive = SettingText.restricted(
   SettingText.whole,
   "a whole number from 1 to 2147483647",
@@ -50,21 +40,10 @@ const samplers = SettingText.oneOf(
   "parentbased_traceidratio"
 )
 
-const defaultRatio = 0.01
-
-export const traceFlags = {
-  endpoint: orUndefined(valued(
-    "otlp-endpoint",
-    collectorUrl,
-    "Send traces to the OTLP/HTTP collector at this base URL (default: OTEL_EXPORTER_OTLP_ENDPOINT, or no tracing)"
-  )),
-  ratio: orUndefined(valued(
-    "trace-sample",
-    ratio,
-    `The fraction of requests to trace, unless their traceparent header decides (default: ${defaultRatio})`
-  ))
+export interface TraceOptions {
+  readonly endpoint: string | undefined
+  readonly ratio: number | undefined
 }
-export type TraceFlags = Command.Command.Config.Infer<typeof traceFlags>
 
 export interface TraceSettings {
   readonly url: string
@@ -101,7 +80,7 @@ const tracesUrl = (base: string): string => {
   return url.href
 }
 
-const readUrl = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<string | undefined, string> {
+const readUrl = Effect.fnUntraced(function*(flags: TraceOptions): Effect.fn.Return<string | undefined, string> {
   if (flags.endpoint !== undefined) return tracesUrl(flags.endpoint)
   if ((yield* variable(SettingText.toggle, "OTEL_SDK_DISABLED")) === true) return undefined
   if ((yield* variable(SettingText.oneOf("otlp", "none"), "OTEL_TRACES_EXPORTER")) === "none") return undefined
@@ -111,18 +90,20 @@ const readUrl = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return
   return base === undefined ? undefined : tracesUrl(base)
 })
 
-const readSampler = Effect.fnUntraced(function*(flags: TraceFlags): Effect.fn.Return<TraceSettings["sampler"], string> {
-  if (flags.ratio !== undefined) return { ratio: flags.ratio, parentBased: true }
-  const name = yield* variable(samplers, "OTEL_TRACES_SAMPLER")
-  const parentBased = name?.startsWith("parentbased_") ?? true
-  if (name?.includes("always_") === true) return { ratio: name.endsWith("_on") ? 1 : 0, parentBased }
-  const given = yield* variable(ratio, "OTEL_TRACES_SAMPLER_ARG")
-  return { ratio: given ?? (name === undefined ? defaultRatio : 1), parentBased }
-})
+const readSampler = Effect.fnUntraced(
+  function*(flags: TraceOptions): Effect.fn.Return<TraceSettings["sampler"], string> {
+    if (flags.ratio !== undefined) return { ratio: flags.ratio, parentBased: true }
+    const name = yield* variable(samplers, "OTEL_TRACES_SAMPLER")
+    const parentBased = name?.startsWith("parentbased_") ?? true
+    if (name?.includes("always_") === true) return { ratio: name.endsWith("_on") ? 1 : 0, parentBased }
+    const given = yield* variable(ratio, "OTEL_TRACES_SAMPLER_ARG")
+    return { ratio: given ?? (name === undefined ? defaultTraceRatio : 1), parentBased }
+  }
+)
 
 /** The settings, or null if tracing is off. Fails with a message if a variable is invalid. */
 export const traceSettings = Effect.fnUntraced(function*(
-  flags: TraceFlags
+  flags: TraceOptions
 ): Effect.fn.Return<TraceSettings | null, string> {
   const url = yield* readUrl(flags)
   if (url === undefined) return null

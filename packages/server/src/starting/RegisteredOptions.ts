@@ -2,14 +2,18 @@
 import { InvalidRequest } from "@distkv/core"
 import { defaultDataDir, SettingText } from "@distkv/core/internal"
 import { ConfigProvider, Effect, Result } from "effect"
-import { resolve } from "node:path"
+import { dirname, resolve } from "node:path"
+import { dropIdleSettings, readOptions } from "../options/ConfiguredOptions.ts"
 import { addLine, type DotEnv, readDotEnv } from "../options/DotEnv.ts"
 import { describeIgnored, isMarked, isUnmarkedStore } from "../options/DotEnvMark.ts"
-import { readVariableOptions } from "./VariableOptions.ts"
+import { listRows } from "../options/SettingTable.ts"
+import { listUnreadFiles } from "../options/UnreadFiles.ts"
+import type { Variables } from "../options/Variables.ts"
+import { listVariableWarnings, unlessReadBy } from "../options/VariableWarnings.ts"
 
 export { markDirectory } from "../options/DotEnvMark.ts"
-
-type Variables = Readonly<Record<string, string | undefined>>
+export { addPasswords } from "../redis/RedisUrls.ts"
+export { describeStore } from "./SingleNode.ts"
 
 export interface Registered {
   /** For `open`. Their paths may be relative to the folder. */
@@ -20,19 +24,24 @@ export interface Registered {
   readonly fromFile: ReadonlyArray<string>
   /** False if an older store keeps its settings, and so must not be marked. */
   readonly obeysFile: boolean
-  readonly warning: string | undefined
+  readonly warnings: ReadonlyArray<string>
 }
 
-/** Also gives the names of all variables that it has looked for. */
-const readOptions = Effect.fnUntraced(function*(variables: Variables) {
-  const names = new Set<string>()
-  const source = ConfigProvider.fromEnvRecord(variables)
-  const provider = ConfigProvider.make((path) => {
-    if (path[0] === "DISTKV") names.add(path.join("_"))
-    return source.load(path)
-  })
-  const options = yield* Effect.provideService(readVariableOptions, ConfigProvider.ConfigProvider, provider)
-  return { options, names: [...names] }
+const way = "distkv/register"
+const names: ReadonlyArray<string> = listRows(way).map(({ variable }) => variable)
+
+const readVariables = Effect.fnUntraced(function*(
+  variables: Variables
+): Effect.fn.Return<Pick<Registered, "options" | "warnings">, InvalidRequest> {
+  const configured = yield* readOptions(way).pipe(
+    Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnvRecord(variables)),
+    Effect.mapError(({ cause: { message } }) => new InvalidRequest({ message }))
+  )
+  const { options: { process: { bootstrapIfNew: _, ...ofOpen }, ...node }, warnings } = dropIdleSettings(configured)
+  return {
+    options: { redis: {}, ...node, ...ofOpen },
+    warnings: [...listVariableWarnings(variables, unlessReadBy(way)), ...warnings]
+  }
 })
 
 const findDirectory = (folder: string, { DISTKV_DATA_DIR: given = "" }: Variables): string =>
@@ -40,8 +49,8 @@ const findDirectory = (folder: string, { DISTKV_DATA_DIR: given = "" }: Variable
 
 const obeyFile = Effect.fnUntraced(function*(file: DotEnv, environment: Variables) {
   const variables = { ...environment, ...file.variables }
-  const { names, options } = yield* Effect.mapError(
-    readOptions(variables),
+  const { options, warnings } = yield* Effect.mapError(
+    readVariables(variables),
     ({ message }) => new InvalidRequest({ message: addLine(file, message) })
   )
   const known = new Map(names.map((name) => [name, variables[name]]))
@@ -50,7 +59,11 @@ const obeyFile = Effect.fnUntraced(function*(file: DotEnv, environment: Variable
     known,
     fromFile: names.filter((name) => name in file.variables),
     obeysFile: true,
-    warning: file.warning
+    warnings: [
+      ...file.warning === undefined ? [] : [file.warning],
+      ...warnings,
+      ...yield* listUnreadFiles(dirname(file.path), environment, file.variables)
+    ]
   }
 })
 
@@ -65,11 +78,11 @@ export const chooseOptions = Effect.fnUntraced(function*(
   if (!isUnmarkedStore(directory) || isMarked(findDirectory(folder, { ...environment, ...fileVariables }))) {
     return yield* obeyFile(yield* Effect.fromResult(read), environment)
   }
-  const { names, options } = yield* readOptions(environment)
+  const { options, warnings } = yield* readVariables(environment)
   const ignored = names.filter((name) => name in fileVariables)
   if (Result.isSuccess(read) && ignored.length === 0) return yield* obeyFile(read.success, environment)
   const what = Result.isFailure(read) ? `the variables (${read.failure.message})` : ignored.join(", ")
   const known = new Map(names.map((name) => [name, environment[name] ?? fileVariables[name]]))
   const warning = describeIgnored(what, resolve(folder, ".env"), directory)
-  return { options, known, fromFile: [], obeysFile: false, warning }
+  return { options, known, fromFile: [], obeysFile: false, warnings: [warning, ...warnings] }
 })

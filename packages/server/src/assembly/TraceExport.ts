@@ -3,7 +3,8 @@ import { version } from "@distkv/core"
 import { Cause, ConfigProvider, Effect, Layer, Logger, Predicate } from "effect"
 import { FetchHttpClient, HttpClientError } from "effect/http"
 import { OtlpSerialization, OtlpTracer } from "effect/observability"
-import { type TraceFlags, type TraceSettings, traceSettings } from "./TraceSettings.ts"
+import type { ProcessOptions } from "../options/ConfiguredOptions.ts"
+import { type TraceOptions, type TraceSettings, traceSettings } from "./TraceSettings.ts"
 
 /** How long a stopping node waits for its last spans to be sent. */
 const shutdownTimeout = "1 second"
@@ -57,7 +58,7 @@ const makeExporter = Effect.fnUntraced(function*(
  * The tracer, if there is a collector. `OTEL_` variables are often set for all programs of a machine, so one that
  * distkv cannot use switches tracing off, and does not stop the node.
  */
-export const layer = (flags: TraceFlags): Layer.Layer<never> => {
+export const layer = (flags: TraceOptions): Layer.Layer<never> => {
   const off = (reason: string) => Effect.as(Effect.logWarning(`tracing is off: ${reason}`), Layer.empty)
   return Layer.unwrap(Effect.matchEffect(traceSettings(flags), {
     onFailure: off,
@@ -67,3 +68,7 @@ export const layer = (flags: TraceFlags): Layer.Layer<never> => {
     }
   }))
 }
+
+/** The tracer that a node's flags or variables ask for. */
+export const layerFor = ({ otlpEndpoint, traceSample }: ProcessOptions): Layer.Layer<never> =>
+  layer({ endpoint: otlpEndpoint, ratio: traceSample })

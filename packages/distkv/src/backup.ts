@@ -1,0 +1,2 @@
+/** `distkv/backup`: the continuous backup to a bucket, as a Layer below `DistKvLayer`. */
+export * from "@distkv/server/backup"

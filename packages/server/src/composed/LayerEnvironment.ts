@@ -1,0 +1,62 @@
+/** Applies and checks the variables around a node that a program composes from Layers. */
+import { settingsConfig, type SettingsInput, type StartError } from "@distkv/core"
+import { backupSettings, MakeBackup, StorageOptions, TransportOptions } from "@distkv/core/internal"
+import { type Config, Effect, Layer, References } from "effect"
+import { warnOfFleetingDisk } from "../assembly/FleetingDisk.ts"
+import { isGiven, warnOfUnreadVariables } from "../options/CodeOptions.ts"
+import { assembleOptions, logLevels, readValues } from "../options/ConfiguredOptions.ts"
+import { settingTable } from "../options/SettingTable.ts"
+import { listVariables } from "../options/Variables.ts"
+import { type FindReason, listVariableWarnings, logWarnings, unlessReadBy } from "../options/VariableWarnings.ts"
+
+/** What the node and the Layers below it have been given, in the form of a server's options. */
+const collectOptions = Effect.fnUntraced(function*(settings: SettingsInput) {
+  const [storage, transport, backup] = [yield* StorageOptions, yield* TransportOptions, yield* MakeBackup]
+  return { dataDir: storage?.directory, http: settings.http, backup: backup ?? undefined, settings, storage, transport }
+})
+
+/** For `DistKvLayer(settings)` on disk. */
+export const checkGivenSettings = Effect.fnUntraced(function*(settings: SettingsInput): Effect.fn.Return<void> {
+  const options = yield* collectOptions(settings)
+  yield* warnOfUnreadVariables("DistKvLayer(settings)", options)
+  if (options.dataDir !== undefined) yield* warnOfFleetingDisk(options.dataDir, settings)
+})
+
+const explainUnused = (options: object): FindReason => (row) => {
+  // `DISTKV_HTTP` has a message of its own, and `prepareConfiguredNode` applies the other two.
+  if (["http", "backup", "process.logLevel"].includes(row.path) || isGiven(options, row)) return undefined
+  if (row.path in backupSettings) return "DISTKV_BACKUP is not set"
+  return unlessReadBy("DistKvLayer.config")(row) ??
+    "the transport and storage below DistKvLayer.config lack it. Provide SshTransport.config and LmdbStorage.config"
+}
+
+/** A URL is probably meant to be announced, while `HOST:PORT` is what a server takes to listen on. */
+const reportHttp = (value: string): Effect.Effect<void> =>
+  (value.includes("://") ? Effect.logInfo : Effect.logWarning)(
+    "DISTKV_HTTP is only announced to the other members, because DistKvLayer.config opens no port for HTTP. " +
+      "ServerLayer.config does"
+  )
+
+/** Warns of the variables that `DistKvLayer.config` cannot honour, and gives the Layers for its backup and its log. */
+export const prepareConfiguredNode: Effect.Effect<
+  Layer.Layer<never, StartError | Config.ConfigError>,
+  Config.ConfigError
+> = Effect.gen(function*() {
+  const [settings, variables] = [yield* settingsConfig, yield* listVariables]
+  const options = yield* collectOptions(settings)
+  const { backup } = assembleOptions(yield* readValues(settingTable.filter(({ path }) => path === "backup")))
+  // The releases have started with any value of this variable.
+  const { process: { logLevel } } = assembleOptions(
+    yield* Effect.catch(
+      readValues(settingTable.filter(({ path }) => path === "process.logLevel")),
+      ({ cause }) => Effect.as(Effect.logWarning(cause.message), {})
+    )
+  )
+  yield* logWarnings(listVariableWarnings(variables, explainUnused(options)))
+  if (variables["DISTKV_HTTP"]) yield* reportHttp(variables["DISTKV_HTTP"])
+  if (options.dataDir !== undefined) yield* warnOfFleetingDisk(options.dataDir, settings)
+  const log = logLevel === undefined ? Layer.empty : Layer.succeed(References.MinimumLogLevel, logLevels[logLevel])
+  // A backup that the program provides, as with its own credentials, takes the place of the variable's.
+  if (backup === undefined || options.backup !== undefined) return log
+  return Layer.merge(log, (yield* Effect.promise(() => import("./BucketBackup.ts"))).config)
+})

@@ -1,0 +1,29 @@
+/**
+ * `DistKvLayer` as the package `distkv` exports it: core's, with what needs Node's modules or the table of settings.
+ * Those parts are loaded when a Layer is built, so a program that only names the service loads none of them.
+ */
+import { DistKvLayer as CoreLayer, type SettingsInput } from "@distkv/core"
+import { StorageOptions } from "@distkv/core/internal"
+import { Effect, Layer } from "effect"
+
+const loadEnvironment = Effect.promise(() => import("./LayerEnvironment.ts"))
+
+/** A node in memory is left alone: it belongs to a test, whose clock may be simulated. */
+const fromSettings = (settings: SettingsInput = {}): ReturnType<typeof CoreLayer> => {
+  const check = Effect.gen(function*() {
+    if ((yield* StorageOptions) !== null) yield* (yield* loadEnvironment).checkGivenSettings(settings)
+  })
+  return Layer.tap(CoreLayer(settings), () => check)
+}
+
+const config: typeof CoreLayer.config = Layer.provide(
+  CoreLayer.config,
+  Layer.unwrap(Effect.flatMap(loadEnvironment, ({ prepareConfiguredNode }) => prepareConfiguredNode))
+)
+
+/**
+ * A node as a layer: `DistKvLayer(settings)` needs a transport and stores, `DistKvLayer.config` reads its settings and
+ * its backup from Effect's `Config`, and `DistKvLayer.memory` is a complete node in memory. Closing the layer shuts the
+ * node down gracefully.
+ */
+export const DistKvLayer: typeof CoreLayer = Object.assign(fromSettings, CoreLayer, { config })

@@ -16,6 +16,7 @@ import {
 import { capture } from "./domain/calls/Capture.ts"
 import { MakeBackup } from "./node/BackupHook.ts"
 import * as RaftNode from "./node/RaftNode.ts"
+import { followingTestClock } from "./node/TestClockDriver.ts"
 import { type LogStore } from "./ports/LogStore.ts"
 import * as MemoryLogStore from "./ports/MemoryLogStore.ts"
 import * as MemoryStateStore from "./ports/MemoryStateStore.ts"
@@ -80,14 +81,15 @@ const config: Layer.Layer<DistKv, StartError | Config.ConfigError, Transport | L
   })
 )
 
-/** A cluster of one node that keeps all data in memory, for tests and first steps. */
+/** A cluster of one node that keeps all data in memory, for tests and first steps. It follows a `TestClock`. */
 const memory: Layer.Layer<DistKv, StartError> = fromSettings({
   start: "bootstrap",
   electionTimeout: Duration.millis(150),
   heartbeat: Duration.millis(30),
   limits: { historyRevisions: 100_000 }
 }).pipe(
-  Layer.provide([MemoryTransport.layerAlone, MemoryLogStore.layer, MemoryStateStore.layer])
+  Layer.provide([MemoryTransport.layerAlone, MemoryLogStore.layer, MemoryStateStore.layer]),
+  followingTestClock
 )
 
 /**

@@ -10,6 +10,12 @@ import { Clock, Context, Exit, type Fiber, Option, Tracer } from "effect"
 const isTracing = ({ cache: { tracer, tracerEnabled } }: Fiber.Fiber<unknown, unknown>): boolean =>
   tracer !== undefined && tracer !== Tracer.nativeTracer && tracerEnabled
 
+/** The `traceparent` header for a span. An application may have taken its ids from anywhere, so it may have none. */
+export const writeTraceparent = (span: Tracer.AnySpan): string | undefined => {
+  const traceparent = `00-${span.traceId.padStart(32, "0")}-${span.spanId}-${span.sampled ? "01" : "00"}`
+  return /^00-[0-9a-f]{32}-[0-9a-f]{16}-0[01]$/.test(traceparent) ? traceparent : undefined
+}
+
 type Attributes = Readonly<Record<string, string | number>>
 
 export class Spans {
@@ -28,12 +34,17 @@ export class Spans {
   }
 
   /** Starts a span. The tracer decides whether it is sampled, unless its parent is not. */
-  start(name: string, parent: Tracer.AnySpan | undefined, kind: Tracer.SpanKind = "internal"): Tracer.Span {
+  start(
+    name: string,
+    parent: Tracer.AnySpan | undefined,
+    kind: Tracer.SpanKind = "internal",
+    links: Array<Tracer.SpanLink> = []
+  ): Tracer.Span {
     return this.tracer.span({
       name,
       parent: Option.fromUndefinedOr(parent),
       annotations: Context.empty(),
-      links: [],
+      links,
       startTime: this.clock.currentTimeNanosUnsafe(),
       kind,
       root: parent === undefined,

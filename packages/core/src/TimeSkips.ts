@@ -6,7 +6,7 @@
  * alive would have done so all through the skipped time. It says so here, because playing each keep-alive would take
  * too long.
  */
-import { type Clock, Context, Effect, type Scope } from "effect"
+import { Clock, Context, Duration, Effect, type Scope } from "effect"
 import type { LeaseId } from "./domain/Lease.ts"
 
 export interface SkippingNode {
@@ -17,6 +17,8 @@ export interface SkippingNode {
   readonly skip: (ms: number, kept: ReadonlyArray<LeaseId>, settle: () => void) => boolean
   /** Keys end a little late. If one may have had its time, this is the skip that ends it, in milliseconds; else 0. */
   readonly findSlack: () => number
+  /** With `readTestTime`: the time of that clock at which the next key or lease ends, or Infinity. */
+  readonly findNextEnd: () => number
 }
 
 export interface KeptLease {
@@ -35,11 +37,38 @@ export interface TimeSkips {
   readonly steady: Clock.Clock
   readonly kept: Set<KeptLease>
   readonly alarms: Set<Alarm>
+  /** The milliseconds of Effect's `TestClock`. If it is set, keys and leases end by this time alone, and exactly. */
+  readonly readTestTime?: () => number
   /** The node sets this when it starts. */
   node: SkippingNode | null
 }
 
 export const TimeSkips = Context.Reference<TimeSkips | null>("@distkv/core/TimeSkips", { defaultValue: () => null })
+
+/** The `TestClock`s that nodes follow now (`node/TestClockDriver.ts`). A Layer cannot add to its callers' context. */
+export const skipsByClock: WeakMap<Clock.Clock, TimeSkips> = new WeakMap()
+
+/** The longest sleep before the wall clock is read again. A `TestClock` ends its sleeps when it jumps, and needs none. */
+export const limitSleep = (clock: Clock.Clock, ms: number): number => skipsByClock.has(clock) ? Infinity : ms
+
+/** The skips that concern the calling fiber. */
+export const findTimeSkips: Effect.Effect<TimeSkips | null> = Effect.withFiber((fiber) =>
+  Effect.succeed(fiber.getRef(TimeSkips) ?? skipsByClock.get(fiber.getRef(Clock.Clock)) ?? null)
+)
+
+/**
+ * Ends when a `TestClock` has stood still for a real second, and never with another clock. Nobody adjusts the clock of
+ * a test that is over, so a finalizer's deadline would never come.
+ */
+export const awaitStoppedTestClock: Effect.Effect<void> = Effect.flatMap(findTimeSkips, (skips) => {
+  if (skips?.readTestTime === undefined) return Effect.never
+  const { readTestTime, steady } = skips
+  const before = readTestTime()
+  return Effect.flatMap(
+    steady.sleep(Duration.seconds(1)),
+    () => readTestTime() === before ? Effect.void : awaitStoppedTestClock
+  )
+})
 
 /** No skip ends this lease until the scope closes. */
 export const keepThroughSkips = (skips: TimeSkips, lease: KeptLease): Effect.Effect<void, never, Scope.Scope> =>

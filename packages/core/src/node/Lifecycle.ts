@@ -101,11 +101,9 @@ const close = Effect.fnUntraced(function*(
   yield* Effect.timeoutOption(Deferred.await(handedOver), patience)
   // A leader has just logged the store's clock. No caller waits for that entry.
   const { last } = state.log
-  const idle = Effect.gen(function*() {
-    while (!state.writes.isIdle || state.durable.index < Math.min(last, state.log.last)) {
-      yield* Effect.sleep(Duration.millis(5))
-    }
-  })
+  const idle = state.conditions.until(() =>
+    state.writes.isIdle && state.durable.index >= Math.min(last, state.log.last)
+  )
   yield* Effect.timeoutOption(idle, patience)
   yield* Effect.catch(lastCheckpoint, (error) => Effect.logError(`the last checkpoint failed: ${error.message}`))
 })

@@ -23,7 +23,6 @@ import { founding } from "../raft/rules/Reconfiguration.ts"
 import { CpuShortage } from "../raft/timing/CpuShortage.ts"
 import { Spans } from "../Spans.ts"
 import { encodeCommand } from "../store/Commands.ts"
-import { TimeSkips } from "../TimeSkips.ts"
 import { assemble, type Assembly } from "./Assembly.ts"
 import * as BackgroundTasks from "./BackgroundTasks.ts"
 import * as Checkpointer from "./Checkpointer.ts"
@@ -34,7 +33,7 @@ import * as Lifecycle from "./Lifecycle.ts"
 import { ProgramLevel } from "./ProgramLevel.ts"
 import { recoverState } from "./Recovery.ts"
 import { beginPledge, introduce, makeReplicaState } from "./ReplicaStart.ts"
-import { makeSkipping } from "./Skipping.ts"
+import { offerSkipping } from "./Skipping.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
@@ -118,6 +117,7 @@ export const make = Effect.fnUntraced(function*(
     measureSpace: tasks.measureSpace(state),
     succeeded: () => offer({ _tag: "Checkpointed" })
   })
+  yield* offerSkipping(state, storeClock, checkpointer.soon)
   const { fail } = yield* start({ state, watches }, checkpointer, [
     play(state, roles, inbox),
     committer.run,
@@ -126,7 +126,6 @@ export const make = Effect.fnUntraced(function*(
     ...snapshots.loops,
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
-  yield* offerSkipping(state, storeClock, checkpointer.soon)
   const { savePledge, saveSuccessor } = tasks
   const own = { identity, offer, fork: yield* FiberSet.makeRuntime(), savePledge, saveSuccessor }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
@@ -142,11 +141,6 @@ const describeIdentity = ({ clusterId, incarnation, nodeId, refused }: RaftNode[
   clusterId,
   refused: refused ?? null
 })
-
-const offerSkipping = (...parts: Parameters<typeof makeSkipping>): Effect.Effect<void> =>
-  Effect.map(TimeSkips, (skips) => {
-    if (skips !== null) skips.node = makeSkipping(...parts)
-  })
 
 const spans = Effect.withFiber((fiber) => Effect.succeed(Spans.of(fiber)))
 

@@ -1,11 +1,11 @@
 /** A sole node's part in skipping time (`TimeSkips.ts`). */
-import { Function } from "effect"
+import { Effect, Function } from "effect"
 import type { StoreClock } from "../raft/leases/StoreClock.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { clockGrainMs } from "../store/tables/Attachment.ts"
-import type { SkippingNode } from "../TimeSkips.ts"
+import { type SkippingNode, TimeSkips } from "../TimeSkips.ts"
 
-export const makeSkipping = (node: NodeState, storeClock: StoreClock, checkpointSoon: () => void): SkippingNode => {
+const makeSkipping = (node: NodeState, storeClock: StoreClock, checkpointSoon: () => void): SkippingNode => {
   const { clock, offer } = node.parts
   const untilNextEnd = (): number => node.machine.ends.nextEnd - Math.floor(storeClock.time(clock()))
   return {
@@ -28,6 +28,25 @@ export const makeSkipping = (node: NodeState, storeClock: StoreClock, checkpoint
       checkpointSoon()
       return false
     },
-    findSlack: () => untilNextEnd() <= clockGrainMs ? clockGrainMs : 0
+    findSlack: () => untilNextEnd() <= clockGrainMs ? clockGrainMs : 0,
+    findNextEnd: () => Math.min(node.machine.ends.nextEnd, storeClock.test?.findNextLeaseEnd() ?? Infinity)
   }
 }
+
+/** Connects the node to the skips of a test, if there are any. Call it before the node's fibers start. */
+export const offerSkipping = (
+  node: NodeState,
+  storeClock: StoreClock,
+  checkpointSoon: () => void
+): Effect.Effect<void> =>
+  Effect.map(TimeSkips, (skips) => {
+    if (skips === null) return
+    skips.node = makeSkipping(node, storeClock, checkpointSoon)
+    if (skips.readTestTime === undefined) return
+    node.machine.leases.isClockExact = true
+    storeClock.test = {
+      read: skips.readTestTime,
+      isKept: (lease) => [...skips.kept].some(({ id }) => id === lease),
+      findNextLeaseEnd: () => Infinity
+    }
+  })

@@ -7,7 +7,7 @@
 import { Deferred, Effect, Exit, Scope } from "effect"
 import type { LeaseNotFound, LockLost, LockTimeout, ReadError } from "../DistKvError.ts"
 import type { Lock, LockError } from "../DistKvRecipes.ts"
-import { keepThroughSkips, TimeSkips } from "../TimeSkips.ts"
+import { findTimeSkips, keepThroughSkips } from "../TimeSkips.ts"
 import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
@@ -92,14 +92,16 @@ export const hold = Effect.fnUntraced(function*(
   const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
-  const skips = yield* TimeSkips
+  const skips = yield* findTimeSkips
   if (skips !== null) {
     yield* Scope.provide(keepThroughSkips(skips, { id: lease.id, onSkip: (ms) => lease.renewedAt += ms }), scope)
   }
   // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   const enteredAt = yield* now
-  const monitor = yield* makeMonitor(Math.min(enteredAt + unwatchedMs.holder, nextRenewal(lease, timing)), ended, scope)
+  // A `TestClock` may stand still, and a loss must be noticed all the same.
+  const unwatched = skips?.readTestTime === undefined ? unwatchedMs.holder : 0
+  const monitor = yield* makeMonitor(Math.min(enteredAt + unwatched, nextRenewal(lease, timing)), ended, scope)
   // Renewals continue after a loss: they may still protect a body that is slow to stop.
   yield* monitor(() => keepRenewing(kv, lease, timing))
 
@@ -128,7 +130,7 @@ export const hold = Effect.fnUntraced(function*(
   const safeUntil = () => trustedUntil(lease, timing)
   const heldAt = yield* now
   yield* monitor(() => overdue(safeUntil))
-  yield* monitor(() => queues.removal(claim, own, heldAt + unwatchedMs.holder))
+  yield* monitor(() => queues.removal(claim, own, heldAt + unwatched))
   // A blocked event loop also blocks the timer, so the clock is read before and after the body.
   const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : toLockLost(claim, lease, "overdue"))
   return {

@@ -1,29 +1,9 @@
-/** Schedules fibers as Effect does, and can also run them at once until all of them wait. */
-import { Scheduler } from "effect"
+/** Runs fibers until all of them wait, and lets Promises react in between. */
+import { SettlingScheduler } from "@distkv/core/internal/contract"
 
-export class Settling {
-  readonly scheduler: Scheduler.Scheduler = new Scheduler.MixedScheduler("async", (run) => this.schedule(run))
-  private readonly later = new Scheduler.MixedScheduler().makeDispatcher()
-  private readonly ready = new Set<() => void>()
-
-  /** No timer and no Promise runs meanwhile, so callers cannot keep it busy. Returns true if any fiber has run. */
-  readonly settle = (): boolean => {
-    const isBusy = this.ready.size > 0
-    for (const task of this.ready) task()
-    return isBusy
-  }
-
+export class Settling extends SettlingScheduler {
   /** Resolves in a later turn of the event loop, when the Promises that have settled are handled. */
   nextTurn(): Promise<void> {
     return new Promise((resolve) => this.later.scheduleTask(resolve, 0))
-  }
-
-  private schedule(run: () => void): () => void {
-    const task = (): void => {
-      if (this.ready.delete(task)) run()
-    }
-    this.ready.add(task)
-    this.later.scheduleTask(task, 0)
-    return () => void this.ready.delete(task)
   }
 }

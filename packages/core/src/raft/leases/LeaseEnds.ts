@@ -48,6 +48,24 @@ export class LeaseEnds {
     return this.deadlines.next
   }
 
+  /** The earliest end of a lease that is not kept alive. It examines all leases, so it is only for tests. */
+  findNextEnd(isKept: (id: LeaseId) => boolean): number {
+    return this.listUnkept(isKept).reduce((least, { deadline }) => Math.min(least, deadline), Infinity)
+  }
+
+  /** Like `takeDue` for such leases, but exact to the millisecond. */
+  takeExactlyDue(now: number, isKept: (id: LeaseId) => boolean): ReadonlyArray<Lease> {
+    return this.listUnkept(isKept).filter(({ deadline, isQueued }) => isQueued && deadline <= now).map((end) => {
+      this.deadlines.remove(end)
+      end.isQueued = false
+      return end.lease
+    })
+  }
+
+  private listUnkept(isKept: (id: LeaseId) => boolean): ReadonlyArray<LeaseEnd> {
+    return [...this.all.values()].filter(({ isDecided, lease }) => !isDecided && !isKept(lease.id))
+  }
+
   has(id: LeaseId): boolean {
     return this.all.has(id)
   }

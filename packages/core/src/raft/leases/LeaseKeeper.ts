@@ -91,7 +91,9 @@ export class LeaseKeeper {
     this.term = node.term
     this.log = log
     this.replication = replication
-    this.ends = new LeaseEnds(allowanceFor(node.parts.clockDrift))
+    const { test } = storeClock
+    this.ends = new LeaseEnds(test === null ? allowanceFor(node.parts.clockDrift) : 1)
+    if (test !== null) test.findNextLeaseEnd = () => this.ends.findNextEnd(test.isKept)
     this.lastBeatAt = node.now
     this.downtime = node.parts.countDowntime ? new Downtime(node, log.notes) : null
     this.holdsCalls = node.parts.countDowntime
@@ -128,7 +130,8 @@ export class LeaseKeeper {
   tellTime(record: Uint8Array): boolean {
     if (!this.hasBegun) return false
     const ms = this.clock
-    if (ms - this.loggedMs >= (isCounting(record) ? windowGrainMs : clockGrainMs)) this.advance(ms, 0)
+    const grainMs = this.storeClock.test !== null ? 1 : isCounting(record) ? windowGrainMs : clockGrainMs
+    if (ms - this.loggedMs >= grainMs) this.advance(ms, 0)
     return true
   }
 
@@ -165,6 +168,12 @@ export class LeaseKeeper {
     }
     this.endLeases()
     this.endKeys()
+  }
+
+  /** Asks for the turn in which this keeper begins, so that waiting calls need no heartbeat for that. */
+  beginSoon(): void {
+    if (this.hasBegun || !this.log.hasAppliedOwn || this.downtime !== null) return
+    if (this.early.length > 0 || this.node.writes.parkedCount > 0) this.node.turn.goOn()
   }
 
   /** Begins a round of contact if requests wait for one. */
@@ -310,7 +319,10 @@ export class LeaseKeeper {
       this.due = this.due.slice(leasesAtOnce)
     }
     if (this.due.length > 0) return
-    this.due = this.ends.takeDue(this.leaseTime + (this.storeClock.isSkipping ? slotMs : 0))
+    const { isSkipping, test } = this.storeClock
+    this.due = test === null
+      ? this.ends.takeDue(this.leaseTime + (isSkipping ? slotMs : 0))
+      : this.ends.takeExactlyDue(this.leaseTime, test.isKept)
     if (this.due.length > 0) this.round = this.replication.beginRound()
   }
 

@@ -9,6 +9,7 @@
  * whoever leads meanwhile. A new leader goes on from the last time that it heard of, and not from its own estimate of
  * the present one: the old leader may have been slower, and have set keys by that slower clock.
  */
+import type { LeaseId } from "../../domain/Lease.ts"
 import type { Term } from "../../domain/Position.ts"
 import type { ClockTime } from "../../store/tables/Leases.ts"
 
@@ -18,7 +19,18 @@ const leastDrift = 0.01
 /** How much longer a time has to be, so that no other member's clock finds it too short. */
 export const allowanceFor = (clockDrift: number | null): number => 1 + Math.max(clockDrift ?? 0, leastDrift)
 
+/** The time of a sole node that follows a `TestClock`. */
+export interface TestTime {
+  readonly read: () => number
+  /** True for a lease that its holder keeps alive, however far the clock jumps. */
+  readonly isKept: (lease: LeaseId) => boolean
+  /** The leader sets this. It returns the time at which the next other lease ends. */
+  findNextLeaseEnd: () => number
+}
+
 export class StoreClock {
+  /** It replaces this node's own clock. It must be set before the node leads. */
+  test: TestTime | null = null
   /** True while the node catches up with a skip. */
   isSkipping = false
   private readonly allowance: number
@@ -35,12 +47,12 @@ export class StoreClock {
 
   /** The time at `now`, in milliseconds. Only a leader knows it exactly. */
   time(now: number): number {
-    return this.ms + (now - this.at) / this.allowance
+    return this.test?.read() ?? this.ms + (now - this.at) / this.allowance
   }
 
   /** The time at `now` by which leases end: this node's monotonic time, with all skips. */
   leaseTime(now: number): number {
-    return now + this.skippedMs * this.allowance
+    return this.test?.read() ?? now + this.skippedMs * this.allowance
   }
 
   /** For a sole node in a test (`TimeSkips.ts`). Returns the new time in whole milliseconds. */

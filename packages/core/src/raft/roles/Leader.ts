@@ -170,6 +170,7 @@ export class Leader implements Leadership, RoleBehaviour {
     node.dispatch()
     // Other nodes wait for the messages, so applying comes after they were sent.
     node.apply()
+    leases.beginSoon()
     // Callers may read the state at once, so they are answered when it is consistent.
     node.answerCallers()
   }

@@ -4,7 +4,7 @@ import type { DistKv, HoldLease } from "../../DistKv.ts"
 import type { ServiceError } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
-import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
+import { findTimeSkips, keepThroughSkips } from "../../TimeSkips.ts"
 import { sleepUntil } from "../Store.ts"
 import { keepRenewing, renewalTimings, type RenewedLease, trustedUntil } from "./Renewal.ts"
 import { revokeEventually, type Revoker } from "./Revocation.ts"
@@ -17,7 +17,7 @@ const revokeMs = 2000
 /** `stopped` is that of the service. */
 export const leaseOver = (calls: Calls, stopped?: Revoker["stopped"]): HoldLease =>
   Effect.fnUntraced(function*(options, callOptions) {
-    const skips = yield* TimeSkips
+    const skips = yield* findTimeSkips
     const clock = skips?.steady ?? (yield* Clock.Clock)
     const now = () => monotonicMs(clock)
     const renewedAt = now()

@@ -10,7 +10,7 @@ import type { ServiceError, StorageFull } from "../../DistKvError.ts"
 import type { Lease } from "../../DistKvLeases.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { type DurationInput, millisOf, monotonicMs } from "../../domain/Milliseconds.ts"
-import { keepThroughSkips, TimeSkips } from "../../TimeSkips.ts"
+import { findTimeSkips, keepThroughSkips } from "../../TimeSkips.ts"
 import { Guard, Op } from "../../Txn.ts"
 import { sleepUntil } from "../Store.ts"
 import { drawWorkerLeaseId } from "./RandomIds.ts"
@@ -93,7 +93,7 @@ export const makeProcessLease = Effect.fnUntraced(function*(
       (reason) => reason === null ? Effect.void : Effect.logDebug(`could not revoke the process's lease: ${reason}`)
     )
   )
-  const skips = yield* TimeSkips
+  const skips = yield* findTimeSkips
   const clock = skips?.steady ?? (yield* Clock.Clock)
   const fork = yield* Effect.provideService(FiberSet.makeRuntime(), Clock.Clock, clock)
   const granting = yield* Semaphore.make(1)

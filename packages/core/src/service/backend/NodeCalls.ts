@@ -1,5 +1,5 @@
 /** The calls that a node offers to servers beside its `DistKv` service. */
-import type { Effect, Scope } from "effect"
+import { Context, type Effect, type Scope } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
@@ -58,3 +58,13 @@ export const withNodeCalls = (service: DistKv["Service"], calls: NodeCalls): Dis
   registered.set(service, calls)
   return service
 }
+
+/** `NodeCalls.expectClose` of a node in another thread. */
+export const expectCloseKey = Context.Service<Effect.Effect<void>>("@distkv/server/expectClose")
+
+/** Undefined for a remote client. `context` has the services of the node's Layer. */
+export const findExpectClose = (
+  service: DistKv["Service"],
+  context: Context.Context<never>
+): Effect.Effect<void> | undefined =>
+  findNodeCalls(service)?.expectClose ?? Context.getOrUndefined(context, expectCloseKey)

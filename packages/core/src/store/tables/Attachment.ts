@@ -59,7 +59,9 @@ export const attachmentOf = (
   attached = 0
 ): Attachment | SetFlaw => {
   if (current === null && (keepLease === true || keepValue === true)) return "CompareFailed"
-  if (ttl !== undefined) return timed({ ttl, until: leases.clock.ms + clockGrainMs + ttl }, membership)
+  if (ttl !== undefined) {
+    return timed({ ttl, until: leases.clock.ms + (leases.isClockExact ? 0 : clockGrainMs) + ttl }, membership)
+  }
   if (keepLease === true) {
     const time = current === null ? undefined : ends.timeOf(current.key, current.modRevision)
     return time === undefined ? { leaseId: current?.leaseId ?? null } : timed(time, membership)
@@ -78,7 +80,7 @@ export const attachmentOf = (
 export const attachCounter = (
   window: number | undefined,
   current: StoredMetadata | null,
-  { ends, leases: { clock }, membership }: LeaseTables
+  { ends, leases: { clock, isClockExact }, membership }: LeaseTables
 ): readonly [attachment: Attachment, isOver: boolean] => {
   const time = current === null ? undefined : ends.timeOf(current.key, current.modRevision)
   if (time !== undefined && time.until > clock.ms) {
@@ -86,6 +88,6 @@ export const attachCounter = (
   }
   const attachment = window === undefined
     ? { leaseId: current?.leaseId ?? null }
-    : timed({ ttl: window, until: clock.ms + windowGrainMs + window }, membership)
+    : timed({ ttl: window, until: clock.ms + (isClockExact ? 0 : windowGrainMs) + window }, membership)
   return [attachment, time !== undefined]
 }

@@ -47,6 +47,8 @@ export interface LeaseObserver {
 
 export class Leases implements RowTable {
   clock: ClockTime = { term: 0 as Term, ms: 0 }
+  /** True in a sole node that follows a `TestClock`. It logs the exact time, so a time to live needs no margin. */
+  isClockExact = false
   observer: LeaseObserver | null = null
   private readonly all = new Map<LeaseId, Lease>()
   private readonly owned = new Map<string, number>()

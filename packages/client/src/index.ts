@@ -47,6 +47,8 @@ export {
   type ListJobsOptions,
   Permanent,
   type QueueOptions,
+  type ShutdownOptions,
+  withGracefulShutdown,
   type WorkOptions
 } from "@distkv/jobs"
 export { Unreachable } from "./calls/Unreachable.ts"

@@ -16,6 +16,7 @@ export interface NewJob {
   readonly priority?: number
   readonly attempts?: number | undefined
   readonly addedAt?: number
+  readonly traceparent?: string | undefined
 }
 
 /** The entries of a new element, whose `element` entry has this value. */
@@ -30,9 +31,9 @@ export const makeElementOps = (
 
 /** The id must be free. `isCustomId` makes older workers remember it too. */
 export const makeAddOps = (queue: StoredQueue, job: NewJob): ReadonlyArray<SetOp> => {
-  const { addedAt, attempts, id, json, priority = defaultPriority, remember = 0, turn, visibleAt } = job
+  const { addedAt, attempts, id, json, priority = defaultPriority, remember = 0, traceparent, turn, visibleAt } = job
   const place = placeOf({ priority, turn, visibleAt })
-  const head = { place, id, isCustomId: remember > 0, remember: remember || undefined, attempts, addedAt }
+  const head = { place, id, isCustomId: remember > 0, remember: remember || undefined, attempts, addedAt, traceparent }
   return makeElementOps(
     queue,
     job,

@@ -5,6 +5,8 @@ import { Effect, Schema } from "effect"
 import type { JobQueueCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { checkWorkOptions } from "./Options.ts"
 import { makeProducer } from "./Producer.ts"
+import { startInGroups } from "./worker/DrainGroup.ts"
+import { toHandler } from "./worker/EffectHandler.ts"
 import { startWorker } from "./worker/Worker.ts"
 
 /** A durable queue of jobs with payloads of type `A`. Each job is delivered at least once. */
@@ -28,6 +30,7 @@ export const JobQueue: {
     const codec = schemaCodec<A, RD | RE>(schema, "json", yield* Effect.context<RD | RE>())
     const producer = codec instanceof InvalidRequest ? codec : makeProducer(yield* DistKv, name, codec, options)
     if (producer instanceof InvalidRequest) return yield* producer
+    const { source } = producer
     const work: JobQueue<A>["work"] = (handler, given) => {
       if (typeof handler !== "function" || Object.prototype.toString.call(handler) === "[object AsyncFunction]") {
         return refuse('the handler must be a function that returns an Effect; for Promises, use "distkv/promises"')
@@ -35,7 +38,7 @@ export const JobQueue: {
       const terms = checkWorkOptions(capture(given))
       return terms instanceof InvalidRequest
         ? Effect.fail(terms)
-        : startWorker(producer.source, (job) => Effect.scoped(handler(job)), terms)
+        : startInGroups(source.queue.kv, startWorker(source, toHandler(handler), terms))
     }
     return { ...producer.calls, work }
   })

@@ -74,7 +74,7 @@ export interface WorkOptions {
   readonly onError?: ((error: unknown, attempt: FailedAttempt) => Effect.Effect<unknown, unknown>) | undefined
 }
 
-/** A running worker. Closing its scope closes it. */
+/** A running worker. When its scope closes, it drains together with the other workers of that scope, for 20 s. */
 export interface JobWorker {
   /**
    * Takes no more jobs, and waits for the running ones for `timeout` (default: 5 s). It then interrupts them, and gives

@@ -36,6 +36,8 @@ const Element = Schema.fromJsonString(
     /** Replaces the `attempts` of the worker's queue. */
     attempts: Schema.optional(Schema.Int),
     addedAt: Schema.optional(Schema.Int),
+    /** The span that added the job. A value that is no W3C `traceparent` is ignored. */
+    traceparent: Schema.optional(Schema.Unknown),
     element: Schema.optional(Schema.Unknown)
   })
 )

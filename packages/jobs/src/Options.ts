@@ -108,3 +108,13 @@ export const checkCloseOptions = (options?: Pick<WorkOptions, "timeout">): Check
   checkAll<Pick<WorkOptions, "timeout">, Pick<WorkTerms, "timeout">>(options, ({ timeout = defaultTimeoutMs }) => ({
     timeout: checkLimit("timeout", timeout, 0)
   }))
+
+/** How long running jobs get when their application stops, in both APIs. */
+export const defaultShutdownMs = 20_000
+
+export const checkShutdownOptions = (
+  options?: { readonly shutdownTimeout?: DurationInput | undefined }
+): Checked<{ readonly shutdownTimeout: number }> =>
+  checkAll<NonNullable<typeof options>, { readonly shutdownTimeout: number }>(options, (given) => ({
+    shutdownTimeout: checkLimit("shutdownTimeout", given.shutdownTimeout ?? defaultShutdownMs, 0)
+  }))

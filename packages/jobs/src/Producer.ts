@@ -13,6 +13,7 @@ import { Array as Arr, Effect, Random } from "effect"
 import { addUnlessKnown, makeAddOps } from "./Adding.ts"
 import { makeManagementCalls } from "./inspection/Management.ts"
 import type { JobOptions, ProducerCalls, QueueOptions } from "./JobQueueCalls.ts"
+import { readTraceparent } from "./JobSpans.ts"
 import { defaultQueuePrefix, queueAt, type StoredQueue, timeIn, wallTime } from "./Layout.ts"
 import { checkJobOptions, checkName, checkQueueOptions, type JobTerms, type QueueTerms } from "./Options.ts"
 import { setPaused } from "./Pausing.ts"
@@ -58,7 +59,8 @@ const prepareJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft)
   const turn = findOutlet(queue).turn++
   // Ids that begin with the time lie together on disk.
   const id = draft.id ?? [now, turn, Math.abs(yield* Random.nextInt)].map((part) => part.toString(36)).join("-")
-  return { id, now, ops: makeAddOps(queue, { ...draft, id, turn, addedAt: now, visibleAt: now + draft.delay }) }
+  const job = { ...draft, id, turn, addedAt: now, visibleAt: now + draft.delay, traceparent: yield* readTraceparent }
+  return { id, now, ops: makeAddOps(queue, job) }
 })
 
 const checkSupport = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): Effect.Effect<void, ServiceError> =>

@@ -2,6 +2,7 @@
 export type { CronSchedule } from "./cron/Controls.ts"
 export { CronJob, type CronRun } from "./cron/CronJob.ts"
 export type { CronOptions } from "./cron/Options.ts"
+export { type ShutdownOptions, withGracefulShutdown } from "./GracefulShutdown.ts"
 export { JobFailed } from "./inspection/JobFailed.ts"
 export type {
   CancelJobOptions,

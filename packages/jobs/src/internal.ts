@@ -8,6 +8,7 @@ export { describeCause, shorten } from "./Failure.ts"
 export { listFolders, skipFolder } from "./Folders.ts"
 export type { ManagementCalls } from "./inspection/ManagementCalls.ts"
 export { forget } from "./inspection/Settled.ts"
+export type { JobSpan } from "./JobSpans.ts"
 export {
   defaultQueuePrefix,
   type Element,
@@ -17,7 +18,7 @@ export {
   stampOf,
   type StoredQueue
 } from "./Layout.ts"
-export { checkCloseOptions, checkWorkOptions } from "./Options.ts"
+export { checkCloseOptions, checkWorkOptions, defaultShutdownMs } from "./Options.ts"
 export { makeProducer } from "./Producer.ts"
 export { escape, hash, isHash, segment, unescape } from "./Segments.ts"
 export { makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"

@@ -69,6 +69,28 @@ describe("the option tracer", { timeout: 60_000 }, () => {
     for (const { kind, name } of spans()) if (name === "distkv.request") assert.strictEqual(kind, SpanKind.CLIENT)
   })
 
+  it.each(["memory", "frames"])("%s: a job's span links to its add, and is active in the handler", async (kind) => {
+    const { paths, spans, tracer, within } = record()
+    const kv = await openKind(kind, tracer)
+    const queue = kv.queue("mails", { attempts: 1 })
+    await within("a", () => queue.add("secret"))
+    await within("b", async () => await kv.txn({ then: await queue.ops("bad") }))
+    await within(
+      "start",
+      async () => queue.work(({ data }) => data === "bad" ? Promise.reject(new Error("secret")) : kv.set("sent", ""))
+    )
+    const listJobs = (): Array<Sdk.ReadableSpan> => spans().filter(({ name }) => name === "distkv.job")
+    await until("both jobs have ended", 30_000, () => listJobs()[1])
+    const findLinked = ({ links }: Sdk.ReadableSpan): string | undefined =>
+      paths()[spans().findIndex((span) => span.spanContext().spanId === links[0]?.context.spanId)]
+    assert.deepStrictEqual(listJobs().map((span) => [findLinked(span), span.kind, span.status.code]), [
+      ["a > distkv.queue.add", SpanKind.CONSUMER, SpanStatusCode.UNSET],
+      ["b > distkv.queue.ops", SpanKind.CONSUMER, SpanStatusCode.ERROR]
+    ])
+    assert.include(paths(), "distkv.job > distkv.set")
+    assert.notInclude(JSON.stringify(spans().map(({ attributes, status }) => [attributes, status])), "secret")
+  })
+
   it("covers nested calls and those in a body, and gives a call without a parent a trace of its own", async () => {
     const { paths, tracer, within } = record()
     const kv = await openKind("memory", tracer)

@@ -1,8 +1,7 @@
 /** Makes a span for one attempt at one node. It names the call, but no key. */
-import { httpStatusOf, type Spans } from "@distkv/core/internal/contract"
+import { httpStatusOf, type Spans, writeTraceparent } from "@distkv/core/internal/contract"
 import type { Tracer } from "effect"
 import type { Attempt } from "../calls/Link.ts"
-import { writeTraceparent } from "../Tracing.ts"
 
 /** Returns the attempt to give to the link. */
 export const traceAttempt = (

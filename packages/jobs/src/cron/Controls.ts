@@ -2,6 +2,7 @@
 import type { DistKv, ServiceError } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { JobWorker } from "../JobQueueCalls.ts"
+import { readTraceparent } from "../JobSpans.ts"
 import { wallTime } from "../Layout.ts"
 import { setPaused } from "../Pausing.ts"
 import { locateSchedule, type StoredSchedule } from "./Layout.ts"
@@ -35,11 +36,11 @@ export const makeScheduleControls = (
   const locate = Effect.sync(() => locateSchedule(kv, prefix, declaration.name))
   let last = 0
   const runNow = (schedule: StoredSchedule): Effect.Effect<boolean, ServiceError> =>
-    Effect.flatMap(wallTime, (now) => {
+    Effect.flatMap(Effect.all([wallTime, readTraceparent]), ([now, traceparent]) => {
       // The time is the job's id. It differs from that of the last call, and from instants, which are whole seconds.
       last = now <= last && last - now < 1000 ? last + 1 : now
       if (last % 1000 === 0) last++
-      return Effect.map(kv.txn(makeJobTxn(schedule, last, now)), ({ succeeded }) => succeeded)
+      return Effect.map(kv.txn(makeJobTxn(schedule, last, now, traceparent)), ({ succeeded }) => succeeded)
     })
   return {
     runNow: Effect.flatMap(locate, runNow),

@@ -3,6 +3,8 @@ import { DistKv, InvalidRequest } from "@distkv/core/internal/contract"
 import { refuse } from "@distkv/core/internal/jobs"
 import { DateTime, Effect, Layer, type Scope } from "effect"
 import type { Job } from "../JobQueueCalls.ts"
+import { startInGroups } from "../worker/DrainGroup.ts"
+import { toHandler } from "../worker/EffectHandler.ts"
 import { type CronSchedule, makeScheduleControls } from "./Controls.ts"
 import { checkSchedule, type CronOptions } from "./Options.ts"
 import { startSchedule } from "./Start.ts"
@@ -24,8 +26,9 @@ const start = <E, R>(
   if (typeof handler !== "function" || Object.prototype.toString.call(handler) === "[object AsyncFunction]") {
     return refuse('the handler must be a function that returns an Effect; for Promises, use "distkv/promises"')
   }
+  const run = toHandler(({ data, ...job }: Job<number>) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) }))
   return DistKv.use((kv) =>
-    startSchedule(kv, terms, ({ data, ...job }) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) })).pipe(
+    startInGroups(kv, startSchedule(kv, terms, run)).pipe(
       Effect.map(({ close }) => ({ ...makeScheduleControls(kv, terms), close }))
     )
   )

@@ -65,11 +65,16 @@ export const writeRecord = (
 export const formatInstant = (ms: number): string => DateTime.formatIso(DateTime.makeUnsafe(ms))
 
 /** Adds the job of an instant, unless the schedule is paused or has an unfinished job. */
-export const makeJobTxn = ({ queue }: StoredSchedule, instant: number, now: number): GuardedOps => {
+export const makeJobTxn = (
+  { queue }: StoredSchedule,
+  instant: number,
+  now: number,
+  traceparent?: string
+): GuardedOps => {
   const id = formatInstant(instant)
   return {
     if: [Guard.absent(queue.paused), Guard.empty({ prefix: queue.ready }), Guard.absent(queue.element + id)],
     // A job that waited for a clock that was ahead would hold up all later ones, so it is due at any time.
-    then: makeAddOps(queue, { id, json: JSON.stringify(id), visibleAt: 0, turn: 0, addedAt: now })
+    then: makeAddOps(queue, { id, json: JSON.stringify(id), visibleAt: 0, turn: 0, addedAt: now, traceparent })
   }
 }

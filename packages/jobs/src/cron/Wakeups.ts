@@ -1,9 +1,9 @@
 /** Wakes the tickers of one store handle, with one timer, and one watch for each prefix of their records. */
 import type { DistKv, ServiceError, WatchMessage } from "@distkv/core/internal/contract"
-import { type Alarm, keepWatching, PerStore, stopSkipsAt } from "@distkv/core/internal/jobs"
-import { Cause, Effect, type Fiber, FiberSet, Latch, type Scope, Semaphore } from "effect"
+import { type Alarm, keepWatching, limitSleep, PerStore, stopSkipsAt } from "@distkv/core/internal/jobs"
+import { Cause, type Clock, Effect, type Fiber, FiberSet, Latch, type Scope, Semaphore } from "effect"
 import { findEventKey } from "../JobWatches.ts"
-import { wallTime } from "../Layout.ts"
+import { readWallTime } from "../Layout.ts"
 
 export interface Sleeper {
   /** It is woken when the wall clock reaches `dueAt`, or has jumped to before `viewedAt`. */
@@ -43,7 +43,7 @@ export class Wakeups implements Alarm {
   constructor(kv: DistKv["Service"], fork: Wakeups["fork"]) {
     this.kv = kv
     this.fork = (effect) => fork(Effect.raceFirst(Effect.exit(kv.stopped), Effect.tapDefect(effect, logDefect)))
-    this.fork(stopSkipsAt(this, Effect.forever(Effect.flatMap(wallTime, (now) => this.runTimer(now)))))
+    this.fork(stopSkipsAt(this, Effect.forever(Effect.clockWith((clock) => this.runTimer(clock)))))
   }
 
   get dueAt(): number {
@@ -76,14 +76,15 @@ export class Wakeups implements Alarm {
     watch.fiber.interruptUnsafe()
   }
 
-  private runTimer(now: number): Effect.Effect<unknown> {
+  private runTimer(clock: Clock.Clock): Effect.Effect<unknown> {
+    const now = readWallTime(clock)
     const ended = [...this.sleeping].filter(({ dueAt, viewedAt }) => dueAt <= now || now < viewedAt)
     for (const sleeper of ended.toSorted((a, b) => a.dueAt - b.dueAt)) {
       this.sleeping.delete(sleeper)
       sleeper.wake()
     }
     this.hasEarlierSleep.closeUnsafe()
-    this.timerEndsAt = Math.min(this.dueAt, now + longestSleepMs)
+    this.timerEndsAt = Math.min(this.dueAt, now + limitSleep(clock, longestSleepMs))
     return Effect.timeoutOption(this.hasEarlierSleep.await, this.timerEndsAt - now)
   }
 

@@ -19,6 +19,8 @@ import { invalid, runCodec, writeJson } from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
 import { describeCause } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
+import { describeJobSpan, type JobSpan } from "../JobSpans.ts"
+import { defaultQueuePrefix } from "../Layout.ts"
 import { isPermanent } from "../Permanent.ts"
 import type { JobSource } from "../Producer.ts"
 import { countCompletionOps, type Ending } from "./Ending.ts"
@@ -34,7 +36,10 @@ export interface Stopping {
   readonly completeLate: (result: unknown) => void
 }
 
-export type Handler<A, R = never> = (job: Job<A>, stopping: Stopping) => Effect.Effect<unknown, unknown, R>
+export type Handler<A, R = never> = (
+  job: Job<A>,
+  attempt: Stopping & { readonly describeSpan: () => JobSpan }
+) => Effect.Effect<unknown, unknown, R>
 
 /** What the attempts of one worker share. */
 export interface AttemptParts<A, R> {
@@ -119,6 +124,11 @@ export class Attempt<A, R> implements Stopping {
   completeLate(result: unknown): void {
     this.over.openUnsafe()
     this.decide(Exit.succeed(result))
+  }
+
+  describeSpan(): JobSpan {
+    const { parts: { source: { prefix = defaultQueuePrefix, queue } }, taken: { claim, element } } = this
+    return describeJobSpan(queue, prefix, element, claim.attempts)
   }
 
   private decide(verdict: Exit.Exit<unknown, unknown> | StopReason): void {

@@ -12,7 +12,14 @@ import {
   monotonicMs,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { describeExhaustion, isLastChance, isSuspect, type ProcessLease, textOf } from "@distkv/core/internal/jobs"
+import {
+  describeExhaustion,
+  isLastChance,
+  isSuspect,
+  limitSleep,
+  type ProcessLease,
+  textOf
+} from "@distkv/core/internal/jobs"
 import { Cause, Clock, Deferred, Effect, Exit, Fiber, FiberSet, Iterable, Option, Result, type Scope } from "effect"
 import { acquireJobWatches, type JobWatches } from "../JobWatches.ts"
 import { decodeElement, type Element, readWallTime, type StoredQueue } from "../Layout.ts"
@@ -83,10 +90,11 @@ export class Engine {
     this.watches = parts.watches
     this.isolation = parts.shared ?? new Isolation()
     this.sharedTxn = makeSharedTxn(kv, this.activity.attach)
-    this.fork(Effect.forever(Effect.map(Effect.sleep(idleMs), () => this.closeUnused())))
+    this.fork(Effect.forever(Effect.map(Effect.sleep(this.limitSleep(idleMs)), () => this.closeUnused())))
   }
 
   readonly now = (): number => monotonicMs(this.parts.clock)
+  readonly limitSleep = (ms: number): number => limitSleep(this.parts.clock, ms)
   readonly wallNow = (): number => readWallTime(this.parts.clock)
 
   fork(effect: Effect.Effect<unknown>): Fiber.Fiber<unknown> {

@@ -256,7 +256,7 @@ export class Fetcher implements Carrier, QueueListener {
 
   private wakeAt(time: number): void {
     const now = this.engine.now()
-    const at = Math.min(time, now + longestSleepMs)
+    const at = Math.min(time, now + this.engine.limitSleep(longestSleepMs))
     if (time === Infinity || at >= (this.timer?.at ?? Infinity)) return
     this.timer?.fiber.interruptUnsafe()
     const ring = Effect.map(Effect.sleep(Math.max(1, Math.ceil(at - now))), () => {

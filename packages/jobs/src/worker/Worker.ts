@@ -27,6 +27,7 @@ import { Isolation } from "./Isolation.ts"
 export interface RunningWorker extends JobWorker {
   /** Stops claiming, and marks the running jobs as stopped in order. It ends when their results are stored. */
   readonly drain: Effect.Effect<void>
+  readonly hasRunningJobs: () => boolean
   /** Undoes `drain`. */
   readonly resume: Effect.Effect<void>
   /** After `close`, in a process that is about to end: returns the jobs whose handlers have not stopped. */
@@ -206,6 +207,7 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   yield* Effect.addFinalizer(() => close(defaultTimeoutMs))
   return {
     drain: Effect.andThen(Effect.sync(() => worker.setStopping(true)), stored),
+    hasRunningJobs: () => [...worker.attempts].some(({ over }) => !over.isOpen()),
     resume: Effect.sync(() => worker.setStopping(isClosing)),
     giveBack: Effect.suspend(() => {
       worker.setStopping(true)

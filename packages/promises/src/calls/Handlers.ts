@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { AsyncResource } from "node:async_hooks"
 import type { FailedAttempt, Job } from "../api/Queue.ts"
 import { type Failure, toError } from "../running/Failures.ts"
+import { JobTracer } from "../tracing/JobTracer.ts"
 
 const reasons: Readonly<Record<StopReason, Failure>> = {
   timeout: { _tag: "DeadlineExceeded", message: "the job has taken longer than its timeout", applied: null },
@@ -20,37 +21,41 @@ const reasons: Readonly<Record<StopReason, Failure>> = {
 export const toHandler = <A>(f: (job: Job<A>) => unknown): Handler<A> => {
   const caller = new AsyncResource("distkv")
   return ({ attempt, commit, data, id }, stopping) =>
-    Effect.callback<unknown>((resume) => {
-      const controller = new AbortController()
-      let hasReadSignal = false
-      const job: Job<A> = {
-        data,
-        id,
-        attempt,
-        // Node makes a signal only when it is read.
-        get signal() {
-          hasReadSignal = true
-          return controller.signal
-        },
-        commit: (...ops) => {
-          try {
-            commit(...ops)
-          } catch (error) {
-            throw error instanceof InvalidRequest ? toError(error) : error
+    JobTracer.use((trace) =>
+      Effect.callback<unknown>((resume) => {
+        const controller = new AbortController()
+        let hasReadSignal = false
+        const job: Job<A> = {
+          data,
+          id,
+          attempt,
+          // Node makes a signal only when it is read.
+          get signal() {
+            hasReadSignal = true
+            return controller.signal
+          },
+          commit: (...ops) => {
+            try {
+              commit(...ops)
+            } catch (error) {
+              throw error instanceof InvalidRequest ? toError(error) : error
+            }
           }
         }
-      }
-      // The function starts outside of this fiber, so that it cannot close its worker before the cleanup is in place.
-      const settled = caller.runInAsyncScope(() => Promise.resolve(job).then(f)).then(
-        (result) =>
-          stopping.reason !== null && !hasReadSignal ? stopping.completeLate(result) : resume(Effect.succeed(result)),
-        (error: unknown) => resume(Effect.die(error))
-      )
-      return Effect.promise(() => {
-        caller.runInAsyncScope(() => controller.abort(toError(reasons[stopping.reason ?? "close"])))
-        return settled
+        // The function starts outside of this fiber, so that it cannot close its worker before the cleanup is in place.
+        const run = (): Promise<unknown> => Promise.resolve(job).then(f)
+        const start = trace === null ? run : () => trace(stopping.describeSpan(), run, () => stopping.reason)
+        const settled = caller.runInAsyncScope(start).then(
+          (result) =>
+            stopping.reason !== null && !hasReadSignal ? stopping.completeLate(result) : resume(Effect.succeed(result)),
+          (error: unknown) => resume(Effect.die(error))
+        )
+        return Effect.promise(() => {
+          caller.runInAsyncScope(() => controller.abort(toError(reasons[stopping.reason ?? "close"])))
+          return settled
+        })
       })
-    })
+    )
 }
 
 const isOwnError = (error: unknown): error is DeadlineExceeded | InvalidRequest | LeaseNotFound =>

@@ -11,13 +11,13 @@
  * The listener may be that of release 0.4.0, so this uses only the two calls that it has.
  */
 import { defaultTimeoutMs } from "@distkv/core/internal/contract"
+import { defaultShutdownMs } from "@distkv/jobs/internal"
 import { Clock, Effect, type Fiber, Schedule } from "effect"
 import { awaitIdleProcess, keepAlive, storeClock } from "../running/KeepAlive.ts"
 import { awaitExit, type Fork } from "../running/Task.ts"
 import type { WorkerGroup } from "../running/WorkerGroup.ts"
 import { type Ending, findListener, outlast } from "./ProcessSignals.ts"
 
-const defaultShutdownMs = 20_000
 /** The last holder of an ephemeral cluster waits no longer than `close` does, since it has yet to save the data. */
 const lastHolderMs = defaultTimeoutMs / 2
 const lastHolderPollMs = 250

@@ -1,10 +1,17 @@
 /** An Effect `Tracer` that gives its spans to an OpenTelemetry tracer. An error of that tracer loses only the span. */
+import type { JobSpan } from "@distkv/jobs/internal"
 import { Context, Exit, Option, Tracer } from "effect"
+import { AsyncResource } from "node:async_hooks"
 import type { Tracer as OtelTracer } from "../api/Tracer.ts"
 import { below, type OtelContext, toRemoteSpan, withoutParent } from "./OtelContext.ts"
 
 type OtelSpan = ReturnType<OtelTracer["startSpan"]>
 type SpanOptions = Parameters<Tracer.Tracer["span"]>[0]
+
+/** OpenTelemetry's own tracers have this call too. */
+interface ActivatingTracer extends OtelTracer {
+  startActiveSpan?(name: string, options: object, context: unknown, run: (span: OtelSpan) => OtelSpan): OtelSpan
+}
 
 /** The numbers of OpenTelemetry's `SpanKind` and `SpanStatusCode.ERROR`. */
 const kinds: Readonly<Record<Tracer.SpanKind, number>> = { internal: 0, server: 1, client: 2, producer: 3, consumer: 4 }
@@ -14,6 +21,11 @@ const toHrTime = (nanos: bigint): [number, number] => [Number(nanos / 1_000_000_
 
 const toAttribute = (value: unknown): string | number | boolean =>
   typeof value === "number" || typeof value === "boolean" ? value : String(value)
+
+const describeRoot = (name: string, startTime: bigint, kind: Tracer.SpanKind): SpanOptions => {
+  const [parent, annotations] = [Option.none(), Context.empty()]
+  return { name, parent, annotations, links: [], startTime, kind, root: true, sampled: true }
+}
 
 class BridgedSpan extends Tracer.NativeSpan {
   readonly otel: OtelSpan
@@ -61,14 +73,31 @@ export class Bridge {
 
   /** Starts a span below the one that is active in the caller's asynchronous context. */
   startBelowActive(name: string, startTime: bigint): Tracer.Span {
-    const [parent, annotations] = [Option.none(), Context.empty()]
-    return this.start({ name, parent, annotations, links: [], startTime, kind: "internal", root: true, sampled: true })
+    return this.start(describeRoot(name, startTime, "internal"))
   }
 
-  private start(options: SpanOptions, context?: OtelContext): Tracer.Span {
+  /** Starts the span of a job. It is the active one in the returned asynchronous context, if the tracer can do that. */
+  startJob({ addedBy, name }: JobSpan, startTime: bigint): readonly [Tracer.Span, AsyncResource] {
+    const otel: ActivatingTracer = this.otel
+    const links = addedBy === undefined ? [] : [{ context: toRemoteSpan(addedBy).spanContext() }]
+    let active = new AsyncResource("distkv")
+    const keepContext = (span: OtelSpan): OtelSpan => {
+      active = new AsyncResource("distkv")
+      return span
+    }
+    const span = this.start(describeRoot(name, startTime, "consumer"), withoutParent, {
+      startSpan: (_, given, context) => {
+        const options = { ...given, links }
+        return otel.startActiveSpan?.(name, options, context, keepContext) ?? otel.startSpan(name, options, context)
+      }
+    })
+    return [span, active]
+  }
+
+  private start(options: SpanOptions, context?: OtelContext, otel: OtelTracer = this.otel): Tracer.Span {
     try {
       const { kind, name, startTime } = options
-      const span = this.otel.startSpan(name, { kind: kinds[kind], startTime: toHrTime(startTime) }, context)
+      const span = otel.startSpan(name, { kind: kinds[kind], startTime: toHrTime(startTime) }, context)
       return new BridgedSpan(options, span, this.onError)
     } catch (error) {
       this.onError(error)

@@ -1,5 +1,5 @@
 /** Gives each call of the Promise API a span, below the caller's active one. The service puts its own below that. */
-import { warnSparingly } from "@distkv/core/internal/contract"
+import { Spans, warnSparingly } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, Exit, Predicate, Record, Tracer } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { DistKvError } from "../api/DistKvError.ts"
@@ -7,6 +7,7 @@ import { JobFailed } from "../api/JobManagement.ts"
 import type { Tracer as OtelTracer } from "../api/Tracer.ts"
 import type { Fork } from "../running/Task.ts"
 import { Bridge } from "./Bridge.ts"
+import { JobTracer, type TraceJob } from "./JobTracer.ts"
 
 /** Its span begins with its first fiber. So a call that only makes a value, such as `watch`, has none. */
 interface Call {
@@ -19,7 +20,7 @@ interface Call {
 const normal: ReadonlySet<string> = new Set(["ok", "KeyNotFound", "CompareFailed", "LeaseNotFound"])
 
 /** Calls that do nothing in the store, or wait for as long as it lives. */
-const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode", "ops", "work", "cron"])
+const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode", "work", "cron"])
 
 /** The members that hold further calls, and the calls that return some. */
 const groups: ReadonlySet<string> = new Set(["leases", "members"])
@@ -40,7 +41,20 @@ export class CallSpans {
     }
     this.bridge = new Bridge(tracer, warn)
     this.clock = Context.get(context, Clock.Clock)
-    this.context = Context.add(context, Tracer.Tracer, this.bridge.tracer)
+    this.context = Context.add(context, Tracer.Tracer, this.bridge.tracer).pipe(Context.add(JobTracer, this.traceJob))
+  }
+
+  private readonly traceJob: TraceJob = async (job, run, readStopReason) => {
+    const [span, active] = this.bridge.startJob(job, this.clock.currentTimeNanosUnsafe())
+    let failure: string | undefined
+    try {
+      return await active.runInAsyncScope(run)
+    } catch (error) {
+      failure = "failed"
+      throw error
+    } finally {
+      new Spans(this.bridge.tracer, this.clock).end(span, job.attributes, readStopReason() ?? failure)
+    }
   }
 
   /** Forks below the span of the call in progress. Outside of calls, nothing is traced. */

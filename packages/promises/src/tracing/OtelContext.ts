@@ -29,7 +29,9 @@ export const withoutParent: OtelContext = new OtelContext()
 export const below = (span: object): OtelContext => withoutParent.setValue(spanKey, span)
 
 /** A span of another process or thread, of which only the ids are known. */
-export const toRemoteSpan = ({ sampled, spanId, traceId }: Tracer.AnySpan): object => ({
+export const toRemoteSpan = (
+  { sampled, spanId, traceId }: Tracer.AnySpan
+): { spanContext(): object; isRecording(): boolean } => ({
   spanContext: () => ({ traceId, spanId, traceFlags: sampled ? 1 : 0, isRemote: true }),
   isRecording: Function.constFalse
 })

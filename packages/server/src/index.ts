@@ -1,5 +1,8 @@
 /** The server as a library: a node with its HTTP interface as one Layer. Clients import `@distkv/server/client`. */
 export { HttpServer } from "./HttpServer.ts"
+export { DistKvDashboard } from "./mounted/DistKvDashboard.ts"
+export { DistKvMetrics, type MetricsOptions } from "./mounted/DistKvMetrics.ts"
+export type { DashboardOptions } from "./mounted/MountOptions.ts"
 export type { HttpLimits } from "./options/HttpSettings.ts"
 export type {
   Listen,

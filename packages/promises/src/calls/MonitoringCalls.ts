@@ -1,35 +1,15 @@
 /** `dashboard` and `metrics`. Their code is loaded for the first request or scrape. */
-import { findUnknownName, readMillis } from "@distkv/core/internal/contract"
-import { loadDashboard, loadMetricsText } from "@distkv/server/internal"
+import { badPrefix, checkMountOptions, isPrefix, loadDashboard, loadMetricsText } from "@distkv/server/internal"
 import { Effect } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
-import type { Dashboard, DashboardOptions, MetricsOptions } from "../api/Dashboard.ts"
+import type { Dashboard, MetricsOptions } from "../api/Dashboard.ts"
 import type { DistKv } from "../api/DistKv.ts"
-import { type Failure, invalid, toError } from "../running/Failures.ts"
+import { type Failure, invalid, orThrow, toError } from "../running/Failures.ts"
 import type { Runner } from "../running/Runner.ts"
 import { type Service, withoutOptions } from "./Service.ts"
 
 type Code = Awaited<ReturnType<typeof loadDashboard>>
 type Serve = Effect.Success<ReturnType<Code["startDashboard"]>>
-
-const isPrefix = (prefix: unknown): boolean => typeof prefix === "string" && prefix !== "" && prefix.isWellFormed()
-const badPrefix = 'prefix must be the prefix of the queues, such as "queue/"'
-
-const checkOptions = (options: DashboardOptions): Parameters<Serve>[0] => {
-  const refuse = (message: string): Error => toError(invalid(message))
-  if (typeof options !== "object" || options === null) throw refuse("dashboard needs an object of options, or none")
-  if ("headers" in options) throw refuse("mount the result of kv.dashboard(), with its parentheses")
-  const unknown = findUnknownName(options, new Set(["access", "prefix", "stuckAfter"]))
-  if (unknown !== undefined) throw refuse(`dashboard has no option ${JSON.stringify(unknown)}`)
-  const { access = "jobs", prefix = "queue/", stuckAfter } = options
-  if (!["jobs", "read", "admin"].includes(access)) throw refuse('access must be "jobs", "read" or "admin"')
-  if (!isPrefix(prefix)) throw refuse(badPrefix)
-  if (stuckAfter === undefined) return { access, prefix, stuckAfterMs: undefined }
-  const ms = readMillis("stuckAfter", stuckAfter)
-  if (typeof ms !== "number") throw toError(ms)
-  if (ms <= 0) throw refuse('stuckAfter must be a positive duration, such as "10m"')
-  return { access, prefix, stuckAfterMs: Math.min(ms, Number.MAX_SAFE_INTEGER) }
-}
 
 const makeDashboardCall = (kv: Service, runner: Runner): DistKv["dashboard"] => {
   let started: Promise<Effect.Effect<Serve, Failure>> | undefined
@@ -40,7 +20,7 @@ const makeDashboardCall = (kv: Service, runner: Runner): DistKv["dashboard"] => 
     return exit._tag === "Success" ? exit.value : code.closedReply
   }
   return (given = {}): Dashboard => {
-    const options = checkOptions(given)
+    const options = orThrow(checkMountOptions(given))
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       if (typeof (response as Partial<ServerResponse> | undefined)?.writeHead !== "function") {
         throw toError(

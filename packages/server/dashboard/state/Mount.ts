@@ -1,4 +1,4 @@
-import type { MountOptions } from "../../src/mounted/Refusals.ts"
+import type { MountOptions } from "../../src/mounted/MountOptions.ts"
 
 /** The options of `kv.dashboard()`. Null if a node serves the page. */
 export const mount: MountOptions | null = JSON.parse(

@@ -7,10 +7,10 @@ import { Exposition } from "../http/metrics/Exposition.ts"
 import { writeNodeMetrics } from "../http/metrics/Prometheus.ts"
 
 /** If the jobs cannot be read, as without a leader, the node's metrics matter most. So they are returned alone. */
-export const renderMetrics = Effect.fnUntraced(function*(
+export const collectMetrics = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   prefix: string
-): Effect.fn.Return<string, ServiceError> {
+): Effect.fn.Return<Exposition, ServiceError> {
   const [node, jobs] = [new Exposition("distkv_"), new Exposition("distkv_")]
   const { durations } = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
   const status = yield* kv.status
@@ -20,5 +20,9 @@ export const renderMetrics = Effect.fnUntraced(function*(
     ({ message }) => Effect.as(warnSparingly(kv, "job metrics", `the metrics lack the jobs: ${message}`), false)
   ))
   node.gauge("jobs_readable", "1 if this scrape has the metrics of queues and schedules.", Number(isRead))
-  return node.text + (isRead ? jobs.text : "")
+  if (isRead) node.families.push(...jobs.families)
+  return node
 })
+
+export const renderMetrics = (kv: DistKv["Service"], prefix: string): Effect.Effect<string, ServiceError> =>
+  Effect.map(collectMetrics(kv, prefix), ({ text }) => text)

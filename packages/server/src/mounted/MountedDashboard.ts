@@ -16,7 +16,8 @@ import { counters, page, redisDetails } from "../http/routes/Dashboard.ts"
 import { NodeView } from "../http/serving/NodeView.ts"
 import type { ServeKeys } from "./KeyRoutes.ts"
 import { type Incoming, type Reply, toReply } from "./Messages.ts"
-import { type MountOptions, refuseByAccess, refuseOtherSites } from "./Refusals.ts"
+import type { MountOptions } from "./MountOptions.ts"
+import { refuseByAccess, refuseOtherSites } from "./Refusals.ts"
 
 export { readNodeRequest, readWebRequest, toWebResponse, writeNodeReply } from "./Messages.ts"
 
@@ -75,7 +76,7 @@ export const startDashboard = Effect.fnUntraced(
       Effect.flatMap(
         Effect.promise(() => import("./KeyRoutes.ts")),
         (code) => Scope.provide(code.startKeyRoutes(kv), scope)
-      )
+      ).pipe(Effect.uninterruptible)
     )
     return (options, incoming) =>
       serve(kv, keyRoutes, options, incoming).pipe(

@@ -1,13 +1,7 @@
 /** Decides which calls a mounted dashboard serves. Who may use it at all is up to the application's login. */
 import { jobRoutes } from "../http/inspection/JobRoutes.ts"
 import type { Incoming } from "./Messages.ts"
-
-export interface MountOptions {
-  readonly access: "jobs" | "read" | "admin"
-  /** The prefix of the queues. */
-  readonly prefix: string
-  readonly stuckAfterMs: number | undefined
-}
+import type { MountOptions } from "./MountOptions.ts"
 
 /**
  * A browser adds the login's cookie to the requests of any site. Forms and images cannot send our header, and scripts

@@ -6,7 +6,7 @@ export type Labels = Readonly<Record<string, string>>
  * The format has no escape for control characters but the line feed, so the value itself gets one such as `\u001b`. A
  * backslash that looks like such an escape gets one too, so that different names stay different.
  */
-const escapeControls = (value: string): string =>
+export const escapeControls = (value: string): string =>
   value.replaceAll(
     /[^\P{Cc}\n]|[\p{Bidi_Control}\u2028\u2029]|\\(?=u[\da-f]{4})/gu,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`
@@ -19,9 +19,24 @@ const labelText = (labels: Labels): string => {
   return parts.length === 0 ? "" : `{${parts.join(",")}}`
 }
 
+/** A metric with all its samples. */
+export interface Family {
+  readonly name: string
+  readonly type: "counter" | "gauge" | "histogram" | "summary"
+  readonly help: string
+  readonly samples: ReadonlyArray<readonly [suffix: string, labels: Labels, value: number]>
+}
+
+const familyText = ({ help, name, samples, type }: Family): string =>
+  [
+    `# HELP ${name} ${help}`,
+    `# TYPE ${name} ${type}`,
+    ...samples.map(([suffix, labels, value]) => `${name}${suffix}${labelText(labels)} ${value}`)
+  ].join("\n")
+
 /** Collects samples, grouped by metric. */
 export class Exposition {
-  readonly #lines: Array<string> = []
+  readonly families: Array<Family> = []
   readonly #prefix: string
 
   /** All names begin with `prefix`. */
@@ -29,17 +44,8 @@ export class Exposition {
     this.#prefix = prefix
   }
 
-  family(
-    name: string,
-    type: "counter" | "gauge" | "histogram" | "summary",
-    help: string,
-    samples: ReadonlyArray<readonly [suffix: string, labels: Labels, value: number]>
-  ): void {
-    if (samples.length === 0) return
-    this.#lines.push(`# HELP ${this.#prefix}${name} ${help}`, `# TYPE ${this.#prefix}${name} ${type}`)
-    for (const [suffix, labels, value] of samples) {
-      this.#lines.push(`${this.#prefix}${name}${suffix}${labelText(labels)} ${value}`)
-    }
+  family(name: string, type: Family["type"], help: string, samples: Family["samples"]): void {
+    if (samples.length > 0) this.families.push({ name: this.#prefix + name, type, help, samples })
   }
 
   /** A gauge whose value is not known is left out. */
@@ -63,6 +69,6 @@ export class Exposition {
   }
 
   get text(): string {
-    return `${this.#lines.join("\n")}\n`
+    return `${this.families.map(familyText).join("\n")}\n`
   }
 }

@@ -1,7 +1,8 @@
 /** An API for short links, and its handlers, which keep the links in the store. */
-import { DistKv } from "distkv"
+import { DistKv, Guard, Op } from "distkv"
 import { Effect, Schema } from "effect"
 import { HttpApi, HttpApiBuilder, HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
+import { Scans } from "./Jobs.ts"
 
 const Link = Schema.Struct({ url: Schema.String })
 
@@ -24,11 +25,16 @@ export const LinksHandlers = HttpApiBuilder.group(
   "links",
   Effect.fn(function*(handlers) {
     const kv = yield* DistKv
+    const scans = yield* Scans
     return handlers.handleAll({
+      // A link and its job are stored together, or not at all.
       create: ({ params: { name }, payload }) =>
-        kv.set(`links/${name}`, payload.url, { ifRevision: 0 }).pipe(
-          Effect.as(payload),
-          Effect.catchTags({ CompareFailed: () => new LinkTaken() }, Effect.die)
+        scans.ops(name).pipe(
+          Effect.flatMap((scan) =>
+            kv.txn({ if: [Guard.absent(`links/${name}`)], then: [Op.set(`links/${name}`, payload.url), ...scan] })
+          ),
+          Effect.orDie,
+          Effect.flatMap(({ succeeded }) => succeeded ? Effect.succeed(payload) : Effect.fail(new LinkTaken()))
         ),
       find: ({ params: { name } }) =>
         kv.get(`links/${name}`).pipe(

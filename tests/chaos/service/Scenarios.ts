@@ -3,6 +3,7 @@ import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
 import { withContainers } from "./Cgroups.ts"
+import { deployEffectService, effectLibraries } from "./effect/EffectService.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
 import { handOverWithWrongClock } from "./RedisClocks.ts"
 import { crashOwners } from "./RedisCrashes.ts"
@@ -271,6 +272,11 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     play: moveFromRedis
   }],
   ...(["volumes", "bucket"] as const).flatMap((recipe): ReadonlyArray<[string, Scenario]> => [
+    [`effect-${recipe}`, {
+      description: "examples/service is updated, killed and scaled to zero during jobs of 12 s",
+      libraries: effectLibraries,
+      play: (project) => deployEffectService(project, recipe)
+    }],
     [`run-nest-${recipe}`, {
       description: "NestJS below distkv run and npm is updated and scaled, and repeats no job",
       libraries: nestLibraries,

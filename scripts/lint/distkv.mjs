@@ -105,6 +105,7 @@ const wallClockReaders = [
   "packages/core/src/node/RaftNode.ts",
   "packages/core/src/node/ReplicaStart.ts",
   "packages/core/src/recipes/Holder.ts",
+  "packages/core/src/node/TestClockDriver.ts",
   "packages/jobs/src/Layout.ts"
 ]
 const allowedNodeModules = ["node:buffer", "node:zlib"]

@@ -8,6 +8,7 @@ export { type ClaimResponse, maxClaimedJobs, maxRunningLimit } from "../domain/c
 export { makeUpgradeClaim } from "../domain/calls/UpgradeRequest.ts"
 export { compareKeys } from "../domain/Entry.ts"
 export { maxTtlMs } from "../domain/Lease.ts"
+export { expectCloseOf } from "../ExpectClose.ts"
 export { findQueueOfClaim } from "../formats/JobKeys.ts"
 export {
   defaultPriority,
@@ -47,5 +48,4 @@ export { isTransient, pauseAfter } from "../recipes/Store.ts"
 export { hashUtf16 } from "../recipes/ThisProcess.ts"
 export { invalid, isObject } from "../requests/Checks.ts"
 export { countUtf8Bytes } from "../requests/Values.ts"
-export { findExpectClose } from "../service/backend/NodeCalls.ts"
 export { type Alarm, awaitStoppedTestClock, limitSleep, stopSkipsAt } from "../TimeSkips.ts"

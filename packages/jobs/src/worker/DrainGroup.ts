@@ -5,7 +5,7 @@
  * scope stays open until the drain is over, so the services that its jobs use stay open too.
  */
 import type { DistKv } from "@distkv/core/internal/contract"
-import { awaitStoppedTestClock, findExpectClose } from "@distkv/core/internal/jobs"
+import { awaitStoppedTestClock, expectCloseOf } from "@distkv/core/internal/jobs"
 import { Context, Effect, Fiber, type Scope } from "effect"
 import { defaultShutdownMs } from "../Options.ts"
 import type { RunningWorker } from "./Worker.ts"
@@ -13,7 +13,6 @@ import type { RunningWorker } from "./Worker.ts"
 interface Member {
   readonly kv: DistKv["Service"]
   readonly worker: RunningWorker
-  readonly expectClose: Effect.Effect<void> | undefined
 }
 
 const jobsAreLate = "jobs have not ended in time at the shutdown, so they are interrupted and may run again. " +
@@ -23,12 +22,14 @@ const jobsAreLate = "jobs have not ended in time at the shutdown, so they are in
  * Hands the replica's vote to a learner, if one stands by. Otherwise the replica counts as staying until it closes. So
  * if all replicas stop at once, those that finish first leave it a quorum for the results of its jobs.
  */
-const handOverVote = ({ expectClose, kv }: Member): Effect.Effect<void> =>
-  expectClose === undefined ? Effect.void : Effect.matchEffect(kv.status, {
+const handOverVote = (kv: DistKv["Service"]): Effect.Effect<void> =>
+  Effect.matchEffect(kv.status, {
     // A node that has closed has no vote to hand over.
     onFailure: () => Effect.void,
     onSuccess: ({ members }) =>
-      members.some(({ connected, standing }) => standing !== "voter" && connected === true) ? expectClose : Effect.void
+      members.some(({ connected, standing }) => standing !== "voter" && connected === true)
+        ? expectCloseOf(kv)
+        : Effect.void
   })
 
 export class DrainGroup {
@@ -62,8 +63,8 @@ export class DrainGroup {
     )
     const closed = Effect.raceFirst(close(Infinity), interruptLate)
     if (this.extent === "scope") return closed
-    const stores = new Map(members.map((member) => [member.kv, member]))
-    return Effect.forEach(stores.values(), (member) => Effect.forkDetach(handOverVote(member))).pipe(
+    const stores = new Set(members.map(({ kv }) => kv))
+    return Effect.forEach(stores, (kv) => Effect.forkDetach(handOverVote(kv))).pipe(
       Effect.andThen(closed),
       Effect.andThen(forAll((worker) => worker.hasRunningJobs() ? worker.giveBack : Effect.void))
     )
@@ -91,10 +92,9 @@ export const startInGroups: <R>(
   scopeGroups.set(scope, own)
   const groups = [...applications, own]
   const findDraining = (): DrainGroup | undefined => groups.find(({ drain }) => drain !== null)
-  const expectClose = findExpectClose(kv, yield* Effect.context())
   const worker = yield* start
   if (findDraining() !== undefined) return yield* Effect.as(Effect.orDie(worker.close({ timeout: 0 })), worker)
-  const member: Member = { kv, worker, expectClose }
+  const member: Member = { kv, worker }
   for (const { members } of groups) members.add(member)
   yield* Effect.addFinalizer(() =>
     (findDraining() ?? own).begin.pipe(

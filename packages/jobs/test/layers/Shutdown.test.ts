@@ -1,6 +1,6 @@
 /** Workers and schedules drain together (I196). The node follows the test's clock, so all times are exact. */
 import { DistKv, DistKvLayer } from "@distkv/core"
-import { expectCloseKey } from "@distkv/core/internal"
+import { expectCloseByService } from "@distkv/core/internal"
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Layer, Schema, type Scope } from "effect"
 import { TestClock, TestConsole } from "effect/testing"
@@ -157,9 +157,10 @@ for (const connected of [true, false]) {
         kv.status,
         (own) => ({ ...own, members: [{ ...own.members[0]!, standing: "joining" as const, connected }] })
       )
+      const replica = { ...kv, status }
+      expectCloseByService.set(replica, Effect.asVoid(app.note("vote")))
       const events = yield* app.stop(withGracefulShutdown(inScope([app.work("a", 12), app.work("b", 12)]))).pipe(
-        Effect.provideService(DistKv, { ...kv, status }),
-        Effect.provideService(expectCloseKey, Effect.asVoid(app.note("vote")))
+        Effect.provideService(DistKv, replica)
       )
       assert.deepStrictEqual(events.filter((event) => event.startsWith("vote")), connected ? ["vote at 1"] : [])
     })

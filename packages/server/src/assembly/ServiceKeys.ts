@@ -1,6 +1,6 @@
 /** The keys of a node's services, for code that must not load what implements them. The compiler compares the names. */
 import type { SshTransport } from "@distkv/transport-ssh"
-import { Context } from "effect"
+import { Context, type Effect } from "effect"
 import type { HttpListener } from "../http/listener/HttpListener.ts"
 import type { HttpServer } from "../HttpServer.ts"
 
@@ -12,4 +12,5 @@ export const transportKey = makeKey<SshTransport>("@distkv/transport-ssh/SshTran
 export const httpServerKey = makeKey<HttpServer>("@distkv/server/HttpServer")
 export const httpListenerKey = makeKey<HttpListener>("@distkv/server/HttpListener")
 
-export { expectCloseKey } from "@distkv/core/internal"
+/** `NodeCalls.expectClose` of a node in another thread. */
+export const expectCloseKey = Context.Service<Effect.Effect<void>>("@distkv/server/expectClose")

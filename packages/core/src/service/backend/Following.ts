@@ -1,6 +1,7 @@
 /** One service for the nodes that run in a directory one after another. */
 import { Effect, Stream } from "effect"
 import type { DistKv } from "../../DistKv.ts"
+import { expectCloseByService, expectCloseOf } from "../../ExpectClose.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import { withCapturedArguments } from "../../requests/CapturedCalls.ts"
 import { followed } from "./NodeCalls.ts"
@@ -42,5 +43,6 @@ const forward = <A extends object>(current: () => A): A => {
 export const follow = (current: () => Service, stopped: Service["stopped"], replacement: Replacement): Service => {
   const service = withCapturedArguments(withRecipes(withWaits({ ...forward(current), stopped }, replacement)))
   followed.set(service, { current, replacement })
+  expectCloseByService.set(service, Effect.suspend(() => expectCloseOf(current())))
   return service
 }

@@ -1,8 +1,9 @@
 /** The calls that a node offers to servers beside its `DistKv` service. */
-import { Context, type Effect, type Scope } from "effect"
+import type { Effect, Scope } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
+import { expectCloseByService } from "../../ExpectClose.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
 import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
@@ -56,15 +57,6 @@ export const findNodeCalls = (service: DistKv["Service"]): NodeCalls | undefined
 
 export const withNodeCalls = (service: DistKv["Service"], calls: NodeCalls): DistKv["Service"] => {
   registered.set(service, calls)
+  if (calls.expectClose !== undefined) expectCloseByService.set(service, calls.expectClose)
   return service
 }
-
-/** `NodeCalls.expectClose` of a node in another thread. */
-export const expectCloseKey = Context.Service<Effect.Effect<void>>("@distkv/server/expectClose")
-
-/** Undefined for a remote client. `context` has the services of the node's Layer. */
-export const findExpectClose = (
-  service: DistKv["Service"],
-  context: Context.Context<never>
-): Effect.Effect<void> | undefined =>
-  findNodeCalls(service)?.expectClose ?? Context.getOrUndefined(context, expectCloseKey)

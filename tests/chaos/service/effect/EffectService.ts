@@ -141,6 +141,7 @@ const useDashboard = async ({ project, url }: Replica): Promise<void> => {
   await queue.waitFor()
   await page.screenshot({ path: join(project, "dashboard.png"), fullPage: true })
   await queue.click()
+  await page.getByRole("link", { name: "scans", exact: true }).first().waitFor({ state: "detached" })
   for (const name of [/^Pause/, /^Resume/]) await page.getByRole("button", { name }).click()
   await page.getByRole("button", { name: /^Pause/ }).waitFor()
   if (errors.length > 0) throw new Violation("the dashboard's page has failed", { cause: errors[0] })

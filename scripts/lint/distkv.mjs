@@ -95,7 +95,7 @@ for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotas
 }
 /**
  * Spans, the entries of locks and the moments of a backup show the wall clock. Restores and foundings need it for their
- * order, which nothing else shows, and a leader's notes for times that outlast its process.
+ * order, which nothing else shows, and a leader's notes for times that outlast its process. A TestClock is set by it.
  */
 const wallClockReaders = [
   "packages/backup/src/Marks.ts",

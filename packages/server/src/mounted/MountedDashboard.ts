@@ -4,7 +4,7 @@
  */
 import { defect, problemOf } from "@distkv/client/internal"
 import { type DistKv, Forbidden, type ServiceError, Shutdown } from "@distkv/core"
-import { backendFor } from "@distkv/core/internal"
+import { backendFor, findNodeCalls } from "@distkv/core/internal"
 import { Effect, Scope } from "effect"
 import { jobCalls } from "../http/inspection/JobCalls.ts"
 import { jobRoutes } from "../http/inspection/JobRoutes.ts"
@@ -62,7 +62,11 @@ const serve = Effect.fnUntraced(function*(
       yield* jobCalls[name]({ kv, view: new NodeView(() => null) }, new Map([["prefix", options.prefix], ...query]))
     )
   }
-  if (path === "/v1/cluster") return toReply(jsonAnswer(encodeCluster(clusterJson(yield* kv.status, null)), ""))
+  if (path === "/v1/cluster") {
+    // A follower's plain status lacks the leader's report, which the page would show as a problem.
+    const status = yield* (findNodeCalls(kv)?.status ?? kv.status)
+    return toReply(jsonAnswer(encodeCluster(clusterJson(status, null)), ""))
+  }
   if (path === "/dashboard/counters") return toReply(yield* answerCounters(kv))
   if (path === "/dashboard/redis") return toReply(yield* redisDetails(kv, options.access !== "jobs"))
   return yield* (yield* keyRoutes)(method, `${path}?${new URLSearchParams([...query]).toString()}`, incoming)

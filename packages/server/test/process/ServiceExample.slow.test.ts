@@ -22,6 +22,7 @@ const places = Effect.gen(function*() {
   const peers = ports.slice(3).map((port) => `127.0.0.1:${port}`)
   const shared = {
     DISTKV_SECRET: crypto.randomUUID(),
+    ADMIN_PASSWORD: "sesame",
     DISTKV_PEERS: peers.join(","),
     DISTKV_ELECTION_TIMEOUT: "300ms",
     DISTKV_HEARTBEAT: "60ms",
@@ -74,6 +75,14 @@ const waitsToFound = Effect.fnUntraced(function*(place: Place, process: Program)
   assert.isUndefined(yield* ask(place, "a"))
 })
 
+/** True if the replica's dashboard knows that one voter may fail, which a follower learns from the leader. */
+const showsTolerance = ({ PORT }: Place): Effect.Effect<true | undefined> =>
+  Effect.promise(async () => {
+    const headers = { authorization: `Basic ${btoa("admin:sesame")}`, "distkv-dashboard": "1" }
+    const reply = await fetch(`http://127.0.0.1:${PORT}/admin/jobs?api=v1/cluster`, { headers })
+    return (await reply.text()).includes('"failureTolerance":1') || undefined
+  })
+
 describe("a service of three identical replicas", () => {
   it.live(
     "forms one cluster from late starts, and keeps it when the first loses its directory",
@@ -91,6 +100,7 @@ describe("a service of three identical replicas", () => {
         assert.deepStrictEqual(yield* answered(three, third, "a", "https://example.org/a"), link)
         assert.strictEqual((yield* answered(one, first, "a", "https://example.org/b")).status, 409)
         assert.deepStrictEqual(yield* answered(two, second, "a"), link)
+        for (const place of [one, two, three]) yield* eventually("a healthy dashboard", limit, showsTolerance(place))
 
         yield* first.signal("SIGKILL")
         yield* within("the killed process is gone", limit, first.ended)

@@ -48,7 +48,7 @@ export const TimeSkips = Context.Reference<TimeSkips | null>("@distkv/core/TimeS
 /** The `TestClock`s that nodes follow now (`node/TestClockDriver.ts`). A Layer cannot add to its callers' context. */
 export const skipsByClock: WeakMap<Clock.Clock, TimeSkips> = new WeakMap()
 
-/** The longest sleep before the wall clock is read again. A `TestClock` ends its sleeps when it jumps, and needs none. */
+/** The longest sleep before the wall clock is read again. A `TestClock` ends sleeps by itself when it jumps. */
 export const limitSleep = (clock: Clock.Clock, ms: number): number => skipsByClock.has(clock) ? Infinity : ms
 
 /** The skips that concern the calling fiber. */

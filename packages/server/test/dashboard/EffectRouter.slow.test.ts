@@ -12,7 +12,11 @@ interface App extends AsyncDisposable {
   readonly call: (target: string, request?: RequestInit) => Promise<Response>
 }
 
-const refuseAll = HttpRouter.middleware(() => Effect.succeed(HttpServerResponse.empty({ status: 401 })))
+const requireLogin = HttpRouter.middleware((route) =>
+  HttpServerRequest.HttpServerRequest.use((request) =>
+    "cookie" in request.headers ? route : Effect.succeed(HttpServerResponse.empty({ status: 401 }))
+  )
+)
 const readBody = HttpRouter.middleware((route) =>
   HttpServerRequest.HttpServerRequest.use(({ text }) => Effect.andThen(Effect.orDie(text), route))
 )
@@ -20,7 +24,7 @@ const readBody = HttpRouter.middleware((route) =>
 const routes = Layer.mergeAll(
   DistKvDashboard.layer("/jobs"),
   DistKvDashboard.layer("/admin", { access: "admin" }),
-  DistKvDashboard.layer("/private").pipe(Layer.provide(refuseAll.layer)),
+  DistKvDashboard.layer("/private").pipe(Layer.provide(requireLogin.layer)),
   DistKvDashboard.layer("/parsed", { access: "admin" }).pipe(Layer.provide(readBody.layer))
 ).pipe(Layer.provide(DistKvLayer.memory))
 

@@ -35,8 +35,7 @@ const makeReplicas = async (project: string, recipe: Recipe): Promise<ReadonlyAr
     DISTKV_CLUSTER: "production",
     ADMIN_PASSWORD: password,
     HOST: "127.0.0.1",
-    JOB_TIME: `${jobMs} millis`,
-    NODE_COMPILE_CACHE: join(project, "compiled")
+    JOB_TIME: `${jobMs} millis`
   }
   return await Promise.all(peers.map(async (address, i) => {
     const own = { DISTKV_RAFT: address, DISTKV_DATA_DIR: join(project, `n${i}`), PORT: String(await drawPort()) }

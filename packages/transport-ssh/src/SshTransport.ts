@@ -117,10 +117,10 @@ const make = Effect.fnUntraced(function*(
     publicKey: key.publicKey,
     hasSecret: introduction !== undefined,
     hostName: hostname(),
-    open: (identity, receive, timing) => {
+    open: (identity, receive, timing, linkClosed) => {
       const { difference, settings: timed } = withTiming(settings, options, timing)
       if (difference !== null) log("warn", difference)
-      return openTransport({ ...parts, settings: timed }, identity, receive, timing?.graceMs)
+      return openTransport({ ...parts, settings: timed }, identity, receive, timing?.graceMs, linkClosed)
     }
   })
   const ssh = SshTransport.of({
@@ -179,7 +179,8 @@ const openTransport = Effect.fnUntraced(function*(
   parts: Parts,
   identity: Identity,
   receive: (envelope: Envelope) => void,
-  graceMs: (() => number) | undefined
+  graceMs: (() => number) | undefined,
+  linkClosed: Links["onLinkClosed"]
 ): Effect.fn.Return<OpenTransport, StartError, Scope.Scope> {
   const { counters, key, log, settings, trusted } = parts
   const { clusterId, incarnation, nodeId } = identity
@@ -196,6 +197,7 @@ const openTransport = Effect.fnUntraced(function*(
     log,
     (yield* MemberLanes) ?? undefined
   )
+  links.onLinkClosed = linkClosed
   let meetings: SshMeetings | undefined
   const acceptor = makeAcceptor(parts, links, (channel, { publicKey }) => meetings?.serve(channel, publicKey))
   const entry = { links, acceptor }

@@ -6,7 +6,7 @@ import { Clock, Duration, Effect, type Fiber, FiberSet, Random, type Scope } fro
 import { type StartError, untrustedData } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
 import { ownFeatures, toLevelField } from "../domain/Features.ts"
-import type { Address, Identity } from "../domain/Identity.ts"
+import type { Address, Identity, NodeId } from "../domain/Identity.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex, Term } from "../domain/Position.ts"
 import { stamp } from "../formats/RecordCodec.ts"
@@ -75,7 +75,8 @@ export const make = Effect.fnUntraced(function*(
   const { inbox, offer, start, ...lifecycle } = yield* Lifecycle.make
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
-  const transport = yield* transportPort.open(drawn, admission.door(offer), toTransportTiming(timing))
+  const linkClosed = (peer: NodeId): void => offer({ _tag: "LinkClosed", peer })
+  const transport = yield* transportPort.open(drawn, admission.door(offer), toTransportTiming(timing), linkClosed)
   const address = yield* introduce(settings, replica, transport)
   const pledged = replica?.mayFound === true ? yield* beginPledge(drawn) : drawn
   const { hardState, identity, found } = yield* settle(settings, recovered, pledged, address, transport)

@@ -143,10 +143,15 @@ export class Transport extends Context.Service<Transport, {
    *
    * `receive` is called synchronously for every arriving message and must not throw. A request by `call` arrives as an
    * `AdminRequest`, and the transport returns its reply to the caller by its id.
+   *
+   * A transport may call `linkClosed` when the other side has closed or reset the link to a peer, after the last
+   * message of that link. If the peer was the leader, the node then does not wait for its election timeout. A wrong or
+   * missing report costs only time.
    */
   readonly open: (
     identity: Identity,
     receive: (envelope: Envelope) => void,
-    timing?: Timing
+    timing?: Timing,
+    linkClosed?: (peer: NodeId) => void
   ) => Effect.Effect<OpenTransport, StartError, Scope.Scope>
 }>()("@distkv/core/Transport") {}

@@ -185,7 +185,7 @@ export class Acceptor {
     let peer: PeerConnection | null = null
     connection.on("error", (error: Error) => {
       this.log("debug", `a connection from ${socket?.remoteAddress ?? "an unknown address"} failed: ${error.message}`)
-      if (peer !== null) peer.destroy(error.message)
+      if (peer !== null) peer.fail(error.message)
       else if (isHangUp(error)) socket?.destroy()
       else if (socket !== undefined) this.limiter.cut(socket)
     })

@@ -147,5 +147,5 @@ export const dial = (request: DialRequest): () => void =>
     const connection = new PeerConnection(end, key, request.purpose, request.events)
     request.connected(connection)
     openLanes(client, connection, request)
-    return (reason) => connection.destroy(reason)
+    return (reason) => connection.fail(reason)
   })

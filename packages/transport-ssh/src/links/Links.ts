@@ -39,7 +39,7 @@ import { learnerPace } from "../wire/Pings.ts"
 import { maxFrameBytes } from "../wire/SshWire.ts"
 import { MemberAddresses } from "./MemberAddresses.ts"
 import { MemberDialer } from "./MemberDialer.ts"
-import { Peer } from "./Peer.ts"
+import { describePeer, Peer } from "./Peer.ts"
 import { PendingCalls } from "./PendingCalls.ts"
 import { Refusals } from "./Refusals.ts"
 
@@ -57,6 +57,8 @@ export class Links {
   identity: PeerIdentity
   membership: Membership = emptyMembership
   readonly addresses = new MemberAddresses()
+  /** Called when the other side has closed the link to a peer. */
+  onLinkClosed: ((peer: NodeId) => void) | undefined
   private introduced: Introduction | null = null
   readonly events: ConnectionEvents
   private readonly settings: SshSettings
@@ -388,13 +390,9 @@ export class Links {
     if (peer?.link === connection) {
       peer.link = null
       this.log("info", `the connection to ${peer.id} ended: ${reason}`)
+      if (connection.isClosedRemotely) this.onLinkClosed?.(peer.id)
     }
     // Even if the connection never became a link, because a dialer may have waited for it.
     for (const one of this.peers.values()) one.dialer?.kick()
   }
 }
-
-const describePeer = (connection: PeerConnection): string =>
-  connection.peer === null
-    ? `a peer with the key ${connection.key.fingerprint}`
-    : `${connection.peer.nodeId} (${connection.key.fingerprint})`

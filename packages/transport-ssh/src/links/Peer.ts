@@ -34,3 +34,9 @@ export class Peer {
     else if (now - unused.since >= afterMs) link.close("two learners need no link")
   }
 }
+
+/** Names the other end of a connection for the log. */
+export const describePeer = (connection: PeerConnection): string =>
+  connection.peer === null
+    ? `a peer with the key ${connection.key.fingerprint}`
+    : `${connection.peer.nodeId} (${connection.key.fingerprint})`

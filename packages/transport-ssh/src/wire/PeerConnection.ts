@@ -64,6 +64,8 @@ export class PeerConnection {
   /** True once the peer's hello has arrived on every required lane. */
   established = false
   closed = false
+  /** True if the other side or the network has ended it, and not a decision of this node. */
+  isClosedRemotely = false
   purpose: Purpose
   peer: PeerIdentity | null = null
   /** The peer's latest hello; its `run` identifies the run of the process. */
@@ -90,7 +92,7 @@ export class PeerConnection {
       bulk: this.makeLane("bulk"),
       service: this.makeLane("service")
     }
-    end.socket.once("close", () => this.lost("the connection was lost"))
+    end.socket.once("close", () => this.fail("the connection was lost"))
   }
 
   /** Number of bytes waiting to be sent. */
@@ -219,6 +221,12 @@ export class PeerConnection {
     this.end.socket.destroy()
   }
 
+  /** The socket or SSH has reported the end of the connection. */
+  fail(reason: string): void {
+    if (!this.closed) this.isClosedRemotely = true
+    this.destroy(reason)
+  }
+
   private lost(reason: string): void {
     if (this.closed) return
     this.closed = true
@@ -239,6 +247,7 @@ export class PeerConnection {
       },
       broken: (reason, malformed) => {
         if (this.closed) return
+        this.isClosedRemotely = !malformed
         if (malformed) this.fault(reason)
         else this.close(reason)
       }

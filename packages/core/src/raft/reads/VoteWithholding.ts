@@ -7,12 +7,15 @@ import type { NodeState } from "../roles/NodeState.ts"
 /** How long a node grants no vote after contact with a leader and after its own start, in milliseconds of its clock. */
 export const withholdsMs = ({ parts }: NodeState): number => parts.clockDrift === null ? 0 : parts.electionTimeout
 
+/** The end of that time (milliseconds, monotonic). */
+export const withholdsUntil = (node: NodeState): number =>
+  Math.max(node.election.leaderContactAt, node.election.startedAt) + withholdsMs(node)
+
 /**
- * True if another node's lease may rely on this node's vote (thesis §6.4.1). Only time ends that: news of its leader or
- * of a higher term does not.
+ * True if another node's lease may rely on this node's vote (thesis §6.4.1). Only time ends that: news of its leader, of
+ * a closed link or of a higher term does not.
  */
-export const withholdsVote = (node: NodeState): boolean =>
-  node.now - Math.max(node.election.leaderContactAt, node.election.startedAt) < withholdsMs(node)
+export const withholdsVote = (node: NodeState): boolean => node.now < withholdsUntil(node)
 
 /**
  * True if a read may be served from this node's state at `now` (milliseconds, monotonic) without a round of contact.

@@ -6,12 +6,17 @@ import type { NodeState } from "./NodeState.ts"
 
 type BackgroundEvent =
   | SnapshotEvent
+  | Extract<NodeMessage, { readonly _tag: "LinkClosed" | "EarlyElectionDue" }>
   | Extract<NodeMessage, { readonly _tag: "GoOn" | "SpaceChanged" | "CampaignPermitted" | "ComparisonEnded" }>
 
 export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): void => {
   switch (event._tag) {
     case "GoOn":
       return node.turn.wentOn()
+    case "LinkClosed":
+      return node.earlyElection.linkClosed(event.peer)
+    case "EarlyElectionDue":
+      return node.earlyElection.campaignIfDue()
     case "CampaignPermitted":
       node.parts.permit!.mayCampaign = event.isPermitted
       return

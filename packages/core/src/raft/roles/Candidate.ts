@@ -8,6 +8,7 @@ import type { NodeId } from "../../domain/Identity.ts"
 import { voterIds } from "../../domain/Membership.ts"
 import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, Term } from "../../domain/Position.ts"
+import { hasPrecedence } from "../rules/Election.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 import { answerUnled, takeAnswer } from "../writes/ForwardedRequests.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
@@ -20,14 +21,20 @@ export class Candidate implements RoleBehaviour {
   private readonly node: NodeState
   private phase: "PreVote" | "Vote" = "PreVote"
   private readonly transfer: boolean
+  /** True if a closed link has caused this campaign (`EarlyElection.ts`). */
+  private readonly isEarly: boolean
+  /** When the phase began (milliseconds, monotonic). */
+  private beganAt: number
   private granted = new Set<NodeId>()
   private refused = new Set<NodeId>()
 
   constructor(node: NodeState) {
     this.node = node
     this.transfer = node.turn.byOrder
+    this.isEarly = node.turn.isEarly
+    this.beganAt = node.now
     node.setLeader(null)
-    node.election.restart()
+    if (!this.isEarly) node.election.restart()
     if (this.transfer) this.campaign()
     else this.preCampaign()
   }
@@ -72,7 +79,7 @@ export class Candidate implements RoleBehaviour {
     switch (message._tag) {
       case "VoteRequest":
         answerVote(node, from, message)
-        return
+        return this.givesWayTo(from, message) ? node.turn.become("Follower") : undefined
       case "VoteReply":
         return this.count(from, message)
       case "AppendRequest":
@@ -101,6 +108,13 @@ export class Candidate implements RoleBehaviour {
     }
   }
 
+  /** After a closed link, all followers ask at about the same time. If all went on, they would split the vote. */
+  private givesWayTo(candidate: NodeId, { lastLog, preVote, term }: PeerMessageOf<"VoteRequest">): boolean {
+    const { node } = this
+    return this.isEarly && this.phase === "PreVote" && preVote && term > node.term &&
+      hasPrecedence({ candidate, lastLog }, { candidate: node.id, lastLog: node.log.lastId })
+  }
+
   /** No candidate won. A new timeout is drawn, so that the candidates drift apart. */
   private electionDue(): void {
     const { node } = this
@@ -120,6 +134,8 @@ export class Candidate implements RoleBehaviour {
   private campaign(): void {
     const { node } = this
     node.counters.elections++
+    if (this.isEarly) node.election.restart()
+    this.beganAt = node.now
     this.phase = "Vote"
     this.granted = new Set()
     this.refused = new Set()
@@ -161,6 +177,7 @@ export class Candidate implements RoleBehaviour {
       if (reply.preVote) node.counters.preVotesRejected++
       else if (reply.term !== node.term) return
       this.refused.add(from)
+      node.earlyElection.refused(node.now - this.beganAt)
     }
     this.advance()
   }

@@ -115,6 +115,8 @@ export class Follower implements RoleBehaviour {
     }
     switch (message._tag) {
       case "VoteRequest": {
+        // A leader that asks about the term after the next one has been deposed.
+        if (from === node.leader && message.term > node.term + 1) node.setLeader(null)
         if (message.preVote) return void this.preVotes.push(envelope)
         const { term } = node
         answerVote(node, from, message)

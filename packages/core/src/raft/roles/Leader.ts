@@ -199,6 +199,7 @@ export class Leader implements Leadership, RoleBehaviour {
     const term = higherTerm(node, message)
     if (term !== null) {
       node.raiseTerm(term)
+      if (message._tag === "AppendReply") node.earlyElection.deposed()
       return node.turn.become("Follower", { redelivers: true })
     }
     switch (message._tag) {

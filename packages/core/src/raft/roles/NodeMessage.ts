@@ -45,6 +45,10 @@ export type NodeMessage =
   | SnapshotEvent
   /** The election timeout has passed, unless the deadline was moved meanwhile. */
   | { readonly _tag: "ElectionDue" }
+  /** The other side has closed the link to this peer. */
+  | { readonly _tag: "LinkClosed"; readonly peer: NodeId }
+  /** The pause after a closed link has passed, unless it was changed meanwhile. */
+  | { readonly _tag: "EarlyElectionDue" }
   /** `skippedMs` is the time of the heartbeats that were skipped since the last one. */
   | { readonly _tag: "HeartbeatDue"; readonly skippedMs?: number }
   /** The voters that were asked have not answered in time, so the others must be asked too. */

@@ -37,6 +37,7 @@ import { SnapshotReceiving } from "../snapshots/SnapshotReceiving.ts"
 import type { SnapshotTasks } from "../snapshots/SnapshotTasks.ts"
 import { type DiskSpace, OwnSpace, unmeasured } from "../space/OwnSpace.ts"
 import type { CpuShortage } from "../timing/CpuShortage.ts"
+import { EarlyElection } from "../timing/EarlyElection.ts"
 import { ForwardFilter } from "../writes/ForwardFilter.ts"
 import { MemberSession } from "../writes/MemberSession.ts"
 import { PendingWrites } from "../writes/PendingWrites.ts"
@@ -147,10 +148,13 @@ export class NodeState {
   readonly applying = new Applying(this)
   readonly receiving: SnapshotReceiving
   readonly election: ElectionTimeout
+  readonly earlyElection = new EarlyElection(this)
   readonly view: NodeView
   private readonly listener: RaftListener
   /** Starts at a random number, so that a late reply to an earlier run of the process matches no request. */
   private lastRequestId: number
+  /** The last term whose leader this node has known. Finding that leader again is no change. */
+  private lastLedTerm: Term | null = null
 
   constructor(parts: NodeParts, listener: RaftListener) {
     this.parts = parts
@@ -249,6 +253,7 @@ export class NodeState {
     this.votedFor = null
     // Messages that wait for the disk belong to the old term.
     this.disk.forgetHeld()
+    this.earlyElection.cancel()
     this.setLeader(null)
     this.saveHardState()
   }
@@ -265,7 +270,9 @@ export class NodeState {
     if (leader === this.leader) return
     if (this.leader === this.id) this.election.ledUntil = this.now
     if (leader !== null) {
-      this.counters.leaderChanges++
+      if (this.term !== this.lastLedTerm) this.counters.leaderChanges++
+      this.lastLedTerm = this.term
+      this.earlyElection.end()
       this.writes.forwarded.beginAnew()
       this.reads.abandon(Number.POSITIVE_INFINITY)
       this.changes.succeeded(leader, this.term)

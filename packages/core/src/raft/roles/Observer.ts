@@ -54,6 +54,8 @@ export interface NodeView {
   /** Null unless the node leads. */
   readonly progress: ReadonlyMap<NodeId, FollowerView> | null
   readonly slowdown?: Slowdown | null
+  /** True if the node leads and its read lease lasts. May be called at any time. */
+  readonly hasReadLease?: (() => boolean) | undefined
   readonly limits: Limits
   readonly pending: { readonly writes: number; readonly reads: number; readonly bytes: number }
   /**

@@ -119,6 +119,7 @@ export const answerVote = (node: NodeState, from: NodeId, request: PeerMessageOf
   const granted = answer === "grant"
   if (granted && request.preVote) {
     node.send(from, { _tag: "VoteReply", term: request.term, preVote: true, granted: true })
+    node.earlyElection.postpone()
     return true
   }
   if (granted) {

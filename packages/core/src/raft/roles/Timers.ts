@@ -31,6 +31,18 @@ export const electionTimer = Effect.fnUntraced(function*(node: NodeState): Effec
   }
 })
 
+/** Posts `EarlyElectionDue` once for each campaign that is planned after a closed link. */
+export const earlyElectionTimer = Effect.fnUntraced(function*(node: NodeState): Effect.fn.Return<never> {
+  const { conditions, earlyElection, parts } = node
+  while (true) {
+    const { dueAt } = earlyElection
+    const changed = conditions.until(() => earlyElection.dueAt !== dueAt)
+    const left = dueAt - parts.clock()
+    if (left <= 0) parts.offer({ _tag: "EarlyElectionDue" })
+    yield* left > 0 && Number.isFinite(left) ? Effect.timeoutOption(changed, Math.ceil(left)) : changed
+  }
+})
+
 /** Posts `HeartbeatDue` once per heartbeat interval unless that may be skipped, and only once after a pause. */
 export const heartbeatTimer = Effect.fnUntraced(function*(
   node: NodeState,

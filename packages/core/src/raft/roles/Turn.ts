@@ -33,6 +33,8 @@ export class Turn {
   next: Role | null = null
   /** True if the next role is a candidate because the leader told this node to campaign (thesis §3.10). */
   byOrder = false
+  /** True if the next role is a candidate before its election timeout (`EarlyElection.ts`). */
+  isEarly = false
   private readonly parts: TurnParts
   /** True if the next role must handle the current message again. */
   private redelivers = false
@@ -48,10 +50,11 @@ export class Turn {
   }
 
   /** Ends the current role. The next one begins with the next message or, if it `redelivers`, with the current one. */
-  become(role: Role, how: { readonly redelivers?: boolean; readonly byOrder?: boolean } = {}): void {
+  become(role: Role, how: Partial<Record<"redelivers" | "byOrder" | "isEarly", boolean>> = {}): void {
     this.next = role
     this.redelivers = how.redelivers ?? false
     this.byOrder = how.byOrder ?? false
+    this.isEarly = how.isEarly ?? false
   }
 
   /** Returns the next role, and resets it. */

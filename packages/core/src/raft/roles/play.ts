@@ -15,7 +15,7 @@ import type { Leader, ReadForPeer } from "./Leader.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
 import { Outsider } from "./Outsider.ts"
-import { electionTimer, heartbeatTimer, quorumTimer } from "./Timers.ts"
+import { earlyElectionTimer, electionTimer, heartbeatTimer, quorumTimer } from "./Timers.ts"
 import type { RoleBehaviour } from "./Turn.ts"
 
 /** Creates the roles that need more than Raft's state. */
@@ -53,6 +53,7 @@ const follow = Effect.fnUntraced(function*(
   inbox: Inbox
 ): Effect.fn.Return<void, never, Scope.Scope> {
   yield* Effect.forkScoped(electionTimer(node))
+  yield* Effect.forkScoped(earlyElectionTimer(node))
   yield* pump(node, inbox, node.clusterId === null ? new Outsider(node) : roles.follow())
 })
 
@@ -60,6 +61,7 @@ const campaign = Effect.fnUntraced(
   function*(node: NodeState, inbox: Inbox): Effect.fn.Return<void, never, Scope.Scope> {
     const candidate = new Candidate(node)
     yield* Effect.forkScoped(electionTimer(node))
+    yield* Effect.forkScoped(earlyElectionTimer(node))
     yield* pump(node, inbox, candidate)
   }
 )

@@ -53,6 +53,7 @@ export const viewOf = (node: NodeState): NodeView => ({
   get slowdown() {
     return node.leadership?.slowdown ?? null
   },
+  hasReadLease: () => node.leadership !== null && node.parts.clock() < node.leadership.leaseUntil,
   limits: node.parts.limits,
   get pending() {
     return { writes: node.writes.count, reads: node.reads.count, bytes: node.writes.bytes }

@@ -48,3 +48,7 @@ export const answerBallot = (voter: Voter, ballot: Ballot): Answer => {
   if (ballot.term > voter.term) return "grant"
   return voter.votedFor === null || voter.votedFor === ballot.candidate ? "grant" : "refuse"
 }
+
+/** Which of two nodes that ask for pre-votes together goes on: the one with the later log, or else the smaller id. */
+export const hasPrecedence = (one: Pick<Ballot, "candidate" | "lastLog">, other: typeof one): boolean =>
+  isUpToDate(one.lastLog, other.lastLog) && (!isUpToDate(other.lastLog, one.lastLog) || one.candidate < other.candidate)

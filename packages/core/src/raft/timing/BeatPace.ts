@@ -48,6 +48,8 @@ export class BeatPace {
     const { progress, recipients } = this.replication
     if (now < this.settledAt || recipients.urgentIndex !== this.urgentIndex || memberships.isChanging) return false
     if (closing || replica?.isLeaving === true || diskSpace.isFull || writes.parkedCount > 0) return false
+    // A follower whose link has closed knows no leader until the next heartbeat.
+    if (this.node.earlyElection.hasLostLink(now)) return false
     if (log.totalBytes - this.logBytes > quietBytes) return false
     for (const { contactAt, match, round, watched } of progress.values()) {
       if (now - contactAt >= downAfter * parts.electionTimeout) continue
